@@ -73,6 +73,8 @@ func checkoutsInBody(body *fsmpb.Body) (checkouts []*fsmpb.Checkout) {
 func (s *service) addSimulatedOrigin(c *call, v *fsm.View, checkout *fsmpb.Checkout) {
 	checkout.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
 	checkout.VouchedGroups = c.verifiedGroups(v, checkout)
+	checkout.SignIn = s.actorName(c)
+	checkout.Proof = c.wantsProof
 	checkout.TrustedKeys = c.trustedVendorKeys
 	if ip := request.ParseAddress(c.URL.Query().Get("address")); ip.IsValid() {
 		checkout.Ip = ip.String()

@@ -102,8 +102,14 @@ func (h *recordedHistory) apply(c *fsmpb.Command) *fsmpb.Outcome {
 	body, _ := fsm.DecodeBody(c.Body)
 	if put := body.GetPutPool(); put != nil {
 		h.dropNewerSettings(put.Pool)
-		c.Body = MustCommand(m.T, "", body).Body
 	}
+	if observe := body.GetObserve(); observe != nil && h.revision < 6 {
+		observe.Log = nil
+		for _, f := range observe.Features {
+			f.Queued, f.Logged, f.Ignored = 0, false, false
+		}
+	}
+	c.Body = MustCommand(m.T, "", body).Body
 	if fsm.RulesFor(body) > h.revision {
 		return &fsmpb.Outcome{Refusal: refusals.New(refusals.Invalid)}
 	}

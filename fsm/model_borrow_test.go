@@ -275,7 +275,7 @@ func playBorrows(t *rapid.T, met map[[2]string]bool, seat signed.Terms) {
 func (m *mixedRun) playBorrows(t *rapid.T, seat signed.Terms) {
 	w := worldOf(t, m.Now)
 	for _, id := range w.Contracts {
-		m.docs[id] = w.Contract(id, seat)
+		m.docs[id] = m.randomContract(t, id, seat)
 		m.step(ContractBody(MustSign(t, m.docs[id], VendorKey)))
 	}
 	for _, name := range []string{"p0", "p1"} {

@@ -61,15 +61,25 @@ func worldOf(t *rapid.T, now time.Time) seatmix.World {
 	return seatmix.World{Dice: dice, Now: now, Contracts: []string{"a", "b", "c"}}
 }
 
+// randomContract draws a contract that the state's rules accept.
+func (m *mixedRun) randomContract(t *rapid.T, id string, seat signed.Terms) *signed.Contract {
+	doc := worldOf(t, m.Now).Contract(id, seat)
+	if !m.State.HasRule(rules.ContractsHaveTerms) {
+		doc.Terms, doc.Updates = nil, nil
+		doc.Products["solver"], doc.Products["modeller"] = doc.Products["units"], doc.Products["units"]
+	}
+	return doc
+}
+
 // drawContract draws the next revision of a contract. seat says what counts as one seat.
 func (m *mixedRun) drawContract(t *rapid.T, id string, seat signed.Terms) {
-	doc := worldOf(t, m.Now).Contract(id, seat)
+	doc := m.randomContract(t, id, seat)
 	doc.Expiry = m.Now.Add(Pick(t, "lasts", 9000*time.Hour, 9000*time.Hour, 9000*time.Hour, 90*time.Second,
 		9000*time.Hour, 20*time.Second))
 	if OneIn(t, 8, "begins later") {
 		doc.Start = m.Now.Add(10 * time.Second)
 	}
-	if OneIn(t, 8, "a trial") {
+	if OneIn(t, 8, "a trial") && m.State.HasRule(rules.ContractsHaveTerms) {
 		doc.TrialDays = 30
 	}
 	if old := m.docs[id]; old != nil {
@@ -77,7 +87,7 @@ func (m *mixedRun) drawContract(t *rapid.T, id string, seat signed.Terms) {
 	}
 	m.docs[id] = doc
 	body := BoundContractBody(t, doc, VendorKey, ClusterKey)
-	if id == "a" {
+	if id == "a" || !m.State.HasRule(rules.ContractsHaveTerms) {
 		body = ContractBody(MustSign(t, doc, VendorKey))
 	}
 	if doc.Revision > 1 && OneIn(t, 4, "as an order") {

@@ -40,7 +40,7 @@ func (m *modelRun) drawPool(t *rapid.T) op {
 func poolOp(p *fsmpb.Pool) op {
 	o, reserved := op{body: PoolBody(p, false)}, uint64(0)
 	for _, x := range p.Products {
-		count := seats.ReservedSeats(x, nil, "")
+		count := seats.ReservedSeats(x, "")
 		reserved += count
 		o.malformed = o.malformed || x.Cap != 0 && count > x.Cap
 	}

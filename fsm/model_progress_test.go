@@ -85,8 +85,7 @@ func alternates(lacked []refusals.Code) bool {
 
 // lack returns why a ticket's request would be denied now, or "" if it would be granted.
 func (r *progressRun) lack(x *seats.Ticket) refusals.Code {
-	again := &seats.Request{Tables: &r.s.Tables, Ask: x.Ask, TicketID: x.ID}
-	return refusals.Code(again.Decide(seats.PhaseCheckout).GetCode())
+	return refusals.Code(r.s.Decide(seats.Request{Ask: x.Ask, Ticket: x}).Refusal().GetCode())
 }
 
 func (r *progressRun) String() (text string) {

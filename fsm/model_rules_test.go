@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
@@ -36,7 +38,8 @@ var mixedRules = []struct {
 	{"U2: a ticket says how many units it waits for", (*mixedStep).ticketUnits},
 	{"K9: a checkout ends the lease that it replaces, unless it is refused", (*mixedStep).replaced},
 	{"H4: a borrow ends no other program, and every program has a seat", (*mixedStep).sharers},
-	{"P9: free seats can be had", (*mixedStep).free},
+	{"P9: the free seats can be had, and no more", (*mixedStep).free},
+	{"K7: the explanation and the dry run agree with the checkout", (*mixedStep).predictions},
 	{"W1: a login and its address share a seat", (*mixedStep).people},
 	{"D4: an expiry comes to an end", (*mixedStep).rests},
 	{"C4: the page of usage has what is in use", (*mixedStep).usage},
@@ -61,6 +64,7 @@ var mixedMilestones = []string{
 type mixedStep struct {
 	*mixedRun
 	was, now *fsm.View
+	command  *fsmpb.Command
 	body     *fsmpb.Body
 	outcome  *fsmpb.Outcome
 	// ask is the request of a checkout or a claim, in the pool that answered.
@@ -77,7 +81,7 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 		return
 	}
 	body, _ := fsm.DecodeBody(c.Body)
-	x := &mixedStep{mixedRun: m, was: was, now: m.State.View(), body: body, outcome: o}
+	x := &mixedStep{mixedRun: m, was: was, now: m.State.View(), command: c, body: body, outcome: o}
 	if ask := seats.AskOf(body, o); body.GetCheckout() != nil {
 		x.ask = store.Clone(ask)
 		x.ask.Proof, x.ask.Ip, x.ask.Logins, x.ask.Count = c.Proof, c.Ip, true, max(ask.Count, 1)
@@ -435,11 +439,9 @@ func (x *mixedStep) couldUse(t *seats.Ticket, p *seats.Pool, id string) bool {
 		its := x.was.PoolByID(in)
 		if its.ID == p.ID {
 			// It may wait for the pool's size.
-			_, short := x.was.FitSeats(
-				its,
-				x.was.ClaimantOf(its, t.Ask, x.was.ReservationFor(its, its.Product(t.Ask.Product), t.Ask)),
-			)
-			if short == nil || short.Code != refusals.QuantityReached || len(p.MoreContracts) == 0 {
+			conditions, _ := x.was.Explain(t.AskIn(its), "", x.was.Now.WallMs)
+			lacks := conditions[len(conditions)-2].Refusal.GetCode()
+			if lacks != string(refusals.QuantityReached) || len(p.MoreContracts) == 0 {
 				return true
 			}
 		}
@@ -507,7 +509,7 @@ func (x *mixedStep) passing() string {
 
 // granted reports whether a request would get a lease now.
 func (x *mixedStep) granted(ask *fsmpb.Checkout) bool {
-	return (&seats.Request{Tables: &x.now.Fork().Tables, Ask: ask}).Decide(seats.PhaseCheckout) == nil
+	return x.now.Decide(seats.Request{Ask: ask}).Refusal() == nil
 }
 
 func (x *mixedStep) waiting() string {
@@ -579,19 +581,80 @@ func (x *mixedStep) sharers() string {
 }
 
 func (x *mixedStep) free() string {
+	tables := &x.now.Tables
+	if x.now.StandbyCount() > 0 {
+		tables = &x.now.AfterRecall().Tables
+	}
 	for _, p := range x.now.Pools("", "", 10) {
 		for i, product := range p.Products {
-			ask := &fsmpb.Checkout{Pool: p.Name, Product: product.Name, User: "eve", Client: "h9", Count: p.Free[i].Seats}
-			if ask.Count == 0 || len(p.Limits) > 0 {
-				continue
+			// Nothing in the pools names Eve, but limits for each person and host count her too.
+			denial := func(count uint64) *fsmpb.Refusal {
+				ask := &fsmpb.Checkout{Pool: p.Name, Product: product.Name, Count: count}
+				ask.User, ask.Client = "eve@z.example", "h9"
+				return tables.Decide(seats.Request{Ask: ask}).Refusal()
 			}
-			request := &seats.Request{Tables: &x.now.AfterRecall().Tables, Ask: ask}
-			if refusal := request.Decide(seats.PhaseCheckout); seats.LacksSeats(refusal) {
-				return fmt.Sprintf("%d of %s in %s: %v", ask.Count, product.Name, p.Name, refusal)
+			n := p.Free[i].Seats
+			if denial(n+1) == nil {
+				return fmt.Sprintf("%d of %s are free in %s, and more are granted", n, product.Name, p.Name)
+			}
+			if refusal := denial(max(n, 1)); n > 0 && len(p.Limits) == 0 && seats.LacksSeats(refusal) {
+				return fmt.Sprintf("%d of %s in %s: %v", n, product.Name, p.Name, refusal)
 			}
 		}
 	}
 	return ""
+}
+
+// predictions compares a checkout with what the state before it would have explained, and with its dry run. Both count
+// standby seats as free, so the checkout must have had none in its way.
+func (x *mixedStep) predictions() string {
+	if x.body.GetCheckout() == nil || len(x.was.At(x.now.Now.WallMs).RecallableStandby()) > 0 ||
+		len(x.was.RecallableStandby()) > 0 {
+		return ""
+	}
+	dry, err := x.was.DryRun(x.command, x.Now.UnixMilli())
+	if err != nil {
+		return err.Error()
+	}
+	dry.Index, dry.Term = x.outcome.Index, x.outcome.Term
+	if !proto.Equal(dry, x.outcome) {
+		return fmt.Sprint("the dry run came to ", dry)
+	}
+	explained := x.explainedDenial()
+	actual := x.outcome.Refusal
+	switch code := refusals.Code(actual.GetCode()); {
+	case x.outcome.GetTicket() != nil, code == refusals.QueueFull, code == refusals.UserQueueFull:
+		if seats.LacksSeats(explained) {
+			return ""
+		}
+	case explained.GetCode() == actual.GetCode():
+		// A checkout adds hints after the facts.
+		facts := actual.GetFacts()[:min(len(actual.GetFacts()), len(explained.GetFacts()))]
+		if slices.EqualFunc(facts, explained.GetFacts(), func(a, b *fsmpb.Fact) bool { return proto.Equal(a, b) }) {
+			return ""
+		}
+	}
+	return fmt.Sprint("the explanation came to ", explained)
+}
+
+// explainedDenial returns the first failed condition in the explanation of the checkout, or nil.
+func (x *mixedStep) explainedDenial() *fsmpb.Refusal {
+	ask := store.Clone(x.body.GetCheckout())
+	ask.Ip, ask.Proof, ask.SignIn = x.command.Ip, x.command.Proof, x.command.ActorName
+	var conditions []seats.Condition
+	if ask.Choice == nil {
+		conditions, _ = x.was.Explain(ask, x.command.Actor, x.Now.UnixMilli())
+	} else if answers, refusal := x.was.ExplainChoice(ask, x.command.Actor, x.Now.UnixMilli()); refusal != nil {
+		return refusal
+	} else {
+		conditions = answers[slices.IndexFunc(answers, func(a seats.PoolAnswer) bool { return a.Chosen })].Conditions
+	}
+	for _, c := range conditions {
+		if c.Refusal != nil {
+			return c.Refusal
+		}
+	}
+	return nil
 }
 
 func (x *mixedStep) people() string {

@@ -121,7 +121,9 @@ func (x *mixedStep) mirrors() string {
 
 var watchedSettings = seatmix.Without("standby", "follow", "purchases", "stricter seat", "idle", "size", "borrowing")
 
-func playWatched(t *rapid.T, met map[[2]string]bool) { newMixedRun(t, met, rules.Newest).playWatched(t) }
+func playWatched(t *rapid.T, met map[[2]string]bool) {
+	newMixedRun(t, met, rules.Newest).playWatched(t)
+}
 
 func (m *mixedRun) playWatched(t *rapid.T) {
 	m.lines = map[string][]*fsmpb.ObservedLine{}

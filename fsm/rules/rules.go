@@ -361,3 +361,15 @@ const ReturnsCoverExtendedBorrows Change = Revision8
 // OutcomesNameRisks records in the outcome of an operator's command which seats it frees while their programs may still
 // be running (S5).
 const OutcomesNameRisks Change = Revision8
+
+// These changes make all requests for seats get their answer in the same way.
+const (
+	// LeasesMakeRoom takes seats from the least capable contract first, and moves running leases to other contracts if
+	// that makes room for a request (U4).
+	LeasesMakeRoom Change = Revision8
+	// TicketsKeepRoomAtAnyCost keeps a later request from taking the room that a ticket needs in a limit, even if only
+	// the cost of the contract that it would get makes it too large (W3).
+	TicketsKeepRoomAtAnyCost Change = Revision8
+	// AllDenialsCountUnits states the denial of a project's conversion in units too (U2).
+	AllDenialsCountUnits Change = Revision8
+)

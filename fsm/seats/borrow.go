@@ -14,46 +14,29 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A borrow is a lease for offline use, which lasts for days and needs no renewal. Nobody can take it back, so it must
-// end before its contract is known to have no room for it (rule K10). For example, if a contract shrinks from 10 seats
-// to 5 on 1 June, only 5 borrowed seats may last beyond that date.
-//
-// A line is what a contract grants of one product. If a seat of cad costs 5 credits, 2 seats take 2 from the line cad,
-// and 10 units from the line credits. A lease's Charge says what its seats cost, and which contracts they come from.
-// Pool.ChargedTo returns a part for each contract, with its key (Name) and an amount (N). The amount is in units if the
-// product has such a cost (here 10), and otherwise in seats. seatsIn converts it to seats.
-//
-// Today, every call of HasRule in this file returns true. The other branches only replay old log entries.
+// Nobody can take a borrow back, so it must end before its contract is known to have no room for it (rule K10). If a
+// contract shrinks from 10 seats to 5 on 1 June, only 5 borrowed seats may last beyond that date.
 
-// borrowEndsMs returns when a borrow of the request's seats would end: after the requested days, or at the earliest of
-// these limits (rules C5, K10):
-//
-//	heldUntilMs   the end of the pool or of a contract, as for any lease
-//	ProjectedEnd  the end of a contract, counting the days of a trial that has yet to begin
-//	roomUntilMs   the time at which a contract shrinks too far: 1 June for the sixth borrow
-func (r *Request) borrowEndsMs() int64 {
-	t := r.Tables
-	held := r.seats
-	ends := t.Now.WallMs + int64(r.Ask.BorrowDays)*base.DayMs
-	if r.extendsBorrow() {
-		// A user who has 10 days left and asks for 3 keeps the 10, within the limits below.
-		ends = max(ends, r.replacedLeases[0].EndsMs)
+// borrowEndsMs returns when a borrow of some seats would end: after the requested days, or else with the pool, a
+// contract or a trial that has yet to begin, or when a contract shrinks too far (rules C5, K10).
+func (t *Tables) borrowEndsMs(c *Claim, held SeatCount) int64 {
+	ends := t.requestedEndMs(c.Ask)
+	if c.extendsBorrow() {
+		ends = max(ends, c.replaced[0].EndsMs) // a user who has 10 days left and asks for 3 keeps the 10
 	}
-	ends = min(ends, t.heldUntilMs(r.pool, held.Charge))
+	ends = min(ends, t.heldUntilMs(c.pool, held.Charge))
 	if !t.HasRule(rules.BorrowsLastAsAllowed) {
 		return ends
 	}
-	for _, part := range r.pool.ChargedTo(held.Charge, held.Count) {
-		c := t.ContractNamed(part.Name)
-		_, contractEnds := c.ProjectedEnd()
-		lines := contractLinesOf(r.Ask.Product, held.Charge, part.N)
-		ends = t.roomUntilMs(c, lines, min(ends, contractEnds))
+	for _, part := range c.pool.ChargedTo(held.Charge, held.Count) {
+		contract := t.ContractNamed(part.Name)
+		_, contractEnds := contract.ProjectedEnd()
+		ends = t.roomUntilMs(contract, contractLinesOf(c.Ask.Product, held.Charge, part.N), min(ends, contractEnds))
 	}
 	return ends
 }
 
-// isLiveBorrow reports whether a lease is a borrow whose token has not expired (rule K10). Under earlier rules, a
-// borrow also ends with its pool.
+// isLiveBorrow reports whether a lease is a borrow whose token has not expired (rule K10).
 func (t *Tables) isLiveBorrow(l *Lease) bool {
 	if !l.Borrow || t.Now.WallMs >= l.EndsMs {
 		return false
@@ -82,16 +65,6 @@ func borrowKey(pool uint64, endsMs int64, id uint64) PoolKey {
 // borrowsAfter yields the borrows of a pool that end after a wall time, the earliest first.
 func (t *Tables) borrowsAfter(p *Pool, ms int64) iter.Seq[*Lease] {
 	return rowsIn(t.LeaseTable, t.borrows, borrowKey(p.ID, ms+1, 0))
-}
-
-// contractLinesOf returns what n seats or units of a charge take from each line of a contract: seats of the
-// product, and units if the product is priced in units.
-func contractLinesOf(product string, charge *fsmpb.Charge, n uint64) base.Quantities {
-	lines := base.Quantities{{Name: product, N: seatsIn(charge, n)}}
-	if units := charge.GetUnits(); units != "" {
-		return lines.Plus(base.Quantities{{Name: units, N: n}})
-	}
-	return lines
 }
 
 // borrowedAt returns how much of a contract's line will still be borrowed at a time. It counts the borrows for
@@ -158,175 +131,116 @@ func (t *Tables) borrowWithoutRoom(p *Pool, to *contracts.Contract) *Lease {
 	return nil
 }
 
-// chooseBorrowDays handles a request for MaxCheckoutDays, which means "as long as possible". It replaces ask.BorrowDays
-// by the number that gets the best answer in the pool (rule K4), and reports whether it has done so. It tries each
-// contract's limit, because the most generous contract may have no free seat.
-func (s *State) chooseBorrowDays(ask *fsmpb.Checkout, actor string) bool {
-	if ask.BorrowDays != MaxCheckoutDays || !s.HasRule(rules.BorrowsLastAsAllowed) {
-		return false
-	}
-	p, refusal := s.findPool(ask.Pool)
-	if refusal != nil {
-		return false
-	}
-	ask.BorrowDays = s.bestBorrowDays(ask, actor, s.borrowDayLimits(p, ask.Product))
-	return true
+// wantsLongestBorrow reports whether a request asks for MaxCheckoutDays, which means "as long as possible" (rule K4).
+func (t *Tables) wantsLongestBorrow(ask *fsmpb.Checkout) bool {
+	return ask.BorrowDays == MaxCheckoutDays && t.HasRule(rules.BorrowsLastAsAllowed)
 }
 
-// borrowDayLimits returns for how many days each of a pool's contracts lets a product be borrowed from the pool. The
-// list is sorted, and has no duplicates.
-func (s *State) borrowDayLimits(p *Pool, product string) []uint32 {
-	var limits []uint32
-	for _, c := range s.ContractsOfPool(p) {
-		days := p.Product(product).GetMaxCheckoutDays()
-		if terms := c.Doc.Terms[product].Borrow; terms != nil {
+// decideCheckout is Decide for a request as a program sends it.
+func (t *Tables) decideCheckout(r Request) *Decision {
+	r.Ask = t.withBestBorrowDays(r)
+	return t.Decide(r)
+}
+
+// withBestBorrowDays replaces "as long as possible" by the number of days that gets the best answer. It tries each
+// contract's limit, because the most generous contract may have no free seat.
+func (t *Tables) withBestBorrowDays(r Request) *fsmpb.Checkout {
+	if !t.wantsLongestBorrow(r.Ask) {
+		return r.Ask
+	}
+	p, refusal := t.findPool(r.Ask.Pool)
+	if refusal != nil {
+		return r.Ask
+	}
+	limits := lists.SortedSet(lists.Map(t.ContractsOfPool(p), func(c *contracts.Contract) uint32 {
+		days := p.Product(r.Ask.Product).GetMaxCheckoutDays()
+		if terms := c.Doc.Terms[r.Ask.Product].Borrow; terms != nil {
 			days = min(days, terms.Days)
 		}
-		// If borrowing is forbidden, ask for one day to get the denial that says so.
-		limits = append(limits, max(days, 1))
-	}
-	return lists.SortedSet(limits)
-}
-
-// bestBorrowDays tries the checkout with each of the sorted limits, and returns the one with the best result. It
-// overwrites ask.BorrowDays for each try.
-func (s *State) bestBorrowDays(ask *fsmpb.Checkout, actor string, limits []uint32) uint32 {
-	chosen := limits[0]
-	if len(limits) == 1 {
-		return chosen
-	}
+		return max(days, 1) // if borrowing is forbidden, one day gets the denial that says so
+	}))
+	var chosen *fsmpb.Checkout
 	best := poolRating{merit: unrated}
 	for _, days := range limits {
+		ask := store.Clone(r.Ask)
 		ask.BorrowDays = days
-		r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(actor)}
-		if rating := r.ratePool(); rating.isBetterThan(best) {
+		if len(limits) == 1 {
+			return ask
+		}
+		if rating := t.Decide(Request{Ask: ask, token: r.token}).rating(); rating.isBetterThan(best) {
 			best = rating
-			chosen = ask.BorrowDays
+			chosen = ask
 		}
 	}
 	return chosen
 }
 
-// A vendor can reduce a contract below the number of seats that are borrowed. No seat is free then, so the ordinary
-// checks would deny every extension. This file lets as many borrows be extended as the reduced contract grants.
-//
-// For example, 10 seats are borrowed when the contract is reduced to 6. The first 6 users who ask get an extension, and
-// the other borrows run out. To achieve that, only the borrows granted or extended since the reduction count against
-// the contract. If the older ones counted too, they would all block each other.
-//
-// r.reusedLease is the borrow to extend. Its charge divides its seats among contracts: each part has a contract's key
-// (Name) and an amount (N). A line is one product of a contract.
-
-// extendAfterReduction reports whether a borrow may be extended although its contract has more in use than it grants
-// (rule C4). If so, it sets the request's seats and end.
-func (r *Request) extendAfterReduction() bool {
-	t := r.Tables
-	old := r.reusedLease
-	if !t.HasRule(rules.BorrowsSurviveReductions) || !r.onlyExtends() {
-		return false
+// extensionAfterReduction places a claim on the seats that it has borrowed, although their contract has more in use
+// than it grants (rule C4). If 10 seats are borrowed when the contract is reduced to 6, the first 6 users who ask get
+// an extension. Only the borrows granted or extended since the reduction count, or they would all block each other.
+func (c *Claim) extensionAfterReduction() (_ placement, ok bool) {
+	t, old := c.tables, c.reusedLease()
+	if !t.HasRule(rules.BorrowsSurviveReductions) || !c.onlyExtends(old) {
+		return placement{}, false
 	}
 	held := old.Held
-	endsMs := max(t.Now.WallMs+int64(r.Ask.BorrowDays)*base.DayMs, old.EndsMs)
-	endsMs = min(endsMs, t.heldUntilMs(r.pool, held.Charge))
+	endsMs := min(max(t.requestedEndMs(c.Ask), old.EndsMs), t.heldUntilMs(c.pool, held.Charge))
 	overdrawn := false
-	for _, part := range r.pool.ChargedTo(held.Charge, held.Count) {
-		c := t.ContractNamed(part.Name)
-		_, contractEnds := c.ProjectedEnd()
+	for _, part := range c.pool.ChargedTo(held.Charge, held.Count) {
+		contract := t.ContractNamed(part.Name)
+		_, contractEnds := contract.ProjectedEnd()
 		endsMs = min(endsMs, contractEnds)
 		for _, line := range contractLinesOf(old.Product, held.Charge, part.N) {
-			overdrawn = overdrawn || t.lineExceedsLimit(c, line.Name)
-			endsMs = r.extensionEndsMs(c, line, endsMs)
+			allowed, limited := contract.LimitAt(line.Name, t.Now.WallMs)
+			overdrawn = overdrawn || limited && t.UseOfLine(part.Name, line.Name).Used > allowed
+			endsMs = t.extensionEndsMs(old, contract, line, endsMs)
 		}
 	}
-	if !overdrawn {
-		return false // the ordinary checks decide
-	}
-	if endsMs < old.EndsMs {
-		return false // there is no room for an extension
-	}
-	r.seats = held
-	r.endsMs = endsMs
-	return true
+	return placement{seats: held, endsMs: endsMs}, overdrawn && endsMs >= old.EndsMs
 }
 
-// lineExceedsLimit reports whether more of a contract's line is in use than the contract allows now.
-func (t *Tables) lineExceedsLimit(c *contracts.Contract, line string) bool {
-	allowed, limited := c.LimitAt(line, t.Now.WallMs)
-	return limited && t.UseOfLine(c.Key(), line).Used > allowed
-}
-
-// onlyExtends reports whether the request asks for the very seats that its machine has borrowed, on the same terms.
-func (r *Request) onlyExtends() bool {
-	t := r.Tables
-	old := r.reusedLease
-	if old == nil || !old.Borrow || old.Withdrawn() {
+// onlyExtends reports whether a claim asks for the very seats of a borrow, which may be nil, on the same terms.
+func (c *Claim) onlyExtends(old *Lease) bool {
+	if old == nil || !old.Borrow || old.Withdrawn() || c.purpose != forCheckout ||
+		c.movesBorrow || c.Ask.Count != old.Count() || c.pool.Monitoring != nil {
 		return false
 	}
-	monitored := r.pool.Monitoring != nil
-	if r.movesBorrow || r.Ask.Count != old.Count() || monitored {
-		return false
+	preventsExtension := func(x *contracts.Contract) bool {
+		return x.SharedResources != nil || x.Doc.Terms[old.Product].Cost != old.Held.Charge.GetCost()
 	}
-	preventsExtension := func(c *contracts.Contract) bool {
-		if c.SharedResources != nil {
-			return true // this is the built-in contract of shared resources, and not a vendor's
-		}
-		unitsPerSeatChanged := c.Doc.Terms[old.Product].Cost != old.Held.Charge.GetCost()
-		return unitsPerSeatChanged
-	}
-	return t.chargeAllows(r.pool, old.Held, r.Ask) &&
-		!slices.ContainsFunc(t.contractsOfCharge(r.pool, old.Held.Charge), preventsExtension)
+	return c.tables.chargeAllows(c.pool, old.Held, c.Ask) &&
+		!slices.ContainsFunc(c.tables.contractsOfCharge(c.pool, old.Held.Charge), preventsExtension)
 }
 
-// extensionEndsMs returns the latest time, up to untilMs, to which the request's borrow can be extended. Only the
-// borrows that were granted since the reduction count against the contract's line and the pool. If there is no room,
-// the result is before the borrow's present end.
-func (r *Request) extensionEndsMs(c *contracts.Contract, line base.Quantity, untilMs int64) int64 {
-	t := r.Tables
-	old := r.reusedLease
-	// ReducedAfterLease has the id of the last lease that was granted before a line was reduced. Lease ids only grow.
-	// The reduced line may be the product, or the units that its seats cost.
-	lastIDBeforeReduction := max(
-		c.ReducedAfterLease.Get(old.Product),
-		c.ReducedAfterLease.Get(old.Held.Charge.GetUnits()),
-	)
+// extensionEndsMs returns the latest time, up to untilMs, to which a borrow can be extended within its pool and one
+// line of a reduced contract. If there is no room, the result is before the borrow's present end.
+func (t *Tables) extensionEndsMs(old *Lease, c *contracts.Contract, line base.Quantity, untilMs int64) int64 {
+	reduced := c.ReducedAfterLease
+	lastIDBeforeReduction := max(reduced.Get(old.Product), reduced.Get(old.Held.Charge.GetUnits()))
 	competes := func(l *Lease) bool { return l.ID > lastIDBeforeReduction && l.ID != old.ID }
-	lastMs := old.EndsMs - 1 // the last moment of the present borrow
-	if !r.poolHasRoomForExtension(lastMs, competes) {
+	lastMs := old.EndsMs - 1
+	p, borrowed := t.PoolByID(old.PoolID), old.Held.Count
+	for l := range t.borrowsAfter(p, lastMs) {
+		if l.Product == old.Product && competes(l) {
+			borrowed += l.Held.Count
+		}
+	}
+	if borrowed > p.borrowLimit(old.Product) {
 		return 0
 	}
 	// The line must have room when the extension begins, and whenever the contract shrinks during the extension.
 	for _, ms := range append([]int64{lastMs}, c.ReductionTimes()...) {
 		allowed, limited := c.LimitAt(line.Name, ms)
-		duringExtension := lastMs <= ms && ms < untilMs
-		if limited && duringExtension && t.borrowedAt(c, line.Name, ms, competes)+line.N > allowed {
+		if limited && lastMs <= ms && ms < untilMs && t.borrowedAt(c, line.Name, ms, competes)+line.N > allowed {
 			return ms
 		}
 	}
 	return untilMs
 }
 
-// poolHasRoomForExtension reports whether the pool's limit on borrowed seats allows the request's borrow, beside the
-// competing borrows that last beyond wall time ms.
-func (r *Request) poolHasRoomForExtension(ms int64, competes func(*Lease) bool) bool {
-	old := r.reusedLease
-	borrowed := old.Held.Count
-	for l := range r.Tables.borrowsAfter(r.pool, ms) {
-		if l.Product == old.Product && competes(l) {
-			borrowed += l.Held.Count
-		}
-	}
-	return borrowed <= r.pool.borrowLimit(old.Product)
-}
-
-// A borrow is a lease for offline use, which the program proves with a signed borrow token. After an early return, a
-// copy of the token still works while somebody else has the seats. So the vendor decides whether a borrow can end
-// early, and how often (rule C8).
-//
-// A contract allows early ends always (ReturnsFree), never (ReturnsNever), or up to a limit called Moves. Returning a
-// borrow, revoking it and moving it to another host all count. With a limit of 3 seats, of which 2 are used up, Ann can
-// return a borrow of 1 seat, but not one of 2. The count is kept in the meters, the monthly usage records.
-//
-// HasRule(rules.X) is false only for replaying old log entries.
+// After an early return, a copy of the borrow's token still works while somebody else has the seats. So a contract
+// allows early ends always, never, or for a number of seats called Moves (rule C8). Returning a borrow, revoking it and
+// moving it to another host all count, in the meters.
 
 // earlyReturnMonths is the number of calendar months, including the current one, to which a contract's limit on moves
 // applies.
@@ -346,7 +260,6 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 	}
 	l, stored := s.LeaseTable.Get(token.Lease)
 	if !stored && s.isForgotten(token.Lease) {
-		// The lease was lost when a backup was restored or the cluster was recovered.
 		return s.returnForgotten(token)
 	}
 	if stored && s.HasRule(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l) {
@@ -361,7 +274,6 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 		}
 		return nil, refusal
 	}
-	// l exists here, because FindLease refuses a missing lease.
 	if refusal := s.returnRefusal(l); refusal != nil {
 		return nil, refusal
 	}
@@ -394,10 +306,7 @@ func (t *Tables) recentEarlyReturns(c *contracts.Contract, product string) (n ui
 }
 
 // returnRefusal refuses to return, revoke or move a running borrow unless the vendor's terms allow it.
-func (t *Tables) returnRefusal(l *Lease) *fsmpb.Refusal {
-	const wholePool = false
-	return t.earlyEndRefusal(l, wholePool)
-}
+func (t *Tables) returnRefusal(l *Lease) *fsmpb.Refusal { return t.earlyEndRefusal(l, false) }
 
 // earlyEndRefusal refuses to end a running borrow unless all of its contracts allow that. wholePool is true if the
 // borrow would end because its whole pool changes. Only a contract with unlimited early returns allows such a change.
@@ -416,7 +325,7 @@ func (t *Tables) earlyEndRefusal(l *Lease, wholePool bool) *fsmpb.Refusal {
 // returnTermsRefusal checks an early end against one of the borrow's contracts. charged is the amount that the borrow
 // takes from that contract, and wholePool is as in earlyEndRefusal.
 func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uint64, wholePool bool) *fsmpb.Refusal {
-	facts := []any{"lease", l.ID, "until", l.endText(), "contract", c.Key(), "product", l.Product}
+	facts := []any{"lease", l.ID, "until", timeText(l.EndsMs), "contract", c.Key(), "product", l.Product}
 	policy := c.ReturnPolicy(l.Product)
 	if policy == contracts.ReturnsFree {
 		return nil
@@ -445,9 +354,8 @@ func (t *Tables) poolEndBorrowRefusal(p *Pool, poolEndMs int64) *fsmpb.Refusal {
 	if !t.HasRule(rules.ContractsHaveTerms) || t.UseOf(p).borrowed == 0 {
 		return nil
 	}
-	const wholePool = true
 	for _, l := range t.LeasesByAge(p) {
-		if refusal := t.earlyEndRefusal(l, wholePool); refusal != nil && poolEndMs < l.EndsMs {
+		if refusal := t.earlyEndRefusal(l, true); refusal != nil && poolEndMs < l.EndsMs {
 			return refusal
 		}
 	}
@@ -461,11 +369,8 @@ func (t *Tables) poolChangeBorrowRefusal(old *Pool, next *fsmpb.Pool) *fsmpb.Ref
 		return nil
 	}
 	dropsContract := old.Contract != next.Contract && !slices.Contains(next.MoreContracts, old.Contract)
-	// A Stock divides a pool's seats among its contracts. A pool without a Stock has only one contract, so dropping
-	// that contract would end all of its borrows.
 	if dropsContract && old.Stock == nil {
-		const immediately = 0
-		return t.poolEndBorrowRefusal(old, immediately)
+		return t.poolEndBorrowRefusal(old, 0) // all borrows would end with the only contract
 	}
 	if next.ValidUntilMs != 0 && next.ValidUntilMs != old.ValidUntilMs {
 		return t.poolEndBorrowRefusal(old, next.ValidUntilMs)

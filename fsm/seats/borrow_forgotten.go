@@ -16,20 +16,21 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A borrow is a lease for offline use, which its machine proves with a signed token. The token keeps working even if a
-// restore or a recovery has lost the lease. Such a borrow is "forgotten". This file gives it a lease again when its
-// machine presents the token, so that its seats count as in use (rule K15).
+// A borrow's token keeps working even if a restore or a recovery has lost, or "forgotten", its lease. The borrow gets
+// its lease back when its machine presents the token, so that its seats count as in use (rule K15).
 //
-// For example, a backup ends at lease 100, and a laptop then borrows lease 105. A restore of that backup skips all ids
-// that may have been issued since, and records them as a lost range, which isForgotten consults. When the laptop
-// presents its token, ConfirmBorrow turns the token into a checkout request (ask), and grants lease 105 again.
-//
-// The laptop may have got lease 105 by extending lease 90, which the backup still has. Lease 105 then replaces it:
-//
-//	token, r.Ask.Replaces  describe the lost lease, 105
-//	r.reusedLease          is the earlier borrow, 90, or nil
-//
-// A borrow stays valid but "uncounted" if its seats aren't free, or if its id is in no lost range.
+// Say a backup ends at lease 100, and a laptop then borrows lease 105. A restore records all ids that may have been
+// issued since as lost. ConfirmBorrow turns the token into a checkout, and grants lease 105 again. If that was an
+// extension of lease 90, which the backup still has, it replaces lease 90. A borrow stays valid but uncounted if its
+// seats aren't free, or if its id is not among the lost ones.
+
+// lostBorrow is what a request knows of the borrow that it brings back.
+type lostBorrow struct {
+	id     uint64
+	endsMs int64
+	// logins are the borrow's other logins, if they are still known.
+	logins []string
+}
 
 // The states of a borrow whose token is presented.
 const (
@@ -49,12 +50,13 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	s.AddObservedOrigin(ask) // such as the caller's IP address
-	r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(s.Actor), forgottenBorrowID: token.Lease}
-	state := r.borrowState(token)
-	if state == borrowUncounted && r.findSeatsForForgotten(token) {
-		s.recordRequest(ask)
-		return r.grantResult(s.grant(r)), nil
+	s.AddObservedOrigin(ask)
+	state := s.borrowState(token, ask)
+	if state == borrowUncounted {
+		if d := s.decideLostBorrow(Request{Ask: ask, token: s.TokenWithLimits(s.Actor)}, token, nil); d != nil {
+			s.recordRequest(ask)
+			return d.grantResult(s.grant(d)), nil
+		}
 	}
 	return &fsmpb.Outcome_Borrow{Borrow: &fsmpb.BorrowStatus{Lease: token.Lease, State: state}}, nil
 }
@@ -131,9 +133,8 @@ func (t *Tables) daysUntil(wallMs int64) int64 {
 	return (wallMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
 }
 
-// borrowState returns the state of a token's borrow. The request must have been built from the same token.
-func (r *Request) borrowState(token *signed.Borrow) string {
-	t := r.Tables
+// borrowState returns the state of a token's borrow. ask is the checkout for that token.
+func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) string {
 	unlessEnded := func(l *Lease, state string) string {
 		if t.LeaseHasEnded(l) {
 			return borrowEnded
@@ -143,12 +144,17 @@ func (r *Request) borrowState(token *signed.Borrow) string {
 	if l, ok := t.LeaseTable.Get(token.Lease); ok && t.isLeaseOf(token, l) {
 		return unlessEnded(l, borrowCounted)
 	}
-	// An ending is a record that the borrow was returned, moved to another machine, or revoked.
-	if r.tokenHasEnding(token) || t.Now.WallMs >= token.Expiry.UnixMilli() {
+	presented := &Lease{
+		ID: token.Lease, Pool: ask.Pool, Product: ask.Product, User: ask.User, Client: ask.Client,
+		Details: &LeaseDetails{machine: ask.Machine, fingerprint: ask.Fingerprint, locked: token.Lock != nil},
+	}
+	if t.endIsRecorded(presented) || t.Now.WallMs >= token.Expiry.UnixMilli() {
 		return borrowEnded
 	}
-	if later := r.ownBorrowAfter(token.Lease); later != nil {
-		return unlessEnded(later, borrowExtended)
+	if c := t.resolvePool(Request{Ask: ask}); c.pool != nil {
+		if own := c.ownBorrow(); own != nil && own.ID > token.Lease {
+			return unlessEnded(own, borrowExtended)
+		}
 	}
 	// A missing lease has ended, unless this state can't have seen its end: the id is in a lost range, is higher than
 	// any that the state has issued, or comes from another cluster.
@@ -159,87 +165,40 @@ func (r *Request) borrowState(token *signed.Borrow) string {
 	return borrowEnded
 }
 
-// ownBorrowAfter returns the borrow that the request's machine has now, if it is newer than a lease, or else nil.
-func (r *Request) ownBorrowAfter(lease uint64) *Lease {
-	if refusal := r.resolvePool(); refusal != nil {
+// decideLostBorrow looks for seats for a forgotten borrow until its token expires. It returns nil if there are none.
+func (t *Tables) decideLostBorrow(r Request, token *signed.Borrow, logins []string) *Decision {
+	// The lease gets its old id back, so that id must be one that a restore has set aside.
+	if _, idInUse := t.LeaseTable.Get(token.Lease); idInUse || !t.isForgotten(token.Lease) {
 		return nil
 	}
-	if l := r.ownBorrow(); l != nil && l.ID > lease {
-		return l
+	r.purpose = forLostBorrow
+	r.lostBorrow = &lostBorrow{id: token.Lease, endsMs: token.Expiry.UnixMilli(), logins: logins}
+	d := t.Decide(r)
+	if d.Refusal() != nil || d.pool.Monitoring != nil || d.contract.SharedResources != nil && !d.canKeepResources() {
+		return nil
 	}
-	return nil
+	return d
 }
 
-// findSeatsForForgotten looks for seats for a forgotten borrow until its token expires, stores them in the request, and
-// reports whether it found any. The machine is using the seats anyway, so the queue and the pool's rules on who may
-// borrow don't apply. If the backup has an earlier borrow of the same machine, the request replaces that borrow.
-func (r *Request) findSeatsForForgotten(token *signed.Borrow) bool {
-	// The lease gets its old id back, so that id must be one that a restore has set aside. Any other borrow stays valid
-	// without being counted.
-	_, idInUse := r.Tables.LeaseTable.Get(token.Lease)
-	if idInUse || !r.Tables.isForgotten(token.Lease) {
-		return false
-	}
-	// These steps of an ordinary checkout fill in r.pool, r.contract and r.reusedLease, the borrow to be replaced.
-	refusal := r.firstRefusal(
-		(*Request).resolvePool,
-		(*Request).checkPoolExpiry,
-		(*Request).resolveProduct,
-		(*Request).checkModel,
-		(*Request).planBorrowReplacement,
-		(*Request).checkCount)
-	// A monitored pool only mirrors another license server, and grants no seats.
-	if refusal != nil || r.pool.Monitoring != nil {
-		return false
-	}
-	isResourcePool := r.contract.SharedResources != nil
-	if isResourcePool && !r.canKeepResources() {
-		return false
-	}
-	r.ignoreLimits = true
-	// findSeats returns a shortage, or nil on success. Passing nil ignores the claims of queued requests.
-	if r.findSeats(nil) != nil {
-		return false
-	}
-	// findSeats has set r.endsMs to the latest possible end. The token works until it expires, so an earlier end would
-	// free seats that are still in use.
-	if r.endsMs < token.Expiry.UnixMilli() {
-		return false
-	}
-	r.endsMs = token.Expiry.UnixMilli()
-	// A replaced borrow's token still works, so coverReplacedBorrow refuses a lease that would free its seats sooner.
-	return r.coverReplacedBorrow() == nil
-}
-
-// canKeepResources reports whether a forgotten borrow can have the same shared resources, such as test rigs, that its
-// machine is using. Ask.Replaces has their numbers: it describes the lost lease, whereas r.reusedLease is an earlier
-// borrow that the state still has.
-func (r *Request) canKeepResources() bool {
-	numbers := lists.SortedSet(slices.Clone(r.Ask.Replaces.GetSeatNumbers()))
+// canKeepResources reports whether a forgotten borrow can have the shared resources that its machine is using, which
+// Ask.Replaces lists. They must include those of a borrow that it replaces, whose token still works.
+func (c *Claim) canKeepResources() bool {
+	numbers := lists.SortedSet(slices.Clone(c.Ask.Replaces.GetSeatNumbers()))
 	var replacedNumbers []uint32
-	if r.reusedLease != nil {
-		replacedNumbers = r.reusedLease.ResourceNumbers()
+	if reused := c.reusedLease(); reused != nil {
+		replacedNumbers = reused.ResourceNumbers()
 	}
-	for _, n := range numbers {
-		seat := r.pool.resourceNumbered(n)
-		_, taken := r.Tables.holderOfResource(r.pool.ID, n)
-		takenByOther := taken && !slices.Contains(replacedNumbers, n)
-		if seat == nil || seat.OutOfService != nil || takenByOther {
-			return false
-		}
+	isUnavailable := func(n uint32) bool {
+		seat := c.pool.resourceNumbered(n)
+		_, taken := c.tables.holderOfResource(c.pool.ID, n)
+		return seat == nil || seat.OutOfService != nil || taken && !slices.Contains(replacedNumbers, n)
 	}
-	if uint64(len(numbers)) != r.Ask.Count {
-		return false
-	}
-	// The replaced borrow's token still works, so the forgotten borrow must include all of that borrow's resources.
 	isLeftOut := func(n uint32) bool { return !slices.Contains(numbers, n) }
-	return !slices.ContainsFunc(replacedNumbers, isLeftOut)
+	return uint64(len(numbers)) == c.Ask.Count && !slices.ContainsFunc(numbers, isUnavailable) &&
+		!slices.ContainsFunc(replacedNumbers, isLeftOut)
 }
 
-// A borrow (a lease for offline use) has a signed token, with which its machine can bring back a lease that a restore
-// has lost, or "forgotten". That must not work for a borrow that was returned or revoked, so the state keeps a record
-// of each early end: an ending (rule K15).
-//
+// A token must not bring back a borrow that was returned or revoked, so the state keeps an ending for each of those.
 // Extending a borrow replaces its lease with one that has a higher id. If Ann's lease 7 was extended as lease 9, the
 // ending of 9 must apply to the token of 7 too. So an ending can be found in two ways:
 //
@@ -256,16 +215,6 @@ func (t *Tables) endIsRecorded(l *Lease) bool {
 		return t.borrowerHasEndingSince(l, l.User) || t.borrowerHasEndingSince(l, anyLogin)
 	}
 	return hasOwnEnding || endedOn(l) || l.machineKey() != "" && endedOn(l.asInToken())
-}
-
-// tokenHasEnding is endIsRecorded for a token whose lease is not stored.
-func (r *Request) tokenHasEnding(token *signed.Borrow) bool {
-	ask := r.Ask
-	presented := &Lease{
-		ID: token.Lease, Pool: ask.Pool, Product: ask.Product, User: ask.User, Client: ask.Client,
-		Details: &LeaseDetails{machine: ask.Machine, fingerprint: ask.Fingerprint, locked: token.Lock != nil},
-	}
-	return r.Tables.endIsRecorded(presented)
 }
 
 // borrowerHasEndingSince reports whether an ending is indexed under a user for the borrow l, or for a later borrow with
@@ -312,11 +261,11 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 	if s.Now.WallMs >= token.Expiry.UnixMilli() {
 		return alreadyEndedResult(token.Lease), nil
 	}
-	r := &Request{Tables: s.Tables, Ask: s.checkoutForToken(token, nil)}
 	// If the pool is lost too, there is no contract to forbid the return.
-	if r.resolvePool() == nil && r.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
+	c := s.resolvePool(Request{Ask: s.checkoutForToken(token, nil)})
+	if c.pool != nil && c.contract.ReturnPolicy(token.Product) == contracts.ReturnsNever {
 		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
-			"until", token.Expiry.Format(time.RFC3339), "contract", r.contract.Key(), "product", token.Product)
+			"until", token.Expiry.Format(time.RFC3339), "contract", c.contract.Key(), "product", token.Product)
 	}
 	lost := &Lease{ID: token.Lease, Pool: token.Pool, Borrow: true} // it names no machine, and so covers no other token
 	if s.HasRule(rules.ReturnsCoverExtendedBorrows) {

@@ -5,7 +5,6 @@ import (
 	"iter"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -17,12 +16,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A borrow is a lease for offline use, with a signed token as its evidence. It is either locked to the fingerprint of
-// one machine, or portable. This file finds the borrows of a user or a machine.
-//
-// A user may have lost a borrow's token, or the whole machine. The next borrow then replaces the lost one,
-// so that nobody is locked out by their own borrow (rules K11, K13). The index Tables.Borrowers finds the old borrow
-// by a user and a machine key. It lists each borrow several times, once for each kind of search:
+// A borrow is locked to the machine whose fingerprint came with the request, unless it is portable and no contract
+// demands a lock (rule K12). A user may have lost its token, or the whole machine. The next borrow then replaces the
+// lost one, so that nobody is locked out by their own borrow (rules K11, K13). Tables.Borrowers lists each borrow once
+// for each kind of search:
 //
 //	user      machine key  finds
 //	ann       anyMachine   all of Ann's borrows
@@ -30,6 +27,9 @@ import (
 //	ann       lockedKey    her borrows that are locked to one machine
 //	ann       portableKey  her borrows without a lock for one client name
 //	anyLogin  lockedKey    everybody's borrows that are locked to one machine
+//
+// If a contract counts machines, all logins of a machine share its borrow. Bob's request then extends Ann's borrow, and
+// the new lease lists her among its other logins. Her token keeps working.
 
 // anyMachine stands for all machines of a user in the index of borrowers.
 const anyMachine = ""
@@ -96,32 +96,25 @@ func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
 }
 
 // borrowsOf yields a user's borrows of the request's pool and product on a machine, the oldest first.
-func (r *Request) borrowsOf(user, machine string) iter.Seq[*Lease] {
-	t := r.Tables
-	from := borrowerKey(r.pool.ID, user, r.Ask.Product, machine, 0)
+func (c *Claim) borrowsOf(user, machine string) iter.Seq[*Lease] {
+	t := c.tables
+	from := borrowerKey(c.pool.ID, user, c.Ask.Product, machine, 0)
 	// A key's group is a hash, which other borrows may share. So the product and the user are checked again below.
 	grouped := store.RowsBy(t.LeaseTable, t.Borrowers, from, func(k PoolKey) (uint64, bool) {
 		return k.ID, k.Pool == from.Pool && k.group == from.group
 	})
 	isUser := func(name string) bool {
-		return user == anyLogin || t.personIn(r.pool, name) == t.personIn(r.pool, user)
+		return user == anyLogin || t.personIn(c.pool, name) == t.personIn(c.pool, user)
 	}
 	return lists.Where(grouped, func(l *Lease) bool {
-		return t.isLiveBorrow(l) && l.Product == r.Ask.Product && slices.ContainsFunc(l.logins(), isUser)
+		return t.isLiveBorrow(l) && l.Product == c.Ask.Product && slices.ContainsFunc(l.logins(), isUser)
 	})
 }
 
 // borrowOn returns the oldest borrow of the request's user on a machine, or nil.
-func (r *Request) borrowOn(machine string) *Lease {
-	return lists.First(r.borrowsOf(r.Ask.User, machine))
+func (c *Claim) borrowOn(machine string) *Lease {
+	return lists.First(c.borrowsOf(c.Ask.User, machine))
 }
-
-// A borrow is a lease for offline use, with a signed token as its evidence. It is locked to the machine whose
-// fingerprint came with the request (rule K12). A request can ask for a portable borrow instead, which is locked only
-// if a contract demands it.
-//
-// To extend a borrow, or to move it to another machine, a request replaces it with a new one. Request.replacedLeases
-// then begins with the old borrow. A request normally identifies the old borrow by its secret handle.
 
 // checkLocking validates the fields of a request that lock a borrow, or move it from another machine.
 func checkLocking(ask *fsmpb.Checkout) error {
@@ -140,27 +133,17 @@ func (l *Lease) lockedFingerprint() string {
 	return l.Details.fingerprint
 }
 
-// isLockedToOtherMachine reports whether a borrow is locked to a different machine from the one that sent the request.
-// A copied handle must not move a borrow.
-func (r *Request) isLockedToOtherMachine(l *Lease) bool {
-	lockedTo := l.lockedFingerprint()
-	return lockedTo != "" && r.Ask.Fingerprint != "" && r.Ask.Fingerprint != lockedTo && !r.movesBorrow
-}
-
-// leaseLock returns the fingerprint that the request's lease stores, and whether the lease is locked to it. A
-// borrow stays locked when it is replaced, even by a program that doesn't support locks.
-func (r *Request) leaseLock() (fingerprint string, locked bool) {
-	if len(r.replacedLeases) > 0 && !r.movesBorrow && r.replacedLeases[0].lockedFingerprint() != "" {
-		return r.replacedLeases[0].lockedFingerprint(), true
+// leaseLock returns the fingerprint that a new borrow stores, and whether it is locked to that. A borrow stays locked
+// when it is replaced, even by a program that doesn't support locks.
+func (d *Decision) leaseLock() (fingerprint string, locked bool) {
+	if old := d.replacedBorrow(); old != nil && !d.movesBorrow && old.lockedFingerprint() != "" {
+		return old.lockedFingerprint(), true
 	}
-	if r.Ask.Fingerprint == "" {
-		return "", false
+	if d.Ask.Fingerprint == "" || !d.Ask.Portable {
+		return d.Ask.Fingerprint, d.Ask.Fingerprint != ""
 	}
-	if !r.Ask.Portable {
-		return r.Ask.Fingerprint, true
-	}
-	demandsLock := func(c *contracts.Contract) bool { return c.RequiresMachineLock(r.Ask.Product) }
-	return r.Ask.Fingerprint, slices.ContainsFunc(r.Tables.contractsOfCharge(r.pool, r.seats.Charge), demandsLock)
+	demandsLock := func(c *contracts.Contract) bool { return c.RequiresMachineLock(d.Ask.Product) }
+	return d.Ask.Fingerprint, slices.ContainsFunc(d.tables.contractsOfCharge(d.pool, d.seats.Charge), demandsLock)
 }
 
 // BorrowLock returns the content of the document that locks a borrow to its machine, or nil if the borrow is not
@@ -183,56 +166,49 @@ func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 	return lock
 }
 
-// A borrow is a lease for offline use, with a signed token as its evidence. If a user borrows again on the same
-// machine, the new borrow replaces the old one instead of taking a second seat, even if the token was lost (rules K11,
-// K13). Request.replacedLeases then begins with the old borrow.
-
-// planBorrowReplacement makes a request to borrow replace the borrow that its machine already has in the pool. If there
-// is none, the request may move the user's borrow from another machine.
-func (r *Request) planBorrowReplacement() *fsmpb.Refusal {
-	if r.Ask.BorrowDays == 0 || r.skipBorrowSearch {
+// findReplacedBorrow makes a request to borrow replace the borrow that its machine already has in the pool. If there is
+// none, the request may move the user's borrow from another machine.
+func (c *Claim) findReplacedBorrow() *fsmpb.Refusal {
+	if c.Ask.BorrowDays == 0 || c.wantsFurtherBorrow {
 		return nil
 	}
-	l := r.ownBorrow()
-	if l == nil {
-		return r.planBorrowMove()
+	if l := c.ownBorrow(); l != nil {
+		c.foundOwnBorrow = true
+		c.askFor(max(c.Ask.Count, l.Count())) // the old token may still be in use
+		return c.replace(l)
 	}
-	r.foundOwnBorrow = true
-	// The old token may still be in use, so the new borrow needs at least as many seats. Change a copy of the
-	// request, because the original may yet be tried in other pools.
-	r.Ask = store.Clone(r.Ask)
-	r.Ask.Count = max(r.Ask.Count, l.Count())
-	return r.planReplacement(l)
+	if !c.Ask.Move {
+		return nil
+	}
+	l := c.oldestBorrowOnSourceHost()
+	if l == nil && c.Ask.MoveFrom != "" {
+		return refusals.New(refusals.BorrowNotMovable, "field", "move_from", "product", c.Ask.Product)
+	}
+	if l == nil {
+		return nil // there is nothing to move, so the request is an ordinary borrow
+	}
+	if refusal := c.borrowMoveRefusal(l); refusal != nil {
+		return refusal
+	}
+	c.movesBorrow = true
+	return c.replace(l)
 }
 
 // ownBorrow returns the borrow that the request's machine already has in the pool, or nil. Each kind of borrow has its
 // own key in the index (see indexBorrow), so ownBorrow tries them all.
-func (r *Request) ownBorrow() *Lease {
-	ask := r.Ask
-	locked := r.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint))
-	portable := r.borrowOn(portableKey(ask.Client, ask.Fingerprint))
-	withdrawnWithoutFingerprint := r.borrowOn(portableKey(ask.Client, ""))
-	return cmp.Or(locked, portable, withdrawnWithoutFingerprint, r.borrowSharedByLogins())
+func (c *Claim) ownBorrow() *Lease {
+	ask := c.Ask
+	locked := c.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint))
+	portable := c.borrowOn(portableKey(ask.Client, ask.Fingerprint))
+	withdrawnWithoutFingerprint := c.borrowOn(portableKey(ask.Client, ""))
+	return cmp.Or(locked, portable, withdrawnWithoutFingerprint, c.borrowSharedByLogins())
 }
 
-// extendsBorrow reports whether the request extends its machine's borrow, whether licet has found that borrow
-// (foundOwnBorrow) or the request has named it. Such a request gets at least the time that is left, whereas other
-// replacements are denied if they ask for less.
-func (r *Request) extendsBorrow() bool {
-	replacesBorrow := len(r.replacedLeases) > 0 && r.replacedLeases[0].Borrow
-	replacesOnSameMachine := r.Ask.Fingerprint != "" && replacesBorrow && !r.movesBorrow
-	return r.foundOwnBorrow || replacesOnSameMachine
+// extendsBorrow reports whether a claim extends its machine's borrow. It then gets at least the time that is left,
+// whereas other replacements are denied if they ask for less.
+func (c *Claim) extendsBorrow() bool {
+	return c.replacedBorrow() != nil && (c.foundOwnBorrow || c.Ask.Fingerprint != "" && !c.movesBorrow)
 }
-
-// endText returns the end of a borrow in RFC 3339 format.
-func (l *Lease) endText() string { return time.UnixMilli(l.EndsMs).UTC().Format(time.RFC3339) }
-
-// A borrow is a lease for offline use, which a program proves with a signed token. A locked borrow is tied to one
-// machine. If a contract counts machines, all logins (users) of a machine share its borrow (rule K11).
-//
-// For example, ann has borrowed a seat, and bob asks for one on the same machine. His request "extends" the borrow: a
-// new lease with the user bob replaces the old one, and lists ann among its other logins. Her token keeps working, so
-// the new lease never ends before that token does.
 
 // anyLogin stands for all users of a machine in the index of borrowers.
 const anyLogin = ""
@@ -248,13 +224,13 @@ func (t *Tables) LoginsShare(pool, product string) bool {
 }
 
 // borrowSharedByLogins returns the borrow that the request's machine has for all its logins, or nil.
-func (r *Request) borrowSharedByLogins() *Lease {
-	if r.Ask.Fingerprint == "" || !r.Tables.LoginsShare(r.pool.Name, r.Ask.Product) {
+func (c *Claim) borrowSharedByLogins() *Lease {
+	if c.Ask.Fingerprint == "" || !c.tables.LoginsShare(c.pool.Name, c.Ask.Product) {
 		return nil
 	}
-	machine := lockedKey(machineOf(r.Ask), r.Ask.Fingerprint)
+	machine := lockedKey(machineOf(c.Ask), c.Ask.Fingerprint)
 	isOnMachine := func(l *Lease) bool { return l.machineKey() == machine }
-	return lists.First(lists.Where(r.borrowsOf(anyLogin, machine), isOnMachine))
+	return lists.First(lists.Where(c.borrowsOf(anyLogin, machine), isOnMachine))
 }
 
 // OtherLogins returns the other users who have a token for a borrow. The caller must not change the list.
@@ -268,26 +244,19 @@ func (l *Lease) OtherLogins() []string {
 // logins returns a new list of all users of a borrow, the earliest first.
 func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
 
-// inheritedLogins returns the other logins for the borrow that this request creates. They are the users of the borrow
-// that the request extends, apart from the requester.
-func (r *Request) inheritedLogins() (others []string) {
-	if r.restoredLogins != nil {
-		// The request brings back a borrow after a restore, with the logins that it had before (rule K15).
-		return r.restoredLogins
+// inheritedLogins returns the other logins of a new borrow: the users of the one that it extends, apart from the
+// requester.
+func (c *Claim) inheritedLogins() (others []string) {
+	if c.lostBorrow != nil && c.lostBorrow.logins != nil {
+		return c.lostBorrow.logins
 	}
-	t := r.Tables
-	if len(r.replacedLeases) == 0 || r.movesBorrow {
-		return nil // the borrow is new, or comes from another machine
-	}
-	extended := r.replacedLeases[0]
-	isLocked := extended.lockedFingerprint() != ""
-	if !isLocked || !t.LoginsShare(r.pool.Name, r.Ask.Product) {
+	t, extended := c.tables, c.replacedBorrow()
+	if extended == nil || c.movesBorrow || extended.lockedFingerprint() == "" ||
+		!t.LoginsShare(c.pool.Name, c.Ask.Product) {
 		return nil
 	}
-	// One person can appear under a login name and under an e-mail address.
-	isRequester := func(name string) bool { return t.personIn(r.pool, name) == t.personIn(r.pool, r.Ask.User) }
 	for _, name := range extended.logins() {
-		if len(others) < maxOtherLogins && !isRequester(name) {
+		if len(others) < maxOtherLogins && t.personIn(c.pool, name) != t.personIn(c.pool, c.Ask.User) {
 			others = append(others, name)
 		}
 	}
@@ -304,53 +273,31 @@ func (s *State) DropLogin(lease uint64, name string) {
 	s.ReplaceLease(l, next)
 }
 
-// A borrow is a lease for offline use on one machine. A user whose machine is lost or broken moves the borrow to
-// another machine in one step (rule K13). The move is part of a checkout, which is Request.Ask.
-
-// planBorrowMove makes the request replace the user's borrow on another machine, if it asks for a move.
-func (r *Request) planBorrowMove() *fsmpb.Refusal {
-	if !r.Ask.Move {
-		return nil
-	}
-	l := r.oldestBorrowOnSourceHost()
-	if l == nil && r.Ask.MoveFrom != "" {
-		return refusals.New(refusals.BorrowNotMovable, "field", "move_from", "product", r.Ask.Product)
-	}
-	if l == nil {
-		return nil // there is nothing to move, so the request is an ordinary borrow
-	}
-	if refusal := r.borrowMoveRefusal(l); refusal != nil {
-		return refusal
-	}
-	r.movesBorrow = true
-	return r.planReplacement(l)
-}
-
 // borrowMoveRefusal returns why the caller can't move a borrow, or nil. A move counts as an early return of the old
 // borrow, so the contract must allow one.
-func (r *Request) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
-	if refusal := r.Tables.returnRefusal(l); refusal != nil {
+func (c *Claim) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
+	if refusal := c.tables.returnRefusal(l); refusal != nil {
 		refusal.Code = string(refusals.BorrowNotMovable)
 		return refusal
 	}
 	// With a shared API token, Bob could claim to be Ann and take her borrow away. A contract that sets a number of
 	// moves expressly allows them, and that number bounds the harm. Nothing bounds it if early returns are unlimited
 	// (ReturnsFree), so the caller then needs the right to revoke the old borrow (rule K13).
-	if !r.Ask.MayRevoke && r.Tables.returnPolicyOf(l) == contracts.ReturnsFree {
-		return refusals.New(refusals.BorrowNotMovable, "lease", l.ID, "until", l.endText(), "user", r.Ask.User)
+	if !c.Ask.MayRevoke && c.tables.returnPolicyOf(l) == contracts.ReturnsFree {
+		return refusals.New(refusals.BorrowNotMovable, "lease", l.ID, "until", timeText(l.EndsMs), "user", c.Ask.User)
 	}
 	return nil
 }
 
 // oldestBorrowOnSourceHost returns the user's oldest borrow on the host MoveFrom, or on any host if MoveFrom is empty.
 // It prefers an exact match. Otherwise, pc1 and pc1.acme.example match each other, but two different domains don't.
-func (r *Request) oldestBorrowOnSourceHost() *Lease {
-	from := plain.Lower(r.Ask.MoveFrom)
+func (c *Claim) oldestBorrowOnSourceHost() *Lease {
+	from := plain.Lower(c.Ask.MoveFrom)
 	if from == "" {
-		return r.borrowOn(anyMachine)
+		return c.borrowOn(anyMachine)
 	}
 	var similar *Lease
-	for l := range r.borrowsOf(r.Ask.User, hostKey(from)) {
+	for l := range c.borrowsOf(c.Ask.User, hostKey(from)) {
 		host := strings.TrimSuffix(l.hostName(), ".") // a fully qualified name may end with a dot
 		if host == from {
 			return l
@@ -368,23 +315,17 @@ func (r *Request) oldestBorrowOnSourceHost() *Lease {
 func hostKey(machine string) string { return "host " + ShortHostName(machine) }
 
 // mentionOwnBorrow helps Ann if she is denied a seat on her new laptop while her old one still has a borrow. It adds
-// that borrow to the denial, and says whether she could move it.
-func (r *Request) mentionOwnBorrow(refusal *fsmpb.Refusal) {
-	// BorrowLowWater means that the remaining seats are kept for online use.
+// that borrow to the denial, and says whether she could move it. Only a fingerprint tells the machines apart.
+func (c *Claim) mentionOwnBorrow(refusal *fsmpb.Refusal) {
 	scarce := LacksSeats(refusal) || refusals.Code(refusal.Code) == refusals.BorrowLowWater
-	// The hint is meant for a borrow on another machine. A fingerprint tells machines apart, and a request to borrow
-	// has already put its own machine's borrow, if there is one, into replacedLeases.
-	identifiesMachine := r.Ask.Fingerprint != ""
-	if !scarce || !identifiesMachine || r.replacedLeases != nil {
+	if !scarce || c.Ask.Fingerprint == "" || c.replaced != nil {
 		return
 	}
-	if l := r.borrowOn(anyMachine); l != nil {
-		facts := []any{"own_lease", l.ID, "own_until", l.endText()}
-		if r.borrowMoveRefusal(l) == nil {
-			facts = append(facts, "movable", l.ID)
+	if l := c.borrowOn(anyMachine); l != nil {
+		addFacts(refusal, "own_lease", l.ID, "own_until", timeText(l.EndsMs))
+		if c.borrowMoveRefusal(l) == nil {
+			addFacts(refusal, "movable", l.ID)
 		}
-		// refusals.New serves only to convert the names and values into facts.
-		refusal.Facts = append(refusal.Facts, refusals.New("", facts...).Facts...)
 	}
 }
 
@@ -394,18 +335,19 @@ const maxListedMachines = 10
 // MovableBorrows returns up to maxListedMachines borrows that a checkout could move, from all pools that it may use.
 func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []*Lease) {
 	pools := []string{ask.Pool}
-	if ask.Choice != nil { // the checkout lets the cluster choose the pool
+	if ask.Choice != nil {
 		pools = t.CandidatePoolNames(ask)
 	}
-	r := &Request{Tables: t, Ask: store.Clone(ask)}
-	r.Ask.MayRevoke = mayRevoke
+	ask = store.Clone(ask)
+	ask.MayRevoke = mayRevoke
 	for _, pool := range pools {
-		r.Ask.Pool = pool
-		if r.resolvePool() != nil {
+		ask.Pool = pool
+		c := t.resolvePool(Request{Ask: ask})
+		if c.pool == nil {
 			continue
 		}
-		for _, l := range lists.UpTo(maxListedMachines, r.borrowsOf(plain.Lower(ask.User), anyMachine)) {
-			if len(movable) < maxListedMachines && r.borrowMoveRefusal(l) == nil {
+		for _, l := range lists.UpTo(maxListedMachines, c.borrowsOf(plain.Lower(ask.User), anyMachine)) {
+			if len(movable) < maxListedMachines && c.borrowMoveRefusal(l) == nil {
 				movable = append(movable, l)
 			}
 		}

@@ -61,15 +61,15 @@ func (t *Tables) sharedWith(p *Pool, l *Lease) []uint64 {
 // count the programs that use the borrow offline, so the contract must allow any number.
 func (t *Tables) mayJoinBorrow(p *Pool, borrow *Lease, ask *fsmpb.Checkout) bool {
 	// The pool's limits count the seat only for the borrow's user and host.
-	counted := len(p.Limits) == 0 || !(&Request{Tables: t, Ask: ask}).isForOtherHolder(borrow)
+	counted := len(p.Limits) == 0 || !t.isForOtherHolder(borrow, ask)
 	return counted && t.sharingOf(p, ask.Product).sessionsPerSeat == 0 && !t.LeaseHasEnded(borrow) &&
-		(len(p.MoreContracts) == 0 || t.chargeAllows(p, borrow.Held, ask))
+		t.chargeAllows(p, borrow.Held, ask)
 }
 
 // mayShareWith reports whether the other sessions on the seats of l, which the request replaces, may share the borrow
 // that the request asks for.
-func (r *Request) mayShareWith(l *Lease, holding *Holding) bool {
-	if r.Ask.BorrowDays == 0 || l.PoolID != r.pool.ID || r.movesBorrow || r.Ask.Count < holding.seatsPerSession {
+func (c *Claim) mayShareWith(l *Lease, holding *Holding) bool {
+	if c.Ask.BorrowDays == 0 || l.PoolID != c.pool.ID || c.movesBorrow || c.Ask.Count < holding.seatsPerSession {
 		return false
 	}
 	if l.Borrow {
@@ -78,28 +78,28 @@ func (r *Request) mayShareWith(l *Lease, holding *Holding) bool {
 	if holding.Number > 0 {
 		return false // the sessions need several seats
 	}
-	anyNumber := r.Tables.sharingOf(r.pool, l.Product).sessionsPerSeat == 0
-	if anyNumber && len(r.pool.Limits) == 0 {
+	anyNumber := c.tables.sharingOf(c.pool, l.Product).sessionsPerSeat == 0
+	if anyNumber && len(c.pool.Limits) == 0 {
 		return true
 	}
-	sessions := r.Tables.sessionsOf(holding.Key(), maxBorrowSharers+1)
-	return len(sessions) <= maxBorrowSharers && !slices.ContainsFunc(sessions, r.isForOtherHolder)
+	sessions := c.tables.sessionsOf(holding.Key(), maxBorrowSharers+1)
+	return len(sessions) <= maxBorrowSharers && !slices.ContainsFunc(sessions, c.isForOtherHolder)
 }
 
 // checkSharers denies a borrow whose seats come from a contract that would not grant the sessions that are to share it.
-func (r *Request) checkSharers() *fsmpb.Refusal {
-	if r.sharers == nil || r.Tables.chargeAllowsSessions(r.pool, r.seats, holdingOccupant(r.sharers)) {
+func (d *Decision) checkSharers() *fsmpb.Refusal {
+	if d.sharers == nil || d.tables.chargeAllowsSessions(d.pool, d.seats, holdingOccupant(d.sharers)) {
 		return nil
 	}
-	return notReplacedRefusal(r.reusedLease.ID, "the borrowed seat would not cover the other programs that share it")
+	return notReplacedRefusal(d.givesBack.ID, "the borrowed seat would not cover the other programs that share it")
 }
 
-// grantSharedBorrow creates a borrow that takes its seats from the holding of r.sharers.
-func (s *State) grantSharedBorrow(r *Request) *Lease {
-	key := r.sharers.Key()
-	s.endReplacedLeases(r) // if that ends a borrow, the holding gets seats again
-	s.setSeatsOfHolding(r.pool, s.Holding(key), SeatCount{})
-	borrow := s.createLease(r, r.seats)
+// grantSharedBorrow creates a borrow that takes its seats from the holding d.sharers.
+func (s *State) grantSharedBorrow(d *Decision) *Lease {
+	key := d.sharers.Key()
+	s.endReplacedLeases(d.Claim) // if that ends a borrow, the holding gets seats again
+	s.setSeatsOfHolding(d.pool, s.Holding(key), SeatCount{})
+	borrow := s.createLease(d)
 	next := store.Edit(s.Holding(key))
 	next.Borrow = borrow.ID
 	s.setHolding(next)
@@ -120,22 +120,4 @@ func (s *State) setSeatsOfHolding(p *Pool, holding *Holding, held SeatCount) {
 	s.changeUse(p, holding.Product, change)
 	s.setHeldAtNewCost(occ, held, change.used)
 	s.markInvitationsStale(p, nil)
-}
-
-// first returns n of the seats.
-func (x SeatCount) first(n uint64) SeatCount {
-	x.Count = n * max(x.Charge.GetCost(), 1)
-	x.reserved = min(x.reserved, x.Count)
-	if x.Charge == nil {
-		return x
-	}
-	parts := x.Charge.Contracts
-	x.Charge = store.Clone(x.Charge)
-	x.Charge.Contracts = nil
-	for left := x.Count; left > 0; parts = parts[1:] {
-		part := &fsmpb.Quantity{Name: parts[0].Name, N: min(left, parts[0].N)}
-		x.Charge.Contracts = append(x.Charge.Contracts, part)
-		left -= part.N
-	}
-	return x
 }

@@ -42,17 +42,17 @@ const (
 )
 
 // recordGrant records a new lease. It leaves out the names, which are in the command's result.
-func (s *State) recordGrant(r *Request, l *Lease) {
+func (s *State) recordGrant(claim *Claim, l *Lease) {
 	if s.Recorder.Outcome == nil {
 		return
 	}
 	c := s.Recorder.add()
 	c.Event = LeaseBegan
 	c.Seats = l.useDelta().used
-	c.Ticket = r.TicketID
+	c.Ticket = claim.ticketID()
 	// If Ann's sessions share a seat, it belongs to a holding (the occupant), and her leases have 0 seats each. Record
 	// the seat once, with the lease that creates the holding.
-	opensSharedSeat := r.holdingRef.key != "" && r.joinedHolding == nil
+	opensSharedSeat := claim.holdingRef.key != "" && claim.joins == nil
 	if opensSharedSeat {
 		c.Seats = s.occupantOf(l).useDelta().used
 	}
@@ -115,7 +115,7 @@ func (s *State) recordTicketMove(ticket *Ticket) {
 
 // recordConversion records that an open project changes its license (its token), for example from a product for one
 // user to a product for a team. One change frees the old token, and another takes the new one.
-func (s *State) recordConversion(r *Request, from *Holding) {
+func (s *State) recordConversion(d *Decision, from *Holding) {
 	if s.Recorder.Outcome == nil {
 		return
 	}
@@ -123,16 +123,16 @@ func (s *State) recordConversion(r *Request, from *Holding) {
 		c := s.Recorder.add()
 		*c = fsmpb.SeatChange{
 			Event: ProjectConverted, Seats: taken,
-			Pool: r.pool.Name, Product: product, User: r.Ask.User, Client: r.Ask.Client, Project: r.Ask.Project,
+			Pool: d.pool.Name, Product: product, User: d.Ask.User, Client: d.Ask.Client, Project: d.Ask.Project,
 		}
 	}
 	if s.HasRule(rules.ConversionsTellUnits) {
 		record(from.Product, from.Held.freedDelta().used)
-		record(r.product.Name, r.seats.takenDelta().used)
+		record(d.product.Name, d.seats.takenDelta().used)
 	} else {
 		// Earlier rules record one token each, even if a token costs several units.
 		record(from.Product, -1)
-		record(r.product.Name, 1)
+		record(d.product.Name, 1)
 	}
 }
 

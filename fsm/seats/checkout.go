@@ -4,28 +4,15 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
-
-// Ann asks for a seat of cad. If she may have one and it is free, she gets a lease. If none is free and she is willing
-// to wait (ask.Queue), she gets a ticket in the pool's queue. Otherwise she gets a denial (Refusal). She needs no free
-// seat if she joins a holding: a seat that several leases share, such as those of one project.
-//
-// Reports are made from audit entries. Three methods copy the request into the entry, where the command isn't enough:
-//
-//	recordRequest      if licet has changed the request
-//	recordLongRequest  if the command is too long to be stored
-//	recordOrigin       if the pool's access rules depend on the origin: the caller's IP address and groups
 
 // Checkout decides a request for seats. The result is a lease, a ticket or a denial.
 func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
@@ -39,98 +26,90 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 		s.checkoutInAnyPool(o, ask)
 		return
 	}
-	s.checkoutInNamedPool(o, ask)
-}
-
-// checkoutInNamedPool decides a normalised request that names its pool.
-func (s *State) checkoutInNamedPool(o *fsmpb.Outcome, ask *fsmpb.Checkout) {
-	s.resolveAndRecordDays(ask)
-	r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(s.Actor)}
-	// r.Ask and ask are the same object, unless Decide makes an adjusted copy. It does so only for a request that takes
-	// over a borrow, or seats that another license server still counts for it.
-	refusal := r.Decide(PhaseCheckout)
-	s.recordOrigin(r.pool, ask)
-	// The next three variables only serve to replay old log entries, in which a repeated request reused the user's
-	// ticket. Today they are nil, false and false, which leaves three cases: a lease, a new ticket or a denial.
-	existing := s.existingTicket(ask)
-	alreadyWaits := ask.Queue && s.ticketAlive(existing)
-	mustClaimOffer := alreadyWaits && r.joinedHolding == nil
+	d := s.decideCheckout(Request{Ask: ask, token: s.TokenWithLimits(s.Actor)})
+	// Reports would count a denial of "as long as possible" as ten years of demand. But they find a replaced lease only
+	// in the original command.
+	if s.wantsLongestBorrow(ask) && d.pool != nil {
+		ask.BorrowDays = d.Ask.BorrowDays
+		if ask.Replaces == nil {
+			s.recordRequest(ask)
+		}
+	}
+	s.recordOrigin(d.pool, ask)
 	switch {
-	case refusal == nil && !mustClaimOffer:
-		s.answerWithLease(o, r, ask, existing)
-	case alreadyWaits:
-		o.Result = s.answerWithExistingTicket(existing, ask)
-	case r.mayWait(refusal):
-		r.expiredTicket = existing // if there is one, it has expired, and the new ticket replaces it
-		s.answerWithTicket(o, r, ask, refusal)
+	case s.answerWithOwnTicket(o, d, ask):
+	case d.Refusal() == nil:
+		s.answerWithLease(o, d, ask)
+	case d.mayWait():
+		s.answerWithTicket(o, d, ask, nil)
 	default:
-		s.answerWithDenial(o, r, ask, refusal)
+		s.answerWithDenial(o, d, ask, d.Refusal())
 	}
 }
 
-// answerWithLease grants a checkout. existing is the result of existingTicket, and so is nil today.
-func (s *State) answerWithLease(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkout, existing *Ticket) {
-	const granted = true
-	s.recordLongRequest(ask, granted)
-	o.Result = r.grantResult(s.grant(r))
-	if r.joinedHolding != nil && existing != nil && existing.Ask.Project == ask.Project {
-		// The user was waiting for a seat for this project, and now shares the seat that the project has.
-		s.DropTicket(r.pool, existing, causeClaimed)
-	}
+func (s *State) answerWithLease(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checkout) {
+	s.recordLongRequest(ask, true)
+	o.Result = d.grantResult(s.grant(d))
 }
 
-// answerWithTicket queues a checkout that lacks seats, or denies it if the queue doesn't accept it.
-func (s *State) answerWithTicket(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkout, shortage *fsmpb.Refusal) {
-	// Only a new lease can replace an old one. A user who has to wait keeps the lease that they wanted to replace.
-	ask.Replaces = nil
+// answerWithTicket queues a checkout that lacks seats, or denies it if the queue doesn't accept it. The ticket takes
+// the place of expired, which is normally nil.
+func (s *State) answerWithTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checkout, expired *Ticket) {
+	ask.Replaces = nil // a user who has to wait keeps the lease that they wanted to replace
 	if s.HasRule(rules.TicketsSayWhy) {
-		s.Recorder.queueReason = shortage.Code
+		s.Recorder.queueReason = d.Refusal().Code
 	}
-	var refusal *fsmpb.Refusal
-	o.Result, refusal = s.enqueue(r)
-	if refusal != nil {
-		s.answerWithDenial(o, r, ask, refusal)
+	if refusal := d.queueRefusal(expired); refusal != nil {
+		s.answerWithDenial(o, d, ask, refusal)
 		return
 	}
-	// If the user was denied this product earlier, the list of denials now shows that they are waiting for it.
-	s.markDenialsQueued(r.pool, ask.Product, ask.User)
+	o.Result = s.enqueue(d.Claim, expired)
+	s.markDenialsQueued(d.pool, ask.Product, ask.User)
 }
 
-// answerWithDenial denies a checkout, and counts the denial.
-func (s *State) answerWithDenial(o *fsmpb.Outcome, r *Request, ask *fsmpb.Checkout, refusal *fsmpb.Refusal) {
-	const notGranted = false
-	s.recordLongRequest(ask, notGranted)
-	r.mentionOwnBorrow(refusal)
+func (s *State) answerWithDenial(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checkout, refusal *fsmpb.Refusal) {
+	s.recordLongRequest(ask, false)
+	d.mentionOwnBorrow(refusal)
 	o.Refusal = refusal
-	s.noteDenial(r.pool, ask, refusal, s.Now.WallMs)
+	s.noteDenial(d.pool, ask, refusal, s.Now.WallMs)
 }
 
-// mayWait reports whether a denied request asks for a ticket, and lacks only seats (rule Q1).
-func (r *Request) mayWait(refusal *fsmpb.Refusal) bool {
-	return LacksSeats(refusal) && r.Ask.Queue && r.Ask.BorrowDays == 0
-}
-
-// resolveAndRecordDays handles a request to borrow for as long as possible, which asks for MaxCheckoutDays (ten years).
-// It lowers ask.BorrowDays to what is allowed, and records the changed request. Otherwise reports would count a
-// denial as ten years of demand.
-func (s *State) resolveAndRecordDays(ask *fsmpb.Checkout) {
-	daysChosen := s.chooseBorrowDays(ask, s.Actor)
-	// A request that replaces a lease is not recorded, because reports find the replaced lease only in the
-	// original command.
-	if daysChosen && ask.Replaces == nil {
-		s.recordRequest(ask)
+// grant commits a decision without obstacles: it ends the leases that the claim gives up, and creates the new one.
+func (s *State) grant(d *Decision) (l *Lease) {
+	switch {
+	case d.sharers != nil:
+		return s.grantSharedBorrow(d)
+	case d.replaced != nil && d.givesBack != nil:
+		s.endReplacedLeases(d.Claim)
+		l = s.createLease(d)
+	case d.replaced != nil:
+		// The new lease may join the holding of the replaced one, so that holding must still be open.
+		l = s.createLease(d)
+		s.endReplacedLeases(d.Claim)
+	case d.givesBack != nil && d.joins == nil:
+		s.EndLease(d.givesBack, causeLingerEnded, ByHolder)
+		l = s.createLease(d)
+		s.WakePool(d.pool)
+	default:
+		l = s.createLease(d)
 	}
+	return l
 }
 
-// existingTicket returns the user's existing ticket for a request, or nil. Only revision 0 of the rules reuses tickets,
-// and it remains so that old log entries keep their outcomes. Later revisions give each request its own ticket (rule
-// Q5).
-func (s *State) existingTicket(ask *fsmpb.Checkout) *Ticket {
-	mayHaveTicket := ask.Queue || ask.Project != ""
-	if s.Meta.Rules > 0 || !mayHaveTicket {
-		return nil
+// createLease creates a lease on a decision's seats, or in its holding.
+func (s *State) createLease(d *Decision) *Lease {
+	s.makeMoves(d.moves)
+	if d.holdingRef.key != "" && d.joins == nil {
+		d.Claim = s.placeSession(d.Claim, d.seats)
 	}
-	return s.firstTicketFor(ask)
+	if d.holdingRef.key != "" {
+		return s.addSession(d)
+	}
+	l := s.addLease(d, d.seats)
+	if len(d.pool.Limits) > 0 && d.Ticket == nil {
+		s.WakePool(d.pool) // the tickets of a user who is now at their limit no longer hold up others (rule W3)
+	}
+	return l
 }
 
 // Condition is the result of checking one condition of a checkout (rule K7).
@@ -142,8 +121,8 @@ type Condition struct {
 	Refusal *fsmpb.Refusal
 }
 
-// ExplainCheckout reports which conditions a checkout would pass and fail, without granting it. It changes the state,
-// so call it only on a private copy, as View.Explain does.
+// ExplainCheckout reports which conditions a checkout would pass and fail, without granting it. It sets the state's
+// clock, so call it only on a private copy, as View.Explain does.
 func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]Condition, error) {
 	ask, err := normaliseCheckout(cmd)
 	if err != nil {
@@ -153,70 +132,19 @@ func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) 
 	return s.explain(ask, actor), nil
 }
 
-// explain checks the conditions like Decide, but goes on after a failure where it can.
-func (s *State) explain(ask *fsmpb.Checkout, actor string) []Condition {
-	s.chooseBorrowDays(ask, actor)
-	r := &Request{Tables: s.Tables, Ask: ask, apiToken: s.TokenWithLimits(actor)}
-	list := make([]Condition, len(conditions))
-	checkable := true
-	for i, c := range conditions {
-		list[i] = Condition{Name: c.name, Checked: checkable}
-		if !checkable {
-			continue
+func (t *Tables) explain(ask *fsmpb.Checkout, actor string) (list []Condition) {
+	d := t.decideCheckout(Request{Ask: ask, token: t.TokenWithLimits(actor), explains: true})
+	checked := true
+	for _, c := range conditions {
+		result := Condition{Name: c.name, Checked: checked}
+		if i := slices.IndexFunc(d.obstacles, func(x obstacle) bool { return x.name == c.name }); i >= 0 {
+			result.Refusal = d.obstacles[i].refusal
+			checked = !c.blocksRest
 		}
-		r.unitsPerSeat = 0 // a check may set the units per seat, which apply only to its own denial
-		list[i].Refusal = r.restateInUnits(c.check(r))
-		if list[i].Refusal != nil && c.blocksRest {
-			checkable = false
-		}
+		list = append(list, result)
 	}
 	return list
 }
-
-// This part creates the lease for a checkout that Request.Decide has approved. Leases that share a seat are the
-// sessions of one holding. A lingering lease was checked in, but still keeps its seats for its user's next checkout.
-//
-// WakePool offers free seats to a pool's queue. It matters only under earlier revisions of the rules, because current
-// ones serve all queues at the end of the command.
-
-// grant takes the seats that Decide has found, and creates the lease.
-func (s *State) grant(r *Request) *Lease {
-	if r.replacedLeases != nil {
-		return s.grantReplacing(r)
-	}
-	takesOverLingeringLease := r.reusedLease != nil && r.joinedHolding == nil
-	if !takesOverLingeringLease {
-		return s.createLease(r, r.seats)
-	}
-	s.EndLease(r.reusedLease, causeLingerEnded, ByHolder)
-	l := s.createLease(r, r.seats)
-	// The lingering lease may have held more seats than the new one, so offer the rest to the queue.
-	s.WakePool(r.pool)
-	return l
-}
-
-// createLease creates a lease with the given seats, or connects it to its holding.
-func (s *State) createLease(r *Request, held SeatCount) *Lease {
-	if r.sharesSeats() && r.joinedHolding == nil {
-		// The request has seats, but has joined no holding yet. placeSession may choose one. It may also find that the
-		// lease can't share its seats after all, and then sharesSeats becomes false.
-		s.placeSession(r, held)
-	}
-	if r.sharesSeats() {
-		return s.addSession(r, held)
-	}
-	l := s.addLease(r, held)
-	fromQueue := r.TicketID != 0
-	if len(r.pool.Limits) > 0 && !fromQueue {
-		// The lease may bring a user or group to their limit. Their tickets then no longer hold up the tickets
-		// behind them (rule W3).
-		s.WakePool(r.pool)
-	}
-	return l
-}
-
-// sharesSeats reports whether the requested lease is to share its seats, in an existing holding or in a new one.
-func (r *Request) sharesSeats() bool { return r.holdingRef.key != "" }
 
 // HandleHashSize is the length of a checkout's Holder field, in bytes. A program proves that a lease is its own with a
 // secret, the handle. Holder is the truncated SHA-256 of that handle (rule K6).
@@ -227,7 +155,6 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	if ask == nil {
 		return nil, fmt.Errorf("checkout: the value is missing")
 	}
-	// PublicAsk copies only the fields that results may show, so copy the private ones here.
 	normal := PublicAsk(ask)
 	normal.Holder = ask.Holder
 	normal.Choice = ask.Choice
@@ -260,6 +187,19 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	return normal, nil
 }
 
+// PublicAsk copies the fields of a request that results may show. It leaves out the hash of the handle, and what only
+// the state machine needs.
+func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
+	return &fsmpb.Checkout{
+		Pool: ask.Pool, Product: ask.Product, Count: ask.Count, Seat: ask.Seat, ReleasedMs: ask.ReleasedMs,
+		User: ask.User, Client: ask.Client, Machine: ask.Machine, Groups: ask.Groups,
+		Project: ask.Project, CostCentre: ask.CostCentre, Job: ask.Job,
+		Ttl: ask.Ttl, Queue: ask.Queue, HeadStart: ask.HeadStart,
+		BorrowDays: ask.BorrowDays, Fingerprint: ask.Fingerprint, Portable: ask.Portable,
+		Move: ask.Move, MoveFrom: ask.MoveFrom, MayRevoke: ask.MayRevoke,
+	}
+}
+
 // MaxCostCentre is the length of the longest cost centre, in characters.
 const MaxCostCentre = 64
 
@@ -271,94 +211,4 @@ func checkHandleHash(holder []byte) error {
 		return fmt.Errorf("holder: it has %d bytes instead of %d", len(holder), HandleHashSize)
 	}
 	return nil
-}
-
-// A program can demand a proof that its seat comes from its vendor. The proof is a chain of signed documents
-// (ProofChain). It includes the binding, with which the vendor ties a contract to this cluster. ProofChain is nil for a
-// contract that isn't bound. This file chooses the contract whose proof goes into a response.
-//
-// Vendors rotate their keys, and sign each new key with an older one. A key "vouches for" the contracts that it has
-// signed, and for those of its successors.
-
-// ProvingContract returns the contract whose binding proves the lease, project or ticket of an
-// outcome, or "" (rule C6).
-func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
-	if ask := o.GetTicket().GetTicket().GetAsk(); ask != nil {
-		return t.provingContractOfTicket(ask.Pool)
-	}
-	lease := o.GetLease().GetLease()
-	project := o.GetProject().GetProject()
-	if lease != nil && lease.Pool == "" {
-		// The outcome of a renewal omits the lease's pool, so read the whole lease from the state.
-		status, _ := t.Lease(lease.Id)
-		lease = status.GetLease()
-	}
-	// The outcome has either a lease or a project. Its charge lists the contracts that its seats are charged to.
-	pool := cmp.Or(lease.GetPool(), project.GetPool())
-	charge := cmp.Or(lease.GetCharge(), project.GetCharge())
-	if c := t.provingContractOf(t.findContractsOfCharge(pool, charge)); c != nil {
-		return c.Key()
-	}
-	return ""
-}
-
-// provingContractOfTicket returns the contract that proves a ticket in a pool's queue, or "". A ticket grants nothing,
-// so any bound contract of the pool will do.
-func (t *Tables) provingContractOfTicket(pool string) string {
-	p, refusal := t.findPool(pool)
-	if refusal != nil {
-		return ""
-	}
-	for _, c := range t.ContractsOfPool(p) {
-		if t.ProofChain(c) != nil && !c.HasEnded(t.Now) {
-			return c.Key()
-		}
-	}
-	return ""
-}
-
-// provingContractOf chooses the contract for the proof of seats that are charged to several contracts, because a
-// response has only one proof. A contract qualifies if all the others are bound, and the key that signed it vouches for
-// them too. Without this check, one genuine seat would prove any number of seats that the vendor never sold. The
-// result is the qualifying contract that ends first, or nil.
-func (t *Tables) provingContractOf(list []*contracts.Contract) (chosen *contracts.Contract) {
-	for _, c := range list {
-		unproven := func(other *contracts.Contract) bool {
-			return other != c && (t.ProofChain(other) == nil || !t.keyVouchesFor(c.Signer, other))
-		}
-		endsFirst := chosen == nil || c.EndsMs() < chosen.EndsMs()
-		if endsFirst && !slices.ContainsFunc(list, unproven) {
-			chosen = c
-		}
-	}
-	return chosen
-}
-
-// keyVouchesFor reports whether a key has signed a contract, or key rotation records lead from it to the key that has.
-func (t *Tables) keyVouchesFor(key string, c *contracts.Contract) bool {
-	const forOlderProgram = false // older programs follow only one record of the chain
-	signedByKey := func(record string) bool { return signed.SignerOf(record) == key }
-	return c.Signer == key ||
-		slices.ContainsFunc(t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderProgram), signedByKey)
-}
-
-// provesFor reports whether a request needs a proof, and a contract can give one that the program accepts.
-func (t *Tables) provesFor(c *contracts.Contract, ask *fsmpb.Checkout) bool {
-	if !ask.Proof || t.ProofChain(c) == nil {
-		return false
-	}
-	acceptsAnyKey := len(ask.TrustedKeys) == 0
-	vouches := func(key string) bool { return t.keyVouchesFor(key, c) }
-	return acceptsAnyKey || slices.ContainsFunc(ask.TrustedKeys, vouches)
-}
-
-// knownVendorKeys returns the ids that belong to a known vendor key, without duplicates, and at most
-// base.MaxVendorKeys.
-func (t *Tables) knownVendorKeys(ids []string) (list []string) {
-	for _, id := range ids {
-		if _, known := t.VendorOfKey(id); known && len(list) < base.MaxVendorKeys {
-			lists.AddOnce(&list, strings.Clone(id))
-		}
-	}
-	return list
 }

@@ -19,9 +19,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A checkout that names no pool has a Choice, which describes the pools that the caller may use. licet tries the
-// request in each of those pools, rates the answers, and takes the best pool.
-
 // Limits for requests that name no pool (rule K8).
 const (
 	// MaxChoices is the number of pools that licet tries for one request.
@@ -33,21 +30,13 @@ const (
 // checkoutInAnyPool decides a checkout that names no pool, as if it had named the chosen one. The
 // outcome records that request, so that audit rows and reports know the pool.
 func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
-	// Until the cluster has adopted these two features, answer as older nodes do: they see an invalid pool name.
-	if !s.HasRule(rules.LicetChoosesPools) {
-		o.Refusal = refusals.BadInput(signed.CheckName("pool", ""))
-		return
-	}
-	if roles.HasWildcard(original.Choice.Pools) && !s.HasRule(rules.ScopesHaveWildcards) {
-		o.Refusal = refusals.BadInput(signed.CheckName("pools", roles.AllPools))
+	if o.Refusal = s.earlierChoiceRefusal(original.Choice); o.Refusal != nil {
 		return
 	}
 	ask, tried, refusal := s.choosePool(original, s.Actor)
 	if refusal != nil {
 		o.Refusal = refusal
-		// If the request is too long for its audit entry, the outcome must say what was asked for, and by whom.
-		const notGranted = false
-		s.recordLongRequest(original, notGranted)
+		s.recordLongRequest(original, false)
 		s.recordCustomer(o, original.Choice)
 		s.noteDenial(nil, original, refusal, s.Now.WallMs)
 		return
@@ -55,12 +44,9 @@ func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	s.Checkout(o, ask)
 	s.recordRequest(ask)
 	if o.Refusal != nil && len(tried) > 1 {
-		// Tell the user how many pools were tried. The refusal without a code serves only to build that fact.
-		poolCountFacts := refusals.New("", "pools", uint64(len(tried))).Facts
-		o.Refusal.Facts = append(o.Refusal.Facts, poolCountFacts...)
+		addFacts(o.Refusal, "pools", uint64(len(tried)))
 	}
 	if status := o.GetTicket(); status != nil {
-		// The request was queued in the chosen pool. Let it wait in the other pools too.
 		ticket, _ := s.TicketTable.Get(status.Ticket.Id)
 		o.Result = s.ticketResult(s.waitInAllPools(ticket, original.Choice))
 	}
@@ -80,10 +66,7 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 	var vendors []string // the vendors of the pools that the person can use
 	for _, p := range pools {
 		ask.Pool = p.Name
-		ask.BorrowDays = original.BorrowDays // chooseBorrowDays may have changed it for the previous pool
-		s.chooseBorrowDays(ask, actor)
-		r := &Request{Tables: s.Tables, Ask: ask, apiToken: token}
-		rating := r.ratePool()
+		rating := s.decideCheckout(Request{Ask: ask, token: token}).rating()
 		if rating.isBetterThan(best) {
 			best = rating
 		}
@@ -99,7 +82,6 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 		return nil, nil, refusals.New(refusals.ProductAmbiguous, "product", ask.Product, "vendors", names)
 	}
 	ask.Pool = best.pool.Name
-	ask.BorrowDays = original.BorrowDays
 	return ask, pools, nil
 }
 
@@ -161,7 +143,6 @@ func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64
 	list := make([]PoolAnswer, len(tried))
 	for i, p := range tried {
 		ask.Pool = p.Name
-		ask.BorrowDays = original.BorrowDays
 		list[i] = PoolAnswer{Pool: p.Name, Conditions: s.explain(ask, actor), Chosen: p.Name == chosen}
 	}
 	return list, nil
@@ -228,19 +209,18 @@ func (t *Tables) hasBoundContract(p *Pool) bool {
 // comparePools orders pools as licet tries them: by their order setting, then purchases before trials, then those
 // that have seats set aside before shared ones, then by name.
 func (t *Tables) comparePools(a, b *Pool) int {
-	const unordered = MaxOrder + 1 // pools without an order setting come last
-	order := func(p *Pool) uint32 { return cmp.Or(p.Order, unordered) }
+	order := func(p *Pool) uint32 { return cmp.Or(p.Order, MaxOrder+1) }
 	isTrial := func(p *Pool) bool { return t.Trials.Len() > 0 && t.hasOnlyTrials(p) }
 	return cmp.Or(
 		cmp.Compare(order(a), order(b)),
-		comparePoolFlags(isTrial(a), isTrial(b)),
-		comparePoolFlags(a.Shared, b.Shared),
+		compareFlags(isTrial(a), isTrial(b)),
+		compareFlags(a.Shared, b.Shared),
 		strings.Compare(a.Name, b.Name),
 	)
 }
 
-// comparePoolFlags orders false before true.
-func comparePoolFlags(a, b bool) int {
+// compareFlags orders false before true.
+func compareFlags(a, b bool) int {
 	switch {
 	case a == b:
 		return 0
@@ -269,9 +249,6 @@ func (t *Tables) indexProducts(d store.Direction, p *Pool) {
 		}
 	}
 }
-
-// If a checkout names no pool, licet tries it in each pool that the caller may use. This file rates the answers, so
-// that the request gets the best seat, or else the most helpful denial.
 
 // merit ranks what a pool would answer. licet takes the first pool with the highest merit.
 type merit int
@@ -314,21 +291,24 @@ func (a poolRating) isBetterThan(b poolRating) bool {
 	return cmp.Or(cmp.Compare(a.merit, b.merit), cmp.Compare(a.tieBreaker, b.tieBreaker)) > 0
 }
 
-// ratePool checks a request in the pool that it names, and changes nothing.
-func (r *Request) ratePool() poolRating {
-	refusal := r.Decide(PhaseCheckout)
-	rating := poolRating{pool: r.pool}
+// rating rates a decision against those of other pools.
+func (d *Decision) rating() poolRating {
+	rating := poolRating{pool: d.pool}
+	refusal := d.Refusal()
 	switch code := refusals.Code(refusal.GetCode()); {
 	case refusal == nil:
-		rating.merit = r.meritOfSeats()
-		if r.Ask.BorrowDays > 0 && r.Tables.HasRule(rules.BorrowsGetLastingSeats) {
-			rating.tieBreaker = r.endsMs
+		rating.merit = hasFreeSeats
+		if d.joins != nil || d.reusedLease() != nil {
+			rating.merit = needsNoNewSeat
+		}
+		if d.tables.HasRule(rules.BorrowsGetLastingSeats) {
+			rating.tieBreaker = d.endsMs
 		}
 	case code.Is(refusals.HeldByProject):
 		rating.merit = deniedByOpenProject
-	case r.mayWait(refusal) && r.pool.QueueLimit > 0:
+	case d.mayWait() && d.pool.QueueLimit > 0:
 		rating.merit = mayQueue
-		if r.queueRefusal() != nil {
+		if d.queueRefusal(nil) != nil {
 			rating.merit = queueIsFull
 		}
 	case code.Is(refusals.NotNow):
@@ -337,12 +317,11 @@ func (r *Request) ratePool() poolRating {
 		rating.merit = poolGone
 	case code.Is(refusals.NotForYou):
 		rating.merit = personExcluded
-	case code.Is(refusals.NotYet), lacksBorrowToMove(refusal):
-		// A request to move a borrow from another machine should be answered by the pool that has the borrow. So the
-		// other pools rank as low as one that isn't open yet.
+	case code.Is(refusals.NotYet), refusals.Fact(refusal, "field").GetText() == "move_from":
+		// A request to move a borrow should be answered by the pool that has the borrow. So the other pools rank as low
+		// as one that isn't open yet.
 		rating.merit = poolNotOpenYet
-		// Decide stops at the first denial, so check whether the pool would exclude the person anyway.
-		if r.resolveProduct() != nil || r.checkRestriction() != nil {
+		if d.checkProduct() != nil || d.checkRestriction() != nil {
 			rating.merit = personExcluded
 		}
 	default:
@@ -350,18 +329,4 @@ func (r *Request) ratePool() poolRating {
 		rating.tieBreaker = refusals.Fact(refusal, "max").GetNumber()
 	}
 	return rating
-}
-
-// lacksBorrowToMove reports whether a pool has denied a request to move a borrow from another machine, because that
-// machine has no borrow in the pool.
-func lacksBorrowToMove(refusal *fsmpb.Refusal) bool {
-	return refusals.Fact(refusal, "field").GetText() == "move_from"
-}
-
-// meritOfSeats ranks a pool that would grant the request.
-func (r *Request) meritOfSeats() merit {
-	if r.joinedHolding != nil || r.reusedLease != nil {
-		return needsNoNewSeat
-	}
-	return hasFreeSeats
 }

@@ -12,10 +12,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A ticket is a queued request, which waits until a pool offers it seats. If the request named no pool, the ticket has
-// a choice: it waits in the queue of every pool that could serve it, with the same time of arrival in each (rule Q7).
-//
-// The ticket is stored only once, under its home pool. The other pools count and index it as they do their own tickets.
+// A ticket whose request named no pool waits in the queue of every pool that could serve it, with the same turn in
+// each, until one of them offers it seats (rule Q7). It is stored once, under its home pool. The other pools count and
+// index it as they do their own tickets.
 
 // ticketChoice holds the extra data of a ticket whose request named no pool. It is immutable.
 type ticketChoice struct {
@@ -64,7 +63,6 @@ func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
 		deadline := base.Deadline{Ms: ticket.choice.nextContractStartMs, Kind: base.TicketWakes, ID: ticket.ID}
 		store.UpdateIndex(&t.Deadlines, d, deadline)
 	}
-	// As a number, d is 1 for adding and -1 for removing.
 	t.ExtraQueueEntries += int(d) * len(ticket.choice.otherPoolIDs)
 	for _, id := range ticket.choice.otherPoolIDs {
 		p := t.PoolByID(id)
@@ -93,11 +91,6 @@ func (t *Tables) shortestQueue(ticket *Ticket) (p *Pool, ahead uint64) {
 	return p, ahead
 }
 
-// The leases of one project, person or host can share a seat, which is called a holding. A queued request (a ticket)
-// that can join a holding needs no free seat. It gets an invitation, which is an offer without seats of its own.
-//
-// This part invites the tickets that wait in several pools, because their holding can be in any of them.
-
 // inviteArrivedTickets invites each ticket that has just entered a pool's queue, if its holding is in that pool (rule
 // H3).
 func (s *State) inviteArrivedTickets() {
@@ -115,8 +108,8 @@ func (s *State) inviteArrivedTickets() {
 // meanwhile, so that a project or person doesn't take a second seat. It returns the ticket and its current pool.
 func (s *State) switchToOpenHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool) {
 	joinsHolding := func(p *Pool) bool {
-		r := &Request{Tables: s.Tables, Ask: ticket.AskIn(p), apiToken: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
-		return r.Decide(phaseClaim) == nil && r.joinedHolding != nil
+		d := s.decideOffer(p, ticket)
+		return d.Refusal() == nil && d.joins != nil
 	}
 	if s.HoldingTable.Len() == 0 || joinsHolding(from) {
 		return ticket, from
@@ -126,16 +119,8 @@ func (s *State) switchToOpenHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool)
 	if i < 0 {
 		return ticket, from
 	}
-	waiting := s.withdrawOffer(from, ticket)
-	invitation := s.makeOffer(pools[i], waiting, SeatCount{})
-	return invitation, pools[i]
+	return s.makeOffer(pools[i], s.withdrawOffer(from, ticket), placement{}), pools[i]
 }
-
-// A queued request (a ticket) that named no pool waits in the queue of every pool that could serve it, until one of
-// them offers it seats (rule Q7). This file keeps that set of queues up to date as pools and contracts change.
-//
-// The ticket is stored under one of the pools, its home pool. Ticket.choice lists the others, and its scope says which
-// pools the caller may use.
 
 // waitInAllPools lets a new ticket wait in all pools of a choice. The ticket keeps to the vendor of its first pool,
 // even if another vendor later sells a product of the same name.
@@ -164,18 +149,13 @@ func (t *Tables) queuesFor(ticket *Ticket, scope *fsmpb.Choice) (pools []uint64,
 		case refusal == nil:
 			pools = append(pools, p.ID)
 		case refusal.Code == string(refusals.ContractPending):
-			startMs := t.contractStartMs(p, ticket.Ask)
+			startMs := t.leadContract(p, ticket.Ask).StartMs()
 			if nextStartMs == 0 || startMs < nextStartMs {
 				nextStartMs = startMs
 			}
 		}
 	}
 	return pools, nextStartMs
-}
-
-// contractStartMs returns the start of the contract that would serve a request in a pool.
-func (t *Tables) contractStartMs(p *Pool, ask *fsmpb.Checkout) int64 {
-	return t.leadContract(p, ask).StartMs()
 }
 
 // UpdateTicketQueues puts a waiting ticket that named no pool into the queues that could serve it now.
@@ -204,36 +184,23 @@ func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, nextSt
 	next.choice = &ticketChoice{scope: scope, otherPoolIDs: others, nextContractStartMs: nextStartMs}
 	for _, id := range pools {
 		if !slices.Contains(oldQueues, id) {
-			s.markEnteredQueue(id, old.ID)
+			s.arrivedTickets = append(s.arrivedTickets, PoolKey{Pool: id, ID: old.ID})
+			lists.AddOnce(&s.changedPools, id)
+			if p := s.PoolByID(id); s.UseOf(p).Waiting == 0 {
+				s.startTimingQueue(p)
+			}
 		}
 	}
-	s.replaceWaitingTicket(oldHome, old, newHome, next)
-	leftQueues := slices.DeleteFunc(oldQueues, next.isQueuedIn)
-	s.markLeftQueues(leftQueues)
-	if newHome != oldHome {
-		s.recordTicketMove(next)
-	}
-	return next
-}
-
-// replaceWaitingTicket replaces old with next in the table, the indexes and the counts of waiting tickets.
-func (s *State) replaceWaitingTicket(oldHome *Pool, old *Ticket, newHome *Pool, next *Ticket) {
 	s.reindexTicket(oldHome, old, nil)
 	s.addUse(oldHome, old.Ask.Product, useDelta{waiting: -1})
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(newHome, nil, next)
 	s.addUse(newHome, next.Ask.Product, useDelta{waiting: 1})
-}
-
-// markEnteredQueue marks a pool as changed because a ticket is entering its queue, and lists the ticket for
-// inviteArrivedTickets. If the queue was empty, it starts measuring how fast the queue moves.
-func (s *State) markEnteredQueue(poolID, ticketID uint64) {
-	p := s.PoolByID(poolID)
-	s.arrivedTickets = append(s.arrivedTickets, PoolKey{Pool: poolID, ID: ticketID})
-	lists.AddOnce(&s.changedPools, poolID)
-	if s.UseOf(p).Waiting == 0 {
-		s.startTimingQueue(p)
+	s.markLeftQueues(slices.DeleteFunc(oldQueues, next.isQueuedIn))
+	if newHome != oldHome {
+		s.recordTicketMove(next)
 	}
+	return next
 }
 
 // markLeftQueues marks the pools that a ticket has left as changed, because it may have held others back there.
@@ -266,7 +233,6 @@ func (s *State) rejectTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) (en
 // WidenQueues adds the tickets that named no pool to each pool of a contract that has become able to serve them.
 // It makes no offers.
 func (s *State) WidenQueues(contract string) {
-	// choosers is the index of the tickets that named no pool.
 	if s.choosers.Keys.Len() == 0 {
 		return
 	}
@@ -279,8 +245,7 @@ func (s *State) WidenQueues(contract string) {
 func (s *State) widenQueue(p *Pool) {
 	for _, product := range p.Products {
 		owner := vendorProductKey(contracts.VendorOf(p.Contract), product.Name)
-		const fromStart, noLimit = 0, math.MaxInt
-		for _, ticket := range store.RowsOwned(s.TicketTable, s.choosers, []string{owner}, fromStart, noLimit) {
+		for _, ticket := range store.RowsOwned(s.TicketTable, s.choosers, []string{owner}, 0, math.MaxInt) {
 			if s.isMissingFromQueue(p, ticket) {
 				s.UpdateTicketQueues(ticket)
 			}

@@ -88,7 +88,7 @@ func TestTogetherOfferLosesItsContract(t *testing.T) {
 	m := NewPurchases(t, Sale{Quantity: 1}, Sale{Quantity: 1})
 	m.Open(&fsmpb.Pool{Size: 2}, "a", "b")
 	m.WantLease("ann", nil)
-	m.WantLease("bob", nil)
+	m.WantLease("bob", &fsmpb.Checkout{ReleasedMs: newRelease})
 	wantTicket(m, "cid", &fsmpb.Checkout{ReleasedMs: newRelease})
 	m.Must(CheckInBody(1, Holder(1)))
 	wantOffers(m, 1)

@@ -2,7 +2,9 @@ package seats
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -12,16 +14,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part has the running totals of a pool's seats, for the whole pool and for each product. Readers share the stored
-// totals, so a change works on a copy (see PoolUse.edit).
-
 // use holds the seat counts of a pool or of one of its products.
 type use struct {
-	// Used counts the seats held by leases, project tokens, lingering leases and offers. Offered is the part that is
-	// offered to tickets (queued requests), and borrowed the part that is checked out for offline use.
-	Used, Offered, borrowed uint64
-	// standby is the part of Used that standby leases have. Nodes take those in advance of a network partition.
-	standby uint64
+	// Used is the weight of all leases, holdings and offers. The next three fields are parts of it.
+	Used, Offered, borrowed, standby uint64
 	// Waiting is the number of tickets without an offer.
 	Waiting      uint64
 	freeReserved uint64
@@ -56,8 +52,7 @@ type productUse struct {
 	use
 	// reservedInUse counts the seats taken from each reservation (rule P7).
 	reservedInUse base.Quantities
-	// usedWithCharge is the part of Used that has a charge: a record of which contracts the seats come from. Seats
-	// without a charge come from the pool's first contract.
+	// usedWithCharge is the part of Used that has a charge.
 	usedWithCharge uint64
 }
 
@@ -138,6 +133,48 @@ func (u *PoolUse) editOnlyProduct() (*PoolUse, *productUse) {
 	return &block.pool, &block.product
 }
 
+// lineKey names a line of a contract in PoolUse.chargedByLine.
+func lineKey(contract, line string) string { return contract + " " + line }
+
+// usedOfLine returns how much of a contract's line is in use in a pool.
+func (u *PoolUse) usedOfLine(contract, line string) (n uint64) {
+	if len(u.chargedByLine) > 0 {
+		n = u.chargedByLine.Get(lineKey(contract, line))
+	}
+	if counts := u.ofProduct(line); contract == u.Pool.Contract {
+		n += counts.Used - counts.usedWithCharge
+	}
+	return n
+}
+
+// usedByLine returns usedOfLine for every line that is in use, by lineKey.
+func (u *PoolUse) usedByLine() base.Quantities {
+	all := u.chargedByLine
+	for _, x := range u.Products {
+		all = all.Plus(base.Quantities{{Name: lineKey(u.Pool.Contract, x.Product), N: x.Used - x.usedWithCharge}})
+	}
+	return all
+}
+
+// eachUsedLine visits the lines that are in use in a pool, in order.
+func (u *PoolUse) eachUsedLine(visit func(contract, line string, used uint64)) {
+	for _, x := range u.usedByLine() {
+		contract, line, _ := strings.Cut(x.Name, " ")
+		visit(contract, line, x.N)
+	}
+}
+
+// CheckCharges refuses a snapshot in which a pool has seats of a contract that is not its own.
+func (u *PoolUse) CheckCharges() (err error) {
+	u.eachUsedLine(func(contract, _ string, _ uint64) {
+		if !u.Pool.DrawsOn(contract) {
+			err = store.Damaged(
+				fmt.Errorf("pool %s has seats of contract %q, which is not one of its own", u.Pool.Name, contract))
+		}
+	})
+	return err
+}
+
 // UseOf returns a pool's seat counts. Every stored pool has them.
 func (t *Tables) UseOf(p *Pool) *PoolUse {
 	u, _ := t.PoolUses.Get(p.ID)
@@ -166,38 +203,6 @@ func (t *Tables) setUse(poolUse *PoolUse, counts *productUse) {
 		poolUse.Products = slices.DeleteFunc(poolUse.Products, func(x *productUse) bool { return x == counts })
 	}
 	t.PoolUses.Set(poolUse.Pool.ID, poolUse)
-}
-
-// This part has the amounts in which seats are counted: what somebody holds (SeatCount), and how taking or freeing
-// those seats changes the totals (useDelta).
-//
-// An amount can have a charge, which says how many of its seats come from each contract. If the product is priced in
-// units, such as 5 credits for a seat, the charge has that cost too.
-
-// SeatCount describes the seats that a lease, project token or offer holds.
-type SeatCount struct {
-	// Count is the number of seats, or their cost if the product takes units: 2 seats at 5 units each count as 10.
-	// All counts of a pool work this way (rule U2).
-	Count uint64
-	// reserved is how many of them come from the named reservation.
-	reserved    uint64
-	reservation string
-	// Charge is nil if the seats are charged to the pool's first contract, and take no units.
-	Charge *fsmpb.Charge
-}
-
-// newSeatCount builds a SeatCount from the fields of a stored record. number is in seats, never in units.
-func newSeatCount(number, reserved uint64, reservation string, charge *fsmpb.Charge) SeatCount {
-	count := number * max(charge.GetCost(), 1)
-	return SeatCount{Count: count, reserved: reserved, reservation: reservation, Charge: charge}
-}
-
-// seats returns how many seats the program has, whatever each of them costs.
-func (x SeatCount) seats() uint64 {
-	if x.Charge == nil {
-		return x.Count
-	}
-	return x.Count / max(x.Charge.Cost, 1)
 }
 
 func (x SeatCount) takenDelta() useDelta {
@@ -240,22 +245,15 @@ func (x useDelta) negative() useDelta {
 	return x
 }
 
-// This part has the running totals of a contract's lines. A line is one product with its quantity, such as 10 seats of
-// cad. If an unshared pool has 6 of those seats, they are promised to it. Shared pools have no promise, and compete for
-// the other 4.
-//
-// A pool has a stock (Pool.Stock) if it takes seats from several contracts, or pays for them in units such as credits.
-
 // LineUse holds the seat counts of one product over all pools of a contract (rule P1). It is derived
 // data and immutable.
 type LineUse struct {
 	// promised counts the seats that are promised to unshared pools, and Used those in use in all pools.
 	promised, Used uint64
-	// standby is the part of Used that nodes have taken in advance of a network partition. It is not usage.
+	// standby is the part of Used that standby seats have. It is not usage.
 	standby uint64
-	// sharedUse plus excessUse is what pools use beyond their promises. They are separate only because old log entries
-	// must be replayed without excessUse. That part is for unshared pools without a stock: it is 2 if the pool in the
-	// example shrinks to 4 with 6 in use. sharedUse is for all other pools.
+	// sharedUse plus excessUse is what pools use beyond their promises. excessUse is for unshared pools without a
+	// stock, such as one that has shrunk to 4 with 6 in use.
 	sharedUse, excessUse uint64
 	// sharedPoolTickets counts the requests that wait in the queues of shared pools. It serves poolsCompete, which
 	// needs no such count for pools with a stock, so those are left out.
@@ -283,7 +281,7 @@ func (u *LineUse) isZero() bool {
 		u.sharedPoolTickets == 0 && u.poolsWithStock == 0
 }
 
-// usedBeyondPromises returns how much of a line pools use beyond their promises. Earlier rules overlook the excess.
+// usedBeyondPromises returns how much of a line pools use beyond their promises.
 func (t *Tables) usedBeyondPromises(u *LineUse) uint64 {
 	if t.HasRule(rules.ExcessIsShared) {
 		return u.sharedUse + u.excessUse
@@ -311,7 +309,6 @@ var noLineUse = new(LineUse)
 
 // UseOfLine returns the counts of a product over all pools of a contract. They are all zero if it is unused.
 func (t *Tables) UseOfLine(contract, product string) *LineUse {
-	// Draws is the table of all LineUse values.
 	if u, ok := store.LookUp(t.Draws, store.NameKey(contract, product)); ok {
 		return u
 	}
@@ -331,23 +328,16 @@ func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 	}
 }
 
-// poolsCompete reports whether p must look at the queues of the contract's other pools before it grants a product. In
-// the example, the unshared pool needn't, because its 6 seats are its own. A shared pool must while a request waits in
-// another shared pool. All must if the contract shrinks to 5 seats, and so can't keep its promise.
+// poolsCompete reports whether p must look at the queues of the contract's other pools before it grants a product. An
+// unshared pool needn't, because its seats are its own. A shared pool must while a ticket waits in another shared pool.
+// All must if the contract can't keep its promises.
 func (t *Tables) poolsCompete(p *Pool, product string) bool {
 	lineUse := t.UseOfLine(p.Contract, product)
 	if p.Stock != nil || lineUse.poolsWithStock > 0 {
 		return true // pools are always assumed to compete if one of them has a stock
 	}
 	overcommitted := lineUse.promised+t.usedBeyondPromises(lineUse) > t.contractQuantity(p.Contract, product)
-	if overcommitted {
-		return true
-	}
-	if !p.Shared {
-		return false
-	}
-	otherSharedPoolsHaveTickets := lineUse.sharedPoolTickets > t.UseOf(p).ofProduct(product).Waiting
-	return otherSharedPoolsHaveTickets
+	return overcommitted || p.Shared && lineUse.sharedPoolTickets > t.UseOf(p).ofProduct(product).Waiting
 }
 
 // contractQuantity returns how many seats of a product the contract allows, including overdraft (rule P7).
@@ -356,27 +346,14 @@ func (t *Tables) contractQuantity(contract, product string) uint64 {
 	return line.Quantity + line.Overdraft
 }
 
-// This part updates the running totals when seats are taken or freed. Each seat is counted in its pool (PoolUse), and
-// in the line of the contract that it comes from (LineUse). A line is one product with its quantity.
-//
-// A useDelta describes the change, and is negative when seats are freed. Normally a seat of cad comes from the line cad
-// of the pool's first contract. Otherwise the delta has a charge, which names the contracts and any cost in units. For
-// a checkout of 2 seats of cad:
+// addUse applies a change to a product's counts, in the pool and in its contracts. For 2 seats of cad:
 //
 //	                         without a charge   charged at 5 "credits" per seat
-//	delta.used               2                  10
 //	the pool's Used          +2                 +10
 //	line cad, Used           +2                 +2
 //	line cad, unitsInUse                        +10
 //	line credits, Used                          +10
-//
-// A pool must also know how much it uses of each line (usedOfLine). The 10 credits are listed under their contract and
-// line in chargedByLine, and are added to cad's usedWithCharge. The 2 seats without a charge need no entry: whatever
-// remains of cad's Used, after subtracting usedWithCharge, comes from the first contract.
-
-// addUse applies a change to a product's counts, in the pool and in its contracts.
 func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
-	// Work on copies of the pool's totals and of the product's counts in that pool. setUse stores both.
 	poolUse, counts := t.UseOf(p).edit(product)
 	if delta.used != 0 {
 		t.addContractUse(p, poolUse, product, delta)
@@ -391,8 +368,6 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 	poolUse.add(delta)
 	t.setUse(poolUse, counts)
 	if delta.waiting != 0 {
-		// The queue's length has changed. Pools can compete for a contract's seats, so track the queues by contract
-		// too.
 		t.indexQueueByContract(p, poolUse.Waiting > 0)
 		t.countSharedQueue(p, product, delta.waiting)
 	}
@@ -417,12 +392,8 @@ func plusSignedQuantity(q base.Quantities, name string, change int64) base.Quant
 // poolUse.chargedByLine. Call it before changing the other counts of poolUse, from which it reads the earlier use.
 func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta useDelta) {
 	sign := int64(cmp.Compare(delta.used, 0)) // 1 if seats are taken, and -1 if they are freed
-	line := product
-	if unitLine := delta.charge.GetUnits(); unitLine != "" {
-		line = unitLine
-	}
+	line := cmp.Or(delta.charge.GetUnits(), product)
 	amount := uint64(delta.used * sign) //nolint:gosec // G115: it is not negative
-	// The 10 credits may come in parts, such as 5 from contract A and 5 from B.
 	for _, part := range p.ChargedTo(delta.charge, amount) {
 		contract := part.Name
 		change := sign * int64(part.N) //nolint:gosec // G115: seats are far below 2^63
@@ -433,9 +404,6 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 
 		lineUse := store.Edit(t.UseOfLine(contract, line))
 		lineUse.add(change, delta.isStandby)
-		// A promise is what the contract sets aside for a pool. Use beyond it comes out of the seats that are left for
-		// others, so the line keeps totals of such use, and beyondPromiseCounter picks the one for this kind of pool.
-		// If the pool is promised 6, and its use goes from 5 to 7, its part of that total goes from 0 to 1.
 		beyondPromise := lineUse.beyondPromiseCounter(p)
 		*beyondPromise -= contracts.Excess(before, promised)
 		*beyondPromise += contracts.Excess(after, promised)
@@ -443,11 +411,8 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		if delta.charge != nil {
 			poolUse.chargedByLine = plusSignedQuantity(poolUse.chargedByLine, lineKey(contract, line), change)
 		}
-
-		// So far only the line credits has changed. The line cad gets its 10 unitsInUse and its 2 seats here.
 		if line != product {
 			productLineUse := store.Edit(t.UseOfLine(contract, product))
-			// unitsInUse is for usage statistics, which omit seats that nodes keep on standby for a network partition.
 			if !delta.isStandby {
 				store.AddSigned(&productLineUse.unitsInUse, change)
 			}
@@ -465,20 +430,10 @@ func (p *Pool) freeReservedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) ui
 	return p.Monitoring.GetReserved() + lists.Sum(x.GetReservations(), unused)
 }
 
-// Commands take and free seats through changeUse. Suppose that Ann checks out 2 seats of "cad", and her contract prices
-// each at 5 units of the product "credits". Then delta.used is 10 (-10 when she checks in), delta.charge names the
-// contract and the units, and three things change:
-//
-//	running totals  what is in use now, in the pool and in each line (one product of one contract)
-//	hourly usage    the pool's peak in this hour
-//	monthly meters  for billing: 2 seats of cad, 10 credits, and cad's part of all credits, also 10
-
 // changeUse applies a change to the running totals (addUse). If seats are taken or freed, it also records the usage.
 func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 	s.markUseChange(p, product, delta)
 	if delta.used == 0 || delta.isStandby {
-		// A ticket that only waits is not usage. Nor is a standby seat, which a node holds in case of a network
-		// partition.
 		s.addUse(p, product, delta)
 		return
 	}
@@ -486,25 +441,17 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 	s.addUseAndRecordUsage(p, product, delta)
 }
 
-// markUseChange notes the work that a change leaves for the end of the command:
-//
-//	change            work
-//	any               serve the pool's queue of waiting requests (tickets)
-//	any but an offer  look for tickets that a user's limit no longer keeps from sharing a seat
-//	seats are freed   serve other pools of the same contracts, and shrink an oversized pool
-//
-// A pool is oversized if its size includes seats that are no longer granted. needsMarks is false if no tickets exist.
+// markUseChange notes the work that a change leaves for the end of the command.
 func (s *State) markUseChange(p *Pool, product string, delta useDelta) {
 	if delta.offered > 0 && s.needsMarks() {
-		// Seats are now kept for a ticket. That brings nobody below a limit, so only the first row applies.
-		lists.AddOnce(&s.changedPools, p.ID)
+		lists.AddOnce(&s.changedPools, p.ID) // an offer brings nobody below a limit, so no invitation can follow
 	} else {
-		s.MarkPoolChanged(p) // the first two rows
+		s.MarkPoolChanged(p)
 	}
 	if delta.used < 0 {
-		s.markFreedContracts(p, product) // tickets in other pools of these contracts may get the seats
+		s.markFreedContracts(p, product)
 		if p.Oversized {
-			s.SchedulePoolUpdate(FollowMark{Pool: p.Name}) // recompute the pool's size
+			s.SchedulePoolUpdate(FollowMark{Pool: p.Name}) // its size includes seats that are no longer granted
 		}
 	}
 }
@@ -513,7 +460,7 @@ func (s *State) markUseChange(p *Pool, product string, delta useDelta) {
 // from the totals before the change. Totals are immutable, so pointers taken before addUse keep those numbers.
 func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 	poolBefore := s.UseOf(p)
-	unitProduct := delta.charge.GetUnits() // "credits" in the example, or "" if seats aren't priced in units
+	unitProduct := delta.charge.GetUnits()
 	type contractCounts struct {
 		contract           string
 		ofProduct, ofUnits *LineUse
@@ -531,14 +478,12 @@ func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
 
 	s.updateHourlyUsage(p, product, poolBefore.ofProduct(product).InUse())
 	if len(p.Products) > 1 {
-		const wholePool = ""
-		s.updateHourlyUsage(p, wholePool, poolBefore.InUse())
+		s.updateHourlyUsage(p, "", poolBefore.InUse())
 	}
 	for _, before := range contractsBefore {
 		s.meterUse(before.contract, product, before.ofProduct.inUse())
 		if unitProduct != "" {
-			// If Ann is the only user, both the meter of all credits and that of cad's part go from 0 to 10. meterUse
-			// is short for updateMeter with a line's new total. Cad's part is not a line, so it needs the long form.
+			// One meter counts all units of the line, and another this product's part of them.
 			s.meterUse(before.contract, unitProduct, before.ofUnits.inUse())
 			inUnits := &Meter{Contract: before.contract, Product: product + contracts.UnitsSuffix}
 			s.updateMeter(inUnits, before.ofProduct.unitsInUse, s.UseOfLine(before.contract, product).unitsInUse)

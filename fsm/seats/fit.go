@@ -3,479 +3,440 @@ package seats
 import (
 	"cmp"
 	"slices"
+	"time"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 )
 
-// FitSeats decides whether there are free seats for a request, which a Claimant describes. Checkouts, the queue, the
-// count of free seats and explanations all call it.
-//
-// The request must fit into the pool's own limits, and into the pool's contracts. A source is what one contract can
-// give the pool. Sources whose seats can be added up form a group, and a request takes all its seats from one group. In
-// the usual case, a pool has one contract, and so one group with one source.
-//
-// A seat can cost units of another product. For example, if a seat of "cad" costs 5 "credits", a request for 2 seats
-// needs 10 credits. That amount is the request's weight (claimant.count). Without units, the weight is the number of
-// seats.
+// Decision is a claim with its placement, or with the obstacles to one.
+type Decision struct {
+	*Claim
+	placement
+	obstacles []obstacle
+	// shortage has the details if the condition "seats" has failed for lack of free ones.
+	shortage *Shortage
+	// ownSeatsFree caches withoutOwnSeats.
+	ownSeatsFree *Tables
+}
 
-// FitSeats looks for free seats for a claimant, whose count must be its weight in the cheapest group. If a seat costs 5
-// credits in group A and 8 in group B, a request for 2 seats arrives with a weight of 10. Each group is then tried:
-//
-//	group  claimant.count  checks
-//	A      10              room in the pool and in A
-//	B      16              room in the pool and in B, the user's limits, and the limit on borrowing
-//
-// A needs fewer checks, because the caller has already checked those limits at a weight of 10.
-//
-// If several groups pass, FitSeats takes the best, such as one that needs no overdraft (see ranksBefore). If none does,
-// it returns the first shortage. unitsOverLimit, aheadInOtherPools and heldBack only add details to that shortage.
-func (t *Tables) FitSeats(p *Pool, claimant Claimant) (seats SeatCount, firstShortage *Shortage) {
-	poolSources := t.usableSources(p, claimant, make(sources, 0, 1))
-	lowestWeight := claimant.count
-	comparesCosts := t.HasRule(rules.AllCostsAreWeighed) // true today; old log entries take the first fit
-	// Earlier queued requests (tickets) come first, so deduct their seats from poolSources, in place. heldBack says
-	// that they leave too little, and aheadInOtherPools is how many of them wait in other pools.
-	aheadInOtherPools, heldBack := claimant.earlierClaims.deductFrom(t, p, claimant, poolSources)
-	var best sources
-	var unitsOverLimit uint64
-	for group := range poolSources.groups {
-		// Each group has its own cost per seat, so weigh the request again.
-		claimant.count = group.amountNeeded(claimant.ask)
-		fitted, shortage := t.fitPoolAndGroup(p, group, claimant)
-		// costsMore is true for B. A caller that only asks what is free sets ignoreLimits.
-		costsMore := comparesCosts && claimant.count > lowestWeight
-		switch {
-		case shortage != nil:
-			firstShortage = cmp.Or(firstShortage, shortage)
-		case costsMore && !claimant.ignoreLimits &&
-			t.RequesterOf(p, claimant.ask).wouldExceedLimit(claimant.product, claimant.count):
-			unitsOverLimit = claimant.count // skip the group, and remember why for the denial
-		case costsMore && t.belowLowWater(p, claimant):
-			continue // at this group's cost, too much of the pool would be borrowed
-		case best == nil, comparesCosts && t.ranksBefore(group, best, claimant.ask):
-			// The group has passed all checks, and is the first or the best so far.
-			best = group
-			seats = fitted
+// placement says which seats a claim gets. It is empty for a claim that joins a holding or has an offer.
+type placement struct {
+	seats SeatCount
+	// endsMs is when a borrow of the seats would end.
+	endsMs int64
+	// moves must be made first, to free the seats.
+	moves []move
+}
+
+// obstacle is a condition that a claim fails.
+type obstacle struct {
+	*condition
+	refusal *fsmpb.Refusal
+}
+
+type condition struct {
+	name      string
+	check     func(*Decision) *fsmpb.Refusal
+	waivedFor purpose
+	// blocksRest is true if the later conditions can't be checked after this one has failed.
+	blocksRest bool
+}
+
+// conditions lists what a request must pass, in the order of rule K1. The first obstacle is the denial.
+var conditions = []condition{
+	{name: "pool", check: (*Decision).checkPool, blocksRest: true},
+	{name: "contract", check: (*Decision).checkContract, waivedFor: forLostBorrow},
+	{name: "valid_until", check: (*Decision).checkPoolExpiry},
+	{name: "active", check: (*Decision).checkActive, waivedFor: forWaiting | forLostBorrow},
+	{name: "product", check: (*Decision).checkProduct, blocksRest: true},
+	{name: "release", check: (*Decision).checkRelease, waivedFor: forAnybody | forLostBorrow | forConversion},
+	{name: "restriction", check: (*Decision).checkRestriction, waivedFor: forAnybody | forLostBorrow},
+	{name: "model", check: (*Decision).checkModel, waivedFor: forAnybody, blocksRest: true},
+	{name: "ttl", check: (*Decision).checkTTL},
+	{name: "head_start", check: (*Decision).checkPriority, waivedFor: forOffer | forResuming},
+	{name: "borrow", check: (*Decision).checkBorrow, waivedFor: forLostBorrow},
+	{name: "replaces", check: (*Decision).checkReplacement},
+	{name: "project", check: (*Decision).checkProject, blocksRest: true},
+	{name: "count", check: (*Decision).checkCount, waivedFor: forOffer | forResuming | forStandby},
+	{name: "client_limit", check: (*Decision).checkLeaseLimits, waivedFor: forWaiting | forLostBorrow},
+	{name: "limit", check: (*Decision).checkLimits, waivedFor: forAnybody | forLostBorrow},
+	{name: "seats", check: (*Decision).chooseSeats, waivedFor: takesNoSeats},
+	{name: "queue", check: (*Decision).yieldToQueue, waivedFor: takesNoSeats | forLostBorrow},
+}
+
+// fit checks a claim's conditions. The last two of them choose its placement.
+func (c *Claim) fit() *Decision {
+	d := &Decision{Claim: c}
+	for i := range conditions {
+		x := &conditions[i]
+		if c.purpose.is(x.waivedFor) {
+			continue
+		}
+		refusal := x.check(d)
+		if refusal == nil {
+			continue
+		}
+		d.obstacles = append(d.obstacles, obstacle{x, refusal})
+		if x.blocksRest || !c.explains {
+			break
 		}
 	}
-	if best != nil {
-		seats.Charge = t.chargeFor(p, best, claimant.ask)
-		return seats, nil
-	}
-	// If no group was short of seats, there is no group, or each one costs too much. Report a general shortage then.
-	// onlyUnpromised says that it doesn't affect the seats that a contract has set aside for particular pools.
-	firstShortage = cmp.Or(firstShortage, &Shortage{Code: refusals.QuantityReached, onlyUnpromised: true})
-	firstShortage.unitsOverLimit = unitsOverLimit
-	firstShortage.aheadInOtherPools = aheadInOtherPools
-	firstShortage.heldBack = heldBack
-	return SeatCount{}, firstShortage
+	return d
 }
 
-// fitPoolAndGroup checks that both the pool and one group of its contracts have room for a claimant.
-func (t *Tables) fitPoolAndGroup(p *Pool, group sources, claimant Claimant) (SeatCount, *Shortage) {
-	seats, shortage := t.fitPool(p, claimant)
-	if shortage == nil {
-		shortage = t.contractShortage(p, group, claimant)
+// Refusal returns the first obstacle, or nil if the request gets its seats.
+func (d *Decision) Refusal() *fsmpb.Refusal {
+	if len(d.obstacles) == 0 {
+		return nil
 	}
-	if shortage != nil {
-		shortage.unitsPerSeat = group[0].cost // all sources of a group have the same cost
-	}
-	return seats, shortage
+	return d.obstacles[0].refusal
 }
 
-// fitPool checks a request against the pool's size, the product's cap and the reservations. It returns the seats that
-// the request would take, and a shortage if they aren't free. Seats that are reserved for others count as used (rule
-// P7).
-func (t *Tables) fitPool(p *Pool, claimant Claimant) (SeatCount, *Shortage) {
-	product := p.Product(claimant.product)
-	total := t.UseOf(p)                         // the use of the whole pool
-	counts := total.ofProduct(claimant.product) // the use of this product
-	ownReserved := t.freeInReservation(p, claimant)
-	seats := SeatCount{Count: claimant.count}
-	seats.reserved = min(ownReserved, claimant.count)
-	if seats.reserved > 0 {
-		seats.reservation = claimant.reservation
-	}
-	size := p.Size
-	wantsSharedResource := len(p.Seats) > 0 || claimant.ask.GetSeat() != ""
-	if wantsSharedResource {
-		// Each seat stands for a thing, such as a test rig. The request has to wait if it needs a particular one that
-		// is busy or out of service.
-		if shortage := t.awaitedSeat(p, claimant); shortage != nil {
-			return seats, shortage
-		}
-		size = t.sizeInService(p)
-	}
-	productLimit := size
-	if product.Cap != 0 {
-		productLimit = min(productLimit, product.Cap)
-	}
-	switch {
-	case t.PoolIsStale(p): // the pool monitors another license server, and has no current data from it
-		return seats, &Shortage{Code: refusals.PoolStale, wholePool: true}
-	case total.Used+claimant.count > size:
-		return seats, &Shortage{Code: refusals.PoolFull, used: total.Used, limit: size, wholePool: true}
-	case counts.Used+claimant.count > productLimit:
-		return seats, &Shortage{Code: refusals.CapReached, used: counts.Used, limit: productLimit}
-	case claimant.count <= ownReserved && t.HasRule(rules.ReservationsGiveWay):
-		// The claimant's own reservation covers the request. Ignore the other reservations, or a pool with too few
-		// seats for all of them would serve none.
-	case total.freeReserved > ownReserved:
-		// Some of the free seats are reserved for others.
-		return seats, t.reservedShortage(p, claimant, ownReserved, size, productLimit)
-	}
-	return seats, nil
+// LacksSeats reports whether a request was denied only for lack of seats, so that it may queue (rule Q1).
+func LacksSeats(refusal *fsmpb.Refusal) bool {
+	return refusals.Code(refusal.GetCode()).Is(refusals.Queues)
 }
 
-// reservedShortage returns the shortage if a claimant would take seats that are reserved for others, or else nil.
-// ownReserved counts the free seats of the claimant's reservation, and productLimit the seats that the product may use.
-func (t *Tables) reservedShortage(p *Pool, claimant Claimant, ownReserved, size, productLimit uint64) *Shortage {
-	total := t.UseOf(p)                         // the use of the whole pool
-	counts := total.ofProduct(claimant.product) // the use of this product
-	// Normally, products share the pool's seats, so every reservation leaves less for all of them. But if a size of 15
-	// is only the sum of 10 cad and 5 cam (perProduct), a reservation of cam must not take seats from cad.
-	perProduct := p.countsProductsApart()
-	poolReservedForOthers := total.freeReserved - ownReserved
-	if taken := total.Used + poolReservedForOthers; !perProduct && taken+claimant.count > size {
-		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: size, wholePool: true}
+// mayWait reports whether a denied request asks for a ticket, and lacks only seats.
+func (d *Decision) mayWait() bool {
+	return LacksSeats(d.Refusal()) && d.Ask.Queue && d.Ask.BorrowDays == 0
+}
+
+// counts returns the tables in which the claim's own seats are free.
+func (d *Decision) counts() *Tables {
+	if d.ownSeatsFree == nil {
+		d.ownSeatsFree = d.withoutOwnSeats()
 	}
-	if perProduct && counts.freeReserved > ownReserved {
-		// The product can't use the whole pool, but only what its own contracts have left.
-		_, left := t.productCapacity(p, claimant.product)
-		productLimit = min(productLimit, counts.Used+left)
+	return d.ownSeatsFree
+}
+
+func (c *Claim) checkPool() (refusal *fsmpb.Refusal) {
+	if c.pool == nil {
+		_, refusal = c.tables.findPool(c.Ask.Pool)
 	}
-	productReservedForOthers := counts.freeReserved - ownReserved
-	if taken := counts.Used + productReservedForOthers; taken+claimant.count > productLimit {
-		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: productLimit}
+	return refusal
+}
+
+func (c *Claim) checkContract() *fsmpb.Refusal {
+	if c.contract.HasEnded(c.tables.Now) {
+		return c.contract.EndedRefusal()
+	}
+	if start := c.contract.Doc.Start; c.tables.Now.Wall().Before(start) {
+		return refusals.New(refusals.ContractPending, "contract", c.contract.Key(), "start", start.Format(time.RFC3339))
+	}
+	return c.tables.CustomerRefusal(c.pool.Contract)
+}
+
+func (c *Claim) checkPoolExpiry() *fsmpb.Refusal {
+	if until := c.pool.ValidUntilMs; until != 0 && (c.pool.Ended || c.tables.Now.WallMs >= until) {
+		return refusals.New(refusals.PoolEnded, "pool", c.pool.Name, "end", timeText(until))
 	}
 	return nil
 }
 
-// belowLowWater reports whether a borrow would go below the low-water mark, which is the number of seats that can't be
-// borrowed (rule K4).
-func (t *Tables) belowLowWater(p *Pool, claimant Claimant) bool {
-	if claimant.ask.BorrowDays == 0 {
+func timeText(wallMs int64) string { return time.UnixMilli(wallMs).UTC().Format(time.RFC3339) }
+
+func (c *Claim) checkActive() *fsmpb.Refusal {
+	if !c.pool.Active {
+		return refusals.New(refusals.PoolInactive, "pool", c.pool.Name)
+	}
+	return nil
+}
+
+func (c *Claim) checkProduct() *fsmpb.Refusal {
+	switch {
+	case c.product == nil:
+		return refusals.New(refusals.ProductNotInPool, "pool", c.pool.Name, "product", c.Ask.Product)
+	case c.model == "":
+		return refusals.New(refusals.ProductNotGranted, "contract", c.contract.Key(), "product", c.Ask.Product)
+	}
+	return nil
+}
+
+func (c *Claim) checkRelease() *fsmpb.Refusal { return releaseRefusal(c.contract, c.Ask) }
+
+// releaseRefusal denies a program that was released after a contract's updates ended (rule C7).
+func releaseRefusal(c *contracts.Contract, ask *fsmpb.Checkout) *fsmpb.Refusal {
+	until, limited := c.Doc.Updates[ask.Product]
+	if !limited || ask.ReleasedMs < until.UnixMilli() {
+		return nil
+	}
+	return refusals.New(refusals.ReleaseNotCovered, "contract", c.Key(), "product", ask.Product,
+		"released", timeText(ask.ReleasedMs), "until", until.Format(time.RFC3339))
+}
+
+// checkModel checks that the request suits the product's license model (rules T1, K4). A floating seat takes no
+// project. The other models grant one token for a named project, which can't be borrowed.
+func (c *Claim) checkModel() *fsmpb.Refusal {
+	var code refusals.Code
+	switch isProjectToken := c.model != signed.Floating; {
+	case isProjectToken && c.Ask.Project == "":
+		code = refusals.ProjectRequired
+	case !isProjectToken && c.Ask.Project != "":
+		code = refusals.ProjectNotAllowed
+	case isProjectToken && (c.Ask.Count > 1 || c.Ask.BorrowDays > 0):
+		code = refusals.TokenIsOne
+	default:
+		return nil
+	}
+	return refusals.New(code, "product", c.product.Name, "model", string(c.model))
+}
+
+func (c *Claim) checkTTL() *fsmpb.Refusal { return c.pool.ttlRefusal(c.Ask.Ttl) }
+
+// ttlRefusal refuses a lease time that a pool doesn't allow. 0 leaves the choice to the pool.
+func (p *Pool) ttlRefusal(ttl uint32) *fsmpb.Refusal {
+	if ttl != 0 && (ttl < p.TtlMin || ttl > p.TtlMax) {
+		return refusals.New(refusals.TTLOutOfBounds, "pool", p.Name,
+			"ttl", uint64(ttl), "min", uint64(p.TtlMin), "max", uint64(p.TtlMax))
+	}
+	return nil
+}
+
+// checkPriority denies a priority that neither the pool nor the caller's token allows. A ticket keeps its priority in
+// the queues that it has already entered.
+func (c *Claim) checkPriority() *fsmpb.Refusal {
+	allowed := c.pool.MaxHeadStart
+	if c.token != nil {
+		allowed = max(allowed, c.token.MaxPriority)
+	}
+	if c.Ask.HeadStart <= allowed || c.Ticket != nil && slices.Contains(c.Ticket.PoolIDs(), c.pool.ID) {
+		return nil
+	}
+	return refusals.New(refusals.HeadStartTooLong,
+		"pool", c.pool.Name, "asked", uint64(c.Ask.HeadStart), "max", uint64(allowed))
+}
+
+// checkBorrow checks the length of a borrow, and who may borrow (rules C8, P4, W1).
+func (c *Claim) checkBorrow() *fsmpb.Refusal {
+	days, maximum := c.Ask.BorrowDays, c.product.MaxCheckoutDays
+	if days == 0 {
+		return nil
+	}
+	if refusal := c.contract.BorrowRefusal(c.Ask); refusal != nil {
+		return refusal
+	}
+	code := refusals.BorrowTooLong
+	switch {
+	case days <= maximum:
+		return c.tables.RequesterOf(c.pool, c.Ask).exclusionRefusal(c.product.BorrowRestriction, refusals.BorrowBarred,
+			"user", c.Ask.User, "pool", c.pool.Name, "product", c.product.Name)
+	case c.pool.Monitoring != nil:
+		return refusals.New(refusals.BorrowNotAllowed,
+			"pool", c.pool.Name, "product", c.product.Name, "server", c.pool.Monitoring.Server)
+	case maximum == 0:
+		code = refusals.BorrowNotAllowed
+	}
+	return refusals.New(code, "pool", c.pool.Name, "product", c.product.Name,
+		"days", uint64(days), "max", uint64(maximum))
+}
+
+func (c *Claim) checkReplacement() *fsmpb.Refusal { return c.notReplaced }
+
+func (c *Claim) checkProject() *fsmpb.Refusal {
+	if c.purpose == forConversion {
+		return c.conversionRefusal()
+	}
+	return c.projectRefusal
+}
+
+// checkCount denies a request for seats that the pool can never have, so that it doesn't wait for them.
+func (c *Claim) checkCount() *fsmpb.Refusal {
+	if c.Ticket != nil && c.Ticket.Offered {
+		return nil // an offer already has its seats (rule Q2)
+	}
+	if c.Ask.Seat != "" && c.pool.findResource(c.Ask.Seat) == nil {
+		return refusals.New(refusals.SeatNotFound, "pool", c.pool.Name, "seat", c.Ask.Seat)
+	}
+	maximum := c.maxSeats()
+	if c.joins != nil || c.Ask.Count <= maximum {
+		return nil
+	}
+	facts := []any{"pool", c.pool.Name, "product", c.product.Name, "asked", c.Ask.Count, "max", maximum}
+	if maximum == 0 && c.tables.HasRule(rules.EmptyPoolsSayWhy) {
+		facts = append(facts, "why", string(c.tables.whyNeverFree(c.pool, c.product.Name)))
+	}
+	return c.inUnits(refusals.New(refusals.CountAboveLimit, facts...), 0)
+}
+
+// checkLeaseLimits checks that the customer and the caller's API token may have one more lease. The lease of a ticket
+// counts for the token that claims the offer, even if another token queued for it.
+func (c *Claim) checkLeaseLimits() *fsmpb.Refusal {
+	if c.exceedsSessionQuota() {
+		return refusals.New(refusals.CustomerLimitReached, "what", refusals.SessionsQuota,
+			"asked", c.joins.Connections+1, "max", uint64(contracts.MaxCustomerSessions))
+	}
+	if c.token == nil {
+		return nil
+	}
+	held, _ := c.tables.TokenLeases.Get(c.token.ID)
+	reused := c.reusedLease()
+	return c.token.CheckLimit("leases", held, reused != nil && reused.apiToken == c.token.ID, c.token.MaxLeases)
+}
+
+// exceedsSessionQuota limits how many of a hosted customer's leases share one seat, because the pool's size doesn't.
+func (c *Claim) exceedsSessionQuota() bool {
+	if c.joins == nil || c.joins.Connections < contracts.MaxCustomerSessions {
 		return false
 	}
-	borrowed := t.UseOf(p).ofProduct(claimant.product).borrowed
-	return borrowed+claimant.count > p.borrowLimit(claimant.product)
+	inSameHolding := func(l *Lease) bool { return l.HoldingKey() == c.holdingRef.key }
+	return c.contract.Doc.Terms[c.Ask.Product].Sessions == 0 && !slices.ContainsFunc(c.replaced, inSameHolding) &&
+		c.tables.QuotasApplyTo(c.contract.Customer(), roles.Scope{})
 }
 
-// borrowLimit returns how much of a product can be borrowed: its seats in the pool, minus the low-water mark.
-func (p *Pool) borrowLimit(product string) uint64 {
-	x := p.Product(product)
-	return contracts.Excess(min(p.Size, cmp.Or(x.Cap, p.Size)), x.LowWater)
-}
-
-// This part chooses the contracts to which a request's seats are charged, if its pool has several. Suppose that a seat
-// costs 5 units in contracts A and C, and 8 in B. A request (ask) can't mix prices, so A and C form one group (of type
-// sources), and B another. For 2 seats, amountNeeded is 10 in the first group and 16 in the second. ranksBefore chooses
-// the group, and chargeFor divides the amount among its contracts.
-//
-// A contract's seats are used in tiers: first the seats set aside for this pool, then all bought seats, and last the
-// overdraft, which the vendor allows beyond the bought seats. A borrow takes seats for some days of offline use.
-//
-// HasRule(rules.X) is true today, and false only when old log entries are replayed.
-
-// ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats
-// last longer is better, because a borrow can't outlast its contract. Otherwise the lower tier wins: for example,
-// a group with free bought seats is better than one that would need its overdraft.
-func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
-	untilA := t.borrowableUntilMs(a, ask)
-	untilB := t.borrowableUntilMs(b, ask)
-	if untilA != untilB {
-		return untilA > untilB
-	}
-	// Count only the contracts that last that long. For an ordinary lease the time is 0, so all of them count.
-	tierA := a.lastingUntil(untilA).tierFor(a.amountNeeded(ask))
-	tierB := b.lastingUntil(untilB).tierFor(b.amountNeeded(ask))
-	return tierA < tierB
-}
-
-// borrowableUntilMs returns the latest time, up to the requested end of a borrow, until which a group has enough bought
-// seats. It is 0 if the group has too few even now, or if the request is not for a borrow.
-func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64) {
-	if ask.BorrowDays == 0 || !t.HasRule(rules.BorrowsGetLastingSeats) {
-		return 0
-	}
-	for _, src := range group {
-		until := min(src.usableUntilMs(), t.Now.WallMs+int64(ask.BorrowDays)*base.DayMs)
-		if until > ms && group.lastingUntil(until).free(boughtTier) >= group.amountNeeded(ask) {
-			ms = until
-		}
-	}
-	return ms
-}
-
-// chargeFor says to which contracts of a group a request's seats are charged. It returns nil for a pool without a
-// Stock. Such a pool has one contract and plain seats, so there is nothing to record.
-func (t *Tables) chargeFor(p *Pool, group sources, ask *fsmpb.Checkout) *fsmpb.Charge {
-	if p.Stock == nil {
+// chooseSeats places a claim, without regard to the queue.
+func (d *Decision) chooseSeats() *fsmpb.Refusal {
+	if d.joins != nil {
 		return nil
 	}
-	// Prefer the contracts that last as long as the seats are needed.
-	parts := group.splitUntil(group.amountNeeded(ask), t.seatsNeededUntilMs(p, group, ask))
-	charge := group.charge(parts)
-	if !t.HasRule(rules.SeatsMoveAsRequests) {
-		// Earlier rules read the program's release date from the charge when seats move to another contract.
-		charge.ReleasedMs = ask.ReleasedMs
-	}
-	return charge
-}
-
-// seatsNeededUntilMs returns the wall time at which the requested lease or borrow would end, without renewals.
-func (t *Tables) seatsNeededUntilMs(p *Pool, group sources, ask *fsmpb.Checkout) int64 {
-	if ask.BorrowDays == 0 {
-		ttlSeconds := cmp.Or(ask.Ttl, p.TtlDefault)
-		return t.Now.WallMs + int64(ttlSeconds)*1000
-	}
-	if untilMs := t.borrowableUntilMs(group, ask); untilMs != 0 {
-		return untilMs
-	}
-	return t.Now.WallMs + int64(ask.BorrowDays)*base.DayMs
-}
-
-// Before FitSeats looks for free seats for a request (ask), this file works out how much the request needs, and which
-// of the pool's contracts could supply it.
-//
-// A seat can cost units, such as credits, and the cost can differ between contracts. The units that a request needs are
-// its weight. A source is what one contract can give the pool. Sources with the same cost can be added up, and form a
-// group. A request takes all its seats from one group. For example, a user asks for 2 seats:
-//
-//	group               cost of a seat   weight   capacity   usable
-//	contract A          5 credits        10       8          no, not even if nothing is in use
-//	contracts B and C   8 credits        16       10 + 10    yes
-//
-// HasRule(rules.AllCostsAreWeighed) is true in an up-to-date cluster. The other branches are there to replay older log
-// entries, which didn't compare costs.
-
-// Claimant holds the parts of a new request or ticket that matter for counting seats.
-type Claimant struct {
-	product string
-	// count is the request's weight: the number of units that it needs, or else the number of seats.
-	count uint64
-	// reservation is the reservation that the claimant may use, or "".
-	reservation string
-	ask         *fsmpb.Checkout
-	// earlierClaims holds the seats that the claimant must leave to earlier tickets.
-	earlierClaims contractClaims
-	// reusedLease is an earlier lease of the same user whose seats the claimant may take over, or nil.
-	reusedLease *Lease
-	// ignoreLimits is true to ignore the pool's limits for users and groups, and ask only what is free.
-	ignoreLimits bool
-	// inQueue is true if the question is whose turn it is, and not why a checkout is denied.
-	inQueue bool
-}
-
-// ClaimantOf returns the claimant for a request or a ticket (a queued request) in a pool. No group has been chosen yet,
-// so its count is the least that the request can take: the weight in the cheapest usable group, 16 in the example.
-// FitSeats weighs the request again for each group that it tries.
-func (t *Tables) ClaimantOf(p *Pool, ask *fsmpb.Checkout, reservation string) Claimant {
-	claimant := Claimant{product: ask.Product, count: ask.Count, reservation: reservation, ask: ask}
-	if p.Stock != nil { // the pool has several contracts, or counts units
-		terms := t.leadContract(p, ask).Doc.Terms[ask.Product] // of the first contract that can serve the request
-		claimant.count = weightAtCost(ask.Count, terms.Cost)
-	}
-	if t.costsMayDiffer(p) {
-		if all := t.usableSources(p, claimant, nil); len(all) > 0 {
-			cheapest := slices.MinFunc(all, func(a, b source) int { return cmp.Compare(a.cost, b.cost) })
-			claimant.count = weightAtCost(ask.Count, cheapest.cost)
-		}
-	}
-	return claimant
-}
-
-// weightAtCost returns the units that some seats take, or their number if they are plain seats.
-func weightAtCost(seats, cost uint64) uint64 {
-	if cost == 0 {
-		return seats
-	}
-	return seats * cost
-}
-
-func (t *Tables) costsMayDiffer(p *Pool) bool {
-	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.HasRule(rules.AllCostsAreWeighed)
-}
-
-// usableSources returns the sources of the groups that could serve a claimant if nothing were in use: B and C in the
-// example. If no group could, it returns all sources, so that FitSeats can report what the first group lacks. buffer is
-// an empty slice that saves an allocation, or nil.
-func (t *Tables) usableSources(p *Pool, claimant Claimant, buffer sources) sources {
-	all := t.sourcesFor(p, claimant.ask, buffer)
-	if len(all) < 2 || !t.HasRule(rules.AllCostsAreWeighed) || p.Product(claimant.product) == nil {
-		return all
-	}
-	var usable sources
-	for group := range all.groups {
-		if group.amountNeeded(claimant.ask) <= min(t.poolLimitFor(p, claimant), group.capacity()) {
-			usable = append(usable, group...)
-		}
-	}
-	if usable == nil {
-		return all
-	}
-	return t.sourcesWithinLimits(p, claimant, usable)
-}
-
-// sourcesWithinLimits leaves out the groups in which a ticket alone would exceed one of its limits, unless that is so
-// in all of them. Otherwise the ticket would seem to wait for the limit, and have no claim on the cheaper groups.
-func (t *Tables) sourcesWithinLimits(p *Pool, claimant Claimant, all sources) sources {
-	if len(p.Limits) == 0 || !claimant.inQueue || !t.costsMayDiffer(p) || !t.HasRule(rules.LimitsRuleOutContracts) {
-		return all
-	}
-	counters := t.RequesterOf(p, claimant.ask).LimitCounters(claimant.product)
-	var within sources
-	for group := range all.groups {
-		tooSmall := func(c LimitCounter) bool { return c.Seats < group.amountNeeded(claimant.ask) }
-		if !slices.ContainsFunc(counters, tooSmall) {
-			within = append(within, group...)
-		}
-	}
-	if within == nil {
-		return all
-	}
-	return within
-}
-
-// A request must not wait in the queue for more seats than it could ever get. This file works out that maximum, by
-// assuming that no seat is in use. A Claimant describes the request.
-//
-// If a pool's products are priced in units, such as credits, its size, caps and reservations count units too. For
-// example, a pool has 100 credits, of which 20 are reserved for other people, so poolLimitFor returns 80. If its
-// contracts supply 60 credits and a seat costs 5, maxSeats returns min(80, 60) / 5 = 12.
-//
-// contracts.Excess(a, b) is a-b, but never below 0.
-
-// maxSeats returns the most seats that a claimant could ever get.
-func (t *Tables) maxSeats(p *Pool, claimant Claimant) (n uint64) {
-	limit := t.poolLimitFor(p, claimant)
-	// A group is a set of the pool's contracts in which a seat has the same cost. A request takes all its seats from
-	// one group, so the best group decides. A weight is an amount of units, or of seats if the pool has no units.
-	for group := range t.sourcesFor(p, claimant.ask, make(sources, 0, 1)).groups {
-		maxWeight := min(limit, group.capacity())
-		weightPerSeat := weightAtCost(1, group[0].cost)
-		n = max(n, maxWeight/weightPerSeat)
-	}
-	return n
-}
-
-// poolLimitFor returns the most seats or units that an empty pool allows a claimant: the pool's size or the product's
-// cap, less what is reserved for others.
-func (t *Tables) poolLimitFor(p *Pool, claimant Claimant) uint64 {
-	product := p.Product(claimant.product)
-	reservedByServer := p.Monitoring.GetReserved() // 0 unless the pool monitors another license server
-	limit := contracts.Excess(p.Size, reservedByServer)
-	// Normally all products share the pool's size, so every reservation reduces it. But a pool counts its products
-	// apart if its size is only the sum of what was bought, such as 15 for 10 seats of A and 5 of B. Reserving 2 seats
-	// of B must then leave 3 of B, and not affect A. So start again from B's own 5 seats. Without reservations there is
-	// nothing to subtract, and the callers apply the contracts' capacity anyway.
-	perProduct := p.countsProductsApart()
-	if perProduct && len(product.Reservations) > 0 {
-		limit, _ = t.productCapacity(p, claimant.product)
-	}
-	for _, other := range p.Products {
-		if !perProduct || other == product {
-			limit = contracts.Excess(limit, ReservedSeats(other, product, claimant.reservation))
-		}
-	}
-	if product.Cap != 0 {
-		// A cap limits one product, so only that product's reservations reduce it.
-		reserved := ReservedSeats(product, product, claimant.reservation) + reservedByServer
-		limit = min(limit, contracts.Excess(product.Cap, reserved))
-	}
-	return limit
-}
-
-// ReservedSeats adds up the reservations of product. If that is the requested product, it leaves out the requester's
-// own reservation.
-func ReservedSeats(product, requestedProduct *fsmpb.PoolProduct, ownReservation string) (n uint64) {
-	for _, r := range product.Reservations {
-		isOwn := product == requestedProduct && r.Name == ownReservation
-		if !isOwn {
-			n += r.Seats
-		}
-	}
-	return n
-}
-
-// This part describes why FitSeats has found no seats for a request (the claimant).
-//
-// A contract has a line for each product. Part of a line can be promised to (set aside for) particular pools, and
-// shared pools compete for the rest. A seat can cost units of another product. For example, if a seat of "cad" costs 5
-// "credits", a request for 2 seats needs 10 credits.
-
-// Shortage says which limit left a claimant without seats.
-type Shortage struct {
-	Code        refusals.Code
-	used, limit uint64
-	// wholePool is true if the limit applies to all products of the pool, as its size does.
-	wholePool bool
-	// onlyUnpromised is true if other pools may still have seats free within their own promises.
-	onlyUnpromised bool
-	// line is the contract's line that has run out, such as "credits". It is empty if another limit was reached.
-	line string
-	// unitsPerSeat is 0 unless the product uses units.
-	unitsPerSeat uint64
-	// unitsOverLimit is set if a contract has the seats, but a limit forbids the units that they would take.
-	unitsOverLimit uint64
-	// aheadInOtherPools counts the earlier tickets of other pools that hold seats back. heldBack is true if any
-	// ticket does.
-	aheadInOtherPools uint64
-	heldBack          bool
-	// awaitedResource is the shared resource, such as a test rig, that the claimant has to wait for, or nil.
-	awaitedResource *fsmpb.OwnSeat
-}
-
-// contractShortage returns the shortage if a claimant needs more than a group of contracts can give the pool, or else
-// nil. group has one source for each contract. Three amounts, each at most the one above, show which limit was hit:
-//
-//	leftByOtherPools  the unused credits that are not promised to other pools
-//	freeInLine        less if the line as a whole has fewer left, as after the contract has shrunk
-//	free              less if the contract also limits the seats of "cad"
-//
-// Suppose that the claimant needs 10 credits. With 30, 30 and 5, only cad has run out. With 30, 5 and 5, credits have
-// run out for all pools. With 5, 5 and 5, they have run out for this pool, but others may have unused promises.
-func (t *Tables) contractShortage(p *Pool, group sources, claimant Claimant) *Shortage {
-	// The seats come from the line of the product's units if it has any, and otherwise from its own line.
-	line := cmp.Or(group[0].unitLine, claimant.product)
-	// Seats in use that must move here from an ended contract come before the claimant.
-	moving := t.amountAboutToMove(p, line)
-	need := claimant.count + moving
-	// All three amounts include the overdraft, which is the permitted use beyond the purchase.
-	free := group.free(overdraftTier)
-	if need <= free {
+	if d.regainsMonitoredSeats && d.replaced != nil && d.givesBack != nil {
+		d.seats = d.givesBack.Held // the other server still counts them, even if none are free (rule O4)
 		return nil
 	}
-	// Whatever isn't free counts as used. Excess subtracts, but stops at 0.
-	used := contracts.Excess(group.capacity()+moving, free)
-	shortage := &Shortage{Code: refusals.QuantityReached, used: used, limit: group.capacity()}
-	freeInLine := lists.Sum(group, func(x source) uint64 { return x.freeInLine })
-	if need > freeInLine {
-		shortage.line = line
-		shortage.wholePool = line != claimant.product // all products of a pool take the same units
-		leftByOtherPools := lists.Sum(group, func(x source) uint64 { return x.leftByOtherPools })
-		shortage.onlyUnpromised = need > leftByOtherPools
+	refusal := d.checkLowWater()
+	if refusal == nil {
+		if d.shortage = d.place(nil, noLimit); d.shortage == nil {
+			return d.checkPlacement()
+		}
+		refusal = d.shortageRefusal()
 	}
-	if p.Stock == nil { // the pool has one contract, and plain seats
-		t.describeSingleContract(shortage, p.Contract, line)
+	if extension, ok := d.extensionAfterReduction(); ok {
+		d.placement = extension
+		return nil
+	}
+	return refusal
+}
+
+// place looks for free seats that no earlier ticket has earmarked, and that weigh at most maxWeight.
+func (d *Decision) place(earmarks earmarks, maxWeight uint64) (shortage *Shortage) {
+	t := d.counts()
+	// An explanation names a limit once, and then says whether there would be seats without it.
+	overLimit := slices.ContainsFunc(d.obstacles, func(x obstacle) bool { return x.name == "limit" })
+	if !overLimit && !d.purpose.is(forAnybody|forLostBorrow) {
+		maxWeight = min(maxWeight, t.roomInLimits(d.Claim))
+	}
+	d.placement, shortage = t.findSeats(d.Claim, earmarks, maxWeight)
+	if shortage == nil && d.Ask.BorrowDays > 0 {
+		d.endsMs = t.borrowEndsMs(d.Claim, d.seats)
 	}
 	return shortage
 }
 
-// describeSingleContract replaces the numbers in a shortage with those of the pool's only contract. They are more
-// informative, because they include the contract's other pools.
-func (t *Tables) describeSingleContract(shortage *Shortage, contract, line string) {
-	usage := t.UseOfLine(contract, line)
-	shortage.used = usage.Used
-	shortage.limit = t.contractQuantity(contract, line)
-	if shortage.onlyUnpromised {
-		// Show only the part of the contract that is not set aside for any pool.
-		shortage.used = t.usedBeyondPromises(usage)
-		shortage.limit = contracts.Excess(shortage.limit, usage.promised)
+// checkPlacement checks what depends on the contracts of the chosen seats.
+func (d *Decision) checkPlacement() *fsmpb.Refusal {
+	if d.lostBorrow != nil {
+		// The token works until it expires, so an earlier end would free seats that are still in use.
+		if d.endsMs < d.lostBorrow.endsMs {
+			return notReplacedRefusal(d.lostBorrow.id, "its contract has no room until it ends")
+		}
+		d.endsMs = d.lostBorrow.endsMs
 	}
+	return cmp.Or(d.coverReplacedBorrow(), d.checkSharers())
+}
+
+// checkLowWater denies a borrow that would take seats which the pool keeps for online use (rule K4).
+func (d *Decision) checkLowWater() *fsmpb.Refusal {
+	if d.Ask.BorrowDays == 0 || d.purpose == forLostBorrow || !d.counts().belowLowWater(d.Claim, d.weight) {
+		return nil
+	}
+	product := d.product.Name
+	return d.inUnits(refusals.New(refusals.BorrowLowWater, "pool", d.pool.Name, "product", product,
+		"asked", d.Ask.Count, "borrowed", d.counts().UseOf(d.pool).ofProduct(product).borrowed,
+		"limit", d.pool.borrowLimit(product), "low_water", d.product.LowWater), 0)
+}
+
+func (d *Decision) shortageRefusal() *fsmpb.Refusal {
+	t, p, shortage := d.tables, d.pool, d.shortage
+	if shortage.awaitedResource != nil {
+		return shortage.resourceRefusal(p)
+	}
+	if shortage.Code == refusals.PoolStale {
+		return refusals.New(refusals.PoolStale,
+			"pool", p.Name, "server", p.Monitoring.Server, "seen", timeText(t.LastObservation(p).GetSeenMs()))
+	}
+	total := t.UseOf(p)
+	facts := []any{
+		"pool", p.Name, "product", d.product.Name, "asked", d.Ask.Count,
+		"used", shortage.used, "limit", shortage.limit, "offered", total.Offered, "ahead", total.Waiting,
+	}
+	if shortage.Code == refusals.QuantityReached && t.HasRule(rules.SeatsMoveAsRequests) {
+		if only := t.describeGrantingContracts(p, d.Ask); only != "" {
+			facts = append(facts, "only", only)
+		}
+	}
+	if out := p.Size - t.sizeInService(p); out > 0 {
+		facts = append(facts, "out_of_service", out)
+	}
+	return d.inUnits(refusals.New(shortage.Code, facts...), shortage.unitsPerSeat)
+}
+
+// yieldToQueue denies a claim whose seats an earlier ticket waits for, unless it finds others (rules Q1, W3). If 2
+// seats are free and Ann's ticket waits for 3, Bob must wait for 1 too, or Ann might never get hers.
+func (d *Decision) yieldToQueue() *fsmpb.Refusal {
+	t := d.tables
+	waiting := t.UseOf(d.pool).Waiting
+	switch {
+	case d.purpose == forConversion:
+		return d.conversionQueueRefusal()
+	case d.joins != nil, d.reusesOwnSeats(), d.onlyChangesPool():
+		return nil // the claim takes no seats that a ticket could get
+	case waiting == 0 && !t.poolsCompete(d.pool, d.Ask.Product):
+		return nil
+	}
+	scan := d.scanTicketsAhead()
+	limits := &limitQueue{tables: t, pool: d.pool}
+	ahead := waiting + scan.countAheadInOtherPools(d.Claim)
+	mustWait := scan.offerIsDue || scan.holdsBack(d.Claim)
+	if maxWeight := limits.maxWeight(d.Ask, d.turn()); len(scan.earmarks) > 0 || d.seats.Count > maxWeight {
+		hadSeats := d.seats.Count > 0 // only an explanation gets here without
+		if shortage := d.place(scan.earmarks, maxWeight); shortage != nil {
+			ahead += shortage.aheadInOtherPools
+			mustWait = mustWait || hadSeats || shortage.heldBack
+		}
+	}
+	switch {
+	case mustWait:
+		return d.queueAheadRefusal(&t.UseOf(d.pool).use, ahead)
+	case limits.blocks(d.Ask, d.turn()):
+		return d.queueAheadRefusal(&t.UseOf(d.pool).use, waiting)
+	case len(d.obstacles) == 0 && t.HasRule(rules.BorrowsCountUntilTheyEnd):
+		return d.checkPlacement() // the seats may have changed
+	}
+	return nil
+}
+
+func (c *Claim) queueAheadRefusal(counts *use, ahead uint64) *fsmpb.Refusal {
+	return c.inUnits(refusals.New(refusals.QueueAhead, "pool", c.pool.Name, "product", c.product.Name,
+		"asked", c.Ask.Count, "used", counts.Used, "limit", c.pool.Size, "offered", counts.Offered, "ahead", ahead), 0)
+}
+
+// inUnits adapts a denial to a product that is priced in units (rule U2). It adds the cost of a seat, and converts the
+// requested amount. If cost is 0, the lead contract's applies.
+func (c *Claim) inUnits(refusal *fsmpb.Refusal, cost uint64) *fsmpb.Refusal {
+	cost = cmp.Or(cost, c.contract.Doc.Terms[c.Ask.Product].Cost)
+	if c.pool.Stock == nil || cost == 0 || c.purpose == forConversion && !c.tables.HasRule(rules.AllDenialsCountUnits) {
+		return refusal
+	}
+	if refusals.Code(refusal.Code).Is(refusals.CountsUnits) {
+		units := int64(c.Ask.Count * cost) //nolint:gosec // G115: at most 10^18
+		refusals.Fact(refusal, "asked").Value = &fsmpb.Fact_Number{Number: units}
+	}
+	return addFacts(refusal, "cost", cost)
+}
+
+// addFacts adds pairs of a name and a value to a refusal, and returns it.
+func addFacts(refusal *fsmpb.Refusal, facts ...any) *fsmpb.Refusal {
+	refusal.Facts = append(refusal.Facts, refusals.New("", facts...).Facts...)
+	return refusal
+}
+
+// ticketRefusal returns why a pool could never serve a ticket, or nil if it could.
+func (t *Tables) ticketRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
+	token, _ := t.TokenTable.Get(ticket.apiToken)
+	return t.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, purpose: forWaiting, token: token}).Refusal()
 }

@@ -56,15 +56,15 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 //
 // For example, the backup says that lease 5 has rig 1, but the requester had rig 1 under the forgotten lease 9. Lease 5
 // then counts as ended, unless it is a borrow or its holder has renewed it since the restore.
-func (r *Request) supersededLease() *Lease {
-	t := r.Tables
-	replaced := r.Ask.Replaces
-	if !t.isForgotten(replaced.Lease) || r.Ask.BorrowDays > 0 {
+func (c *Claim) supersededLease() *Lease {
+	t := c.tables
+	replaced := c.Ask.Replaces
+	if !t.isForgotten(replaced.Lease) || c.Ask.BorrowDays > 0 {
 		return nil
 	}
 	restoredAtMs := t.Meta.LostLeases.WallMs
 	for _, number := range replaced.SeatNumbers {
-		id, _ := t.holderOfResource(r.pool.ID, number)
+		id, _ := t.holderOfResource(c.pool.ID, number)
 		l, taken := t.LeaseTable.Get(id)
 		if taken && id < replaced.Lease && !l.Borrow && t.lastHeardMs(l) < restoredAtMs {
 			return l

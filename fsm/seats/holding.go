@@ -13,12 +13,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Holding has the seats that several leases share. A contract can count all programs of a person, of a machine or of a
-// person on a machine as one seat (rule H1). The users of a project share one seat too, the project token (rule T1). A
-// Holding is immutable.
-//
-// Each of those leases is a session: one running program. A key says whose seat it shares. If a contract allows three
-// sessions per seat, Ann's seven sessions need three holdings, which the table stores in this order:
+// Holding has the seats that the sessions of a person, a machine or a person on a machine share (rule H1), or the token
+// of a project (rule T1). A key says whose they are. If a contract allows three sessions per seat, Ann's seven sessions
+// need three holdings, which the table stores in this order:
 //
 //	Key()   rowKey()    sessions
 //	Ann's   Ann's + 2   1          the last holding
@@ -26,7 +23,7 @@ import (
 //	Ann's   Ann's + 0   3
 //
 // A session belongs to the key, not to one holding. Only the last holding gains and loses sessions, so the others stay
-// full. A project has a single holding.
+// full, and the contracts of every holding must allow every session (rule U1). A project has a single holding.
 type Holding struct {
 	Pool, Product string
 	// Project is set for a project. Otherwise User, Machine or both are.
@@ -113,7 +110,6 @@ func holdingRowKey(key string, number uint64) string {
 func (t *Tables) Holding(key string) (last *Holding) {
 	// The last holding sorts first, so only the first row at or after the key can be the one.
 	t.HoldingTable.Rows.Ascend(key, func(row string, holding *Holding) bool {
-		// A project's row key is the key itself. Other row keys are the key followed by a number.
 		isNumberedRow := holding.Project == "" && strings.HasPrefix(row, key)
 		if row == key || isNumberedRow {
 			last = holding
@@ -123,8 +119,31 @@ func (t *Tables) Holding(key string) (last *Holding) {
 	return last
 }
 
+// firstHoldingOf returns the holding of a session's key that is the last to close. It is nil while a snapshot is being
+// loaded.
+func (t *Tables) firstHoldingOf(l *Lease) *Holding {
+	rowKey := l.HoldingKey()
+	if l.Project == "" {
+		rowKey = holdingRowKey(rowKey, 0)
+	}
+	first, _ := t.HoldingTable.Get(rowKey)
+	return first
+}
+
 func (s *State) setHolding(holding *Holding) {
-	old := s.HoldingTable.Set(&s.Checksum, holding.rowKey(), holding)
+	rowKey := holding.rowKey()
+	old, _ := s.HoldingTable.Get(rowKey)
+	var reclassified []*Lease
+	if holding.Number == 0 && (old == nil || old.Held != holding.Held || old.Product != holding.Product) {
+		reclassified = s.sessionsOf(holding.Key(), math.MaxInt)
+	}
+	for _, l := range reclassified {
+		s.indexClass(store.Remove, l)
+	}
+	s.HoldingTable.Set(&s.Checksum, rowKey, holding)
+	for _, l := range reclassified {
+		s.indexClass(store.Add, l)
+	}
 	if old == nil && holding.Project != "" {
 		s.OpenProjects++
 	}
@@ -136,138 +155,46 @@ func (s *State) setHolding(holding *Holding) {
 	}
 }
 
-// The functions below matter in pools with several contracts (MoreContracts). Each seat is charged to the contract that
-// supplies it (Held.Charge), and contracts differ in what they allow.
-//
-// For example, contract A covers the program's releases up to 2024, and B covers all. If Ann's holding is charged to A,
-// her 2025 program can't join it, and needs a seat of B. A session belongs to no particular holding of its key, so
-// every holding's contracts must allow every session (rules H1, U1). mayJoinHolding checks a new session against the
-// existing seats, and chargeAllowsSessions checks new seats against the existing sessions.
-
 // HoldingsOf returns the holdings of a key, the last one first.
 func (t *Tables) HoldingsOf(key string) []*Holding {
 	return slices.Collect(store.RowsWhile(t.HoldingTable, key, func(x *Holding) bool { return x.Key() == key }))
 }
 
-// mayJoinHolding reports whether the contracts of an open holding let a request share its seats. open may be nil.
-func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
-	if borrow := t.borrowUnder(open); borrow != nil {
-		return t.mayJoinBorrow(p, borrow, ask)
-	}
-	switch {
-	case open == nil || len(p.MoreContracts) == 0:
-		return true
-	case open.Project != "" || !t.HasRule(rules.SessionsFitTheirSeats):
-		// Ann can take another seat if she can't join, but a project has only one token, so its user would be denied. A
-		// project therefore checks only the program's version and the contracts' ends. Other holdings get here only
-		// when old log entries are replayed.
-		return t.releaseRefusal(p, open, ask) == nil
-	}
-	return !slices.ContainsFunc(t.HoldingsOf(open.Key()), func(holding *Holding) bool {
-		return !t.chargeAllows(p, holding.Held, ask)
-	})
-}
-
-// chargeAllowsSessions reports whether the contracts of newSeats would grant every session of mover, the holding or
-// single lease that would move to those seats. In the example: could Ann's running sessions all use the seat of B?
-func (t *Tables) chargeAllowsSessions(p *Pool, newSeats SeatCount, mover occupant) bool {
-	if len(p.MoreContracts) == 0 {
-		return true
-	}
-	if mover.lease != nil {
-		sharers := t.holdingOn(mover.lease)
-		if sharers != nil && !t.chargeAllowsSessions(p, newSeats, holdingOccupant(sharers)) {
-			return false
-		}
-	}
-	// Check every lease, because the one with the newest release need not be the hardest to satisfy. An older program
-	// may depend on a signed proof of its license, which not every contract can give.
-	for _, l := range t.leasesOf(mover) {
-		// Rebuild the checkout request of this session alone.
-		ask := t.requestOf(occupant{product: mover.product, held: mover.held, lease: l})
-		if !t.chargeAllows(p, newSeats, ask) {
-			return false
-		}
-	}
-	return true
-}
-
-// releaseRefusal checks a program's release, meaning its version, before the program joins a holding. It denies Ann's
-// 2025 program a seat of A. It also denies joining a holding that has ended with one of its contracts.
-func (t *Tables) releaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
-	for _, c := range t.contractsOfCharge(p, holding.Held.Charge) {
-		if c.HasEnded(t.Now) && !t.isMovable(holdingOccupant(holding)) {
-			// The holding can't move to another contract, because all its sessions have been ended. It remains only
-			// because an isolated node may still keep their programs running (rule S4).
-			return c.EndedRefusal()
-		}
-		r := &Request{Tables: t, Ask: ask, contract: c}
-		if refusal := r.checkRelease(); refusal != nil {
-			return refusal
-		}
-	}
-	return nil
-}
-
-// This part adds, removes and lists sessions, which are leases that share a seat. A Holding is such a seat, and a key
-// says whose it is, such as a person's or a project's. If a seat allows three sessions and Ann runs four programs, her
-// key has two holdings:
-//
-//	Number  Connections (sessions)  Held
-//	0       3                       1 seat of contract A
-//	1       1                       1 seat of contract B
-//
-// A session belongs to the key, and the holdings only count sessions. Only the newest holding, s.Holding(key), gains
-// and loses any. So whichever program Ann closes, holding 1 closes and frees its seat.
-//
-// A queued request (a ticket) that could share a holding gets an invitation to join it, so these changes can affect the
-// queue.
-
-// addSession creates a lease that shares seats. If it joins no holding, it opens one with the given
-// seats.
-func (s *State) addSession(r *Request, held SeatCount) *Lease {
+// addSession creates a lease that shares seats. If it joins no holding, it opens one with the decision's seats.
+func (s *State) addSession(d *Decision) *Lease {
+	ref := d.holdingRef
 	var next *Holding
-	if r.joinedHolding != nil {
-		next = store.Edit(r.joinedHolding)
-		// Today, joining leaves the seats unchanged. This branch only replays old log entries, for which the holding
-		// recorded the newest software release date among its sessions.
-		if !s.HasRule(rules.SessionsFitTheirSeats) {
-			next.Held = next.Held.withRelease(r.Ask.ReleasedMs)
-		}
+	if d.joins != nil {
+		next = store.Edit(d.joins)
+		next.Held.Charge = s.withEarlierRelease(next.Held.Charge, d.Ask)
 	} else {
-		next = s.newHoldingFor(r, held)
-		s.changeUse(r.pool, next.Product, held.takenDelta())
+		next = &Holding{
+			Pool: d.pool.Name, Product: d.product.Name, Project: d.Ask.Project,
+			User: ref.user, Machine: ref.machine, SinceMs: s.Now.WallMs, Held: d.seats,
+		}
+		if next.Project == "" {
+			next.seatsPerSession = d.Ask.Count
+		}
+		if last := s.Holding(ref.key); last != nil {
+			next.Number = last.Number + 1
+		}
+		s.changeUse(d.pool, next.Product, d.seats.takenDelta())
 	}
 	next.Connections++
 	s.setHolding(next)
-	lingering := s.lingeringInHolding(r.holdingRef.key)
-	l := s.addLease(r, SeatCount{}) // the holding has the seats, so the lease has none
+	lingering := s.lingeringInHolding(ref.key)
+	l := s.addLease(d, SeatCount{})
 	if lingering != nil {
 		s.EndLease(lingering, causeLingerEnded, ByHolder)
 	}
-	// Waiting tickets are affected if there is a new holding to join, or less room in an old one. And even a session
-	// that takes no seat can move its holding into or out of one of the pool's limits (rule W3).
-	affectsTickets := r.joinedHolding == nil || r.holdingRef.sessionsPerSeat != 0 || len(r.pool.Limits) > 0
-	if s.HasRule(rules.TicketsJoinSharedSeats) && affectsTickets {
-		s.markInvitationsStale(r.pool, r.Ask)
-		s.WakePool(r.pool)
+	// Tickets are affected if there is a new holding to join, or less room in an old one. And even a session that takes
+	// no seat can move its holding into or out of one of the pool's limits (rule W3).
+	affectsTickets := d.joins == nil || ref.sessionsPerSeat != 0 || len(d.pool.Limits) > 0
+	if affectsTickets && s.HasRule(rules.TicketsJoinSharedSeats) {
+		s.markInvitationsStale(d.pool, d.Ask)
+		s.WakePool(d.pool)
 	}
 	return l
-}
-
-// newHoldingFor returns the next holding of a request's key, with the given seats and no sessions yet.
-func (s *State) newHoldingFor(r *Request, held SeatCount) *Holding {
-	holding := &Holding{
-		Pool: r.pool.Name, Product: r.product.Name, Project: r.Ask.Project,
-		User: r.holdingRef.user, Machine: r.holdingRef.machine, SinceMs: s.Now.WallMs, Held: held,
-	}
-	if holding.Project == "" {
-		holding.seatsPerSession = r.Ask.Count
-	}
-	if last := s.Holding(r.holdingRef.key); last != nil {
-		holding.Number = last.Number + 1
-	}
-	return holding
 }
 
 // preferFreeingEndedSeats runs before a lease is removed, and endSharingSession afterwards. Suppose that contract A has
@@ -303,7 +230,6 @@ func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
 		return 0
 	}
 	if holding.Project != "" {
-		// setHolding counted the project when it opened.
 		s.OpenProjects--
 	}
 	s.changeUse(p, holding.Product, holding.Held.freedDelta())
@@ -334,8 +260,7 @@ func (t *Tables) sessionsOf(key string, limit int) []*Lease {
 	return lists.UpTo(limit, store.RowsBy(t.LeaseTable, t.members, sessionKey{key: key}, inHolding))
 }
 
-// lingeringInHolding returns a holding's lingering lease, which was checked in but still keeps the seat, or nil. A
-// session lingers only if it was the holding's only one, and a new session replaces it.
+// lingeringInHolding returns a holding's lingering lease, or nil. Only a holding's only session can linger.
 func (t *Tables) lingeringInHolding(key string) *Lease {
 	if first := t.sessionsOf(key, 1); len(first) > 0 && first[0].Lingering {
 		return first[0]
@@ -349,41 +274,25 @@ func (t *Tables) sharesWithOthers(l *Lease) bool {
 	return key != "" && len(t.sessionsOf(key, 2)) > 1
 }
 
-// Ann opens a program three times. If the product is licensed per person, her three leases share one seat. The seat
-// then belongs to a Holding, which the leases find by a key. This file has what a lease stores about that sharing.
-//
-//	the lease                             its number of seats   the key of its Holding
-//	has seats of its own                  Lease.Held            none
-//	shares a person's or machine's seat   session.sharedSeats   stored in session.holdingKey
-//	shares a project's seat               0                     computed from the pool and project
-//
-// A lease has two forms: a Lease in memory, and a LeaseRecord for storage. Each form has a HoldingKey function.
-
-// session is an optional, immutable part of a Lease. It combines two unrelated things that few leases need: how the
+// session is an optional, immutable part of a Lease. It combines two things that few leases need: how the
 // lease shares a person's or machine's seat, and how long its program has been idle.
 type session struct {
 	// holdingKey and the next four fields are set only if the lease shares a person's or machine's seat.
 	holdingKey string
-	// sharing has kind, which says whose leases share a seat, and sessionsPerSeat, how many may (0 for any number).
 	sharing
 	machine     string
 	sharedSeats uint64
 	// byLogin is true if the key has "ann" for the user "ann@example.com", so that both names share one seat.
 	byLogin bool
-	// Idleness has the idle time (seconds), whether that is too long for the pool (overdue), and whether the lease was
-	// therefore not extended (Warned).
 	Idleness
 }
 
-// newSharingSession returns the session for a request that shares a person's or machine's seat.
-func (r *Request) newSharingSession() *session {
-	ref := &r.holdingRef
+// newSharingSession returns the session for a claim that shares a person's or machine's seat.
+func (c *Claim) newSharingSession() *session {
+	ref := &c.holdingRef
 	return &session{
-		holdingKey:  ref.key,
-		sharing:     ref.sharing,
-		machine:     ref.machine,
-		sharedSeats: r.Ask.Count,
-		byLogin:     ref.user != "" && ref.user != r.Ask.User,
+		holdingKey: ref.key, sharing: ref.sharing, machine: ref.machine, sharedSeats: c.Ask.Count,
+		byLogin: ref.user != "" && ref.user != c.Ask.User,
 	}
 }
 
@@ -444,8 +353,7 @@ func (l *Lease) HoldingKey() string {
 	return l.session.holdingKey
 }
 
-// Count returns how many seats the lease has or shares, or 0 for a project's lease. Held.Count is in units, of which a
-// seat may cost several, and Held.seats converts it to seats.
+// Count returns how many seats the lease has or shares, or 0 for a project's lease.
 func (l *Lease) Count() uint64 {
 	if l.session == nil {
 		return l.Held.seats()

@@ -4,93 +4,101 @@ import (
 	"cmp"
 	"iter"
 	"math"
+	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
-// Several running programs can share one seat. For example, if a contract counts people and allows 2 sessions per seat,
-// Ann's first program opens a seat, her second joins it, and her third needs another. The shared seat is a Holding, its
-// leases are its sessions, and Holding.Connections counts them. This file decides whether a request (ask) joins an
-// existing ("open") holding.
-//
-// A holding can also belong to a project: a named piece of work, which takes one seat (its token) while anybody has it
-// open. The product's model then says whether it allows one session (Mono) or any number (Team).
-//
-//	Holding of           A request that can't join
-//	a person or machine  needs a seat of its own
-//	a project            is denied, because a project has at most one seat in a pool
+// findHolding lets a claim join its holding if that is open, allows it and has room. A person or a machine that can't
+// join needs another seat, but a project has only one token, so findHolding then returns why.
+func (c *Claim) findHolding() *fsmpb.Refusal {
+	t := c.tables
+	if c.Ask.Project == "" && len(c.contract.Doc.Terms) == 0 {
+		return nil // outside a project, only a contract's terms can let sessions share a seat
+	}
+	c.holdingRef = t.holdingRefOf(c.pool, c.Ask)
+	if c.holdingRef.key == "" {
+		return nil
+	}
+	open := t.Holding(c.holdingRef.key)
+	switch {
+	case open == nil:
+		return nil
+	case open.Project != "":
+		if refusal := c.joinProjectRefusal(open); refusal != nil {
+			return refusal
+		}
+	case !t.mayJoinHolding(c.pool, open, c.Ask):
+		return nil
+	}
+	// The earlier tickets that are invited to the holding come first.
+	room := t.roomIn(c.pool, open, c.holdingRef)
+	if room == unlimitedRoom || room > 0 && room > t.invitationsBefore(c.pool, c.holdingRef, c.ticketID()) {
+		c.joins = open
+		if c.givesBack != nil && c.givesBack.HoldingKey() == c.holdingRef.key {
+			c.givesBack = nil // replacing a session of the same holding frees no seats
+		}
+	}
+	return nil
+}
 
-// checkHolding sets r.joinedHolding if the request can join a holding. It denies only a request that can't join its
-// open project (rules T2, T3, T4). In all other cases it returns nil, and the checkout continues.
-func (r *Request) checkHolding() *fsmpb.Refusal {
-	if r.Ask.Project == "" && len(r.contract.Doc.Terms) == 0 {
-		// Outside a project, only a contract's terms can let sessions share a seat.
-		return nil
+// mayJoinHolding reports whether the contracts of an open holding let a request share its seats. open may be nil. If
+// Ann's seat is charged to a contract that covers releases up to 2024, her 2025 program can't join it.
+func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
+	if borrow := t.borrowUnder(open); borrow != nil {
+		return t.mayJoinBorrow(p, borrow, ask)
 	}
-	r.holdingRef = r.Tables.holdingRefOf(r.pool, r.Ask)
-	if r.holdingRef.key == "" {
-		return nil
+	switch {
+	case open == nil || len(p.MoreContracts) == 0:
+		return true
+	case open.Project != "" || !t.HasRule(rules.SessionsFitTheirSeats):
+		// A project's user has no other seat to take, so only the release and the contracts' ends count.
+		return t.holdingReleaseRefusal(p, open, ask) == nil
 	}
-	open := r.Tables.Holding(r.holdingRef.key)
-	if open == nil {
-		return nil
-	}
-	isProject := open.Project != ""
-	if isProject {
-		if refusal := r.openProjectRefusal(open); refusal != nil {
+	return !slices.ContainsFunc(t.HoldingsOf(open.Key()), func(holding *Holding) bool {
+		return !t.chargeAllows(p, holding.Held, ask)
+	})
+}
+
+// contractsKeepOut is the opposite of mayJoinHolding, for tickets and lingering seats.
+func (t *Tables) contractsKeepOut(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
+	return t.HasRule(rules.SessionsFitTheirSeats) && !t.mayJoinHolding(p, open, ask)
+}
+
+// holdingReleaseRefusal says why a holding's contracts don't cover a program's release, or have ended for good.
+func (t *Tables) holdingReleaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
+	for _, c := range t.contractsOfCharge(p, holding.Held.Charge) {
+		if c.HasEnded(t.Now) && !t.isMovable(holdingOccupant(holding)) {
+			// The holding remains only because an isolated node may still keep its programs running (rule S4).
+			return c.EndedRefusal()
+		}
+		if refusal := releaseRefusal(c, ask); refusal != nil {
 			return refusal
 		}
 	}
-	// The contracts that the seat is charged to must cover this session too. For a project, what matters is the
-	// program's version (its release), and releaseRefusal says why that is not covered.
-	if !r.Tables.mayJoinHolding(r.pool, open, r.Ask) {
-		if isProject {
-			return r.Tables.releaseRefusal(r.pool, open, r.Ask)
-		}
-		// The session needs a seat of another contract.
-		return nil
-	}
-	if r.hasRoomIn(open) {
-		r.joinHolding(open)
-	}
 	return nil
 }
 
-// openProjectRefusal denies a request if its project is open with another product, or allows only one session.
-func (r *Request) openProjectRefusal(open *Holding) *fsmpb.Refusal {
-	facts := []any{"project", open.Project, "pool", open.Pool, "product", open.Product, "connections", open.Connections}
-	switch {
-	case open.Product != r.product.Name:
-		return refusals.New(projectOpenCodes[r.Tables.projectModel(r.pool, open.Product)], facts...)
-	case r.model == signed.Mono:
-		return refusals.New(refusals.ProjectBusy, facts...)
-	}
-	return nil
-}
-
-// hasRoomIn reports whether a holding, which may be nil, has room for the request. Earlier requests in the queue may
-// have been offered a place in it (an invitation). They come first, so there must be more room than they need.
-func (r *Request) hasRoomIn(open *Holding) bool {
-	room := r.Tables.roomIn(r.pool, open, r.holdingRef)
-	if room == unlimitedRoom {
+// chargeAllowsSessions reports whether the contracts of newSeats would grant every lease that uses an occupant's seats.
+// The newest release need not be the hardest to satisfy, because an older program may need a proof.
+func (t *Tables) chargeAllowsSessions(p *Pool, newSeats SeatCount, occ occupant) bool {
+	if len(p.MoreContracts) == 0 {
 		return true
 	}
-	return room > 0 && room > r.Tables.invitationsBefore(r.pool, r.holdingRef, r.TicketID)
-}
-
-// joinHolding lets a request share an open holding. r.reusedLease is a lease that the request replaces, and whose seats
-// count as free for it. A lease of the same holding frees no seats, so joinHolding clears r.reusedLease in that case.
-func (r *Request) joinHolding(open *Holding) {
-	r.joinedHolding = open
-	if r.reusedLease != nil && r.reusedLease.HoldingKey() == r.holdingRef.key {
-		r.reusedLease = nil
+	if occ.lease != nil {
+		sharers := t.holdingOn(occ.lease)
+		if sharers != nil && !t.chargeAllowsSessions(p, newSeats, holdingOccupant(sharers)) {
+			return false
+		}
 	}
+	return !slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool {
+		return !t.chargeAllows(p, newSeats, t.requestOf(occupant{product: occ.product, held: occ.held, lease: l}))
+	})
 }
 
 // holdingRef says which holding a request belongs to. The zero value means that the request shares no seats.
@@ -121,7 +129,6 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 		// Many different machines have this name, and they must not share a seat.
 		return holdingRef{}
 	}
-	// Sessions share only if they ask for the same number of seats.
 	ref.key = seatKey(p.Name, ask.Product, ref.user, ref.machine, ask.Count)
 	return ref
 }
@@ -140,9 +147,7 @@ func (t *Tables) roomIn(p *Pool, holding *Holding, ref holdingRef) uint64 {
 	case ref.sessionsPerSeat == 0:
 		return unlimitedRoom
 	case t.lingeringInHolding(ref.key) != nil:
-		// A lingering session was checked in, but keeps the seat for its user. Only a holding's last session lingers,
-		// and a new one replaces it, so all places are free.
-		return uint64(ref.sessionsPerSeat)
+		return uint64(ref.sessionsPerSeat) // a new session replaces the lingering one
 	}
 	return uint64(ref.sessionsPerSeat) - min(uint64(ref.sessionsPerSeat), holding.Connections)
 }
@@ -150,91 +155,41 @@ func (t *Tables) roomIn(p *Pool, holding *Holding, ref holdingRef) uint64 {
 // machineOf returns the canonical name of a request's machine (rule N1).
 func machineOf(ask *fsmpb.Checkout) string { return cmp.Or(ask.Machine, plain.Lower(ask.Client)) }
 
-// A contract can let Ann's running programs (her sessions) share a seat. That seat is a Holding, and its key says whose
-// it is. With at most two sessions per seat, her third session opens a second holding under the same key. Only the last
-// holding gains and loses sessions.
-//
-// Each seat is charged to contracts, and "allows" a session if those contracts would grant its checkout. Sessions
-// belong to the key, not to one holding, so each of Ann's holdings must allow all of her sessions (rules H1, U1).
-//
-// For example, Ann runs release 2024 on a seat whose contract covers nothing newer. She starts release 2025, which
-// can't join, and so gets a free seat of a newer contract. If that seat allows release 2024 too, both sessions share it
-// and the old seat becomes free. Otherwise, the new session keeps the new seat to itself.
-
-// placeSession is called just before a session's lease is created, if the request has been given newSeats because it
-// could not join the last holding. That holding was full, or did not allow the session, or its room was kept for queued
-// requests. placeSession has the final say, with three outcomes:
-//
-//	it sets r.joinedHolding  the session joins that holding after all
-//	it clears r.holdingRef   the session keeps newSeats to itself
-//	it leaves r as it is     the session opens another holding with newSeats
-func (s *State) placeSession(r *Request, newSeats SeatCount) {
-	p := r.pool
-	last := s.Holding(r.holdingRef.key)
+// placeSession has the final say for a session that has been given newSeats because it could not join its key's last
+// holding. It returns a claim that joins that holding after all, keeps newSeats to itself, or opens another holding.
+func (s *State) placeSession(c *Claim, newSeats SeatCount) *Claim {
+	p := c.pool
+	last := s.Holding(c.holdingRef.key)
 	if last == nil {
-		return
+		return c
 	}
-	hasRoom := s.roomIn(p, last, r.holdingRef) > 0
-	oldSeatsAllowSession := s.mayJoinHolding(p, last, r.Ask)
-	existingSessions := holdingOccupant(last)
+	hasRoom := s.roomIn(p, last, c.holdingRef) > 0
+	oldSeatsAllowSession := s.mayJoinHolding(p, last, c.Ask)
+	placed := store.Edit(c)
 	switch {
 	case hasRoom && oldSeatsAllowSession:
-		// Only queued requests kept the session out. Trade with them: it takes the room, and leaves them newSeats. Only
-		// the last holding gains sessions, so opening another would leave this room unused for good (rule H3).
-		r.joinedHolding = last
-		return
+		// Only invited tickets kept the session out. It takes the room and leaves them newSeats, because opening
+		// another holding would leave this room unused for good (rule H3).
+		placed.joins = last
 	case !s.HasRule(rules.SessionsFitTheirSeats):
-		// This case only replays old log entries, which always opened another holding.
-		return
-	case !s.chargeAllowsSessions(p, newSeats, existingSessions):
-		// The new seats don't allow the existing sessions, so they can neither replace a holding nor become one.
-		r.holdingRef = holdingRef{}
-		return
+	case !s.chargeAllowsSessions(p, newSeats, holdingOccupant(last)):
+		placed.holdingRef = holdingRef{}
+	case hasRoom && last.Number == 0 && s.tryRecharge(p, holdingOccupant(last), newSeats):
+		// Ann runs release 2024, and starts 2025. Both now share the newer seat, and the old one is free.
+		placed.joins = s.Holding(c.holdingRef.key)
+	case !oldSeatsAllowSession || newSeats.Count != last.Held.Count:
+		placed.holdingRef = holdingRef{} // the holdings of a key must be interchangeable
 	}
-	// newSeats can replace just one holding. Any others would stay on their old contracts.
-	isOnlyHolding := last.Number == 0
-	if hasRoom && isOnlyHolding {
-		// As in the example, only the new seats allow all sessions, so move the holding to them. Contracts can price a
-		// seat in units, say 2 in the old one and 3 in the new. The swap fails if there is no room for the third unit.
-		if swapped := s.tryRecharge(p, existingSessions, newSeats); swapped {
-			r.joinedHolding = s.Holding(r.holdingRef.key)
-			return
-		}
-	}
-	// Sessions aren't tied to one holding, so a key's holdings must be interchangeable. Open another only if the old
-	// seats allow the new session too, and both take the same number of seats or units (Count).
-	if !oldSeatsAllowSession || newSeats.Count != last.Held.Count {
-		r.holdingRef = holdingRef{}
-	}
+	return placed
 }
 
-// withRelease returns a holding's seats with the release date of a joining session's program, if that is the newest so
-// far. It only serves to replay old log entries. Today, each lease keeps its own release date.
-func (x SeatCount) withRelease(releasedMs int64) SeatCount {
-	if x.Charge != nil && x.Charge.ReleasedMs < releasedMs {
-		x.Charge = store.Clone(x.Charge)
-		x.Charge.ReleasedMs = releasedMs
-	}
-	return x
-}
-
-// A holding is a seat that several leases (sessions) of one person, host or project share. A ticket is a request (Ask)
-// that waits in a queue. If Ann has two tickets and the first gets a seat, the second can join her holding and needs no
-// seat of its own. It gets an invitation, which is an offer without seats, for as long as the holding has room (rule
-// H3).
-//
-// Suppose that a seat allows 2 sessions. Ann runs one, and her tickets A and B wait in that order:
+// If Ann has two tickets and the first gets a seat, the second can join her holding. It gets an invitation, for as long
+// as the holding has room (rule H3). Suppose that a seat allows 2 sessions, Ann runs one, and her tickets A and B wait:
 //
 //	event                                    invited  waiting
 //	the holding has room for 1 session       A        B
 //	her ticket P arrives, with priority      P        A, B
 //	her session ends, and so does the seat   nobody   P, A, B
-//
-// A holdingRef identifies the holding that a request would join, whether or not that holding exists. It has fields for
-// the user and the host, but none for the project, which is therefore passed separately.
-//
-// Every call of HasRule is true today, and the other case only replays old log entries. QueuesAreServedLast stands for
-// a broad revision of the queues, so it guards more than its name says.
 
 // IsInvited reports whether the ticket has an invitation.
 func (t *Ticket) IsInvited() bool { return t.Offered && t.Held.Count == 0 }
@@ -262,9 +217,7 @@ func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Se
 // queue. Like any offer, an expired invitation counts until it is dropped.
 func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, ticketID uint64) (n uint64) {
 	for ticket := range t.holdingTickets(p, ref, "") {
-		// Under the earlier rules, counting stops at the first ticket without an invitation.
-		pastInvitations := !ticket.IsInvited() && !t.HasRule(rules.QueuesAreServedLast)
-		if ticket.ID == ticketID || pastInvitations {
+		if ticket.ID == ticketID || !ticket.IsInvited() && !t.HasRule(rules.QueuesAreServedLast) {
 			break
 		}
 		if ticket.IsInvited() {
@@ -302,73 +255,51 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSea
 		if ticket.IsInvited() {
 			s.withdrawInvitation(p, ticket)
 		} else {
-			s.makeOffer(p, ticket, SeatCount{}) // an offer without seats is an invitation
+			s.makeOffer(p, ticket, placement{})
 		}
 	}
 }
 
-// invitationsToChange gives a holding's room to the first tickets that can join it. It returns the tickets for which
-// that is a change. When P arrives in the example, there is room for 1 session:
-//
-//	ticket  is invited  should be  returned  read on
-//	P       no          yes        yes       yes: P may have displaced somebody
-//	A       yes         no         yes       yes: more invitations may follow
-//	B       no          no         no        no: invited tickets come first, unless readAll is set
-func (s *State) invitationsToChange(p *Pool, ref holdingRef, project string, search invitationSearch) []*Ticket {
-	holding := s.Holding(ref.key) // nil if nobody has the seat; room is then 0
-	room := s.roomIn(p, holding, ref)
-	if l := s.lingeringInHolding(ref.key); l != nil && s.HasRule(rules.QueuesAreServedLast) {
-		// A lingering lease keeps the seat after its check-in. The next session replaces that lease, so leave it out
-		// of the counts while ticketCanJoin checks the pool's limits for users and groups.
-		s.tallyLease(store.Remove, l)
-		defer s.tallyLease(store.Add, l)
+// invitationsToChange gives a holding's room to the first tickets that can join it, and returns the tickets for which
+// that is a change.
+func (t *Tables) invitationsToChange(p *Pool, ref holdingRef, project string, search invitationSearch) []*Ticket {
+	var list []*Ticket
+	holding := t.Holding(ref.key)
+	room := t.roomIn(p, holding, ref)
+	// A project's tickets can ask for different products. A limit, or the terms of one of several contracts, can also
+	// exclude a ticket while a later one is invited.
+	readAll := search == wholeQueue || project != ""
+	limits := t
+	if t.HasRule(rules.QueuesAreServedLast) {
+		readAll = readAll || len(p.Limits) > 0 || len(p.MoreContracts) > 0
+		if l := t.lingeringInHolding(ref.key); l != nil && len(p.Limits) > 0 {
+			limits = t.withScratchCounts()
+			limits.tallyLease(store.Remove, l) // the next session replaces it
+		}
 	}
-	readAll := search == wholeQueue || s.invitationsMaySkipTickets(p, project)
-	var toChange []*Ticket
-	forEachTicket := s.holdingTickets(p, ref, project)
-	forEachTicket(func(ticket *Ticket) (readNext bool) {
-		shouldBeInvited := room > 0 && s.ticketCanJoin(p, holding, ref, ticket)
-		if shouldBeInvited {
+	for ticket := range t.holdingTickets(p, ref, project) {
+		// Limits can prevent a new invitation, but don't withdraw an existing one.
+		invites := room > 0 && ticket.Ask.Product == holding.Product && !t.contractsKeepOut(p, holding, ticket.Ask) &&
+			(ticket.IsInvited() || !limits.ticketExceedsLimit(p, ticket, ref))
+		if invites {
 			room--
 		}
-		if shouldBeInvited != ticket.IsInvited() && !s.ticketExpired(ticket) {
-			toChange = append(toChange, ticket)
+		if invites != ticket.IsInvited() && !t.ticketExpired(ticket) {
+			list = append(list, ticket)
 		}
-		if room > 0 || readAll {
-			return true
+		// Once the room is used up, only invitations to withdraw are left to find. They come first in the queue, apart
+		// from a ticket that has just displaced them.
+		displaces := invites && t.HasRule(rules.OvertakenInvitationsEnd)
+		if room == 0 && !readAll && !ticket.IsInvited() && !displaces {
+			break
 		}
-		// The room is used up, so only invitations to withdraw are left to find. See the table's last column.
-		return ticket.IsInvited() || (shouldBeInvited && s.HasRule(rules.OvertakenInvitationsEnd))
-	})
-	return toChange
-}
-
-// invitationsMaySkipTickets reports whether a ticket may be unable to join a holding while a later ticket is invited.
-func (t *Tables) invitationsMaySkipTickets(p *Pool, project string) bool {
-	if project != "" {
-		return true // a project's tickets can ask for different products
 	}
-	// A limit, or the terms of one of several contracts, can exclude some tickets and allow others.
-	return t.HasRule(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
-}
-
-// ticketCanJoin reports whether a ticket can join an existing holding that has room.
-func (t *Tables) ticketCanJoin(p *Pool, holding *Holding, ref holdingRef, ticket *Ticket) bool {
-	if ticket.Ask.Product != holding.Product {
-		return false
-	}
-	// The limits for users and groups can prevent a new invitation, but don't withdraw an existing one.
-	if !ticket.IsInvited() && t.ticketExceedsLimit(p, ticket, ref) {
-		return false
-	}
-	// The contracts to which the seat is charged must also allow the request. Earlier rules don't check this.
-	return !t.HasRule(rules.SessionsFitTheirSeats) || t.mayJoinHolding(p, holding, ticket.Ask)
+	return list
 }
 
 // markInvitationsOfLease schedules an update of the invitations to the holding of a lease that was checked in or has
 // ended. freed is the number of seats that became free.
 func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
-	// markInvitationsStale identifies a holding by a request for it, so rebuild the lease's request.
 	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
 	if l.Project == "" {
 		ask.Machine = l.session.machine

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -351,13 +350,11 @@ func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 		ask.Pool = p.Name
 		ask.Choice = nil
 	}
-	r := &Request{Tables: s.Tables, Ask: ask}
-	if !p.hasSeatsFor(l, ask) || r.isForOtherHolder(l) {
+	if !p.hasSeatsFor(l, ask) || s.isForOtherHolder(l, ask) {
 		return nil // the lease has other seats, or belongs to another person or host
 	}
-	// The lease already has its seats, so none need to be free. Check only that the pool is open, and that the request
-	// would be allowed to wait in its queue.
-	if refusal := cmp.Or(r.resolveOpenPool(), r.Decide(phaseQueue)); refusal != nil {
+	d := s.Decide(Request{Ask: ask, purpose: forResuming})
+	if refusal := d.Refusal(); refusal != nil {
 		return &fsmpb.Outcome{Refusal: refusal}
 	}
 	if !s.chargeAllows(p, s.occupantOf(l).held, ask) {
@@ -367,7 +364,7 @@ func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 	if extended == nil {
 		return nil
 	}
-	return r.localResult(l, extended)
+	return d.localResult(l, extended)
 }
 
 // hasSeatsFor reports whether a lease of the pool has exactly the seats of a request that can start without a quorum.
@@ -379,8 +376,8 @@ func (p *Pool) hasSeatsFor(l *Lease, ask *fsmpb.Checkout) bool {
 }
 
 // localResult describes an extended lease as if it had just been granted for the request.
-func (r *Request) localResult(l *Lease, extended *fsmpb.LeaseStatus) *fsmpb.Outcome {
-	o := &fsmpb.Outcome{Result: r.grantResult(l)}
+func (c *Claim) localResult(l *Lease, extended *fsmpb.LeaseStatus) *fsmpb.Outcome {
+	o := &fsmpb.Outcome{Result: c.grantResult(l)}
 	status := o.GetLease()
 	// The times and the status of the lease's home node (Anchor) come from the extension.
 	status.EndsMs = extended.EndsMs
@@ -388,9 +385,9 @@ func (r *Request) localResult(l *Lease, extended *fsmpb.LeaseStatus) *fsmpb.Outc
 	record := status.Lease
 	record.Ttl = extended.Lease.Ttl
 	// The lease now serves a program that has just started, and so has neither been idle nor been warned about that.
-	record.User = r.Ask.User
-	record.Client = r.Ask.Client
-	record.Job = r.Ask.Job
+	record.User = c.Ask.User
+	record.Client = c.Ask.Client
+	record.Job = c.Ask.Job
 	record.Idle = 0
 	record.Warned = false
 	return o

@@ -3,6 +3,7 @@ package seats
 import (
 	"cmp"
 	"iter"
+	"math"
 	"slices"
 	"strings"
 
@@ -24,6 +25,7 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	if l.Project != "" || l.session != nil {
 		t.indexSession(d, l)
 	}
+	t.indexClass(d, l)
 	if l.apiToken != 0 {
 		store.UpdateCount(t.TokenLeases, d, l.apiToken, 1)
 	}
@@ -141,6 +143,16 @@ func rowsIn[R store.Row](table store.Table[uint64, R], index store.Index[PoolKey
 	return store.RowsBy(table, index, from, func(k PoolKey) (id uint64, inPool bool) {
 		return k.ID, k.Pool == from.Pool
 	})
+}
+
+// firstOfEachGroup yields the first key of each group that an index has for a pool.
+func firstOfEachGroup(index store.Index[PoolKey], p *Pool) iter.Seq[PoolKey] {
+	return func(yield func(PoolKey) bool) {
+		key, ok := index.FirstFrom(PoolKey{Pool: p.ID})
+		for ok && key.Pool == p.ID && yield(key) {
+			key, ok = index.FirstFrom(PoolKey{p.ID, key.group, math.MaxUint64})
+		}
+	}
 }
 
 // ticketKey orders the tickets of a pool by their turns. An index that keeps those of each user, project or

@@ -2,96 +2,98 @@ package seats
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
-// A lease is a program's right to use seats of a pool. Say that Ann checks out a seat at 9:00 with a TTL of 5 minutes.
-// Her lease ends at 9:05, and a renewal at 9:02 extends it to 9:07.
-//
-// The TTL runs on the lease clock (Now.LeaseMs), which stands still while the cluster has no leader. A borrow is a
-// lease for offline use. It has a fixed end on the wall clock, and is not renewed.
-//
-// Lease.session is normally nil. It holds two unrelated things that few leases need: how the lease shares a seat with
-// others, and how long its program has been idle. HasRule(rules.X) is false only for replaying old log entries.
-
-// addLease builds the lease for a request, stores it and records the grant.
-func (s *State) addLease(r *Request, held SeatCount) *Lease {
-	l := s.newLease(r, held)
-	switch monitored := r.pool.Monitoring != nil; {
-	case monitored && r.replacedLeases != nil:
-		// The pool monitors another license server, whose status has a line for each holder. The new lease inherits the
-		// lines of the lease that it replaces. The list has several leases only if they share a seat.
-		l.SetStatusLines(r.replacedLeases[0].StatusLines())
-	case !monitored && r.contract.SharedResources != nil:
-		// The seats are shared resources, such as test rigs, so choose which ones the lease gets.
-		s.assignResources(r, l)
+// addLease builds the lease for a decision, stores it and records the grant. held is empty for a session.
+func (s *State) addLease(d *Decision, held SeatCount) *Lease {
+	l := s.newLease(d, held)
+	switch monitored := d.pool.Monitoring != nil; {
+	case monitored && d.replaced != nil:
+		l.SetStatusLines(d.replaced[0].StatusLines())
+	case !monitored && d.contract.SharedResources != nil:
+		s.assignResources(d.Claim, l)
 	}
-	s.storeLease(r.pool, l)
-	s.recordGrant(r, l)
+	s.storeLease(d.pool, l)
+	s.recordGrant(d.Claim, l)
 	return l
 }
 
-// newLease builds the lease for a request without storing it.
-func (s *State) newLease(r *Request, held SeatCount) *Lease {
-	// A borrow that was lost in a restore, and is now counted again, keeps its old id (rule K15).
-	if r.forgottenBorrowID == 0 {
-		s.Counters.LastLease++
-	}
+// newLease builds the lease for a decision without storing it.
+func (s *State) newLease(d *Decision, held SeatCount) *Lease {
 	l := &Lease{
-		ID:       cmp.Or(r.forgottenBorrowID, s.Counters.LastLease),
-		Pool:     r.pool.Name,
-		PoolID:   r.pool.ID,
-		Product:  r.product.Name,
-		User:     r.Ask.User,
-		Client:   r.Ask.Client,
-		Project:  r.Ask.Project,
+		Pool:     d.pool.Name,
+		PoolID:   d.pool.ID,
+		Product:  d.product.Name,
+		User:     d.Ask.User,
+		Client:   d.Ask.Client,
+		Project:  d.Ask.Project,
 		Held:     held,
 		SinceMs:  s.Now.WallMs,
-		TTL:      r.Ask.Ttl,
-		apiToken: r.apiToken.IDOrZero(),
+		apiToken: d.token.IDOrZero(),
 	}
-	copy(l.HandleHash[:], r.Ask.Holder)
+	if d.lostBorrow != nil {
+		l.ID = d.lostBorrow.id
+	} else {
+		s.Counters.LastLease++
+		l.ID = s.Counters.LastLease
+	}
+	copy(l.HandleHash[:], d.Ask.Holder)
 	if s.HasRule(rules.LeasesKeepTheirOrigin) {
-		l.Details = leaseDetailsOf(r)
+		l.Details = d.leaseDetails()
 	}
-	// With SeatSession, each program takes its own seat. With the other kinds, the programs of one person or host share
-	// a seat.
-	if sharesSeat := r.holdingRef.kind != signed.SeatSession; sharesSeat {
-		l.session = r.newSharingSession()
+	if d.holdingRef.kind != signed.SeatSession {
+		l.session = d.newSharingSession()
 	}
-	if r.Ask.BorrowDays > 0 {
+	if d.Ask.BorrowDays > 0 {
 		l.Borrow = true
-		l.TTL = 0
-		l.EndsMs = r.endsMs
+		l.EndsMs = d.endsMs
 		return l
 	}
-	if l.TTL == 0 {
-		l.TTL = r.pool.TtlDefault
-	}
+	l.TTL = cmp.Or(d.Ask.Ttl, d.pool.TtlDefault)
 	l.EndsMs = s.Now.LeaseMs() + int64(l.TTL)*1000
-	if r.pool.RideOut != 0 {
-		// The pool has a partition grace period (RideOut). Record the lease's home node, which may extend the lease by
-		// itself during a network partition.
-		s.addHomeNode(r.pool, l)
+	if d.pool.RideOut != 0 {
+		s.addHomeNode(d.pool, l)
 	}
 	return l
+}
+
+// leaseDetails returns what a lease keeps of its request, or nil if there is nothing.
+func (d *Decision) leaseDetails() *LeaseDetails {
+	ask := d.Ask
+	details := LeaseDetails{
+		CostCentre: ask.CostCentre, Job: ask.Job, Groups: ask.Groups, vouchedGroups: ask.VouchedGroups,
+		signIn: ask.SignIn, needsProof: ask.Proof, trustedKeys: ask.TrustedKeys, otherLogins: d.inheritedLogins(),
+	}
+	if d.pool.lookup.needsOrigin {
+		details.ip = strings.Clone(ask.Ip)
+	}
+	// A lease without a machine falls back on Client in lower case (rule N1).
+	if ask.Machine != "" && ShortHostName(ask.Machine) != ShortHostName(plain.Lower(ask.Client)) {
+		details.machine = ask.Machine
+	}
+	if ask.Project != "" || d.tables.HasRule(rules.SeatsMoveAsRequests) {
+		details.releasedMs = ask.ReleasedMs
+	}
+	details.fingerprint, details.locked = d.leaseLock()
+	return NewLeaseDetails(details)
 }
 
 // storeLease adds a new lease to the table, the indexes and the seat counts.
 func (s *State) storeLease(p *Pool, l *Lease) {
-	// If the user was denied earlier, the list of denials now shows that they got a seat after all.
 	s.markDenialsServed(p, l.Product, l.User, l.SinceMs)
 	s.LeaseTable.Set(&s.Checksum, l.ID, l)
 	s.indexLease(store.Add, l)
 	s.MarkPoolChanged(p)
-	// A lease that shares its seats with others has a count of 0, because those seats are counted separately.
 	if l.Held.Count > 0 {
 		s.changeUse(p, l.Product, l.useDelta())
 	}
@@ -114,8 +116,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal != nil {
 		return nil, refusal
 	}
-	// A node keeps standby leases to grant them during a network partition. A renewal shows that a program has got this
-	// one, even if the node hasn't reported that yet.
+	// A renewal shows that a program has got a standby seat, even if the node hasn't reported that yet.
 	l = s.beginUnreportedStandbyUse(p, l)
 	l = s.adoptSignIn(l)
 	if s.mustEndForBlock(p, l) {
@@ -129,26 +130,21 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	next.Renewals++
 	s.noteResumption(next, cmd.Resumption)
 	s.setLastHeard(next)
-	// The program reports its idle seconds in cmd.Idle. Beyond idleAfter, updateIdleness may undo the extension. A
-	// report of 0 matters only if l.session may hold an earlier idle time to clear.
+	// An idle time of 0 matters only if l.session may hold an earlier one to clear.
 	idleAfter := s.idleAfter(p, l.Product)
 	if cmd.Idle != 0 || l.session != nil {
 		s.updateIdleness(p, l, next, cmd.Idle, idleAfter)
 	}
-	gotHomeNode := false
-	if p.RideOut != 0 {
-		gotHomeNode = s.addHomeNode(p, next)
-	}
+	gotHomeNode := p.RideOut != 0 && s.addHomeNode(p, next)
 	s.ReplaceLease(l, next)
 	if len(p.MoreContracts) > 0 {
-		next = s.moveOnRenewal(p, next) // changes the seats' contract, for example if it is about to end
+		next = s.moveOnRenewal(p, next)
 	}
 	status := &fsmpb.LeaseStatus{
 		Lease:     s.briefRenewalRecord(next),
 		EndsMs:    s.leaseEndsMs(p, next),
 		IdleAfter: idleAfter,
-		// A contract can have values for the program, such as an edition. The program got them at checkout, and needs
-		// new ones only if its seats have moved to another contract.
+		// The program got its contract's values at checkout, and needs new ones only if its seats have moved.
 		HasValues: s.chargeOf(p, next).GetMoved(),
 	}
 	if gotHomeNode {
@@ -198,8 +194,7 @@ func (l *Lease) useDelta() useDelta {
 	return delta
 }
 
-// deadline returns the lease's key in LeaseDue, the index of what expires next. Queued requests are in the same index,
-// so the lowest bit of TaggedID is 0 for a lease, and 1 for a queued request.
+// deadline returns the lease's key in the index of expiry times, which leases share with tickets.
 func (l *Lease) deadline() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: l.keptUntilMs(), TaggedID: l.ID << 1}
 }
@@ -222,13 +217,10 @@ func (t *Tables) lastHeardMs(l *Lease) int64 {
 	if l.Lingering {
 		seconds = t.PoolByID(l.PoolID).Linger
 	}
-	endsWallMs := l.EndsMs + t.Now.PauseMs // a lease's clock leaves out the time without a leader
+	endsWallMs := l.EndsMs + t.Now.PauseMs
 	heardMs := endsWallMs - int64(seconds)*1000
 	return min(max(heardMs, l.SinceMs), t.Now.WallMs)
 }
-
-// This part defines a lease, and converts it to and from its stored record. Some of the record's fields have older
-// names, such as Anchorage for HomeNodes.
 
 // Lease holds the seats of a successful checkout (rules K2 to K6). It is immutable.
 type Lease struct {
@@ -237,18 +229,15 @@ type Lease struct {
 	Pool, Product, User string
 	PoolID              uint64
 	Client, Project     string
-	// Held is the lease's seats. It is empty if several leases share the seats, such as the sessions of one person. A
-	// separate record, the Holding, then counts them.
+	// Held is empty if the lease is a session of a holding.
 	Held SeatCount
 	// HandleHash is the hash of the secret handle with which the lease is renewed and checked in.
 	HandleHash [HandleHashSize]byte
 	SinceMs    int64
-	// EndsMs is on the lease clock, which stands still while the cluster has no leader. For a borrow, it is on the wall
-	// clock.
+	// EndsMs is on the lease clock, or for a borrow on the wall clock.
 	EndsMs int64
 	// TTL is the lease time in seconds, or 0 for a borrow. It is next to the flags to keep a Lease at 256 bytes.
-	TTL uint32
-	// A borrow is a lease for offline use. A lingering lease has been checked in, but keeps its seats for a while.
+	TTL               uint32
 	Borrow, Lingering bool
 	Renewals          uint64
 	// HeardMs is the wall time of the last renewal, or of the check-in if the lease lingers. It is 0
@@ -413,13 +402,12 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 
 // grantResult is the result for the new lease of a request. HasValues says whether a contract may have custom
 // values for the program (rule C8). If it is false, the API saves looking them up.
-func (r *Request) grantResult(l *Lease) fsmpb.Result {
-	status := r.Tables.leaseStatus(r.pool, l)
-	status.HasValues = len(r.contract.Doc.Terms[r.Ask.Product].Values) > 0 || len(r.pool.MoreContracts) > 0
-	if r.foundOwnBorrow || r.movesBorrow {
-		// The new borrow replaces one that the user already had, on this machine or another.
-		status.Replaced = r.replacedLeases[0].ID
-		status.Moved = r.movesBorrow
+func (c *Claim) grantResult(l *Lease) fsmpb.Result {
+	status := c.tables.leaseStatus(c.pool, l)
+	status.HasValues = len(c.contract.Doc.Terms[c.Ask.Product].Values) > 0 || len(c.pool.MoreContracts) > 0
+	if c.foundOwnBorrow || c.movesBorrow {
+		status.Replaced = c.replaced[0].ID
+		status.Moved = c.movesBorrow
 	}
 	return &fsmpb.Outcome_Lease{Lease: status}
 }

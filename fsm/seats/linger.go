@@ -4,11 +4,12 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
-// If a pool has a linger time, a lease lingers for that long after its check-in. It keeps its seats for the same user:
-// for one of their queued requests (tickets), or else for their next checkout (rule K3).
+// If a pool has a linger time, a lease keeps its seats for that long after its check-in, for the same user: for one of
+// their tickets, or else for their next checkout (rule K3).
 
 // mayLinger reports whether a lease lingers after its check-in. A seat lingers only for a single user.
 func (t *Tables) mayLinger(p *Pool, l *Lease) bool {
@@ -68,45 +69,45 @@ func (t *Tables) lingeringLeaseFor(p *Pool, ask *fsmpb.Checkout) *Lease {
 	}))
 }
 
-// reusesOwnSeats reports whether a request may skip the queue, because it takes over the seats of its user's lingering
-// or replaced lease. It may not if an earlier ticket of the same user could use the lingering seats.
-func (r *Request) reusesOwnSeats() bool {
-	t := r.Tables
-	if r.reusedLease == nil || r.reusedLease.Count() < r.Ask.Count {
+// findLingeringLease lets a checkout give back its user's lingering lease. Only floating seats linger, so a lease that
+// is left over from before a change of the license model is not reused.
+func (c *Claim) findLingeringLease() {
+	t := c.tables
+	switch {
+	case c.model != signed.Floating || c.replaced != nil:
+	case c.joins != nil:
+		c.givesBack = t.lingeringInHolding(c.holdingRef.key)
+	case c.pool.Linger > 0:
+		l := t.lingeringLeaseFor(c.pool, c.Ask)
+		// If the claim could share the lease's seat but has not joined it, its places are kept for tickets.
+		key := c.holdingRef.key
+		if l == nil || key == "" || l.HoldingKey() != key || t.contractsKeepOut(c.pool, t.Holding(key), c.Ask) {
+			c.givesBack = l
+		}
+	}
+}
+
+// reusesOwnSeats reports whether a claim may skip the queue, because it takes over enough seats from its user's
+// lingering or replaced lease. It may not if an earlier ticket of the same user could use the lingering seats.
+func (d *Decision) reusesOwnSeats() bool {
+	t, p, reused := d.tables, d.pool, d.reusedLease()
+	if reused == nil || reused.Count() < d.Ask.Count {
 		return false
 	}
-	// Tickets have no claim to the seats of a replaced lease. Under earlier rules, they have none to lingering seats.
-	if !t.HasRule(rules.QueuesAreServedLast) || r.replacedLeases != nil {
+	if d.replaced != nil || !t.HasRule(rules.QueuesAreServedLast) {
 		return true
 	}
-	// Check the tickets against the pool's limits as if the lingering seats were free.
-	r.countReusedSeats(store.Remove)
-	defer r.countReusedSeats(store.Add)
-	for ticket := range t.ticketsOfUser(r.pool, r.Ask.User) {
-		if ticket.turn().compare(r.turn()) >= 0 {
-			break // the remaining tickets are not ahead of the request
+	for ticket := range t.ticketsOfUser(p, d.Ask.User) {
+		if ticket.turn().compare(d.turn()) >= 0 {
+			break
 		}
-		if r.yieldsLingeringSeatsTo(ticket) {
+		waits := !ticket.Offered && !t.ticketExpired(ticket) && ticket.Ask.Product == d.Ask.Product
+		if waits && !t.MayBePassed(p, ticket) && !d.counts().ticketExceedsLimit(p, ticket, holdingRef{}) &&
+			p.canReuse(reused, ticket.Ask) && t.awaitedRepair(p, ticket) == nil {
 			return false
 		}
 	}
 	return true
-}
-
-// yieldsLingeringSeatsTo reports whether an earlier ticket of the same user gets the seats of r.reusedLease first.
-func (r *Request) yieldsLingeringSeatsTo(ticket *Ticket) bool {
-	t := r.Tables
-	p := r.pool
-	waitsForProduct := !ticket.Offered && !t.ticketExpired(ticket) && ticket.Ask.Product == r.Ask.Product
-	if !waitsForProduct {
-		return false
-	}
-	// The request may overtake a ticket that is still new enough to be passed, or that a limit keeps from being served.
-	if t.MayBePassed(p, ticket) || t.ticketExceedsLimit(p, ticket, holdingRef{}) {
-		return false
-	}
-	// The seats don't help a ticket that waits for a resource that is out of service.
-	return p.canReuse(r.reusedLease, ticket.Ask) && t.awaitedRepair(p, ticket) == nil
 }
 
 // maxWaitBesideLingerMs is how long the first ticket of a pool waits before seats stop lingering there (rule Q9).
@@ -123,53 +124,24 @@ func (t *Tables) lingerWouldStarve(p *Pool) bool {
 	return ok && t.Now.WallMs-ticket.SinceMs >= maxWaitBesideLingerMs
 }
 
-// A lingering lease has been checked in, but keeps its seats for the same user for a while (rule K3). This file offers
-// those seats to the user's queued requests (tickets). To find the users quickly, the index lingerWaits lists everybody
-// who has both a lingering lease and a ticket in a pool.
-
-// offerLingering looks for a ticket that can use a lingering lease of its own user, and offers it that lease's seats.
-// It tries up to MaxPassing tickets of each person, stops after one offer, and reports whether it has made one.
+// offerLingering offers the seats of one lingering lease to a ticket of the same user, and reports whether it could. It
+// tries up to MaxPassing tickets of each person in lingerWaits, where a key's group is the hash of their login.
 func (s *State) offerLingering(p *Pool) bool {
 	suited := func(ticket *Ticket) bool {
 		return ticket.IsWaiting() && !s.ticketExpired(ticket) && s.lingeringLeaseFor(p, ticket.Ask) != nil
 	}
-	for key, ok := s.lingerWaits.FirstFrom(PoolKey{Pool: p.ID}); ok &&
-		key.Pool == p.ID; key, ok = s.nextLingerWait(key) {
-		user := key.group // the hash of the person's login
-		tickets := lists.Where(s.ticketsUnder(s.ticketUsers, p, user), suited)
+	for key := range firstOfEachGroup(s.lingerWaits, p) {
+		tickets := lists.Where(s.ticketsUnder(s.ticketUsers, p, key.group), suited)
 		for _, ticket := range lists.UpTo(MaxPassing, tickets) {
-			if offered := s.offerLingeringTo(p, ticket); offered {
+			d := s.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket})
+			if d.Refusal() == nil && d.reusedLease() != nil && d.joins == nil {
+				s.EndLease(d.givesBack, causeLingerEnded, ByHolder)
+				s.makeOffer(p, ticket, d.placement)
 				return true
 			}
 		}
 	}
 	return false
-}
-
-// offerLingeringTo checks a ticket as if it were a checkout. If that checkout would get the seats of a lingering lease,
-// it ends the lease, offers the seats to the ticket, and returns true.
-func (s *State) offerLingeringTo(p *Pool, ticket *Ticket) bool {
-	r := &Request{Tables: s.Tables, Ask: ticket.AskIn(p), TicketID: ticket.ID}
-	if denial := r.Decide(PhaseCheckout); denial != nil {
-		return false
-	}
-	lingering := r.reusedLease // Decide has filled in r
-	if lingering == nil || r.joinedHolding != nil {
-		return false
-	}
-	s.EndLease(lingering, causeLingerEnded, ByHolder)
-	s.makeOffer(p, ticket, r.seats)
-	return true
-}
-
-// lingerWaitKey returns a person's key in lingerWaits. user is the loginHash of their name, and goes into the key's
-// general-purpose field group.
-func lingerWaitKey(pool, user uint64) PoolKey { return PoolKey{Pool: pool, group: user} }
-
-// nextLingerWait returns the key of the next person in lingerWaits.
-func (t *Tables) nextLingerWait(after PoolKey) (PoolKey, bool) {
-	after.ID++ // the lowest possible key after the given one
-	return t.lingerWaits.FirstFrom(after)
 }
 
 // updateLingerWaits adds a person to lingerWaits or removes them, after their leases or tickets have changed.
@@ -182,5 +154,5 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 	ticket, _ := t.ticketUsers.FirstFrom(ticketKey{pool: pool, nameHash: user})
 	hasLease := lease.pool == pool && lease.loginHash == user
 	hasTicket := ticket.pool == pool && ticket.nameHash == user
-	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasLease && hasTicket), lingerWaitKey(pool, user))
+	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasLease && hasTicket), PoolKey{Pool: pool, group: user})
 }

@@ -66,9 +66,7 @@ func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 	l.EndsMs = base.MaxDateMs
 	l.Details = &LeaseDetails{external: true, statusLines: lines}
 	reservation := s.HolderOf(p, l).reservationFor(product)
-	claimant := Claimant{product: l.Product, count: SeatsOfLines(lines), reservation: reservation}
-	// Ignore a shortage. The call only finds out how many seats come from the holder's reservation.
-	l.Held, _ = s.fitPool(p, claimant)
+	l.Held = s.seatsFromPool(p, l.Product, reservation, SeatsOfLines(lines))
 	s.storeLease(p, l)
 	s.recordLease(LeaseSeen, NoCause, l, l.useDelta().used)
 }
@@ -98,18 +96,18 @@ func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 
 // leaseWithExpiredLines serves a job that checks out again after its lease has expired. It returns the lease that has
 // the job's status lines, or nil. That is either the expired lease itself, or the one from keepLinesAsExternal.
-func (r *Request) leaseWithExpiredLines() *Lease {
-	expired := r.Ask.Replaces
-	if r.pool.Monitoring == nil || expired.Lease == 0 {
+func (c *Claim) leaseWithExpiredLines() *Lease {
+	expired := c.Ask.Replaces
+	if c.pool.Monitoring == nil || expired.Lease == 0 {
 		return nil
 	}
 	hasItsLines := func(l *Lease) bool {
-		return l.PoolID == r.pool.ID && len(l.StatusLines()) > 0 && !l.Withdrawn() &&
+		return l.PoolID == c.pool.ID && len(l.StatusLines()) > 0 && !l.Withdrawn() &&
 			bytes.Equal(l.HandleHash[:], expired.Holder)
 	}
 	// Search the user's leases from the expired one on. leasesByName starts after the id that it is given.
 	afterID := expired.Lease - 1
-	return lists.First(lists.Where(r.Tables.leasesByName(r.Ask.User, afterID), hasItsLines))
+	return lists.First(lists.Where(c.tables.leasesByName(c.Ask.User, afterID), hasItsLines))
 }
 
 // SetStatusLines replaces a lease's status lines. The lease must be new, or a copy.

@@ -4,14 +4,12 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part has the ways in which earlier rules moved seats off a contract (see move.go for today's). They stay because
-// old log entries must give the same results when they are replayed.
-
-// tryMoveAtOldCost is tryMoveOccupant under earlier rules. Only the part of the charge that is on the contracts to
-// leave moves, and each seat costs what it did before.
+// tryMoveAtOldCost is tryMoveOccupant before rules.SeatsMoveAsRequests. Only the part of the charge that is on the
+// contracts to leave moves, and each seat costs what it did before.
 func (s *State) tryMoveAtOldCost(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
 	old := occ.held.Charge
 	ask := store.Clone(s.requestOf(occ))
@@ -47,7 +45,15 @@ func (s *State) tryMoveAtOldCost(p *Pool, occ occupant, mustLeave func(*contract
 	return s.tryRecharge(p, occ, held)
 }
 
-// closeHolding frees the seats of a holding, which several leases (sessions) share. It ends the sessions at once,
+// wakeAtNextExpire has the seats that a renewal has freed offered by the next Expire command, as before
+// rules.QueuesAreServedLast.
+func (s *State) wakeAtNextExpire(p *Pool) {
+	if !s.HasRule(rules.QueuesAreServedLast) && s.queues.Keys.Len() > 0 {
+		s.setStockDue(p, s.Now.WallMs)
+	}
+}
+
+// closeHolding frees the seats of a holding as before rules.SharedSeatsAwaitHomeNodes. It ends the sessions at once,
 // whereas recallSessions waits for their home nodes.
 //
 // A person can have several holdings, of which only the newest can close. So closeHolding swaps the seats into the

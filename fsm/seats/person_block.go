@@ -56,14 +56,14 @@ func (s *State) adoptSignIn(l *Lease) *Lease {
 }
 
 // checkBlocks denies a request whose user or sign-in is blocked, and says which.
-func (r *Request) checkBlocks() *fsmpb.Refusal {
+func (c *Claim) checkBlocks() *fsmpb.Refusal {
 	switch {
-	case r.Tables.BlocksOnSeat(r.pool.Pool, r.Ask.User, r.Ask.SignIn) == nil:
+	case c.tables.BlocksOnSeat(c.pool.Pool, c.Ask.User, c.Ask.SignIn) == nil:
 		return nil
-	case r.Tables.IsBlockedInPool(r.pool.Pool, r.Ask.User):
-		return refusals.New(refusals.PersonBlocked, "user", r.Ask.User)
+	case c.tables.IsBlockedInPool(c.pool.Pool, c.Ask.User):
+		return refusals.New(refusals.PersonBlocked, "user", c.Ask.User)
 	}
-	return refusals.New(refusals.PersonBlocked, "user", r.Ask.SignIn)
+	return refusals.New(refusals.PersonBlocked, "user", c.Ask.SignIn)
 }
 
 // BlocksOnLease returns the blocks on the person who has a lease of pool p. A standby lease has no person yet.

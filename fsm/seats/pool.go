@@ -360,8 +360,12 @@ func (s *State) SetPool(p *Pool) {
 	if old := s.UseOf(p); old != nil {
 		use = store.Edit(old)
 	}
+	hadClasses := use.Pool != nil && len(use.Pool.MoreContracts) > 0
 	use.Pool = p
 	s.PoolUses.Set(p.ID, use)
+	if hadClasses != (len(p.MoreContracts) > 0) {
+		s.reindexClasses(p)
+	}
 }
 
 // indexPool adds a pool to the indexes, deadlines and counts, or removes it.

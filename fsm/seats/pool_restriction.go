@@ -127,28 +127,21 @@ func matchDomain(list []string, domain string) bool {
 }
 
 // checkRestriction denies a user who is blocked, or whom the pool or the product excludes (rules P5, R7).
-func (r *Request) checkRestriction() *fsmpb.Refusal {
-	if refusal := r.checkBlocks(); refusal != nil {
+func (c *Claim) checkRestriction() *fsmpb.Refusal {
+	if refusal := c.checkBlocks(); refusal != nil {
 		return refusal
 	}
-	if r.pool.Restriction == nil && r.product.Restriction == nil {
+	if c.pool.Restriction == nil && c.product.Restriction == nil {
 		return nil
 	}
-	requester := r.Tables.RequesterOf(r.pool, r.Ask)
-	refusal := requester.exclusionRefusal(r.pool.Restriction, refusals.UserBarred,
-		"user", r.Ask.User, "of", "pool", "name", r.pool.Name)
+	requester := c.tables.RequesterOf(c.pool, c.Ask)
+	refusal := requester.exclusionRefusal(c.pool.Restriction, refusals.UserBarred,
+		"user", c.Ask.User, "of", "pool", "name", c.pool.Name)
 	if refusal != nil {
 		return refusal
 	}
-	return requester.exclusionRefusal(r.product.Restriction, refusals.UserBarred,
-		"user", r.Ask.User, "of", "product", "name", r.product.Name)
-}
-
-// checkBorrower checks who may borrow (rule W1).
-func (r *Request) checkBorrower() *fsmpb.Refusal {
-	a := r.Tables.RequesterOf(r.pool, r.Ask)
-	return a.exclusionRefusal(r.product.BorrowRestriction, refusals.BorrowBarred,
-		"user", r.Ask.User, "pool", r.pool.Name, "product", r.product.Name)
+	return requester.exclusionRefusal(c.product.Restriction, refusals.UserBarred,
+		"user", c.Ask.User, "of", "product", "name", c.product.Name)
 }
 
 // exclusionRefusal returns a denial with these facts if a restriction excludes the requester, or else nil. The denial's

@@ -11,17 +11,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// In a pool of shared resources, each seat is a numbered thing such as a test rig, and the pool has one product. Here,
-// "resource" means one such thing (fsmpb.OwnSeat), and "seats" are counts. Counting free seats is not enough if a
-// request names one resource (Checkout.Seat), or if some resources are out of service.
-//
-// Say a pool has 3 rigs, and 1 seat is reserved for the QA team. A reservation keeps a number of seats, not particular
-// rigs. If one rig is broken, Ann, who is not in QA, can't get 2 rigs until it is repaired.
-//
-// A ticket is a queued request. When its turn comes, it gets an offer: seats are kept until its owner claims them. A
-// Claimant describes what a new or queued request wants, and which reservation it may use.
-//
-// Each HasRule(rules.X) is true today. It is false only for replaying old log entries.
+// A pool of shared resources has one product, and each of its seats is a numbered thing, such as a test rig. The pool
+// decides a request by counting seats, like any other, and picks the numbers only when it creates the lease. Counting
+// is not enough if a request names a resource, or if some are out of service. A reservation keeps a number of seats,
+// not particular rigs: if 1 of 3 is reserved for QA and another is broken, Ann can't get 2 until it is repaired.
 
 // sizeInService returns how many seats of a pool can be in use now. A resource that was taken out of service while in
 // use still counts until its holder checks it in (rule V7).
@@ -46,7 +39,7 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 	if resource := p.findResource(ask.Seat); resource.GetOutOfService() != "" {
 		return resource
 	}
-	reservedForOthers := p.resourcesReservedOutside(reservation)
+	reservedForOthers := ReservedSeats(p.Products[0], reservation)
 	fitsOwnReservation := ask.Count <= reservationNamed(p.Products[0], reservation).GetSeats()
 	if fitsOwnReservation && t.HasRule(rules.ReservationsGiveWay) {
 		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
@@ -59,14 +52,6 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 	return nil
 }
 
-// resourcesReservedOutside adds up the seats of all the pool's reservations except the named one.
-func (p *Pool) resourcesReservedOutside(reservation string) uint64 {
-	onlyProduct := p.Products[0]
-	// ReservedSeats(a, b, r) adds up product a's reservations that are closed to a request for product b under
-	// reservation r.
-	return ReservedSeats(onlyProduct, onlyProduct, reservation)
-}
-
 // awaitedRepair returns a resource that must be put back into service before a ticket can be served, or nil.
 func (t *Tables) awaitedRepair(p *Pool, ticket *Ticket) *fsmpb.OwnSeat {
 	if len(p.lookup.outOfService) == 0 {
@@ -75,16 +60,14 @@ func (t *Tables) awaitedRepair(p *Pool, ticket *Ticket) *fsmpb.OwnSeat {
 	return t.resourceToRepair(p, ticket.Ask, t.waiterKeyOf(p, ticket).reservation)
 }
 
-// awaitedSeat returns why a claimant must wait for one particular resource, which is in use or out of service
-// (rules V6, V7). It returns nil if the claimant needn't.
-func (t *Tables) awaitedSeat(p *Pool, claimant Claimant) *Shortage {
-	if resource := t.resourceToRepair(p, claimant.ask, claimant.reservation); resource != nil {
+// awaitedResource returns why a claim must wait for one particular resource, which is in use or out of service (rules
+// V6, V7), or nil. The resources of the lease own, which may be nil, count as free.
+func (t *Tables) awaitedResource(c *Claim, own *Lease) *Shortage {
+	if resource := t.resourceToRepair(c.pool, c.Ask, c.reservation); resource != nil {
 		return &Shortage{Code: refusals.SeatOutOfService, awaitedResource: resource}
 	}
-	if resource := p.findResource(claimant.ask.Seat); resource != nil {
-		lease, taken := t.holderOfResource(p.ID, resource.Number)
-		heldByClaimant := claimant.reusedLease != nil && claimant.reusedLease.ID == lease
-		if taken && !heldByClaimant {
+	if resource := c.pool.findResource(c.Ask.Seat); resource != nil {
+		if lease, taken := t.holderOfResource(c.pool.ID, resource.Number); taken && (own == nil || own.ID != lease) {
 			return &Shortage{Code: refusals.SeatInUse, awaitedResource: resource}
 		}
 	}
@@ -96,8 +79,7 @@ func (t *Tables) isOverbooked(p *Pool) bool {
 	if len(p.lookup.outOfService) == 0 || !t.HasRule(rules.ReservationsGiveWay) {
 		return false
 	}
-	allReserved := ReservedSeats(p.Products[0], nil, "") // with no reservation left out
-	return allReserved+uint64(len(p.lookup.outOfService)) > p.Size
+	return ReservedSeats(p.Products[0], "")+uint64(len(p.lookup.outOfService)) > p.Size
 }
 
 // leaseOnResource returns the lease that has the resource that a request names, or nil.
@@ -111,7 +93,7 @@ func (t *Tables) leaseOnResource(p *Pool, ask *fsmpb.Checkout) *Lease {
 	return l
 }
 
-// needsRoomForResource reports whether later requests must leave room, which means one free seat, for a claimant who
+// needsRoomForResource reports whether later requests must leave room, which means one free seat, for a claim that
 // waits for a named resource (rule V6). The caller has found that the resource is taken, by a lease or an offer.
 //
 // Say all 3 rigs work, and Ann waits for rig 1. She needs both that rig and an unreserved seat:
@@ -119,42 +101,32 @@ func (t *Tables) leaseOnResource(p *Pool, ask *fsmpb.Checkout) *Lease {
 //	rig 1 is held with   its check-in frees            so later requests
 //	an unreserved seat   the rig and a seat for Ann    may take all free seats
 //	QA's reserved seat   the rig and a seat for QA     must leave Ann one unreserved seat
-func (t *Tables) needsRoomForResource(p *Pool, claimant Claimant) bool {
+func (t *Tables) needsRoomForResource(c *Claim) bool {
+	p := c.pool
 	if len(p.Products[0].Reservations) == 0 || !t.HasRule(rules.TicketsKeepTheirRoom) {
 		return false
 	}
-	holder := t.leaseOnResource(p, claimant.ask)
+	holder := t.leaseOnResource(p, c.Ask)
 	if holder == nil {
 		return true // An offer has the resource, possibly under another reservation.
 	}
 	holdsOnlyReservedSeats := holder.Held.reserved == holder.Held.Count
-	return holdsOnlyReservedSeats && holder.Held.reservation != claimant.reservation
+	return holdsOnlyReservedSeats && holder.Held.reservation != c.reservation
 }
 
-// takesRoomOf reports whether a later request (claimant) would take the seat that is kept for a ticket like Ann's.
-// While QA holds rig 1, Bob may have one of the 2 unreserved seats, but not both. ticketReservations has the
-// reservation of each such ticket, which is "" for Ann.
-func (t *Tables) takesRoomOf(ticketReservations []string, p *Pool, claimant Claimant) bool {
-	// A ticket competes with the claimant if both use the same reservation, or if both need unreserved seats.
+// takesRoomOf reports whether a later claim would take the seat that is kept for a ticket like Ann's. While QA holds
+// rig 1, Bob may have one of the 2 unreserved seats, but not both. Only one is kept, however many tickets wait.
+func (t *Tables) takesRoomOf(ticketReservations []string, c *Claim) bool {
+	// A ticket competes with the claim if both use the same reservation, or if both need unreserved seats.
 	competes := func(reservation string) bool {
-		if reservation == claimant.reservation {
-			return true
-		}
-		waiter := Claimant{product: claimant.product, reservation: reservation}
-		ticketNeedsUnreserved := t.freeInReservation(p, waiter) == 0
-		return ticketNeedsUnreserved && claimant.count > t.freeInReservation(p, claimant)
+		return reservation == c.reservation ||
+			t.freeInReservation(c.pool, c.Ask.Product, reservation) == 0 && !c.fitsReservation(t)
 	}
-	if !slices.ContainsFunc(ticketReservations, competes) {
-		return false
-	}
-	// Check whether the claimant would fit with one seat to spare, for Ann. Only one is kept, however many tickets
-	// wait.
-	claimant.count++
-	_, shortage := t.fitPool(p, claimant)
-	return shortage != nil
+	return slices.ContainsFunc(ticketReservations, competes) &&
+		(t.awaitedResource(c, nil) != nil || t.poolShortage(c.pool, c.product, c.reservation, c.weight+1) != nil)
 }
 
-// resourceRefusal turns a result of awaitedSeat into a denial.
+// resourceRefusal turns a result of awaitedResource into a denial.
 func (x *Shortage) resourceRefusal(p *Pool) *fsmpb.Refusal {
 	facts := []any{"pool", p.Name, "seat", resourceTitle(x.awaitedResource)}
 	if x.Code == refusals.SeatOutOfService {
@@ -163,8 +135,7 @@ func (x *Shortage) resourceRefusal(p *Pool) *fsmpb.Refusal {
 	return refusals.New(x.Code, facts...)
 }
 
-// canReuse reports whether a request can use the seats of a lingering lease, which was checked in but is still kept for
-// its user (rule K3).
+// canReuse reports whether a lease's resources are in service, and include the one that a request names.
 func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 	inLease := func(x *fsmpb.OwnSeat) bool { return slices.Contains(l.ResourceNumbers(), x.GetNumber()) }
 	hasWantedResource := ask.Seat == "" || inLease(p.findResource(ask.Seat))
@@ -182,37 +153,20 @@ func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 		if !ticket.Offered || s.ticketExpired(ticket) {
 			continue
 		}
-		if p.lostOfferedResource(ticket) || s.exceedsSizeInService(p) {
+		// The resource that the ticket named may have been removed or renumbered.
+		resource := p.findResource(ticket.Ask.Seat)
+		lost := resource.GetNumber() != ticket.ResourceNumber || resource.GetOutOfService() != ""
+		if lost || s.UseOf(p).Used+p.Monitoring.GetReserved() > s.sizeInService(p) {
 			s.returnToQueues(p, ticket)
 		}
 	}
 }
 
-// lostOfferedResource reports whether the resource that a ticket named and was offered has since been removed,
-// renumbered or taken out of service.
-func (p *Pool) lostOfferedResource(ticket *Ticket) bool {
-	resource := p.findResource(ticket.Ask.Seat)
-	return resource.GetNumber() != ticket.ResourceNumber || resource.GetOutOfService() != ""
-}
-
-// exceedsSizeInService reports whether more of a pool's seats are taken than are in service. In a pool that monitors
-// another license server, the seats which that server has reserved count as taken.
-func (t *Tables) exceedsSizeInService(p *Pool) bool {
-	return t.UseOf(p).Used+p.Monitoring.GetReserved() > t.sizeInService(p)
-}
-
-// In a pool of shared resources, each seat is a thing such as a test rig or a phone (fsmpb.OwnSeat), and has a number.
-// The pool may list its resources with their names in Pool.Seats. This file keeps track of the numbers that are taken.
-//
-// The pool decides whether to grant a request by counting seats, like any other pool. It picks the numbers only when it
-// creates the lease, and the counts guarantee that enough numbers are free. An offer to a ticket (a queued request)
-// therefore has no number, unless the ticket asks for one particular resource.
-
 // assignResources picks the resources for a new lease, and marks them as taken. It prefers the resource that the
 // request names, then those that the user had before, and then the lowest free ones. It skips any that are out of
 // service.
-func (t *Tables) assignResources(r *Request, l *Lease) {
-	p := r.pool
+func (t *Tables) assignResources(c *Claim, l *Lease) {
+	p := c.pool
 	details := new(LeaseDetails)
 	if l.Details != nil {
 		details = store.Edit(l.Details)
@@ -227,12 +181,12 @@ func (t *Tables) assignResources(r *Request, l *Lease) {
 			details.resourceNumbers = append(details.resourceNumbers, seat.Number)
 		}
 	}
-	takeIfFree(p.findResource(r.Ask.Seat))
-	for _, n := range r.Ask.Replaces.GetSeatNumbers() {
+	takeIfFree(p.findResource(c.Ask.Seat))
+	for _, n := range c.Ask.Replaces.GetSeatNumbers() {
 		takeIfFree(p.resourceNumbered(n))
 	}
-	if r.reusedLease != nil && t.HasRule(rules.ResourcesHaveNames) {
-		for _, n := range r.reusedLease.ResourceNumbers() {
+	if reused := c.reusedLease(); reused != nil && t.HasRule(rules.ResourcesHaveNames) {
+		for _, n := range reused.ResourceNumbers() {
 			takeIfFree(p.resourceNumbered(n))
 		}
 	}

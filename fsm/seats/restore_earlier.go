@@ -112,9 +112,8 @@ func (s *State) keepLaterBorrows(present *Tables) {
 		record := l.Record(new(fsmpb.LeaseRecord))
 		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: record, EndsMs: l.EndsMs})
 		ask := s.checkoutForBorrowRecord(token, record)
-		r := &Request{Tables: s.Tables, Ask: ask, forgottenBorrowID: l.ID, restoredLogins: record.OtherLogins}
-		if r.findSeatsForForgotten(token) {
-			s.grant(r)
+		if d := s.decideLostBorrow(Request{Ask: ask}, token, record.OtherLogins); d != nil {
+			s.grant(d)
 		}
 	}
 }

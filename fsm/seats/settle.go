@@ -8,21 +8,9 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This part serves the queues at the end of each command (rules Q1, Q2, H3). A ticket is a request that waits in a
-// pool's queue. Suppose that a seat covers all programs of one user, and Ann has two tickets when Bob checks in. Her
-// first ticket gets an offer, which keeps the free seat for her. Once she has claimed the seat, it is a holding: a seat
-// that several leases can share. Her second ticket then needs no free seat, and gets an invitation to join the holding.
-//
-// The command itself only marks what it has changed, in the lists of s.marks. ServeQueues works them off:
-//
-//	list              what has happened                             what follows
-//	changedContracts  a contract has new terms or pools             marks in FreedContracts and joinable
-//	FreedContracts    seats that pools compete for may be free      marks in changedPools
-//	changedPools      a pool's queue may be able to move            offers
-//	joinable          a holding has changed                         invitations
-//	arrivedTickets    a ticket has entered one more pool's queue    invitations (inviteArrivedTickets)
-//
-// Before rules.QueuesAreServedLast, each command served the queues as it went. That remains for old log entries.
+// The queues are served at the end of each command (rules Q1, Q2, H3). The command itself only marks what it has
+// changed. A freed seat can matter to other pools too: if a contract has 10 seats, 6 of them promised to pool A, then a
+// check-in in A marks only A. One in the shared pool B, while the shared pool C has tickets, marks the whole contract.
 
 // FinishCommand serves the queues after a command, and updates the ticket or pool in the command's result.
 func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
@@ -105,56 +93,35 @@ func (s *State) inviteTo(p *Pool, ask *fsmpb.Checkout) {
 
 // offerNext makes one offer in the marked pools, and reports whether there was any to make.
 func (s *State) offerNext() bool {
-	s.markPoolsOfFreedContracts()
-	for len(s.changedPools) > 0 {
-		batchSize := s.poolsPerScan()
-		// The scan also takes in the queues of other pools that compete with these for a contract's seats.
-		scan := s.scanQueues(s.poolsByID(s.changedPools[:batchSize])...)
-		// A lingering seat is kept for its last user for a while after its release. That user's ticket goes first.
-		for _, queue := range scan.queues {
-			offered := s.offerLingering(queue.pool)
-			if offered {
-				return true
-			}
-		}
-		if ticket, seats, p := scan.nextServable(); ticket != nil {
-			s.makeOffer(p, ticket, seats)
-			return true
-		}
-		s.unmarkScannedPools(scan, batchSize) // they have nothing to offer
-	}
-	return false
-}
-
-func (s *State) markPoolsOfFreedContracts() {
 	for _, key := range s.FreedContracts {
 		for _, p := range s.poolsWithQueue(key) {
 			s.changedPools = append(s.changedPools, p.ID)
 		}
 	}
 	s.FreedContracts = nil
-}
-
-// poolsPerScan returns how many of the marked pools must be scanned together, which is normally one. But a ticket that
-// named no pool waits in several, and must get its offer from the first of them in order (rule K8). While there are
-// such tickets, a scan therefore covers all marked pools.
-func (s *State) poolsPerScan() int {
-	someTicketNamedNoPool := s.choosers.Keys.Len() > 0
-	if someTicketNamedNoPool {
-		return len(s.changedPools)
+	for len(s.changedPools) > 0 {
+		// A ticket that waits in several pools must get its offer from the first of them in order (rule K8).
+		batchSize := 1
+		if s.choosers.Keys.Len() > 0 {
+			batchSize = len(s.changedPools)
+		}
+		scan := s.scanQueues(s.poolsByID(s.changedPools[:batchSize])...)
+		if slices.ContainsFunc(scan.queues, func(q *scannedQueue) bool { return s.offerLingering(q.pool) }) {
+			return true
+		}
+		if offer := scan.nextOffer(); offer.ticket != nil {
+			s.makeOffer(offer.pool, offer.ticket, offer.placement)
+			return true
+		}
+		s.changedPools = s.changedPools[batchSize:]
+		if len(scan.queues) > 1 {
+			s.changedPools = slices.DeleteFunc(s.changedPools, func(id uint64) bool {
+				_, scanned := scan.findPool(id)
+				return scanned
+			})
+		}
 	}
-	return 1
-}
-
-// unmarkScannedPools unmarks the first batchSize pools, with which a scan began, and the competing pools that it added.
-func (s *State) unmarkScannedPools(scan *queueScan, batchSize int) {
-	s.changedPools = s.changedPools[batchSize:]
-	if len(scan.queues) > 1 {
-		s.changedPools = slices.DeleteFunc(s.changedPools, func(id uint64) bool {
-			_, scanned := scan.findPool(id)
-			return scanned
-		})
-	}
+	return false
 }
 
 // poolsByID returns the pools with the given ids, leaving out those that no longer exist.
@@ -167,31 +134,18 @@ func (t *Tables) poolsByID(ids []uint64) (list []*Pool) {
 	return list
 }
 
-// When a user releases a seat, a queued request (a ticket) should get it. The command only marks what it has changed.
-// At the end of the command, ServeQueues looks at the marked pools, contracts and holdings. A holding is a
-// seat that several leases share. A ticket that can join one needs no free seat, and gets an invitation.
-//
-// A freed seat can matter to other pools too. Say that a contract has 10 seats, of which 6 are set aside for pool A.
-// Pools B and C are shared: they have no seats of their own, and compete for the other 4. A release in A marks only A.
-// A release in B, while C has tickets, marks the whole contract.
-//
-// Today, rules.QueuesAreServedLast applies. The branches for earlier rules replay old log entries, whose commands
-// served the queues as they went.
-
 // marks records what the current command has changed. It is empty between commands.
 type marks struct {
 	// changedPools lists the pools whose queues may be able to move.
 	changedPools []uint64
-	// FreedContracts lists the contracts with freed seats that several pools compete for, as after the release in B.
-	// ServeQueues serves all pools of these contracts.
+	// FreedContracts lists the contracts with freed seats that several pools compete for.
 	FreedContracts []string
 	// changedContracts lists the contracts whose terms or pools have changed. ServeQueues treats them like
 	// FreedContracts, but first checks again which pools and holdings the tickets may use.
 	changedContracts []string
 	// joinable lists the holdings whose invitations may be out of date.
 	joinable []holdingMark
-	// arrivedTickets lists, by pool id and ticket id, the tickets that have just entered a further queue, and may be
-	// able to join a holding there. A request that names no pool can wait in several.
+	// arrivedTickets lists the tickets that have just entered a further queue, and may be able to join a holding there.
 	arrivedTickets []PoolKey
 }
 
@@ -218,44 +172,22 @@ func (s *State) MarkPoolChanged(p *Pool) {
 	}
 }
 
-// markFreedContracts marks a pool's contracts if other pools may get the seats that it frees. It must run before the
-// release: if A uses 7 seats, the seventh can go to B, but with 6 in use nothing shows that any more.
+// markFreedContracts marks a pool's contracts if other pools may get the seats that it frees. They may if the pools
+// compete, or if the pool uses more than its promise. So it must run before the seats are freed.
 func (s *State) markFreedContracts(p *Pool, product string) {
-	if !s.freedSeatsMayLeavePool(p, product) {
+	if s.TicketTable.Len() == 0 && s.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
-	if !s.HasRule(rules.QueuesAreServedLast) {
-		// Only for old log entries, which keep at most one marked contract. A pool with a Stock (it has several
-		// contracts, or counts credits) needs no mark there, because its competitors are always served with it.
-		if p.Stock == nil {
-			s.FreedContracts = []string{p.Contract}
-		}
+	exceedsPromise := !p.Shared && s.UseOf(p).ofProduct(product).Used > p.PromiseIn(p.Contract, product)
+	if !exceedsPromise && !s.poolsCompete(p, product) || s.markFreedUnderEarlierRules(p) {
 		return
 	}
-	if s.needsMarks() {
-		for _, key := range p.Contracts() {
-			lists.AddOnce(&s.FreedContracts, key)
-		}
+	for _, key := range p.Contracts() {
+		lists.AddOnce(&s.FreedContracts, key)
 	}
 }
 
-// freedSeatsMayLeavePool reports whether other pools may get the seats that p frees. They may if the pools compete, as
-// B and C do, and as all do if the contract is reduced to 5 seats. They also may if p uses more than is set aside for
-// it, as when A has shrunk to 4 seats with 6 still in use.
-func (s *State) freedSeatsMayLeavePool(p *Pool, product string) bool {
-	if s.poolsCompete(p, product) {
-		return true
-	}
-	if p.Shared {
-		return false // nothing is set aside for a shared pool
-	}
-	// This is p's only contract, because a pool with several always counts as competing.
-	setAside := p.PromiseIn(p.Contract, product)
-	return s.UseOf(p).ofProduct(product).Used > setAside
-}
-
-// markInvitationsStale marks the holding of a request, or all holdings of a pool if ask is nil. Earlier rules bring the
-// invitations up to date at once instead.
+// markInvitationsStale marks the holding of a request, or all holdings of a pool if ask is nil.
 func (s *State) markInvitationsStale(p *Pool, ask *fsmpb.Checkout) {
 	if !s.HasRule(rules.QueuesAreServedLast) {
 		s.inviteTo(p, ask)

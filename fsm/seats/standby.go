@@ -17,12 +17,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A node that is isolated by a network partition can't create leases. So it checks out some one-seat leases in advance,
-// called standby seats (rule S8). During a partition, it grants one by giving a user the lease's handle, the secret
-// with which a lease is renewed.
+// An isolated node can't create leases, so it checks out standby seats in advance, and grants one by giving a user its
+// handle (rule S8). In such a lease, Client is the node's site. The lease takes its seat like any other, but is not
+// usage until it has a user.
 //
-// This part creates, renews and releases these leases. A node calls PlanStandby, and sends the result as a KeepStandby
-// command. In the command, Anchor is the node, and a Holder is the hash of a lease's handle.
+// Only the node knows whether the seat is unused. So the cluster never takes one back by itself, but recalls it if a
+// request would otherwise be denied or use overdraft, and the node releases it (rule S9).
 
 const (
 	// maxStandby is the maximum number of standby seats in a cluster.
@@ -48,10 +48,9 @@ func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySe
 	}
 	s.ServeQueues()
 	for _, l := range own {
-		r := s.requestForSpareSeat(site, l.Pool, l.Product)
-		recalled := l.Standby().RecalledMs != 0 // the cluster has asked for the seat back (rule S9)
-		if r != nil && !recalled && s.fitsWithoutOverdraft(r.pool, l.Product, l.Held) {
-			s.storeLease(r.pool, l)
+		d := s.decideSpareSeat(site, l.Pool, l.Product)
+		if d != nil && l.Standby().RecalledMs == 0 && s.fitsWithoutOverdraft(d.pool, l.Product, l.Held) {
+			s.storeLease(d.pool, l)
 			keep = append(keep, l)
 		}
 	}
@@ -108,8 +107,7 @@ func (s *State) renewOrReleaseStandby(node string, pending map[string]bool, rele
 		case released[handleHash]:
 			s.EndLease(l, CauseReturned, ByHolder)
 		case !s.LeaseHasEnded(l):
-			hasHandle := pending[handleHash]
-			s.renewStandby(l, hasHandle)
+			s.renewStandby(l, pending[handleHash])
 		}
 		delete(pending, handleHash)
 	}
@@ -137,26 +135,21 @@ func (l *Lease) editStandby() *Lease {
 // takeStandby creates a standby lease if the node's site lacks one and a seat is spare, and reports whether it did.
 func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 	site, _, _ := SplitHomeNodeName(node)
-	r := s.requestForSpareSeat(site, seat.Pool, seat.Product)
-	if r == nil || s.StandbyCount() >= maxStandby {
+	d := s.decideSpareSeat(site, seat.Pool, seat.Product)
+	if d == nil || s.StandbyCount() >= maxStandby {
 		return false
 	}
-	r.Ask.User = UnnamedUser
-	r.Ask.Client = site // a standby lease has its site in place of a host
-	r.Ask.Holder = seat.Holder
 	// The lease never shares its seat with another (rule H1), because each standby seat may go to a different person.
-	l := s.newLease(r, r.seats)
+	l := s.newLease(d, d.seats)
+	l.User, l.Client = UnnamedUser, site
+	copy(l.HandleHash[:], seat.Holder)
 	l.Details = &LeaseDetails{standby: &fsmpb.Standby{Node: node}}
 	l.EndsMs = s.Now.LeaseMs() + StandbyTTLMs
 	l.HomeNodes = nil // newLease set these before EndsMs was changed
-	s.addHomeNode(r.pool, l)
-	s.storeLease(r.pool, l)
+	s.addHomeNode(d.pool, l)
+	s.storeLease(d.pool, l)
 	return true
 }
-
-// Standby seats are leases that a node checks out in advance, to grant them while a network partition isolates its site
-// (rule S8). This file lists and counts them. In such a lease, Client is the node's site. The lease takes its seat like
-// any other, but is not usage until it has a user.
 
 // Standby returns nil unless the lease is a standby seat without a known user.
 func (l *Lease) Standby() *fsmpb.Standby {
@@ -203,7 +196,6 @@ func (t *Tables) StandbySeats(p *Pool, product, site string, spent []uint64) (re
 // of a contract.
 func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
-		// A product that is priced in units is charged to the line that has the units.
 		chargedLine := cmp.Or(l.Held.Charge.GetUnits(), l.Product)
 		if chargedLine == line {
 			byContract := base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count))
@@ -212,10 +204,6 @@ func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
 	}
 	return n
 }
-
-// A standby seat is a lease that a node takes in advance, to grant it during a network partition. Only that node knows
-// whether the seat is unused. So the cluster never takes one back by itself, but recalls it, and the node releases it
-// (rule S9).
 
 // recallTimeoutMs is how long commands wait for a node to release a recalled seat.
 const recallTimeoutMs = 2000
@@ -291,37 +279,25 @@ func (s *State) RecallStandby(l *Lease) {
 	s.ReplaceLease(l, next)
 }
 
-// Nodes set standby seats aside for network partitions. The cluster asks for such seats back if a checkout would
-// otherwise be denied or use a contract's overdraft (rule S9). This file detects those cases.
-
-// LacksPurchasedSeats reports whether a checkout would find no seats, or only overdraft seats, which a contract
-// allows beyond the purchased quantity. It changes nothing.
+// LacksPurchasedSeats reports whether a checkout would find no seats, or only overdraft. It changes nothing.
 func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
-	// Prepare the request as a real checkout does. If it is invalid or has no pool, more seats wouldn't help.
 	ask, err := normaliseCheckout(cmd)
 	if err != nil {
 		return false
 	}
 	s.AddObservedOrigin(ask)
-	if ask.Choice != nil { // the request lets licet choose the pool
-		ask, _, _ = s.choosePool(ask, s.Actor)
+	if ask.Choice != nil {
+		if ask, _, _ = s.choosePool(ask, s.Actor); ask == nil {
+			return false
+		}
 	}
-	if ask == nil {
-		return false // no pool could be chosen
-	}
-	s.chooseBorrowDays(ask, s.Actor)
-	r := &Request{Tables: s.Tables, Ask: ask}
-	refusal := r.Decide(PhaseCheckout)
-	if LacksSeats(refusal) {
-		return true
-	}
-	return refusal == nil && !s.fitsWithoutOverdraft(r.pool, ask.Product, r.seats)
+	d := s.Decide(Request{Ask: s.withBestBorrowDays(Request{Ask: ask, token: s.TokenWithLimits(s.Actor)})})
+	return LacksSeats(d.Refusal()) || d.Refusal() == nil && !s.fitsWithoutOverdraft(d.pool, ask.Product, d.seats)
 }
 
 // IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.
 func (t *Tables) IsOverdrawn(l *fsmpb.LeaseRecord) bool {
 	charge := l.GetCharge()
-	// A line is an item of a contract: the product itself, unless that is paid for in units of another line.
 	line := cmp.Or(charge.GetUnits(), l.GetProduct())
 	for _, contract := range charge.GetContracts() {
 		inUse := t.UseOfLine(contract.Name, line).inUse()
@@ -370,46 +346,27 @@ func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// requestForSpareSeat looks for a purchased seat that nobody has reserved or is waiting for, and returns a checkout
-// request that is ready to take it. It returns nil if there is no such seat, or if the site needs no further standby
-// seat.
-func (t *Tables) requestForSpareSeat(site, pool, product string) *Request {
+// decideSpareSeat looks for a purchased seat that nobody has reserved or is waiting for. It returns nil if there is
+// none, or if the site needs no further standby seat.
+func (t *Tables) decideSpareSeat(site, pool, product string) *Decision {
 	p := t.PoolDefinition(pool)
-	// Without a partition grace period (RideOut), an isolated node could not keep the lease alive.
+	// Without a partition grace period, an isolated node could not keep the lease alive.
 	if p == nil || p.RideOut == 0 || t.expectsMoves(p) {
 		return nil
 	}
 	existing, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
-	r, _ := t.anonymousRequest(p, product)
-	if r == nil || r.model != signed.Floating || existing >= standbyFor(r.product, site) {
+	if existing >= standbyFor(p.Product(product), site) {
 		return nil
 	}
-	// The seat's future user is unknown, so prefer a contract that serves the most demanding program: one that was
-	// released today and needs a signed proof of its seat.
-	r.Ask.ReleasedMs = t.Now.WallMs
-	r.Ask.Proof = true
-	if t.findSpareSeat(r, p, product) {
-		return r
-	}
-	// Otherwise any contract will do.
-	r.Ask.ReleasedMs = 0
-	r.Ask.Proof = false
-	if t.findSpareSeat(r, p, product) {
-		return r
+	// The seat's future user is unknown, so prefer a contract that serves the most demanding program.
+	demanding := &fsmpb.Checkout{Pool: pool, Product: product, Count: 1, ReleasedMs: t.Now.WallMs, Proof: true}
+	for _, ask := range []*fsmpb.Checkout{demanding, {Pool: pool, Product: product, Count: 1}} {
+		d := t.Decide(Request{Ask: ask, purpose: forStandby})
+		if d.Refusal() == nil && d.model == signed.Floating && t.fitsWithoutOverdraft(p, product, d.seats) {
+			return d
+		}
 	}
 	return nil
-}
-
-// findSpareSeat stores a free seat in r.seats. It reports whether there is one that no ticket is waiting for, and that
-// needs no overdraft.
-func (t *Tables) findSpareSeat(r *Request, p *Pool, product string) bool {
-	if shortage := r.findSeats(nil); shortage != nil {
-		return false
-	}
-	if refusal := r.yieldToQueue(); refusal != nil {
-		return false
-	}
-	return t.fitsWithoutOverdraft(p, product, r.seats)
 }
 
 func standbyKey(pool, product, site string) string { return pool + "\x00" + product + "\x00" + site }

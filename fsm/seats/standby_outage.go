@@ -99,7 +99,7 @@ func (s *State) copyReportedUse(l *Lease, request *fsmpb.OutageRequest) {
 func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Lease) {
 	ask := request.Ask
 	p := s.PoolByID(next.PoolID)
-	next.Details = leaseDetailsOf(&Request{Tables: s.Tables, Ask: ask, pool: p, contract: s.leadContract(p, ask)})
+	next.Details = (&Decision{Claim: s.claimInQueue(p, ask, "")}).leaseDetails()
 	s.noteResumption(next, old.Resumption())
 	if ask.SignIn == "" && old.SignIn() != "" && old.SignIn() != next.User {
 		next.SetSignIn(old.SignIn()) // a renewal has brought it
@@ -161,16 +161,13 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 		if p == nil || standbyFor(p.Product(original.Product), site) == 0 {
 			continue
 		}
-		r := &Request{Tables: s.Tables, Ask: store.Clone(original), apiToken: s.TokenWithLimits(s.Actor)}
-		r.Ask.Pool = p.Name
-		r.Ask.Choice = nil
-		// A standby seat is counted already, like a seat that is offered to a queued request. So the same checks apply
-		// as for claiming such an offer.
-		refusal := r.Decide(phaseClaim)
-		if refusal == nil {
-			asks = append(asks, r.Ask)
-		} else if len(pools) == 1 && !r.mayWait(refusal) {
-			return nil, refusal
+		ask := store.Clone(original)
+		ask.Pool, ask.Choice = p.Name, nil
+		d := s.Decide(Request{Ask: ask, purpose: forOffer, token: s.TokenWithLimits(s.Actor)})
+		if d.Refusal() == nil {
+			asks = append(asks, ask)
+		} else if len(pools) == 1 && !d.mayWait() {
+			return nil, d.Refusal()
 		}
 	}
 	return asks, nil

@@ -66,6 +66,7 @@ type Tables struct {
 	lingerWaits      store.Index[PoolKey]          // the people who have a lingering lease and a ticket in one pool
 	idlers           store.Index[PoolKey]          // leases that are idle for too long, those with a warning first
 	members          store.Index[sessionKey]       // the leases of each holding
+	leaseClasses     store.Index[PoolKey]          // the leases that could move between the contracts of a pool
 	OpenProjects     int                           // the number of holdings of projects
 	borrows          store.Index[PoolKey]          // the borrows of each pool, by their ends
 	Borrowers        store.Index[PoolKey]          // the borrows of each pool, by user and machine
@@ -136,6 +137,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("leaseTerms", &t.leaseTerms, leaseNameKey.less))
 	visit(store.DerivedIndex("lingeringLeases", &t.LingeringLeases, lingerKey.less))
 	visit(store.DerivedIndex("lingerWaits", &t.lingerWaits, PoolKey.less))
+	visit(store.DerivedIndex("leaseClasses", &t.leaseClasses, PoolKey.less))
 	visit(store.DerivedIndex("members", &t.members, sessionKey.less))
 	visit(store.DerivedMap("sharedBorrows", &t.sharedBorrows))
 	visit(store.DerivedIndex("idlers", &t.idlers, PoolKey.less))

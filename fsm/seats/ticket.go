@@ -1,39 +1,27 @@
 package seats
 
 import (
-	"bytes"
 	"cmp"
-	"iter"
 	"math"
-	"sort"
 
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
-// A ticket is a place in a pool's queue. A checkout that finds no free seats gets one (enqueue), and its program keeps
-// it alive (KeepTicket). When seats become free, the ticket gets an offer, which the program turns into a lease
-// (ClaimOffer).
-//
-// Several leases can share one seat, which is then called a holding. An offer to join a holding is an invitation. Some
-// pools have shared resources instead of licenses: numbered things, such as test rigs.
-//
-// Today, nothing in this file makes offers: that happens at the end of each command, and WakePool does nothing. Its
-// calls only serve to replay old log entries, whose rules made offers at once.
-
 // Ticket is a checkout that waits for seats or has an offer (rules Q1 to Q5). It is immutable.
 type Ticket struct {
 	ID      uint64
-	Ask     *fsmpb.Checkout // the request
+	Ask     *fsmpb.Checkout
 	SinceMs int64
 	// TurnMs is the ticket's time of arrival, moved earlier by any priority (HeadStart). TurnMs and ID order the queue.
 	TurnMs int64
-	// EndsMs is when the ticket is dropped or its offer ends. It is on the lease clock (Now.LeaseMs), which stands
-	// still while the cluster has no leader.
+	// EndsMs is when the ticket is dropped or its offer ends, on the lease clock.
 	EndsMs  int64
 	Offered bool
 	// Held is the seats that are kept for the offer.
@@ -49,39 +37,98 @@ type Ticket struct {
 	store.Hashed
 }
 
-// enqueue creates a ticket for a request that found no seats (rule Q1).
-func (s *State) enqueue(r *Request) (fsmpb.Result, *fsmpb.Refusal) {
-	if refusal := r.queueRefusal(); refusal != nil {
-		return nil, refusal
+// queueRefusal returns why a claim can't get a ticket, or nil: the pool, the user, the API token and a hosted customer
+// each have a limit (rules Q1, Q5). The ticket would take the place of expired, which is normally nil.
+func (c *Claim) queueRefusal(expired *Ticket) *fsmpb.Refusal {
+	t := c.tables
+	waiting := t.UseOf(c.pool).Waiting
+	if expired.IsWaiting() {
+		waiting--
 	}
-	useBefore := s.UseOf(r.pool)
+	if waiting >= uint64(c.pool.QueueLimit) {
+		return c.queueFullRefusal(waiting, uint64(c.pool.QueueLimit))
+	}
+	if limit := int(c.pool.QueueLimitEach); limit != 0 {
+		own := lists.Where(t.ticketsOfUser(c.pool, c.Ask.User), t.ticketAlive)
+		if len(lists.UpTo(limit, own)) == limit {
+			return refusals.New(refusals.UserQueueFull,
+				"user", c.Ask.User, "pool", c.pool.Name, "tickets", int64(limit), "limit", int64(limit))
+		}
+	}
+	if c.token != nil {
+		held, _ := t.tokenTickets.Get(c.token.ID)
+		replaces := expired != nil && expired.apiToken == c.token.ID
+		if refusal := c.token.CheckLimit("tickets", held, replaces, c.token.MaxTickets); refusal != nil {
+			return refusal
+		}
+	}
+	return c.customerQueuesRefusal()
+}
+
+// customerQueuesRefusal limits the total length of a customer's queues, whoever asks. The denial is that of a full
+// queue, so that jobs try again and reports count the request.
+func (c *Claim) customerQueuesRefusal() *fsmpb.Refusal {
+	t, customer := c.tables, c.contract.Customer()
+	if t.WaitingTickets.Keys.Len() < contracts.MaxCustomerTickets || !t.QuotasApplyTo(customer, roles.Scope{}) {
+		return nil
+	}
+	waiting := lists.Sum(t.CustomerPools(customer), func(p *Pool) uint64 { return t.UseOf(p).Waiting })
+	if waiting < contracts.MaxCustomerTickets {
+		return nil
+	}
+	return addFacts(c.queueFullRefusal(waiting, contracts.MaxCustomerTickets), "of", "customer")
+}
+
+func (c *Claim) queueFullRefusal(tickets, limit uint64) *fsmpb.Refusal {
+	total := c.tables.UseOf(c.pool)
+	return refusals.New(refusals.QueueFull, "pool", c.pool.Name, "product", c.product.Name, "ahead", tickets,
+		"limit", limit, "asked", c.Ask.Count, "used", total.Used, "offered", total.Offered)
+}
+
+// enqueue creates a ticket for a claim that has no queueRefusal.
+func (s *State) enqueue(c *Claim, expired *Ticket) fsmpb.Result {
+	ahead := s.UseOf(c.pool).Waiting
 	s.Counters.LastTicket++
 	ticket := &Ticket{
 		ID:       s.Counters.LastTicket,
-		PoolID:   r.pool.ID,
-		Ask:      r.Ask,
+		PoolID:   c.pool.ID,
+		Ask:      c.Ask,
 		SinceMs:  s.Now.WallMs,
-		TurnMs:   s.turnMsOf(r.Ask),
-		EndsMs:   s.newTicketEndMs(r.pool),
-		apiToken: r.apiToken.IDOrZero(),
+		TurnMs:   s.turnMsOf(c.Ask),
+		EndsMs:   s.newTicketEndMs(c.pool),
+		apiToken: c.token.IDOrZero(),
 	}
-	if r.expiredTicket != nil {
-		// The new ticket replaces the user's expired one.
-		s.removeTicket(r.pool, r.expiredTicket, CauseRanOut)
+	if expired != nil {
+		s.removeTicket(c.pool, expired, CauseRanOut)
 	}
-	s.setTicket(r.pool, nil, ticket)
-	hasPriority := r.Ask.HeadStart > 0
-	if hasPriority {
-		// The new ticket may be ahead of one that is invited to the same holding, so have the invitations checked.
-		s.markInvitationsStale(r.pool, r.Ask)
+	s.setTicket(c.pool, nil, ticket)
+	if c.Ask.HeadStart > 0 {
+		s.markInvitationsStale(c.pool, c.Ask) // the ticket may be ahead of one that is invited to the same holding
+	} else if expired == nil {
+		return &fsmpb.Outcome_Ticket{Ticket: s.ticketStatusAt(c.pool, ticket, ahead)} // it is last in the queue
 	}
-	if r.expiredTicket != nil || hasPriority {
-		// The order of the queue has changed, so the ticket's position must be looked up.
-		s.WakePool(r.pool)
-		return s.ticketResult(ticket), nil
+	s.WakePool(c.pool)
+	return s.ticketResult(ticket)
+}
+
+// makeOffer keeps seats of a pool for a waiting ticket, which leaves all other queues. An offer without seats is an
+// invitation.
+func (s *State) makeOffer(p *Pool, ticket *Ticket, placed placement) *Ticket {
+	s.makeMoves(placed.moves)
+	if ticket.choice != nil {
+		ticket = s.requeue(ticket, ticket.choice.scope, []uint64{p.ID}, 0)
 	}
-	// The new ticket is last in the queue, so its position needs no search.
-	return &fsmpb.Outcome_Ticket{Ticket: s.ticketStatusAt(r.pool, ticket, useBefore.Waiting)}, nil
+	next := store.Edit(ticket)
+	next.Offered = true
+	next.Held = placed.seats
+	next.ResourceNumber = p.findResource(ticket.Ask.Seat).GetNumber()
+	next.EndsMs = s.Now.LeaseMs() + int64(p.OfferTtl)*1000
+	s.setTicket(p, ticket, next)
+	if !next.IsInvited() {
+		s.timeOffer(p)
+	}
+	s.OfferWaits = append(s.OfferWaits, max(0, s.Now.WallMs-ticket.SinceMs))
+	return next
 }
 
 // newTicketEndMs returns when a waiting ticket expires if it is created or extended now, on the lease clock.
@@ -113,28 +160,28 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 		return nil, refusals.New(refusals.NotOffered, "ticket", ticket.ID, "ahead", s.TicketStatus(ticket).Ahead)
 	}
 	if ticket.choice != nil && !ticket.IsInvited() {
-		// If a holding that the request can join has opened in another pool, use it instead of a second seat.
 		ticket, p = s.switchToOpenHolding(ticket, p)
 	}
-	r := &Request{Tables: s.Tables, Ask: ticket.Ask, apiToken: s.TokenWithLimits(s.Actor), TicketID: ticket.ID}
-	// Check again, because the pool may have changed since the offer. If the request can now join a holding, Decide
-	// sets r.joinedHolding.
-	if refusal = r.Decide(phaseClaim); refusal != nil {
+	d := s.decideOffer(p, ticket) // the pool may have changed since the offer
+	if refusal = d.Refusal(); refusal != nil {
 		s.noteDenial(p, ticket.Ask, refusal, s.Now.WallMs)
 		s.recordRequest(ticket.Ask)
 		return nil, refusal
 	}
-	if ticket.IsInvited() && r.joinedHolding == nil {
-		// The request can no longer join the holding, and an invitation has no seats of its own.
+	if ticket.IsInvited() && d.joins == nil {
 		return nil, refusals.New(refusals.NotOffered, "ticket", ticket.ID, "ahead", uint64(0))
 	}
 	s.removeTicket(p, ticket, causeClaimed)
-	l := s.createLease(r, ticket.Held)
-	if r.joinedHolding != nil {
-		// The holding already has its seats, so the offered ones are free.
-		s.WakePool(p)
+	d.seats = ticket.Held
+	l := s.createLease(d)
+	if d.joins != nil {
+		s.WakePool(p) // the offered seats are free again
 	}
-	return r.grantResult(l), nil
+	return d.grantResult(l), nil
+}
+
+func (s *State) decideOffer(p *Pool, ticket *Ticket) *Decision {
+	return s.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, purpose: forOffer, token: s.TokenWithLimits(s.Actor)})
 }
 
 // LeaveQueue gives up a ticket or declines its offer (rule Q2). It also succeeds if the ticket is already gone.
@@ -182,7 +229,6 @@ func (s *State) setTicket(p *Pool, old, next *Ticket) {
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(p, old, next)
 	if delta.waiting > 0 && s.UseOf(p).Waiting == 0 {
-		// Waiting times are estimated from how fast the queue moves. The time for which it was empty must not count.
 		s.startTimingQueue(p)
 	}
 	s.changeUse(p, next.Ask.Product, delta)
@@ -198,10 +244,8 @@ func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	s.reindexTicket(p, ticket, nil)
 	s.changeUse(p, ticket.Ask.Product, ticket.useDelta().negative())
 	s.recordTicket(TicketEnded, cause, ticket, -ticket.useDelta().used)
-	// If the pool has ended and is being emptied, this ticket may have been the last thing in it.
 	s.recheckEndingPool(p)
 	if ticket.choice != nil {
-		// Have the ticket's other queues served again, because it may have held requests back there.
 		s.markLeftQueues(ticket.choice.otherPoolIDs)
 	}
 }
@@ -219,167 +263,9 @@ func (s *State) ticketResult(t *Ticket) fsmpb.Result {
 	return &fsmpb.Outcome_Ticket{Ticket: s.TicketStatus(cmp.Or(stored, t))}
 }
 
-// TicketStatus returns a ticket's status, with its position in the queue in which it is furthest ahead.
-func (t *Tables) TicketStatus(x *Ticket) *fsmpb.TicketStatus {
-	queuePool, ahead := t.shortestQueue(x)
-	return t.ticketStatusAt(queuePool, x, ahead)
-}
-
-// ticketStatusAt returns a ticket's status when the number of tickets ahead of it in a pool is known.
-func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *fsmpb.TicketStatus {
-	p := t.PoolByID(ticket.PoolID)
-	wallEndsMs := ticket.EndsMs + t.Now.PauseMs // from the lease clock to the wall clock
-	endsMs := min(wallEndsMs, p.endsMs(t.LastContract(p)))
-	status := &fsmpb.TicketStatus{Ticket: publicTicket(ticket), Ahead: ahead, EndsMs: endsMs}
-	status.Units = t.unitsOf(p, ticket)
-	if !ticket.Offered {
-		status.WaitMs = t.estimateWaitMs(queuePool.ID, ahead)
-		// If the ticket needs a shared resource that is out of service, pass on the operator's note about it.
-		status.OutOfService = t.awaitedRepair(queuePool, ticket).GetOutOfService()
-	}
-	return status
-}
-
 // deadline returns the ticket's key in the index of expiry times, which tickets share with leases.
 func (t *Ticket) deadline() base.LeaseDeadline {
-	const ticketTag = 1 // the lowest bit is 0 for a lease
-	return base.LeaseDeadline{Ms: t.EndsMs, TaggedID: t.ID<<1 | ticketTag}
-}
-
-// This part looks up and lists tickets. A ticket is the place of a request (Ask) in a pool's queue, and has an offer
-// once seats are kept for it. A ticket's turn decides its order in the queue.
-
-// FindTicket finds a ticket that has not expired. A missing ticket with an issued id is reported as gone.
-func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
-	ticket, ok := t.TicketTable.Get(id)
-	if ok && !t.ticketExpired(ticket) {
-		return ticket, nil
-	}
-	if !ok && id != 0 && id <= t.Meta.LostLeases.GetLastTicket() {
-		// A restore or a recovery has lost the ticket (rule K14).
-		return nil, refusals.New(refusals.TicketGone, "ticket", id, "cause", "forgotten")
-	}
-	if id != 0 && id <= t.Counters.LastTicket {
-		return nil, refusals.New(refusals.TicketGone, "ticket", id)
-	}
-	return nil, refusals.New(refusals.TicketNotFound, "ticket", id)
-}
-
-// ticketOfHolder finds a ticket, and checks that it belongs to the caller. holder is the hash of the secret handle that
-// the caller has presented.
-func (t *Tables) ticketOfHolder(id uint64, holder []byte) (*Ticket, *Pool, *fsmpb.Refusal) {
-	if err := checkHandleHash(holder); err != nil {
-		return nil, nil, refusals.BadInput(err)
-	}
-	ticket, refusal := t.FindTicket(id)
-	if refusal != nil {
-		return nil, nil, refusal
-	}
-	if !bytes.Equal(ticket.Ask.Holder, holder) {
-		return nil, nil, refusals.New(refusals.NotTicketHolder, "ticket", id)
-	}
-	return ticket, t.PoolByID(ticket.PoolID), nil
-}
-
-// firstTicketFor returns the user's first ticket for the pool and product, or nil.
-func (t *Tables) firstTicketFor(ask *fsmpb.Checkout) *Ticket {
-	p, ok := t.PoolTable.Get(ask.Pool)
-	if !ok {
-		return nil
-	}
-	sameProduct := func(x *Ticket) bool { return x.Ask.Product == ask.Product }
-	return lists.First(lists.Where(t.ticketsOfUser(p, ask.User), sameProduct))
-}
-
-// ticketsOfUser yields a person's tickets in a pool, in queue order.
-func (t *Tables) ticketsOfUser(p *Pool, user string) iter.Seq[*Ticket] {
-	samePerson := func(x *Ticket) bool { return t.personIn(p, x.Ask.User) == t.personIn(p, user) }
-	return lists.Where(t.ticketsUnder(t.ticketUsers, p, loginHash(user)), samePerson)
-}
-
-// ticketsUnder yields a pool's tickets for one name, such as a user's login, in queue order. index holds only hashes of
-// the names, so the caller must compare the name itself.
-func (t *Tables) ticketsUnder(index store.Index[ticketKey], p *Pool, nameHash uint64) iter.Seq[*Ticket] {
-	idWhileInRange := func(k ticketKey) (uint64, bool) { return k.id, k.pool == p.ID && k.nameHash == nameHash }
-	return store.RowsBy(t.TicketTable, index, ticketKey{pool: p.ID, nameHash: nameHash}, idWhileInRange)
-}
-
-// PoolTickets returns up to limit tickets of a pool in id order, including offers and expired tickets.
-func (t *Tables) PoolTickets(p *Pool, limit int) []*Ticket {
-	return lists.UpTo(limit, rowsIn(t.TicketTable, t.TicketsByPool, PoolKey{Pool: p.ID}))
-}
-
-// HasTickets reports whether a pool has any ticket, including offers and expired tickets.
-func (t *Tables) HasTickets(p *Pool) bool { return len(t.PoolTickets(p, 1)) > 0 }
-
-// Ticket looks up a ticket by its id. It returns a refusal if the ticket is gone or never existed.
-func (t *Tables) Ticket(id uint64) (*fsmpb.TicketStatus, *fsmpb.Refusal) {
-	ticket, refusal := t.FindTicket(id)
-	if refusal != nil {
-		return nil, refusal
-	}
-	return t.TicketStatus(ticket), nil
-}
-
-// Tickets returns up to limit tickets of a pool in the order of their ids, starting after the given id. A
-// ticket that waits in several pools is shown as it stands in this one.
-func (t *Tables) Tickets(pool string, after uint64, limit int) []*fsmpb.TicketStatus {
-	p, ok := t.PoolTable.Get(pool)
-	if !ok {
-		return nil
-	}
-	tickets := rowsIn(t.TicketTable, t.TicketsByPool, PoolKey{Pool: p.ID, ID: after + 1})
-	return lists.Map(lists.UpTo(limit, tickets), func(ticket *Ticket) *fsmpb.TicketStatus {
-		status := t.ticketStatusAt(p, ticket, t.aheadIn(p, ticket))
-		status.Ticket.Ask.Pool = p.Name
-		return status
-	})
-}
-
-// aheadIn returns how many tickets wait before this one in a pool. It returns 0 for an offer.
-func (t *Tables) aheadIn(p *Pool, ticket *Ticket) uint64 {
-	if ticket.Offered {
-		return 0
-	}
-	// The index is sorted by pool and then by turn, so a key without a turn marks the start of the pool's queue.
-	position := t.waitingRank(ticketKey{pool: p.ID, turn: ticket.turn()})
-	queueStart := t.waitingRank(ticketKey{pool: p.ID})
-	return uint64(position - queueStart) //nolint:gosec // G115: a count is not negative
-}
-
-// waitingRank returns the position of k in the index of all waiting tickets.
-func (t *Tables) waitingRank(k ticketKey) int {
-	return sort.Search(t.WaitingTickets.Keys.Len(), func(i int) bool {
-		at, _ := t.WaitingTickets.Keys.GetAt(i)
-		return !at.less(k)
-	})
-}
-
-// publicTicket returns a ticket's record without the hash of its handle, its turn and the pools that it may choose
-// from.
-func publicTicket(ticket *Ticket) *fsmpb.TicketRecord {
-	record := ticket.Proto()
-	record.Ask = PublicAsk(ticket.Ask)
-	record.TurnMs = 0
-	if ticket.choice != nil {
-		record.Choice = new(fsmpb.Choice) // shows only that the request named no pool
-		record.OtherPools = nil
-		record.WakeMs = 0
-	}
-	return record
-}
-
-// PublicAsk copies the fields of a request that results may show. It leaves out the hash of the handle, and what
-// only the state machine needs.
-func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
-	return &fsmpb.Checkout{
-		Pool: ask.Pool, Product: ask.Product, Count: ask.Count, Seat: ask.Seat, ReleasedMs: ask.ReleasedMs,
-		User: ask.User, Client: ask.Client, Machine: ask.Machine, Groups: ask.Groups,
-		Project: ask.Project, CostCentre: ask.CostCentre, Job: ask.Job,
-		Ttl: ask.Ttl, Queue: ask.Queue, HeadStart: ask.HeadStart,
-		BorrowDays: ask.BorrowDays, Fingerprint: ask.Fingerprint, Portable: ask.Portable,
-		Move: ask.Move, MoveFrom: ask.MoveFrom, MayRevoke: ask.MayRevoke,
-	}
+	return base.LeaseDeadline{Ms: t.EndsMs, TaggedID: t.ID<<1 | 1} // the lowest bit is 0 for a lease
 }
 
 // Message returns the ticket's record for snapshots and the checksum. The record is stored in e.
@@ -466,7 +352,7 @@ func (s *State) withdrawDisallowedOffers(p *Pool) {
 // returnToQueues withdraws an offer. Its ticket waits again in its place, in all the queues that could serve it.
 func (s *State) returnToQueues(p *Pool, ticket *Ticket) {
 	ticket = s.withdrawOffer(p, ticket)
-	if ticket.choice != nil { // the request named no pool
+	if ticket.choice != nil {
 		s.UpdateTicketQueues(ticket)
 	}
 }

@@ -137,7 +137,9 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 // prepareExplain prepares s, a copy of the state, to explain the checkout cmd at nowMs. ask is its normalised form.
 func (s *State) prepareExplain(ask, cmd *fsmpb.Checkout, nowMs int64) {
 	s.Now = s.Now.Tick(nowMs, 0)
-	s.Command = &fsmpb.Command{Ip: cmd.Ip, Groups: cmd.VouchedGroups, TrustedKeys: cmd.TrustedKeys}
+	s.Command = &fsmpb.Command{
+		Ip: cmd.Ip, Groups: cmd.VouchedGroups, ActorName: cmd.SignIn, Proof: cmd.Proof, TrustedKeys: cmd.TrustedKeys,
+	}
 	s.AddObservedOrigin(ask)
 }
 
@@ -158,34 +160,6 @@ func (s *State) recordOrigin(p *Pool, ask *fsmpb.Checkout) {
 	if recorded.Ip != "" || len(recorded.VouchedGroups) > 0 {
 		s.Recorder.Outcome.Ask = recorded
 	}
-}
-
-// leaseDetailsOf returns what a lease keeps of its request, or nil if there is nothing.
-func leaseDetailsOf(r *Request) *LeaseDetails {
-	details := LeaseDetails{
-		CostCentre: r.Ask.CostCentre, Job: r.Ask.Job, Groups: r.Ask.Groups, vouchedGroups: r.Ask.VouchedGroups,
-		signIn: r.Ask.SignIn,
-	}
-	if r.pool.lookup.needsOrigin {
-		details.ip = strings.Clone(r.Ask.Ip)
-	}
-	// Client is the host name as it was sent, and Machine is its canonical name (rule N1). A lease without a machine
-	// falls back on Client in lower case, which is enough if both give the same short host name.
-	if r.Ask.Machine != "" && ShortHostName(r.Ask.Machine) != ShortHostName(plain.Lower(r.Ask.Client)) {
-		details.machine = r.Ask.Machine
-	}
-	details.needsProof = r.Ask.Proof
-	details.trustedKeys = r.Ask.TrustedKeys
-	// If its contract ends, the lease can move only to one that covers the program's release date. Old log entries kept
-	// the date only for products that are licensed per project.
-	if r.Ask.Project != "" || r.Tables.HasRule(rules.SeatsMoveAsRequests) {
-		details.releasedMs = r.Ask.ReleasedMs
-	}
-	// A borrowed seat can be locked to a host's fingerprint. If several logins on that host share the seat, the others
-	// keep their access when one of them extends the borrow.
-	details.fingerprint, details.locked = r.leaseLock()
-	details.otherLogins = r.inheritedLogins()
-	return NewLeaseDetails(details)
 }
 
 // RestrictionsOf returns all restrictions of a pool. Some may be nil.

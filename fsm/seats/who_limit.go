@@ -9,6 +9,7 @@ import (
 
 	"google.golang.org/protobuf/proto"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
@@ -17,9 +18,12 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool's limits cap the seats of a user, a host or a group (rule W3). A limit has one counter for each of its
-// subjects: "two seats for each person" has a counter for each user. Tables.Tallies stores the counters' values. This
-// file validates limits, and finds the counters that apply to a request.
+// A limit caps the weight that a user, a host or a group has in a pool (rule W3). It has a counter for each of its
+// subjects. If the vendor allows three sessions per seat, and Ann runs four programs, Tables.Tallies has two numbers
+// for her counter:
+//
+//	counter.Key              2 seats, which is what the limit restricts
+//	counter.sessionCountKey  4 sessions, which shows that a fifth needs no new seat
 
 // MaxLimits is the maximum number of limits in a pool.
 const MaxLimits = 1000
@@ -87,17 +91,14 @@ type LimitCounter struct {
 // Key returns the counter's key in Tallies.
 func (c LimitCounter) Key(p *Pool) string { return p.Name + "\x00" + c.Name + "\x00" + c.subject }
 
-// countsSame reports whether the counter counts the same seats as another limit would count for a subject.
-func (c LimitCounter) countsSame(x *fsmpb.Limit, subject string) bool {
-	return c.Each == x.Each && c.Product == x.Product && c.subject == subject
-}
-
 // LimitCounters returns the counters that the requester's seats of a product go into. If several limits would count
 // the same user, host or group for the same product, only the first applies. So "five seats for each administrator"
 // makes an exception from a later "two seats for each person".
 func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 	add := func(limit *fsmpb.Limit, subject string) {
-		same := func(earlier LimitCounter) bool { return earlier.countsSame(limit, subject) }
+		same := func(c LimitCounter) bool {
+			return c.Each == limit.Each && c.Product == limit.Product && c.subject == subject
+		}
 		overridden := limit.Each != "" && slices.ContainsFunc(list, same)
 		if !overridden {
 			list = append(list, LimitCounter{limit, subject})
@@ -126,105 +127,94 @@ func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 	return list
 }
 
-// This part checks a request against a pool's limits for users, hosts and groups (rule W3). A limit such as "12 for
-// each person" has a counter for each user. counter.Seats is the 12, and Tables.Tallies has how much of it is in use.
-//
-// A request's weight is what it adds to a counter, normally its number of seats. But some vendors sell units, and a
-// seat may cost 5 units in one contract and 8 in another. Weights and limits are then in units. If Ann already uses 5
-// of her 12, she can have the cheap seat, but not the expensive one.
-//
-// For Ann's checkout (a Request, whose Ask is what her program sent), all of these numbers are in units:
-//
-//	counter.Seats   12      her limit
-//	used            5       what she already has
-//	claimant.count  5       the request's weight at the lowest cost
-//	weight          5 or 8  its weight with the seat that it would really get
-//	Held.Count      5 or 8  the weight of a seat that is already chosen, for an offer or a holding
-//
-// A ticket is a queued request, and its offer is the seats that are ready for it. A holding is a seat that several
-// leases (sessions) share. toJoin names the holding that a request would join, and is empty if there is none.
-
-// checkLimits denies a request that would take a user, a host or a group beyond a limit (rule
-// W3). While a ticket waits, it only checks that the request could ever fit.
-func (r *Request) checkLimits() *fsmpb.Refusal {
+// checkLimits denies a claim that would take a user, a host or a group beyond a limit. While a ticket waits, it only
+// checks that the claim could ever fit.
+func (d *Decision) checkLimits() *fsmpb.Refusal {
 	// Limits never stop a job from regaining the seats that a monitored server still counts for it (rule O4).
-	if len(r.pool.Limits) == 0 || r.regainsMonitoredSeats {
+	if len(d.pool.Limits) == 0 || d.regainsMonitoredSeats {
 		return nil
 	}
-	claimant := r.claimant()
-	counters := r.Tables.RequesterOf(r.pool, r.Ask).LimitCounters(r.Ask.Product)
+	counters := d.tables.RequesterOf(d.pool, d.Ask).LimitCounters(d.Ask.Product)
 	for _, counter := range counters {
-		if claimant.count > counter.Seats {
-			return r.refuseLimit(refusals.LimitTooSmall, counter, 0, claimant.count)
+		if d.weight > counter.Seats {
+			return d.limitRefusal(refusals.LimitTooSmall, counter, 0, d.weight)
 		}
 	}
-	if r.phase == phaseQueue {
+	if d.purpose.is(forWaiting | forResuming) {
 		return nil
 	}
-	return r.checkRoomInCounters(claimant, counters)
-}
-
-// checkRoomInCounters denies a request if its seats, added to those in use, would exceed the limit of a counter.
-func (r *Request) checkRoomInCounters(claimant Claimant, counters []LimitCounter) *fsmpb.Refusal {
-	// The new lease may take over seats that the counters already include: those of a lease that it replaces, of one
-	// that lingers (is kept for the user after a check-in), or of the ticket's offer. They must not count twice, so
-	// subtract them now. The deferred calls add them back, which leaves the tables unchanged. adoptLingeringLease only
-	// notes the lingering lease in r.
-	r.adoptLingeringLease()
-	r.countReusedSeats(store.Remove)
-	defer r.countReusedSeats(store.Add)
-	ticket, ok := r.Tables.TicketTable.Get(r.TicketID)
-	if ok {
-		r.Tables.tallyOffer(store.Remove, ticket)
-		defer r.Tables.tallyOffer(store.Add, ticket)
-	}
+	t := d.counts()
 	var toJoin holdingRef
-	if r.joinedHolding != nil {
-		toJoin = r.holdingRef
+	weight := d.weight
+	switch {
+	case d.joins != nil:
+		toJoin = d.holdingRef
+		weight = t.weightOfJoining(toJoin, weight)
+	case d.Ticket != nil && d.Ticket.Held.Count > 0 && t.HasRule(rules.AllCostsAreWeighed):
+		weight = d.Ticket.Held.Count
+	default:
+		weight = t.weightOfFreeSeats(d.Claim, noLimit)
 	}
-	weight := r.Tables.limitWeight(r.pool, claimant, toJoin, ticket)
-	if counter, used, full := r.Tables.fullCounter(r.pool, counters, weight, toJoin); full {
-		return r.refuseLimit(refusals.LimitReached, counter, used, weight)
+	if counter, used, full := t.fullCounter(d.pool, counters, weight, toJoin); full {
+		return d.limitRefusal(refusals.LimitReached, counter, used, weight)
 	}
 	return nil
 }
 
-// limitWeight returns a request's weight, which depends on the seats that it gets: those of the holding that it joins,
-// else those offered to its ticket (which may be nil), else free ones.
-func (t *Tables) limitWeight(p *Pool, claimant Claimant, toJoin holdingRef, ticket *Ticket) uint64 {
+// weightOfJoining returns the weight of a holding's seats, for a request that would otherwise have the given one.
+func (t *Tables) weightOfJoining(ref holdingRef, weight uint64) uint64 {
 	if !t.HasRule(rules.AllCostsAreWeighed) {
-		return claimant.count // only to replay old log entries, which ignored differences in cost
+		return weight
 	}
-	switch {
-	case toJoin.namesHolding():
-		return t.Holding(toJoin.key).Held.Count
-	case ticket != nil && ticket.Held.Count > 0:
-		return ticket.Held.Count
-	case t.costsMayDiffer(p):
-		// FitSeats looks for free seats within the user's limits, without taking them. If only the seat for 8 is free,
-		// it fails for Ann with unitsOverLimit 8. The caller then finds that 5 + 8 exceeds 12. If FitSeats succeeds, no
-		// limit is in the way, and the lowest weight will pass as well.
-		if _, shortage := t.FitSeats(p, claimant); shortage != nil && shortage.unitsOverLimit != 0 {
+	return t.Holding(ref.key).Held.Count
+}
+
+// weightOfFreeSeats returns a claim's lowest weight, unless only seats are free that weigh more than its limits or
+// maxWeight allow. If Ann uses 5 of her 12 units, and a seat for 8 is free but none for 5, the result is 8.
+func (t *Tables) weightOfFreeSeats(c *Claim, maxWeight uint64) uint64 {
+	if t.costsMayDiffer(c.pool) {
+		_, shortage := t.findSeats(c, nil, min(maxWeight, t.roomInLimits(c)))
+		if shortage != nil && shortage.unitsOverLimit != 0 {
 			return shortage.unitsOverLimit
 		}
 	}
-	return claimant.count
+	return c.weight
 }
 
-// wouldExceedLimit reports whether further seats would exceed one of the requester's limits.
-func (r *Requester) wouldExceedLimit(product string, weight uint64) bool {
-	_, _, full := r.Tables.fullCounter(r.Pool, r.LimitCounters(product), weight, holdingRef{})
-	return full
+// weightInQueue is weightOfFreeSeats for a ticket's request.
+func (t *Tables) weightInQueue(p *Pool, ask *fsmpb.Checkout, maxWeight uint64) uint64 {
+	if p.Stock == nil {
+		return ask.Count
+	}
+	return t.weightOfFreeSeats(t.claimInQueue(p, ask, t.ReservationFor(p, p.Product(ask.Product), ask)), maxWeight)
 }
 
-// fullCounter returns the first counter that has no room for weight, and that counter's value.
+// roomInLimits returns the most weight that a claim's limits have room for, as a bound for findSeats.
+func (t *Tables) roomInLimits(c *Claim) uint64 {
+	if len(c.pool.Limits) == 0 || !t.costsMayDiffer(c.pool) {
+		return noLimit
+	}
+	return t.RequesterOf(c.pool, c.Ask).roomFor(c.Ask.Product)
+}
+
+// roomFor returns how much more of a product the requester's limits allow.
+func (r *Requester) roomFor(product string) uint64 {
+	room := uint64(noLimit)
+	for _, counter := range r.LimitCounters(product) {
+		used, _ := r.Tables.Tallies.Get(counter.Key(r.Pool))
+		room = min(room, contracts.Excess(counter.Seats, used))
+	}
+	return room
+}
+
+// fullCounter returns the first counter that has no room for weight, and that counter's value. toJoin names the holding
+// that the request would join, if any.
 func (t *Tables) fullCounter(
 	p *Pool, counters []LimitCounter, weight uint64, toJoin holdingRef,
 ) (_ LimitCounter, used uint64, full bool) {
 	for _, counter := range counters {
-		if toJoin.namesHolding() {
-			// A shared seat counts once in each counter. If Ann joins Bob's seat, it is new to her own counter, but not
-			// to that of their group. With three sessions per seat, a counter's first, fourth and so on need room.
+		if toJoin.key != "" {
+			// If Ann joins Bob's seat, it is new to her own counter, but not to that of their group.
 			otherSessions, _ := t.Tallies.Get(counter.sessionCountKey(p, toJoin))
 			if !toJoin.needsNewSeat(otherSessions) {
 				continue
@@ -244,26 +234,18 @@ func (t *Tables) ticketExceedsLimit(p *Pool, ticket *Ticket, toJoin holdingRef) 
 	if len(p.Limits) == 0 {
 		return false
 	}
-	counters := t.RequesterOf(p, ticket.Ask).LimitCounters(ticket.Ask.Product)
-	_, _, full := t.fullCounter(p, counters, t.limitWeightOfAsk(p, ticket.Ask, toJoin), toJoin)
+	weight := t.weightInQueue(p, ticket.Ask, noLimit)
+	if toJoin.key != "" {
+		weight = t.weightOfJoining(toJoin, weight)
+	}
+	_, _, full := t.fullCounter(p, t.RequesterOf(p, ticket.Ask).LimitCounters(ticket.Ask.Product), weight, toJoin)
 	return full
 }
 
-// limitWeightOfAsk is limitWeight for a request without an offer.
-func (t *Tables) limitWeightOfAsk(p *Pool, ask *fsmpb.Checkout, toJoin holdingRef) uint64 {
-	reservation := t.ReservationFor(p, p.Product(ask.Product), ask)
-	claimant := t.ClaimantOf(p, ask, reservation)
-	claimant.inQueue = true
-	return t.limitWeight(p, claimant, toJoin, nil)
-}
-
-// refuseLimit returns the denial for a request that exceeds a counter. It also turns limits off for the request's
-// remaining checks, and sets the cost per seat that the denial reports.
-func (r *Request) refuseLimit(code refusals.Code, counter LimitCounter, used, weight uint64) *fsmpb.Refusal {
-	// When licet explains a checkout, it goes on after a denial. Later checks should not report the same limit again.
-	r.ignoreLimits = true
-	if r.pool.Stock.GetUnits() != "" && r.Tables.HasRule(rules.AllCostsAreWeighed) {
-		r.unitsPerSeat = weight / r.Ask.Count
+func (c *Claim) limitRefusal(code refusals.Code, counter LimitCounter, used, weight uint64) *fsmpb.Refusal {
+	cost := uint64(0)
+	if c.pool.Stock.GetUnits() != "" && c.tables.HasRule(rules.AllCostsAreWeighed) {
+		cost = weight / c.Ask.Count
 	}
 	// The person and the machine are the request's own, so the denial need not name them.
 	whose := "all whom it names"
@@ -273,57 +255,32 @@ func (r *Request) refuseLimit(code refusals.Code, counter LimitCounter, used, we
 	case EachGroup:
 		whose = "group " + counter.subject
 	}
-	return refusals.New(code, "pool", r.pool.Name, "product", r.product.Name, "name", counter.Name, "whose", whose,
-		"asked", r.Ask.Count, "used", used, "max", counter.Seats)
+	return c.inUnits(refusals.New(code, "pool", c.pool.Name, "product", c.product.Name, "name", counter.Name,
+		"whose", whose, "asked", c.Ask.Count, "used", used, "max", counter.Seats), cost)
 }
 
-// This part counts seats towards a pool's limits for users, hosts and groups (rule W3). A limit such as "two seats for
-// each person" has a counter for each user. A Requester is the user, host and groups behind a lease (HolderOf) or a
-// request (RequesterOf), and determines which counters apply.
-//
-// Leases that share seats are called sessions, and together form a holding. They belong to one user, machine or
-// project. Say that the vendor allows three sessions per seat, and Ann runs four programs. Tables.Tallies then has two
-// numbers for her counter:
-//
-//	counter.Key              2 seats, which is what the limit restricts
-//	counter.sessionCountKey  4 sessions, which shows that a fifth needs no new seat
-//
-// A holdingRef has a holding's key. It also embeds the vendor's terms for sharing, which include sessionsPerSeat.
-
-// tallyLease adds a lease to the limits of its pool, or removes it. A standby lease, which a node keeps in
-// reserve for a network partition, doesn't count.
+// tallyLease adds a lease to the limits of its pool, or removes it. A standby lease doesn't count.
 func (t *Tables) tallyLease(d store.Direction, l *Lease) {
 	p := t.PoolByID(l.PoolID)
 	if len(p.Limits) == 0 || l.Standby() != nil {
 		return
 	}
-	count, ref := t.talliedSeatsOf(l)
-	t.HolderOf(p, l).tally(d, l.Product, count, ref)
-}
-
-// talliedSeatsOf returns how many seats a lease uses, and its holding, if any. A session's own Held.Count is 0, because
-// its seats are recorded in HoldingTable.
-func (t *Tables) talliedSeatsOf(l *Lease) (uint64, holdingRef) {
+	weight := l.Held.Count
 	ref := holdingRef{key: l.HoldingKey()}
-	if !ref.namesHolding() {
-		return l.Held.Count, ref
+	if ref.key != "" {
+		// All holdings of a key weigh the same. While a snapshot is being loaded, they are still missing, and
+		// RecountLimits follows.
+		if holding := t.firstHoldingOf(l); holding != nil {
+			weight = holding.Held.Count
+		}
+		if l.Project == "" {
+			ref.sharing = l.session.sharing
+		}
 	}
-	rowKey := ref.key // a project has a single row, for any number of sessions
-	if l.Project == "" {
-		// A user's or machine's holding has numbered rows with equal counts: Ann's fourth session has opened row 1.
-		// Read row 0, which is the last to be deleted.
-		rowKey = holdingRowKey(ref.key, 0)
-		ref.sharing = l.session.sharing // sets ref.sessionsPerSeat
-	}
-	if holding, ok := t.HoldingTable.Get(rowKey); ok {
-		return holding.Held.Count, ref
-	}
-	// While a snapshot is being loaded, the holding is still missing. RecountLimits corrects the count later.
-	return l.Held.Count, ref
+	t.HolderOf(p, l).tally(d, l.Product, weight, ref)
 }
 
-// tallyOffer adds a ticket's offer, if it has one, to the limits of its pool, or removes it. A ticket is a queued
-// request, and its offer is the seats that are ready for it to claim.
+// tallyOffer adds a ticket's offer, if it has one, to the limits of its pool, or removes it.
 func (t *Tables) tallyOffer(d store.Direction, ticket *Ticket) {
 	if ticket == nil || !ticket.Offered {
 		return
@@ -333,28 +290,20 @@ func (t *Tables) tallyOffer(d store.Direction, ticket *Ticket) {
 	}
 }
 
-// tally adds seats to the requester's counters, or removes them. A session changes the number of seats only if it needs
-// a new seat: Ann's count rises when a fourth program starts, and falls when three are left.
-func (r *Requester) tally(d store.Direction, product string, count uint64, ref holdingRef) {
+// tally adds a weight to the requester's counters, or removes it. A session counts only if it needs a new seat.
+func (r *Requester) tally(d store.Direction, product string, weight uint64, ref holdingRef) {
 	for _, counter := range r.LimitCounters(product) {
-		if ref.namesHolding() {
-			otherSessions := r.tallySession(d, counter, ref)
+		if ref.key != "" {
+			otherSessions := store.UpdateCount(r.Tables.Tallies, d, counter.sessionCountKey(r.Pool, ref), 1)
+			if d == store.Add {
+				otherSessions--
+			}
 			if !ref.needsNewSeat(otherSessions) {
 				continue
 			}
 		}
-		store.UpdateCount(r.Tables.Tallies, d, counter.Key(r.Pool), count)
+		store.UpdateCount(r.Tables.Tallies, d, counter.Key(r.Pool), weight)
 	}
-}
-
-// tallySession adds one session of a holding to a counter, or removes it. It returns how many other sessions of that
-// holding the counter has.
-func (r *Requester) tallySession(d store.Direction, counter LimitCounter, ref holdingRef) uint64 {
-	sessions := store.UpdateCount(r.Tables.Tallies, d, counter.sessionCountKey(r.Pool, ref), 1)
-	if d == store.Add {
-		return sessions - 1
-	}
-	return sessions
 }
 
 // sessionCountKey returns the key under which Tallies stores how many sessions of a holding this counter has. Sessions
@@ -362,9 +311,6 @@ func (r *Requester) tallySession(d store.Direction, counter LimitCounter, ref ho
 func (c LimitCounter) sessionCountKey(p *Pool, ref holdingRef) string {
 	return c.Key(p) + "\x00" + ref.key + strconv.FormatUint(uint64(ref.sessionsPerSeat), 10)
 }
-
-// namesHolding is false for the empty holdingRef, which belongs to a lease or request that shares no seat.
-func (ref holdingRef) namesHolding() bool { return ref.key != "" }
 
 // needsNewSeat reports whether one more session of the holding adds a seat to a counter, given how many other sessions
 // of the holding are in that counter. With three sessions per seat, the first, fourth and seventh do.

@@ -122,22 +122,22 @@ var mutations = []mutation{
 		{"fsm/seats/lease.go", "next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+int64(ttl)*1000)", "next.EndsMs = l.EndsMs"},
 	}},
 	{name: "a pool has a seat more than it has", edits: []edit{
-		{"fsm/seats/fit.go", "case total.Used+claimant.count > size:", "case total.Used+claimant.count > size+1:"},
-		{"fsm/seats/fit.go", "taken+claimant.count > size", "taken+claimant.count > size+1"},
+		{"fsm/seats/fit_seats.go", "case total.Used+weight > size:", "case total.Used+weight > size+1:"},
+		{"fsm/seats/fit_seats.go", "taken+weight > size", "taken+weight > size+1"},
 		{
-			"fsm/seats/fit.go",
-			"case counts.Used+claimant.count > productLimit:",
-			"case counts.Used+claimant.count > productLimit+1:",
+			"fsm/seats/fit_seats.go",
+			"case counts.Used+weight > productLimit:",
+			"case counts.Used+weight > productLimit+1:",
 		},
-		{"fsm/seats/fit.go", "taken+claimant.count > productLimit", "taken+claimant.count > productLimit+1"},
+		{"fsm/seats/fit_seats.go", "taken+weight > productLimit", "taken+weight > productLimit+1"},
 	}},
 	{name: "a cap is not looked at", edits: []edit{
 		{
-			"fsm/seats/fit.go",
-			"case counts.Used+claimant.count > productLimit:",
-			"case counts.Used+claimant.count > productLimit+p.Size:",
+			"fsm/seats/fit_seats.go",
+			"case counts.Used+weight > productLimit:",
+			"case counts.Used+weight > productLimit+p.Size:",
 		},
-		{"fsm/seats/fit.go", "taken+claimant.count > productLimit", "taken+claimant.count > productLimit+p.Size"},
+		{"fsm/seats/fit_seats.go", "taken+weight > productLimit", "taken+weight > productLimit+p.Size"},
 	}},
 	{name: "a lease that ends frees its seats twice", edits: []edit{
 		{
@@ -154,13 +154,13 @@ var mutations = []mutation{
 	{name: "some tickets are passed over", edits: []edit{
 		{
 			"fsm/seats/queue.go",
-			"if shortage == nil && !q.tables.ticketExpired(ticket) {",
-			"if shortage == nil && !q.tables.ticketExpired(ticket) && ticket.ID%5 != 0 {",
+			"if shortage == nil && !t.ticketExpired(ticket) {",
+			"if shortage == nil && !t.ticketExpired(ticket) && ticket.ID%5 != 0 {",
 		},
 		{"fsm/seats/queue.go", "if !passable {\n\t\t\tq.skip(", "if !passable && ticket.ID%5 != 0 {\n\t\t\tq.skip("},
 	}},
 	{name: "a seat that was claimed stays on offer", edits: []edit{
-		{"fsm/seats/ticket.go", "\ts.removeTicket(p, ticket, causeClaimed)\n\tl := ", "\tl := "},
+		{"fsm/seats/ticket.go", "\ts.removeTicket(p, ticket, causeClaimed)\n\td.seats", "\td.seats"},
 	}},
 	{name: "a fence is given twice", edits: []edit{
 		{
@@ -480,7 +480,7 @@ var mutations = []mutation{
 	{name: "a ticket for a busy rig holds the others back", edits: []edit{
 		{
 			"fsm/seats/queue.go",
-			"short := q.tables.awaitedSeat(queue.pool, claimant); short != nil {",
+			"short := t.awaitedResource(c, nil); short != nil {",
 			"short := new(Shortage); false {",
 		},
 	}, test: "./fsm TestMixedOwnSeats"},
@@ -488,16 +488,16 @@ var mutations = []mutation{
 		{"fsm/seats/resource_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket keeps no room in its limits", edits: []edit{
-		{"fsm/seats/queue_claim.go", "if len(l.pool.Limits) == 0 ||", "if true ||"},
+		{"fsm/seats/queue_limit.go", "if len(l.pool.Limits) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "an offer outlives its rig", edits: []edit{
 		{"fsm/seats/pool.go", "\ts.WithdrawOffersWithoutSeat(p)\n", ""},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "free seats overlook the claims of tickets", edits: []edit{
-		{"fsm/seats/free.go", "return !held\n", "return !held || count > 1\n"},
+		{"fsm/seats/free.go", "decide(count).Refusal() == nil }", "decide(count).shortage == nil }"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "one key proves what another has signed", edits: []edit{
-		{"fsm/seats/checkout.go", "return c.Signer == key ||", "return c != nil ||"},
+		{"fsm/seats/charge.go", "return c.Signer == key ||", "return c != nil ||"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a seat moves at its old cost", edits: []edit{
 		{
@@ -507,23 +507,24 @@ var mutations = []mutation{
 		},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a seat moves without its release", edits: []edit{
-		{"fsm/seats/move.go", "\treturn ask\n}", "\task.ReleasedMs = 0\n\treturn ask\n}"},
+		{"fsm/seats/occupant.go", "\treturn ask\n}", "\task.ReleasedMs = 0\n\treturn ask\n}"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a session joins a seat whatever its release", edits: []edit{
-		{"fsm/seats/holding.go", "case open == nil || len(p.MoreContracts) == 0:", "case open == nil || p != nil:"},
+		{"fsm/seats/holding_join.go", "case open == nil || len(p.MoreContracts) == 0:", "case open == nil || p != nil:"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a limit overlooks a dearer contract", edits: []edit{
-		{"fsm/seats/fit.go", "costsMore && !claimant.ignoreLimits &&", "costsMore && p == nil &&"},
+		{"fsm/seats/fit_seats.go", "costsMore && weight > maxWeight:", "costsMore && maxWeight == 0:"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "overdraft comes before the units of another cost", edits: []edit{
 		{
-			"fsm/seats/fit.go",
-			"comparesCosts && t.ranksBefore(group, best, claimant.ask):",
-			"comparesCosts && p == nil:",
+			"fsm/seats/fit_seats.go",
+			"comparesCosts && t.ranksBefore(group, best, c.Ask):",
+			"comparesCosts && c == nil:",
 		},
 	}, test: "./fsm/seats TestTogether.*"},
+	{name: "no lease makes room", edits: without("LeasesMakeRoom"), test: "./fsm/seats TestNobodyIsDeniedBesideRoom"},
 	{name: "a ticket lacks its units", edits: []edit{
-		{"fsm/seats/ticket.go", "status.Units = t.unitsOf(p, ticket)\n", "status.Units = 0\n"},
+		{"fsm/seats/ticket_query.go", "status.Units = t.unitsOf(p, ticket)\n", "status.Units = 0\n"},
 	}, test: "./fsm TestMixedSettings"},
 	{name: "a checkout serves no queue", edits: []edit{
 		{
@@ -534,18 +535,18 @@ var mutations = []mutation{
 	{name: "a ticket waits beside its user's lingering seat", edits: []edit{
 		{
 			"fsm/seats/settle.go",
-			"offered := s.offerLingering(queue.pool)",
-			"offered := false && s.offerLingering(queue.pool)",
+			"return s.offerLingering(q.pool)",
+			"return false && s.offerLingering(q.pool)",
 		},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a shared pool's ticket holds back promised seats", edits: []edit{
-		{"fsm/seats/queue_claim.go", "if c.pool == p.ID || c.promised {", "if p != nil {"},
+		{"fsm/seats/queue_earmark.go", "if samePool || mark.coversPromises {", "if c != nil {"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a ticket holds back contracts that it can't use", edits: []edit{
 		{
 			"fsm/seats/queue.go",
-			"if !servedLast || len(queue.pool.MoreContracts) == 0 {",
-			"if !servedLast || queue.pool != nil {",
+			"if len(queue.pool.MoreContracts) == 0 {",
+			"if queue.pool != nil {",
 		},
 	}, test: "./fsm/seats TestTogether.*"},
 	// Starting programs at an isolated site.
@@ -579,10 +580,10 @@ var mutations = []mutation{
 	}, test: "./e2e/sim TestQuickRestartTakesNoSecondSeat"},
 	{name: "isolated: standby leases share a seat", edits: []edit{
 		{
-			"fsm/seats/standby.go", "l := s.newLease(r, r.seats)\n",
-			"r.checkHolding()\n\tsession := s.createLease(r, r.seats)\n\tl := store.Edit(session)\n",
+			"fsm/seats/standby.go", "l := s.newLease(d, d.seats)\n",
+			"d.Ask.User, d.Ask.Client = UnnamedUser, site\n\t_ = d.findHolding()\n\tsession := s.createLease(d)\n\tl := store.Edit(session)\n",
 		},
-		{"fsm/seats/standby.go", "s.storeLease(r.pool, l)\n\treturn true", "s.ReplaceLease(session, l)\n\treturn true"},
+		{"fsm/seats/standby.go", "s.storeLease(d.pool, l)\n\treturn true", "s.ReplaceLease(session, l)\n\treturn true"},
 	}, test: "./e2e/sim TestBranchKeepsWorking"},
 	// Borrows, restores and blocks during a partition.
 	{name: "desks: a borrow ends the other sessions", edits: without("SessionsShareBorrows"), test: "load desks"},

@@ -1,0 +1,236 @@
+package seats
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/tokens"
+)
+
+// Request is a question to Decide. With only Ask, it is an ordinary checkout in a named pool.
+type Request struct {
+	Ask *fsmpb.Checkout
+	// Ticket is set if the request is already in the queue.
+	Ticket  *Ticket
+	purpose purpose
+	// token is the caller's API token, or nil if that has no limits.
+	token *tokens.Token
+	// explains asks for all obstacles instead of the first.
+	explains bool
+	// wantsFurtherBorrow leaves the borrow alone that the machine already has.
+	wantsFurtherBorrow bool
+	// lostBorrow is set for forLostBorrow.
+	lostBorrow *lostBorrow
+	// converts is the project's connection, for forConversion.
+	converts *Lease
+}
+
+// purpose says why a request is decided. The table conditions says what each purpose waives.
+type purpose uint8
+
+const forCheckout purpose = 0
+
+const (
+	// forOffer is for seats that are already set aside: an offer, or a standby seat.
+	forOffer purpose = 1 << iota
+	// forWaiting asks whether the pool could ever serve a ticket.
+	forWaiting
+	// forResuming starts a program on an existing lease, at an isolated node (rule S7).
+	forResuming
+	// forCounting and forStandby ask on behalf of anybody: for the count of free seats, and for a standby seat.
+	forCounting
+	forStandby
+	// forLostBorrow counts a borrow again that a restore has lost. Its machine is using the seats anyway (rule K15).
+	forLostBorrow
+	// forConversion exchanges a project's token for one of the other model (rule T5).
+	forConversion
+
+	forAnybody = forCounting | forStandby
+	// takesNoSeats are the purposes that don't look for free seats.
+	takesNoSeats = forOffer | forWaiting | forResuming
+)
+
+func (p purpose) is(oneOf purpose) bool { return p&oneOf != 0 }
+
+// Claim is a request with everything that it refers to. It doesn't change once it is resolved.
+type Claim struct {
+	Request
+	tables *Tables
+	// pool is nil if there is no such pool, and model is empty if the pool or its contract lacks the product. The
+	// other fields are then empty too.
+	pool    *Pool
+	product *fsmpb.PoolProduct
+	model   signed.Model
+	// contract is the pool's lead contract for the request.
+	contract *contracts.Contract
+	// reservation is the one that the request may use, or "".
+	reservation string
+	// sources are the contracts that could serve the request. weight is the least that it would take of the pool.
+	sources sources
+	weight  uint64
+	// holdingRef names the request's holding, if it shares seats. joins is that holding if it is open and has room.
+	holdingRef holdingRef
+	joins      *Holding
+	// givesBack is the lingering or replaced lease whose seats the request takes over, or nil.
+	givesBack *Lease
+	replacement
+	// projectRefusal says why the request can't join its open project.
+	projectRefusal *fsmpb.Refusal
+}
+
+// Decide is the one answer to whether a request gets seats, and which. It changes nothing. [State.grant] commits it.
+func (t *Tables) Decide(r Request) *Decision {
+	d := t.resolve(r).fit()
+	if d.foundOwnBorrow && r.purpose == forCheckout && d.Refusal().GetCode() == string(refusals.LeaseNotReplaced) {
+		// It was licet's idea to continue the machine's borrow (rule K11), so the request may still get another.
+		r.wantsFurtherBorrow = true
+		return t.resolve(r).fit()
+	}
+	return d
+}
+
+// resolve looks up what a request refers to. It denies nothing, because fit reports all obstacles in their order.
+func (t *Tables) resolve(r Request) *Claim {
+	c := t.resolvePool(r)
+	if c.pool == nil {
+		return c
+	}
+	c.product = c.pool.Product(r.Ask.Product)
+	line, granted := c.contract.Doc.Products[r.Ask.Product]
+	if c.product == nil || !granted {
+		return c
+	}
+	c.model = line.Model
+	if !r.purpose.is(forAnybody) {
+		c.reservation = t.ReservationFor(c.pool, c.product, r.Ask)
+	}
+	switch r.purpose {
+	case forCheckout:
+		c.notReplaced = c.findReplacedLeases()
+		c.projectRefusal = c.findHolding()
+		c.findLingeringLease()
+	case forOffer:
+		c.projectRefusal = c.findHolding()
+	case forLostBorrow:
+		c.notReplaced = c.findReplacedBorrow()
+	case forConversion:
+		c.givesBack = r.converts
+	default:
+	}
+	c.weigh()
+	return c
+}
+
+// resolvePool is the first part of resolve, and is enough for looking up the requester's borrows.
+func (t *Tables) resolvePool(r Request) *Claim {
+	c := &Claim{Request: r, tables: t}
+	c.pool, _ = t.findPool(r.Ask.Pool)
+	if c.pool != nil {
+		c.contract = t.leadContract(c.pool, r.Ask)
+	}
+	return c
+}
+
+// claimInQueue is resolve for a ticket whose turn is in question. Its conditions were checked when it was queued, and
+// whenever its pool changed.
+func (t *Tables) claimInQueue(p *Pool, ask *fsmpb.Checkout, reservation string) *Claim {
+	c := &Claim{
+		Request: Request{Ask: ask, purpose: forWaiting}, tables: t, pool: p, product: p.Product(ask.Product),
+		contract: t.leadContract(p, ask), reservation: reservation,
+	}
+	c.weigh()
+	return c
+}
+
+// weigh finds a claim's sources and its weight. If 2 seats cost 10 credits in a contract that has 8, and 16 in one that
+// has 20, the weight is 16.
+func (c *Claim) weigh() {
+	c.sources = c.usableSources(c.tables)
+	cost := uint64(0)
+	if c.tables.costsMayDiffer(c.pool) && len(c.sources) > 0 {
+		cost = slices.MinFunc(c.sources, func(a, b source) int { return cmp.Compare(a.cost, b.cost) }).cost
+	} else if c.pool.Stock != nil {
+		cost = c.contract.Doc.Terms[c.Ask.Product].Cost
+	}
+	c.weight = c.Ask.Count * max(cost, 1)
+}
+
+// reusedLease returns the lease that the claim gives back, if that is in the same pool.
+func (c *Claim) reusedLease() *Lease {
+	if c.givesBack == nil || c.givesBack.PoolID != c.pool.ID {
+		return nil
+	}
+	return c.givesBack
+}
+
+// turn returns the turn of the claim's ticket, or the one that it would get.
+func (c *Claim) turn() turn {
+	if c.Ticket != nil {
+		return c.Ticket.turn()
+	}
+	return turn{ms: c.tables.turnMsOf(c.Ask), id: math.MaxUint64}
+}
+
+func (c *Claim) ticketID() uint64 {
+	if c.Ticket == nil {
+		return 0
+	}
+	return c.Ticket.ID
+}
+
+// withoutOwnSeats returns the tables as the claim sees them: its offer and the seats that it gives back are free.
+func (c *Claim) withoutOwnSeats() *Tables {
+	old := c.replacedBorrow()
+	borrowStaysInUse := c.givesBack == nil && old != nil && old.PoolID == c.pool.ID
+	hasOffer := c.Ticket != nil && c.Ticket.Offered && len(c.pool.Limits) > 0
+	if c.givesBack == nil && !borrowStaysInUse && !hasOffer {
+		return c.tables
+	}
+	t := c.tables.withScratchCounts()
+	switch {
+	case hasOffer:
+		t.tallyOffer(store.Remove, c.Ticket)
+	case borrowStaysInUse:
+		// The sessions that share the borrow keep its seats, which are then no longer borrowed (rule H4).
+		t.addUse(c.pool, old.Product, useDelta{borrowed: old.useDelta().borrowed}.negative())
+	default:
+		t.giveBack(c)
+	}
+	return t
+}
+
+// giveBack takes the seats of c.givesBack out of scratch counts.
+func (t *Tables) giveBack(c *Claim) {
+	l := c.givesBack
+	t.addUse(t.PoolByID(l.PoolID), l.Product, t.occupantOf(l).useDelta().negative())
+	if l.Borrow {
+		t.borrows = store.Without(t.borrows, borrowKey(l.PoolID, l.EndsMs, l.ID))
+	}
+	// Sessions share the seat, but each has its own entry in the limits.
+	sessions := c.replaced
+	if c.sharers != nil && len(c.pool.Limits) > 0 {
+		sessions = t.leasesOf(holdingOccupant(c.sharers))
+	}
+	t.tallyLease(store.Remove, l)
+	for _, other := range sessions {
+		if other != l {
+			t.tallyLease(store.Remove, other)
+		}
+	}
+}
+
+// withScratchCounts returns a copy of the tables in which addUse and the tallies can be changed for the length of a
+// decision. Unlike a fork, it is cheap and doesn't write to t, which may belong to a view.
+func (t *Tables) withScratchCounts() *Tables {
+	scratch := *t
+	scratch.PoolUses = store.Overlay(t.PoolUses)
+	scratch.Draws = store.Overlay(t.Draws)
+	scratch.Tallies = store.Overlay(t.Tallies)
+	return &scratch
+}

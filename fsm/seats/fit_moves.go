@@ -1,0 +1,305 @@
+package seats
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"maps"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Nobody is denied while a pool's contracts have room for everybody (rule U4). If Bob's desktop has the only seat that
+// can be borrowed, and Ann asks to borrow, his lease moves to a free seat of another contract. If that contract is full
+// too, one of its leases moves on to a third, and so on: the search is that for an augmenting path in a flow network.
+// Seats keep their cost when they move, so only the counts of contracts change.
+
+// MaxMoveSteps is the most leases that one search for room examines.
+const MaxMoveSteps = 1000
+
+// move charges the seats that a lease has or shares to other contracts.
+type move struct {
+	lease *Lease
+	seats SeatCount
+}
+
+// makeMoves commits the moves of a placement. Each leaves every contract within its quantity.
+func (s *State) makeMoves(moves []move) {
+	for _, x := range moves {
+		l, _ := s.LeaseTable.Get(x.lease.ID)
+		s.tryRecharge(s.PoolByID(l.PoolID), s.movableSeatsOf(l), x.seats)
+	}
+}
+
+// plan is a series of moves, with the counts that they lead to.
+type plan struct {
+	*Tables
+	moves []move
+	// moved has the seats of each occupant that has moved.
+	moved map[moverKey]SeatCount
+}
+
+// moverKey identifies a lease with seats of its own, or else a holding.
+type moverKey struct {
+	lease   uint64
+	holding string
+}
+
+func moverKeyOf(l *Lease) moverKey {
+	if key := l.HoldingKey(); key != "" {
+		return moverKey{holding: key}
+	}
+	return moverKey{lease: l.ID}
+}
+
+// roomSearch looks for moves that free seats for a claim.
+type roomSearch struct {
+	claim *Claim
+	// tier is the last one that the claim and the moved leases may use.
+	tier     int
+	earmarks earmarks
+	steps    int
+	// visited lists the contracts from which the current path has already tried to move a seat.
+	visited []*contracts.Contract
+}
+
+func (t *Tables) mayMakeRoomFor(c *Claim) bool {
+	return len(c.pool.MoreContracts) > 0 && len(c.sources) > 0 && c.purpose != forStandby &&
+		t.HasRule(rules.LeasesMakeRoom) &&
+		t.amountAboutToMove(c.pool, cmp.Or(c.sources[0].unitLine, c.Ask.Product)) == 0
+}
+
+// makeRoom returns moves after which a group of a claim's sources has room for it within a tier, or nil.
+func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) *plan {
+	weight := group.amountNeeded(c.Ask)
+	if t.unusedInContracts(c.pool, cmp.Or(group[0].unitLine, c.Ask.Product), tier) < weight {
+		return nil
+	}
+	m := &roomSearch{claim: c, tier: tier, earmarks: earmarks}
+	now := &plan{Tables: t}
+	free := func(after *plan) uint64 { return m.free(after, c, group) }
+	for now != nil && free(now) < weight {
+		m.visited = nil
+		now = m.vacate(now, group, free)
+	}
+	return now
+}
+
+// unusedInContracts returns how much of a line the running contracts of a pool have left, for all pools together.
+func (t *Tables) unusedInContracts(p *Pool, lineName string, tier int) (n uint64) {
+	for _, c := range t.ContractsOfPool(p) {
+		line, _ := c.ProductLine(lineName)
+		if tier == overdraftTier {
+			line.Quantity += line.Overdraft
+		}
+		if !c.HasEnded(t.Now) {
+			n += contracts.Excess(line.Quantity, t.UseOfLine(c.Key(), lineName).Used)
+		}
+	}
+	return n
+}
+
+// free returns how much some of a claim's sources can give it after a plan.
+func (m *roomSearch) free(after *plan, c *Claim, group sources) uint64 {
+	list := after.sourcesUnder(c.pool, c.contract, c.Ask, nil)
+	m.earmarks.deductFrom(after.Tables, c, list)
+	return slices.DeleteFunc(list, func(x source) bool {
+		return !slices.ContainsFunc(group, func(y source) bool { return x.Contract == y.Contract })
+	}).free(m.tier)
+}
+
+// vacate extends a plan by moving a seat off one of some contracts, so that free rises. Otherwise it returns nil. Not
+// every move helps: the seat may be promised to the lease's pool, or its new one may be among those that are wanted.
+func (m *roomSearch) vacate(now *plan, group sources, free func(*plan) uint64) *plan {
+	before := free(now)
+	for _, from := range group {
+		if slices.Contains(m.visited, from.Contract) {
+			continue
+		}
+		m.visited = append(m.visited, from.Contract)
+		for _, chains := range []bool{false, true} { // a single move is better than a chain
+			for class := range m.classesOn(now, from.Contract) {
+				for next := range m.waysToMove(class, now, from.Contract, chains) {
+					if free(next) > before {
+						return next
+					}
+				}
+			}
+		}
+	}
+	return nil
+}
+
+// waysToMove yields the plans that move a seat of one lease of a class off a contract: to one that has room or, with
+// chains, to one in which room can be made.
+func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Contract, chains bool) iter.Seq[*plan] {
+	occ := now.plannedSeatsOf(class.first)
+	ask := now.requestOf(occupant{product: occ.product, lease: class.first})
+	ask.Count = 1
+	mover := now.claimInQueue(now.PoolByID(class.first.PoolID), ask, occ.held.reservation)
+	return func(yield func(*plan) bool) {
+		for _, to := range mover.sources {
+			free := func(after *plan) uint64 { return m.free(after, mover, sources{to}) }
+			hasRoom := func(after *plan) bool { return after != nil && free(after) >= max(to.cost, 1) }
+			if !m.mayTake(to, from, occ) || hasRoom(now) == chains {
+				continue
+			}
+			mayShift := func(l *Lease) bool { return m.shift(now, l, from, to) != nil }
+			l := lists.First(lists.Where(class.members, mayShift))
+			next := now
+			if l != nil && chains {
+				next = m.vacate(now, sources{to}, free)
+			}
+			if l == nil || !hasRoom(next) {
+				continue
+			}
+			if seats := m.shift(next, l, from, to); seats != nil && !yield(next.with(move{l, *seats})) {
+				return
+			}
+		}
+	}
+}
+
+// mayTake reports whether an occupant's seats may move between two contracts. The new one must be among those of the
+// claim's pool, because only their queues have been scanned for earmarks.
+func (m *roomSearch) mayTake(to source, from *contracts.Contract, occ occupant) bool {
+	return to.Contract != from && m.claim.pool.DrawsOn(to.Key()) && to.cost == occ.held.Charge.GetCost() &&
+		canTakeOver(to.Contract, from, occ.product, occ.held.Charge.GetUnits())
+}
+
+// shift returns a lease's seats with one of them charged to another contract, or nil if that isn't allowed.
+func (m *roomSearch) shift(now *plan, l *Lease, from *contracts.Contract, to source) *SeatCount {
+	p, occ := now.PoolByID(l.PoolID), now.plannedSeatsOf(l)
+	parts := base.QuantitiesFromProto(p.ChargedTo(occ.held.Charge, occ.held.Count))
+	n := min(parts.Get(from.Key()), max(to.cost, 1))
+	// A program has been told until when it may run, and its home nodes may extend it that long.
+	outlasts := func(l *Lease) bool { return min(l.keptUntilMs()+now.Now.PauseMs, from.EndsMs()) > to.EndsMs() }
+	own := m.claim.givesBack
+	if n == 0 || own != nil && moverKeyOf(own) == moverKeyOf(l) || slices.ContainsFunc(now.leasesOf(occ), outlasts) {
+		return nil
+	}
+	seats := occ.held
+	seats.Charge = sources{to}.charge(parts.Plus(base.Quantities{{Name: from.Key(), N: -n}}).
+		Plus(base.Quantities{{Name: to.Key(), N: n}}))
+	seats.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
+	if !now.chargeAllowsSessions(p, seats, occ) {
+		return nil
+	}
+	return &seats
+}
+
+// plannedSeatsOf is movableSeatsOf after the plan's moves.
+func (x *plan) plannedSeatsOf(l *Lease) occupant {
+	occ := x.movableSeatsOf(l)
+	if seats, ok := x.moved[moverKeyOf(l)]; ok {
+		occ.held = seats
+	}
+	return occ
+}
+
+// with returns a plan with one more move.
+func (x *plan) with(next move) *plan {
+	after := &plan{x.withScratchCounts(), append(slices.Clip(x.moves), next), map[moverKey]SeatCount{}}
+	maps.Copy(after.moved, x.moved)
+	after.moved[moverKeyOf(next.lease)] = next.seats
+	p, occ := x.PoolByID(next.lease.PoolID), x.plannedSeatsOf(next.lease)
+	after.addUse(p, occ.product, occ.held.freedDelta())
+	after.addUse(p, occ.product, next.seats.takenDelta())
+	return after
+}
+
+// leaseClass is a set of leases of a pool that are charged to the same contracts, and that the same contracts would
+// grant. The search looks at one lease of each class, so its cost doesn't grow with the number of leases.
+type leaseClass struct {
+	first   *Lease
+	members iter.Seq[*Lease]
+}
+
+// classesOn yields the classes that have seats of a contract, until the search has used up its steps.
+func (m *roomSearch) classesOn(now *plan, c *contracts.Contract) iter.Seq[leaseClass] {
+	isOnContract := func(l *Lease) bool {
+		return slices.Contains(now.contractsOfCharge(now.PoolByID(l.PoolID), now.plannedSeatsOf(l).held.Charge), c)
+	}
+	return func(yield func(leaseClass) bool) {
+		for _, p := range now.ContractPools(c.Key()) {
+			for key := range firstOfEachGroup(now.leaseClasses, p) {
+				members := m.unmovedMembers(now, key)
+				first := lists.First(members)
+				if m.steps > MaxMoveSteps || first != nil && isOnContract(first) && !yield(leaseClass{first, members}) {
+					return
+				}
+			}
+		}
+		// A lease that the plan has moved is in a class of its own.
+		for _, x := range now.moves {
+			if isOnContract(x.lease) && (!m.step() || !yield(leaseClass{x.lease, slices.Values([]*Lease{x.lease})})) {
+				return
+			}
+		}
+	}
+}
+
+func (m *roomSearch) unmovedMembers(now *plan, first PoolKey) iter.Seq[*Lease] {
+	inClass := func(k PoolKey) (uint64, bool) { return k.ID, k.Pool == first.Pool && k.group == first.group }
+	return func(yield func(*Lease) bool) {
+		for l := range store.RowsBy(now.LeaseTable, now.leaseClasses, first, inClass) {
+			if _, moved := now.moved[moverKeyOf(l)]; !moved && (!m.step() || !yield(l)) {
+				return
+			}
+		}
+	}
+}
+
+// step reports whether the search may examine one more lease.
+func (m *roomSearch) step() bool {
+	m.steps++
+	return m.steps <= MaxMoveSteps
+}
+
+// movableSeatsOf returns the seats that can move for a lease: its own, or the first holding of its key. The result is
+// empty if there are none. A borrow's token names its contracts, and a standby seat is recalled instead.
+func (t *Tables) movableSeatsOf(l *Lease) occupant {
+	if l.Borrow || l.Standby() != nil {
+		return occupant{}
+	}
+	if l.HoldingKey() == "" {
+		return t.occupantOf(l)
+	}
+	if first := t.firstHoldingOf(l); first != nil {
+		return holdingOccupant(first)
+	}
+	return occupant{}
+}
+
+// indexClass adds a lease to its class, or removes it. Only pools with several contracts have classes.
+func (t *Tables) indexClass(d store.Direction, l *Lease) {
+	if u, ok := t.PoolUses.Get(l.PoolID); !ok || len(u.Pool.MoreContracts) == 0 {
+		return
+	}
+	occ := t.movableSeatsOf(l)
+	if occ.held.Count == 0 {
+		return
+	}
+	ask := t.requestOf(occupant{product: occ.product, lease: l})
+	names := lists.Map(occ.held.Charge.GetContracts(), (*fsmpb.Quantity).GetName)
+	class := fmt.Sprint(occ.product, names, occ.held.Charge.GetCost(), ask.ReleasedMs, ask.Proof, ask.TrustedKeys)
+	store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, store.Hash64(class), l.ID})
+}
+
+// reindexClasses follows a change in the number of a pool's contracts.
+func (t *Tables) reindexClasses(p *Pool) {
+	inPool := func(k PoolKey) bool { return k.Pool == p.ID }
+	for _, key := range slices.Collect(store.KeysWhile(t.leaseClasses, PoolKey{Pool: p.ID}, inPool)) {
+		t.leaseClasses.Keys.Delete(key)
+	}
+	for _, l := range t.PoolLeases(p, math.MaxInt) {
+		t.indexClass(store.Add, l)
+	}
+}

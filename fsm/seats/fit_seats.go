@@ -1,0 +1,346 @@
+package seats
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+)
+
+// Shortage says which limit left a claim without seats.
+type Shortage struct {
+	Code        refusals.Code
+	used, limit uint64
+	// wholePool is true if the limit applies to all products of the pool, as its size does.
+	wholePool bool
+	// line is the contract's line that has run out, or "" if another limit was reached.
+	line string
+	// onlyUnpromised is true if other pools may still have seats free within their own promises.
+	onlyUnpromised bool
+	// unitsPerSeat is 0 unless the product uses units.
+	unitsPerSeat uint64
+	// unitsOverLimit is set if a contract has the seats, but they would weigh too much for a limit.
+	unitsOverLimit uint64
+	// heldBack is true if earlier tickets have earmarked the seats. aheadInOtherPools counts those of other pools.
+	heldBack          bool
+	aheadInOtherPools uint64
+	// awaitedResource is the shared resource that the claim has to wait for, or nil.
+	awaitedResource *fsmpb.OwnSeat
+}
+
+// noLimit is a weight that allows any seats.
+const noLimit = math.MaxUint64
+
+// findSeats places a claim on seats that no earlier ticket has earmarked, and that weigh at most maxWeight. It moves
+// running leases to other contracts if the claim would otherwise get no seats, or only overdraft.
+func (t *Tables) findSeats(c *Claim, earmarks earmarks, maxWeight uint64) (placement, *Shortage) {
+	seats, tier, shortage := t.findFreeSeats(c, earmarks, maxWeight)
+	if tier <= boughtTier || !t.mayMakeRoomFor(c) {
+		return placement{seats: seats}, shortage
+	}
+	for better := boughtTier; better < tier; better++ {
+		for group := range c.sources.groups {
+			if _, full := t.fitPool(c, group.amountNeeded(c.Ask)); full != nil {
+				continue
+			}
+			plan := t.makeRoom(c, group, better, earmarks)
+			if plan == nil {
+				continue
+			}
+			if seats, got, _ := plan.findFreeSeats(c, earmarks, maxWeight); got <= better {
+				return placement{seats: seats, moves: plan.moves}, nil
+			}
+		}
+	}
+	return placement{seats: seats}, shortage
+}
+
+// findFreeSeats tries each group of a claim's sources, and takes the best that has room. tier is the one that the seats
+// need, or tierCount if there are none. The shortage is then that of the first group.
+func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_ SeatCount, tier int, _ *Shortage) {
+	all := c.sources
+	if t != c.tables || len(earmarks) > 0 {
+		all = c.usableSources(t)
+	}
+	aheadInOtherPools, heldBack := earmarks.deductFrom(t, c, all)
+	comparesCosts := t.HasRule(rules.AllCostsAreWeighed)
+	var best sources
+	var seats SeatCount
+	var first *Shortage
+	var unitsOverLimit uint64
+	for group := range all.groups {
+		weight := group.amountNeeded(c.Ask)
+		fitted, shortage := t.fitPool(c, weight)
+		if shortage == nil {
+			shortage = t.contractShortage(c, group, weight)
+		}
+		// The conditions before this one have checked the limits and the low-water mark at the lowest weight.
+		costsMore := comparesCosts && weight > c.weight
+		switch {
+		case shortage != nil:
+			shortage.unitsPerSeat = group[0].cost
+			first = cmp.Or(first, shortage)
+		case costsMore && weight > maxWeight:
+			unitsOverLimit = weight
+		case costsMore && t.belowLowWater(c, weight):
+		case best == nil, comparesCosts && t.ranksBefore(group, best, c.Ask):
+			best = group
+			seats = fitted
+		}
+	}
+	if best != nil {
+		seats.Charge = t.chargeFor(c, best)
+		return seats, best.tierFor(seats.Count), nil
+	}
+	// If no group was short of seats, there is none, or each costs too much.
+	first = cmp.Or(first, &Shortage{Code: refusals.QuantityReached, onlyUnpromised: true})
+	first.unitsOverLimit = unitsOverLimit
+	first.aheadInOtherPools = aheadInOtherPools
+	first.heldBack = heldBack
+	return SeatCount{}, tierCount, first
+}
+
+// usableSources returns the groups that could serve a claim if nothing were in use, with what they have free in t. If
+// no group could, it returns all, so that a denial can say what the first one lacks.
+func (c *Claim) usableSources(t *Tables) sources {
+	all := t.sourcesUnder(c.pool, c.contract, c.Ask, nil)
+	if len(all) < 2 || !t.HasRule(rules.AllCostsAreWeighed) || c.product == nil {
+		return all
+	}
+	poolLimit := t.poolLimitFor(c)
+	usable := all.groupsWhere(func(g sources) bool { return g.amountNeeded(c.Ask) <= min(poolLimit, g.capacity()) })
+	if usable == nil {
+		return all
+	}
+	if c.purpose != forWaiting || !t.HasRule(rules.LimitsRuleOutContracts) || !t.costsMayDiffer(c.pool) {
+		return usable
+	}
+	// If a ticket alone would exceed a limit in some group, it would seem to wait for that limit, and earmark nothing
+	// in the cheaper groups.
+	counters := t.RequesterOf(c.pool, c.Ask).LimitCounters(c.Ask.Product)
+	within := usable.groupsWhere(func(g sources) bool {
+		return !slices.ContainsFunc(counters, func(x LimitCounter) bool { return x.Seats < g.amountNeeded(c.Ask) })
+	})
+	if within == nil {
+		return usable
+	}
+	return within
+}
+
+func (t *Tables) costsMayDiffer(p *Pool) bool {
+	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.HasRule(rules.AllCostsAreWeighed)
+}
+
+// fitPool checks a weight against the pool's resources, its size, the product's cap and the reservations.
+func (t *Tables) fitPool(c *Claim, weight uint64) (SeatCount, *Shortage) {
+	if shortage := t.awaitedResource(c, c.reusedLease()); shortage != nil {
+		return SeatCount{}, shortage
+	}
+	seats := t.seatsFromPool(c.pool, c.Ask.Product, c.reservation, weight)
+	return seats, t.poolShortage(c.pool, c.product, c.reservation, weight)
+}
+
+// seatsFromPool divides a weight into the part that a reservation has free, and the rest.
+func (t *Tables) seatsFromPool(p *Pool, product, reservation string, weight uint64) SeatCount {
+	seats := SeatCount{Count: weight, reserved: min(t.freeInReservation(p, product, reservation), weight)}
+	if seats.reserved > 0 {
+		seats.reservation = reservation
+	}
+	return seats
+}
+
+// freeInReservation returns the number of free seats in a reservation, whose name may be empty.
+func (t *Tables) freeInReservation(p *Pool, product, reservation string) uint64 {
+	if reservation == "" {
+		return 0
+	}
+	reserved := reservationNamed(p.Product(product), reservation).GetSeats()
+	return contracts.Excess(reserved, t.UseOf(p).ofProduct(product).reservedInUse.Get(reservation))
+}
+
+// fitsReservation reports whether a claim needs only free seats of its own reservation.
+func (c *Claim) fitsReservation(t *Tables) bool {
+	return c.weight <= t.freeInReservation(c.pool, c.Ask.Product, c.reservation)
+}
+
+// poolShortage says why a pool has no room for a weight, or returns nil. Seats that are reserved for others count as
+// used (rule P7).
+func (t *Tables) poolShortage(p *Pool, product *fsmpb.PoolProduct, reservation string, weight uint64) *Shortage {
+	total := t.UseOf(p)
+	counts := total.ofProduct(product.Name)
+	ownReserved := t.freeInReservation(p, product.Name, reservation)
+	size := t.sizeInService(p)
+	productLimit := min(size, cmp.Or(product.Cap, size))
+	switch {
+	case t.PoolIsStale(p):
+		return &Shortage{Code: refusals.PoolStale, wholePool: true}
+	case total.Used+weight > size:
+		return &Shortage{Code: refusals.PoolFull, used: total.Used, limit: size, wholePool: true}
+	case counts.Used+weight > productLimit:
+		return &Shortage{Code: refusals.CapReached, used: counts.Used, limit: productLimit}
+	case total.freeReserved <= ownReserved:
+		return nil
+	case weight <= ownReserved && t.HasRule(rules.ReservationsGiveWay):
+		return nil // or else a pool with too few seats for all its reservations would serve none
+	}
+	// Normally every reservation leaves less for all products. But if a size of 15 is only the sum of 10 cad and 5 cam,
+	// a reservation of cam must not take seats from cad.
+	perProduct := p.countsProductsApart()
+	if taken := total.Used + total.freeReserved - ownReserved; !perProduct && taken+weight > size {
+		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: size, wholePool: true}
+	}
+	if perProduct && counts.freeReserved > ownReserved {
+		_, left := t.productCapacity(p, product.Name)
+		productLimit = min(productLimit, counts.Used+left)
+	}
+	if taken := counts.Used + counts.freeReserved - ownReserved; taken+weight > productLimit {
+		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: productLimit}
+	}
+	return nil
+}
+
+// contractShortage says why a group of contracts can't give the pool a weight, or returns nil. Three amounts show which
+// limit was hit. For 10 credits' worth of cad:
+//
+//	leftByOtherPools  freeInLine  free  what has run out
+//	30                30          5     only the seats of cad
+//	30                5           5     the credits, for all pools
+//	5                 5           5     the credits for this pool; others may have unused promises
+func (t *Tables) contractShortage(c *Claim, group sources, weight uint64) *Shortage {
+	p := c.pool
+	line := cmp.Or(group[0].unitLine, c.Ask.Product)
+	moving := t.amountAboutToMove(p, line) // seats of an ended contract come first
+	need := weight + moving
+	free := group.free(overdraftTier)
+	if need <= free {
+		return nil
+	}
+	used := contracts.Excess(group.capacity()+moving, free)
+	shortage := &Shortage{Code: refusals.QuantityReached, used: used, limit: group.capacity()}
+	if need > lists.Sum(group, func(x source) uint64 { return x.freeInLine }) {
+		shortage.line = line
+		shortage.wholePool = line != c.Ask.Product // all products of a pool take the same units
+		shortage.onlyUnpromised = need > lists.Sum(group, func(x source) uint64 { return x.leftByOtherPools })
+	}
+	if p.Stock == nil {
+		// The numbers of the only contract say more, because they include its other pools.
+		usage := t.UseOfLine(p.Contract, line)
+		shortage.used = usage.Used
+		shortage.limit = t.contractQuantity(p.Contract, line)
+		if shortage.onlyUnpromised {
+			shortage.used = t.usedBeyondPromises(usage)
+			shortage.limit = contracts.Excess(shortage.limit, usage.promised)
+		}
+	}
+	return shortage
+}
+
+// belowLowWater reports whether a borrow would leave too few seats for online use (rule K4).
+func (t *Tables) belowLowWater(c *Claim, weight uint64) bool {
+	product := c.Ask.Product
+	return c.Ask.BorrowDays > 0 && t.UseOf(c.pool).ofProduct(product).borrowed+weight > c.pool.borrowLimit(product)
+}
+
+// borrowLimit returns how much of a product can be borrowed: its seats in the pool, minus the low-water mark.
+func (p *Pool) borrowLimit(product string) uint64 {
+	x := p.Product(product)
+	return contracts.Excess(min(p.Size, cmp.Or(x.Cap, p.Size)), x.LowWater)
+}
+
+// ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats
+// last longer is better, because a borrow can't outlast its contract. Otherwise the lower tier wins.
+func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
+	untilMs := t.borrowableUntilMs(a, ask)
+	if other := t.borrowableUntilMs(b, ask); untilMs != other {
+		return untilMs > other
+	}
+	return a.lastingUntil(untilMs).tierFor(a.amountNeeded(ask)) < b.lastingUntil(untilMs).tierFor(b.amountNeeded(ask))
+}
+
+// borrowableUntilMs returns the latest time, up to the requested end of a borrow, until which a group has enough bought
+// seats. It is 0 if the group has too few even now, or if the request is not for a borrow.
+func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64) {
+	if ask.BorrowDays == 0 || !t.HasRule(rules.BorrowsGetLastingSeats) {
+		return 0
+	}
+	for _, src := range group {
+		until := min(src.usableUntilMs(), t.requestedEndMs(ask))
+		if until > ms && group.lastingUntil(until).free(boughtTier) >= group.amountNeeded(ask) {
+			ms = until
+		}
+	}
+	return ms
+}
+
+// requestedEndMs returns the wall time at which a borrow would end if nothing cut it short.
+func (t *Tables) requestedEndMs(ask *fsmpb.Checkout) int64 {
+	return t.Now.WallMs + int64(ask.BorrowDays)*base.DayMs
+}
+
+// chargeFor divides a claim's seats among the contracts of a group. It prefers those that last as long as the lease or
+// borrow would. A pool without a stock needs no charge.
+func (t *Tables) chargeFor(c *Claim, group sources) *fsmpb.Charge {
+	if c.pool.Stock == nil {
+		return nil
+	}
+	untilMs := t.Now.WallMs + int64(cmp.Or(c.Ask.Ttl, c.pool.TtlDefault))*1000
+	if c.Ask.BorrowDays > 0 {
+		untilMs = cmp.Or(t.borrowableUntilMs(group, c.Ask), t.requestedEndMs(c.Ask))
+	}
+	weight := group.amountNeeded(c.Ask)
+	parts := group.lastingUntil(untilMs).split(weight, boughtTier)
+	if parts == nil {
+		parts = group.split(weight, overdraftTier)
+	}
+	return t.withEarlierRelease(group.charge(parts), c.Ask)
+}
+
+// maxSeats returns the most seats that a claim could get if none were in use. If the pool has 100 credits, 20 of them
+// reserved for others, its contracts supply 60, and a seat costs 5, that is min(80, 60) / 5 = 12.
+func (c *Claim) maxSeats() (n uint64) {
+	limit := c.tables.poolLimitFor(c)
+	for group := range c.sources.groups {
+		n = max(n, min(limit, group.capacity())/max(group[0].cost, 1))
+	}
+	return n
+}
+
+// poolLimitFor returns the most weight that an empty pool allows a claim: the pool's size or the product's cap, less
+// what is reserved for others.
+func (t *Tables) poolLimitFor(c *Claim) uint64 {
+	p, product := c.pool, c.product
+	reservedByServer := p.Monitoring.GetReserved()
+	limit := contracts.Excess(p.Size, reservedByServer)
+	// If the size is only the sum of the products, a reservation reduces just what was bought of its own product.
+	perProduct := p.countsProductsApart()
+	if perProduct && len(product.Reservations) > 0 {
+		limit, _ = t.productCapacity(p, product.Name)
+	}
+	reservedForOthers := ReservedSeats(product, c.reservation)
+	limit = contracts.Excess(limit, reservedForOthers)
+	for _, other := range p.Products {
+		if !perProduct && other != product {
+			limit = contracts.Excess(limit, ReservedSeats(other, ""))
+		}
+	}
+	if product.Cap != 0 {
+		limit = min(limit, contracts.Excess(product.Cap, reservedForOthers+reservedByServer))
+	}
+	return limit
+}
+
+// ReservedSeats adds up the reservations of a product, except the named one.
+func ReservedSeats(product *fsmpb.PoolProduct, except string) (n uint64) {
+	for _, r := range product.Reservations {
+		if r.Name != except {
+			n += r.Seats
+		}
+	}
+	return n
+}
