@@ -120,9 +120,14 @@ func LowerUser(user string) string { return names.LowerASCII(user) }
 // classroom, and many logins may share a terminal server.
 type Person struct{ User, Host string }
 
-// PersonOf returns who made a request.
+// PersonOf returns who made a request. It ignores the host's domain, which a monitored server's status may have while
+// its log doesn't.
 func PersonOf(checkout *fsmpb.Checkout) Person {
-	return Person{LowerUser(checkout.User), cmp.Or(checkout.Machine, names.LowerASCII(checkout.Client))}
+	return Person{LowerUser(checkout.User), seats.ShortHostName(hostOf(checkout))}
+}
+
+func hostOf(checkout *fsmpb.Checkout) string {
+	return cmp.Or(checkout.Machine, names.LowerASCII(checkout.Client))
 }
 
 // Payer is a person who has seats, with all else that decides who is charged for them.
@@ -135,7 +140,8 @@ type Payer struct {
 
 func payerOf(checkout *fsmpb.Checkout) Payer {
 	return Payer{
-		PersonOf(checkout), checkout.Ip, checkout.CostCentre,
+		Person{LowerUser(checkout.User), hostOf(checkout)}, // a group may list a host with its domain
+		checkout.Ip, checkout.CostCentre,
 		JoinGroups(checkout.Groups), JoinGroups(checkout.VouchedGroups),
 	}
 }
