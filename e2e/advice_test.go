@@ -108,7 +108,7 @@ func checkAdvice(t *testing.T, v recommend.Recommendation, advised, fewer map[st
 	if quarters > float64(len(v.Pools)) {
 		t.Errorf("%s misses the target in its last quarter: %s", v.Product, v.Sentence)
 	}
-	// One seat fewer must use up the margin, which begins at 0.8 of the target. Chance decides about a few requests.
+	// One seat fewer must come close to missing the target. The company counts requests, which is more lenient.
 	if tight < 0.75*pools {
 		t.Errorf("%s needs fewer seats: %s", v.Product, v.Sentence)
 	}
@@ -183,11 +183,11 @@ func (a audited) totalsAgree(page *visitor, says func(string, ...string)) {
 		if v.Product == "mesh" {
 			saving, tradeOff := recommend.Money(v.Saving, "CHF"), recommend.TradeOff(v)
 			page.reads("/reports/renewal", "saves "+saving, tradeOff)
-			page.reads("/products/mesh", saving+" a year. In return, ", tradeOff)
+			page.reads("/products/mesh", saving+" a year. With fewer seats, ", tradeOff)
 			says(saving+" a year. "+tradeOff, "report", "recommend")
 		}
 	}
-	page.reads("/", "You could save "+recommend.Money(net, "CHF"), "of requests would wait")
+	page.reads("/", "You could save "+recommend.Money(net, "CHF"), "users would find no seat in time")
 	page.reads("/reports/renewal", recommend.Money(net, "CHF"))
 	says("saves "+recommend.Money(net, "CHF"), "report", "recommend")
 }

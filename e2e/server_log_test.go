@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sort"
 	"strings"
 	"testing"
 	"time"
@@ -20,23 +21,33 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// unserved returns how many requests the simulated server saw, and how many of them got no seat in time. A user's
-// denials in quick succession are one request.
-func unserved(f *company.Feature) (requests, missed int) {
-	grants, lastDenial := map[string][]time.Time{}, map[string]time.Time{}
+// unserved returns how many requests to the simulated server got no seat in time, and the share of user-days that had
+// such a request. A user's denials in quick succession are one request, and parallel checkouts are separate user-days.
+func unserved(f *company.Feature) (missed int, share float64) {
+	grants, lastDenial, userDays := map[string][]*company.Seat{}, map[string]time.Time{}, map[string]float64{}
+	userDay := func(user string, at time.Time, earlier []*company.Seat) string {
+		ended := func(x *company.Seat) bool { return !x.Until.IsZero() && !x.Until.After(at) }
+		running := slices.DeleteFunc(slices.Clone(earlier[max(0, len(earlier)-50):]), ended)
+		return fmt.Sprint(user, at.Format(time.DateOnly), " ", len(running))
+	}
 	for _, x := range f.Seats {
-		grants[x.User] = append(grants[x.User], x.From)
+		userDays[userDay(x.User, x.From, grants[x.User])] = 0
+		grants[x.User] = append(grants[x.User], x)
 	}
 	for _, x := range f.Denials {
 		own, before := grants[x.User], lastDenial[x.User]
-		next, _ := slices.BinarySearchFunc(own, x.At, time.Time.Compare)
-		isRetry := x.At.Sub(before) <= replay.DefaultAllowedWait && (next == 0 || own[next-1].Before(before))
-		if !isRetry && (next == len(own) || own[next].Sub(x.At) > replay.DefaultAllowedWait) {
+		next := sort.Search(len(own), func(i int) bool { return !own[i].From.Before(x.At) })
+		isRetry := x.At.Sub(before) <= replay.DefaultAllowedWait && (next == 0 || own[next-1].From.Before(before))
+		if !isRetry && (next == len(own) || own[next].From.Sub(x.At) > replay.DefaultAllowedWait) {
 			missed++
+			userDays[userDay(x.User, x.At, own[:next])] = 1
 		}
 		lastDenial[x.User] = x.At
 	}
-	return len(f.Seats) + missed, missed
+	for _, n := range userDays {
+		share += n / float64(len(userDays))
+	}
+	return missed, share
 }
 
 // loggedFigures are what a report says about a feature.
@@ -110,7 +121,7 @@ func TestYearOfLog(t *testing.T) {
 	for command, reported := range reports {
 		for _, f := range year.Features {
 			got := reported[f.Name]
-			_, missed := unserved(f)
+			missed, _ := unserved(f)
 			t.Logf("%s, %s: %+v; the server had %d true denials", command, f.Name, got, missed)
 			// The log has whole seconds, so a retry after about ten minutes can fall on either side.
 			if got.peak != f.Peak || got.denials != uint64(len(f.Denials)) || abs(int(got.missed)-missed) > missed/200 {
@@ -139,9 +150,9 @@ func checkRecommendedSeats(t *testing.T, command string, year *company.History, 
 			t.Fatal(err)
 		}
 		for _, f := range again.Features {
-			requests, missed := unserved(f)
-			t.Logf("%s, %s with %d seats: %d of %d requests unserved", command, f.Name, f.Issued, missed, requests)
-			if met := 1000*missed <= int(base.DefaultSettings.MissedPerThousand)*requests; met == fewer {
+			_, share := unserved(f)
+			t.Logf("%s, %s with %d seats: %.2f %% of user-days unserved", command, f.Name, f.Issued, 100*share)
+			if met := 1000*share <= float64(base.DefaultSettings.MissedPerThousand); met == fewer {
 				t.Errorf("%s: %s needs %d seats, but with %d the target is met: %t",
 					command, f.Name, reported[f.Name].needed, f.Issued, met)
 			}

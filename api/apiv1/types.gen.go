@@ -4982,7 +4982,7 @@ type Settings struct {
 	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
 	JobWaitMinutes uint64 `json:"job_wait_minutes"`
 
-	// MissedPerThousand The target for recommendations: how many requests per thousand may go unserved, which means that they get no seat within ten minutes. Defaults to 10.
+	// MissedPerThousand The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.
 	MissedPerThousand uint64 `json:"missed_per_thousand"`
 
 	// OfflineHours How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days (rule I7).
@@ -5029,7 +5029,7 @@ type SettingsChange struct {
 	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
 	JobWaitMinutes *uint64 `json:"job_wait_minutes,omitempty"`
 
-	// MissedPerThousand The target for recommendations: how many requests per thousand may go unserved, which means that they get no seat within ten minutes. Defaults to 10.
+	// MissedPerThousand The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.
 	MissedPerThousand *uint64 `json:"missed_per_thousand,omitempty"`
 
 	// OfflineHours How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days (rule I7).

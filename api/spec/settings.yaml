@@ -143,12 +143,12 @@ schemas:
         maximum: 500
         x-omitempty: false
         description: >-
-          The target for recommendations: how many requests per thousand may go unserved, which means that they get no
-          seat within ten minutes. Defaults to 10.
-        flag: recommend enough seats that at most this many requests per thousand go unserved
-        label: "Target: unserved requests per thousand"
+          The target for recommendations: how many of a thousand users on a day may go unserved, which means that they
+          get no seat within ten minutes. Defaults to 10.
+        flag: recommend enough seats that at most this many of a thousand users on a day go unserved
+        label: "Target: unserved users per thousand"
         hint: >-
-          A request is unserved if it gets no seat within ten minutes. With 0, licet recommends enough seats for
+          A user is unserved if they get no seat within ten minutes. With 0, licet recommends enough seats for
           everybody.
       job_wait_minutes:
         type: integer

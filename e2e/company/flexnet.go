@@ -30,7 +30,8 @@ const (
 type Feature struct {
 	Name             string
 	Issued, Reserved uint64
-	Seats            []*Seat
+	// Seats and Denials name their users as USER@HOST.
+	Seats []*Seat
 	// Jobs counts the jobs that asked the server. RefusedJobs lists the denied jobs, and RefusedPeople counts the
 	// denied requests of people.
 	Jobs, RefusedPeople int
@@ -99,13 +100,14 @@ func (s *flexNet) randomDuration(limit time.Duration) time.Duration {
 
 // grant checks seats out for a duration, and reports whether they were free. It calls onReturn after the check-in.
 func (s *flexNet) grant(f *Feature, user, machine string, count uint64, duration time.Duration, onReturn func()) bool {
+	request := Request{User: user + "@" + machine, Count: count}
 	if f.used+f.Reserved+count > f.Issued {
-		f.Denials = append(f.Denials, Denial{Request: Request{User: user, Count: count}, At: s.now})
+		f.Denials = append(f.Denials, Denial{Request: request, At: s.now})
 		s.logf(`DENIED: %q %s@%s  (Licensed number of users already reached. (-4,342))`, f.Name, user, machine)
 		return false
 	}
 	s.logf(`OUT: %q %s@%s  (%d licenses)`, f.Name, user, machine, count)
-	seat := &Seat{Request: Request{User: user, Count: count}, From: s.now}
+	seat := &Seat{Request: request, From: s.now}
 	line := fmt.Sprintf("    %s %s.acme.example /dev/tty (v9.1) (flex/27000 %d), start %s, %d licenses\n",
 		user, machine, firstLmstatHandle+len(f.Seats), s.now.Format("Mon 1/2 15:04"), count)
 	f.Seats = append(f.Seats, seat)

@@ -47,6 +47,14 @@ type Page struct {
 type Callout struct {
 	Level, Title, Text string
 	Actions            []Link
+	Folds              []Fold
+}
+
+// Fold has details that the reader opens with a click on its title. A closed one isn't printed.
+type Fold struct {
+	Title      string
+	Paragraphs []string
+	Sections   []*Section
 }
 
 // Tile shows one important number with its label, and may link to the details.

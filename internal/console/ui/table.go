@@ -30,6 +30,7 @@ type Section struct {
 	HalfWidth bool
 	// Footnote follows the table, and explains any gaps in its data.
 	Footnote string
+	Folds    []Fold
 	// Empty is the text to show if the table has no rows.
 	Empty   string
 	Actions []Link

@@ -14,6 +14,7 @@ import (
 	"mime"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -248,7 +249,13 @@ func (req *Request) AcquireWorkSlot() (release func(), err error) {
 // prepareLayout orders a page's buttons and sorts its tables.
 func (req *Request) prepareLayout(page *ui.Page) {
 	page.OrderActions()
-	for i, table := range page.Sections {
+	sections := slices.Clone(page.Sections)
+	for _, section := range page.Sections {
+		for _, fold := range section.Folds {
+			sections = append(sections, fold.Sections...)
+		}
+	}
+	for i, table := range sections {
 		table.Anchor = fmt.Sprint("part-", i+1)
 		req.prepareTable(table)
 	}

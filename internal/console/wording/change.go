@@ -275,7 +275,7 @@ var otherFieldLabels = map[string]string{
 	"offline_hours":       "offline period of applications",
 	"retention_days":      "history retention",
 	"pseudonym_days":      "time after which reports show pseudonyms",
-	"missed_per_thousand": "target for unserved requests per thousand",
+	"missed_per_thousand": "target for unserved users per thousand",
 	"job_wait_minutes":    "target for job wait in minutes",
 	"currency":            "currency",
 	"prices":              "price in cents",

@@ -18,7 +18,7 @@ import (
 const curveTop, curveBottom = 22.0, 130.0
 
 // Curve draws a column for each number of seats that a recommendation has simulated for a pool. It shows the unserved
-// requests, or how long jobs wait if all people's requests are served. measure is "seat" or "unit".
+// user-days, or how long jobs wait if all people's requests are served. measure is "seat" or "unit".
 func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Figure {
 	scenarios := pool.Simulation.Curve // the smallest size comes first
 	metric := chooseCurveMetric(scenarios[0], target)
@@ -54,7 +54,7 @@ type curveMetric struct {
 }
 
 // chooseCurveMetric returns the jobs' wait if there are jobs and even the smallest size serves all people. Otherwise it
-// returns the unserved requests.
+// returns the unserved user-days.
 func chooseCurveMetric(smallest replay.Scenario, target replay.Target) curveMetric {
 	if smallest.Unserved == 0 && smallest.Jobs > 0 {
 		return curveMetric{
@@ -64,12 +64,13 @@ func chooseCurveMetric(smallest replay.Scenario, target replay.Target) curveMetr
 			valueOf:     func(s replay.Scenario) float64 { return s.JobWaitSeconds / 60 },
 		}
 	}
-	peopleRequests := smallest.RequestCount - smallest.Jobs - smallest.BlockedByRules
+	// Nodes before 0.7.0 count no user-days, and apply the target to requests.
+	all := cmp.Or(smallest.UserDays, smallest.RequestCount-smallest.Jobs-smallest.BlockedByRules)
 	return curveMetric{
-		title:       "Unserved requests",
+		title:       "Unserved users, counted once a day",
 		suffix:      " unserved",
-		targetValue: float64(target.UnservedPerThousand*peopleRequests) / 1000,
-		valueOf:     func(s replay.Scenario) float64 { return float64(s.Unserved) },
+		targetValue: float64(target.UnservedPerThousand*all) / 1000,
+		valueOf:     func(s replay.Scenario) float64 { return float64(cmp.Or(s.UnservedUserDays, s.Unserved)) },
 	}
 }
 

@@ -3,6 +3,7 @@ package reportnoun
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -15,12 +16,6 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 	"github.com/licet/licet/internal/system/lazy"
 )
-
-// This file formats the reports that help with renewing a contract: how many seats to buy, prices, the weekly pattern
-// of usage, and chargeback.
-//
-// A column is written as {name, visibility, title in the console, value}. inList shows it in lists, and ifUsed only if
-// some row has a value. A name such as "advice|action" is "advice" for scripts, and "action" for people.
 
 type (
 	recommendation = recommend.Recommendation
@@ -49,6 +44,36 @@ var Recommendations = newTable([]column[recommendation]{
 	}},
 })
 
+// Order is the short form of Recommendations, for people.
+var Order = newTable([]column[recommendation]{
+	{"product", inList, "", func(x recommendation) any { return ProductName(x) }},
+	{"seats", inList, "", func(x recommendation) any { return cmp.Or(x.OwnedSeats, x.Seats) }},
+	{"peak", inList, "", func(x recommendation) any { return x.Peak }},
+	{"needed", inList, "", func(x recommendation) any { return Need(x) }},
+	{"move", inList | ifUsed, "", func(x recommendation) any { return showIf(len(x.Moves) > 0, Moves(x.Moves)) }},
+	{"per year", inList | ifUsed, "", func(x recommendation) any {
+		return showIf(x.Cost != x.Saving, TotalOf(x).Effect())
+	}},
+	{"certainty", inList, "", func(x recommendation) any { return x.Certainty }},
+	{"reason", inList, "", func(x recommendation) any { return Reason(x) }},
+})
+
+// Need returns the number of seats to order, or a range. It is "undecided" if the reader has to decide.
+func Need(x recommendation) string {
+	switch {
+	case x.Advice == recommend.TooEarly, x.Advice == recommend.Check && x.SeatsToDrop == 0:
+		return "undecided"
+	case x.Advice == recommend.Keep && slices.ContainsFunc(x.Pools, recommend.PoolResult.Polled):
+		return "unknown" // polling a monitored server misses its denials, so more seats may be needed
+	case x.Range != nil:
+		return x.Range.String()
+	}
+	return fmt.Sprint(x.SeatsNeeded())
+}
+
+// Reason returns a recommendation's one reason, or its sentence if it comes from an older node.
+func Reason(x recommendation) string { return cmp.Or(x.Reason, x.Sentence) }
+
 // twoDecimals formats a number with two decimals, as amounts of money and their inputs need.
 func twoDecimals(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
 
@@ -73,8 +98,9 @@ func PoolSentence(pool recommend.PoolResult) string {
 
 // DescribeTarget states the target of the recommendations.
 func DescribeTarget(t replay.Target) string {
-	return fmt.Sprintf("The target is that at most %g %% of requests wait for more than 10 minutes, "+
-		"and that jobs wait for at most %s on average. The last 13 weeks must meet it too.",
+	return fmt.Sprintf("The target is that at most %g %% of a day's users wait for more than 10 minutes, "+
+		"and that jobs wait for at most %s on average. The last 13 weeks must meet it too. "+
+		"The numbers have no margin for growth.",
 		float64(t.UnservedPerThousand)/10, humanize.Plural(t.JobWaitMinutes, "minute"))
 }
 

@@ -11,9 +11,8 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This part works out how many seats a FlexNet or RLM server has of each feature (a licensed product). In a license
-// file, FEATURE, INCREMENT and LICENSE lines grant seats. An "uncounted" line sets no limit, and has 0 seats here. A
-// PACKAGE line defines a feature as a bundle of other features, its components.
+// In a license file, FEATURE, INCREMENT and LICENSE lines grant seats. An "uncounted" line sets no limit, and has 0
+// seats here. A PACKAGE line defines a feature as a bundle of other features, its components.
 
 // Sharing says which sessions share a seat. With the zero value, each session takes its own.
 type Sharing struct {
@@ -24,12 +23,24 @@ type Sharing struct {
 	MaxSessionsPerSeat uint64
 }
 
+// Named describes the seats that only listed users or hosts may use.
+type Named struct {
+	// Names is how many can be listed. It may differ from Seats, for example if each user may work on two hosts.
+	Seats, Names uint64
+	ByHost       bool
+}
+
 // License sums up the seats of one feature, from the license files and logs of a FlexNet or RLM server.
 type License struct {
 	Feature
 	// Seats is 0 if the number is unknown, or if all licenses have expired.
 	Seats          uint64
 	PermanentSeats uint64
+	// Overdraft is how many seats the server grants beyond Seats.
+	Overdraft uint64
+	Named     Named
+	// ChangedOn is the latest day on which one of the licenses was issued, started or ended, or zero.
+	ChangedOn time.Time
 	// SeatsByFile has the seats that each license file would give by itself.
 	SeatsByFile map[string]uint64
 	// SeatsByLastDay has the seats that aren't permanent, by their last day.
@@ -183,12 +194,16 @@ func (l *License) add(line licenseLine, at time.Time) {
 		// No valid license has been added yet, so this line sets the sharing rule, even if it has expired.
 		l.Sharing = line.sharing()
 	}
+	l.ChangedOn = slices.MaxFunc([]time.Time{l.ChangedOn, line.issued, line.start}, time.Time.Compare)
 	if line.hasExpired(at) {
+		l.ChangedOn = slices.MaxFunc([]time.Time{l.ChangedOn, line.lastDay}, time.Time.Compare)
 		if line.lastDay.After(l.LastExpiredOn) {
 			l.LastExpiredOn = line.lastDay
 		}
 		return
 	}
+	l.addNamed(line)
+	l.Overdraft += uint64(parseSeats(line.options["OVERDRAFT"]))
 	// The feature's sharing rule is known only if all its valid licenses agree.
 	rule := line.sharing()
 	rulesAgree := rule != nil && l.Sharing != nil && *rule == *l.Sharing
@@ -203,6 +218,49 @@ func (l *License) add(line licenseLine, at time.Time) {
 		l.PermanentSeats += line.seats
 	} else {
 		l.SeatsByLastDay[line.lastDay] += line.seats
+	}
+}
+
+// addNamed counts a line's seats as named if it has one of the options for that. Without a number, the option allows a
+// name for each seat. RLM's named_user can have a time after its number.
+func (l *License) addNamed(line licenseLine) {
+	for _, option := range []string{"USER_BASED", "NAMED_USER", "HOST_BASED"} {
+		if value, found := line.options[option]; found {
+			names, _, _ := strings.Cut(value, " ")
+			l.Named.Seats = min(l.Named.Seats+line.seats, maxSeats)
+			l.Named.Names = min(l.Named.Names+cmp.Or(uint64(parseSeats(names)), line.seats), maxSeats)
+			l.Named.ByHost = option == "HOST_BASED"
+			return
+		}
+	}
+}
+
+// assignToCommonDaemons renames the daemon of the lines that another daemon serves. A vendor can merge its daemons into
+// one, while the signed lines keep the old names. An old name has no VENDOR line, and the log doesn't know it. It
+// stands for the daemon that has logged one of its features, or else for the only one with a VENDOR line.
+func (l *Log) assignToCommonDaemons() {
+	known := maps.Clone(l.declaredDaemons)
+	daemonByFeature := map[string]string{}
+	for _, logged := range l.Features {
+		f := logged.LowerCase()
+		known[f.Daemon] = true
+		if len(l.declaredDaemons) == 0 || l.declaredDaemons[f.Daemon] {
+			daemonByFeature[f.Name] = f.Daemon
+		}
+	}
+	common := map[string]string{}
+	for _, line := range l.licenseLines {
+		f := line.LowerCase()
+		common[f.Daemon] = cmp.Or(common[f.Daemon], daemonByFeature[f.Name])
+	}
+	var only string
+	if len(l.declaredDaemons) == 1 {
+		only = slices.Collect(maps.Keys(l.declaredDaemons))[0]
+	}
+	for i, line := range l.licenseLines {
+		if old := line.LowerCase().Daemon; !known[old] {
+			l.licenseLines[i].Daemon = cmp.Or(common[old], only, line.Daemon)
+		}
 	}
 }
 
@@ -278,6 +336,9 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 		if rlm && keyword == "FEATURE" {
 			// In an RLM file, a FEATURE line has the fields of a LICENSE line.
 			keyword = "LICENSE"
+		}
+		if len(fields) > 1 && slices.Contains([]string{"VENDOR", "DAEMON", "ISV"}, fields[0]) {
+			l.declaredDaemons[strings.ToLower(fields[1])] = true
 		}
 		if !slices.Contains([]string{"FEATURE", "INCREMENT", "LICENSE", "PACKAGE"}, keyword) {
 			return

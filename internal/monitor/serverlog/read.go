@@ -14,6 +14,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sort"
 	"strings"
 	"time"
 	"unicode"
@@ -22,14 +23,10 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/system/lazy"
 )
-
-// This part reads the files of a FlexNet or RLM license server, and merges them into one Log. There are three kinds:
-// debug logs, which list checkouts and denials; report logs, which record the same events in more detail; and license
-// files, which say how many seats there are. A server runs one "daemon" for each vendor, and calls its products
-// "features".
 
 // maxYears is the longest time that a log can cover. Anything longer comes from wrong dates.
 const maxYears = 40
@@ -61,7 +58,7 @@ type Log struct {
 	Lines, DuplicateEntries int
 	Unreadable              UnreadableLines
 	// If a file lacks dates or years, they are guessed from the time at which it was last written.
-	FilesWithGuessedDates, TruncatedFiles []string
+	FilesWithGuessedDates, TruncatedFiles, EmptyFiles []string
 	// SupersededDebugEntries were left out, because their daemon has a report log.
 	SupersededDebugEntries int
 
@@ -69,6 +66,8 @@ type Log struct {
 	licenseLines []licenseLine
 	// filesByStatement maps the text of each such line to the set of files that contain it.
 	filesByStatement map[string]map[string]bool
+	// declaredDaemons has the names in VENDOR lines, in lower case.
+	declaredDaemons map[string]bool
 	// A suite is a bundle of features.
 	componentsBySuite map[Feature]map[string]bool
 	// latestReportLogs has the latest report log of each daemon.
@@ -78,6 +77,35 @@ type Log struct {
 // HasReportLog reports whether a daemon has a report log. Such a log counts seats, whereas a debug log counts sessions,
 // several of which may share a seat.
 func (l *Log) HasReportLog(daemon string) bool { return l.latestReportLogs[daemon] != nil }
+
+// Between returns the entries after from, up to and including until.
+func (l *Log) Between(from, until time.Time) []Entry {
+	indexAfter := func(at time.Time) int {
+		return sort.Search(len(l.Entries), func(i int) bool { return l.Entries[i].At > at.Unix() })
+	}
+	return l.Entries[indexAfter(from):indexAfter(until)]
+}
+
+// Flaws says what was wrong with the files, and what the reader did about it.
+func (l *Log) Flaws() (notes []string) {
+	noteIf := func(when bool, format string, args ...any) {
+		if when {
+			notes = append(notes, fmt.Sprintf(format, args...))
+		}
+	}
+	noteIf(l.Unreadable.Lines > 0, "%d of %s could not be read, and were left out",
+		l.Unreadable.Lines, humanize.Plural(l.Lines, "line"))
+	noteIf(l.SupersededDebugEntries > 0, "licet left out the debug log of each ISV server that also has a report log")
+	noteIf(len(l.TruncatedFiles) > 0, "compressed data ends early, and the rest is missing: %s",
+		humanize.AbbreviateList(l.TruncatedFiles))
+	noteIf(len(l.EmptyFiles) > 0, "these files are empty, so check that they were copied completely: %s",
+		humanize.AbbreviateList(l.EmptyFiles))
+	noteIf(l.DuplicateEntries > 0, "the files overlap; licet counted %s only once",
+		humanize.Plural(l.DuplicateEntries, "repeated line"))
+	noteIf(len(l.FilesWithGuessedDates) > 0, "the dates in %s are incomplete, so licet took the rest from the time "+
+		"at which the file was last written", humanize.AbbreviateList(l.FilesWithGuessedDates))
+	return notes
+}
 
 // Period is a time without a gap in the log, in seconds since 1970.
 type Period struct{ From, Until int64 }
@@ -96,8 +124,7 @@ type Reader struct {
 	hasTimestamps, hasRLMFile bool
 }
 
-// Read adds a log or a license file, which may be compressed with gzip. written is when it was last written. An empty
-// file adds nothing.
+// Read adds a log or a license file, which may be compressed with gzip. written is when it was last written.
 func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 	content, _, err := decompress(file)
 	if err != nil {
@@ -107,6 +134,7 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 		r.limit = cmp.Or(r.limit, defaultLimits)
 		r.log.componentsBySuite = map[Feature]map[string]bool{}
 		r.log.filesByStatement = map[string]map[string]bool{}
+		r.log.declaredDaemons = map[string]bool{}
 		r.log.latestReportLogs = map[string]*reportParser{}
 	}
 	f := &inputFile{Reader: r, name: name, unreadable: r.log.Unreadable}
@@ -165,6 +193,7 @@ func (r *Reader) Log() (*Log, error) {
 	for _, piece := range r.pieces {
 		normaliseTimes(piece, r.Zone)
 	}
+	r.log.assignToCommonDaemons()
 	r.log.PeriodsByDaemon = r.periods()
 	r.log.Entries, r.log.DuplicateEntries = merge(r.pieces, r.log.Features)
 	r.pieces = nil
@@ -191,10 +220,6 @@ func (l *Log) Span() (from, until time.Time) {
 	}
 	return from, until
 }
-
-// This part reads one file of a FlexNet or RLM license server into a Reader. A debug log lists checkouts and denials, a
-// report log records the same events in more detail for one vendor's daemon, and a license file says how many seats
-// there are. A log's entries are split at gaps in time, into pieces that the Reader merges later.
 
 // inputFile is the state of reading one file. Its content shows whether it is a debug log, a report log or a
 // license file.
@@ -256,13 +281,15 @@ func (f *inputFile) finish(written time.Time) error {
 	switch {
 	case f.report != nil:
 		f.addReportLog()
-	case f.debug.recognisedLines == 0 && f.firstLine != "": // not a log, so it must be a license file
+	case f.firstLine == "":
+		f.log.EmptyFiles = append(f.log.EmptyFiles, f.name)
+	case f.debug.recognisedLines == 0: // not a log, so it must be a license file
 		if !f.log.readLicenseFile(f.name, f.licenseText.String()) {
 			return notALogError(f.name, f.firstLine)
 		}
 		f.consumed.licenseBytes += f.licenseText.Len()
 		return f.checkSize()
-	default: // a debug log, or an empty file
+	default:
 		f.addDebugLog(written)
 	}
 	f.log.Lines += f.lines
@@ -370,6 +397,8 @@ func notALogError(name, firstLine string) error {
 		return fmt.Errorf("%s is in UTF-16, which only `licet report logs` can read; "+
 			"let the server write the log itself, "+
 			"instead of redirecting its output", name)
+	case licenseKeyword().MatchString(firstLine):
+		return fmt.Errorf("%s looks like a license file, but has no valid FEATURE, INCREMENT or LICENSE line", name)
 	case beginsReportLog(firstLine):
 		what = "is a report log, which only `licet report logs` can read"
 	case strings.Contains(firstLine, "Report Log"), strings.Contains(firstLine, "REPORT_LOG"):

@@ -18,10 +18,6 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This part analyses one feature in the log of another vendor's license server. A feature is that server's word for a
-// product, a daemon is the process that serves it, and a package is a bundle of features. The analysis produces usage
-// statistics, and recommends a number of seats. License files and the server's status output are optional inputs.
-
 // loggedFeature is one licensed feature of the log while it is analysed. FeatureUsage collects the results.
 type loggedFeature struct {
 	FeatureUsage
@@ -70,44 +66,46 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 	until = until.Add(time.Second)
 	f.lastYear = core.Span{Pool: f.Feature, From: calc.Later(from, core.YearBefore(until))}
 	f.usage = recommend.NewPoolUsage(f.Feature)
+	defer func() { f.usage.DailyUsage = recommend.DailyUsage{} }() // frees the days
+	f.History = func() ([]stats.Point, []stats.WeekHour, error) { return f.history(from, until, zone) }
 	// If the log also fits another sharing rule, the recommendation says how many seats that rule would need.
 	otherRule := f.chooseSharing(until)
-	if otherRule != nil && !f.defersToPackage() {
+	if otherRule != nil && f.Package == "" {
 		if err := f.addSharingAlternative(ctx, *otherRule, report.Target, until); err != nil {
 			return err
 		}
 	}
 	f.reconcileLicenseFiles(until)
-	if err := cmp.Or(ctx.Err(), f.computeStatistics(from, until, zone)); err != nil {
+	if err := cmp.Or(ctx.Err(), f.computeStatistics(from, until)); err != nil {
 		return err
 	}
 	f.recommendOrExplain(ctx, report.Target, until)
 	return ctx.Err()
 }
 
-// defersToPackage reports whether the feature gets no recommendation of its own, because its package has one.
-func (f *loggedFeature) defersToPackage() bool { return f.Package != "" }
-
 // recommendOrExplain gives the feature a recommendation, or a sentence that says why the log doesn't allow one.
 func (f *loggedFeature) recommendOrExplain(ctx context.Context, target replay.Target, until time.Time) {
-	f.Advice, f.Sentence = f.whyNoRecommendation()
-	canRecommend := f.Sentence == ""
-	if canRecommend && !f.defersToPackage() {
-		if f.Seats > 0 && f.usage.Peak > f.Seats {
-			f.usage.AddReasonf(recommend.MediumCertainty,
-				"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.usage.Peak)
-		}
-		f.makeRecommendation(ctx, target, until)
+	f.Advice, f.Sentence = f.whyNoRecommendation(until)
+	if f.Sentence != "" || f.Package != "" {
+		return
 	}
-	hasRecommendation := f.SeatsNeeded != nil
-	if hasRecommendation && f.Peak > 0 {
+	if f.Seats > 0 && f.usage.Peak > f.Seats+f.license.Overdraft {
+		f.usage.AddReasonf(recommend.MediumCertainty,
+			"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.usage.Peak)
+	}
+	f.makeRecommendation(ctx, target, until)
+	switch {
+	case f.SeatsNeeded == nil || f.usage.Peak == 0:
+	case f.hasOnlyNamedSeats():
+		f.recommendByNames(until)
+	default:
 		f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)
 	}
 }
 
 // whyNoRecommendation says why the log doesn't show how many seats are needed, or returns no sentence. The advice is
 // Check if the administrator can do something about that.
-func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
+func (f *loggedFeature) whyNoRecommendation(until time.Time) (recommend.Advice, string) {
 	const maxStuckPercent = 5
 	const fewCheckouts = 10
 	switch daemon := f.daemon; {
@@ -125,6 +123,9 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 			"The log shows up to %d seats in use, but the server has only %d. Add the vendor's "+
 				"license file, which says whether sessions share seats, and any missing log files.", f.usage.Peak,
 			f.Seats)
+	case f.outgrowsLicenseFiles(until):
+		return recommend.Check, fmt.Sprintf("The log shows up to %d seats in use, but the license files have only %d. "+
+			"Add the server's other license files, or confirm the number with --seats.", f.usage.Peak, f.Seats)
 	case f.usage.Peak > 0:
 		return "", "" // the log shows usage, so a recommendation is possible
 	case f.usage.Denials+f.usage.ShortageDenials > 0:
@@ -159,7 +160,7 @@ func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Dema
 		}
 	}
 	player := &logPlayer{loggedFeature: f, poolSize: size, visitEvent: visit}
-	player.play(lastSecondBefore(until))
+	player.play(until)
 	flushOpenGrants(demand, openGrants)
 	return demand
 }
@@ -193,30 +194,28 @@ func flushOpenGrants(demand *replay.Demand, pending map[uint64]events.Event) {
 
 // computeStatistics counts the feature's lines in the log, its use of seats, and its true denials: the requests that
 // got no seat soon afterwards either.
-func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Location) error {
-	const maxHourlyPeriod = 3 * calc.Day
-	timeline := &stats.Usage{Step: calc.Day}
-	if until.Sub(from) <= maxHourlyPeriod {
-		timeline.Step = time.Hour
-	}
-	var typicalWeek stats.WeekSums
-	aggregator := &stats.Aggregator{
-		Span:   core.Span{From: from},
-		Levels: stats.PerPoolProduct,
-		VisitHour: func(hour *stats.Hour) {
-			f.Peak = max(f.Peak, hour.Peak)
-			timeline.Add(hour)
-			typicalWeek.Add(hour, zone)
-			if hour.To.After(f.lastYear.From) {
-				f.usage.AddHour(hour)
-			}
-		},
-	}
+func (f *loggedFeature) computeStatistics(from, until time.Time) error {
+	aggregator := newAggregator(from, func(hour *stats.Hour) {
+		f.Peak = max(f.Peak, hour.Peak)
+		if hour.To.After(f.lastYear.From) {
+			f.usage.AddHour(hour)
+		}
+	})
 	denials := &batchedDenials{Span: core.Span{Pool: f.Feature, From: from}, until: until}
-	f.playAndCount(from, until, func(event *events.Event) {
+	player := &logPlayer{loggedFeature: f, poolSize: f.Seats}
+	player.visitEvent = func(event *events.Event) {
 		aggregator.AddEvent(event)
 		denials.addEvent(event)
-	})
+	}
+	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
+		if entry.At >= from.Unix() {
+			f.countLine(entry)
+		}
+	}
+	player.play(until)
+	f.unmatchedCheckIns = player.unmatchedCheckIns
+	f.stuckCheckouts = player.maxStuckCheckouts
+	f.Users = len(f.namesInLog(from, until, userOf))
 	err := cmp.Or(aggregator.Finish(until), denials.flush())
 	for _, count := range denials.Counts() {
 		f.TrueDenials += count.TrueDenials
@@ -224,33 +223,29 @@ func (f *loggedFeature) computeStatistics(from, until time.Time, zone *time.Loca
 			f.ShortageDenials += count.TrueDenials
 		}
 	}
-	f.Week = typicalWeek.List()
-	if err != nil {
-		return err
-	}
-	f.Points, err = timeline.Points(until)
 	return err
 }
 
-// playAndCount turns the log's entries into events like those of licet's own audit trail, and passes them to visit.
-// On the way, it counts the feature's lines, its users, and its unmatched check-ins and stuck checkouts.
-func (f *loggedFeature) playAndCount(from, until time.Time, visit func(*events.Event)) {
-	holders := map[uint32]bool{}
-	player := &logPlayer{loggedFeature: f, poolSize: f.Seats, visitEvent: visit}
-	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
-		if entry.At >= from.Unix() {
-			holders[entry.HolderIndex] = true
-			f.countLine(entry)
-		}
-	}
-	player.play(lastSecondBefore(until))
-	f.unmatchedCheckIns = player.unmatchedCheckIns
-	f.stuckCheckouts = player.maxStuckCheckouts
-	f.Users = f.countUsers(holders)
+func newAggregator(from time.Time, visit func(*stats.Hour)) *stats.Aggregator {
+	return &stats.Aggregator{Span: core.Span{From: from}, Levels: stats.PerPoolProduct, VisitHour: visit}
 }
 
-// lastSecondBefore converts the exclusive end of a period to the inclusive end that a logPlayer takes.
-func lastSecondBefore(until time.Time) time.Time { return until.Add(-time.Second) }
+// history returns the feature's usage over time, and in a typical week.
+func (f *loggedFeature) history(from, until time.Time, zone *time.Location) ([]stats.Point, []stats.WeekHour, error) {
+	timeline := &stats.Usage{Step: calc.Day}
+	if until.Sub(from) <= 3*calc.Day {
+		timeline.Step = time.Hour
+	}
+	var week stats.WeekSums
+	aggregator := newAggregator(from, func(hour *stats.Hour) {
+		timeline.Add(hour)
+		week.Add(hour, zone)
+	})
+	(&logPlayer{loggedFeature: f, poolSize: f.Seats, visitEvent: aggregator.AddEvent}).play(until)
+	finished := aggregator.Finish(until)
+	points, err := timeline.Points(until)
+	return points, week.List(), cmp.Or(finished, err)
+}
 
 func (f *loggedFeature) countLine(entry serverlog.Entry) {
 	f.LastLineAt = time.Unix(entry.At, 0).UTC()
@@ -261,15 +256,20 @@ func (f *loggedFeature) countLine(entry serverlog.Entry) {
 	f.Substituted += calc.OneIf(entry.Kind == serverlog.Substituted)
 }
 
-// countUsers returns the number of different users among holders, which are indexes into the log's Holders.
-func (f *loggedFeature) countUsers(holders map[uint32]bool) int {
-	users := map[string]bool{}
-	for holder := range holders {
-		users[events.LowerUser(f.log.Holders[holder].User)] = true
+// namesInLog returns the users or hosts that have lines in a period, and whether each of them got a seat.
+func (f *loggedFeature) namesInLog(from, until time.Time, nameOf func(serverlog.Holder) string) map[string]bool {
+	served := map[string]bool{}
+	for _, i := range f.entryIndexes {
+		if entry := f.log.Entries[i]; entry.At >= from.Unix() && entry.At < until.Unix() {
+			name := events.LowerUser(nameOf(f.log.Holders[entry.HolderIndex]))
+			served[name] = served[name] || !entry.Kind.IsDenial()
+		}
 	}
-	delete(users, "")
-	return len(users)
+	delete(served, "")
+	return served
 }
+
+func userOf(holder serverlog.Holder) string { return holder.User }
 
 // batchedDenials counts denials in batches, because a replay.Demand can hold only a limited number of requests.
 type batchedDenials struct {

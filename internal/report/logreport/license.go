@@ -9,14 +9,15 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-// This part applies a server's license files. A license can be for a package of features, its components. A company
-// orders packages, while the log names their components.
+// A company orders packages, while the log names their components.
 //
 // A suite is a package whose components share its seats. A checkout from a suite is logged under both names, so the
 // suite's own lines show how many seats it needs. In any other package, each component has separate seats, so the
@@ -40,10 +41,8 @@ func featuresLicensedBy(licenses []*serverlog.License) (list []OwnedFeature) {
 		key := serverlog.Feature{Daemon: daemon, Name: name}.LowerCase()
 		seats[key] = min(seats[key]+addedSeats, signed.MaxQuantity)
 		if addedSeats > 0 {
-			list = append(
-				list,
-				OwnedFeature{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true},
-			)
+			owned := OwnedFeature{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true}
+			list = append(list, owned)
 		}
 	}
 	for _, license := range licenses {
@@ -159,6 +158,11 @@ func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
 	actual := parent.Seats * seatsPerLicense
 	f.Seats = min(calc.SubOrZero(f.Seats+actual, licensed), signed.MaxQuantity)
 	f.seatsOverridden = parent.seatsOverridden
+	f.license.ChangedOn = calc.Later(f.license.ChangedOn, parent.license.ChangedOn)
+	if named := parent.license.Named; f.license.Named.Seats == 0 {
+		named.Seats *= seatsPerLicense
+		f.license.Named = named
+	}
 	if f.Seats == actual {
 		// All seats come from the package, so they are spread over the license files as the package's are.
 		f.license.SeatsByFile = map[string]uint64{}
@@ -188,10 +192,6 @@ func (f *loggedFeature) loggedWithSuite(index uint32) bool {
 		return slices.ContainsFunc(nearby, sameRequest)
 	})
 }
-
-// This part adapts recommendations to the licenses that a company can order. A license can be for a package of
-// features, its components. For example, if one license of "office" gives 2 seats of "write", and write needs 9 seats,
-// the company needs 5 licenses. A suite, whose components share its seats, needs no such conversion.
 
 // recommendFromBusiestComponent gives a package that isn't a suite its recommendation, once its components have theirs.
 func (f *loggedFeature) recommendFromBusiestComponent() {
@@ -242,7 +242,7 @@ func (f *loggedFeature) usageInLicenses(busiest *loggedFeature) FeatureUsage {
 	result.Peak = f.licensesFor(busiest, result.Peak)
 	result.Sentence = fmt.Sprintf(
 		"Each license of this package has %s of %s, its busiest component. For that component: %s",
-		phrase.CountOf(f.seatsPerLicense(busiest), "seat"), busiest.name, result.Sentence)
+		humanize.Plural(f.seatsPerLicense(busiest), "seat"), busiest.name, result.Sentence)
 	if result.SeatsNeeded != nil {
 		result.SeatsNeeded = new(f.licensesNeeded(busiest))
 		if *result.SeatsNeeded == result.Seats && result.Advice != recommend.Check {
@@ -278,12 +278,74 @@ func (f *loggedFeature) addLicenseDetails() {
 		next := slices.MinFunc(slices.Collect(maps.Keys(license.SeatsByLastDay)), time.Time.Compare)
 		f.Expires = next.Format(time.DateOnly)
 		f.Sentence += fmt.Sprintf(" The license for %s expires on %s.",
-			phrase.CountOf(license.SeatsByLastDay[next], "seat"), next.Format(layout))
+			humanize.Plural(license.SeatsByLastDay[next], "seat"), next.Format(layout))
 	case license.Seats == 0 && !license.LastExpiredOn.IsZero():
 		f.Expires = license.LastExpiredOn.Format(time.DateOnly)
 		f.Sentence += " Its license expired on " + license.LastExpiredOn.Format(layout) + ", so check the license file."
 	}
-	if n := min(f.license.PermanentSeats, f.Seats); n > 0 {
-		f.Sentence += " The license for " + phrase.CountOf(n, "seat") + " is permanent, and needs no renewal."
+	f.Permanent = min(f.license.PermanentSeats, f.Seats)
+	if f.Permanent > 0 && f.SeatsNeeded != nil {
+		f.Sentence += fmt.Sprintf(" The license for %s is permanent, which leaves %d to order.",
+			humanize.Plural(f.Permanent, "seat"), calc.SubOrZero(*f.SeatsNeeded, f.Permanent))
+		if f.Permanent == f.Seats && *f.SeatsNeeded < f.Seats {
+			f.Advice = recommend.Keep // there is no renewal to drop them from
+		}
 	}
+}
+
+// hasOnlyNamedSeats reports whether each seat belongs to a listed user or host, so that nobody competes for one.
+func (f *loggedFeature) hasOnlyNamedSeats() bool {
+	named := f.license.Named
+	return named.Seats > 0 && f.Seats <= named.Seats && named.Names <= named.Seats
+}
+
+// namedSeatsSince returns the named seats for the users or hosts that got a seat in a period, up to those that exist,
+// and the seats for all that asked for one.
+func (f *loggedFeature) namedSeatsSince(from, until time.Time) (used, wanted uint64) {
+	named := f.license.Named
+	nameOf := userOf
+	if named.ByHost {
+		nameOf = func(holder serverlog.Holder) string { return holder.Host }
+	}
+	for _, served := range f.namesInLog(from, until, nameOf) {
+		used += calc.OneIf(served)
+		wanted++
+	}
+	seatsFor := func(names uint64) uint64 { return (names*named.Seats + named.Names - 1) / named.Names }
+	// Over a year, a seat can pass from one name to the next.
+	return min(seatsFor(used), named.Seats, f.Seats), seatsFor(wanted)
+}
+
+// assumeNamedSeatsIdle treats the named seats of a feature that also has others like reservations, and returns them.
+func (f *loggedFeature) assumeNamedSeatsIdle(until time.Time) uint64 {
+	if f.license.Named.Seats == 0 {
+		return 0
+	}
+	used, _ := f.namedSeatsSince(f.lastYear.From, until)
+	f.idleReservedSeats = min(f.idleReservedSeats+used, calc.SubOrZero(f.Seats, f.usage.Peak))
+	return used
+}
+
+// recommendByNames replaces the result of the replay, because a named user needs a seat however rarely they work.
+func (f *loggedFeature) recommendByNames(until time.Time) {
+	needed, _ := f.namedSeatsSince(f.lastYear.From, until)
+	recent, wanted := f.namedSeatsSince(calc.Later(f.lastYear.From, until.Add(-core.RecentWeeks*calc.Week)), until)
+	f.clearRecommendation(fmt.Sprintf("You need %d of your %s.", needed, humanize.Plural(f.Seats, "named seat")))
+	f.SeatsNeeded = &needed
+	f.Advice = recommend.Keep
+	f.Certainty = "high"
+	f.Why = "Each named user or host needs a seat, however rarely they work."
+	if needed < f.Seats {
+		f.Advice = recommend.Drop
+		f.Certainty = "medium"
+		f.Why += " Check that the others on the server's list no longer need theirs."
+	}
+	if highest := max(needed, wanted); recommend.CertaintyBetween(recent, highest) != recommend.HighCertainty {
+		why := fmt.Sprintf("In the last %d weeks, %d named seats were used, and %d were asked for. "+
+			"Check who has left, and who should be on the server's list.", core.RecentWeeks, recent, wanted)
+		f.Range = &recommend.Range{Lowest: recent, Highest: highest, Why: why, Topics: []string{"named users"}}
+		f.Certainty = "low"
+		f.Why = why
+	}
+	f.Reason = phrase.FirstSentence(f.Why)
 }

@@ -1,7 +1,6 @@
 package logreport
 
 import (
-	"math"
 	"slices"
 	"time"
 
@@ -13,9 +12,8 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-// logPlayer replays the log of another license server, such as FlexNet, for one feature (a licensed product). It
-// converts the log's entries into the events of a licet pool, so that licet's own reports can analyse them. The log has
-// no lease ids, so the player tracks who has seats, to match check-ins with checkouts.
+// logPlayer converts the entries of one feature into the events of a pool. The log has no lease ids, so the player
+// tracks who has seats, to match check-ins with checkouts.
 type logPlayer struct {
 	*loggedFeature
 	poolSize uint64
@@ -25,11 +23,9 @@ type logPlayer struct {
 	visitEntry func(e serverlog.Entry, used uint64)
 
 	// holdings has the current checkouts of each holder. A holder is a user on a host, given as an index into
-	// log.Holders.
-	holdings map[uint32]loggedHolding
-	// sessionGroups has the sessions that share their seats, such as all sessions of one user if the license allows
-	// that.
-	sessionGroups     map[serverlog.Holder]sessionGroup
+	// log.Holders. The oldest checkout comes first.
+	holdings          map[uint32][]heldSeats
+	sessions          serverlog.Sessions
 	seatsInUse        uint64
 	lastLeaseID       uint64
 	unmatchedCheckIns int
@@ -44,16 +40,10 @@ type logPlayer struct {
 // stuckAfter is how long a checkout that never ends must have lasted to suggest that its check-in is missing.
 const stuckAfter = 14 * calc.Day
 
-// loggedHolding is what one user has on one host.
-type loggedHolding struct {
-	// checkouts has the oldest first.
-	checkouts []heldSeats
-	// since[0] is the time since which the holder has always had at least one checkout, since[1] at least two, and so
-	// on. The log doesn't say which checkout a check-in ends, so updateMaxStuck uses these times.
-	since []int64
+type heldSeats struct {
+	lease, seats uint64
+	since        int64
 }
-
-type heldSeats struct{ lease, seats uint64 }
 
 type checkoutKey struct {
 	holder uint32
@@ -63,28 +53,29 @@ type checkoutKey struct {
 
 var noLeaseDetails = new(fsmpb.LeaseRecord)
 
-// play visits the events up to a time. The log covers some periods of the daemon, the process that serves the feature.
-// In the gaps between them the usage is unknown, so all seats are released and the pool is marked as stale.
+// play visits the events before a time. In the gaps between the daemon's logged periods the usage is unknown, so all
+// seats are released and the pool is marked as stale.
 func (p *logPlayer) play(until time.Time) {
-	p.holdings = map[uint32]loggedHolding{}
+	last := until.Unix() - 1
+	p.holdings = map[uint32][]heldSeats{}
 	p.checkoutCache = map[checkoutKey]*fsmpb.Checkout{}
-	p.sessionGroups = map[serverlog.Holder]sessionGroup{}
+	p.sessions = serverlog.Sessions{}
 	pending := p.entriesWithRestarts()
 	for i, period := range p.daemon.loggedPeriods {
-		if period.From > until.Unix() {
+		if period.From > last {
 			return
 		}
-		p.emitDefinition(period.From, poolUpToDate)
-		end := min(period.Until, until.Unix())
+		p.emitDefinition(period.From, &fsmpb.Watch{Reserved: p.idleReservedSeats, Logged: true})
+		end := min(period.Until, last)
 		for len(pending) > 0 && p.log.Entries[pending[0]].At <= end {
 			p.playEntry(p.log.Entries[pending[0]])
 			pending = pending[1:]
 		}
 		p.updateMaxStuck(end)
-		gapFollows := i+1 < len(p.daemon.loggedPeriods) && period.Until < until.Unix()
+		gapFollows := i+1 < len(p.daemon.loggedPeriods) && period.Until < last
 		if gapFollows {
 			p.releaseAll(period.Until)
-			p.emitDefinition(period.Until, poolStale)
+			p.emitDefinition(period.Until, &fsmpb.Watch{Reserved: p.idleReservedSeats, Logged: true, Stale: true})
 		}
 	}
 }
@@ -114,15 +105,8 @@ func (p *logPlayer) emit(at int64, event events.Event) {
 	p.visitEvent(&p.reusedEvent)
 }
 
-// The values for the argument stale of emitDefinition.
-const (
-	poolUpToDate = false
-	poolStale    = true
-)
-
 // emitDefinition emits the event that defines the feature as a monitored pool.
-func (p *logPlayer) emitDefinition(at int64, stale bool) {
-	watch := &fsmpb.Watch{Reserved: p.idleReservedSeats, Logged: true, Stale: stale}
+func (p *logPlayer) emitDefinition(at int64, watch *fsmpb.Watch) {
 	p.emit(at, events.Event{
 		Kind:       events.PoolDefined,
 		Definition: recommend.MonitoredPoolDefinition(p.Feature, p.Feature, p.poolSize, watch),
@@ -148,21 +132,18 @@ func (p *logPlayer) checkoutFor(holder uint32, seats uint64, queue bool) *fsmpb.
 	return p.checkoutCache[key]
 }
 
-// playEntry emits the events of one entry. Sessions that share seats count as one holder, so applySharing first works
-// out who that holder is, and how many seats the entry really takes or frees.
+// playEntry emits the events of one entry. Sessions that share seats count as one holder.
 func (p *logPlayer) playEntry(entry serverlog.Entry) {
-	if entry.Kind == serverlog.DaemonStarted {
-		// The daemon has restarted, which ends all checkouts.
+	switch entry.Kind {
+	case serverlog.DaemonStarted: // a restart ends all checkouts
 		p.updateMaxStuck(entry.At)
 		p.releaseAll(entry.At)
 		return
-	}
-	switch entry.Kind {
 	case serverlog.Checkout, serverlog.SeatsAdded:
-		holder, seats := p.applySharing(entry)
+		holder, seats := p.sessions.Apply(entry, p.log.Holders[entry.HolderIndex], p.sharingRule)
 		p.checkOut(entry.At, holder, seats)
 	case serverlog.CheckIn:
-		holder, seats := p.applySharing(entry)
+		holder, seats := p.sessions.Apply(entry, p.log.Holders[entry.HolderIndex], p.sharingRule)
 		p.checkIn(entry.At, holder, seats)
 	default:
 		// The request got no seat: it was denied, or it joined or left the queue.
@@ -186,36 +167,36 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 	}
 	p.lastLeaseID++
 	p.seatsInUse += seats
-	holding := p.holdings[holder]
-	holding.checkouts = append(holding.checkouts, heldSeats{p.lastLeaseID, seats})
-	holding.since = append(holding.since, at)
-	p.holdings[holder] = holding
-	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: signedSeatCount(seats)})
-	const notQueued = false
+	p.holdings[holder] = append(p.holdings[holder], heldSeats{p.lastLeaseID, seats, at})
+	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: calc.SignedDiff(seats, 0)})
 	p.emit(at, events.Event{
 		Kind:        events.Granted,
 		LeaseID:     p.lastLeaseID,
-		Checkout:    p.checkoutFor(holder, seats, notQueued),
+		Checkout:    p.checkoutFor(holder, seats, false),
 		LeaseRecord: noLeaseDetails,
 	})
 }
 
-// checkIn frees at most as many seats as the holder has. It prefers a checkout of that size, and else the oldest.
+// checkIn frees at most as many seats as the holder has. The log doesn't say which checkout ends. checkIn prefers one
+// of that size: the oldest of the last 8 hours, or else the latest, so that a session left open stays one long session.
 func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
-	holding := p.holdings[holder]
-	moveSameSizeToFront(holding.checkouts, seats)
+	const searchLimit, workdaySeconds = 64, 8 * 3600
+	held := p.holdings[holder]
 	var released uint64
-	for released < seats && len(holding.checkouts) > 0 {
-		first := holding.checkouts[0]
-		holding.checkouts = holding.checkouts[1:]
-		p.release(at, first)
-		released += first.seats
+	for released < seats && len(held) > 0 {
+		chosen := len(held) - 1
+		for i := chosen; i >= max(0, len(held)-searchLimit); i-- {
+			if held[i].seats == seats && (at-held[i].since <= workdaySeconds || held[chosen].seats != seats) {
+				chosen = i
+			}
+		}
+		p.release(at, held[chosen])
+		released += held[chosen].seats
+		held = slices.Delete(held, chosen, chosen+1)
 	}
-	holding.since = holding.since[:len(holding.checkouts)]
-	if len(holding.checkouts) == 0 {
+	p.holdings[holder] = held
+	if len(held) == 0 {
 		delete(p.holdings, holder)
-	} else {
-		p.holdings[holder] = holding
 	}
 	switch {
 	case released < seats:
@@ -226,35 +207,20 @@ func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 	}
 }
 
-// moveSameSizeToFront moves the oldest checkout with exactly this many seats to the front, and keeps the order of the
-// others. It searches only the start of a long list.
-func moveSameSizeToFront(checkouts []heldSeats, seats uint64) {
-	const searchLimit = 64
-	sameSize := func(c heldSeats) bool { return c.seats == seats }
-	if i := slices.IndexFunc(checkouts[:min(len(checkouts), searchLimit)], sameSize); i > 0 {
-		found := checkouts[i]
-		copy(checkouts[1:], checkouts[:i])
-		checkouts[0] = found
-	}
-}
-
-// signedSeatCount converts a number of seats for an event. The mask rules out an overflow.
-func signedSeatCount(seats uint64) int64 { return int64(seats & math.MaxUint32) }
-
 func (p *logPlayer) release(at int64, checkout heldSeats) {
 	p.seatsInUse -= checkout.seats
-	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: -signedSeatCount(checkout.seats)})
+	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: calc.SignedDiff(0, checkout.seats)})
 	p.emit(at, events.Event{Kind: events.Released, LeaseID: checkout.lease})
 }
 
 func (p *logPlayer) releaseAll(at int64) {
 	for _, held := range p.holdings {
-		for _, checkout := range held.checkouts {
+		for _, checkout := range held {
 			p.release(at, checkout)
 		}
 	}
 	clear(p.holdings)
-	clear(p.sessionGroups)
+	clear(p.sessions)
 }
 
 // updateMaxStuck counts the checkouts that have lasted longer than stuckAfter, and keeps the highest count.
@@ -264,8 +230,8 @@ func (p *logPlayer) updateMaxStuck(at int64) {
 	}
 	var stuck uint64
 	for _, held := range p.holdings {
-		for _, since := range held.since {
-			stuck += calc.OneIf(at-since > int64(stuckAfter/time.Second))
+		for _, checkout := range held {
+			stuck += calc.OneIf(at-checkout.since > int64(stuckAfter/time.Second))
 		}
 	}
 	p.maxStuckCheckouts = max(p.maxStuckCheckouts, stuck)

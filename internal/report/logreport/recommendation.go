@@ -6,29 +6,24 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
-
-// This part recommends how many seats of a feature (a licensed product) to renew, from the log of another license
-// server such as FlexNet. A simulation gives the number. The explain functions then add reasons, which are sentences
-// that explain the number and can lower its certainty, and alternatives, which are the numbers that apply if an
-// assumption is wrong.
 
 // makeRecommendation replays the feature's demand to find how many seats it needs. If its current seats are unknown,
 // the search starts from the peak.
 func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Target, until time.Time) {
 	usage := f.usage
 	reservedInLog := f.assumeReservations(until)
+	namedSeats := f.assumeNamedSeatsIdle(until)
 	usage.Size = cmp.Or(f.Seats, usage.Peak+f.idleReservedSeats, 1)
 	usage.FromLogFile = true
 	usage.SizeUnknown = f.Seats == 0
@@ -38,11 +33,19 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Ta
 		usage.Simulate(demand, target, until)
 	}
 	f.explainMissingLines()
-	f.explainReservations(reservedInLog)
+	if namedSeats > 0 {
+		// The log doesn't say whether a checkout took a named seat.
+		seats := max(calc.SubOrZero(usage.SeatsNeeded(), f.idleReservedSeats), namedSeats)
+		usage.AddAlternative(fmt.Sprintf("If the named users work at the busiest times, you need only %d. "+
+			"The server's options file says who they are.", seats), "named users", seats)
+		usage.AddReasonf(recommend.MediumCertainty, "The number includes %s.",
+			humanize.Plural(namedSeats, "named seat"))
+	} else {
+		f.explainReservations(reservedInLog)
+	}
 	f.explainPrerequisite()
 	// Package recommend works on products, so present the feature as a product with one pool.
 	product := &recommend.ProductUsage{
-		ProductKey:            recommend.ProductKey{Name: f.Feature},
 		SeatOrUnit:            "seat",
 		PoolUsages:            []*recommend.PoolUsage{usage},
 		DailyUsage:            usage.DailyUsage,
@@ -65,12 +68,6 @@ func (f *loggedFeature) storeRecommendation(result recommend.Recommendation) {
 	f.Sentence = f.renewalSentence(result)
 	f.Certainty = result.Certainty
 	f.Why = strings.TrimSpace(f.Pool.Why + " " + result.Why)
-	if result.Range != nil {
-		// The result is a range of seats. Move the sentence that says why to the front, because the reader has to
-		// settle that question.
-		otherReasons := strings.Replace(f.Why, " "+result.Range.Why, "", 1)
-		f.Why = result.Range.Why + " " + otherReasons
-	}
 	if f.Seats == 0 {
 		// The current seats are unknown, so licet can't say whether to buy or drop any.
 		f.Advice = ""
@@ -80,22 +77,18 @@ func (f *loggedFeature) storeRecommendation(result recommend.Recommendation) {
 
 // renewalSentence gives the recommendation in the words of a renewal.
 func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string {
-	needed := phrase.CountOf(*f.SeatsNeeded, "seat")
-	peak := fmt.Sprintf("Usage peaked at %d.", result.Peak)
+	needed := humanize.Plural(*f.SeatsNeeded, "seat")
 	switch {
 	case result.Peak == 0:
-		return fmt.Sprintf("Nobody has used this feature in %d days, so you needn't renew it.", result.Days)
+		return result.Sentence
 	case result.Range != nil:
-		return fmt.Sprintf("You need %s seats, and the log alone can't tell how many. %s", result.Range, peak)
-	case f.Seats == 0:
-		return fmt.Sprintf("You need %s. %s", needed, peak)
-	case result.SeatsToBuy > 0:
+		return fmt.Sprintf("You need %s seats, and the log alone can't tell how many.", result.Range)
+	case f.Seats > 0 && result.SeatsToBuy > 0:
 		return fmt.Sprintf("You need %s, so buy %d more.", needed, result.SeatsToBuy)
-	case result.SeatsToDrop > 0:
-		return fmt.Sprintf("Renew %d of your %d seats, and drop %d. %s %s",
-			*f.SeatsNeeded, f.Seats, result.SeatsToDrop, recommend.TradeOff(result), peak)
+	case f.Seats > 0 && result.SeatsToDrop > 0:
+		return fmt.Sprintf("You need %d of your %d seats. %s", *f.SeatsNeeded, f.Seats, recommend.TradeOff(result))
 	}
-	return fmt.Sprintf("Renew your %s. %s", needed, peak)
+	return "You need " + needed + "."
 }
 
 // explainMissingLines lowers the certainty if check-ins may be missing, or if many denials were left out.
@@ -105,15 +98,14 @@ func (f *loggedFeature) explainMissingLines() {
 		peakWithoutStuck := calc.SubOrZero(f.usage.Peak, f.stuckCheckouts)
 		f.usage.AddReasonf(recommend.CertaintyBetween(f.usage.Peak, peakWithoutStuck),
 			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
-			phrase.CountOf(f.stuckCheckouts, "checkout"))
+			humanize.Plural(f.stuckCheckouts, "checkout"))
 	}
 	// Substituted counts the denials after which the program used another feature or server instead.
-	overOnePercent := 100*f.Substituted > f.Checkouts
-	if overOnePercent {
+	if 100*f.Substituted > f.Checkouts {
 		f.usage.AddReasonf(recommend.MediumCertainty,
 			"licet has left out %s after which the program went on to another feature or server. "+
 				"If users couldn't do their work that way, you need more seats.",
-			phrase.CountOf(f.Substituted, "denial"))
+			humanize.Plural(f.Substituted, "denial"))
 	}
 }
 
@@ -145,14 +137,21 @@ func (f *loggedFeature) reconcileLicenseFiles(until time.Time) {
 	}
 }
 
-// A license server's log understates the demand for a feature (a licensed product) if users first need another feature
-// that is scarce. This file detects such a prerequisite, and adds a warning to the recommendation.
+// outgrowsLicenseFiles reports whether the server has lately granted more seats than the license files have, although
+// no license has changed since. The server must then have other files.
+func (f *loggedFeature) outgrowsLicenseFiles(until time.Time) bool {
+	if f.seatsOverridden || len(f.license.SeatsByFile) == 0 || f.usage.Peak <= f.Seats {
+		return false
+	}
+	since := calc.Later(until.Add(-core.RecentWeeks*calc.Week), f.license.ChangedOn.Add(calc.Day))
+	return f.Seats > 0 && f.gatherEvidence(f.sharingRule, until).exceedsSeatsSince(since)
+}
 
 // findPrerequisites sets the prerequisite of each feature that has one. For example, if users mostly check out a
 // toolbox while they hold the main program, and that program is often denied, it is the toolbox's prerequisite: its
 // shortage holds down the use of the toolbox. Only the recent weeks count.
 func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time.Time) {
-	recent := entriesOfRecentWeeks(log, until)
+	recent := log.Between(until.Add(-core.RecentWeeks*calc.Week), until)
 	checkouts := make([]uint64, len(features))
 	denials := make([]uint64, len(features))
 	for _, entry := range recent {
@@ -185,15 +184,6 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 	}
 }
 
-// entriesOfRecentWeeks returns the entries of the core.RecentWeeks weeks that end at until.
-func entriesOfRecentWeeks(log *serverlog.Log, until time.Time) []serverlog.Entry {
-	indexAfter := func(at time.Time) int {
-		return sort.Search(len(log.Entries), func(i int) bool { return log.Entries[i].At > at.Unix() })
-	}
-	from := until.Add(-core.RecentWeeks * calc.Week)
-	return log.Entries[indexAfter(from):indexAfter(until)]
-}
-
 // explainPrerequisite warns that buying more of a feature's prerequisite may raise the demand for the feature itself.
 func (f *loggedFeature) explainPrerequisite() {
 	prerequisite := f.prerequisite
@@ -203,8 +193,8 @@ func (f *loggedFeature) explainPrerequisite() {
 	}
 	why := "This feature is mostly used together with " + prerequisite.Feature + ", which users were denied. " +
 		"If you buy more of that, you may need "
-	prerequisiteNeeds, known := prerequisite.analyseAsPrerequisite()
-	if !known {
+	// Don't follow a chain of prerequisites. In a cycle, the analyses would wait for each other forever.
+	if prerequisite.prerequisite != nil || prerequisite.analyseOnce() != nil || prerequisite.SeatsNeeded == nil {
 		usage.AddReasonf(recommend.MediumCertainty, "%smore of this feature too.", why)
 		return
 	}
@@ -212,29 +202,14 @@ func (f *loggedFeature) explainPrerequisite() {
 	// 10 seats and needs 15, a toolbox that peaked at 4 may need 6. The factor applies to observed use, so start from
 	// at most the peak, even if more seats are recommended. If only 2 are recommended, the peak needn't be covered, and
 	// 2 become 3.
-	seats := min(usage.SeatsNeeded(), usage.Peak) * prerequisiteNeeds / max(prerequisite.usage.Peak, 1)
+	seats := min(usage.SeatsNeeded(), usage.Peak) * *prerequisite.SeatsNeeded / max(prerequisite.usage.Peak, 1)
 	if seats > usage.SeatsNeeded() {
-		usage.AddAlternative(seats, fmt.Sprint(why, seats, " of this one."), prerequisite.Feature)
+		usage.AddAlternative(fmt.Sprint(why, seats, " of this one."), prerequisite.Feature, seats)
 	}
 }
 
-// analyseAsPrerequisite analyses the feature, if that has yet to be done, and returns the seats that it needs.
-func (f *loggedFeature) analyseAsPrerequisite() (needed uint64, known bool) {
-	if f.prerequisite != nil {
-		// Don't follow a chain of prerequisites. In a cycle, the analyses would wait for each other forever.
-		return 0, false
-	}
-	if err := f.analyseOnce(); err != nil || f.SeatsNeeded == nil {
-		return 0, false
-	}
-	return *f.SeatsNeeded, true
-}
-
-// A license server such as FlexNet can reserve seats of a feature for certain users. Nobody else can use a reserved
-// seat while it is idle, so such seats are needed on top of the logged usage. The log lists the reservations, but only
-// the server's status, an optional input, says how many of them are idle.
-//
-// Say a feature has 20 seats, of which 5 are reserved, and the peak use was 17:
+// Idle reserved seats are needed on top of the logged usage. The log lists the reservations, but only the server's
+// status says how many of them are idle. Say a feature has 20 seats, of which 5 are reserved, and the peak was 17:
 //
 //	                  reservedInLog   f.idleReservedSeats
 //	with a status     0 (not read)    what the status says
@@ -246,39 +221,12 @@ func (f *loggedFeature) assumeReservations(until time.Time) (reservedInLog uint6
 	if f.hasServerStatus || len(f.reservationIndexes) == 0 {
 		return 0
 	}
-	reservedInLog = f.lastListedReservations(until)
+	reservedInLog = f.log.ReservedSeats(slices.Concat(f.reservationIndexes, f.daemon.startIndexes), until)
 	f.idleReservedSeats = reservedInLog
-	// f.Seats is 0 if the number of seats is unknown.
 	if f.Seats != 0 {
-		unusedAtPeak := calc.SubOrZero(f.Seats, f.usage.Peak)
-		f.idleReservedSeats = min(reservedInLog, unusedAtPeak)
+		f.idleReservedSeats = min(reservedInLog, calc.SubOrZero(f.Seats, f.usage.Peak))
 	}
 	return reservedInLog
-}
-
-// lastListedReservations adds up the seats in the last list of reservations that the vendor daemon logged before
-// until. A start of the daemon counts as an empty list, so a restart cancels the earlier reservations.
-func (f *loggedFeature) lastListedReservations(until time.Time) (seats uint64) {
-	const listSeconds = 60 // the lines of one list of reservations are at most this far apart
-	var listEnd int64
-	seenHolders := map[uint32]bool{}
-	indexes := slices.Concat(f.reservationIndexes, f.daemon.startIndexes)
-	slices.Sort(indexes)
-	for _, i := range slices.Backward(indexes) {
-		entry := f.log.Entries[i]
-		if entry.At >= until.Unix() {
-			continue
-		}
-		listEnd = max(listEnd, entry.At) // the loop runs backwards, so the first entry to get here sets it
-		inLastList := entry.Kind == serverlog.Reserved && listEnd-entry.At <= listSeconds
-		// The holder is whom a reservation is for. The daemon repeats the list whenever it reads its options, so count
-		// only each holder's latest line.
-		if inLastList && !seenHolders[entry.HolderIndex] {
-			seats += uint64(entry.Seats)
-			seenHolders[entry.HolderIndex] = true
-		}
-	}
-	return seats
 }
 
 // explainReservations says how reserved seats affect the recommended number.
@@ -291,14 +239,14 @@ func (f *loggedFeature) explainReservations(reservedInLog uint64) {
 	case reservedInLog > 0 || f.idleReservedSeats > 0:
 		// Name all 5 reserved seats if they were read from the log, and otherwise the idle ones from the status.
 		usage.AddReasonf(recommend.HighCertainty, "The number includes %s.",
-			phrase.CountOf(max(reservedInLog, f.idleReservedSeats), "reserved seat"))
+			humanize.Plural(max(reservedInLog, f.idleReservedSeats), "reserved seat"))
 		if reservedInLog > 0 {
 			// licet has only assumed that 3 seats were idle. If all reserved seats were in use, the logged usage
 			// includes them, and 3 fewer are needed. But the 5 reservations always need 5 seats.
 			seats := max(calc.SubOrZero(usage.SeatsNeeded(), f.idleReservedSeats), reservedInLog)
 			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
 				"To settle that, add --status with the server's status at such a time.", seats)
-			usage.AddAlternative(seats, why, "reservations")
+			usage.AddAlternative(why, "reservations", seats)
 		}
 	case usage.SpareSeats > 0 && !f.hasServerStatus && !f.log.HasReportLog(f.daemon.name):
 		// licet knows of no reservations, but may have missed some, so warn before seats are given up. A status would

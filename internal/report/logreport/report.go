@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
@@ -25,9 +26,6 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
-
-// This part builds a usage report from the log of another license server, such as FlexNet. Such a server runs a daemon
-// for each vendor, and calls a licensed product a feature. A package is a license for several features, its components.
 
 // Options selects what a report on a log is about.
 type Options struct {
@@ -92,6 +90,8 @@ type FeatureUsage struct {
 	// Seats is how many the server has, or 0 if that is unknown. SeatsNeeded is nil without a recommendation.
 	Seats       uint64  `json:"seats,omitempty"`
 	SeatsNeeded *uint64 `json:"needed,omitempty"`
+	// Permanent is how many of Seats need no renewal.
+	Permanent uint64 `json:"permanent,omitempty"`
 	// Advice is empty if the log calls for no decision that licet can name, as when Seats is unknown.
 	Advice    recommend.Advice `json:"advice,omitempty"`
 	Sentence  string           `json:"sentence"`
@@ -99,10 +99,10 @@ type FeatureUsage struct {
 	Why       string           `json:"why,omitempty"`
 	recommend.Caveats
 
-	// Points, Week and Pool are for charts. Pool has no Simulation without a recommendation.
-	Points []stats.Point        `json:"-"`
-	Week   []stats.WeekHour     `json:"-"`
-	Pool   recommend.PoolResult `json:"-"`
+	// History and Pool are for charts. History plays the log again, because keeping a year for each of 20,000 features
+	// would take gigabytes. Pool has no Simulation without a recommendation.
+	History func() ([]stats.Point, []stats.WeekHour, error) `json:"-"`
+	Pool    recommend.PoolResult                            `json:"-"`
 }
 
 // Analyse makes a report on a log. It returns a *core.Fault, or the error of ctx.
@@ -171,6 +171,7 @@ func (r *Report) addAnalysedFeatures(features []*loggedFeature) {
 		feature.recommendFromBusiestComponent()
 	}
 	for _, feature := range features {
+		feature.Reason = cmp.Or(feature.Reason, phrase.FirstSentence(feature.Sentence))
 		feature.addLicenseDetails()
 		if !feature.FirstLineAt.IsZero() || feature.Seats > 0 {
 			r.Features = append(r.Features, &feature.FeatureUsage)
@@ -191,23 +192,11 @@ func selectFeatures(features []*loggedFeature, wanted func(name string) bool) []
 	})
 }
 
-// NeedsDecision reports whether the administrator should look at the feature before the others.
-func (f *FeatureUsage) NeedsDecision() bool {
-	lacksSeats := f.ShortageDenials > 0 && f.Package == ""
-	numberIsUncertain := f.Range != nil // licet can only give a range of seats
-	if lacksSeats || numberIsUncertain {
-		return true
-	}
-	return f.Advice != "" && (&recommend.Recommendation{Advice: f.Advice}).NeedsDecision()
-}
-
 // compareFeatures orders features as recommend.ByUrgency orders products. The components of packages come last.
 func compareFeatures(a, b *FeatureUsage) int {
-	forA := a.recommendationForSorting()
-	forB := b.recommendationForSorting()
 	return cmp.Or(
 		cmp.Compare(a.Package, b.Package), // only components have a Package, and "" sorts first
-		recommend.ByUrgency(&forA, &forB),
+		recommend.ByUrgency(a.recommendationForSorting(), b.recommendationForSorting()),
 		cmp.Compare(b.ShortageDenials, a.ShortageDenials),
 		cmp.Compare(b.Peak, a.Peak),
 		cmp.Compare(a.Feature, b.Feature),
@@ -216,11 +205,10 @@ func compareFeatures(a, b *FeatureUsage) int {
 
 // recommendationForSorting returns what recommend.ByUrgency compares: the kind of recommendation, and the number of
 // seats to buy or drop.
-func (f *FeatureUsage) recommendationForSorting() recommend.Recommendation {
-	result := recommend.Recommendation{Advice: cmp.Or(f.Advice, recommend.Keep)}
+func (f *FeatureUsage) recommendationForSorting() *recommend.Recommendation {
+	result := &recommend.Recommendation{Advice: cmp.Or(f.Advice, recommend.Keep)}
 	switch {
-	case !result.NeedsDecision() && f.ShortageDenials > 0 && f.Seats == 0:
-		// Seats were lacking, but licet doesn't know how many the server has.
+	case !result.NeedsDecision() && (f.Range != nil || f.ShortageDenials > 0 && f.Seats == 0):
 		result.Advice = recommend.Check
 	case result.NeedsDecision() && f.SeatsNeeded != nil:
 		result.SeatsToBuy = calc.SubOrZero(*f.SeatsNeeded, f.Seats)
@@ -235,21 +223,12 @@ func (f *FeatureUsage) recommendationForSorting() recommend.Recommendation {
 // logNotes says what the report had to leave out, and what it can't know. absent lists the features that the company
 // owns, but that the log never names.
 func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (notes []string) {
-	noteIf := func(when bool, format string, args ...any) {
-		if when {
-			notes = append(notes, fmt.Sprintf(format, args...))
+	noteAbout := func(names []string, format string) {
+		if len(names) > 0 {
+			notes = append(notes, fmt.Sprintf(format, humanize.AbbreviateList(names)))
 		}
 	}
-	noteIf(log.Unreadable.Lines > 0, "%d of %s could not be read, and were left out",
-		log.Unreadable.Lines, phrase.CountOf(log.Lines, "line"))
-	noteIf(log.SupersededDebugEntries > 0, "licet left out the debug log of each ISV server that also has a report log")
-	noteIf(len(log.TruncatedFiles) > 0, "compressed data ends early, and the rest is missing: %s",
-		abbreviateList(log.TruncatedFiles))
-	noteIf(log.DuplicateEntries > 0, "the files overlap; licet counted %s only once",
-		phrase.CountOf(log.DuplicateEntries, "repeated line"))
-	noteIf(len(log.FilesWithGuessedDates) > 0,
-		"the dates in %s are incomplete, so licet took the rest from the time at which the file "+
-			"was last written", abbreviateList(log.FilesWithGuessedDates))
+	notes = log.Flaws()
 	var unmatched, unlicensed []string
 	seen := map[*loggedDaemon]bool{}
 	for _, feature := range features {
@@ -265,13 +244,13 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 			notes = appendDaemonNotes(notes, log, daemon)
 		}
 	}
-	noteIf(len(unmatched) > 0,
+	noteAbout(unmatched,
 		"the log has check-ins without a checkout, as a rotated log does at its beginning, so the "+
-			"real peaks of %s may be higher", abbreviateList(unmatched))
-	noteIf(len(unlicensed) > 0, "licet found no valid, counted license for %s; check that you have included "+
-		"all of this server's license files, and that they are current", abbreviateList(unlicensed))
-	noteIf(len(absent) > 0, "the log has no lines about %s; check that they are this server's features, and whether "+
-		"their vendor daemon writes its own log", abbreviateList(absent))
+			"real peaks of %s may be higher")
+	noteAbout(unlicensed, "licet found no valid, counted license for %s; check that you have included "+
+		"all of this server's license files, and that they are current")
+	noteAbout(absent, "the log has no lines about %s; check that they are this server's features, and whether "+
+		"their vendor daemon writes its own log")
 	return notes
 }
 
@@ -289,13 +268,6 @@ func appendDaemonNotes(notes []string, log *serverlog.Log, daemon *loggedDaemon)
 }
 
 func dateOf(seconds int64) string { return time.Unix(seconds, 0).UTC().Format(time.DateOnly) }
-
-func abbreviateList(names []string) string {
-	if len(names) > core.MaxNotes {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:core.MaxNotes], ", "), len(names)-core.MaxNotes)
-	}
-	return phrase.JoinAnd(names)
-}
 
 // loggedDaemon summarises the lines of one vendor daemon, the process that serves a vendor's features.
 type loggedDaemon struct {

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 )
@@ -25,8 +25,6 @@ import (
 //
 // So these sessions share. If both rules fit, licet uses the likelier one, and widens its recommendation to a range
 // that covers the other, the alternative.
-//
-// A holder is a user on a host. A daemon is the part of the server that serves one vendor's features.
 
 // sharingByUserAndHost is the rule that licet tries if it knows of none.
 var sharingByUserAndHost = serverlog.Sharing{Shared: true, SameUser: true, SameHost: true}
@@ -56,7 +54,7 @@ func (f *loggedFeature) chooseSharing(until time.Time) (alternative *serverlog.S
 func (f *loggedFeature) inferSharingFromLog(until time.Time) (alternative *serverlog.Sharing) {
 	var noSharing serverlog.Sharing
 	unshared := f.gatherEvidence(noSharing, until)
-	f.exceedsSeats = unshared.exceedsServerSeats(until)
+	f.exceedsSeats = unshared.exceedsSeatsSince(until.Add(-recentExcess))
 	if !unshared.hasParallelCheckouts {
 		return nil // nobody had two sessions at once, so there was nothing to share
 	}
@@ -65,12 +63,12 @@ func (f *loggedFeature) inferSharingFromLog(until time.Time) (alternative *serve
 		return nil
 	}
 	shared := f.gatherEvidence(sharingByUserAndHost, until)
-	likely, certain := f.compareSharing(unshared, shared, until)
+	likely, certain := f.compareSharing(unshared, shared)
 	alternative = &sharingByUserAndHost
 	if likely {
 		f.sharingRule = sharingByUserAndHost
 		alternative = &noSharing
-		f.exceedsSeats = shared.exceedsServerSeats(until)
+		f.exceedsSeats = shared.exceedsSeatsSince(until.Add(-recentExcess))
 	}
 	if certain {
 		return nil
@@ -79,9 +77,9 @@ func (f *loggedFeature) inferSharingFromLog(until time.Time) (alternative *serve
 }
 
 // compareSharing says whether sharingByUserAndHost is likelier than no sharing, and whether that answer is certain.
-func (f *loggedFeature) compareSharing(unshared, shared sharingEvidence, until time.Time) (likely, certain bool) {
+func (f *loggedFeature) compareSharing(unshared, shared sharingEvidence) (likely, certain bool) {
 	switch {
-	case unshared.exceedsServerSeats(until), shared.explainsDenials(unshared):
+	case f.exceedsSeats, shared.explainsDenials(unshared):
 		// Without sharing, usage has recently exceeded the server's seats, or fits the denials much worse.
 		return true, true
 	case unshared.denialsWhileHolding >= minEvidence && !unshared.hasMultiSeatCheckout:
@@ -135,7 +133,7 @@ func (f *loggedFeature) addSharingAlternative(
 	variant := *f
 	variant.sharingRule = rule
 	variant.usage = recommend.NewPoolUsage(f.Feature)
-	if err := variant.computeStatistics(f.lastYear.From, until, time.UTC); err != nil {
+	if err := variant.computeStatistics(f.lastYear.From, until); err != nil {
 		return err
 	}
 	variant.makeRecommendation(ctx, target, until)
@@ -147,11 +145,11 @@ func (f *loggedFeature) addSharingAlternative(
 		condition = "a user's sessions on one host share a seat"
 	}
 	nextStep := "The vendor's license file would settle that, so add it to the logs."
-	if hasLicenseFile := f.license.Seats > 0; hasLicenseFile {
+	if f.license.Seats > 0 {
 		nextStep = "The license file doesn't settle that, so check whether the server's status counts each session."
 	}
-	why := fmt.Sprintf("If %s, you need %s. %s", condition, phrase.CountOf(*variant.SeatsNeeded, "seat"), nextStep)
-	f.usage.AddAlternative(*variant.SeatsNeeded, why, "sharing")
+	why := fmt.Sprintf("If %s, you need %s. %s", condition, humanize.Plural(*variant.SeatsNeeded, "seat"), nextStep)
+	f.usage.AddAlternative(why, "sharing", *variant.SeatsNeeded)
 	return nil
 }
 
@@ -174,10 +172,6 @@ func (f *loggedFeature) sharingSentence() string {
 	}
 	return "licet has counted " + whose + " as one seat."
 }
-
-// The debug log of a FlexNet or RLM server doesn't say which sessions share a seat (the sharing rule). This file tests
-// a possible rule against the log of one feature, or product. Under the right rule, usage never exceeds the server's
-// seats, and denials happen at the peak. A holder is a user on a host.
 
 // sharingEvidence is what the last 12 months of a log look like under one rule.
 type sharingEvidence struct {
@@ -206,31 +200,32 @@ func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing, until time.Time) 
 		case entry.Kind == serverlog.DeniedNoSeat:
 			evidence.lastDenialAt = entry.At
 			evidence.denialsByUsage[used]++
-			if len(player.holdings[entry.HolderIndex].checkouts) > 0 {
+			if len(player.holdings[entry.HolderIndex]) > 0 {
 				evidence.denialsWhileHolding++
 			}
 		case entry.Kind == serverlog.Checkout:
 			evidence.peak = max(evidence.peak, used)
 			evidence.hasMultiSeatCheckout = evidence.hasMultiSeatCheckout || entry.Seats > 1
-			if f.Seats > 0 && used > f.Seats {
+			if f.Seats > 0 && used > f.Seats+f.license.Overdraft {
 				evidence.lastExcessAt = entry.At
 			}
-			isParallel := len(player.holdings[entry.HolderIndex].checkouts) > 1
+			isParallel := len(player.holdings[entry.HolderIndex]) > 1
 			evidence.hasParallelCheckouts = evidence.hasParallelCheckouts || isParallel
 		}
 	}
-	player.play(until.Add(-time.Second))
+	player.play(until)
 	return evidence
 }
 
-// exceedsServerSeats reports whether the rule would mean more seats in use than the server has. Only a recent excess
-// counts, because the server may have had more seats in the past.
-func (e sharingEvidence) exceedsServerSeats(until time.Time) bool {
+// recentExcess is how long an excess disproves a sharing rule. Before that, the server may have had more seats.
+const recentExcess = 2 * calc.Week
+
+// exceedsSeatsSince reports whether the rule would mean more seats in use than the server has.
+func (e sharingEvidence) exceedsSeatsSince(since time.Time) bool {
 	excess := time.Unix(e.lastExcessAt, 0)
-	isRecent := until.Sub(excess) < 2*calc.Week
 	// If denials went on after the last excess, the server may have lost seats in between.
 	deniedLater := time.Unix(e.lastDenialAt, 0).Sub(excess) >= calc.Day
-	return isRecent && !deniedLater
+	return excess.After(since) && !deniedLater
 }
 
 // explainsDenials reports whether the denials happened at the peak far more often than under the other rule.
@@ -238,95 +233,4 @@ func (e sharingEvidence) exceedsServerSeats(until time.Time) bool {
 func (e sharingEvidence) explainsDenials(other sharingEvidence) bool {
 	const factor, margin = 3, 10
 	return e.denialsByUsage[e.peak] >= factor*other.denialsByUsage[other.peak]+margin
-}
-
-// A FlexNet or RLM debug log has a line for each session's checkout and check-in, even if several sessions share a
-// seat. This file converts sessions to seats under a given sharing rule, such as "a user's sessions on one host share a
-// seat". A holder is a user on a host, given as an index into the log's Holders.
-
-// applySharing records a session's checkout or check-in in its group. It returns the group's holder, and by how many
-// seats the group has grown or shrunk.
-func (p *logPlayer) applySharing(entry serverlog.Entry) (holder uint32, seats uint64) {
-	if !p.sharingRule.Shared {
-		return entry.HolderIndex, uint64(entry.Seats)
-	}
-	// Sessions are in the same group if they agree in the fields that the rule names.
-	var key serverlog.Holder
-	if p.sharingRule.SameUser {
-		key.User = p.log.Holders[entry.HolderIndex].User
-	}
-	if p.sharingRule.SameHost {
-		key.Host = p.log.Holders[entry.HolderIndex].Host
-	}
-	group := p.sessionGroups[key]
-	if len(group.sessionSizes) == 0 {
-		if entry.Kind == serverlog.CheckIn {
-			return entry.HolderIndex, uint64(entry.Seats) // the log lacks the checkout, so there is no group to change
-		}
-		group.holder = entry.HolderIndex
-	}
-	before := group.seats(p.sharingRule)
-	group.apply(entry)
-	p.sessionGroups[key] = group
-	after := group.seats(p.sharingRule)
-	return group.holder, max(before, after) - min(before, after)
-}
-
-// sessionGroup is a set of sessions that share their seats. The seats count for the holder of the first session.
-type sessionGroup struct {
-	holder uint32
-	// sessionSizes has the seats that each session asked for, in ascending order.
-	sessionSizes []uint64
-}
-
-// seats returns the seats that the group takes: those of its largest session, once for every rule.MaxSessionsPerSeat
-// sessions. For example, with a limit of 4, five sessions of one seat each take two seats.
-func (g *sessionGroup) seats(rule serverlog.Sharing) uint64 {
-	sessions := uint64(len(g.sessionSizes))
-	if sessions == 0 {
-		return 0
-	}
-	largest := g.sessionSizes[sessions-1]
-	if rule.MaxSessionsPerSeat == 0 {
-		return largest
-	}
-	copies := (sessions-1)/rule.MaxSessionsPerSeat + 1 // sessions / rule.MaxSessionsPerSeat, rounded up
-	return largest * copies
-}
-
-// apply records a log entry in the group. A checkout adds a session. Other entries shrink or enlarge a session, and
-// since they don't say which, apply picks one by its size.
-func (g *sessionGroup) apply(entry serverlog.Entry) {
-	seats := uint64(entry.Seats)
-	switch {
-	case entry.Kind == serverlog.Checkout || len(g.sessionSizes) == 0:
-		g.addSession(seats)
-	case entry.Kind == serverlog.CheckIn:
-		oldSize := g.removeClosestSession(seats)
-		g.addSession(calc.SubOrZero(oldSize, seats))
-	default: // a session has taken more seats
-		oldSize := g.removeClosestSession(seats)
-		g.addSession(oldSize + seats)
-	}
-}
-
-// addSession adds a session, unless it has no seats.
-func (g *sessionGroup) addSession(size uint64) {
-	if size > 0 {
-		g.sessionSizes = slices.Insert(g.sessionSizes, g.firstLargerThan(size), size)
-	}
-}
-
-// removeClosestSession removes the largest session of at most the given size, or else the smallest session.
-func (g *sessionGroup) removeClosestSession(size uint64) (removedSize uint64) {
-	i := max(g.firstLargerThan(size)-1, 0)
-	removedSize = g.sessionSizes[i]
-	g.sessionSizes = slices.Delete(g.sessionSizes, i, i+1)
-	return removedSize
-}
-
-// firstLargerThan returns the index of the first session above a size, or len(g.sessionSizes).
-func (g *sessionGroup) firstLargerThan(size uint64) int {
-	i, _ := slices.BinarySearch(g.sessionSizes, size+1)
-	return i
 }

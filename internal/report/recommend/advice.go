@@ -7,25 +7,19 @@ import (
 	"strings"
 	"time"
 
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This part turns the results for a product's pools into one recommendation: buy, move, drop or keep seats.
-//
-// Most pools have been simulated: licet has replayed their requests with other numbers of seats, to find how many meet
-// the target, which limits how many requests may go unserved. The result is the pool's Shortfall or its SpareSeats.
-//
-// A pool can also monitor another license server. If licet has too little of that server's log, it knows the usage only
-// from polling the server's status. Such a pool is called polled.
-
 const (
 	// highCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy
 	// season.
 	highCertaintyDays = 48 * calc.DaysPerWeek
+	halfYearWeeks     = 26
 	// minIdleDaysToDrop is for how long nobody must have used a product before licet recommends dropping it.
-	minIdleDaysToDrop = 26 * calc.DaysPerWeek
+	minIdleDaysToDrop = halfYearWeeks * calc.DaysPerWeek
 	// A product is hardly used if its peak is at most a fifth of its seats, or if it was used on at most a tenth of
 	// the days.
 	hardlyUsedSeatRatio, hardlyUsedDayRatio = 5, 10
@@ -50,6 +44,7 @@ type builder struct {
 	seatsMoved, ownedElsewhere uint64
 	certainty                  int
 	reasons                    []string
+	mainCaveat                 string
 }
 
 // Recommend returns the recommendation for a product whose pools have been simulated. initial has the target and the
@@ -59,11 +54,8 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	b.Product = p.Name
 	b.Days = int(p.CoveredTime / calc.Day)
 	b.Moves = []Transfer{}
-	const centsPerCurrencyUnit = 100
-	b.Price = p.PriceCents / centsPerCurrencyUnit
-	for _, point := range p.days {
-		b.Peak = max(b.Peak, point.Peak)
-	}
+	b.Price = p.PriceCents / 100
+	b.Peak = p.HighestPeak()
 	b.addPoolResults()
 	b.explainHistory()
 	if b.Days < stats.MinTrendDays {
@@ -79,6 +71,7 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	b.explainMonitored()
 	b.Certainty = certaintyLevelNames[b.certainty]
 	b.Why = strings.Join(b.reasons, " ")
+	b.Reason = b.mainReason()
 	return b.Recommendation
 }
 
@@ -109,6 +102,14 @@ func (b *builder) addPoolResults() {
 func (b *builder) addReasonf(atBest int, format string, args ...any) {
 	b.certainty = max(b.certainty, atBest) // the greater number is the lower certainty
 	b.reasons = append(b.reasons, fmt.Sprintf(format, args...))
+	if atBest == LowCertainty {
+		b.stressLastReason()
+	}
+}
+
+// stressLastReason makes the reason that was just added the main one, unless there is one already.
+func (b *builder) stressLastReason() {
+	b.mainCaveat = cmp.Or(b.mainCaveat, b.reasons[len(b.reasons)-1])
 }
 
 func (b *builder) poolsWhere(matches func(*PoolUsage) bool) []*PoolUsage {
@@ -143,36 +144,23 @@ func (p *PoolUsage) seatsAbovePeak() uint64 {
 
 func (b *builder) isIdleTooBrieflyToDrop() bool { return b.Peak == 0 && b.Days < minIdleDaysToDrop }
 
-// This part words a product's recommendation, once planOrder has decided how many seats to move, buy and drop. It sets
-// Advice, which is the kind of recommendation, and Sentence.
-//
-// The target limits how many requests may go unserved. A polled pool mirrors another license server whose usage licet
-// knows only from polling its status.
-
 // chooseAdvice picks the most urgent advice that applies.
 func (b *builder) chooseAdvice() {
 	shortPools := b.poolsWhere(func(p *PoolUsage) bool { return p.Shortfall > 0 })
 	blockedPools := b.poolsWhere(func(p *PoolUsage) bool { return p.blockedByRules })
 	fullPools := b.poolsWhere(func(p *PoolUsage) bool { return p.isPolledAndOftenFull(b.until) })
 	unexplained := b.poolsWhere((*PoolUsage).hasUnexplainedDenials)
+	tooFew := poolsWithVerb(shortPools, "has", "have") + " too few " + b.SeatOrUnit + "s"
 	switch {
 	case b.SeatsToBuy > 0 && len(shortPools) == 0:
 		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s",
-			phrase.CountOf(b.OwnedSeats, b.SeatOrUnit), b.describeActions())
+			humanize.Plural(b.OwnedSeats, b.SeatOrUnit), b.describeActions())
 	case b.SeatsToBuy > 0:
-		b.setAdvicef(
-			Buy,
-			"%s too few %ss. %s",
-			poolsWithVerb(shortPools, "has", "have"),
-			b.SeatOrUnit,
-			b.describeActions(),
-		)
+		b.setAdvicef(Buy, "%s. %s", tooFew, b.describeActions())
 	case b.ownedElsewhere > 0 && b.seatsMoved == 0:
-		b.setAdvicef(Check, "%s too few %ss, but you own enough. %s",
-			poolsWithVerb(shortPools, "has", "have"), b.SeatOrUnit, b.describeActions())
+		b.setAdvicef(Check, "%s, but you own enough. %s", tooFew, b.describeActions())
 	case len(shortPools) > 0:
-		b.setAdvicef(Move, "%s too few %ss, but there are enough elsewhere. %s",
-			poolsWithVerb(shortPools, "has", "have"), b.SeatOrUnit, b.describeActions())
+		b.setAdvicef(Move, "%s, but there are enough elsewhere. %s", tooFew, b.describeActions())
 	case len(blockedPools) > 0:
 		b.setAdvicef(Check, "%s settings that make users wait. Change the settings before you buy or drop any %ss.",
 			poolsWithVerb(blockedPools, "has", "have"), b.SeatOrUnit)
@@ -189,10 +177,8 @@ func (b *builder) chooseAdvice() {
 // adviseSufficient chooses the advice for a product that needs no more seats.
 func (b *builder) adviseSufficient() {
 	daysUsed := b.daysInUse()
-	peakPhrase := fmt.Sprintf("usage peaked at %d of %s", b.Peak, phrase.CountOf(b.OwnedSeats, b.SeatOrUnit))
-	fewSeatsUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats
-	fewDaysUsed := hardlyUsedDayRatio*daysUsed <= b.Days
-	hardlyUsed := fewSeatsUsed || fewDaysUsed
+	peakPhrase := fmt.Sprintf("usage peaked at %d of %s", b.Peak, humanize.Plural(b.OwnedSeats, b.SeatOrUnit))
+	hardlyUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats || hardlyUsedDayRatio*daysUsed <= b.Days
 	polled := b.poolsWhere((*PoolUsage).IsOnlyPolled)
 	switch {
 	case len(polled) > 0 && b.SeatsToDrop == 0:
@@ -200,11 +186,10 @@ func (b *builder) adviseSufficient() {
 	case daysUsed == 0 && len(polled) == 0 && !b.hasProtectedSeats():
 		b.adviseUnused()
 	case b.SeatsToDrop > 0 && hardlyUsed:
-		b.setAdvicef(HardlyUsed, "This product is hardly used: it was in use on %s, and %s. %s",
-			phrase.CountOf(daysUsed, "day"), peakPhrase, b.describeActions())
+		b.setAdvicef(HardlyUsed, "It is hardly used: it was in use on %s, and %s. %s",
+			humanize.Plural(daysUsed, "day"), peakPhrase, b.describeActions())
 	case b.SeatsToDrop > 0:
-		b.setAdvicef(Drop, "This product's %s, and fewer %ss would still meet the target. %s",
-			peakPhrase, b.SeatOrUnit, b.describeActions())
+		b.setAdvicef(Drop, "Its %s, and fewer would still meet the target. %s", peakPhrase, b.describeActions())
 	default:
 		b.adviseKeep(peakPhrase)
 	}
@@ -212,15 +197,15 @@ func (b *builder) adviseSufficient() {
 
 // adviseKeep recommends keeping the current seats. peak is a phrase such as "usage peaked at 3 of 5 seats".
 func (b *builder) adviseKeep(peak string) {
-	missedTarget := func(p *PoolUsage) bool { return p.changeToMeetTarget > 0 }
-	short := b.poolsWhere(func(p *PoolUsage) bool { return p.ShortageDenials > 0 || missedTarget(p) })
-	mayMissTarget := func(p *PoolUsage) bool { return missedTarget(p) || !p.wasSimulated() }
-	hadDenials := func(p *PoolUsage) bool { return p.Denials > 0 }
+	// licet can't claim that the target is met if the replay misses it, or if there were denials and no replay.
+	short := b.poolsWhere(func(p *PoolUsage) bool {
+		return p.changeToMeetTarget > 0 || p.ShortageDenials > 0 && !p.wasSimulated()
+	})
 	switch {
-	case slices.ContainsFunc(short, mayMissTarget):
-		// The shortage was too rare to justify more seats, but licet can't claim that the target is met.
-		b.setAdvicef(Keep, "%s short of seats on only a few days. %s", poolsWithVerb(short, "was", "were"), noNeedToBuy)
-	case len(short) > 0 || slices.ContainsFunc(b.PoolUsages, hadDenials):
+	case len(short) > 0:
+		b.setAdvicef(Keep, "%s short of seats only on a few days, or long ago. %s",
+			poolsWithVerb(short, "was", "were"), noNeedToBuy)
+	case slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.Denials+p.ShortageDenials > 0 }):
 		b.setAdvicef(Keep, "Your current %ss meet the target. %s", b.SeatOrUnit, noNeedToBuy)
 	default:
 		b.setAdvicef(Keep, "Nobody had to wait for a seat, and %s. %s", peak, noNeedToBuy)
@@ -229,17 +214,13 @@ func (b *builder) adviseKeep(peak string) {
 
 // adviseUnused chooses the advice for a product that nobody has used.
 func (b *builder) adviseUnused() {
-	subject := "this product"
-	if b.PoolUsages[0].FromLogFile {
-		subject = "this feature"
-	}
 	if b.isIdleTooBrieflyToDrop() {
-		b.setAdvicef(TooEarly, "Nobody has used %s in %d days, but it may be needed at other times of the year. "+
-			"licet recommends dropping it only after %d idle days.", subject, b.Days, minIdleDaysToDrop)
+		b.setAdvicef(TooEarly, "Nobody has used it in %d days, but it may be needed at other times of the year. "+
+			"licet recommends dropping it only after %d idle days.", b.Days, minIdleDaysToDrop)
 		b.certainty = LowCertainty
 		return
 	}
-	b.setAdvicef(HardlyUsed, "Nobody has used %s in %d days. %s", subject, b.Days, b.describeActions())
+	b.setAdvicef(HardlyUsed, "Nobody has used it in %d days. %s", b.Days, b.describeActions())
 }
 
 func (b *builder) daysInUse() int {
@@ -256,7 +237,7 @@ func (b *builder) daysInUse() int {
 func (b *builder) describeActions() string {
 	var parts []string
 	if b.seatsMoved > 0 {
-		parts = append(parts, "move "+phrase.CountOf(b.seatsMoved, b.SeatOrUnit))
+		parts = append(parts, "move "+humanize.Plural(b.seatsMoved, b.SeatOrUnit))
 	}
 	if b.ownedElsewhere > 0 {
 		parts = append(parts,
@@ -264,19 +245,18 @@ func (b *builder) describeActions() string {
 	}
 	if b.SeatsToBuy > 0 {
 		cost := b.formatIfPriced(" for %s a year", b.Cost)
-		parts = append(parts, "buy "+phrase.CountOf(b.SeatsToBuy, "more "+b.SeatOrUnit)+cost)
+		parts = append(parts, "buy "+humanize.Plural(b.SeatsToBuy, "more "+b.SeatOrUnit)+cost)
 	}
 	if b.SeatsToDrop > 0 {
 		saving := b.formatIfPriced(" to save %s a year", b.Saving)
-		parts = append(parts, "drop "+phrase.CountOf(b.SeatsToDrop, b.SeatOrUnit)+saving)
+		parts = append(parts, "drop "+humanize.Plural(b.SeatsToDrop, b.SeatOrUnit)+saving)
 	}
 	var sentences []string
 	if actions := phrase.JoinAnd(parts); actions != "" {
 		sentences = append(sentences, strings.ToUpper(actions[:1])+actions[1:]+".")
 	}
-	shrinkingPools := b.poolsWhere(func(p *PoolUsage) bool { return p.wasSimulated() && p.SpareSeats > 0 })
-	if b.SeatsToDrop > 0 && len(shrinkingPools) > 0 {
-		sentences = append(sentences, describeTradeOff(shrinkingPools[0].allowedWait, b.Recommendation))
+	if tradeOff := TradeOff(b.Recommendation); tradeOff != "" {
+		sentences = append(sentences, tradeOff)
 	}
 	if b.SeatsToBuy == 0 && b.SeatsToDrop == 0 {
 		sentences = append(sentences, noNeedToBuy)
@@ -299,20 +279,12 @@ func (b *builder) setAdvicef(advice Advice, format string, args ...any) {
 	b.Sentence = fmt.Sprintf(format, args...)
 }
 
-// describeFullDays returns a phrase such as "Pool cad was full on 3 days".
-func describeFullDays(pools []*PoolUsage) string {
-	var days []time.Time
-	for _, pool := range pools {
-		days = append(days, pool.fullDates...)
-	}
-	return poolsWithVerb(pools, "was", "were") + " full on " + phrase.CountOf(countDays(days), "day")
-}
-
 // poolsWithVerb returns the start of a sentence, such as "Pool cad has" or "3 pools have".
 func poolsWithVerb(pools []*PoolUsage, singular, plural string) string {
 	switch len(pools) {
 	case 1:
-		return "Pool " + pools[0].Pool + " " + singular
+		name := pools[0].displayName()
+		return strings.ToUpper(name[:1]) + name[1:] + " " + singular
 	case 2:
 		return "Pools " + pools[0].Pool + " and " + pools[1].Pool + " " + plural
 	}

@@ -9,22 +9,16 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// licet recommends a number of seats by simulation: it replays a pool's recorded requests with other sizes. This file
-// checks the result against what really happened. For example, the simulation says that 8 of 10 seats are enough, but
-// users were denied on 4 recent days. The pool then keeps all 10.
-//
-// Only true denials count: requests that people made, and that went unserved for lack of seats (IsTrueDenial).
-//
-// With FromLogFile, the requests come from another license server's log. A log may not say how many seats there are
-// (SizeUnknown), and p.Size is then an estimate from the peak of the whole period. A denial in a log may also lack its
-// number of seats, so this file assumes that the user wanted as many as the largest lease had (MaxSeatsPerLease).
+// The simulation may say that 8 of 10 seats are enough, although users had true denials on 4 recent days. The pool then
+// keeps all 10. A denial in a server's log may lack its number of seats, so the user is assumed to have wanted as many
+// as the largest lease had.
 
 // keepSeatsIfDenied prevents dropping seats while users are really being denied for lack of them, whatever the
 // simulation says.
@@ -41,7 +35,7 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	seatsToKeep := p.Size
 	if p.SizeUnknown {
 		// The real size is unknown, so use the highest usage since the first denial.
-		seatsToKeep = highestDailyPeak(p.days[p.dayIndex(times[0]):])
+		seatsToKeep = nthHighestPeak(p.days[p.dayIndex(times[0]):], 1)
 	}
 	if simulated < seatsToKeep {
 		// SpareSeats is how many of p.Size to drop: normally 10-10 = 0. If p.Size was estimated at 12 from an old peak,
@@ -51,39 +45,27 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 			"so it keeps its seats.", p.displayName(), countDays(times), core.RecentWeeks)
 	}
 	if p.FromLogFile {
-		if unusable := medianUnusableSeats(demand, denied, seatsToKeep); unusable > 0 {
-			p.noteUnusableSeats(simulated, unusable)
-		}
+		p.warnOfUnusableSeats(demand, denied, seatsToKeep, simulated)
 	}
 }
 
-// highestDailyPeak returns the highest usage on any of the days.
-func highestDailyPeak(days []stats.Point) uint64 { return nthHighestPeak(days, 1) }
-
-// medianUnusableSeats estimates how many of a pool's seats were not available to the users who were denied. For
-// example, if a request for 1 seat was denied while 7 of 10 were in use, its user couldn't use 3 seats.
-func medianUnusableSeats(demand *replay.Demand, denied []*replay.Request, size uint64) uint64 {
-	var unusable []uint64
+// warnOfUnusableSeats adds a range if users were typically denied while seats were free, as reservations would cause.
+func (p *PoolUsage) warnOfUnusableSeats(demand *replay.Demand, denied []*replay.Request, size, simulated uint64) {
+	var counts []uint64
 	for _, request := range denied {
 		// GetReserved counts the unused seats that the other server is known to keep for somebody.
 		taken := request.SeatsInUseBefore + demand.Definition.Watch.GetReserved()
-		sizeToFit := taken + max(demand.MaxSeatsPerLease, request.Quantity)
-		// The request would have fitted into 7+1 = 8 seats. It was denied, so seats 8 to 10 were unusable: 10+1-8 = 3.
-		unusable = append(unusable, calc.SubOrZero(size+1, sizeToFit))
+		// If a request for 1 seat was denied with 7 of 10 taken, seats 8 to 10 were unusable: 10+1-(7+1) = 3.
+		counts = append(counts, calc.SubOrZero(size+1, taken+max(demand.MaxSeatsPerLease, request.Quantity)))
 	}
-	slices.Sort(unusable)
-	return unusable[(len(unusable)-1)/2]
-}
-
-// noteUnusableSeats lowers the certainty, and offers two results: the simulated number of seats, and that number plus
-// the seats that the denied users couldn't use. "reservations" is the topic of the question that the user must settle.
-func (p *PoolUsage) noteUnusableSeats(simulated, unusable uint64) {
-	p.AddReasonf(LowCertainty, "Users were denied while the log shows %s free.", phrase.CountOf(unusable, "seat"))
-	why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
-		"If the free ones are reserved or of another version, you need %d. "+
-		"The server's options file and license file settle that.", simulated, simulated+unusable)
-	p.AddAlternative(simulated, why, "reservations")
-	p.AddAlternative(simulated+unusable, why, "reservations")
+	slices.Sort(counts)
+	if unusable := counts[(len(counts)-1)/2]; unusable > 0 {
+		p.AddReasonf(LowCertainty, "Users were denied while the log shows %s free.", humanize.Plural(unusable, "seat"))
+		why := fmt.Sprintf("If all seats are open to everybody, you need %d. "+
+			"If the free ones are reserved or of another version, you need %d. "+
+			"The server's options file and license file settle that.", simulated, simulated+unusable)
+		p.AddAlternative(why, "reservations", simulated, simulated+unusable)
+	}
 }
 
 // currentDenials returns the recent true denials, without those that a later increase in seats has made obsolete.
@@ -107,7 +89,7 @@ func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (deni
 		}
 		if i := p.dayIndex(calc.TimeFromMs(request.AtMs)); i != denialDay {
 			denialDay = i
-			peakSoFar = highestDailyPeak(p.days[p.dayIndex(from) : i+1])
+			peakSoFar = nthHighestPeak(p.days[p.dayIndex(from):i+1], 1)
 			usageRoseLater = nthHighestPeak(p.days[i:], minShortageDays) > peakSoFar
 		}
 		seatsAdded := p.days[denialDay].Size < p.Size
@@ -122,12 +104,8 @@ func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (deni
 	return denied
 }
 
-// A monitored pool mirrors a feature of another license server. (The protobuf messages call its monitoring state
-// Watch.) licet learns about the pool by polling the server's status, and optionally by reading the server's log.
-//
-// Once licet has read the log for long enough, the pool gets the same recommendation as any other. Until then it
-// counts as a polled pool. Polling misses denials and short checkouts, so licet doesn't say how many seats a polled
-// pool needs (rule O7).
+// A monitored pool counts as polled until licet has read its server's log for long enough. Polling the server's status
+// misses denials and short checkouts, so licet doesn't say how many seats such a pool needs (rule O7).
 
 const (
 	// recentlyFullPeriod is how long ago a polled pool may have been full for that day to suggest a shortage.
@@ -207,11 +185,11 @@ func (b *builder) explainMonitored() {
 		default:
 			b.addReasonf(LowCertainty, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
 				"or run `licet report logs` on the server's debug log.", pool.Pool,
-				phrase.CountOf(pool.roundedFullHours(), "hour"))
+				humanize.Plural(pool.roundedFullHours(), "hour"))
 		}
 		if pool.staleTime >= max(time.Hour, pool.CoveredTime/staleTimeDivisor) {
 			b.addReasonf(MediumCertainty, "The usage of %s is unknown for %s.",
-				pool.displayName(), phrase.CountOf(int(pool.staleTime/time.Hour), "hour"))
+				pool.displayName(), humanize.Plural(int(pool.staleTime/time.Hour), "hour"))
 		}
 	}
 }
@@ -221,11 +199,14 @@ func (p *PoolUsage) roundedFullHours() int { return int(math.Round(p.FullHours))
 // adviseOftenFull chooses the advice for a product whose polled pools were often full.
 func (b *builder) adviseOftenFull(pools []*PoolUsage) {
 	hours := 0
+	var days []time.Time
 	for _, pool := range pools {
 		hours += pool.roundedFullHours()
+		days = append(days, pool.fullDates...)
 	}
-	b.setAdvicef(Check, "%s, for about %s in total. Before you buy more, check the monitored server's log for denials.",
-		describeFullDays(pools), phrase.CountOf(max(hours, 1), "hour"))
+	b.setAdvicef(Check, "%s full on %s, for about %s in total. "+
+		"Before you buy more, check the monitored server's log for denials.", poolsWithVerb(pools, "was", "were"),
+		humanize.Plural(countDays(days), "day"), humanize.Plural(max(hours, 1), "hour"))
 }
 
 // advisePolled chooses the advice for a product whose polled pools showed no shortage. peak is a phrase such as "usage

@@ -57,8 +57,9 @@ func (s step) host() string {
 	return s.task.host
 }
 
-// serve plays the tasks, and counts those that had no seat after ten minutes.
-func serve(tasks []task, seatsAt func(time.Duration) int) (record []step, unserved int) {
+// serve plays the tasks. It counts each user and host once a day, and returns the share for whom a task had no seat
+// after ten minutes.
+func serve(tasks []task, seatsAt func(time.Duration) int) (record []step, unserved float64) {
 	var due []step
 	for i := range tasks {
 		due = append(due, step{at: tasks[i].at, task: &tasks[i]})
@@ -67,7 +68,11 @@ func serve(tasks []task, seatsAt func(time.Duration) int) (record []step, unserv
 	plan := func(s step) {
 		due = slices.Insert(due, sort.Search(len(due), func(i int) bool { return due[i].at <= s.at }), s)
 	}
-	used, unserved := 0, len(tasks)
+	userDay := func(x *task) string { return fmt.Sprint(x.user, "@", x.host, " ", x.at/oneDay) }
+	used, waiting := 0, map[string]int{}
+	for i := range tasks {
+		waiting[userDay(&tasks[i])]++
+	}
 	for len(due) > 0 {
 		s := due[len(due)-1]
 		due = due[:len(due)-1]
@@ -79,7 +84,7 @@ func serve(tasks []task, seatsAt func(time.Duration) int) (record []step, unserv
 			used++
 			plan(step{s.at + s.task.runs, "IN", s.task, s.attempt})
 			if s.at-s.task.at <= 10*time.Minute {
-				unserved--
+				waiting[userDay(s.task)]--
 			}
 		default:
 			s.verb = "DENIED"
@@ -89,7 +94,10 @@ func serve(tasks []task, seatsAt func(time.Duration) int) (record []step, unserv
 		}
 		record = append(record, s)
 	}
-	return record, unserved
+	for _, n := range waiting {
+		unserved += float64(min(n, 1))
+	}
+	return record, unserved / float64(len(waiting))
 }
 
 func always(seats int) func(time.Duration) int { return func(time.Duration) int { return seats } }
@@ -97,7 +105,7 @@ func always(seats int) func(time.Duration) int { return func(time.Duration) int 
 func trueNeed(tasks []task) int {
 	return 1 + sort.Search(64, func(n int) bool {
 		_, unserved := serve(tasks, always(n+1))
-		return 100*unserved <= len(tasks)
+		return unserved <= 0.01
 	})
 }
 
@@ -124,6 +132,15 @@ func batch(hosts int, h habit) (tasks []task) {
 	for i := range knownDays * 12 {
 		at := time.Duration(i/12)*oneDay + time.Duration(i%12)*time.Second
 		tasks = append(tasks, task{at, time.Duration(40+i%7) * time.Minute, "ci", fmt.Sprint("node", i%hosts), h})
+	}
+	return tasks
+}
+
+// script is 100 short runs in a row each night.
+func script(host func(run int) string) (tasks []task) {
+	for i := range knownDays * 100 {
+		at := time.Duration(i/100)*oneDay + 14*time.Hour + time.Duration(i%100)*time.Minute
+		tasks = append(tasks, task{at, 20 * time.Second, "nightly", host(i), givesUp})
 	}
 	return tasks
 }
@@ -230,6 +247,7 @@ func TestKnownDemand(t *testing.T) {
 		"people retry late":           {tasks: staff(240, retriesLate)},
 		"people retry after lunch":    {tasks: staff(240, afterLunch)},
 		"people differ":               {tasks: staff(240, givesUp, retriesSoon, retriesLate, afterLunch)},
+		"a script runs all night":     {tasks: slices.Concat(staff(240, givesUp), script(func(int) string { return "build" }))},
 		"scripts poll":                {tasks: batch(12, polls)},
 		"jobs fail on many hosts":     {tasks: batch(12, givesUp), ambiguous: true},
 		"jobs restart on other hosts": {tasks: staff(240, habit{15 * time.Minute, 20, true}), ambiguous: true},
@@ -286,8 +304,8 @@ func TestOneDayDecides(t *testing.T) {
 	// The course shows in the usage with 50 seats, and only in the denials with 12.
 	for _, owned := range []int{12, 50} {
 		for source, got := range fromBoth(t, tasks, always(owned)) {
-			// The margin allows two of the 366 requests to go unserved.
-			if !got.spans(12, 40) || !strings.Contains(got.text, "only 1 day: 2026-03-11") ||
+			// The target allows three of the 366 user-days to go unserved.
+			if !got.spans(12, 39) || !strings.Contains(got.text, "happened on 2026-03-11") ||
 				fmt.Sprint(got.BusyDays[0].Days, got.BusyDays[0].SeatsForOtherDays) != "[2026-03-11] 12" {
 				t.Errorf("%s with %d seats: %+v", source, owned, got)
 			}
@@ -330,21 +348,22 @@ func guests(count, day int) (tasks []task) {
 func TestOtherDaysMeetTheTarget(t *testing.T) {
 	t.Parallel()
 	for source, got := range fromBoth(t, slices.Concat(batch(12, givesUp), guests(30, 9), guests(2, 3)), always(50)) {
-		if !got.spans(12, 40) {
-			t.Errorf("%s: the recommendation is %+v, want a range that spans 12 to 40", source, got)
+		if !got.spans(12, 39) {
+			t.Errorf("%s: the recommendation is %+v, want a range that spans 12 to 39", source, got)
 		}
 	}
 }
 
-// Five of 677 requests may go unserved, but the reader must hear of the day that no longer fits.
+// Five of 677 user-days may go unserved, but the reader must hear of the day that no longer fits.
 func TestBusyDayWithinTheTarget(t *testing.T) {
 	t.Parallel()
 	tasks := slices.Concat(batch(12, givesUp), guests(5, 9))
 	for _, x := range batch(12, givesUp) {
 		x.at += 3 * time.Hour
+		x.user = "late"
 		tasks = append(tasks, x)
 	}
-	const want = "1 day: 2026-03-11. To serve everybody on such a day, you would need 17."
+	const want = "on 2026-03-11. To serve everybody on such a day, you would need 17."
 	for source, got := range fromBoth(t, tasks, always(50)) {
 		if got.seats != 12 || !strings.Contains(got.text, want) {
 			t.Errorf("%s: the recommendation is %+v, want 12 seats and the text %q", source, got, want)
@@ -382,6 +401,7 @@ func TestDenialsKeepSeats(t *testing.T) {
 		for shift := range 3 {
 			for _, x := range batch(12, givesUp) {
 				x.at += time.Duration(shift*2) * time.Hour
+				x.user += fmt.Sprint(shift)
 				tasks = append(tasks, x)
 			}
 		}
@@ -393,6 +413,79 @@ func TestDenialsKeepSeats(t *testing.T) {
 			if got.seats != want {
 				t.Errorf("%s with denials on %d days: %+v", source, days, got)
 			}
+		}
+	}
+}
+
+// daily is some people who work for seven hours on each day from first to before end.
+func daily(team string, people, first, end int) (tasks []task) {
+	for i := first * people; i < end*people; i++ {
+		at := time.Duration(i/people)*oneDay + time.Duration(i%people)*time.Minute
+		tasks = append(tasks, task{at, 7 * time.Hour, fmt.Sprint(team, i%people), "desk", givesUp})
+	}
+	return tasks
+}
+
+func TestScriptsDoNotOutvotePeople(t *testing.T) {
+	t.Parallel()
+	instant := script(func(int) string { return "build" })
+	for i := range instant {
+		instant[i].at = instant[i].at.Truncate(time.Hour) + time.Duration(i%100)*time.Millisecond
+		instant[i].runs = time.Microsecond
+	}
+	for name, runs := range map[string][]task{
+		"in a new container each time": script(func(run int) string { return fmt.Sprint("container", run) }),
+		"within one second":            instant,
+	} {
+		record, _ := serve(slices.Concat(daily("a", 6, 0, knownDays), runs), always(12))
+		if got := fromLog(t, record, 12); got.seats != 6 {
+			t.Errorf("with a script that runs %s: %+v, want 6 seats", name, got)
+		}
+	}
+}
+
+// One of 121 users on each day would be within the target, but 5 jobs count as 5.
+func TestPeopleDoNotOutvoteParallelJobs(t *testing.T) {
+	t.Parallel()
+	var tasks []task
+	for i := range knownDays * 125 {
+		day, n := time.Duration(i/125)*oneDay, i%125
+		x := task{day + time.Duration(n)*5*time.Minute, time.Minute, fmt.Sprint("user", n), "desk", givesUp}
+		if n < 5 {
+			x = task{day + time.Duration(n)*time.Second, 20 * time.Minute, "ci", "build", givesUp}
+		}
+		tasks = append(tasks, x)
+	}
+	record, _ := serve(tasks, always(9))
+	if got := fromLog(t, record, 9); got.seats != 4 {
+		t.Errorf("got %+v, want 4 seats, which lose 1 of a day's 125 user-days", got)
+	}
+}
+
+// Four of fourteen people leave. A shortage is no reason to buy once it has been over for half a year.
+func TestTeamHasLeft(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ leaves, owned, want int }{{80, 10, 10}, {130, 10, 14}, {80, 20, 14}} {
+		record, _ := serve(slices.Concat(daily("a", 10, 0, 270), daily("b", 4, 0, tt.leaves)), always(tt.owned))
+		got := fromLog(t, record, tt.owned)
+		if got.seats != tt.want || !got.spans(10, 14) || !strings.Contains(got.Reason, "needed only 10") {
+			t.Errorf("%+v: got %+v, want a range from 10 to 14", tt, got)
+		}
+	}
+}
+
+// Each day, three people leave their programs open, and stay away on the next day.
+func TestSessionsLeftOpen(t *testing.T) {
+	t.Parallel()
+	tasks := daily("a", 7, 0, knownDays)
+	for _, x := range daily("b", 3, 0, knownDays-1) {
+		x.user += fmt.Sprint(x.at / oneDay % 2)
+		x.runs += oneDay
+		tasks = append(tasks, x)
+	}
+	for source, got := range fromBoth(t, tasks, always(20)) {
+		if got.seats != 13 || got.IdleSeats != 3 || !strings.Contains(got.Reason, "save up to 3 seats") {
+			t.Errorf("%s: got %+v, want 13 seats, of which 3 are idle", source, got)
 		}
 	}
 }

@@ -7,7 +7,6 @@ package recommend
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -15,8 +14,8 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/replay"
 )
 
@@ -79,6 +78,10 @@ type Recommendation struct {
 
 // Caveats say what else to know about a recommended number. The recommendation's sentences say the same.
 type Caveats struct {
+	// Reason is the most important sentence, for a table. Nodes before 0.7.0 send none.
+	Reason string `json:"reason,omitempty"`
+	// IdleSeats is how many of the needed seats are for sessions that stay open overnight.
+	IdleSeats uint64 `json:"idle_seats,omitempty"`
 	// Range is nil unless the data is ambiguous.
 	Range *Range `json:"range,omitempty"`
 	// BusyDays has an entry for each pool whose number depends on a few days.
@@ -152,14 +155,6 @@ func (r *Recommendation) SeatsNeeded() uint64 {
 // Polled reports whether the pool is monitored, and the recommendation is not based on its server's log.
 func (p PoolResult) Polled() bool { return p.Monitored && p.Simulation == nil }
 
-// This part turns the needs of a product's pools into an order: how many seats to move between pools, to buy and to
-// drop. A company buys seats in contracts, and allocates them to dedicated pools. A shared pool has no allocation, and
-// draws on the seats that remain unallocated.
-//
-// The input is each pool's Shortfall, the seats that it lacks, and its SpareSeats, the seats that it can do without.
-// The results are the builder's Moves, SeatsToBuy and SeatsToDrop, and UnusedSeats, which counts the seats that no pool
-// has used or needs.
-
 // ContractIDs lists the contracts that the pool draws on.
 func (p *PoolUsage) ContractIDs() []string {
 	return append([]string{p.Contract}, p.Definition.GetPool().GetMoreContracts()...)
@@ -181,8 +176,7 @@ func (p *ProductUsage) LoadBoughtSeats(view *fsm.View) {
 	if len(customers) != 1 {
 		return
 	}
-	allContracts := view.Contracts("", math.MaxInt)
-	for _, purchase := range allContracts {
+	for _, purchase := range view.Contracts("", math.MaxInt) {
 		inForce := !purchase.Ended && !purchase.Doc.Start.After(view.Clock().Wall())
 		if inForce && purchase.Vendor == p.VendorID && customers[purchase.Customer()] {
 			p.boughtSeats += purchase.Doc.Products[p.Name].Quantity
@@ -228,10 +222,9 @@ func (b *builder) planOrder() {
 	b.balancePools()
 	b.reconcileWithContracts()
 	b.adjustDropForSpecialCases()
-	const centsPerUnit = 100
-	b.Cost = b.PriceCents * float64(b.SeatsToBuy) / centsPerUnit
-	b.Saving = b.PriceCents * float64(b.SeatsToDrop) / centsPerUnit
-	b.UnusedCost = b.PriceCents * float64(b.UnusedSeats) / centsPerUnit
+	b.Cost = b.PriceCents * float64(b.SeatsToBuy) / 100
+	b.Saving = b.PriceCents * float64(b.SeatsToDrop) / 100
+	b.UnusedCost = b.PriceCents * float64(b.UnusedSeats) / 100
 }
 
 // balancePools drafts the order. It covers each pool's shortfall with spare seats of the same contracts, buys what is
@@ -255,59 +248,51 @@ func (b *builder) balancePools() {
 	}
 }
 
-// productNeed is how many seats all pools of a product need together.
-type productNeed struct {
-	// total is the need of all pools, and dedicated that of the pools that are not shared.
-	total, dedicated uint64
-	// usedOrNeeded adds up each pool's need or its peak, whichever is higher.
-	usedOrNeeded uint64
-}
-
-func (b *builder) sumPoolNeeds() productNeed {
-	var dedicatedNeed, sumOfSharedNeeds, sharedShortfall, usedOrNeeded uint64
+// sumPoolNeeds returns how many seats all pools need together, and those that are not shared. usedOrNeeded adds up each
+// pool's need or its peak, whichever is higher.
+func (b *builder) sumPoolNeeds() (needed, dedicatedNeed, usedOrNeeded uint64) {
+	var sumOfSharedNeeds, sharedShortfall uint64
 	for _, pool := range b.PoolUsages {
-		var poolNeed uint64
+		poolNeed := pool.SeatsNeeded()
 		if pool.isShared() {
 			// A shared pool's size is only a limit, so count the seats that it has used.
 			poolNeed = min(pool.Size, pool.Peak) + pool.Shortfall
 			sharedShortfall += pool.Shortfall
 			sumOfSharedNeeds += poolNeed
 		} else {
-			poolNeed = pool.Size + pool.Shortfall - pool.SpareSeats
 			dedicatedNeed += poolNeed
 		}
 		usedOrNeeded += max(poolNeed, pool.Peak)
 	}
 	// Shared pools have their peaks at different times, so together they need at most the product's peak, plus the
 	// seats that they lacked.
-	simultaneousSharedNeed := min(sumOfSharedNeeds, b.Peak+sharedShortfall)
-	needed := dedicatedNeed + simultaneousSharedNeed
+	needed = dedicatedNeed + min(sumOfSharedNeeds, b.Peak+sharedShortfall)
 	if b.DeletedPoolsPeak > 0 {
 		// The product's peak includes the users of deleted pools, who still need seats.
 		needed = max(needed, b.Peak)
 	}
-	return productNeed{total: needed, dedicated: dedicatedNeed, usedOrNeeded: usedOrNeeded}
+	return needed, dedicatedNeed, usedOrNeeded
 }
 
 // reconcileWithContracts replaces the draft's SeatsToBuy and SeatsToDrop, by comparing what the pools need with all the
 // seats that were bought. If the contracts are unknown, the draft stands. b.OwnedSeats equals b.boughtSeats, except
 // that it then falls back to the seats that the report has found.
 func (b *builder) reconcileWithContracts() {
-	need := b.sumPoolNeeds()
-	b.UnusedSeats = calc.SubOrZero(b.OwnedSeats, max(need.usedOrNeeded, need.total))
+	needed, dedicated, usedOrNeeded := b.sumPoolNeeds()
+	b.UnusedSeats = calc.SubOrZero(b.OwnedSeats, max(usedOrNeeded, needed))
 	if b.boughtSeats == 0 {
 		return // LoadBoughtSeats has found no contracts to compare with
 	}
 	// Buy only what the contracts lack too: 2 instead of 5 in the example. The other 3 are ownedElsewhere. No move can
 	// supply them, because pool A doesn't draw on their contract.
-	notYetBought := min(b.SeatsToBuy, calc.SubOrZero(need.total, b.boughtSeats))
+	notYetBought := min(b.SeatsToBuy, calc.SubOrZero(needed, b.boughtSeats))
 	// The pools can also be larger than the contracts allow. If they have and need 20 seats, but the contracts with
 	// their overdraft cover only 15, the company must buy 5, although no pool lacks a seat.
-	overallocated := calc.SubOrZero(need.dedicated, b.boughtSeats+b.overdraftSeats)
+	overallocated := calc.SubOrZero(dedicated, b.boughtSeats+b.overdraftSeats)
 	buy := max(notYetBought, overallocated)
 	b.ownedElsewhere = calc.SubOrZero(b.SeatsToBuy, buy)
 	b.SeatsToBuy = buy
-	b.SeatsToDrop = calc.SubOrZero(b.boughtSeats, need.total)
+	b.SeatsToDrop = calc.SubOrZero(b.boughtSeats, needed)
 }
 
 // adjustDropForSpecialCases drops all seats of a product that nobody wants. It drops none if the seats are protected,
@@ -326,7 +311,7 @@ func (b *builder) adjustDropForSpecialCases() {
 	case b.SeatsToDrop > 0 && slices.ContainsFunc(b.PoolUsages, mayHideDemand):
 		b.addReasonf(MediumCertainty,
 			"At the recorded usage you could drop %s, but the users who were denied may need more.",
-			phrase.CountOf(b.SeatsToDrop, b.SeatOrUnit))
+			humanize.Plural(b.SeatsToDrop, b.SeatOrUnit))
 		b.SeatsToDrop = 0
 	}
 }
@@ -342,134 +327,4 @@ func (b *builder) wasNeverRequested() bool {
 // customers, and licet then suggests fewer seats to a customer only if the vendor allows it (rule M7).
 func (b *builder) hasProtectedSeats() bool {
 	return slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.VendorForbidsFewerSeats })
-}
-
-// A recommended number of seats rests on assumptions, such as that a user's repeated denials were retries of one job.
-// This part collects the numbers that other assumptions would give, and turns them into a range and a level of
-// certainty. The levels are HighCertainty, MediumCertainty and LowCertainty, and a greater value means more doubt.
-
-// Range is how many seats may be needed, if the data can be read in several ways.
-type Range struct {
-	Lowest  uint64 `json:"lowest"`
-	Highest uint64 `json:"highest"`
-	// Why says what is unknown, and what would settle it.
-	Why string `json:"why"`
-	// Topics name the open questions for a table, such as "busy days".
-	Topics []string `json:"-"`
-}
-
-func (r *Range) String() string { return fmt.Sprintf("%d to %d", r.Lowest, r.Highest) }
-
-// alternative is how many seats a pool needs if an assumption of the recommendation is wrong.
-type alternative struct {
-	seats uint64
-	// why says in whole sentences when that is so, and what would settle it. topic is one of Range.Topics.
-	why, topic string
-}
-
-// poolReason is a sentence for Recommendation.Why, with the highest certainty that it allows.
-type poolReason struct {
-	certaintyAtBest int
-	sentence        string
-}
-
-// AddReasonf adds a sentence to the recommendation's reasons, and limits its certainty to a level.
-func (p *PoolUsage) AddReasonf(certaintyAtBest int, format string, args ...any) {
-	p.reasons = append(p.reasons, poolReason{certaintyAtBest, fmt.Sprintf(format, args...)})
-}
-
-// AddAlternative notes how many seats the pool needs if an assumption is wrong.
-func (p *PoolUsage) AddAlternative(seats uint64, why, topic string) {
-	p.alternatives = append(p.alternatives, alternative{seats, why, topic})
-}
-
-// addRetryAlternatives replays the other ways to interpret the denials: several denials of one user may be retries of
-// one job, or separate jobs. It adds an alternative for each interpretation that needs a different number of seats,
-// according to seatsFor. It modifies demand, and doesn't restore it.
-func (p *PoolUsage) addRetryAlternatives(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
-	if p.ShortageDenials == 0 {
-		return
-	}
-	nextStep := "Give each job a name with --job to settle that."
-	if p.Monitored {
-		nextStep = "The job history of your scheduler or build server settles that."
-	}
-	try := func(other *replay.Demand, condition string) {
-		seats := seatsFor(other)
-		change := calc.SignedDiff(seats, p.Size)
-		if change != p.changeToMeetTarget {
-			why := fmt.Sprintf("%s, %s may need %d. %s", condition, p.displayName(), seats, nextStep)
-			p.AddAlternative(seats, why, "jobs")
-		}
-	}
-	if other := demand.AsParallelJobs(); other != nil {
-		try(other, "Repeated denials of one user on one host count as retries. If they were all parallel jobs")
-	}
-	// For denials on different hosts, try the opposite of what the recommendation assumed.
-	if demand.RetriesAcrossHosts {
-		demand.LinkRetries() // links only the denials on the same host
-		demand.FillInAssumptions()
-		try(demand, "Denials of one user on several hosts count as retries. If they were separate jobs")
-		return
-	}
-	linked := demand.LinkRetriesAcrossHosts()
-	if linked > 0 {
-		demand.RefineHoldTimes()
-		try(demand, "Denials of one user on several hosts count as separate jobs. If they were retries")
-	}
-}
-
-// CertaintyBetween returns the certainty that remains if either of two numbers of seats may be right. The certainty is
-// high if they differ by at most one seat or a tenth, and medium up to a seventh.
-func CertaintyBetween(a, b uint64) int {
-	switch gap := max(a, b) - min(a, b); {
-	case gap <= max(1, min(a, b)/10):
-		return HighCertainty
-	case gap <= min(a, b)/7:
-		return MediumCertainty
-	}
-	return LowCertainty
-}
-
-// addCaveats adds the pools' reasons and busy days to the recommendation. It also gives the recommendation a range if
-// the pools' alternatives differ enough from the recommended numbers.
-func (b *builder) addCaveats() {
-	bounds := Range{Lowest: b.SeatsNeeded(), Highest: b.SeatsNeeded()}
-	for _, pool := range b.PoolUsages {
-		for _, reason := range pool.reasons {
-			b.addReasonf(reason.certaintyAtBest, "%s", reason.sentence)
-		}
-		if pool.busyDays != nil {
-			b.BusyDays = append(b.BusyDays, *pool.busyDays)
-		}
-		bounds.widenFor(pool)
-	}
-	if bounds.Lowest < bounds.Highest {
-		b.Range = &bounds
-		// A recommendation with a range has medium certainty at best.
-		level := max(MediumCertainty, CertaintyBetween(bounds.Lowest, bounds.Highest))
-		b.addReasonf(level, "%s", bounds.Why)
-		b.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", b.Range, b.SeatOrUnit)
-	}
-}
-
-// widenFor extends the range by a pool's lowest and highest alternatives, and adds the reasons for them.
-func (r *Range) widenFor(pool *PoolUsage) {
-	var fewer, more uint64
-	for _, other := range pool.alternatives {
-		negligible := CertaintyBetween(other.seats, pool.SeatsNeeded()) == HighCertainty
-		// A hosted customer gets no hint to give up seats (rule M7).
-		forbidden := pool.VendorForbidsFewerSeats && other.seats < pool.Size
-		if negligible || forbidden {
-			continue
-		}
-		fewer = max(fewer, calc.SubOrZero(pool.SeatsNeeded(), other.seats))
-		more = max(more, calc.SubOrZero(other.seats, pool.SeatsNeeded()))
-		if !strings.Contains(r.Why, other.why) {
-			r.Why = strings.TrimSpace(r.Why + " " + other.why)
-			r.Topics = slices.Compact(append(r.Topics, other.topic))
-		}
-	}
-	r.Lowest = calc.SubOrZero(r.Lowest, fewer)
-	r.Highest += more
 }

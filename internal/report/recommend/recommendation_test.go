@@ -33,9 +33,9 @@ func TestRecommendation(t *testing.T) {
 			advice:   recommend.Move,
 			sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 3 seats and drop 5 seats.",
 			sure:     "medium",
-			why: "With today's 4 seats, somebody would wait for more than 10 minutes about 42 times in 94 days " +
-				"(12.4 % of 338 requests). With 7 seats, nobody would wait for more than 10 minutes. " +
-				"One seat fewer than that would leave 14 more requests unserved. " +
+			why: "With today's 4 seats, 12.4 % of a day's users would wait for more than 10 minutes. " +
+				"With 7 seats, 0 % of a day's users would wait for more than 10 minutes. " +
+				"One seat fewer would miss the target. " +
 				"The recommendation is based on only 94 days of data",
 			moves: moves{{From: "paris", To: "lyon", Seats: 3}},
 		},
@@ -81,7 +81,7 @@ func TestRecommendation(t *testing.T) {
 				r.RunWorkdays(1, 5, 2)
 			},
 			advice: recommend.Drop, sure: "medium",
-			sentence: "This product's usage peaked at 7 of 16 seats, and fewer seats would still meet the target. Drop 8 seats.",
+			sentence: "Its usage peaked at 7 of 16 seats, and fewer would still meet the target. Drop 8 seats.",
 		},
 		"a busy season counts": {
 			history:  func(r reporttest.Recorder) { r.RunWorkdays(3, 6, 2); r.RunWorkdays(57, 1, 1) },
@@ -94,7 +94,7 @@ func TestRecommendation(t *testing.T) {
 		"seldom": {
 			history:  func(r reporttest.Recorder) { r.RunWorkdays(20, 1, 1); r.RunWorkdays(2, 6, 10) },
 			advice:   recommend.Keep,
-			sentence: "Pool lyon was short of seats on only a few days. You don't need to buy more.",
+			sentence: "Pool lyon was short of seats only on a few days, or long ago. You don't need to buy more.",
 			sure:     "low",
 			span:     "2 to 16",
 		},
@@ -106,22 +106,23 @@ func TestRecommendation(t *testing.T) {
 		"hardly used": {
 			history: func(r reporttest.Recorder) { r.RunWorkdays(2, 1, 3); r.RunWorkdays(20, 0, 0) },
 			advice:  recommend.HardlyUsed, sure: "low", span: "2 to 4",
-			sentence: "This product is hardly used: it was in use on 2 days, and usage peaked at 4 of 14 seats. Drop 10 seats.",
+			sentence: "It is hardly used: it was in use on 2 days, and usage peaked at 4 of 14 seats. Drop 10 seats.",
 		},
 		"quiet months don't make up for the last ones": {
 			history: func(r reporttest.Recorder) { r.RunWorkdays(135, 4, 10); r.RunWorkdays(5, 5, 10) },
 			advice:  recommend.Buy, sentence: "Pool lyon has too few seats. Buy 1 more seat.", sure: "medium",
-			why: "One seat fewer than that would miss the target in the last 13 weeks.",
+			why: "One seat fewer would miss the target in the last 13 weeks.",
 		},
 		"demand grows": {
 			history: func(r reporttest.Recorder) { r.RunWorkdays(49, 3, 8); r.RunWorkdays(49, 4, 10) },
 			advice:  recommend.Keep, sure: "medium",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
-			why:      "Demand is growing: its daily peak was 27 % higher in the last 6 weeks than in the first 6.",
+			why:      "Demand is growing: its daily peak was 27 % higher in the last 6 weeks than at first.",
 		},
 		"demand halves": {
 			history: func(r reporttest.Recorder) { r.RunWorkdays(49, 4, 10); r.RunWorkdays(49, 2, 5) },
-			advice:  recommend.Keep, sure: "low", why: "Demand is falling: its daily peak was 50 % lower",
+			advice:  recommend.Keep, sure: "low", span: "7 to 14",
+			why:      "Demand is falling: its daily peak was 50 % lower",
 			sentence: "Nobody had to wait for a seat, and usage peaked at 14 of 14 seats. You don't need to buy more.",
 		},
 		"holidays are no trend": {
@@ -168,23 +169,18 @@ func TestRecommendation(t *testing.T) {
 
 func TestTradeOff(t *testing.T) {
 	t.Parallel()
-	shrunk := func(today, after replay.Scenario) recommend.PoolResult {
-		after.SeatChange = -6
-		return recommend.PoolResult{
-			SpareSeats: 6,
-			Simulation: &recommend.Simulation{Curve: []replay.Scenario{after, today}},
-		}
+	shrunk := func(today, after replay.Service) recommend.PoolResult {
+		curve := []replay.Scenario{{SeatChange: -6, Service: after}, {Service: today}}
+		return recommend.PoolResult{SpareSeats: 6, Simulation: &recommend.Simulation{Curve: curve}}
 	}
 	farm := shrunk(
-		replay.Scenario{RequestCount: 50, Jobs: 50, JobWaitSeconds: 960},
-		replay.Scenario{RequestCount: 50, Jobs: 50, JobWaitSeconds: 2400, JobsLost: 1})
-	office := shrunk(
-		replay.Scenario{RequestCount: 1000, BlockedByRules: 4},
-		replay.Scenario{RequestCount: 1000, Unserved: 5, BlockedByRules: 6},
-	)
+		replay.Service{Jobs: 50, JobWaitSeconds: 960}, replay.Service{Jobs: 50, JobWaitSeconds: 2400, JobsLost: 1})
+	office := shrunk(replay.Service{UserDays: 1000}, replay.Service{UserDays: 1000, UnservedUserDays: 7})
 	for want, pools := range map[string][]recommend.PoolResult{
-		"In return, jobs would wait 40.0 minutes on average instead of 16.0, and 1 more job would never run.": {farm},
-		"In the pools that lose seats, 0.7 % of requests would wait for more than 10 minutes (today: none).": {
+		"With fewer seats, jobs would wait 40.0 minutes on average instead of 16.0, and 1 more job would never run.": {
+			farm,
+		},
+		"In the pools that lose seats, 0.7 % of a day's users would find no seat in time (today: 0 %).": {
 			office, {Shortfall: 2},
 		},
 		"": {{SpareSeats: 6}},

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -14,17 +13,13 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// This part finds out how many seats a pool needs, by replaying its recorded requests with other numbers of seats. A
-// "change" is a number of seats relative to today's, such as +3 or -2. A fast replay only counts seats. A pool with
+// A "change" is a number of seats relative to today's, such as +3 or -2. A fast replay only counts seats. A pool with
 // further rules, such as reservations, also needs slow replays through the state machine.
-//
-// A scenario is the result of one replay, and a curve is a list of scenarios with more and more seats. The target says
-// how many requests may go unserved.
 
 const (
 	// minShortageDays is the number of days on which people must have lacked seats before licet recommends more.
@@ -45,8 +40,8 @@ type Simulation struct {
 	// Shortfall is how many more seats licet recommends. Unserved counts the unserved requests with today's seats, and
 	// Served is how many of them the recommended seats would serve.
 	Shortfall uint64 `json:"more"`
-	Unserved  int    `json:"missed"`
-	Served    int    `json:"served"`
+	Unserved  uint64 `json:"missed"`
+	Served    uint64 `json:"served"`
 	// Curve has scenarios in order of size, from a little below today's or the recommended seats up to enough for
 	// everybody.
 	Curve []replay.Scenario `json:"curve"`
@@ -90,38 +85,47 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	}
 
 	search := newSeatSearch(demand, until, minChange)
-	servesEverybody := replay.Target{}.MetBy // an empty target tolerates no unserved request
+	servesEverybody := replay.Target{}.MetBy // an empty target tolerates no waiting
 	// The peak with unlimited seats is a good first guess at the seats that serve everybody.
 	const practicallyUnlimited = signed.MaxQuantity / 2
-	unlimitedPeak := search.scenario(practicallyUnlimited).PeakSeats()
+	unlimitedPeak := search.scenario(practicallyUnlimited).PeakSeats
 	changeForPeak := calc.SignedDiff(unlimitedPeak, demand.CurrentSeats())
 	changeToServeAll := search.smallestChange(servesEverybody, changeForPeak)
 	firstGuess := min(0, changeToServeAll) // today's seats, unless fewer already serve everybody
-	fastBest := search.recommendedChange(target, firstGuess)
+	fastBest := search.smallestChange(target.MetBy, firstGuess)
 	bestChange := fastBest
 	if needsStateMachine {
 		// Search again with the state machine, starting from the results of the fast replays.
-		search.useFastReplay = false
-		search.scenarios = map[int64]replay.Scenario{}
-		bestChange = search.recommendedChange(target, fastBest)
+		search.useStateMachine = true
+		clear(search.scenarios)
+		bestChange = search.smallestChange(target.MetBy, fastBest)
 		changeToServeAll = search.smallestChange(servesEverybody, changeToServeAll)
 	}
 
-	// Turn bestChange into seats to buy (p.Shortfall), seats to drop (p.SpareSeats), or a recommendation to change the
-	// pool's settings (p.blockedByRules).
 	p.chooseChange(search.scenario(0), bestChange, target, until.Sub(demand.From))
-	// Buy nothing if it is enough to enlarge the pool, so that its products no longer compete for room.
 	p.tryLargerPool(*demand, target, until)
-	// Whatever the replays say, don't drop seats while users are really being denied.
 	p.keepSeatsIfDenied(demand, until)
+	// seatsFor returns the seats that a variant of the demand needs. It uses fast replays, which ignore the pool's
+	// rules. If these say that the variant needs 2 seats more than the original, it adds 2 to the exact result.
+	seatsFor := func(demand *replay.Demand) uint64 {
+		variant := newSeatSearch(demand, until, minChange)
+		difference := variant.smallestChange(target.MetBy, fastBest) - fastBest
+		search.err = cmp.Or(search.err, variant.err)
+		return uint64(max(1, calc.SignedDiff(p.Size, 0)+bestChange+difference))
+	}
+	// There is no number to doubt if the pool needs other settings, or has no seats of its own.
+	hasNumber := !p.blockedByRules && !p.isShared() && search.err == nil
+	if hasNumber {
+		wanted := search.scenario(bestChange).Size
+		p.warnOfBusyDays(demand, wanted, seatsFor)
+		p.warnOfFallenDemand(demand, wanted, seatsFor)
+		p.countIdleSeats(demand, wanted, seatsFor)
+	}
 	p.Simulation = p.buildSimulation(search, bestChange, changeToServeAll)
-	if search.err != nil {
-		return search.err
+	if hasNumber {
+		p.addRetryAlternatives(demand, seatsFor) // last, because it changes the demand
 	}
-	if p.blockedByRules || p.isShared() {
-		return nil // there is no number to check: the pool needs other settings, or has no seats of its own
-	}
-	return p.addReliabilityCaveats(search, target, bestChange, fastBest)
+	return search.err
 }
 
 // readRecordedDemand notes what is known without a replay: the pool's definition, and the denials that really happened.
@@ -152,42 +156,22 @@ func (p *PoolUsage) readRecordedDemand(demand *replay.Demand, until time.Time) e
 
 // buildSimulation replays as many points of the curve as the budget allows, and compares the chosen seats with today's.
 func (p *PoolUsage) buildSimulation(search *seatSearch, bestChange, changeToServeAll int64) *Simulation {
-	budget := stateMachineBudget
-	if search.useFastReplay {
-		budget = fastBudget
+	budget := fastBudget
+	if search.useStateMachine {
+		budget = stateMachineBudget
 	}
 	chosenChange := p.SeatChange()
 	affordablePoints := budget / max(len(search.Requests), 1)
 	points := search.curve(chosenChange, bestChange, changeToServeAll, min(maxCurvePoints, affordablePoints))
-	unservedToday := signedCount(search.scenario(0).Unserved)
-	unservedAfterChange := signedCount(search.scenario(chosenChange).Unserved)
+	unservedToday := search.scenario(0).Unserved
 	return &Simulation{
 		From:      search.From,
 		Until:     search.until,
 		Shortfall: p.Shortfall,
-		Unserved:  int(unservedToday),
-		Served:    int(max(0, unservedToday-unservedAfterChange)),
+		Unserved:  unservedToday,
+		Served:    calc.SubOrZero(unservedToday, search.scenario(chosenChange).Unserved),
 		Curve:     points,
 	}
-}
-
-// signedCount converts a count to int64 without overflow.
-func signedCount(n uint64) int64 { return calc.SignedDiff(n, 0) }
-
-// addReliabilityCaveats finds out how much the result depends on a few busy days, and on assumptions about the demand.
-// bestChange is the exact result of the search, and fastBest is the result of its fast replays.
-func (p *PoolUsage) addReliabilityCaveats(search *seatSearch, target replay.Target, bestChange, fastBest int64) error {
-	// seatsFor returns the seats that a variant of the demand needs. It uses fast replays, which ignore the pool's
-	// rules. If these say that the variant needs 2 seats more than the original, it adds 2 to the exact result.
-	seatsFor := func(demand *replay.Demand) uint64 {
-		variant := newSeatSearch(demand, search.until, search.minChange)
-		difference := variant.recommendedChange(target, fastBest) - fastBest
-		search.err = cmp.Or(search.err, variant.err)
-		return uint64(max(1, signedCount(p.Size)+bestChange+difference))
-	}
-	p.warnOfBusyDays(search.Demand, seatsFor)
-	p.addRetryAlternatives(search.Demand, seatsFor)
-	return search.err
 }
 
 // WithAvoidedDenials fills in DenialsAvoided, by comparing each scenario with the one that has today's seats.
@@ -199,39 +183,27 @@ func WithAvoidedDenials(list []replay.Scenario) []replay.Scenario {
 	return list
 }
 
-// Replaying a pool's requests shows how many seats would meet the target, which limits the unserved requests. This file
-// turns that number into a recommendation.
-
 // chooseChange decides what to recommend: more seats (p.Shortfall), other rules (p.blockedByRules), fewer seats
 // (p.SpareSeats), or nothing. today is the result of a replay with today's seats. bestChange is the change of seats
 // that meets the target, such as +3 or -2. replayed is the length of the replayed period.
 func (p *PoolUsage) chooseChange(
 	today replay.Scenario, bestChange int64, target replay.Target, replayed time.Duration,
 ) {
-	blocked := today.BlockedByReservation() + today.BlockedByLimit()
-	requestsByPeople := today.RequestCount - today.Jobs
 	p.changeToMeetTarget = bestChange
-	const tolerance = 2 * calc.Day
-	isPartialReplay := replayed < p.CoveredTime-tolerance
-	oftenShort := today.DaysWithShortage() >= minShortageDays
-	if !oftenShort && isPartialReplay {
-		// A partial replay may miss the days with a shortage, so consult the statistics.
-		oftenShort = p.shortageDays() >= minShortageDays
-	}
+	p.isPartialReplay = replayed < p.CoveredTime-2*calc.Day
+	// A partial replay may miss the days with a shortage, so consult the statistics too.
+	oftenShort := today.ShortageDays >= minShortageDays || p.isPartialReplay && p.shortageDays() >= minShortageDays
 	hasShortage := bestChange > 0 && oftenShort
 	switch {
 	case hasShortage && !target.MetBy(today.IgnoringReservations()):
 		// The pool misses the target even apart from the requests that reservations have blocked.
 		p.Shortfall = uint64(bestChange) //nolint:gosec // G115: a pool is short only if bestChange is positive.
-	case hasShortage:
-		// Reservations are the only reason for the shortage.
-		p.blockedByRules = true
-	case !target.AllowsUnserved(blocked, requestsByPeople):
-		// Reservations and limits block too many people.
+	case hasShortage, !target.AllowsUnserved(today.ReservedUserDays+today.LimitedUserDays, today.UserDays):
+		// Reservations are the only reason for the shortage, or they and the limits block too many people.
 		p.blockedByRules = true
 	case bestChange > 0 || !p.mayShrink():
 		// The shortage is rare, or the pool must not shrink, so it keeps its size.
-	case isPartialReplay || p.DeletedPoolsPeak > 0:
+	case p.isPartialReplay || p.DeletedPoolsPeak > 0:
 		// The replay lacks older requests, or those of the product's deleted pools, so keep seats for the peak.
 		p.SpareSeats = min(uint64(-bestChange), p.seatsAbovePeak())
 	default:
@@ -267,28 +239,22 @@ func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, un
 // for the caller to check.
 type seatSearch struct {
 	*replay.Demand
-	until         time.Time
-	useFastReplay bool
-	minChange     int64
-	scenarios     map[int64]replay.Scenario
-	err           error
+	until           time.Time
+	useStateMachine bool
+	minChange       int64
+	scenarios       map[int64]replay.Scenario
+	err             error
 }
 
 // newSeatSearch returns a search that uses fast replays, and tries no change below minChange.
 func newSeatSearch(demand *replay.Demand, until time.Time, minChange int64) *seatSearch {
-	return &seatSearch{
-		Demand:        demand,
-		until:         until,
-		useFastReplay: true,
-		minChange:     minChange,
-		scenarios:     map[int64]replay.Scenario{},
-	}
+	return &seatSearch{Demand: demand, until: until, minChange: minChange, scenarios: map[int64]replay.Scenario{}}
 }
 
 // scenario replays the demand with a change of seats, or returns the cached result.
 func (s *seatSearch) scenario(change int64) replay.Scenario {
 	if _, known := s.scenarios[change]; !known && s.err == nil {
-		s.scenarios[change], s.err = s.Simulate(change, s.until, s.useFastReplay)
+		s.scenarios[change], s.err = s.Simulate(change, s.until, !s.useStateMachine)
 	}
 	return s.scenarios[change]
 }
@@ -323,95 +289,65 @@ func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int6
 	return high
 }
 
-// recommendedChange returns the change that meets a target with a margin. If today's seats meet the target without
-// the margin, it recommends no increase.
-func (s *seatSearch) recommendedChange(target replay.Target, guess int64) int64 {
-	change := s.smallestChange(target.SafelyMetBy, guess)
-	if target.MetBy(s.scenario(0)) {
-		return min(change, 0)
-	}
-	return change
-}
-
 // curve returns the scenarios for a chart: those that the recommendation refers to, and about extraPoints more at even
 // distances. The other arguments are changes of seats: the recommended one, the smallest that meets the target, and the
 // smallest that serves everybody.
 func (s *seatSearch) curve(recommended, meetsTarget, servesAll int64, extraPoints int) (list []replay.Scenario) {
 	// The curve starts 5 % of today's seats, and at least two seats, below the lowest number of interest.
-	currentSeats := int64(s.CurrentSeats() & calc.Mask48) // the mask only makes the conversion safe
-	margin := max(2, currentSeats/20)
+	margin := max(2, calc.SignedDiff(s.CurrentSeats()/20, 0))
 	from := max(s.minChange, min(0, meetsTarget)-margin)
 	to := max(servesAll, meetsTarget)
-	wanted := map[int64]bool{
-		from:                            true,
-		to:                              true,
-		0:                               true,
-		recommended:                     true,
-		max(s.minChange, recommended-1): true,
-		meetsTarget:                     true,
-	}
+	wanted := []int64{from, to, 0, recommended, max(s.minChange, recommended-1), meetsTarget}
 	stride := 1 + (to-from)/int64(max(extraPoints, 1))
 	for change := from; change < to; change += stride {
-		wanted[change] = true
+		wanted = append(wanted, change)
 	}
-	for _, change := range slices.Sorted(maps.Keys(wanted)) {
+	slices.Sort(wanted)
+	for _, change := range slices.Compact(wanted) {
 		list = append(list, s.scenario(change))
 	}
 	return WithAvoidedDenials(list)
 }
 
+const noTradeOff = "Dropping seats would add little or no waiting."
+
 // TradeOff says in a sentence how much longer users and jobs would wait in the pools that lose seats. It is empty
 // unless some of the recommendations drop seats of a pool that was simulated.
 func TradeOff(recommendations ...Recommendation) string {
-	return describeTradeOff(replay.DefaultAllowedWait, recommendations...)
-}
-
-// describeTradeOff is like TradeOff, given how long a request may wait before it counts as unserved.
-func describeTradeOff(within time.Duration, recommendations ...Recommendation) string {
-	var today, recommended replay.ServiceLevel
+	var today, recommended replay.Service
 	simulated := false
-	opening := "In return, "
+	opening := "With fewer seats, "
 	for _, result := range recommendations {
 		for _, pool := range result.Pools {
 			switch {
 			case result.SeatsToDrop == 0:
-			// The product keeps its seats.
 			case pool.Simulation == nil || pool.SpareSeats == 0:
 				// The totals leave this pool out, so the sentence must say which pools it is about.
 				opening = "In the pools that lose seats, "
 			default:
 				simulated = true
-				baseline := pool.Simulation.ScenarioFor(0)
-				today.AddPool(baseline, baseline)
-				recommended.AddPool(pool.Simulation.ScenarioFor(pool.SeatChange()), baseline)
+				today.Add(pool.Simulation.ScenarioFor(0).Service)
+				recommended.Add(pool.Simulation.ScenarioFor(pool.SeatChange()).Service)
 			}
 		}
 	}
-	if !simulated {
-		return ""
+	var losses []string
+	if recommended.UnservedUserDays > today.UnservedUserDays {
+		losses = append(losses, fmt.Sprintf("%s of a day's users would find no seat in time (today: %s)",
+			unservedShare(recommended), unservedShare(today)))
 	}
-	losses := describeLosses(recommended, today, within)
-	if len(losses) == 0 {
-		return "Dropping seats would add little or no waiting."
-	}
-	return opening + strings.Join(losses, ", and ") + "."
-}
-
-// describeLosses returns a phrase for each way in which a service level is worse than today's.
-func describeLosses(recommended, today replay.ServiceLevel, within time.Duration) (losses []string) {
-	if recommended.Unserved > today.Unserved {
-		losses = append(losses, fmt.Sprintf("%s of requests would wait for more than %s (today: %s)",
-			percentOf(recommended.Unserved, recommended.Requests), phrase.CountOf(int(within/time.Minute), "minute"),
-			percentOf(today.Unserved, today.Requests)))
-	}
-	// The sentence shows tenths of a minute, so a smaller difference would be invisible.
-	const precisionSeconds = 6
-	if recommended.JobWaitSeconds >= today.JobWaitSeconds+precisionSeconds {
+	if recommended.JobWaitSeconds >= today.JobWaitSeconds+6 { // the sentence shows tenths of a minute
 		losses = append(losses, fmt.Sprintf("jobs would wait %.1f minutes on average instead of %.1f",
 			recommended.JobWaitSeconds/60, today.JobWaitSeconds/60))
 	}
 	if recommended.JobsLost > today.JobsLost {
-		losses = append(losses, phrase.CountOf(recommended.JobsLost-today.JobsLost, "more job")+" would never run")
+		losses = append(losses, humanize.Plural(recommended.JobsLost-today.JobsLost, "more job")+" would never run")
 	}
-	return losses
+	switch {
+	case !simulated:
+		return ""
+	case losses == nil:
+		return noTradeOff
+	}
+	return opening + strings.Join(losses, ", and ") + "."
 }

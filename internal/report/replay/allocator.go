@@ -24,9 +24,9 @@ import (
 // replays a year dozens of times, which would take the state machine a minute. A test checks that both give the same
 // results.
 type fastAllocator struct {
-	size, seatsInUse uint64
-	queue            []*Request
-	queueLimit       int
+	pool       *fsmpb.Pool
+	seatsInUse uint64
+	queue      []*Request
 }
 
 // AllowsFastReplay reports whether the pool has no rules but its size: a request gets seats exactly if enough are
@@ -50,21 +50,15 @@ func (d *Demand) AllowsFastReplay() bool {
 	})
 }
 
-func newFastAllocator(pool *fsmpb.Pool) *fastAllocator {
-	return &fastAllocator{size: pool.Size, queueLimit: int(pool.QueueLimit)}
-}
-
 // checkOut grants, queues or denies a request. It returns why the request got no seats, or "", and whether it was
 // queued.
 func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (refusals.Code, bool) {
-	if len(a.queue) == 0 && a.seatsInUse+request.seatsWanted <= a.size {
+	if len(a.queue) == 0 && a.seatsInUse+request.seatsWanted <= a.pool.Size {
 		a.seatsInUse += request.seatsWanted
 		return "", false
 	}
-	willWait := checkout.Queue && checkout.BorrowDays == 0
-	fitsPool := request.seatsWanted <= a.size
-	queueHasRoom := len(a.queue) < a.queueLimit
-	if !willWait || !fitsPool || !queueHasRoom {
+	mayWait := checkout.Queue && checkout.BorrowDays == 0 && request.seatsWanted <= a.pool.Size
+	if !mayWait || len(a.queue) >= int(a.pool.QueueLimit) {
 		return refusals.PoolFull, false
 	}
 	a.queue = append(a.queue, request)
@@ -73,8 +67,7 @@ func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (re
 
 // release frees a request's seats, or takes it out of the queue if it has none. A nil request has no effect.
 func (a *fastAllocator) release(request *Request) {
-	hasSeats := request != nil && request.replayGrantedMs != 0
-	if hasSeats {
+	if request != nil && request.replayGrantedMs != 0 {
 		a.seatsInUse -= request.seatsWanted
 	} else {
 		a.queue = slices.DeleteFunc(a.queue, func(other *Request) bool { return other == request })
@@ -84,15 +77,13 @@ func (a *fastAllocator) release(request *Request) {
 // serveNext grants seats to the first request in the queue. It returns nil if there is none, or if too few seats are
 // free.
 func (a *fastAllocator) serveNext() (request *Request) {
-	if len(a.queue) > 0 && a.seatsInUse+a.queue[0].seatsWanted <= a.size {
+	if len(a.queue) > 0 && a.seatsInUse+a.queue[0].seatsWanted <= a.pool.Size {
 		request = a.queue[0]
 		a.queue = a.queue[1:]
 		a.seatsInUse += request.seatsWanted
 	}
 	return request
 }
-
-// A replay sends a pool's recorded requests to a copy of the pool with another size, to see who would have got seats.
 
 // replayName is the name of the cluster, the contract and the actor in a replay.
 const replayName = "replay"
@@ -116,16 +107,9 @@ type stateAllocator struct {
 	mayHaveOffers                     bool
 }
 
-// execute applies a command at the replay's current time, after any renewals that are due. It returns nil after an
-// error.
+// execute applies a command at the replay's current time. It first renews all leases and tickets once for each
+// renewalIntervalMs that has passed, so that none of them expires. It returns nil after an error.
 func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
-	a.renewUpToNow()
-	return a.applyAt(a.run.nowMs, body)
-}
-
-// renewUpToNow renews all leases and tickets once for each renewalIntervalMs that has passed, so that none of them
-// expires.
-func (a *stateAllocator) renewUpToNow() {
 	for a.lastRenewalMs+renewalIntervalMs <= a.run.nowMs {
 		a.lastRenewalMs += renewalIntervalMs
 		for _, id := range slices.Sorted(maps.Keys(a.requestsByLease)) {
@@ -137,6 +121,7 @@ func (a *stateAllocator) renewUpToNow() {
 			a.applyAt(a.lastRenewalMs, &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: keep}})
 		}
 	}
+	return a.applyAt(a.run.nowMs, body)
 }
 
 // applyAt applies a command as the next log entry, at a time in Unix milliseconds. It returns nil after an error.
@@ -158,9 +143,7 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 		return nil
 	}
 	// OfferWaitsMs has the waiting times of the tickets that got an offer in this entry.
-	if madeOffers := a.state.OfferWaitsMs() != nil; madeOffers {
-		a.mayHaveOffers = true
-	}
+	a.mayHaveOffers = a.mayHaveOffers || a.state.OfferWaitsMs() != nil
 	return outcomes[0]
 }
 
@@ -210,7 +193,9 @@ func (a *stateAllocator) recordLease(request *Request, outcome *fsmpb.Outcome) b
 func (a *stateAllocator) release(request *Request) {
 	switch {
 	case request == nil:
-		a.expireLingeringSeats()
+		for more := true; more; {
+			more = a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}).GetExpired().GetMore()
+		}
 	case request.replayGrantedMs == 0: // it is still queued
 		leave := &fsmpb.LeaveQueue{Ticket: request.leaseOrTicketID, Holder: a.handle}
 		a.execute(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
@@ -223,14 +208,6 @@ func (a *stateAllocator) release(request *Request) {
 			a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: request.leaseOrTicketID}}})
 		}
 		delete(a.requestsByLease, request.leaseOrTicketID)
-	}
-}
-
-// expireLingeringSeats frees the seats that were kept for their last user after a check-in, if that time is over.
-func (a *stateAllocator) expireLingeringSeats() {
-	for more := true; more; {
-		outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}})
-		more = outcome.GetExpired().GetMore()
 	}
 }
 
@@ -253,9 +230,6 @@ func (a *stateAllocator) serveNext() *Request {
 	a.mayHaveOffers = false
 	return nil
 }
-
-// A replay sends a pool's recorded requests to a copy of the pool with another size, to see who would have got seats.
-// This part sets up that copy, in a private instance of licet's state machine.
 
 // newStateAllocator creates a state machine that has only the given pool and a contract for it.
 func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {

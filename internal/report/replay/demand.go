@@ -50,6 +50,7 @@ type Demand struct {
 	Definition   *fsmpb.PoolRecord
 	Requests     []*Request
 	AttemptCount int
+	userDayCount int
 	// requesters has each user's open request and recent attempts.
 	requesters                        map[requesterKey]*requester
 	requestsByLease, requestsByTicket map[uint64]*Request
@@ -169,6 +170,7 @@ func (d *Demand) addLease(event *events.Event) {
 	if replaced := d.replacedRequest(event); replaced != nil {
 		// The new lease kept the seat, so the request goes on.
 		replaced.releasedMs = 0
+		replaced.borrowed = event.LeaseRecord.GetBorrow()
 		d.requestsByLease[event.LeaseID] = replaced
 		d.seatsInUse += replaced.lastAttempt().checkout.Count
 		return
@@ -178,6 +180,7 @@ func (d *Demand) addLease(event *events.Event) {
 		return
 	}
 	request.grantedMs = max(event.At.UnixMilli(), d.StartMs)
+	request.borrowed = event.LeaseRecord.GetBorrow()
 	request.seatNumbers = event.LeaseRecord.GetSeatNumbers()
 	d.requestsByLease[event.LeaseID] = request
 	seats := request.lastAttempt().checkout.Count
@@ -204,10 +207,16 @@ func (d *Demand) findOrAddGrantedRequest(event *events.Event) *Request {
 	return d.addAttempt(event)
 }
 
-// replacedRequest returns the request whose lease has just ended because the event's lease replaces it, or nil.
+// replacedRequest returns the request whose lease has just ended because the event's lease takes its seats, or nil. A
+// borrow that is extended (rule K11) names no lease. Its request must go on too, because it may have begun as a session
+// whose seat others still share (rule H4).
 func (d *Demand) replacedRequest(event *events.Event) *Request {
+	next := event.Checkout
 	for _, ended := range d.justEndedLeases {
-		if ended.id == event.Checkout.GetReplaces().GetLease() {
+		old := ended.lastAttempt().checkout
+		extended := ended.borrowed && next.BorrowDays > 0 && ended.releasedMs == event.At.UnixMilli() &&
+			old.Client == next.Client && old.Product == next.Product
+		if (extended || ended.id == next.GetReplaces().GetLease()) && old.Count >= next.Count {
 			return ended.Request
 		}
 	}

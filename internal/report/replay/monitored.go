@@ -12,12 +12,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This part adds the denials and queued requests in the log of a monitored server, such as FlexNet, to a pool's Demand,
-// which lists its requests for reports and simulations (rule O8). A request consists of a user's first attempt and
-// their retries.
-//
-// The log gives queued requests no ids, so each user's requests are assumed to leave the queue in order. Nor does it
-// say why one has left: the request was served if a checkout follows at once, and otherwise the user gave up.
+// A monitored server's log gives queued requests no ids, so each user's requests are assumed to leave the queue in
+// order. Nor does it say why one has left: it was served if a checkout follows at once, and otherwise the user gave up
+// (rule O8).
 
 // grantedWithinMs is how soon a checkout follows if a request left the server's queue because it was served.
 const grantedWithinMs = 2000
@@ -90,10 +87,6 @@ func (d *Demand) takeFromServerQueue(event *events.Event) *Request {
 	}
 	return request
 }
-
-// The log of a monitored server, such as FlexNet, may not say how many seats a denied checkout asked for (its size). A
-// simulation needs that number, so this file guesses it (rule O8). A request consists of a user's first attempt to get
-// seats and their retries.
 
 // assumeDeniedSizes guesses how many seats a denied request asked for, if the log doesn't say. It goes through the
 // requests in order, and keeps track of the free seats and of the sizes of recent checkouts.

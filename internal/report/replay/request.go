@@ -19,9 +19,7 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This part defines the requests for seats that reports reconstruct from the audit trail. A Demand collects them, and
-// a replay runs them again with another number of seats. One wish for a seat must count only once, so repetitions are
-// linked in three ways:
+// One wish for a seat must count only once, so repetitions are linked in three ways:
 //
 //	Ann is denied, and then                  this is recorded as
 //	promptly tries again                     another attempt of the same Request
@@ -59,7 +57,7 @@ type Request struct {
 	// seatNumbers identify the shared resources that the request got.
 	seatNumbers []uint32
 	// predatesStart is true if the request was already active when the events began.
-	predatesStart, movedToOtherPool bool
+	predatesStart, movedToOtherPool, borrowed bool
 	// isJob is true for a batch job, whose waiting keeps nobody from working.
 	isJob bool
 	replayState
@@ -182,70 +180,6 @@ func (d *Demand) IsTrueDenial(request *Request, until time.Time) bool {
 	return d.outcomeOf(request, request.servedMs, until.UnixMilli()) == unserved
 }
 
-// Scenario is the result of one replay: what would have happened to the recorded requests with a given number of
-// seats.
-type Scenario struct {
-	// SeatChange is the change from today's seats, and Size is the resulting size of the pool or cap of the product.
-	SeatChange int64  `json:"more"`
-	Size       uint64 `json:"size"`
-	// RequestCount counts the requests that began within the period. Unserved counts people's requests that got no
-	// seat in time for lack of seats, and BlockedByRules those that got none because of a rule.
-	RequestCount   uint64 `json:"needs"`
-	Unserved       uint64 `json:"unmet"`
-	BlockedByRules uint64 `json:"held"`
-	// Denials counts the denied checkouts.
-	Denials uint64 `json:"denials"`
-	// DenialsAvoided is how many fewer denials there are than with today's seats. It is negative if there are more.
-	DenialsAvoided int64 `json:"vanished"`
-	// ServedFromQueue counts the requests that got their seats after queueing. AverageWaitSeconds is their wait.
-	ServedFromQueue    uint64  `json:"waited"`
-	AverageWaitSeconds float64 `json:"wait_seconds"`
-	// PeopleWaitSeconds is the total time that people waited or kept retrying for lack of seats.
-	PeopleWaitSeconds float64 `json:"people_wait_seconds"`
-	// Jobs counts the requests of batch jobs, which are meant to wait. JobWaitSeconds is their average wait for lack of
-	// seats, and JobsLost counts those that were denied or gave up.
-	Jobs           uint64  `json:"jobs"`
-	JobWaitSeconds float64 `json:"job_wait_seconds"`
-	JobsLost       uint64  `json:"jobs_lost"`
-
-	// The remaining fields are not part of the API. The methods below describe them.
-	blockedByReservation, blockedByLimit uint64
-	recentService                        ServiceLevel
-	peakSeats                            uint64
-	shortageDays                         int
-}
-
-// BlockedByReservation is the part of BlockedByRules that found only reserved seats.
-func (s Scenario) BlockedByReservation() uint64 { return s.blockedByReservation }
-
-// BlockedByLimit is the part of BlockedByRules that exceeded a limit.
-func (s Scenario) BlockedByLimit() uint64 { return s.blockedByLimit }
-
-// RecentService is the service level of the last RecentWeeks.
-func (s Scenario) RecentService() ServiceLevel { return s.recentService }
-
-// PeakSeats is the most seats that the requests held at once, as if none were shared.
-func (s Scenario) PeakSeats() uint64 { return s.peakSeats }
-
-// DaysWithShortage counts the days on which somebody got no seat at once.
-func (s Scenario) DaysWithShortage() int { return s.shortageDays }
-
-// IgnoringReservations returns the scenario without the requests that a reservation blocked.
-func (s Scenario) IgnoringReservations() Scenario {
-	s.blockedByReservation = 0
-	s.recentService.blockedByReservation = 0
-	return s
-}
-
-// ServiceLevel returns how well the requests of the whole period were served.
-func (s Scenario) ServiceLevel() ServiceLevel {
-	return ServiceLevel{
-		Requests: s.RequestCount - s.Jobs - s.BlockedByRules, Unserved: s.Unserved,
-		blockedByReservation: s.blockedByReservation,
-		jobs:                 s.Jobs, JobsLost: s.JobsLost, JobWaitSeconds: s.JobWaitSeconds,
-	}
-}
-
 // schedule is a min-heap of requests by time. A recommendation schedules millions, for which container/heap allocates
 // too much.
 type schedule []scheduled
@@ -301,8 +235,8 @@ func (s *schedule) pop() scheduled {
 	return first
 }
 
-// A replay runs a pool's recorded requests again with another number of seats. It assumes that a denied user who
-// retries does so each minute or at their own slower pace, for half an hour but at least once.
+// A replay assumes that a denied user who retries does so each minute or at their own slower pace, for half an hour
+// but at least once.
 const (
 	// minRetryPauseMs is the shortest pause between the retries that a replay assumes.
 	minRetryPauseMs = 60_000
@@ -320,6 +254,7 @@ type requestsByHour [anyHour + 1][]*Request
 // kept their seat, and whether a user who got a seat would have retried after a denial.
 func (d *Demand) FillInAssumptions() {
 	finished, retryPauses := d.observedBehaviour()
+	isMonitored := d.Definition.GetWatch() != nil
 	for _, request := range d.Requests {
 		for k := range len(request.laterAttempts) + 1 {
 			request.attemptAt(k).Quantity = d.quantityOf(request.attemptAt(k).checkout)
@@ -329,33 +264,28 @@ func (d *Demand) FillInAssumptions() {
 			request.holdMs = assumedHoldTime(finished[request.checkout.Product], request)
 			continue
 		}
-		request.holdMs = recordedHoldTime(request)
+		request.holdMs = cmp.Or(request.releasedMs, calc.EndOfTimeMs) - request.grantedMs
+		// A server's log has whole seconds, and a script's checkouts within one second must not all overlap.
+		if request.holdMs <= 0 && !isMonitored {
+			request.holdMs = 1
+		}
 		if request.checkout.BorrowDays == 0 {
 			request.assumedRetryPauseMs = assumedRetryPause(retryPauses, request)
 		}
 	}
-	if isMonitored := d.Definition.GetWatch() != nil; isMonitored {
+	if isMonitored {
 		// The log of another license server may not say how many seats a denied request asked for.
 		d.assumeDeniedSizes()
 	}
 	d.RefineHoldTimes()
-}
-
-// recordedHoldTime returns how many milliseconds a granted request kept its seats. 0 means that the lease never ends.
-func recordedHoldTime(request *Request) int64 {
-	if request.releasedMs == 0 {
-		return 0
-	}
-	return max(request.releasedMs-request.grantedMs, 1)
+	d.NumberUserDays()
 }
 
 // assumedHoldTime guesses how many milliseconds a request that got no seat would have kept one. It takes the first that
 // exists of: the time to borrow, a sample from the same hour of the day, a sample from any hour, and one hour.
 func assumedHoldTime(finished *requestsByHour, request *Request) int64 {
-	borrowMs := int64(request.checkout.BorrowDays) * 24 * calc.HourMs
-	sameHourMs := sampleHoldTime(finished[request.hourOfDay()], request)
-	anyHourMs := sampleHoldTime(finished[anyHour], request)
-	return cmp.Or(borrowMs, sameHourMs, anyHourMs, calc.HourMs)
+	return cmp.Or(int64(request.checkout.BorrowDays)*24*calc.HourMs,
+		sampleHoldTime(finished[request.hourOfDay()], request), sampleHoldTime(finished[anyHour], request), calc.HourMs)
 }
 
 // assumedRetryPause guesses after how many milliseconds the user would retry a denied request. 0 means that they would
@@ -364,12 +294,14 @@ func assumedRetryPause(retryPauses map[string]int64, request *Request) int64 {
 	if pauseMs, known := retryPauses[request.checkout.User]; known {
 		return pauseMs
 	}
-	// The time's last bit is a coin toss that gives the same result in every report.
-	if request.AtMs%2 == 0 {
+	// The time is a coin toss that gives the same result in every report. A server's log has whole seconds.
+	if (request.AtMs+request.AtMs/1000)%2 == 0 {
 		return 0
 	}
 	return minRetryPauseMs
 }
+
+func (r *Request) day() int64 { return r.AtMs / calc.Day.Milliseconds() }
 
 func (r *Request) hourOfDay() int64 { return r.AtMs / calc.HourMs % 24 }
 
@@ -437,9 +369,6 @@ func sampleHoldTime(finished []*Request, request *Request) int64 {
 	return sample.releasedMs - sample.grantedMs
 }
 
-// Some pools count units instead of seats: their products draw on one stock of units, and a seat of each product costs
-// a certain number of them (rule U2). This file converts between the two.
-
 // replayUnitsProduct is the product that grants the units in a replay.
 const replayUnitsProduct = "replay.units"
 
@@ -489,63 +418,4 @@ func (d *Demand) WithWholeSeats(changes []int64) []int64 {
 // includesProduct reports whether the report is about a product, or about the units that the product takes.
 func (d *Demand) includesProduct(product string) bool {
 	return d.Product == "" || d.Product == product || d.Definition.GetStock().GetUnits() == d.Product
-}
-
-// Target says how much waiting a recommendation accepts.
-type Target struct {
-	// UnservedPerThousand limits people's unserved requests, and likewise the jobs that never run.
-	UnservedPerThousand uint64 `json:"missed_per_thousand"`
-	JobWaitMinutes      uint64 `json:"job_wait_minutes"`
-}
-
-// ServiceLevel is how well some requests were served, as far as the number of seats decides that.
-type ServiceLevel struct {
-	// Requests counts people's requests that no rule blocked, and Unserved counts those that got no seat in time.
-	Requests, Unserved   uint64
-	blockedByReservation uint64
-	// jobs counts the requests of batch jobs, and JobsLost counts those that never ran.
-	jobs, JobsLost uint64
-	// JobWaitSeconds is the average over all jobs.
-	JobWaitSeconds float64
-}
-
-// AllowsUnserved reports whether the share of unserved requests is within the target.
-func (t Target) AllowsUnserved(unservedCount, total uint64) bool {
-	return 1000*unservedCount <= t.UnservedPerThousand*total
-}
-
-// Accepts reports whether a service level meets the target. Requests that a reservation blocked count as unserved, or
-// a pool could be cut down to its reserved seats.
-func (t Target) Accepts(level ServiceLevel) bool {
-	return t.AllowsUnserved(level.Unserved+level.blockedByReservation, level.Requests+level.blockedByReservation) &&
-		t.AllowsUnserved(level.JobsLost, level.jobs) && level.JobWaitSeconds <= 60*float64(t.JobWaitMinutes)
-}
-
-// MetBy reports whether a scenario meets the target, both over the whole period and in the recent weeks.
-func (t Target) MetBy(s Scenario) bool {
-	return t.Accepts(s.ServiceLevel()) && t.Accepts(s.recentService)
-}
-
-// SafelyMetBy is like MetBy, but allows only 4/5 as many unserved requests in the recent weeks. The margin is needed
-// because a replay has to guess who would retry, which makes its results wrong by about a fifth.
-func (t Target) SafelyMetBy(scenario Scenario) bool {
-	recent := scenario.recentService
-	return t.MetBy(scenario) && t.AllowsUnserved(5*recent.Unserved, 4*(recent.Requests+recent.blockedByReservation))
-}
-
-// DefaultTarget returns the target of a cluster with the default settings.
-func DefaultTarget() Target {
-	return Target{base.DefaultSettings.MissedPerThousand, base.DefaultSettings.JobWaitMinutes}
-}
-
-// AddPool adds the results of a pool's scenario to the service level. today is the scenario with the pool's present
-// size. AddPool uses only fields that the API has, so that the console gets the same result as the node.
-func (s *ServiceLevel) AddPool(scenario, today Scenario) {
-	s.Requests += scenario.RequestCount - scenario.Jobs
-	// In a smaller pool, reservations block more requests than today. The additional ones count as unserved.
-	s.Unserved += scenario.Unserved + calc.SubOrZero(scenario.BlockedByRules, today.BlockedByRules)
-	totalJobWait := s.JobWaitSeconds*float64(s.jobs) + scenario.JobWaitSeconds*float64(scenario.Jobs)
-	s.JobWaitSeconds = totalJobWait / float64(max(s.jobs+scenario.Jobs, 1))
-	s.jobs += scenario.Jobs
-	s.JobsLost += scenario.JobsLost
 }

@@ -14,19 +14,9 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This part replays the recorded demand for a pool with a different number of seats, to find out who would have waited.
-//
-// A Request is one user's wish for seats. Suppose that Ann's program is denied at 9:00, 9:01 and 9:02, and gets a seat
-// at 9:03. These four checkouts are one Request with two attempts, because identical denials that share an audit entry
-// form one attempt. With a seat more, the replay may grant the first checkout, and never sends the rest.
-//
-// Separate Requests of a user can be linked too:
-//
-//	retryOf  an earlier request that was denied, and that this one repeats; only one of them gets seats
-//	primary  an earlier request that was still waiting; both may get seats, but the user's wait counts once
-//
 // A Request has both what really happened (such as grantedMs), and what happens in the current replay (such as
-// replayGrantedMs). Points in time are Unix milliseconds.
+// replayGrantedMs). If Ann is denied at 9:00, 9:01 and 9:02, and gets a seat at 9:03, a replay with a seat more may
+// grant the first checkout, and never sends the rest.
 
 // ErrNoPool means that the audit trail does not contain the pool's definition.
 var ErrNoPool = errors.New("the audit trail does not contain the pool's definition")
@@ -62,7 +52,7 @@ func (d *Demand) Simulate(extraSeats int64, until time.Time, fast bool) (Scenari
 	}
 	run.nowMs = d.Requests[0].AtMs
 	if fast {
-		run.allocator = newFastAllocator(d.resizedPool(run.Size))
+		run.allocator = &fastAllocator{pool: d.resizedPool(run.Size)}
 	} else {
 		run.allocator = newStateAllocator(run, d.resizedPool(run.Size))
 	}
@@ -88,8 +78,10 @@ type simulation struct {
 
 // replayState is what a replay needs to know about a request, beyond what was recorded.
 type replayState struct {
-	// holdMs is how long the request keeps its seats, or 0 if it keeps them until the end.
+	// holdMs is how long the request keeps its seats.
 	holdMs int64
+	// userDay is the number that NumberUserDays has given it.
+	userDay int
 	// assumedRetryPauseMs is for a request that really got a seat, but is denied in the replay. The audit trail can't
 	// show what its user would have done, so the replay assumes retries at this interval, or none if it is 0.
 	assumedRetryPauseMs int64
@@ -171,22 +163,17 @@ func (s *simulation) release(entry scheduled) {
 		return // the request has already given up or checked in
 	case request.replayGrantedMs == 0:
 		request.replayEndedMs = s.nowMs // the user gives up waiting
-	case request.leaseEndsAt(entry.at):
-		s.endLease(request)
+	case entry.at == request.replayGrantedMs+request.holdMs:
+		s.seatsHeld -= request.seatsWanted
+		request.replayEndedMs = s.nowMs
+		if lingerSeconds := s.Definition.Pool.Linger; lingerSeconds > 0 {
+			s.releases.push(s.nowMs+1000*int64(lingerSeconds), nil)
+		}
 	default:
 		return // the entry is for giving up in the queue, but the request has got its seats since
 	}
 	s.allocator.release(request)
 	s.serveQueue()
-}
-
-// endLease notes that a request has checked in its seats, and schedules the end of their linger time.
-func (s *simulation) endLease(request *Request) {
-	s.seatsHeld -= request.seatsWanted
-	request.replayEndedMs = s.nowMs
-	if lingerSeconds := s.Definition.Pool.Linger; lingerSeconds > 0 {
-		s.releases.push(s.nowMs+1000*int64(lingerSeconds), nil)
-	}
 }
 
 func (s *simulation) serveQueue() {
@@ -198,15 +185,13 @@ func (s *simulation) serveQueue() {
 // startLease notes that a request has got its seats, and schedules their release.
 func (s *simulation) startLease(request *Request) {
 	s.seatsHeld += request.seatsWanted
-	s.peakSeats = max(s.peakSeats, s.seatsHeld)
+	s.PeakSeats = max(s.PeakSeats, s.seatsHeld)
 	request.replayGrantedMs = s.nowMs
 	primary := cmp.Or(request.primary, request) // a request without a primary is its own
 	if primary.replayServedMs == 0 {
 		primary.replayServedMs = s.nowMs
 	}
-	if request.holdMs > 0 {
-		s.releases.push(s.nowMs+request.holdMs, request)
-	}
+	s.releases.push(s.nowMs+request.holdMs, request)
 }
 
 // tryCheckout sends one checkout of a request's current attempt. nextAttempt only looks that attempt up; after a
@@ -226,11 +211,9 @@ func (s *simulation) tryCheckout(request *Request) {
 	switch {
 	case queued:
 		request.replayQueuedMs = s.nowMs
-		reallyGaveUp := request.grantedMs == 0 && request.dequeuedMs != 0
-		if reallyGaveUp {
-			// The user gives up after the same time in the replay.
-			recordedWaitMs := max(request.dequeuedMs-request.queuedMs, 1)
-			s.releases.push(s.nowMs+recordedWaitMs, request)
+		if request.grantedMs == 0 && request.dequeuedMs != 0 {
+			// The user really gave up, and does so after the same time in the replay.
+			s.releases.push(s.nowMs+max(request.dequeuedMs-request.queuedMs, 1), request)
 		}
 	case code == "":
 		s.startLease(request)
@@ -240,15 +223,7 @@ func (s *simulation) tryCheckout(request *Request) {
 	s.serveQueue()
 }
 
-// leaseEndsAt reports whether a request that has its seats is due to check them in at exactly this time.
-func (r *Request) leaseEndsAt(at int64) bool {
-	return r.holdMs != 0 && at == r.replayGrantedMs+r.holdMs
-}
-
-// A replay answers the question "what if we had 25 seats?" by running the recorded requests again with that many seats.
-// This part sums up who had to wait, in the fields of the Scenario that simulation embeds.
-//
-// A request has these times, in Unix milliseconds, or 0 for what never happened:
+// A request has these times, or 0 for what never happened:
 //
 //	AtMs             its first attempt
 //	replayQueuedMs   it joined the queue
@@ -264,6 +239,8 @@ func (r *Request) leaseEndsAt(at int64) bool {
 // pass its result to the earlier request that it repeats, before that one is counted. And the totals for the recent
 // weeks are simply the running totals at the oldest request of those weeks.
 func (s *simulation) sumResults() {
+	userDays := make([]uint8, s.userDayCount+1)
+	byOutcome := [dayUnserved + 1]uint64{dayExcluded: uint64(len(userDays))}
 	for _, request := range slices.Backward(s.Requests) {
 		if earlier := request.retryOf; earlier != nil && earlier.replayServedMs == 0 {
 			earlier.replayServedMs = request.replayServedMs
@@ -280,38 +257,46 @@ func (s *simulation) sumResults() {
 		}
 		s.RequestCount++
 		s.Jobs += calc.OneIf(request.isJob)
+		outcome := dayServed
 		if request.firstDenial != "" {
-			s.countDelayed(request)
+			outcome = s.countDelayed(request)
 		}
-		isRecent := s.untilMs-request.AtMs < core.RecentWeeks*calc.Week.Milliseconds()
-		if isRecent {
-			s.recentService = s.ServiceLevel()
+		if worst := &userDays[request.userDay]; !request.isJob && outcome > *worst {
+			byOutcome[*worst]--
+			byOutcome[outcome]++
+			*worst = outcome
+			s.LimitedUserDays = byOutcome[dayLimited]
+			s.ReservedUserDays = byOutcome[dayReserved]
+			s.UnservedUserDays = byOutcome[dayUnserved] + s.ReservedUserDays
+			s.UserDays = byOutcome[dayServed] + s.LimitedUserDays + s.UnservedUserDays
+		}
+		if s.untilMs-request.AtMs < core.RecentWeeks*calc.Week.Milliseconds() {
+			s.Recent = s.Service
 		}
 	}
 	// Despite their meaning in the report, these three hold totals until here. PeopleWaitSeconds remains a total.
 	s.AverageWaitSeconds /= float64(max(s.ServedFromQueue, 1))
 	s.JobWaitSeconds /= float64(max(s.Jobs, 1))
-	s.recentService.JobWaitSeconds /= float64(max(s.recentService.jobs, 1))
+	s.Recent.JobWaitSeconds /= float64(max(s.Recent.Jobs, 1))
 }
 
-// countDelayed adds a request that got no seat at once to the results.
+// countDelayed adds a request that got no seat at once to the results, and returns its outcome for a user-day.
 //
 // A person who waits can't work. They count as unserved if they got no seat within s.AllowedWait: in Unserved if seats
 // were lacking (a shortage), and in BlockedByRules if a rule, such as a limit per user, denied them. A batch job is
 // expected to wait, so only the length of its wait counts, and whether it gave up.
-func (s *simulation) countDelayed(request *Request) {
-	date := request.AtMs / calc.Day.Milliseconds()
+func (s *simulation) countDelayed(request *Request) uint8 {
 	shortage := events.IsShortage(request.firstDenial)
 	wasQueued := request.replayQueuedMs != 0
-	if date != s.lastShortageDay && (wasQueued || shortage) {
-		s.lastShortageDay = date
-		s.shortageDays++
+	if request.day() != s.lastShortageDay && (wasQueued || shortage) {
+		s.lastShortageDay = request.day()
+		s.ShortageDays++
 	}
 	// A wait ends when the request is served, or else when it gives up, or else with the replay.
 	secondsWaited := func(servedMs int64) float64 {
 		return float64(cmp.Or(servedMs, request.replayEndedMs, s.untilMs)-request.AtMs) / 1000
 	}
-	oneIfUnserved := calc.OneIf(s.outcomeOf(request, request.replayServedMs, s.untilMs) == unserved)
+	late := s.outcomeOf(request, request.replayServedMs, s.untilMs) == unserved
 	switch {
 	case request.isJob && (shortage || request.firstDenial == refusals.SeatsReserved):
 		// The job lacked seats, because they were taken or reserved for others. Each job needs its own seat, so a seat
@@ -319,26 +304,25 @@ func (s *simulation) countDelayed(request *Request) {
 		s.JobWaitSeconds += secondsWaited(request.replayGrantedMs)
 		s.JobsLost += calc.OneIf(request.replayGrantedMs == 0 && request.replayEndedMs != 0)
 	case request.isJob:
-	// More seats would not have helped this job.
+		// More seats would not have helped this job.
 	case shortage:
-		s.Unserved += oneIfUnserved
 		s.PeopleWaitSeconds += secondsWaited(request.replayServedMs)
-	default:
-		s.BlockedByRules += oneIfUnserved
-		switch request.firstDenial {
-		case refusals.SeatsReserved, refusals.BorrowLowWater:
-			// Seats were set aside, either for other users or for online use instead of borrowing (BorrowLowWater).
-			s.blockedByReservation += oneIfUnserved
-		case refusals.LimitReached, refusals.LimitTooSmall, refusals.CountAboveLimit:
-			s.blockedByLimit += oneIfUnserved
-		default:
+		if late {
+			s.Unserved++
+			return dayUnserved
 		}
+	case late:
+		s.BlockedByRules++
+		return dayByRule[request.firstDenial]
 	}
+	return dayServed
 }
 
-// A replay runs a pool's recorded requests again with another number of seats. This file decides when a request that
-// the replay has denied tries again.
-//
+var dayByRule = map[refusals.Code]uint8{
+	refusals.SeatsReserved: dayReserved, refusals.BorrowLowWater: dayReserved,
+	refusals.LimitReached: dayLimited, refusals.LimitTooSmall: dayLimited, refusals.CountAboveLimit: dayLimited,
+}
+
 // A Request consists of attempts. An attempt is a series of 1+repeats identical checkouts, intervalMs apart, and its
 // AtMs is the time of the last one. Suppose that a program asked each minute from 9:00 to 9:05, so repeats is 5. The
 // replay has just denied the first checkout, and the next seat will be released at 9:03:30:
@@ -433,10 +417,8 @@ func (a *attempt) checkoutsFrom(fromMs, n int64) int64 {
 	return n
 }
 
-// A Demand is the list of requests that a simulation replays to recommend a number of seats. Suppose that a requester
-// (a user on a host) is denied twice, and then granted a seat. These three checkouts normally count as one request for
-// a seat. But they could also be three jobs that were started in parallel. This file builds the demand for that case,
-// which gives the recommendation its upper bound.
+// Two denials and then a grant for one user and host normally count as one request. But they could also be three jobs
+// that were started in parallel, which gives the recommendation its upper bound.
 //
 // With 20 denials before a typical grant, however, the jobs probably poll for a seat. Each grant is then one job, which
 // may have been waiting since the denials began.

@@ -2,6 +2,7 @@ package replay_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -41,6 +42,7 @@ func TestWhatIf(t *testing.T) {
 		}
 		c.Wait(79 * time.Minute)
 	}
+	ignored := cmpopts.IgnoreFields(replay.Scenario{}, "Service", "Recent", "PeakSeats", "ShortageDays")
 	for _, tt := range []replay.Scenario{
 		{
 			SeatChange: 0, Size: 2, RequestCount: 12, Unserved: 4, Denials: 6, ServedFromQueue: 1,
@@ -54,7 +56,7 @@ func TestWhatIf(t *testing.T) {
 		},
 	} {
 		got, err := d.WhatIf(tt.SeatChange, c.Now)
-		if diff := cmp.Diff(tt, got, cmpopts.IgnoreUnexported(replay.Scenario{})); err != nil || diff != "" {
+		if diff := cmp.Diff(tt, got, ignored); err != nil || diff != "" {
 			t.Errorf("WhatIf(%+d): error %v, difference (-want +got):\n%s", tt.SeatChange, err, diff)
 		}
 	}
@@ -89,6 +91,40 @@ func TestWhatIfKnowsGroupsAndLimits(t *testing.T) {
 		if got, err := d.WhatIf(int64(more), c.Now); err != nil || got.RequestCount != 3 ||
 			[2]uint64{got.Unserved, got.BlockedByRules} != want {
 			t.Errorf("WhatIf(%+d) = %+v, %v; want 3 requests, with unserved and blocked %v", more, got, err, want)
+		}
+	}
+}
+
+// H4, K11: Ann's job shares the seat that she has borrowed, also after an extension, so Bob gets the second seat.
+func TestSessionSharesABorrow(t *testing.T) {
+	t.Parallel()
+	for _, extensions := range []uint32{0, 1, 2} {
+		d := &replay.Demand{Span: core.Span{Pool: "design"}}
+		c, _ := reporttest.NewOffice(t, 2, d.Add)
+		c.SellPerPerson("cad", 0)
+		editor := c.Request("ann", "cad")
+		c.Request("ann", "cad")
+		replaces := &fsmpb.Replaced{Lease: editor, Holder: reporttest.Handle}
+		for i := range 1 + extensions {
+			c.Wait(time.Hour)
+			outcome := c.Do(reporttest.Checkout(&fsmpb.Checkout{
+				Pool: "design", Product: "cad", User: "ann", BorrowDays: 1 + i, Fingerprint: strings.Repeat("a", 64),
+				Replaces: replaces,
+			}))
+			if outcome.Refusal != nil {
+				t.Fatal(outcome.Refusal)
+			}
+			replaces = nil
+		}
+		c.Wait(time.Hour)
+		if c.Request("bob", "cad") == 0 {
+			t.Fatal("Bob got no seat")
+		}
+		c.Wait(time.Hour)
+		for change, want := range map[int64]uint64{0: 0, -1: 1} {
+			if got, err := d.WhatIf(change, c.Now); err != nil || got.Unserved != want || got.RequestCount != 3 {
+				t.Errorf("%d extensions, %+d seats: %+v, %v; want %d of 3 unserved", extensions, change, got, err, want)
+			}
 		}
 	}
 }

@@ -13,9 +13,6 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// A replay runs a pool's recorded requests (its Demand) again with another number of seats. This file works out the
-// numbers of seats that replays start from: today's, and the lowest possible.
-
 // resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool. Some pools
 // count units, of which each product's seat costs a certain number. All products share these units, so only a product
 // with a cap can be resized by itself.
@@ -96,12 +93,11 @@ func (d *Demand) MinimumSeats() (seats uint64) {
 		if gotNamedSeat {
 			namedSeats[request.seatNumbers[0]] = true
 		}
-		wasServed := request.grantedMs != 0
-		if wasServed && request.CountsInResults {
+		if request.grantedMs != 0 && request.CountsInResults {
 			seats = max(seats, request.lastAttempt().Quantity, uint64(len(namedSeats)))
 		}
 	}
-	return min(max(seats, 1), d.CurrentSeats())
+	return min(max(seats, 1)+d.Definition.Watch.GetReserved(), d.CurrentSeats())
 }
 
 // KeepLatestRequests drops old requests, and keeps the whole days that contain the latest limit requests.
@@ -121,60 +117,48 @@ func (d *Demand) KeepLatestRequests(limit int) {
 	d.finalised = false
 }
 
-// This part computes the peak usage of a pool from its recorded requests (its Demand). Times are in Unix milliseconds.
-
 // dailyPeaks returns the most seats that the requests hold at once, keyed by the midnight of each day on which usage
 // changes. period returns when a request holds its seats, or zeros if it never does. A period must not begin before
 // the request's first attempt (AtMs).
 func (d *Demand) dailyPeaks(period func(*Request) (from, to int64)) map[int64]uint64 {
-	// Sweep through time. changes is a priority queue of the starts and ends of periods that are still to come.
+	// Sweep through time. changes has the starts and ends of periods that are still to come, at twice their time. A
+	// start adds 1 and so sorts after the ends of its millisecond, or a seat that changes hands would count twice.
 	var changes schedule
 	var used uint64
 	peaks := map[int64]uint64{}
 	applyChangesBefore := func(untilMs int64) {
-		for changes.nextTime() < periodEndKey(untilMs) {
+		for changes.nextTime() < 2*untilMs {
 			change := changes.pop()
-			atMs, isStart := splitPeriodKey(change.at)
+			atMs := change.at / 2
 			midnight := atMs - atMs%calc.Day.Milliseconds()
 			seatCount := change.request.lastAttempt().Quantity
-			if isStart {
+			if change.at%2 == 1 {
 				used += seatCount
-				peaks[midnight] = max(peaks[midnight], used)
-			} else {
-				// The seats still count for the day on which they are released.
-				peaks[midnight] = max(peaks[midnight], used)
+			}
+			peaks[midnight] = max(peaks[midnight], used) // the seats still count for the day of their release
+			if change.at%2 == 0 {
 				used -= seatCount
 			}
 		}
 	}
 	for _, request := range d.Requests {
 		from, to := period(request)
-		holdsSeats := from > 0
-		if !holdsSeats || !d.includesProduct(request.checkout.Product) {
+		if from == 0 || !d.includesProduct(request.checkout.Product) {
 			continue
 		}
 		// The requests are in order of time, so no later one can add a change before this one's first attempt.
 		applyChangesBefore(request.AtMs)
-		changes.push(periodStartKey(from), request)
-		changes.push(periodEndKey(max(to, from+1)), request) // a period lasts at least 1 ms
+		changes.push(2*from+1, request)
+		changes.push(2*max(to, from+1), request) // a period lasts at least 1 ms
 	}
 	applyChangesBefore(calc.EndOfTimeMs)
 	return peaks
 }
 
-// periodEndKey and periodStartKey return the sort keys for the schedule of dailyPeaks. Within one millisecond, ends
-// sort before starts, so that a seat that changes hands doesn't count twice.
-func periodEndKey(ms int64) int64   { return 2 * ms }
-func periodStartKey(ms int64) int64 { return 2*ms + 1 }
-
-// splitPeriodKey is the inverse of periodEndKey and periodStartKey.
-func splitPeriodKey(key int64) (ms int64, isStart bool) { return key / 2, key%2 == 1 }
-
 // peakSince returns the most seats in use at once, counting only the leases that had not ended by a time.
 func (d *Demand) peakSince(since int64) (peak uint64) {
 	period := func(request *Request) (from, to int64) {
-		hadEnded := request.releasedMs != 0 && request.releasedMs <= since
-		if hadEnded {
+		if request.releasedMs != 0 && request.releasedMs <= since {
 			return 0, 0
 		}
 		return request.leasePeriod()
@@ -201,6 +185,5 @@ func (r *Request) periodWithoutShortage() (from, to int64) {
 	if r.retryOf != nil || blockedByRule {
 		return 0, 0
 	}
-	holdMs := cmp.Or(r.holdMs, calc.EndOfTimeMs) // 0 means that the request never releases its seats
-	return r.AtMs, min(r.AtMs+holdMs, calc.EndOfTimeMs)
+	return r.AtMs, min(r.AtMs+r.holdMs, calc.EndOfTimeMs)
 }

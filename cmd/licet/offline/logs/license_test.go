@@ -117,6 +117,7 @@ func TestFewerSeatsThanBefore(t *testing.T) {
 // Four people use the feature a each morning. A bar separates license files.
 func TestSeatsAndDoubts(t *testing.T) {
 	const four, a, next = "ann@x bob@x cy@x di@x", "INCREMENT a loom 1 permanent ", "INCREMENT a loom 2 permanent "
+	const rented = "INCREMENT a loom 1 31-dec-2026 "
 	const pack = "PACKAGE p loom 1 COMPONENTS=a:1:2\nINCREMENT p loom 1 permanent "
 	const reserve, started = "09:00 RESERVING 3 a/1F licenses for USER_GROUP board", "11:00 Server started on x for: a"
 	denied := []string{`11:00 DENIED: "a" ed@x` + noSeat, `11:00 DENIED: "a" flo@x` + noSeat}
@@ -129,7 +130,7 @@ func TestSeatsAndDoubts(t *testing.T) {
 		"unknown reservations":  {nil, a + "9", "", "a 9>4", "add --status"},
 		"reservations": {
 			[]string{reserve, reserve, "09:00 RESERVE a for USER zoe"},
-			a + "8", "", "a 8>8(4-8)", "check reservations first",
+			a + "8", "", "a 8>8(4-8)", "If the reserved seats are in use",
 		},
 		"reservations in use":     {[]string{reserve}, a + "4", "", "a 4>4", "3 reserved seats"},
 		"reservations removed":    {[]string{reserve, "09:30 FLEXlm version 9"}, a + "9", "", "a 9>4", "add --status"},
@@ -147,6 +148,26 @@ func TestSeatsAndDoubts(t *testing.T) {
 			append(morning("b", four), denied...), a + "4", "--seats b=9 --features b", "b 9>4(4-6)", "together with a",
 		},
 		"used by others": {append(morning("b", "v@x w@x y@x z@x"), denied...), a + "4", "--features b", "b 0>4", ""},
+
+		"permanent and rented":          {nil, a + "3\n" + rented + "6", "", "a 9>4 2026-12-31", "renew 1, drop 5"},
+		"permanent is enough":           {nil, a + "4\n" + rented + "6", "", "a 10>4 2026-12-31", "don't renew"},
+		"a file is missing":             {nil, a + "3", "", "a", "other license files"},
+		"a file with a rule is missing": {nil, a + "3 DUP_GROUP=UH", "", "a", "other license files"},
+		"the user knows the file":       {nil, a + "3", "--seats a=3", "a 3>4", "buy 1 more"},
+		"seats have just expired": {
+			nil, a + "3\nINCREMENT a loom 1 29-mar-2026 1", "--to 2026-03-30T09:00:00Z", "a 3>4", "buy 1",
+		},
+		"an overdraft":  {nil, a + "3 OVERDRAFT=1", "", "a 3>4", "buy 1 more"},
+		"an empty file": {nil, " \n", "", "a 0>4", "files are empty"},
+		"an older daemon": {
+			nil, "VENDOR loom\nINCREMENT a old 1 permanent 5\n" + a + "2", "", "a 7>4", "",
+		},
+		"its unused feature": {
+			nil, "VENDOR loom\nINCREMENT b old 1 permanent 5", "--features b", "b", "Nobody has used",
+		},
+		"another vendor's daemon": {
+			nil, "VENDOR kiln\nINCREMENT a kiln 1 permanent 5", "", "a 0>4", "no lines about a",
+		},
 		"substituted": {
 			[]string{denied[0], `11:00 OUT: "b" ed@x`, `11:01 IN: "b" ed@x`},
 			a + "4", "--features a", "a 4>4", "left out 30 denials",
@@ -158,9 +179,43 @@ func TestSeatsAndDoubts(t *testing.T) {
 			commandtest.WriteFile(t, fmt.Sprint(log, i), text)
 			args = append(args, fmt.Sprint(log, i))
 		}
-		shown := licet(t, nil, append([]string{"report", "logs"}, args...)...)
+		shown := licet(t, nil, append([]string{"report", "logs", "--details"}, args...)...)
 		if got := needs(t, args...); got != c.want || !strings.Contains(shown.Out+shown.Err, c.says) {
 			t.Errorf("%s: got %q, want %q and %q in %+v", name, got, c.want, c.says, shown)
+		}
+	}
+}
+
+// Six people on three hosts take turns, so that only one of them works at a time.
+func TestNamedLicenses(t *testing.T) {
+	var turns []string
+	for i := range 6 {
+		who := fmt.Sprintf(`"a" user%d@host%d`, i, i%3)
+		turns = append(turns, fmt.Sprintf("1%d:00 OUT: %s", i, who), fmt.Sprintf("1%d:30 IN: %s", i, who))
+	}
+	const a = "INCREMENT a loom 1 permanent "
+	const unlisted = ` (User/host not on INCLUDE list for feature. (-39,349))`
+	others := []string{`18:00 DENIED: "a" ann@x` + unlisted, `18:00 DENIED: "a" bob@x` + unlisted}
+	for _, c := range []struct {
+		license, want string
+		more          []string
+	}{
+		{a + "6", "a 6>1", nil},
+		{a + "6 USER_BASED", "a 6>6", nil},
+		{a + "9 USER_BASED", "a 9>6", nil},
+		{a + "6 USER_BASED", "a 6>6(6-8)", others},
+		{a + "18 USER_BASED=9", "a 18>12", nil},
+		{a + "3 USER_BASED=6", "a 3>3", nil},
+		{a + "6 HOST_BASED", "a 6>3", nil},
+		{a + "4 USER_BASED\n" + a + "5", "a 9>5", nil},
+		{`LICENSE loom a 1 permanent 9 named_user="9 24"`, "a 9>6", nil},
+		{"LICENSE loom a 1 permanent 9 named_user", "a 9>6", nil},
+		{"PACKAGE p loom 1 COMPONENTS=a:1:2\nINCREMENT p loom 1 permanent 9 USER_BASED", "a in p, p 9>6", nil},
+	} {
+		log := month(t, append(turns, c.more...)...)
+		commandtest.WriteFile(t, log+".lic", c.license)
+		if got := needs(t, log, log+".lic"); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.license, got, c.want)
 		}
 	}
 }
@@ -174,7 +229,7 @@ func TestExpiryIsNoFallInDemand(t *testing.T) {
 	cut := strings.Index(string(text), "3/16/")
 	denied := strings.NewReplacer("OUT:", "DENIED:", "IN:", "DENIED:")
 	commandtest.WriteFile(t, log, string(text[:cut])+denied.Replace(string(text[cut:])))
-	got := licet.Want(t, 0, "after 2026-03-15 were denied", "report", "logs", log)
+	got := licet.Want(t, 0, "after 2026-03-15 were denied", "report", "logs", "--details", log)
 	if strings.Contains(got.Out, "falling") || !strings.Contains(got.Out, "an expired license") {
 		t.Errorf("got %+v, want a mention of an expired license, and none of falling use", got)
 	}

@@ -25,7 +25,6 @@ import (
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/logreport"
-	"github.com/licet/licet/internal/report/recommend"
 )
 
 // Command is `licet report logs`.
@@ -35,6 +34,7 @@ func Command() *cli.Command {
 		Args: []string{"FILE..."}, Run: run, BriefInPipes: true,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "html", Usage: "also save the report with its charts as `PAGE`, one HTML file"},
+			&cli.BoolFlag{Name: "details", Usage: "also show the checkouts, the denials and all reasons"},
 			&cli.StringFlag{
 				Name:  "status",
 				Usage: "take the numbers of seats from `FILE`, the output of lmstat -a or rlmstat -a",
@@ -54,10 +54,10 @@ func Command() *cli.Command {
 		About: "This command needs no cluster. Give it the vendor's license file and all of a server's debug logs\n" +
 			"or RLM report logs, in any order. They can be rotated, overlapping or compressed with gzip, and\n" +
 			"can have 20 million lines or 4 GiB together. Use - for standard input.\n\n" +
-			"DENIALS counts the DENIED lines. TRUE DENIALS (TRUE in CSV) counts the requests that got no seat\n" +
-			"within 10 minutes, however often they were repeated. NEEDED is the number of seats that the last\n" +
-			"12 months called for, and needs three weeks of log. Without the license file, add --status or\n" +
-			"--seats to see how many to buy or drop. See docs/server-logs.md for details.",
+			"NEEDED is the number of seats that the last 12 months called for, and takes three weeks of log.\n" +
+			"Without the license file, add --status or --seats to see how many to buy or drop. TRUE DENIALS\n" +
+			"(TRUE in CSV) counts the requests that got no seat within 10 minutes, however often they were\n" +
+			"repeated. See docs/server-logs.md for details.",
 	}.Command()
 }
 
@@ -310,14 +310,12 @@ func readStatusFile(s *command.Session) (list []logreport.OwnedFeature, err erro
 	return list, nil
 }
 
-// maxExplained limits how many recommendations are explained below the table.
-const maxExplained = 5
-
-// printReport prints the table of features, followed by recommendations and notes.
+// printReport prints the order, followed by what applies to all features.
 func printReport(s *command.Session, result *logreport.Report) error {
 	err := s.PrintValue(result, func(p *command.Page) {
 		if p.Spreadsheet {
-			p.Table(slices.Concat(reportnoun.LoggedFeatures, reportnoun.LoggedDetails).List(result.Features))
+			columns := slices.Concat(reportnoun.LoggedFeatures, reportnoun.LoggedDetails, reportnoun.LoggedReasons)
+			p.Table(columns.List(result.Features))
 			return
 		}
 		p.Line("License usage from %s, in %s of log.\n",
@@ -325,10 +323,7 @@ func printReport(s *command.Session, result *logreport.Report) error {
 		if len(result.Features) == 0 {
 			p.Line("The log has no checkouts or denials in this period.")
 		} else {
-			command.PrintList(p, reportnoun.LoggedFeatures, result.Features)
-			printRecommendations(p, result)
-			printShortHistoryHint(p, result)
-			printRecommendationTarget(p, result)
+			printFeatures(p, result, s.Bool("details"))
 		}
 		if s.IsSet("html") {
 			p.Line("\nSaved the report with its charts to %s.", command.Sanitise(s.String("html")))
@@ -340,42 +335,24 @@ func printReport(s *command.Session, result *logreport.Report) error {
 	return err
 }
 
-// printRecommendations gives the reasons for the most urgent features.
-func printRecommendations(p *command.Page, result *logreport.Report) {
-	explained := 0
-	for _, usage := range result.Features {
-		// Skip the parts of a package and, in a long report, the features that need no decision.
-		skipForBrevity := !usage.NeedsDecision() && len(result.Features) > maxExplained
-		minor := usage.Package != "" || skipForBrevity
-		if minor || usage.Advice == recommend.TooEarly || explained == maxExplained {
-			continue
-		}
-		explained++
-		p.Line("\n%s: %s", command.Sanitise(usage.Feature), usage.Sentence)
-		if usage.Why != "" {
-			p.Line("  %s\n  Certainty: %s.", strings.ReplaceAll(usage.Why, ". ", ".\n  "), usage.Certainty)
-		}
+func printFeatures(p *command.Page, result *logreport.Report, details bool) {
+	command.PrintList(p, slices.Concat(reportnoun.LoggedFeatures, reportnoun.LoggedReasons), result.Features)
+	p.Line("")
+	for _, caveat := range reportnoun.LogCaveats(result) {
+		p.Line("%s", caveat)
 	}
-}
-
-// printShortHistoryHint asks for older logs if a feature has too little history. It names only the first such feature.
-func printShortHistoryHint(p *command.Page, result *logreport.Report) {
-	lacksHistory := func(usage *logreport.FeatureUsage) bool { return usage.Advice == recommend.TooEarly }
-	if i := slices.IndexFunc(result.Features, lacksHistory); i >= 0 {
-		p.Line("\n%s: %s Add the older log files.",
-			command.Sanitise(result.Features[i].Feature), result.Features[i].Sentence)
-	}
-}
-
-// printRecommendationTarget says which target the recommended numbers of seats meet, if the report has any.
-func printRecommendationTarget(p *command.Page, result *logreport.Report) {
-	hasRecommendation := func(usage *logreport.FeatureUsage) bool { return usage.SeatsNeeded != nil }
-	if !slices.ContainsFunc(result.Features, hasRecommendation) {
+	if !details {
+		p.Line("Add --details for the denials, all reasons and the next steps.")
 		return
 	}
-	p.Line("\n%s", reportnoun.DescribeLogTarget(result.Target))
-	hasKnownSeats := func(usage *logreport.FeatureUsage) bool { return usage.Seats > 0 }
-	if !slices.ContainsFunc(result.Features, hasKnownSeats) {
-		p.Line("To compare that with the seats that you have, add --status with the output of lmstat -a, or --seats.")
+	p.Line("")
+	p.Table(reportnoun.LoggedCounts.List(result.Features))
+	for _, usage := range result.Features {
+		if usage.Package == "" {
+			p.Line("\n%s: %s", command.Sanitise(usage.Feature), command.Sanitise(usage.Sentence))
+		}
+		if usage.Why != "" {
+			p.Line("  %s", strings.ReplaceAll(command.Sanitise(usage.Why), ". ", ".\n  "))
+		}
 	}
 }

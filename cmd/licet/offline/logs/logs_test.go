@@ -9,6 +9,8 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -17,6 +19,8 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
+	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/report/logreport"
 )
 
 func group() *cli.Command { return command.Group("report", "", Command()) }
@@ -118,7 +122,7 @@ func TestStatusAndPage(t *testing.T) {
 		return "Users of " + name + ":  (Total of 3 licenses issued;  Total of 0 licenses in use)\n\n"
 	}
 	commandtest.WriteFile(t, status, "loom: UP v11\n"+users("<b>")+users("idle")+"kiln: UP v11\n"+users("elsewhere"))
-	got := licet.Want(t, 0, "idle: Nobody has used this feature in 29 days", "report", "logs", log, "--status", status, "--html", page)
+	got := licet.Want(t, 0, "Nobody has used it in 29 days", "report", "logs", log, "--status", status, "--html", page)
 	for _, note := range []string{"30 of 120 lines could not be read", "lmgrd.log, line 3:", "no lines about elsewhere"} {
 		if !strings.Contains(got.Err, note) {
 			t.Errorf("no note says %q: %s", note, got.Err)
@@ -133,6 +137,46 @@ func TestStatusAndPage(t *testing.T) {
 	licet.Want(t, command.ExitRefused, "put --status before it", "report", "logs", log, status)
 	licet.Want(t, command.ExitNotFound, "no feature in the log matches", "report", "logs", log, "--features", "x")
 	licet.Want(t, command.ExitNotFound, "it covers 2026-03-01 to 2026-03-30", "report", "logs", log, "--from", "2026-05-01")
+}
+
+// Each feature takes one line, which has its range where the number is uncertain.
+func TestOrderComesFirst(t *testing.T) {
+	log := month(t, byTime(morning("a b", "ann@x ann@x bob@x bob@x cy@y cy@y"))...)
+	got := licet(t, []string{"LICET_OUTPUT=short"}, "report", "logs", log).Out
+	row := regexp.MustCompile(`(?m)^[ab] +3 +3 to 6 +check sharing first +low +If each session [^.]*\.$`)
+	rows := row.FindAllString(got, -1)
+	if len(rows) != 2 || strings.Count(got, "only 29 days") != 1 || strings.Count(got, "\n") > 10 {
+		t.Errorf("want a row for each feature and each caveat once, got:\n%s", got)
+	}
+}
+
+// A report keeps no history of days for a feature.
+func TestMemoryGrowsWithTheData(t *testing.T) {
+	const features = 200
+	var text strings.Builder
+	for day := range 364 {
+		date := time.Date(2026, 1, 1+day, 0, 0, 1, 0, time.UTC)
+		text.WriteString(date.Format("15:04:05 (lmgrd) TIMESTAMP 1/2/2006\n"))
+		fmt.Fprintf(&text, "9:00:00 (loom) OUT: \"f%d\" a@b\n9:30:00 (loom) IN: \"f%[1]d\" a@b\n", day%features)
+	}
+	var reader serverlog.Reader
+	unread := reader.Read("log", strings.NewReader(text.String()), time.Now())
+	log, err := reader.Log()
+	if err := errors.Join(unread, err); err != nil {
+		t.Fatal(err)
+	}
+	heap := func() int64 {
+		var stats runtime.MemStats
+		runtime.GC()
+		runtime.ReadMemStats(&stats)
+		return int64(stats.HeapAlloc)
+	}
+	before := heap()
+	options := logreport.Options{Wanted: func(string) bool { return true }, Progress: func(int) {}}
+	result, err := logreport.Analyse(t.Context(), log, options)
+	if each := (heap() - before) / features; err != nil || len(result.Features) != features || each > 10_000 {
+		t.Errorf("got %d bytes for each feature, and the error %v", each, err)
+	}
 }
 
 var (
@@ -180,7 +224,8 @@ func BenchmarkYear(b *testing.B) {
 	for b.Loop() {
 		var out strings.Builder
 		args := []string{"licet", "report", "logs", name, "--html", name + ".html"}
-		if program.Run(b.Context(), args, command.Streams{Out: &out, Err: &out}) != 0 || !strings.Contains(out.String(), "You need") {
+		code := program.Run(b.Context(), args, command.Streams{Out: &out, Err: &out})
+		if code != 0 || !strings.Contains(out.String(), "renew") {
 			b.Fatal(out.String())
 		}
 	}

@@ -27,6 +27,7 @@ import (
 func recommendCommand() *cli.Command {
 	const hasChart = false
 	flags := reportFlags(hasChart,
+		&cli.BoolFlag{Name: "details", Usage: "give all reasons for each product, as the output into a pipe does"},
 		&cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"})
 	isPoolFlag := func(f cli.Flag) bool { return f.Names()[0] == "pool" }
 	return command.Verb{
@@ -129,7 +130,7 @@ func seatHoursCommand() *cli.Command {
 	}.Command()
 }
 
-// reportRecommendations prints a paragraph for each product, and then the total effect.
+// reportRecommendations prints a row or a paragraph for each product, and then the total effect.
 // Spreadsheets and --curve get a table instead. The JSON output calls the recommendations verdicts.
 func reportRecommendations(s *command.Session, _ reports.Question, report *reports.Answer) error {
 	value := map[string]any{"until": report.Until, "verdicts": report.Recommendations}
@@ -143,32 +144,40 @@ func reportRecommendations(s *command.Session, _ reports.Question, report *repor
 			return
 		}
 		shown, omitted := selectRecommendations(report.Recommendations)
-		for i, recommendation := range shown {
-			if i > 0 {
-				p.Line("")
-			}
-			printRecommendationParagraph(p, recommendation)
+		brief := (p.Short || p.Wide) && !s.Bool("details")
+		if brief {
+			p.Table(reportnoun.Order.List(shown))
+		} else {
+			printRecommendationParagraphs(p, shown)
 		}
 		if len(omitted) > 0 {
 			p.Line("\nNo decision is due for %s: %s. Use --product to see one, or -o csv for all.",
 				humanize.Plural(len(omitted), "monitored feature"), command.Sanitise(humanize.AbbreviateList(omitted)))
 		}
 		printTotalAndTarget(p, report.Recommendations)
+		if brief {
+			p.Line("Add --details for all reasons and the next steps.")
+		}
 	})
 }
 
-// printRecommendationParagraph prints the recommendation for one product, and its details with one sentence per line.
-func printRecommendationParagraph(p *command.Page, recommendation recommend.Recommendation) {
-	p.Line("%s: %s", command.Sanitise(reportnoun.ProductName(recommendation)),
-		command.Sanitise(recommendation.Sentence))
-	if len(recommendation.Moves) > 0 {
-		p.Line("  Move %s.", command.Sanitise(reportnoun.Moves(recommendation.Moves)))
+// printRecommendationParagraphs prints each product's recommendation, and its details with one sentence per line.
+func printRecommendationParagraphs(p *command.Page, list []recommend.Recommendation) {
+	for i, recommendation := range list {
+		if i > 0 {
+			p.Line("")
+		}
+		p.Line("%s: %s", command.Sanitise(reportnoun.ProductName(recommendation)),
+			command.Sanitise(recommendation.Sentence))
+		if len(recommendation.Moves) > 0 {
+			p.Line("  Move %s.", command.Sanitise(reportnoun.Moves(recommendation.Moves)))
+		}
+		for _, sentence := range reportnoun.PoolSentences(recommendation) {
+			p.Line("  %s", strings.ReplaceAll(command.Sanitise(sentence), ". ", ".\n    "))
+		}
+		reasons := strings.ReplaceAll(command.Sanitise(recommendation.Why), ". ", ".\n  ")
+		p.Line("  Certainty: %s. %s", command.Sanitise(recommendation.Certainty), reasons)
 	}
-	for _, sentence := range reportnoun.PoolSentences(recommendation) {
-		p.Line("  %s", strings.ReplaceAll(command.Sanitise(sentence), ". ", ".\n    "))
-	}
-	reasons := strings.ReplaceAll(command.Sanitise(recommendation.Why), ". ", ".\n  ")
-	p.Line("  Certainty: %s. %s", command.Sanitise(recommendation.Certainty), reasons)
 }
 
 // printTotalAndTarget prints what all recommendations cost or save together. If any has details about its pools, it

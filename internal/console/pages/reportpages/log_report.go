@@ -16,120 +16,85 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// LogReport returns the report on a license server's log as one file of HTML. It names no users or hosts.
+// LogReport returns the report on a license server's log as one file of HTML. It names no users or hosts. The page
+// prints as the order alone, unless the reader opens the details.
 func LogReport(summary *logreport.Report) ([]byte, error) {
 	page := &ui.Page{
 		Title: "License usage from " + reportnoun.LogPeriod(summary),
 		Lead:  fmt.Sprintf("From %s lines of the license server's log.", ui.GroupThousands(fmt.Sprint(summary.Lines))),
 	}
-	if slices.ContainsFunc(summary.Features, func(x *logreport.FeatureUsage) bool { return x.SeatsNeeded != nil }) {
-		page.Lead += " " + reportnoun.DescribeLogTarget(summary.Target)
-	}
 	// A package's entry already covers its components.
 	isComponent := func(x *logreport.FeatureUsage) bool { return x.Package != "" }
 	features := slices.DeleteFunc(slices.Clone(summary.Features), isComponent)
-	addLogTiles(page, features)
-	addLogWarnings(page, summary)
+	order := addLogOrder(page, features)
+	order.Lead = strings.Join(reportnoun.LogCaveats(summary), " ")
 	for _, note := range summary.Notes {
-		page.AddNote("warn", nil, "%s", ui.FormatDatesIn(ui.Sentence(note)))
+		order.Footnote = humanize.JoinNonEmpty(" ", order.Footnote, ui.FormatDatesIn(ui.Sentence(note)))
 	}
-	addLogTable(page, features)
-	used := slices.DeleteFunc(features, func(x *logreport.FeatureUsage) bool { return x.Peak+x.Denials == 0 })
-	if len(used) > maxChartedFeatures {
-		page.Sections[0].Footnote += fmt.Sprintf(" The first %d features that were used have charts below; "+
-			"choose others with --features.", maxChartedFeatures)
+	if len(features) == 0 {
+		return new(web.Request).RenderFile(page)
 	}
-	for _, feature := range used[:min(len(used), maxChartedFeatures)] {
-		addLogCharts(page, feature, summary.Target)
+	details := page.AddTable("Reasons and charts", "")
+	details.Folds = []ui.Fold{logCounts(features)}
+	charted := 0
+	for _, feature := range features {
+		fold := reasonsFold(feature.Feature+": "+reportnoun.LogAdvice(feature), feature.Sentence, feature.Why)
+		if feature.Peak+feature.Denials > 0 && charted < maxChartedFeatures {
+			charted++
+			charts, err := logCharts(feature, summary.Target)
+			if err != nil {
+				return nil, err
+			}
+			fold.Sections = charts
+		}
+		details.Folds = append(details.Folds, fold)
 	}
 	return new(web.Request).RenderFile(page)
 }
 
-// addLogWarnings points out the limits of the data, which matter before somebody orders seats.
-func addLogWarnings(page *ui.Page, summary *logreport.Report) {
-	const halfYearDays = 182
-	if days := int(summary.Until.Sub(summary.From) / web.Day); days < halfYearDays {
-		page.AddNote("warn", nil, "The report covers only %s, and other months may be busier.",
-			humanize.Plural(days, "day"))
-	}
-	if !slices.ContainsFunc(summary.Features, func(x *logreport.FeatureUsage) bool { return x.Seats > 0 }) {
-		page.AddNote("warn", nil, "Before you order, make this report again with the vendor's license file. "+
-			"That file says how many seats you have, and whether a user's sessions share one.")
-	}
-}
-
-func addLogTiles(page *ui.Page, features []*logreport.FeatureUsage) {
-	var checkouts, denials, trueDenials, featuresShort, featuresWithSpare uint64
-	for _, feature := range features {
-		checkouts += feature.Checkouts
-		denials += feature.Denials
-		trueDenials += feature.TrueDenials
-		if feature.SeatsNeeded != nil && feature.Seats > 0 {
-			if *feature.SeatsNeeded > feature.Seats {
-				featuresShort++
-			}
-			if *feature.SeatsNeeded < feature.Seats {
-				featuresWithSpare++
-			}
-		}
-	}
-	addCountTile := func(n uint64, singular, plural string) {
-		page.AddTile(ui.GroupThousands(fmt.Sprint(n)), humanize.PluralWord(n, singular, plural))
-	}
-	addCountTile(checkouts, "checkout", "checkouts")
-	addCountTile(denials, "denial in the log", "denials in the log")
-	addCountTile(trueDenials, "true denial", "true denials")
-	if featuresShort+featuresWithSpare > 0 {
-		addCountTile(featuresShort, "feature needs more seats", "features need more seats")
-		addCountTile(featuresWithSpare, "feature has seats to spare", "features have seats to spare")
-	}
-}
-
-func addLogTable(page *ui.Page, features []*logreport.FeatureUsage) {
-	titles := append(reportnoun.LoggedFeatures.Titles(), "Certainty", "License expires")
+func addLogOrder(page *ui.Page, features []*logreport.FeatureUsage) *ui.Section {
+	columns := slices.Concat(reportnoun.LoggedFeatures, reportnoun.LoggedReasons)
+	titles := append(columns.Titles(), "License expires")
 	table := page.AddTable("What to renew", "The log has no checkouts or denials.", titles...)
 	table.FixedOrder = true
-	table.Footnote = "A true denial is a request that got no seat within ten minutes, however often it was repeated. " +
-		"The estimates further down come from a simulation, so they differ somewhat from these counts."
-	for _, feature := range features {
-		values := reportnoun.LoggedFeatures.Values(feature)
-		table.AddRow(append(values, feature.Certainty, ui.FormatDatesIn(feature.Expires))...)
-		row := table.Rows[len(table.Rows)-1]
-		levels := map[recommend.Advice]string{recommend.Buy: "fail", recommend.Check: "warn"}
-		adviceColumn := len(values) - 1
-		row[adviceColumn].Level = levels[feature.Advice]
+	levels := map[recommend.Advice]string{recommend.Buy: "fail", recommend.Check: "warn"}
+	for i, feature := range features {
+		table.AddRow(append(columns.Values(feature), ui.FormatDatesIn(feature.Expires))...)
+		table.Rows[i][slices.Index(titles, "You need")].Number = true
+		table.Rows[i][slices.Index(titles, "What to do")].Level = levels[feature.Advice]
 	}
+	return table
 }
 
-func addLogCharts(page *ui.Page, feature *logreport.FeatureUsage, target replay.Target) {
-	// A table without columns is a section that shows only its text and its chart.
-	table := page.AddTable(feature.Feature+": "+reportnoun.LogAdvice(feature), "")
-	var uncertainty string
-	if feature.Range != nil {
-		uncertainty = feature.Range.Why
+func logCounts(features []*logreport.FeatureUsage) ui.Fold {
+	table := &ui.Section{Title: "Lines in the log", Head: reportnoun.LoggedCounts.Titles(), FixedOrder: true}
+	table.Footnote = "A true denial is a request that got no seat within ten minutes, however often it was repeated. " +
+		"The reasons come from a simulation, so their numbers differ somewhat from these."
+	for _, feature := range features {
+		table.AddRow(reportnoun.LoggedCounts.Values(feature)...)
 	}
-	certainty := ""
-	if feature.Certainty != "" {
-		certainty = "Certainty: " + feature.Certainty + "."
-	}
-	table.Lead = ui.FormatDatesIn(humanize.JoinNonEmpty(" ", feature.Sentence, uncertainty, certainty))
-	// The lead already explains the uncertainty, so the footnote leaves that sentence out.
-	table.Footnote = ui.FormatDatesIn(strings.Replace(feature.Why, uncertainty, "", 1))
-	table.Figure = chart.Timeline(feature.Points, time.UTC, "seat")
-	if table.Figure != nil && feature.Seats == 0 {
-		// The capacity is unknown, and must not look like zero.
-		table.Figure.Lines = nil
-		table.Figure.Legend = slices.DeleteFunc(table.Figure.Legend, func(k chart.LegendEntry) bool {
-			return k.Class == "limit"
-		})
-	}
+	return ui.Fold{Title: "Checkouts and denials", Sections: []*ui.Section{table}}
+}
 
-	week := page.AddTable("Weekly pattern of "+feature.Feature, "")
-	week.HalfWidth = true
-	week.Figure = chart.Week(feature.Week, "seat")
-	if feature.Pool.Simulation != nil {
-		curve := page.AddTable("How many seats "+feature.Feature+" needs", "")
-		curve.HalfWidth = true
-		curve.Figure = chart.Curve(feature.Pool, target, "seat")
+func logCharts(feature *logreport.FeatureUsage, target replay.Target) ([]*ui.Section, error) {
+	points, week, err := feature.History()
+	if err != nil {
+		return nil, err
 	}
+	timeline := chart.Timeline(points, time.UTC, "seat")
+	if timeline != nil && feature.Seats == 0 {
+		// The capacity is unknown, and must not look like zero.
+		timeline.Lines = nil
+		isLimit := func(k chart.LegendEntry) bool { return k.Class == "limit" }
+		timeline.Legend = slices.DeleteFunc(timeline.Legend, isLimit)
+	}
+	charts := []*ui.Section{
+		{Title: "Usage of " + feature.Feature, Figure: timeline},
+		{Title: "Weekly pattern of " + feature.Feature, Figure: chart.Week(week, "seat")},
+	}
+	if feature.Pool.Simulation != nil {
+		curve := chart.Curve(feature.Pool, target, "seat")
+		charts = append(charts, &ui.Section{Title: "How many seats " + feature.Feature + " needs", Figure: curve})
+	}
+	return charts, nil
 }

@@ -21,9 +21,6 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-// This part presents the recommendation for a product: whether to buy seats, to drop some, or to move them between
-// pools.
-//
 // Most products are counted in seats. Others draw on a common supply of units: for example, a seat of "cad" may cost 5
 // units of the product "tokens". Such products share one recommendation, which names the product that grants the units.
 // productInfo.unitName returns the word for what is counted, and purchasedProduct the product that is bought.
@@ -147,14 +144,27 @@ func (p *productInfo) addSimulationCharts(page *ui.Page, onlyPool string) (drawn
 	return drawn
 }
 
-// explanation is the recommendation in full.
+// explanation gives the recommendation's one reason, what it costs or saves, and its certainty.
 func (p *productInfo) explanation() string {
-	recommendation := p.recommendation
-	certainty := ""
-	if recommendation.Advice != recommend.TooEarly {
-		certainty = " Certainty: " + recommendation.Certainty + "."
+	text := ui.FormatDatesIn(reportnoun.Reason(*p.recommendation))
+	if effect := p.yearlyEffect(); effect != "" {
+		text += " The recommendation " + effect + " a year."
 	}
-	return ui.FormatDatesIn(recommendation.Sentence+" "+recommendation.Why) + certainty
+	if p.recommendation.Advice != recommend.TooEarly {
+		text += " Certainty: " + p.recommendation.Certainty + "."
+	}
+	return text
+}
+
+// allReasons has the recommendation in full.
+func (p *productInfo) allReasons() []ui.Fold {
+	return []ui.Fold{reasonsFold("All reasons", p.recommendation.Sentence, p.recommendation.Why)}
+}
+
+// reasonsFold puts each sentence of why on a line of its own.
+func reasonsFold(title, recommendation, why string) ui.Fold {
+	lines := strings.SplitAfter(ui.FormatDatesIn(why), ". ")
+	return ui.Fold{Title: title, Paragraphs: append([]string{ui.FormatDatesIn(recommendation)}, lines...)}
 }
 
 // describeMoves says how many seats to move, and where.
@@ -218,6 +228,7 @@ func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 		return
 	}
 	page.Callout = &ui.Callout{Level: level, Title: text + ".", Text: product.explanation()}
+	page.Callout.Folds = product.allReasons()
 	addSeatPrice(req, page, product)
 	if product.recommendation.Advice == recommend.Move {
 		page.Callout.Title = fmt.Sprintf("You don't need more %ss. %s.", product.unitName(), text)

@@ -24,9 +24,6 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// This part builds the page that says what to order when contracts are renewed. It covers the products whose seats
-// licet grants, and those of other license servers that licet only monitors. The latter are called features.
-
 // ErrNoProducts says that a page for a renewal would be empty.
 var ErrNoProducts = errors.New("your selection has nothing to renew, or you don't have access to it")
 
@@ -148,6 +145,7 @@ func addProductRenewalDetails(req *web.Request, page *ui.Page, product *productI
 	title := product.name + ": " + strings.ToLower(advice[:1]) + advice[1:]
 	table := page.AddTable(title, "No usage was recorded in this period.")
 	table.Lead = product.explanation()
+	table.Folds = product.allReasons()
 	table.Figure = history.addTimeline().Figure
 	if len(product.recommendation.Moves) > 0 {
 		table.Lead += " Move " + reportnoun.Moves(product.recommendation.Moves) + "."
@@ -269,12 +267,8 @@ func monitoredServerOf(x apiv1.Pool) string {
 // products that have no price.
 func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, currency string) *ui.Section {
 	table := page.AddTable("What to order", "", "Product",
-		"Expiry", "You have", "Peak", "You need", "Price", "Per year", "Trade-off", "Certainty")
+		"Expiry", "You have", "Peak", "You need", "Price", "Per year", "Certainty", "Reason")
 	table.FixedOrder = true
-	undecidedText := "see below"
-	if len(products) > shortListLength {
-		undecidedText = "undecided" // in a long list, not every product has details below
-	}
 	var currentCost float64
 	var recommendations []recommend.Recommendation
 	var unpriced []string
@@ -290,10 +284,10 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 			continue
 		}
 		owned := cmp.Or(recommendation.OwnedSeats, recommendation.Seats)
-		needed := product.quantityToOrder(undecidedText)
+		needed := reportnoun.Need(*recommendation)
 		table.AddRow(name, expiries, owned, recommendation.Peak, ui.Cell{Text: needed, Number: true},
-			priceCell(recommendation.Price, currency),
-			ui.Cell{Text: product.yearlyEffect(), Number: true}, product.tradeOff(), recommendation.Certainty)
+			priceCell(recommendation.Price, currency), ui.Cell{Text: product.yearlyEffect(), Number: true},
+			recommendation.Certainty, ui.FormatDatesIn(reportnoun.Reason(*recommendation)))
 		currentCost += recommendation.Price * float64(owned)
 		recommendations = append(recommendations, *recommendation)
 		if recommendation.Price == 0 {
@@ -343,20 +337,6 @@ func priceCell(price float64, currency string) ui.Cell {
 		return ui.Cell{Text: recommend.Money(price, currency), Number: true}
 	}
 	return ui.Cell{Number: true}
-}
-
-// quantityToOrder returns the number of seats to order, or a range. It returns undecided if the reader has to decide.
-func (p *productInfo) quantityToOrder(undecided string) string {
-	switch recommendation := p.recommendation; {
-	case recommendation.Advice == recommend.TooEarly,
-		recommendation.Advice == recommend.Check && recommendation.SeatsToDrop == 0:
-		return undecided
-	case recommendation.Advice == recommend.Keep && p.basedOnPolling():
-		return "unknown" // polling a monitored server misses its denials, so more seats may be needed
-	case recommendation.Range != nil:
-		return recommendation.Range.String()
-	}
-	return fmt.Sprint(p.recommendation.SeatsNeeded())
 }
 
 // contractAreaKey identifies an area of a contract. An area is a part of an application that has its own named users.

@@ -1,10 +1,7 @@
 // Package phrase builds parts of the sentences in reports.
 package phrase
 
-import (
-	"fmt"
-	"strings"
-)
+import "strings"
 
 // JoinAnd joins the parts of a sentence as "a, b and c".
 func JoinAnd(parts []string) string {
@@ -15,10 +12,5 @@ func JoinAnd(parts []string) string {
 	return strings.Join(parts[:last], ", ") + " and " + parts[last]
 }
 
-// CountOf returns a number with its noun, such as "1 seat" or "2 seats".
-func CountOf[N int | uint64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
-}
+// FirstSentence returns a text up to the end of its first sentence.
+func FirstSentence(text string) string { return strings.TrimSpace(strings.SplitAfter(text, ". ")[0]) }
