@@ -127,10 +127,6 @@ func (s *service) explainOtherLogin(checkout *fsmpb.Checkout, p *problems.Proble
 		p.Detail = fmt.Sprintf("Another user has borrowed %s on the machine that you named, as lease %d.",
 			checkout.Product, found[0].Lease.Id)
 		p.Next = "Ask your license administrator to revoke that lease, and then borrow without a move."
-		if view.LoginsShare(pool, checkout.Product) {
-			p.Next = "If that was your earlier login, name it as the user of the move, and then borrow again as " +
-				"yourself. Otherwise, ask your license administrator to revoke that lease."
-		}
 		return
 	}
 }

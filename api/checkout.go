@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
@@ -99,7 +100,7 @@ func (s *service) checkout(c *call) (*response, error) {
 	// The state has normalised names, but the response must repeat the user and the host as the caller spelt them.
 	sentNames := spelling.SentNamesOf(checkout)
 	checkout.Holder = hashHandle(handle)
-	c.setMayRevoke(checkout)
+	s.addMoveRights(c, checkout)
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	if err != nil {
 		// If a network partition caused the error, this node may still be able to grant the seat.
@@ -119,10 +120,11 @@ func (s *service) checkout(c *call) (*response, error) {
 	return s.withProof(c, c.checkoutResponse(result), outcome)
 }
 
-// setMayRevoke prepares a checkout that moves a borrowed seat to another host. It tells the state machine whether the
-// caller also has the right to revoke that seat (rule K13).
-func (c *call) setMayRevoke(checkout *fsmpb.Checkout) {
+// addMoveRights tells the state machine whose borrowed seats the caller may move to another host (rule K13).
+func (s *service) addMoveRights(c *call, checkout *fsmpb.Checkout) {
 	checkout.MayRevoke = checkout.Move && c.principal.MayRevoke()
+	isOnePerson := c.principal.Scope.User != "" || c.principal.Person != ""
+	checkout.ForAnyLogin = checkout.MoveFrom != "" && !isOnePerson && s.Node.View().HasRule(rules.MovesCrossLogins)
 }
 
 // addResourceValues adds the values of a lease's shared resources (OwnSeats), such as the address of a test rig (rule
@@ -245,7 +247,7 @@ func (s *service) explainCheckout(c *call) (*response, error) {
 	}
 	spelling.NormaliseCheckout(v, checkout)
 	s.addSimulatedOrigin(c, v, checkout)
-	c.setMayRevoke(checkout)
+	s.addMoveRights(c, checkout)
 	// The holder doesn't affect the decision, so a dummy will do.
 	checkout.Holder = make([]byte, seats.HandleHashSize)
 	if checkout.Choice != nil {
@@ -303,7 +305,7 @@ func (s *service) bulk(c *call) (*response, error) {
 		batch.handles[i] = handle
 		checkout.Holder = hashHandle(handle)
 		batch.sentNames[i] = spelling.SentNamesOf(checkout)
-		c.setMayRevoke(checkout)
+		s.addMoveRights(c, checkout)
 	}
 	clusterID, err := s.clusterIDForBorrows(c, batch.checkouts...)
 	if err != nil {

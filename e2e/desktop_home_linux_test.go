@@ -165,14 +165,12 @@ func TestNewConnectionFile(t *testing.T) {
 	s.wants(elsewhere, 6, "is not responding", start)
 }
 
-// K13: a user whose login has changed learns what is in the way of a move, and the advice works.
+// K13: a user whose login has changed moves the seat of their old machine.
 func TestMoveToAnotherLogin(t *testing.T) {
 	s := openShop(t, "{days: 30, moves: 1}, seat: machine")
 	s.desktop(onLab1).wants(s.home("old"), 0, "has borrowed", "borrow cad --days 30 --user ann")
 	laptop, annlee := s.desktop(onLab2), s.home("new")
 	laptop.wants(annlee, 3, "Check the host name", "borrow cad --days 30 --user annlee --move-from lab-03")
-	laptop.wants(annlee, 3, "your earlier login", "borrow cad --days 30 --user annlee --move-from lab-01")
-	laptop.wants(annlee, 0, "The seat was moved", "borrow cad --days 30 --user ann --move-from lab-01")
-	laptop.wants(annlee, 0, "annlee has borrowed", "borrow cad --days 30 --user annlee")
-	s.wantsLeases(3)
+	laptop.wants(annlee, 0, "The seat was moved", "borrow cad --days 30 --user annlee --move-from lab-01")
+	s.wantsLeases(2)
 }

@@ -65,6 +65,8 @@ type Checkout struct {
 	MayRevoke bool `protobuf:"varint,215,opt,name=may_revoke,json=mayRevoke,proto3" json:"may_revoke,omitempty"`
 	// The host that gives up its seat, in its one spelling. It needs move.
 	MoveFrom string `protobuf:"bytes,216,opt,name=move_from,json=moveFrom,proto3" json:"move_from,omitempty"`
+	// Set by the node if the caller may act for any user, and so may move the seat of another login.
+	ForAnyLogin bool `protobuf:"varint,217,opt,name=for_any_login,json=forAnyLogin,proto3" json:"for_any_login,omitempty"`
 	// Set in place of pool, if licet is to choose one (rule K8).
 	Choice *Choice `protobuf:"bytes,40,opt,name=choice,proto3" json:"choice,omitempty"`
 	// The one spelling of the client (rule N1). It is empty if that is the client in lower case.
@@ -268,6 +270,13 @@ func (x *Checkout) GetMoveFrom() string {
 		return x.MoveFrom
 	}
 	return ""
+}
+
+func (x *Checkout) GetForAnyLogin() bool {
+	if x != nil {
+		return x.ForAnyLogin
+	}
+	return false
 }
 
 func (x *Checkout) GetChoice() *Choice {
@@ -1940,7 +1949,7 @@ var File_fsm_fsmpb_lease_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\x1a\x15fsm/fsmpb/watch.proto\"\xdc\x06\n" +
+	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\x1a\x15fsm/fsmpb/watch.proto\"\x81\a\n" +
 	"\bCheckout\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
@@ -1969,7 +1978,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\x04move\x18\xd6\x01 \x01(\bR\x04move\x12\x1e\n" +
 	"\n" +
 	"may_revoke\x18\xd7\x01 \x01(\bR\tmayRevoke\x12\x1c\n" +
-	"\tmove_from\x18\xd8\x01 \x01(\tR\bmoveFrom\x12,\n" +
+	"\tmove_from\x18\xd8\x01 \x01(\tR\bmoveFrom\x12#\n" +
+	"\rfor_any_login\x18\xd9\x01 \x01(\bR\vforAnyLogin\x12,\n" +
 	"\x06choice\x18( \x01(\v2\x14.licet.fsm.v1.ChoiceR\x06choice\x12\x18\n" +
 	"\amachine\x18- \x01(\tR\amachine\x12\x0e\n" +
 	"\x02ip\x18< \x01(\tR\x02ip\x12%\n" +

@@ -48,6 +48,18 @@ func (m *Checkout) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.ForAnyLogin {
+		i--
+		if m.ForAnyLogin {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0xd
+		i--
+		dAtA[i] = 0xc8
+	}
 	if len(m.MoveFrom) > 0 {
 		i -= len(m.MoveFrom)
 		copy(dAtA[i:], m.MoveFrom)
@@ -1946,6 +1958,9 @@ func (m *Checkout) SizeVT() (n int) {
 	if l > 0 {
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.ForAnyLogin {
+		n += 3
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -3431,6 +3446,26 @@ func (m *Checkout) UnmarshalVT(dAtA []byte) error {
 			}
 			m.MoveFrom = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 217:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ForAnyLogin", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.ForAnyLogin = bool(v != 0)
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -373,3 +373,7 @@ const (
 	// AllDenialsCountUnits states the denial of a project's conversion in units too (U2).
 	AllDenialsCountUnits Change = Revision8
 )
+
+// MovesCrossLogins lets a move take the seat of a named host from any of its logins, if the contract counts machines
+// (K13).
+const MovesCrossLogins Change = Revision8

@@ -27,6 +27,7 @@ import (
 //	ann       lockedKey    her borrows that are locked to one machine
 //	ann       portableKey  her borrows without a lock for one client name
 //	anyLogin  lockedKey    everybody's borrows that are locked to one machine
+//	anyLogin  hostKey      everybody's locked borrows on a host of that name
 //
 // If a contract counts machines, all logins of a machine share its borrow. Bob's request then extends Ann's borrow, and
 // the new lease lists her among its other logins. Her token keeps working.
@@ -92,6 +93,7 @@ func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
 	}
 	if l.lockedFingerprint() != "" {
 		indexUnder(anyLogin, machine)
+		indexUnder(anyLogin, hostKey(l.hostName()))
 	}
 }
 
@@ -180,7 +182,10 @@ func (c *Claim) findReplacedBorrow() *fsmpb.Refusal {
 	if !c.Ask.Move {
 		return nil
 	}
-	l := c.oldestBorrowOnSourceHost()
+	l := c.oldestBorrowOnSourceHost(c.Ask.User)
+	if l == nil && c.Ask.ForAnyLogin && c.tables.LoginsShare(c.pool.Name, c.Ask.Product) {
+		l = c.oldestBorrowOnSourceHost(anyLogin) // the seat is the machine's, whoever borrowed it
+	}
 	if l == nil && c.Ask.MoveFrom != "" {
 		return refusals.New(refusals.BorrowNotMovable, "field", "move_from", "product", c.Ask.Product)
 	}
@@ -289,15 +294,15 @@ func (c *Claim) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
 	return nil
 }
 
-// oldestBorrowOnSourceHost returns the user's oldest borrow on the host MoveFrom, or on any host if MoveFrom is empty.
+// oldestBorrowOnSourceHost returns a user's oldest borrow on the host MoveFrom, or on any host if MoveFrom is empty.
 // It prefers an exact match. Otherwise, pc1 and pc1.acme.example match each other, but two different domains don't.
-func (c *Claim) oldestBorrowOnSourceHost() *Lease {
+func (c *Claim) oldestBorrowOnSourceHost(user string) *Lease {
 	from := plain.Lower(c.Ask.MoveFrom)
 	if from == "" {
 		return c.borrowOn(anyMachine)
 	}
 	var similar *Lease
-	for l := range c.borrowsOf(c.Ask.User, hostKey(from)) {
+	for l := range c.borrowsOf(user, hostKey(from)) {
 		host := strings.TrimSuffix(l.hostName(), ".") // a fully qualified name may end with a dot
 		if host == from {
 			return l

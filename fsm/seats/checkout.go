@@ -196,7 +196,7 @@ func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
 		Project: ask.Project, CostCentre: ask.CostCentre, Job: ask.Job,
 		Ttl: ask.Ttl, Queue: ask.Queue, HeadStart: ask.HeadStart,
 		BorrowDays: ask.BorrowDays, Fingerprint: ask.Fingerprint, Portable: ask.Portable,
-		Move: ask.Move, MoveFrom: ask.MoveFrom, MayRevoke: ask.MayRevoke,
+		Move: ask.Move, MoveFrom: ask.MoveFrom, MayRevoke: ask.MayRevoke, ForAnyLogin: ask.ForAnyLogin,
 	}
 }
 
