@@ -97,9 +97,9 @@ bounds: ## run the model, and SEEDS simulations (10), on a build whose state mac
 	go test -overlay $(BIN)/small/overlay.json -run '^TestSim$$' -count=1 -v -timeout 0 ./e2e/sim -soak -load busy -seeds $(or $(SEEDS),10)
 
 differential: ## give the same random histories to this state machine and the latest release's, HISTORIES (300) at each revision of the rules
-	@rm -rf '$(BIN)/release' && mkdir -p '$(BIN)/release'
-	git archive "$$(RELEASES=latest .ci/releases)" go.mod go.sum fsm | tar -x -C '$(BIN)/release'
-	cp -r fsm/testdata/replay '$(BIN)/release/' && go -C '$(BIN)/release' build -o '$(BIN)/replay' ./replay
+	copy=$$(mktemp -d) && trap 'rm -rf "$$copy"' EXIT && \
+		git archive "$$(RELEASES=latest .ci/releases)" go.mod go.sum fsm | tar -x -C "$$copy" && \
+		cp -r fsm/testdata/replay "$$copy" && go -C "$$copy" build -o '$(BIN)/replay' ./replay
 	go test -tags $(TAGS),differential -run '^TestSameAsLatestRelease$$' -count=1 -v -timeout 1h ./fsm \
 		-replay '$(BIN)/replay' -rapid.checks $(or $(HISTORIES),300)
 
