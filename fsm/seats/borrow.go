@@ -57,7 +57,6 @@ func (s *State) meterSeats(l *Lease, held SeatCount, update func(row *Meter, sea
 	}
 }
 
-// borrowKey orders the borrows of a pool by their ends.
 func borrowKey(pool uint64, endsMs int64, id uint64) PoolKey {
 	return PoolKey{pool, uint64(endsMs), id} //nolint:gosec // G115: it is after 1970
 }

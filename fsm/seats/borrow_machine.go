@@ -47,7 +47,6 @@ func portableKey(client, fingerprint string) string {
 	return "named " + plain.Lower(client) + " " + fingerprint
 }
 
-// borrowerKey returns a borrow's key in the index of borrowers, which groups by user, product and machine.
 func borrowerKey(pool uint64, user, product, machine string, id uint64) PoolKey {
 	combinedHash := loginHash(user) ^ store.Hash64(product+" "+machine)
 	return PoolKey{Pool: pool, group: combinedHash, ID: id}
@@ -113,7 +112,6 @@ func (c *Claim) borrowsOf(user, machine string) iter.Seq[*Lease] {
 	})
 }
 
-// borrowOn returns the oldest borrow of the request's user on a machine, or nil.
 func (c *Claim) borrowOn(machine string) *Lease {
 	return lists.First(c.borrowsOf(c.Ask.User, machine))
 }
@@ -127,7 +125,6 @@ func checkLocking(ask *fsmpb.Checkout) error {
 		plain.ErrorIf(ask.Fingerprint == "" && (ask.Move || ask.Portable), "fingerprint: move and portable require it"))
 }
 
-// lockedFingerprint returns the fingerprint to which a borrow is locked, or "".
 func (l *Lease) lockedFingerprint() string {
 	if l.Details == nil || !l.Details.locked {
 		return ""
@@ -334,7 +331,6 @@ func (c *Claim) mentionOwnBorrow(refusal *fsmpb.Refusal) {
 	}
 }
 
-// maxListedMachines is how many of a user's machines a response names.
 const maxListedMachines = 10
 
 // MovableBorrows returns up to maxListedMachines borrows that a checkout could move, from all pools that it may use.

@@ -103,7 +103,6 @@ func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticke
 	}
 }
 
-// recordTicketMove records that a ticket belongs to another pool from now on.
 func (s *State) recordTicketMove(ticket *Ticket) {
 	if o := s.Recorder.Outcome; o.GetTicket() != nil && s.HasRule(rules.QueuesAreServedLast) {
 		// A ticket can begin in pool A and move to B in one command, whose result then names B. Fill in the abbreviated

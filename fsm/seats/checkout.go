@@ -96,7 +96,6 @@ func (s *State) grant(d *Decision) (l *Lease) {
 	return l
 }
 
-// createLease creates a lease on a decision's seats, or in its holding.
 func (s *State) createLease(d *Decision) *Lease {
 	s.makeMoves(d.moves)
 	if d.holdingRef.key != "" && d.joins == nil {
@@ -150,7 +149,6 @@ func (t *Tables) explain(ask *fsmpb.Checkout, actor string) (list []Condition) {
 // secret, the handle. Holder is the truncated SHA-256 of that handle (rule K6).
 const HandleHashSize = 16
 
-// normaliseCheckout validates a checkout and returns a normalised copy.
 func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	if ask == nil {
 		return nil, fmt.Errorf("checkout: the value is missing")

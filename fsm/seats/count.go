@@ -46,7 +46,6 @@ func (u use) Equal(other use) bool {
 	return u == other
 }
 
-// productUse holds the seat counts of one product in a pool.
 type productUse struct {
 	Product string
 	use
@@ -136,7 +135,6 @@ func (u *PoolUse) editOnlyProduct() (*PoolUse, *productUse) {
 // lineKey names a line of a contract in PoolUse.chargedByLine.
 func lineKey(contract, line string) string { return contract + " " + line }
 
-// usedOfLine returns how much of a contract's line is in use in a pool.
 func (u *PoolUse) usedOfLine(contract, line string) (n uint64) {
 	if len(u.chargedByLine) > 0 {
 		n = u.chargedByLine.Get(lineKey(contract, line))
@@ -281,7 +279,6 @@ func (u *LineUse) isZero() bool {
 		u.sharedPoolTickets == 0 && u.poolsWithStock == 0
 }
 
-// usedBeyondPromises returns how much of a line pools use beyond their promises.
 func (t *Tables) usedBeyondPromises(u *LineUse) uint64 {
 	if t.HasRule(rules.ExcessIsShared) {
 		return u.sharedUse + u.excessUse
@@ -382,7 +379,6 @@ func (u *PoolUse) addReservedUse(p *Pool, counts *productUse, delta useDelta) {
 	u.freeReserved += counts.freeReserved
 }
 
-// plusSignedQuantity returns q with a change, which may be negative, added to the named quantity.
 func plusSignedQuantity(q base.Quantities, name string, change int64) base.Quantities {
 	n := uint64(change) //nolint:gosec // G115: a negative difference is added modulo 2^64
 	return q.Plus(base.Quantities{{Name: name, N: n}})

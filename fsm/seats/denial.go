@@ -183,7 +183,6 @@ func (s *State) KeepDenialsOf(present *Tables) {
 	}
 }
 
-// markDenialsServed records in the list of denials that a person has got a seat.
 func (s *State) markDenialsServed(p *Pool, product, user string, atMs int64) {
 	for _, d := range s.unservedDenials(p, product, user) {
 		if atMs >= d.LastMs {

@@ -45,17 +45,16 @@
 //
 //	tables, index, count             the data, what is derived from it, and loading it
 //	checkout, claim, fit, choice     deciding a request, and choosing its pool
-//	source, charge, free             what contracts can give, what they have given, and what is left
-//	occupant, move, terms            moving seats between contracts, and the vendor's terms
+//	source, charge, move, terms      what contracts can give, what they have given, and the vendor's terms
 //	lease, expiry                    leases, and how they end
 //	linger, idle, replacement        keeping a seat after check-in, reclaiming it, and replacing a lease
 //	holding, project                 seats that several leases share
 //	ticket, queue, settle            tickets, their order, and making offers
 //	borrow                           seats for offline use
-//	home_node, resumption, standby   working through a network partition
-//	restore, forgotten, risk         leases across a restore, and seats that an operator frees early
-//	pool, customer, site             defining pools, what they have of their contracts, and quotas
-//	who, person, token               groups, access rules, limits and blocks
+//	home_node, standby               working through a network partition
+//	restore, risk                    leases across a restore, and seats that an operator frees early
+//	pool, customer, site             defining pools, their access rules and free seats, and quotas
+//	who, token                       groups and limits, and the pools of API tokens
 //	resource, monitored              shared resources, and pools that monitor another license server
 //	change, denial, usage            what the audit trail and the reports learn about seats
 package seats

@@ -33,7 +33,6 @@ type placement struct {
 	moves []move
 }
 
-// obstacle is a condition that a claim fails.
 type obstacle struct {
 	*condition
 	refusal *fsmpb.Refusal
@@ -429,7 +428,6 @@ func (c *Claim) inUnits(refusal *fsmpb.Refusal, cost uint64) *fsmpb.Refusal {
 	return addFacts(refusal, "cost", cost)
 }
 
-// addFacts adds pairs of a name and a value to a refusal, and returns it.
 func addFacts(refusal *fsmpb.Refusal, facts ...any) *fsmpb.Refusal {
 	refusal.Facts = append(refusal.Facts, refusals.New("", facts...).Facts...)
 	return refusal

@@ -195,7 +195,6 @@ func (m *roomSearch) shift(now *plan, l *Lease, from *contracts.Contract, to sou
 	return &seats
 }
 
-// plannedSeatsOf is movableSeatsOf after the plan's moves.
 func (x *plan) plannedSeatsOf(l *Lease) occupant {
 	occ := x.movableSeatsOf(l)
 	if seats, ok := x.moved[moverKeyOf(l)]; ok {
@@ -204,7 +203,6 @@ func (x *plan) plannedSeatsOf(l *Lease) occupant {
 	return occ
 }
 
-// with returns a plan with one more move.
 func (x *plan) with(next move) *plan {
 	after := &plan{x.withScratchCounts(), append(slices.Clip(x.moves), next), map[moverKey]SeatCount{}}
 	maps.Copy(after.moved, x.moved)

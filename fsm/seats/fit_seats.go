@@ -34,7 +34,6 @@ type Shortage struct {
 	awaitedResource *fsmpb.OwnSeat
 }
 
-// noLimit is a weight that allows any seats.
 const noLimit = math.MaxUint64
 
 // findSeats places a claim on seats that no earlier ticket has earmarked, and that weigh at most maxWeight. It moves
@@ -155,7 +154,6 @@ func (t *Tables) seatsFromPool(p *Pool, product, reservation string, weight uint
 	return seats
 }
 
-// freeInReservation returns the number of free seats in a reservation, whose name may be empty.
 func (t *Tables) freeInReservation(p *Pool, product, reservation string) uint64 {
 	if reservation == "" {
 		return 0
@@ -250,7 +248,7 @@ func (t *Tables) belowLowWater(c *Claim, weight uint64) bool {
 // borrowLimit returns how much of a product can be borrowed: its seats in the pool, minus the low-water mark.
 func (p *Pool) borrowLimit(product string) uint64 {
 	x := p.Product(product)
-	return contracts.Excess(min(p.Size, cmp.Or(x.Cap, p.Size)), x.LowWater)
+	return contracts.Excess(p.capOf(x), x.LowWater)
 }
 
 // ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats

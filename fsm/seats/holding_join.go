@@ -133,7 +133,6 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 	return ref
 }
 
-// unlimitedRoom is the room in a holding that takes any number of sessions.
 const unlimitedRoom = math.MaxUint64
 
 // roomIn returns how many more sessions a holding takes. The holding may be nil.
@@ -194,7 +193,6 @@ func (s *State) placeSession(c *Claim, newSeats SeatCount) *Claim {
 // IsInvited reports whether the ticket has an invitation.
 func (t *Ticket) IsInvited() bool { return t.Offered && t.Held.Count == 0 }
 
-// projectOrHost returns the project of a request, or else its host.
 func projectOrHost(ask *fsmpb.Checkout) string { return cmp.Or(ask.Project, machineOf(ask)) }
 
 // holdingTickets yields in queue order the tickets that wait for a holding or are invited to it. project is empty
@@ -233,7 +231,6 @@ func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout) {
 	s.inviteInOrder(p, ask, frontOfQueue)
 }
 
-// invitationSearch says how much of a queue is searched for invitations that must change.
 type invitationSearch int
 
 const (

@@ -101,7 +101,6 @@ func (t *Tables) indexSession(d store.Direction, l *Lease) {
 	}
 }
 
-// secondsLeft returns the time until a lease ends unless it is renewed.
 func (t *Tables) secondsLeft(l *Lease) uint32 {
 	seconds := (l.EndsMs - t.Now.LeaseMs()) / 1000
 	return uint32(min(max(seconds, 0), math.MaxUint32))

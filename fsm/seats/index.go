@@ -77,7 +77,6 @@ func (t *Tables) indexTicket(d store.Direction, ticket *Ticket) {
 	}
 }
 
-// indexTicketInPool is the part of indexTicket for one of the pools in which a ticket waits.
 func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticket) {
 	user := loginHash(ticket.Ask.User)
 	store.UpdateIndex(&t.TicketsByPool, d, PoolKey{Pool: pool, ID: ticket.ID})
@@ -145,7 +144,6 @@ func rowsIn[R store.Row](table store.Table[uint64, R], index store.Index[PoolKey
 	})
 }
 
-// firstOfEachGroup yields the first key of each group that an index has for a pool.
 func firstOfEachGroup(index store.Index[PoolKey], p *Pool) iter.Seq[PoolKey] {
 	return func(yield func(PoolKey) bool) {
 		key, ok := index.FirstFrom(PoolKey{Pool: p.ID})

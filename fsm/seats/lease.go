@@ -28,7 +28,6 @@ func (s *State) addLease(d *Decision, held SeatCount) *Lease {
 	return l
 }
 
-// newLease builds the lease for a decision without storing it.
 func (s *State) newLease(d *Decision, held SeatCount) *Lease {
 	l := &Lease{
 		Pool:     d.pool.Name,
@@ -184,7 +183,6 @@ func (s *State) ReplaceLease(old, next *Lease) {
 	}
 }
 
-// useDelta returns the change that the lease makes to the seat counts.
 func (l *Lease) useDelta() useDelta {
 	delta := l.Held.takenDelta()
 	if l.Borrow {
@@ -199,7 +197,6 @@ func (l *Lease) deadline() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: l.keptUntilMs(), TaggedID: l.ID << 1}
 }
 
-// setLastHeard notes that a lease's holder has just renewed it or checked it in.
 func (s *State) setLastHeard(l *Lease) {
 	if s.HasRule(rules.LeasesKeepTheirOrigin) {
 		l.HeardMs = s.Now.WallMs

@@ -374,7 +374,6 @@ func (t *Tables) indexedLeaseIDs(pool string) (ids []uint64, ok bool) {
 	return ids, true
 }
 
-// viewTickets returns the view's tickets in id order.
 func (t *Tables) viewTickets() (list []*Ticket) {
 	if t.OnlyCustomer == "" {
 		return t.TicketTable.Rows.Values()

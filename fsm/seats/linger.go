@@ -36,7 +36,6 @@ func (s *State) linger(p *Pool, l *Lease) {
 	}
 }
 
-// lingerKey is the index key for a person's lingering leases.
 type lingerKey struct {
 	pool, loginHash uint64
 	product         string

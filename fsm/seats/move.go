@@ -69,7 +69,6 @@ func (s *State) makeRoomForOccupant(p *Pool, occ occupant) bool {
 	return false
 }
 
-// withoutOccupant returns tables in which an occupant's seats are free.
 func (t *Tables) withoutOccupant(p *Pool, occ occupant) *Tables {
 	scratch := t.withScratchCounts()
 	scratch.addUse(p, occ.product, occ.useDelta().negative())

@@ -319,7 +319,6 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 	}
 }
 
-// countAndListID counts an id, and also lists it until the list has base.NamedAtOnce entries.
 func countAndListID(list *[]uint64, total *uint64, id uint64) {
 	*total++
 	if *total <= base.NamedAtOnce {
@@ -368,7 +367,6 @@ func (s *State) SetPool(p *Pool) {
 	}
 }
 
-// indexPool adds a pool to the indexes, deadlines and counts, or removes it.
 func (t *Tables) indexPool(d store.Direction, p *Pool) {
 	for _, key := range p.Contracts() {
 		store.UpdateIndex(&t.poolsOf, d, store.OwnedName{Owner: key, Name: p.Name})
@@ -390,7 +388,6 @@ func (t *Tables) indexPool(d store.Direction, p *Pool) {
 // ContractPools returns the pools of a contract, sorted by name.
 func (t *Tables) ContractPools(contract string) []*Pool { return t.poolsIn(t.poolsOf, contract) }
 
-// poolsIn returns the pools that an index lists for an owner, sorted by name.
 func (t *Tables) poolsIn(index store.Index[store.OwnedName], owner string) []*Pool {
 	owned := func(k store.OwnedName) (pool string, sameOwner bool) { return k.Name, k.Owner == owner }
 	return slices.Collect(store.RowsBy(t.PoolTable, index, store.OwnedName{Owner: owner}, owned))

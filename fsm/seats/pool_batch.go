@@ -225,7 +225,6 @@ func (t *Tables) maxDemandOn(p *Pool, key contractLine) (n uint64) {
 // MaxMoves is the maximum number of moves in one MoveSeats.
 const MaxMoves = 100
 
-// poolShift holds the seats that a pool gains and loses in one MoveSeats.
 type poolShift struct {
 	*Pool
 	gained, lost uint64

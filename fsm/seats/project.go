@@ -80,7 +80,6 @@ func (s *State) conversionAsk(cmd *fsmpb.ConvertProject, l *Lease) *fsmpb.Checko
 	return ask
 }
 
-// conversionRefusal checks what is particular to a conversion.
 func (c *Claim) conversionRefusal() *fsmpb.Refusal {
 	if refusal := c.checkRelease(); refusal != nil && c.tables.HasRule(rules.ContractsHaveTerms) {
 		return refusal

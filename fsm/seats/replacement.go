@@ -27,7 +27,6 @@ type replacement struct {
 	regainsMonitoredSeats bool
 }
 
-// replacedBorrow returns the borrow that the claim replaces, or nil.
 func (x *replacement) replacedBorrow() *Lease {
 	if x.replaced == nil || !x.replaced[0].Borrow {
 		return nil
@@ -104,7 +103,6 @@ func (c *Claim) replace(l *Lease) *fsmpb.Refusal {
 	return nil
 }
 
-// whyNotReplace returns the reason why the claim may not replace a lease, or "" if it may.
 func (c *Claim) whyNotReplace(l *Lease) string {
 	p := c.tables.PoolByID(l.PoolID)
 	lockedTo := l.lockedFingerprint()
@@ -130,7 +128,6 @@ func (c *Claim) whyNotReplace(l *Lease) string {
 
 func (c *Claim) isForOtherHolder(l *Lease) bool { return c.tables.isForOtherHolder(l, c.Ask) }
 
-// isForOtherHolder reports whether a lease is for another person or machine than a request.
 func (t *Tables) isForOtherHolder(l *Lease, ask *fsmpb.Checkout) bool {
 	p := t.PoolByID(l.PoolID)
 	if l.User == UnnamedUser && p.Monitoring == nil && t.HasRule(rules.SitesKeepStandbySeats) {

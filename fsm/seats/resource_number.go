@@ -82,7 +82,6 @@ func (t *Tables) isOverbooked(p *Pool) bool {
 	return ReservedSeats(p.Products[0], "")+uint64(len(p.lookup.outOfService)) > p.Size
 }
 
-// leaseOnResource returns the lease that has the resource that a request names, or nil.
 func (t *Tables) leaseOnResource(p *Pool, ask *fsmpb.Checkout) *Lease {
 	resource := p.findResource(ask.Seat)
 	if resource == nil {
@@ -126,7 +125,6 @@ func (t *Tables) takesRoomOf(ticketReservations []string, c *Claim) bool {
 		(t.awaitedResource(c, nil) != nil || t.poolShortage(c.pool, c.product, c.reservation, c.weight+1) != nil)
 }
 
-// resourceRefusal turns a result of awaitedResource into a denial.
 func (x *Shortage) resourceRefusal(p *Pool) *fsmpb.Refusal {
 	facts := []any{"pool", p.Name, "seat", resourceTitle(x.awaitedResource)}
 	if x.Code == refusals.SeatOutOfService {

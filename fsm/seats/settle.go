@@ -124,7 +124,6 @@ func (s *State) offerNext() bool {
 	return false
 }
 
-// poolsByID returns the pools with the given ids, leaving out those that no longer exist.
 func (t *Tables) poolsByID(ids []uint64) (list []*Pool) {
 	for _, id := range ids {
 		if u, ok := t.PoolUses.Get(id); ok {

@@ -42,7 +42,6 @@ type source struct {
 	startsGroup   bool
 }
 
-// usableUntilMs returns until when the request can be charged to the source.
 func (x source) usableUntilMs() int64 { return cmp.Or(x.borrowUntilMs, x.EndsMs()) }
 
 // newSource works out what a contract can give a pool of a product. cost is the units per seat, or 0.
@@ -333,7 +332,6 @@ func (g sources) groups(yield func(sources) bool) {
 	}
 }
 
-// groupsWhere returns the groups that pass a test, or nil.
 func (g sources) groupsWhere(passes func(sources) bool) (list sources) {
 	for group := range g.groups {
 		if passes(group) {
@@ -395,7 +393,6 @@ func (g sources) split(weight uint64, lastTier int) (parts base.Quantities) {
 	return parts
 }
 
-// lastingUntil returns the sources whose contracts last until the given time.
 func (g sources) lastingUntil(untilMs int64) sources {
 	return slices.DeleteFunc(slices.Clone(g), func(x source) bool { return x.usableUntilMs() < untilMs })
 }

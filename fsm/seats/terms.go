@@ -64,7 +64,6 @@ func (x sharing) String() string {
 	return text
 }
 
-// terms returns the vendor's terms for a product of a pool.
 func (t *Tables) terms(p *Pool, product string) signed.Terms {
 	terms := t.definingContract(p, product).Doc.Terms[product]
 	if len(p.MoreContracts) > 0 {

@@ -23,7 +23,6 @@ import (
 // Say that a contract grants 10 seats. March begins with 8 in use, the use rises to 12 after an hour, and falls to 9
 // two hours later. March's row then has Open 8, Peak 12, Overdraft 2, and 8*1 + 12*2 = 32 seat hours so far.
 
-// afterAllMonths comes after the month of every row.
 const afterAllMonths = 1 << 40
 
 // Meter is the use of one line over all pools or instances of a contract during one month. It is immutable. Months
@@ -151,7 +150,6 @@ func grantedLines(c *contracts.Contract) (lines []*Meter) {
 	return lines
 }
 
-// meteredUse returns a line's present use.
 func (t *Tables) meteredUse(line *Meter) uint64 {
 	if line.Area {
 		return t.ActiveAccounts(line.Contract).Get(line.Product)
@@ -335,7 +333,6 @@ func (s *State) pruneMeters(newest *Meter) {
 	}
 }
 
-// grantedBy reports whether a contract has the line that m measures.
 func (m *Meter) grantedBy(c *contracts.Contract) bool {
 	if m.Area {
 		return c.Users.Has(m.Product)

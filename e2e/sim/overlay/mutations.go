@@ -488,13 +488,13 @@ var mutations = []mutation{
 		{"fsm/seats/resource_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket keeps no room in its limits", edits: []edit{
-		{"fsm/seats/queue_limit.go", "if len(l.pool.Limits) == 0 ||", "if true ||"},
+		{"fsm/seats/who_limit.go", "if len(l.pool.Limits) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "an offer outlives its rig", edits: []edit{
 		{"fsm/seats/pool.go", "\ts.WithdrawOffersWithoutSeat(p)\n", ""},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "free seats overlook the claims of tickets", edits: []edit{
-		{"fsm/seats/free.go", "decide(count).Refusal() == nil }", "decide(count).shortage == nil }"},
+		{"fsm/seats/pool_status.go", "decide(count).Refusal() == nil }", "decide(count).shortage == nil }"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "one key proves what another has signed", edits: []edit{
 		{"fsm/seats/charge.go", "return c.Signer == key ||", "return c != nil ||"},
@@ -507,7 +507,7 @@ var mutations = []mutation{
 		},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a seat moves without its release", edits: []edit{
-		{"fsm/seats/occupant.go", "\treturn ask\n}", "\task.ReleasedMs = 0\n\treturn ask\n}"},
+		{"fsm/seats/charge.go", "\treturn ask\n}", "\task.ReleasedMs = 0\n\treturn ask\n}"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a session joins a seat whatever its release", edits: []edit{
 		{"fsm/seats/holding_join.go", "case open == nil || len(p.MoreContracts) == 0:", "case open == nil || p != nil:"},
@@ -524,7 +524,7 @@ var mutations = []mutation{
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "no lease makes room", edits: without("LeasesMakeRoom"), test: "./fsm/seats TestNobodyIsDeniedBesideRoom"},
 	{name: "a ticket lacks its units", edits: []edit{
-		{"fsm/seats/ticket_query.go", "status.Units = t.unitsOf(p, ticket)\n", "status.Units = 0\n"},
+		{"fsm/seats/ticket.go", "status.Units = t.unitsOf(p, ticket)\n", "status.Units = 0\n"},
 	}, test: "./fsm TestMixedSettings"},
 	{name: "a checkout serves no queue", edits: []edit{
 		{
@@ -540,7 +540,7 @@ var mutations = []mutation{
 		},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a shared pool's ticket holds back promised seats", edits: []edit{
-		{"fsm/seats/queue_earmark.go", "if samePool || mark.coversPromises {", "if c != nil {"},
+		{"fsm/seats/queue.go", "if samePool || mark.coversPromises {", "if c != nil {"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a ticket holds back contracts that it can't use", edits: []edit{
 		{
