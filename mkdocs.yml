@@ -33,6 +33,7 @@ nav:
       - docs/desktops.md
       - docs/projects.md
       - docs/labs.md
+      - docs/proxies.md
       - docs/reports.md
       - docs/named-users.md
       - docs/sign-in.md

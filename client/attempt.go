@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection/proxy"
 )
 
 // The most bytes that the client reads of a successful answer and of an error.
@@ -214,9 +215,6 @@ func (c *Client) setProofHeaders(header http.Header, r *request) {
 	}
 }
 
-// This part interprets the result of one attempt to call the API. For a failure, it decides whether another attempt may
-// help, and whether the request is in doubt, which means that it may have been carried out all the same.
-
 // readResponse turns an HTTP response into a reply or a failure.
 func readResponse(endpoint string, r *request, response *http.Response) (*reply, *attemptFailure) {
 	meta := parseMeta(response.Header)
@@ -339,6 +337,11 @@ func retryAfter(h http.Header) time.Duration {
 func connectionFailure(endpoint string, r *request, err error, nothingSent bool) *attemptFailure {
 	e := &Error{Code: CodeUnreachable, Detail: describeNetworkError(err), Meta: Meta{Endpoint: endpoint}, cause: err}
 	f := &attemptFailure{Error: e}
+	if viaProxy, ok := errors.AsType[*proxy.Error](err); ok {
+		e.Detail = viaProxy.Describe(describeNetworkError)
+		nothingSent = nothingSent || viaProxy.Rejected()
+		f.excludeEndpoint = viaProxy.Final()
+	}
 	f.inDoubt = r.mutates && !nothingSent
 	f.allowRetryIfSafe(r)
 	return f

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -14,12 +15,11 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection/proxy"
 )
 
-// This part carries out one API call, which may take several attempts at different nodes. An attempt is "in doubt" if
-// it has failed for the client, but the cluster may have applied it, for example because only the response was lost.
-
-// call sends a request and decodes the answer.
+// call sends a request and decodes the answer. That may take several attempts at different nodes. An attempt is
+// "in doubt" if it has failed for the client, but the cluster may have applied it, as when only the response was lost.
 func call[T any](ctx context.Context, c *Client, r *request) (_ *Answer[T], err error) {
 	a := new(Answer[T])
 	if a.Raw, err = c.callInto(ctx, r, &a.Meta, &a.Value); err != nil {
@@ -196,8 +196,10 @@ type callHistory struct {
 	unreachableReasons map[string]string
 	// connectionErr is the latest connection error. A timeout, or the error of an endpoint that the call gives up on,
 	// never replaces an earlier error.
-	connectionErr      error
+	connectionErr error
+	// unknownCAEndpoints have a certificate from an unknown CA, and unknownCAErr is the latest such error.
 	unknownCAEndpoints map[string]bool
+	unknownCAErr       error
 	sawOtherCluster    bool
 	// delayReported is true once Options.Waiting has been called.
 	delayReported bool
@@ -233,6 +235,7 @@ func (h *callHistory) addUnreachable(endpoint string, failure *attemptFailure) {
 	}
 	if isUnknownCA(failure.cause) {
 		h.unknownCAEndpoints[endpoint] = true
+		h.unknownCAErr = failure.cause
 	}
 	if _, known := h.unreachableReasons[endpoint]; known && timedOut {
 		// Keep the endpoint's earlier error, which says more than a timeout.
@@ -307,11 +310,16 @@ func (h *callHistory) giveUpError(ctx context.Context, r *request, c *Client) *E
 	if h.lastFailure != nil {
 		e.cause = errors.Join(e.cause, h.lastFailure.cause)
 	}
-	e.Next = connectionAdvice(h.connectionErr)
+	reason := h.connectionErr
 	if h.lacksCA(c) {
+		reason = h.unknownCAErr
 		e.Code = CodeUntrusted
-		e.Next = unknownCAAdvice
-		e.Detail = "The license server's certificate is from an unknown certificate authority (CA). " + e.Detail
+		e.Detail = fmt.Sprintf("The license server's certificate is from an unknown certificate authority (CA), "+
+			"%.100q. %s", issuerOf(reason), e.Detail)
+	}
+	e.Next, e.userAdvice = connectionAdvice(reason), proxyAdvice(reason)
+	if errors.As(reason, new(*proxy.Error)) {
+		e.Next = cmp.Or(e.userAdvice, e.Next)
 	}
 	return e
 }

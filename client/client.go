@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/internal/connection/proxy"
 	"github.com/licet/licet/internal/desktop/resume"
 	"github.com/licet/licet/internal/input/text"
 )
@@ -82,6 +83,11 @@ type Options struct {
 	// Certificate and Key hold a client certificate and its private key as PEM, for nodes that
 	// require one. Set both or neither.
 	Certificate, Key []byte
+	// Proxy is the company proxy for all endpoints, as "http://host:port" or
+	// "http://user:password@host:port", or "direct" for none. If it is empty, HTTPS_PROXY,
+	// HTTP_PROXY and NO_PROXY decide. Without a proxy from them, the client uses Windows' proxy for
+	// the https endpoints that it can't reach directly.
+	Proxy string
 	// VendorKeys holds the public keys of the program's vendor as PEM. Build them into the program.
 	// The client then accepts seats, renewals, borrow tokens and license keys only if the cluster
 	// proves that they come from a contract which this vendor signed for it (rule C6). Anything
@@ -97,7 +103,8 @@ type Options struct {
 	// too. SetBack may be called from several goroutines at once.
 	SetBack func(seen, met uint64)
 	// HTTPClient, if set, sends the requests instead of the built-in HTTP client. Leave its Timeout
-	// and Jar unset. Redirects are never followed. CA, Certificate and Key must then be nil.
+	// and Jar unset. Redirects are never followed. CA, Certificate and Key must then be nil, and
+	// Proxy is ignored.
 	HTTPClient *http.Client
 
 	// tokenFile is set by FollowTokenFile.
@@ -283,7 +290,6 @@ func newHTTPClient(options Options, members *discovery) (*http.Client, error) {
 		return &custom, nil
 	}
 	t := &http.Transport{
-		Proxy:               http.ProxyFromEnvironment,
 		DialContext:         newDial(options, members),
 		TLSHandshakeTimeout: 5 * time.Second,
 		ForceAttemptHTTP2:   true,
@@ -299,7 +305,20 @@ func newHTTPClient(options Options, members *discovery) (*http.Client, error) {
 	if t.TLSClientConfig, err = newTLSConfig(options); err != nil {
 		return nil, err
 	}
-	return &http.Client{Transport: t, CheckRedirect: noRedirect}, nil
+	proxied, err := proxy.NewTransport(t, options.Proxy)
+	if err != nil {
+		return nil, err
+	}
+	return &http.Client{Transport: proxied, CheckRedirect: noRedirect}, nil
+}
+
+// ProxyUsed names the proxy of the latest request to an endpoint, and where that proxy was set, in words for people.
+// It is empty if the request went directly, or through Options.HTTPClient.
+func (c *Client) ProxyUsed(endpoint string) string {
+	if t, ok := c.http.Transport.(*proxy.Transport); ok {
+		return t.Used(endpoint).String()
+	}
+	return ""
 }
 
 func newTLSConfig(options Options) (*tls.Config, error) {
@@ -352,6 +371,7 @@ func ForVendor(name string) (Options, error) {
 		options.FollowTokenFile(trimmedEnv("LICET_TOKEN_FILE"))
 	}
 	options.Token = cmp.Or(options.Token, file.Token)
+	options.Proxy = file.Proxy
 	options.CA = env.readFile("LICET_CA")
 	if options.CA == nil {
 		options.CA = file.CACertificates()
@@ -365,8 +385,9 @@ func ForVendor(name string) (Options, error) {
 func FromFile(path string) (Options, error) {
 	file, err := connection.Read(path)
 	e := environment{errs: []error{err}}
-	o := Options{Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.CACertificates()}
-	return e.completeOptions(o)
+	return e.completeOptions(Options{
+		Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.CACertificates(), Proxy: file.Proxy,
+	})
 }
 
 // environment reads environment variables, and collects the errors.

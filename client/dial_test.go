@@ -50,7 +50,7 @@ func readAfresh(t *testing.T, o Options, dns resolver) error {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	c.http.Transport.(*http.Transport).Proxy = nil
+	c.Transport().Proxy = nil
 	c.triesEachEndpointOnce = true
 	_, err = c.Keys(t.Context())
 	return err

@@ -6,12 +6,14 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"regexp"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection/proxy"
 )
 
 // The error codes that the client adds to those of apiv1.
@@ -51,6 +53,8 @@ type Error struct {
 	cause error
 	// unprovenBody is the body of an answer that had no valid proof.
 	unprovenBody []byte
+	// userAdvice, if set, is the result of Advice.
+	userAdvice string
 }
 
 // Error returns Detail.
@@ -105,9 +109,6 @@ func invalidRequest(cause error) *Error {
 	}
 }
 
-const unknownCAAdvice = "Set --ca, LICET_CA or Options.CA to the certificate of the CA that issued " +
-	"the node's certificate. On a desktop, ask for a connection file that includes the CA."
-
 // adviseNoQueue corrects the advice in a denied request to borrow, which can't wait in the queue.
 func adviseNoQueue(err error) {
 	if e, ok := errors.AsType[*Error](err); ok && strings.Contains(e.Next, "--queue") {
@@ -127,6 +128,39 @@ func isUnknownCA(err error) bool {
 	return errors.As(err, &verifyErr) && !otherReason
 }
 
+// issuerOf returns the name of the CA that issued a rejected certificate.
+func issuerOf(err error) string {
+	rejected, ok := errors.AsType[*tls.CertificateVerificationError](err)
+	if !ok || len(rejected.UnverifiedCertificates) == 0 {
+		return ""
+	}
+	issuer := rejected.UnverifiedCertificates[0].Issuer
+	return cmp.Or(issuer.CommonName, issuer.String())
+}
+
+// proxyAdvice returns advice for end users if a proxy may have caused a connection error.
+func proxyAdvice(err error) string {
+	const exempt = "your network administrator to exempt the license server from TLS inspection. "
+	const trust = "your license administrator for a connection file that includes this CA, or set LICET_CA."
+	viaProxy, proxied := errors.AsType[*proxy.Error](err)
+	// licet calls its CAs "licet", perhaps with a date. A certificate from one of them is the node's own.
+	issuer := issuerOf(err)
+	isForeign := issuer != "licet" && !strings.HasPrefix(issuer, "licet ")
+	switch {
+	case proxied && viaProxy.Advice() != "":
+		return viaProxy.Advice()
+	case proxied && isForeign && errors.As(err, new(x509.HostnameError)): // the name is checked before the CA
+		return fmt.Sprintf("The certificate is from %.100q. If that is the proxy's CA, ask %s"+
+			"Otherwise, ask your license administrator for an address that is in the certificate.", issuer, exempt)
+	case !isForeign || !isUnknownCA(err):
+		return ""
+	case proxied:
+		return "The proxy probably inspects TLS. Ask " + exempt + "If it is exempt, ask " + trust
+	}
+	return "If you are on a guest network, sign in to it first. If this CA belongs to a firewall or a security " +
+		"program, ask " + exempt + "Otherwise, ask " + trust
+}
+
 // connectionAdvice returns advice for a call that no node answered, based on the connection error.
 func connectionAdvice(err error) string {
 	var hostnameErr x509.HostnameError
@@ -138,7 +172,8 @@ func connectionAdvice(err error) string {
 	case errors.Is(err, errOtherCluster):
 		return "If the cluster was rebuilt or replaced, ask your license administrator for a new connection file."
 	case isUnknownCA(err):
-		return unknownCAAdvice
+		return "Set --ca, LICET_CA or Options.CA to the certificate of the CA that issued " +
+			"the node's certificate. On a desktop, ask for a connection file that includes the CA."
 	case errors.As(err, &hostnameErr):
 		return "Use an address that is listed in the node's certificate, " +
 			"or give the node a certificate for this address."
@@ -177,7 +212,7 @@ const (
 // Advice returns what an end user can do about the error. It is based on Next, but leaves out
 // commands and other steps that are meant for programmers or for the cluster's operator.
 func (e *Error) Advice() string {
-	if advice := e.serverProblemAdvice(); advice != "" {
+	if advice := cmp.Or(e.userAdvice, e.serverProblemAdvice()); advice != "" {
 		return advice
 	}
 	canMoveBorrow := e.hasFact("movable") // the user could move their borrowed seat here from another machine

@@ -3,13 +3,15 @@ package client
 import (
 	"net/http"
 	"time"
+
+	"github.com/licet/licet/internal/connection/proxy"
 )
 
 // SetClock replaces the clock that times the seats.
 func (c *Client) SetClock(now func() time.Duration) { c.clock = now }
 
 // Transport is the one that sends the requests.
-func (c *Client) Transport() *http.Transport { return c.http.Transport.(*http.Transport) }
+func (c *Client) Transport() *http.Transport { return c.http.Transport.(*proxy.Transport).Transport }
 
 // Guarded and NewClock export the clock constructors for tests.
 var (

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"net/http"
-	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -30,19 +28,20 @@ func checkCommand() *cli.Command {
 			Name:  "vendor",
 			Usage: "use the connection file `NAME`.licet, if there is one, instead of default.licet",
 		}},
-		About: "Checks the connection file, each node of the license server, and your token.\n" +
+		About: "Checks the connection file, each node of the license server, and your token, and names any proxy.\n" +
 			"Exits with status 0 if at least one node is ready and accepts the token.",
 	}.Command()
 }
 
-// checkResult is the result of one check.
 type checkResult struct {
 	// Check is "connection", "token", or the endpoint of a node.
 	Check  string `json:"check"`
 	OK     bool   `json:"ok"`
 	Detail string `json:"detail"`
 	Next   string `json:"next,omitempty"`
-	err    error
+	// Proxy is the proxy through which a node was asked.
+	Proxy string `json:"proxy,omitempty"`
+	err   error
 }
 
 func newCheckResult(check, successDetail string, err error) checkResult {
@@ -146,23 +145,23 @@ func checkNodes(ctx context.Context, c *client.Client, endpoints []string) []che
 				_, err = node.Ready(ctx)
 			}
 			results[i] = newCheckResult(endpoint, "The node is ready.", err)
-			results[i].Detail += describeProxy(endpoint)
+			results[i].Proxy = c.ProxyUsed(endpoint)
+			results[i].Detail += describeRoute(results[i])
 		})
 	}
 	group.Wait()
 	return results
 }
 
-// describeProxy names the proxy in front of an endpoint. People forget that they have set one.
-func describeProxy(endpoint string) string {
-	target, err := url.Parse(endpoint)
-	if err != nil {
+// describeRoute says which proxy a node's check has used, unless its error does. People forget that they have set one.
+func describeRoute(result checkResult) string {
+	switch {
+	case result.Proxy == "" && !result.OK:
+		return " No proxy was used."
+	case strings.Contains(result.Detail, result.Proxy):
 		return ""
 	}
-	if proxy, err := http.ProxyFromEnvironment(&http.Request{URL: target}); err == nil && proxy != nil {
-		return " Requests go through the proxy " + proxy.Host + "; NO_PROXY lists exceptions."
-	}
-	return ""
+	return " Requests go through the proxy " + result.Proxy + "."
 }
 
 func checkToken(ctx context.Context, c *client.Client) checkResult {

@@ -62,7 +62,7 @@ func main() {
 func keepCommand() *cli.Command {
 	return command.Verb{
 		Name: "keep", Usage: "hold a seat for the application that starts this program", Args: []string{"PROTOCOL"},
-		About: "The licet client libraries for C, Python, Java and C# run this command for you.\n" +
+		About: "The licet client libraries run this command for you.\n" +
 			"PROTOCOL is the version of the pipe protocol, currently " + keeper.Protocol +
 			". See docs/internals/pipe-protocol.md.",
 		Run: func(s *command.Session) error {

@@ -34,6 +34,8 @@ type File struct {
 	// CA holds the trusted CA certificates as PEM. Empty means the system's CAs.
 	CA    string `json:"ca,omitempty"`
 	Token string `json:"token,omitempty"`
+	// Proxy is a company proxy, as in client.Options.
+	Proxy string `json:"proxy,omitempty"`
 	// Path is where the file was read. It is empty for a connection string.
 	Path string `json:"-"`
 }

@@ -89,6 +89,7 @@ func (s *Session) ClientOptions() (options client.Options, err error) {
 		options.Endpoints = splitEndpoints(cmp.Or(strings.Join(saved.Endpoints, ","), defaultEndpoints))
 		options.Discover = saved.Endpoints != nil // learn the other members from the saved nodes
 	}
+	options.Proxy = saved.Proxy
 	options.MembersDir = connection.MembersDirectory(s.Getenv)
 	options.ResumeDir = connection.UserDirectory(s.Getenv)
 	options.Timeout, err = s.Timeout()

@@ -242,6 +242,7 @@ func (login *savedLogin) connect(s *command.Session) (*client.Client, error) {
 		Endpoints: login.Endpoints,
 		Token:     login.Token,
 		CA:        login.CACertificates(),
+		Proxy:     login.Proxy,
 		Timeout:   timeout,
 	}
 	options.Discover = true

@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/internal/connection/proxy"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -62,6 +63,10 @@ func tokenCreateVerb() command.Verb {
 					"`FILE`, which only you can read",
 			},
 			oneLineFlag(),
+			&cli.StringFlag{
+				Name:  "proxy",
+				Usage: "with --connection: make desktops use the proxy at `URL`, or none with \"direct\"",
+			},
 			tokenOutFlag())...),
 		About: role.Help + "\nlicet shows the token only once. " +
 			"To use it, set LICET_TOKEN, LICET_TOKEN_FILE or --token-file.\n" + connectionHelp,
@@ -77,8 +82,8 @@ func tokenCreate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if s.Bool("one-line") && !s.IsSet("connection") {
-		return s.Usagef("--one-line needs --connection FILE")
+	if err := checkConnectionFlags(s); err != nil {
+		return err
 	}
 	// Open the file first, so that a bad path fails before the token exists.
 	var file *connectionFile
@@ -87,6 +92,7 @@ func tokenCreate(s *command.Session) error {
 			return err
 		}
 		defer file.output.Discard()
+		file.Proxy = s.String("proxy")
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
 		return c.CreateToken(ctx, request)
@@ -303,6 +309,19 @@ func oneLineFlag() cli.Flag {
 		Name:  "one-line",
 		Usage: "write the connection file as a connection string, which a user can paste into an application",
 	}
+}
+
+func checkConnectionFlags(s *command.Session) error {
+	switch {
+	case s.Bool("one-line") && !s.IsSet("connection"):
+		return s.Usagef("--one-line needs --connection FILE")
+	case s.IsSet("proxy") && !s.IsSet("connection"):
+		return s.Usagef("--proxy needs --connection FILE")
+	}
+	if _, err := proxy.Parse(s.String("proxy")); err != nil {
+		return s.Usagef("--%v", err)
+	}
+	return nil
 }
 
 // content returns the file in the form that the flags ask for.

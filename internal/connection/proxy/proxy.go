@@ -1,0 +1,156 @@
+// Package proxy chooses the company proxy through which a client reaches a node, and explains its failures.
+package proxy
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync"
+)
+
+// Direct is the setting that turns all proxies off.
+const Direct = "direct"
+
+// The sources of a Route, besides the environment variables.
+const (
+	fromFile   = "the connection file"
+	fromSystem = "the Windows settings"
+)
+
+// Route is the way to a node. The zero value is a direct connection.
+type Route struct {
+	proxy  *url.URL
+	source string
+}
+
+// String names the proxy and where it was set, but never its password. It is empty for a direct connection.
+func (r Route) String() string {
+	if r.proxy == nil {
+		return ""
+	}
+	return r.proxy.Host + " (from " + r.source + ")"
+}
+
+// Parse reads the proxy setting of a connection file. It returns nil for "" and for Direct. Its error never quotes the
+// setting, which may have a password.
+func Parse(setting string) (*url.URL, error) {
+	if setting == "" || setting == Direct {
+		return nil, nil //nolint:nilnil // as in package http, a nil URL means no proxy
+	}
+	if !strings.Contains(setting, "://") {
+		setting = "http://" + setting
+	}
+	u, err := url.Parse(setting)
+	known := err == nil && (u.Scheme == "http" || u.Scheme == "https" || u.Scheme == "socks5")
+	// A password with /, ? or # can pass as a port, followed by a path, a query or a fragment.
+	if !known || u.Hostname() == "" || strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != "" {
+		return nil, errors.New(`proxy: must be "direct" or http://HOST:PORT, which may have USER:PASSWORD@ before ` +
+			"the host, with special characters as %XX")
+	}
+	return u, nil
+}
+
+// Transport sends each request through the proxy of the connection file, or else that of the environment, or else that
+// of the system. A request that fails at or behind a proxy returns an *Error. It is safe for concurrent use.
+type Transport struct {
+	*http.Transport
+	// fixed is the route that the connection file demands, or nil.
+	fixed *Route
+	// system returns the system's proxy for a URL, and may take seconds. It is nil if the system has no such setting.
+	system func(*url.URL) *url.URL
+	// used maps the host and port of each node to its latest choice, and lookups to a call of system that is under way.
+	used, lookups sync.Map
+}
+
+type choice struct {
+	Route
+	// worked is true if the latest request got a response.
+	worked bool
+}
+
+type routeKey struct{}
+
+// NewTransport makes base use proxies. setting is that of a connection file. base must have a DialContext.
+func NewTransport(base *http.Transport, setting string) (*Transport, error) {
+	address, err := Parse(setting)
+	if err != nil {
+		return nil, err
+	}
+	t := &Transport{Transport: base, system: systemProxy}
+	if setting != "" {
+		t.fixed = &Route{address, fromFile}
+	}
+	base.Proxy = func(r *http.Request) (*url.URL, error) {
+		route, _ := r.Context().Value(routeKey{}).(Route)
+		return route.proxy, nil
+	}
+	base.OnProxyConnectResponse = func(_ context.Context, _ *url.URL, _ *http.Request, r *http.Response) error {
+		if r.StatusCode == http.StatusOK {
+			return nil
+		}
+		return newRejection(r)
+	}
+	return t, nil
+}
+
+// RoundTrip implements http.RoundTripper.
+func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	route := t.choose(r)
+	if route.proxy != nil {
+		r = r.WithContext(context.WithValue(r.Context(), routeKey{}, route))
+	}
+	response, err := t.Transport.RoundTrip(r)
+	if err == nil && route.proxy != nil && isRejection(response) {
+		_ = response.Body.Close()
+		response, err = nil, newRejection(response)
+	}
+	t.used.Store(r.URL.Host, choice{route, err == nil})
+	if err == nil || route.proxy == nil {
+		return response, err
+	}
+	failure, rejected := errors.AsType[*Error](err)
+	if !rejected {
+		failure = &Error{cause: err}
+	}
+	failure.route = route
+	return nil, failure
+}
+
+// isRejection reports whether a proxy has answered a request instead of forwarding it. Without TLS there is no CONNECT
+// request that it could reject.
+func isRejection(r *http.Response) bool {
+	fromNode := strings.HasPrefix(r.Header.Get("Content-Type"), "application/problem+json")
+	return r.StatusCode == http.StatusProxyAuthRequired || r.StatusCode == http.StatusForbidden && !fromNode
+}
+
+// Used returns the route of the latest request to an endpoint.
+func (t *Transport) Used(endpoint string) Route {
+	_, host, _ := strings.Cut(endpoint, "://")
+	return t.latest(host).Route
+}
+
+func (t *Transport) latest(host string) choice {
+	stored, _ := t.used.Load(host)
+	latest, _ := stored.(choice)
+	return latest
+}
+
+func (t *Transport) choose(r *http.Request) Route {
+	if t.fixed != nil {
+		return *t.fixed
+	}
+	// Its only error is that HTTP_PROXY can't be trusted in a CGI program.
+	if address, _ := http.ProxyFromEnvironment(r); address != nil {
+		return Route{address, map[string]string{"http": "HTTP_PROXY", "https": "HTTPS_PROXY"}[r.URL.Scheme]}
+	}
+	// Any network can announce a proxy to Windows, so only TLS may go there.
+	if t.system == nil || r.URL.Scheme != "https" {
+		return Route{}
+	}
+	if latest := t.latest(r.URL.Host); latest.worked {
+		return latest.Route
+	}
+	return t.directOrSystem(r.Context(), r.URL)
+}

@@ -1,0 +1,7 @@
+//go:build !windows
+
+package proxy
+
+import "net/url"
+
+var systemProxy func(*url.URL) *url.URL
