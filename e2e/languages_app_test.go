@@ -46,7 +46,9 @@ import (
 //	server              fork a process that reopens, uses and closes its seat, and inspects
 //	deaf, listen        take a seat without handlers; add one for notices (C#)
 //	blocking            give a coroutine function to the seat that blocks (asyncio)
-//	quit                queue, and stop the event loop at the first callback (asyncio)
+//	quit                queue, and stop the event loop at the first callback (asyncio), or stop reading (Node)
+//	block, loop         compute until the file in the next line exists; compute between checks for ever (Node)
+//	mistype             for the next take: misspell the option for the vendor key (Node)
 type application struct {
 	*language
 	*process

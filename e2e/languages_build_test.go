@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -145,6 +146,11 @@ build_java() {
 		"$TRIALS/Trial.java" "$SOURCE/client/java/example/Editor.java"
 }
 
+build_node() {
+	npm install --offline --prefix "$APPS" "$PWD"/dist/licet-node-1.2.3.tgz
+	cp "$TRIALS/trial.cjs" "$SOURCE/client/node/example/editor.mjs" "$APPS"
+}
+
 build_csharp() (
 	mcs -warnaserror -target:library -out:"$APPS/Licet.dll" licet-csharp-1.2.3/Licet/*.cs
 	cp "$TRIALS/Trial.cs" licet-csharp-1.2.3/example/Editor.cs "$APPS"
@@ -167,6 +173,7 @@ func newWorkshop(t *testing.T) *workshop {
 	w.env = []string{
 		"LC_ALL=C.UTF-8", "XDG_CONFIG_HOME=" + dir + "/config", "WINEPREFIX=" + dir + "/wine", "WINEDEBUG=-all",
 		"WINEDLLOVERRIDES=mscoree,mshtml,winemenubuilder.exe=", "WINESERVER=" + wineServer, "DISPLAY=", "PROGRAMS=" + dir + "/programs",
+		"npm_config_cache=" + dir + "/npm", "npm_config_update_notifier=false",
 	}
 	goConfig := "XDG_CONFIG_HOME=" + os.Getenv("XDG_CONFIG_HOME")
 	w.shell(t, source, `go build -o "$PROGRAMS/linux-$(go env GOARCH)/" ./cmd/licet-seat`, goConfig)
@@ -220,6 +227,8 @@ func (w *workshop) build(t *testing.T, dir, source, libraries, suffix string) []
 		return []string{"java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", app("licet.jar") + ":" + apps, class}
 	}
 	python, seat := dir+"/python", app("licet-seat")
+	nodeSystem := "linux-" + strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
+	_, noNodeLibrary := os.Stat(source + "/client/node")
 	languages := slices.DeleteFunc([]*language{
 		{name: "c", trial: []string{app("trial-c")}, example: []string{app("editor-c")}, program: seat, forks: true},
 		{name: "cpp", trial: []string{app("trial-cpp")}, example: []string{app("editor-cpp")}, program: seat},
@@ -230,10 +239,14 @@ func (w *workshop) build(t *testing.T, dir, source, libraries, suffix string) []
 		{name: "java", trial: java("Trial"), example: java("Editor"), program: seat},
 		{name: "csharp", trial: []string{"mono", app("Trial.exe")}, example: []string{"mono", app("Editor.exe")}, program: seat},
 		{
+			name: "node", trial: []string{"node", app("trial.cjs")}, example: []string{"node", app("editor.mjs")},
+			program: app("node_modules/licet/programs/" + nodeSystem + "/licet-seat"),
+		},
+		{
 			name: "wine", trial: []string{wine, app("trial-c.exe")}, example: []string{wine, app("editor-c.exe")},
 			program: seat + ".exe", windows: true,
 		},
-	}, func(l *language) bool { return !isChosen(l.name + suffix) })
+	}, func(l *language) bool { return !isChosen(l.name+suffix) || l.name == "node" && noNodeLibrary != nil })
 	var names []string
 	for _, l := range languages {
 		names = append(names, l.name)

@@ -19,7 +19,7 @@ import (
 const pipeClosed = "program_ended final|The application has closed its pipe"
 
 // guestTrials are the rows of the table that show a library as a guest in its host. The runtimes of
-// Java and C# don't let a program close their descriptors.
+// Java, C# and Node don't let a program close their descriptors.
 var guestTrials = slices.Concat([]trial{
 	{name: "descriptors-closed", only: "c cpp python", run: func(a *application) {
 		a.take()
@@ -69,10 +69,10 @@ var guestTrials = slices.Concat([]trial{
 			a.t.Errorf("it doesn't say where licet-seat belongs: %s", said)
 		}
 	}},
-	{name: "bundle", only: "c cpp python java csharp", run: func(a *application) {
+	{name: "bundle", only: "c cpp python java csharp node", run: func(a *application) {
 		a.findsChild(a.install("Cad.app/Contents/MacOS"), "Cad.app/Contents/Helpers")
 	}},
-	{name: "bundle-in-bundle", only: "c cpp python java csharp", run: func(a *application) {
+	{name: "bundle-in-bundle", only: "c cpp python java csharp node", run: func(a *application) {
 		a.findsChild(a.asPlugIn("Cad.app/Contents/PlugIns/Draw.bundle/Contents/MacOS"), "Cad.app/Contents/MacOS")
 	}},
 	{name: "cmake-version", only: "c", run: func(a *application) {
@@ -176,8 +176,8 @@ func (a *application) install(place string) string {
 	return root
 }
 
-// asPlugIn installs the application as the plug-in of a program in the directory "host". For Python
-// and Java, the interpreter is such a host.
+// asPlugIn installs the application as the plug-in of a program in the directory "host". For Python,
+// Java and Node, the interpreter is such a host.
 func (a *application) asPlugIn(place string) string {
 	root := a.install(place)
 	host, to := root+"/host/host", filepath.Join(root, place)
@@ -203,10 +203,10 @@ func (a *application) asPlugIn(place string) string {
 }
 
 // findsChild puts licet-seat into the first place, and a file that can't be run into the others.
-// Python's library is a directory, and has licet-seat within.
+// The libraries for Python and Node are directories, and have licet-seat within.
 func (a *application) findsChild(root string, places ...string) {
-	if a.kind == "python" && places[0] == "plug-in" {
-		places[0] += "/licet"
+	if places[0] == "plug-in" {
+		places[0] += map[string]string{"python": "/licet", "node": "/node_modules/licet"}[a.kind]
 	}
 	for i, place := range places {
 		file := filepath.Join(root, place, filepath.Base(a.program))

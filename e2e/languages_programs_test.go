@@ -3,8 +3,11 @@
 package e2e
 
 import (
+	"encoding/binary"
+	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -35,20 +38,23 @@ func (o *languageOffice) runExamples(t *testing.T) {
 // followPage builds and runs the programs of the page with the page's commands, each in an empty
 // directory with licet-seat and the packages. TestProgramOutsideTheSource does that for Go.
 func (o *languageOffice) followPage(t *testing.T) {
-	files := map[string]string{"python": "cad.py", "c": "cad.c", "cpp": "cad.cpp", "java": "Cad.java", "csharp": "Cad.cs"}
+	kinds := map[string]string{
+		"python": "python", "c": "c", "cpp": "cpp", "java": "java", "csharp": "csharp", "js": "node",
+	}
 	seen := map[string]bool{}
 	o.openPool(t, "page", trial{})
 	for _, part := range mustReadPage(t, developersPage) {
 		for i, f := range part.fences {
-			name, found := files[f.language]
+			kind, found := kinds[f.language]
 			if !found {
 				continue
 			}
 			seen[f.language] = true
-			if !isChosen(f.language) {
+			if !isChosen(kind) {
 				continue
 			}
-			t.Run(f.language, func(t *testing.T) {
+			name := regexp.MustCompile(`[Cc]ad\.\w+`).FindString(part.fences[i+1].text)
+			t.Run(name, func(t *testing.T) {
 				dir := t.TempDir()
 				if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(f.text, "YOUR-KEY", o.key)), 0o600); err != nil {
 					t.Fatal(err)
@@ -64,8 +70,41 @@ func (o *languageOffice) followPage(t *testing.T) {
 			})
 		}
 	}
-	if len(seen) < len(files) {
+	if len(seen) < len(kinds) {
 		t.Errorf("the page has programs only for %v", seen)
+	}
+}
+
+// useProxyOfWindows: a desktop that can't reach its node finds the proxy in Windows' settings. A setup script
+// isn't tried, because the script engine of this Wine hangs.
+func (o *languageOffice) useProxyOfWindows(t *testing.T) {
+	x := install(t, "lyon")
+	x.licet("token", "create", "desktops", "--role", "client", "--pools", "*", "--connection", x.path("desk.licet"))
+	ports, err := holdPorts(1)
+	if err != nil || ports.release() != nil {
+		t.Fatalf("no port: %v", err)
+	}
+	proxy := startGoProxy(x, proxyOpen)
+	windows, used := o.languages[len(o.languages)-1], "through the proxy "+proxy+" (from the Windows settings)."
+	for _, tt := range []struct{ proxy, bypass, node, wanted string }{
+		{"https=" + proxy, "<-loopback>", loopback(ports.ports[0]), used},
+		{proxy, "<-loopback>;127.*", loopback(ports.ports[0]), "No proxy was used."},
+		{proxy, "<-loopback>", x.root.address, "The node is ready.\n"},
+	} {
+		// The registry's value has a version, a counter, the mode "manual", and three texts with their lengths.
+		value := []byte{0x46, 0, 0, 0, 1, 0, 0, 0, 3, 0, 0, 0}
+		for _, text := range []string{tt.proxy, tt.bypass, ""} {
+			value = append(binary.LittleEndian.AppendUint32(value, uint32(len(text))), text...)
+		}
+		said := o.shell(t, x.dir, `
+			$WINE reg add 'HKCU\Software\Microsoft\Windows\CurrentVersion\Internet Settings\Connections' \
+				/v DefaultConnectionSettings /t REG_BINARY /d "$VALUE" /f
+			$WINE "$SEAT" check || true`,
+			"WINE="+wine, fmt.Sprintf("VALUE=%x", value), "SEAT="+windows.program, "HTTPS_PROXY=", "https_proxy=",
+			"LICET_CONNECTION="+windows.path(x.path("desk.licet")), "LICET_ENDPOINTS=https://"+tt.node)
+		if !strings.Contains(said, tt.wanted) {
+			t.Errorf("%+v:\n%s", tt, said)
+		}
 	}
 }
 

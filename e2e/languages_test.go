@@ -40,6 +40,8 @@ type trial struct {
 	rigs, since060 bool
 	// olderChild: it is for today's applications with a licet-seat from before 0.6.0.
 	olderChild bool
+	// ownChild: it is only for applications with the licet-seat of their package.
+	ownChild bool
 	// only names the languages that it is for, if not all.
 	only string
 	run  func(a *application)
@@ -48,6 +50,9 @@ type trial struct {
 // suits says whether an application goes through the trial. Those with a ttl take long, and
 // today's libraries go through them with today's applications.
 func (tr trial) suits(l *language) bool {
+	if tr.ownChild && l.olderChild != "" {
+		return false
+	}
 	hasOlderChild := l.olderChild != "" && l.before060
 	return (!tr.forks || l.forks) && (!tr.newLibrary || !l.firstLibrary) && (!tr.newChild || !l.firstChild) &&
 		(!tr.rigs || !hasOlderChild) && (!tr.since060 || !l.before060) && (!tr.olderChild || hasOlderChild) &&
@@ -67,6 +72,10 @@ func allTrials() []trial {
 	}
 	for _, tr := range rigTrials {
 		tr.rigs = true
+		all = append(all, tr)
+	}
+	for _, tr := range nodeTrials {
+		tr.only, tr.ownChild = "node", true
 		all = append(all, tr)
 	}
 	return all
@@ -328,6 +337,9 @@ func TestLanguages(t *testing.T) {
 			})
 		}
 	})
+	if isChosen("wine") {
+		t.Run("windows-proxy", o.useProxyOfWindows)
+	}
 	t.Run("releases", func(t *testing.T) { calm(t, o.earlier) })
 	t.Run("examples", o.runExamples)
 	t.Run("page", o.followPage)

@@ -1,0 +1,56 @@
+//go:build languages
+
+package e2e
+
+import (
+	"os"
+	"strings"
+)
+
+// nodeTrials are the rows of the table for Node's event loop and for Electron's files.
+var nodeTrials = []trial{
+	{name: "event-loop-blocked", ttl: 10, run: func(a *application) {
+		a.take()
+		a.do("block\n"+a.o.path(a.pool+".go-on"), "blocked")
+		a.leases(1, 4) // more than a lease time
+		a.o.write(a.pool+".go-on", "")
+		a.expect("unblocked false")
+		a.expect("held")
+		// A slow machine may have missed a renewal.
+		a.forget("lost unreachable", "regained")
+	}},
+	{name: "checking-in-a-loop", ttl: 15, run: func(a *application) {
+		lease := a.take()
+		a.do("loop", "working")
+		a.revoke(lease)
+		a.expect("error lease_ended final")
+		a.expect("lost lease_ended final")
+	}},
+	{name: "ends-without-closing", run: func(a *application) {
+		a.take()
+		a.do("quit")
+		if code := a.exitCode(); code != 0 {
+			a.t.Errorf("exit code %d", code)
+		}
+		a.leases(0, 0)
+	}},
+	{name: "mistyped-key", run: func(a *application) {
+		a.do("mistype")
+		a.do("take", "error bad_request")
+	}},
+	// Electron shows an archive as a directory.
+	{name: "asar", run: func(a *application) {
+		root := a.install("resources/app.asar")
+		inPackage := strings.TrimSuffix(strings.TrimPrefix(a.program, a.apps), "/licet-seat")
+		a.findsChild(root, "resources/app.asar.unpacked"+inPackage, "resources/app.asar"+inPackage)
+	}},
+	{name: "electron-resources", run: func(a *application) {
+		root := a.install("resources/app.asar")
+		err := os.WriteFile(root+"/electron.cjs", []byte(`process.resourcesPath = __dirname + "/resources";`), 0o600)
+		if err != nil {
+			a.t.Fatal(err)
+		}
+		a.runs(a.trial[0], "--require", root+"/electron.cjs", a.trial[1])
+		a.findsChild(root, "resources")
+	}},
+}
