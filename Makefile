@@ -48,11 +48,11 @@ TEST     = go test -parallel $(PARALLEL) -timeout $(TIMEOUT)
 BIN := $(CURDIR)/.bin
 
 # The end-to-end tests that need more than Go have build tags. They share one test program, and all test ./licet.
-SUITE_TAGS := faults,runbook,ldap,oidc,slurm,haproxy,upgrade,browser,docker,languages,size
+SUITE_TAGS := faults,runbook,ldap,oidc,slurm,haproxy,squid,upgrade,browser,docker,languages,size
 SUITE       = '$(BIN)/e2e.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
 
 .DEFAULT_GOAL := build
-.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy browser languages console-picture upgrade \
+.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy squid browser languages console-picture upgrade \
          image docker-up docker-down docker-test manifests generated-client dist dist-test release package package-test reproducible vagrant-up ci ahead-test suites clean
 
 help: ## list the targets
@@ -220,10 +220,13 @@ slurm: suites ## keep jobs pending in a real Slurm; needs root (Debian: packages
 haproxy: suites ## keep a seat through a real HAProxy with HTTP/2; needs /usr/sbin/haproxy (Debian: package haproxy)
 	cd e2e && $(SUITE) -test.run '^TestHAProxy$$' $(TESTFLAGS)
 
+squid: suites ## get a seat through a real Squid that wants a password or inspects TLS (Debian: package squid-openssl)
+	cd e2e && $(SUITE) -test.run '^TestSquid$$' $(TESTFLAGS)
+
 browser: suites ## use the console in a real browser; needs chromium
 	cd e2e && $(SUITE) -test.run '^TestBrowser' $(TESTFLAGS)
 
-languages: suites ## test the libraries for C, C++, Python, Java and C#, and the Windows builds under Wine; .ci/install brings what it needs
+languages: suites ## test the libraries for C, C++, Python, Java, C# and Node, and the Windows builds under Wine; .ci/install brings what it needs
 	cd e2e && $(SUITE) -test.run '^Test(Languages|WebApplications|WindowsJob)$$' $(TESTFLAGS)
 
 console-picture: suites ## retake the screenshots in docs; needs chromium
