@@ -186,7 +186,7 @@ func (b *builder) adviseSufficient() {
 	case daysUsed == 0 && len(polled) == 0 && !b.hasProtectedSeats():
 		b.adviseUnused()
 	case b.SeatsToDrop > 0 && hardlyUsed:
-		b.setAdvicef(HardlyUsed, "It is hardly used: it was in use on %s, and %s. %s",
+		b.setAdvicef(HardlyUsed, "It was in use on %s, and %s. %s",
 			humanize.Plural(daysUsed, "day"), peakPhrase, b.describeActions())
 	case b.SeatsToDrop > 0:
 		b.setAdvicef(Drop, "Its %s, and fewer would still meet the target. %s", peakPhrase, b.describeActions())

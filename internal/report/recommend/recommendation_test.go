@@ -106,7 +106,7 @@ func TestRecommendation(t *testing.T) {
 		"hardly used": {
 			history: func(r reporttest.Recorder) { r.RunWorkdays(2, 1, 3); r.RunWorkdays(20, 0, 0) },
 			advice:  recommend.HardlyUsed, sure: "low", span: "2 to 4",
-			sentence: "It is hardly used: it was in use on 2 days, and usage peaked at 4 of 14 seats. Drop 10 seats.",
+			sentence: "It was in use on 2 days, and usage peaked at 4 of 14 seats. Drop 10 seats.",
 		},
 		"quiet months don't make up for the last ones": {
 			history: func(r reporttest.Recorder) { r.RunWorkdays(135, 4, 10); r.RunWorkdays(5, 5, 10) },
