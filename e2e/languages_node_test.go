@@ -5,6 +5,7 @@ package e2e
 import (
 	"os"
 	"strings"
+	"syscall"
 )
 
 // nodeTrials are the rows of the table for Node's event loop and for Electron's files.
@@ -19,12 +20,12 @@ var nodeTrials = []trial{
 		// A slow machine may have missed a renewal.
 		a.forget("lost unreachable", "regained")
 	}},
-	{name: "checking-in-a-loop", ttl: 15, run: func(a *application) {
-		lease := a.take()
+	{name: "checking-in-a-loop", run: func(a *application) {
+		a.take()
 		a.do("loop", "working")
-		a.revoke(lease)
-		a.expect("error lease_ended final")
-		a.expect("lost lease_ended final")
+		a.send(syscall.SIGKILL, a.child())
+		a.expect("error program_ended final")
+		a.expect("lost program_ended final")
 	}},
 	{name: "ends-without-closing", run: func(a *application) {
 		a.take()
