@@ -285,9 +285,10 @@ func (t *Tables) indexClass(d store.Direction, l *Lease) {
 	if occ.held.Count == 0 {
 		return
 	}
-	ask := t.requestOf(occupant{product: occ.product, lease: l})
 	names := lists.Map(occ.held.Charge.GetContracts(), (*fsmpb.Quantity).GetName)
-	class := fmt.Sprint(occ.product, names, occ.held.Charge.GetCost(), ask.ReleasedMs, ask.Proof, ask.TrustedKeys)
+	needs := cmp.Or(l.Details, new(LeaseDetails))
+	class := fmt.Sprintln(occ.product, names, occ.held.Charge.GetCost(),
+		needs.releasedMs, needs.needsProof, needs.trustedKeys)
 	store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, store.Hash64(class), l.ID})
 }
 

@@ -200,6 +200,6 @@ func (s *State) endReplacedLeases(c *Claim) {
 		if l.Borrow && (c.movesBorrow || l.PoolID != c.pool.ID) {
 			s.rememberEnding(l, CauseReturned, "") // the answer for a program that still presents the old token
 		}
-		s.EndLease(l, cause, ByHolder)
+		s.EndAndWake(l, cause)
 	}
 }
