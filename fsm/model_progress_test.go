@@ -61,8 +61,12 @@ func (m *mixedRun) checkProgress(t *rapid.T) {
 		if !waits || !idle.served[x.ID] {
 			return false
 		}
-		lacked[x.ID] = append(lacked[x.ID], busy.lack(now))
-		return !alternates(lacked[x.ID])
+		lack := busy.lack(now)
+		lacked[x.ID] = append(lacked[x.ID], lack)
+		isExcusedAhead := func(y *seats.Ticket) bool { return y.PoolID == x.PoolID && alternates(lacked[y.ID]) }
+		waitsBehindIt := lack == refusals.QueueAhead &&
+			slices.ContainsFunc(busy.s.TicketTable.Rows.Values(), isExcusedAhead)
+		return !alternates(lacked[x.ID]) && !waitsBehindIt
 	}
 	for finished := 0; ; finished++ {
 		waiting = slices.DeleteFunc(waiting, func(x *seats.Ticket) bool { return !starves(x) })
@@ -70,7 +74,8 @@ func (m *mixedRun) checkProgress(t *rapid.T) {
 			return
 		}
 		if !busy.finishOldest(true) || finished == maxOvertaken {
-			t.Fatalf("Q9: %d jobs have finished, and ticket %d still waits:\n%s", finished, waiting[0].ID, busy)
+			t.Fatalf("Q9: %d jobs have finished, and ticket %d still waits. The tickets lacked %v\n%s",
+				finished, waiting[0].ID, lackedInTurn(lacked), busy)
 		}
 		m.met[[2]string{"served among later jobs", ""}] = true
 	}
@@ -83,17 +88,28 @@ func alternates(lacked []refusals.Code) bool {
 	return poolWasFull && slices.Contains(lacked, refusals.QuantityReached)
 }
 
+func lackedInTurn(lacked map[uint64][]refusals.Code) map[uint64][]refusals.Code {
+	for id, codes := range lacked {
+		codes = slices.Compact(codes)
+		lacked[id] = codes[max(0, len(codes)-6):]
+	}
+	return lacked
+}
+
 // lack returns why a ticket's request would be denied now, or "" if it would be granted.
 func (r *progressRun) lack(x *seats.Ticket) refusals.Code {
 	return refusals.Code(r.s.Decide(seats.Request{Ask: x.Ask, Ticket: x}).Refusal().GetCode())
 }
 
 func (r *progressRun) String() (text string) {
+	for _, c := range r.s.ContractTable.Rows.Values() {
+		text += fmt.Sprintln("contract", c.Key(), c.HasEnded(r.s.Now), c.Doc.Products, c.Doc.Terms, c.Doc.Updates)
+	}
 	for _, p := range r.s.PoolTable.Rows.Values() {
 		text += fmt.Sprintln("pool", p.Pool)
 	}
 	for _, l := range r.s.LeaseTable.Rows.Values() {
-		text += fmt.Sprintln("lease", l.ID, l.ResourceNumbers(), briefAsk(r.asks[l.ID]))
+		text += fmt.Sprintln("lease", l.ID, l.ResourceNumbers(), l.Held.Charge, briefAsk(r.asks[l.ID]))
 	}
 	for _, x := range r.s.TicketTable.Rows.Values() {
 		text += fmt.Sprintln("ticket", x.ID, x.Offered, briefAsk(x.Ask))
@@ -102,8 +118,8 @@ func (r *progressRun) String() (text string) {
 }
 
 func briefAsk(x *fsmpb.Checkout) string {
-	return fmt.Sprintf("%s %s ×%d %s by %s on %s %v",
-		x.GetPool(), x.GetProduct(), x.GetCount(), x.GetSeat(), x.GetUser(), x.GetClient(), x.GetGroups())
+	return fmt.Sprintf("%s %s ×%d %s by %s on %s %v, release %d", x.GetPool(), x.GetProduct(), x.GetCount(),
+		x.GetSeat(), x.GetUser(), x.GetClient(), x.GetGroups(), time.UnixMilli(x.GetReleasedMs()).UTC().Year())
 }
 
 func (r *progressRun) fork() *progressRun {

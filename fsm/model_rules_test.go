@@ -102,11 +102,14 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 		}
 	}
 	told := &transition{was: was, now: x.now, outcomes: []*fsmpb.Outcome{o}, kinds: map[string]bool{kindOf(body): true}}
-	// A restoration withdraws the offers of monitored pools, and drops the tickets behind standby seats. Its audit
-	// entry never lists seats.
-	untold := body.GetCompleteRestoration() != nil && (m.lines != nil || was.StandbyCount() > 0)
+	// A restoration withdraws the offers of monitored pools, drops the tickets behind standby seats, and serves the
+	// queues before a late Expire does. Its audit entry never lists seats.
+	dueBefore, wasPending := was.NextDue()
+	expireIsLate := wasPending && dueBefore <= x.now.Now.WallMs
+	untold := body.GetCompleteRestoration() != nil && (m.lines != nil || was.StandbyCount() > 0 || expireIsLate)
 	if fault := told.seatChanges(); fault != "" && !untold {
-		m.T.Fatalf("R2: outcomes tell all that happened to seats: %s\nafter %v\nwhich came to %v", fault, body, o)
+		m.T.Fatalf("R2: outcomes tell all that happened to seats: %s\nafter %v\nwhich came to %v\nin %v",
+			fault, body, o, x.describe())
 	}
 	x.reached("contract_in_use", o.Refusal.GetCode() == string(refusals.ContractInUse))
 }
