@@ -123,7 +123,6 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		}
 		outcome = s.execute(c, body)
 	}
-	// HasRule asks whether the cluster's rules include a change. It is true today, and false for old log entries.
 	if s.HasRule(rules.OutcomesTellMore) && c.ActorName != "" && plain.CheckLine("actor name", c.ActorName) == nil {
 		outcome.ActorName = c.ActorName
 	}
@@ -225,8 +224,6 @@ func (s *State) applyBulk(cmd *fsmpb.Bulk) (fsmpb.Result, *fsmpb.Refusal) {
 //	Before, After  the sizes 5 and 6, found by reading the pool's settings (editableValues) before and after decide
 //	seat changes   the offer, which package seats adds by itself while a Recorder is set
 //	Rules          the revision of the state machine's rules under which these details were recorded
-//
-// Both calls of HasRule are true today. The other cases only replay old log entries.
 
 // decideWithAuditDetails calls decide, and adds to the outcome the details that the audit trail keeps of such a
 // command. Earlier rules keep none.

@@ -28,9 +28,6 @@ import (
 //	present    the revision in force before the command, or nil for a new contract
 //	next       the revision that arrives
 //	prior      the stored revision that next follows or repeats, which may be a pending one
-//
-// s.HasRule is about the version of licet's own rules, and is true in an up-to-date cluster. The other branches remain
-// so that old log entries replay with the same result.
 
 // putContract imports a contract or its next revision (rules C2, C3, C4). After the checks, it does one of three
 // things:
@@ -311,8 +308,7 @@ func (s *State) applyContractToPools(c *contracts.Contract) {
 //	2, with more seats today  2: present is replaced
 //
 // A revision is overtaken if a higher one came first, such as 3 before 2. The contract's backlog has kept the
-// revisions, and they are applied again in the right order. HasRule(rules.RevisionsMayArriveLate) is false only when
-// old log entries are replayed.
+// revisions, and they are applied again in the right order.
 
 // scheduleRevision puts arrived into force, or among the pending revisions (rule C3). It returns the numbers of the
 // renewals that arrived cancels. backlog includes arrived.

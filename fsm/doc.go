@@ -16,6 +16,7 @@
 // random source or environment, starts no goroutine, and never depends on map order. Time comes only from the leader's
 // timestamp in the entry, and expiry is itself a command. Replicas, dry runs, property tests and recovery all run the
 // same code. A changed decision needs a new revision in package rules, so that old logs and mixed clusters still agree.
+// Read every call of HasRule as true: it is false only for log entries from before that change.
 //
 // Rows are immutable and live in copy-on-write B-trees. To change a row, copy it with store.Edit and store the copy.
 // Primary tables go into snapshots and into the digest, which detects replicas that have diverged. Indexes and counts

@@ -166,8 +166,7 @@ func (s *State) enforceBlocks() {
 		pass.enforce()
 	}
 	if s.HasRule(rules.LeaversLoseReservations) {
-		// Apply any pending changes of pool sizes first, so that the queues are offered the right number of seats. Only
-		// the replay of old log entries skips these steps.
+		// Apply any pending changes of pool sizes first, so that the queues are offered the right number of seats.
 		s.resizeFollowingPools()
 		s.seats().ServeQueues()
 	}

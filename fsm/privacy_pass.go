@@ -490,8 +490,7 @@ func (f *erasurePass) eraseInGroups() {
 		f.seats().SetGroup(next)
 	}
 	// Erasing ann@example.com from a group or a pool also affects the leases and tickets of the login "ann", which
-	// matched that address. So match them with the pools' rules again. In old log entries, from before
-	// rules.PoolsKnowWhoAsks, logins didn't match addresses.
+	// matched that address. So match them with the pools' rules again.
 	if f.HasRule(rules.PoolsKnowWhoAsks) && len(f.matchedRecords) > 0 {
 		f.seats().RematchGroups(f.affectedPools(), new(fsmpb.PoolChanged))
 	}

@@ -25,8 +25,6 @@ import (
 
 // This part restores a backup into a running cluster. The backup arrives in parts, which are staged, and is then loaded
 // as a State. In TakeOverFrom and its steps, s is that state, and present is the state that it is about to replace.
-//
-// HasRule reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
 
 // Restoration holds the parameters for restoring a backup.
 type Restoration struct {
@@ -267,8 +265,6 @@ func (s *State) skipIDs(elapsedMs int64) {
 //	s             Monday's state, which is edited and then replaces Friday's
 //	present       Friday's state, which is only read
 //	otherCluster  true if the backup was taken from a different cluster
-//
-// HasRule reports whether a state has adopted a change of the rules. Until it has, the older behaviour applies.
 
 // continueClock moves the backup's wall clock to the present time. If it has to set the clock back for that, it returns
 // the setback for the caller to record.

@@ -75,8 +75,7 @@ func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) err
 	}
 	if s.HasRule(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(fromBackup) {
 		// The contract was in force in the backup despite the revocation, so restoring it bypasses nothing. Otherwise
-		// one vendor's lost key would prevent a restore into a new cluster, as it still does when old log entries are
-		// replayed.
+		// one vendor's lost key would prevent a restore into a new cluster.
 		return nil
 	}
 	return fmt.Errorf("contract %s is signed by vendor key %s, which was revoked: "+

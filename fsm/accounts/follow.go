@@ -31,7 +31,6 @@ import (
 // command for deadlines, blocks them, and expired is its outcome. Other commands pass nil, and leave that work to the
 // next Expire.
 func (s *State) UpdateChangedGroups(expired *fsmpb.Expired) {
-	// HasRule is true under today's rules. Old log entries are replayed without groups.
 	if len(s.ChangedContracts) == 0 || !s.HasRule(rules.InstancesFollowContracts) {
 		return
 	}

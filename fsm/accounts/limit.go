@@ -142,7 +142,7 @@ func keyLimits(allocation base.Quantities, grant *fsmpb.UserGrant) (list base.Qu
 //	90       50              50+10          90+10-50       50
 func (t *Tables) ceilings(i *Instance) base.Quantities {
 	if !t.HasRule(rules.InstancesFollowContracts) {
-		return i.Allocation // only for replaying old log entries
+		return i.Allocation
 	}
 	group := t.GroupOf(i.Contract)
 	// For each area, add the group's active users and the other instances' unreported ones.

@@ -82,8 +82,6 @@ func (s *State) MarkGroupForReview(contract string) {
 // ScheduleReviews runs at the end of a command. It reschedules the reviews in the groups whose users, limits or
 // contracts the command has changed, which AccountCountsBefore lists.
 func (s *State) ScheduleReviews() {
-	// Reviews came with the rules change ProvidersAssignAreas. It applies today, but not when old log entries are
-	// replayed.
 	if s.reviewCandidates.Keys.Len() == 0 || !s.HasRule(rules.ProvidersAssignAreas) {
 		return
 	}

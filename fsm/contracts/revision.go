@@ -36,8 +36,6 @@ import (
 //
 // A thief with a vendor's key could sign a huge number, and so block all later revisions. That is why the comparisons
 // make exceptions for numbers whose key has been revoked.
-//
-// Today, every check of the rules (HasRule) in this file is true. The other branches replay old log entries.
 
 // PriorRevision returns the revision with which CheckRevision should compare incoming, or refuses incoming because of
 // HighestReplaced. For a new contract, present and the result are nil.

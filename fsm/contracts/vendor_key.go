@@ -82,9 +82,6 @@ func (t *Tables) KeyTakenRefusal(vendor, id string) *fsmpb.Refusal {
 //	signer                   the id of the key that signed it
 //
 // B keeps the record as an endorsement, so that a licensed program that knows only A can trust B.
-//
-// The checks of s.Meta.Rules and s.HasRule let old log entries replay unchanged. Today, records can have limits, and
-// everything under rules.KeysKeepEndorsements applies.
 
 // ChangeVendorKeys applies a key rotation record (a signed.Statement), which adds, revokes or replaces one of a
 // vendor's keys (rule C2). The signer must be in force, and must not be junior to the key that it revokes. Applying

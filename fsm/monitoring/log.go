@@ -398,7 +398,6 @@ func (r *sessionReplay) begin(holder externalHolder, atMs int64, isShort bool) *
 
 // mayShareSeat reports whether a session that begins at atMs may use the seat of an existing lease, which may be nil.
 func (r *sessionReplay) mayShareSeat(existing *seats.Lease, holder externalHolder, atMs int64) bool {
-	// HasRule is true today. It is false only for replaying old entries of licet's own log.
 	if existing == nil || existing.SinceMs > atMs || !r.HasRule(rules.LoggedSessionsShareSeats) {
 		return false
 	}

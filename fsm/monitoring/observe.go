@@ -34,8 +34,6 @@ import (
 //
 //	PoolIsStale  is true as soon as the time has passed
 //	Watch.Stale  is set later, when a command calls MarkPoolStale, which also withdraws the pool's offers
-//
-// HasRule(rules.X) is true today. It is false only for log entries from before change X, which must replay as they ran.
 
 // Limits and defaults for observations.
 const (
