@@ -18,8 +18,10 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"hash"
 	"slices"
 	"strconv"
+	"sync"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
@@ -219,9 +221,25 @@ func (k Set) DeriveHandle(actor, requestID string, item int) (handle string, ok 
 	if k.derivation == nil {
 		return "", false
 	}
-	mac := hmac.New(sha256.New, k.derivation.handleKey())
-	mac.Write([]byte(actor + "\x00" + requestID + "\x00" + strconv.Itoa(item)))
-	return base64.RawURLEncoding.EncodeToString(mac.Sum(nil)[:handleBytes]), true
+	mac, _ := handleMACs.Get().(*handleMAC)
+	if mac == nil || mac.keys != *k.derivation {
+		mac = &handleMAC{Hash: hmac.New(sha256.New, k.derivation.handleKey()), keys: *k.derivation}
+	}
+	defer handleMACs.Put(mac)
+	mac.Reset()
+	b := append(append(mac.buffer[:0], actor...), 0)
+	b = append(append(b, requestID...), 0)
+	_, _ = mac.Write(strconv.AppendInt(b, int64(item), 10)) // it never fails
+	return base64.RawURLEncoding.EncodeToString(mac.Sum(mac.buffer[:0])[:handleBytes]), true
+}
+
+// handleMACs holds values of type *handleMAC. Setting up a MAC costs more than deriving a handle with it.
+var handleMACs sync.Pool
+
+type handleMAC struct {
+	hash.Hash
+	keys   derivation
+	buffer [128]byte
 }
 
 // DeriveTokenSecret derives the secret of the token that a request makes. ok is false if the set is
