@@ -320,16 +320,17 @@ func (s *service) bulk(c *call) (*response, error) {
 		return nil, fmt.Errorf("a bulk request of %d items has %d outcomes at index %d",
 			len(batch.items), len(outcomes), outcome.Index)
 	}
-	out := apiv1.BulkDone{Results: make([]apiv1.BulkResult, len(outcomes))}
+	results := make([]apiv1.BulkResult, len(outcomes))
 	for i, itemOutcome := range outcomes {
-		if out.Results[i], err = s.bulkResult(c, clusterID, batch, i, itemOutcome); err != nil {
+		if results[i], err = s.bulkResult(c, clusterID, batch, i, itemOutcome); err != nil {
 			return nil, err
 		}
-		if err := s.addResourceValues(c, outcome.Index, out.Results[i].Lease); err != nil {
+		if err := s.addResourceValues(c, outcome.Index, results[i].Lease); err != nil {
 			return nil, err
 		}
 	}
-	return okResponse(out), nil
+	text, err := convert.BulkJSON(results)
+	return okResponse(encodedBody{"application/json", text}), err
 }
 
 // bulkItems holds the items of a bulk request, in order. The other slices run parallel to items,
@@ -349,10 +350,10 @@ func readBulk(f *request.Form) *bulkItems {
 			item, checkout := readBulkItem(inner)
 			batch.items = append(batch.items, item)
 			batch.checkouts = append(batch.checkouts, checkout)
-			batch.handles = append(batch.handles, "")
-			batch.sentNames = append(batch.sentNames, spelling.SentNames{})
 		})
 	})
+	batch.handles = make([]string, len(batch.items))
+	batch.sentNames = make([]spelling.SentNames, len(batch.items))
 	if len(batch.items) == 0 && len(f.Faults) == 0 {
 		f.Rejectf("items", "items: at least one item is required")
 	}

@@ -370,7 +370,7 @@ func readPoolChoice(f *request.Form) *fsmpb.Choice {
 	keys := f.Texts("vendor_keys", base.MaxVendorKeys, signed.CheckKeyID)
 	switch {
 	case vendor != "":
-		return &fsmpb.Choice{Vendor: &vendor, VendorKeys: keys}
+		return &fsmpb.Choice{Vendor: new(vendor), VendorKeys: keys}
 	case keys != nil:
 		return &fsmpb.Choice{VendorKeys: keys}
 	}

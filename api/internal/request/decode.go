@@ -198,11 +198,12 @@ func decodeObject(d *bodyDecoder, depth int) (any, error) {
 			return nil, err
 		}
 		name := token.String()
-		if _, duplicate := object[name]; duplicate {
-			return nil, fmt.Errorf("field %.80q appears twice", name)
-		}
+		fieldsBefore := len(object)
 		if object[name], err = decodeValue(d, depth+1); err != nil {
 			return nil, err
+		}
+		if len(object) == fieldsBefore {
+			return nil, fmt.Errorf("field %.80q appears twice", name)
 		}
 	}
 	_, err := d.ReadToken()

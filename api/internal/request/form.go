@@ -28,15 +28,17 @@ const MaxID = 1<<53 - 1
 // reports every unread field as unknown.
 type Form struct {
 	Fields Object
-	// readFields lists the fields that have been read. It may contain duplicates.
+	Faults []Fault
+	// readFields lists the fields that have been read, each once. It begins in firstRead, which saves an allocation.
 	readFields []string
-	Faults     []Fault
+	firstRead  [5]string
 }
 
 // NewForm returns a form for a decoded JSON object, which may be nil.
 func NewForm(o Object) *Form {
-	const maxPreallocated = 16
-	return &Form{Fields: o, readFields: make([]string, 0, min(len(o), maxPreallocated))}
+	f := &Form{Fields: o}
+	f.readFields = f.firstRead[:0]
+	return f
 }
 
 // Rejectf records a fault in a field.
@@ -46,12 +48,20 @@ func (f *Form) Rejectf(field, format string, args ...any) {
 
 // Value returns a field's value and whether it is present, and marks the field as read.
 func (f *Form) Value(name string) (any, bool) {
+	if slices.Contains(f.readFields, name) {
+		return f.Fields[name], true
+	}
+	if f.allRead() {
+		return nil, false // most optional fields end here, without a lookup
+	}
 	value, ok := f.Fields[name]
 	if ok {
 		f.readFields = append(f.readFields, name)
 	}
 	return value, ok
 }
+
+func (f *Form) allRead() bool { return len(f.readFields) == len(f.Fields) }
 
 // TextUpTo reads a required string of 1 to maximum bytes.
 func (f *Form) TextUpTo(name string, maximum int) string {
@@ -222,6 +232,9 @@ func (f *Form) Finish() error {
 
 // rejectUnknown adds a fault for each field that was never read.
 func (f *Form) rejectUnknown() {
+	if f.allRead() {
+		return
+	}
 	var unknown []string
 	for name := range f.Fields {
 		if !slices.Contains(f.readFields, name) {
@@ -253,7 +266,7 @@ func (f *Form) HasReadFields() bool { return len(f.readFields) > 0 }
 
 // OptionalText is like Text, but returns "" if the field is absent.
 func (f *Form) OptionalText(name string, check func(field, text string) error) string {
-	if _, ok := f.Fields[name]; !ok {
+	if !f.Has(name) {
 		return ""
 	}
 	return f.Text(name, check)

@@ -158,6 +158,9 @@ func isASCII(s string) bool {
 
 // LowerASCII converts only A to Z to lower case, as the state machine does.
 func LowerASCII(s string) string {
+	if isASCII(s) {
+		return strings.ToLower(s)
+	}
 	return strings.Map(func(r rune) rune {
 		if 'A' <= r && r <= 'Z' {
 			return r + 'a' - 'A'
