@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"encoding/binary"
 	"fmt"
 	"sync"
 	"unicode/utf8"
@@ -320,35 +321,33 @@ func (s *shape) fits(data []byte, depthLeft int) bool {
 		return false
 	}
 	for len(data) > 0 {
-		number, wire, tagSize := protowire.ConsumeTag(data)
-		if tagSize < 0 || int(number) >= len(s.fields) || s.fields[number].wire != wire {
+		// Unlike protowire's functions, Uvarint is inlined.
+		tag, tagSize := binary.Uvarint(data)
+		number, wire := protowire.DecodeTag(tag)
+		if tagSize <= 0 || number < 0 || int(number) >= len(s.fields) || s.fields[number].wire != wire {
 			return false
 		}
-		valueSize, ok := s.fields[number].valueFits(data[tagSize:], depthLeft)
-		if !ok {
+		n, size := binary.Uvarint(data[tagSize:]) // the value, or its length
+		if size <= 0 {
 			return false
 		}
-		data = data[tagSize+valueSize:]
+		data = data[tagSize+size:]
+		if wire == protowire.VarintType {
+			continue
+		}
+		if n > uint64(len(data)) || !s.fields[number].contentFits(data[:n], depthLeft) {
+			return false
+		}
+		data = data[n:]
 	}
 	return true
 }
 
-// valueFits checks the field's value at the start of data, and returns its encoded size.
-func (f *shapeField) valueFits(data []byte, depthLeft int) (size int, ok bool) {
-	if f.wire == protowire.VarintType {
-		_, size = protowire.ConsumeVarint(data)
-		return size, size >= 0
+func (f *shapeField) contentFits(content []byte, depthLeft int) bool {
+	if f.message != nil {
+		return f.message.fits(content, depthLeft-1)
 	}
-	content, size := protowire.ConsumeBytes(data)
-	switch {
-	case size < 0:
-		return 0, false
-	case f.isString:
-		return size, utf8.Valid(content)
-	case f.message != nil:
-		return size, f.message.fits(content, depthLeft-1)
-	}
-	return size, true
+	return !f.isString || utf8.Valid(content)
 }
 
 // maxMessages limits the nested messages in one snapshot record, and so the memory that decoding it takes. The limit is

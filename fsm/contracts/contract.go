@@ -125,10 +125,11 @@ func (c *Contract) EndsMs() int64 { return c.Ends().UnixMilli() }
 // Ends returns when all grants of the contract stop (rule C5). If the next revision follows without
 // a gap, it returns that revision's end.
 func (c *Contract) Ends() time.Time {
-	if c.continuesAfter(c.Doc.Ends()) {
+	end := c.Doc.Ends()
+	if c.continuesAfter(end) {
 		return c.Next.Ends()
 	}
-	return c.Doc.Ends()
+	return end
 }
 
 // Expires returns the date by which the contract must be renewed.

@@ -261,7 +261,7 @@ func (p *Pool) endsMs(c *contracts.Contract) int64 {
 // that moment, even before a command has set Ended.
 func (t *Tables) PoolHasEnded(p *Pool) bool {
 	c := t.LastContract(p) // the one that ends last
-	return p.Ended || p.Deleting || c.HasEnded(t.Now) || t.Now.WallMs >= p.endsMs(c)
+	return p.Ended || p.Deleting || c.Ended || t.Now.WallMs >= p.endsMs(c)
 }
 
 // findPool looks up a pool by name. A pool that is being deleted is not found.

@@ -170,22 +170,28 @@ type termScanner struct {
 // scanMessage reads the wire format, which is several times faster than reflection on a decoded entry.
 func (t *termScanner) scanMessage(b []byte, fields termFields, depth int) {
 	for len(b) > 0 && depth > 0 {
-		number, wireType, tagSize := protowire.ConsumeTag(b)
-		if tagSize < 0 {
+		// Unlike protowire's functions, Uvarint is inlined.
+		tag, tagSize := binary.Uvarint(b)
+		number, wireType := protowire.DecodeTag(tag)
+		if tagSize <= 0 || number < protowire.MinValidNumber {
 			return
 		}
-		var value []byte
-		var size int
-		if wireType == protowire.BytesType {
-			value, size = protowire.ConsumeBytes(b[tagSize:])
-		} else {
-			size = protowire.ConsumeFieldValue(number, wireType, b[tagSize:])
-			value = b[tagSize : tagSize+max(size, 0)]
+		b = b[tagSize:]
+		n, end := binary.Uvarint(b) // the value, or its length
+		start := 0
+		switch {
+		case wireType == protowire.VarintType:
+		case wireType == protowire.BytesType && end > 0 && n <= uint64(len(b[end:])):
+			start = end
+			end += int(n) //nolint:gosec // G115: it is at most len(b)
+		default:
+			end = protowire.ConsumeFieldValue(number, wireType, b)
 		}
-		if size < 0 {
+		if end <= 0 {
 			return
 		}
-		b = b[tagSize+size:]
+		value := b[start:end]
+		b = b[end:]
 		if int(number) >= len(fields) {
 			continue
 		}
