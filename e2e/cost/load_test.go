@@ -48,10 +48,18 @@ func TestLoads(t *testing.T) {
 		n.load("renewal", operations, withHandle("renew"))
 		n.load("read", operations, func(int) exchange { return n.prepare(desktop, "GET", "/v1/pools/pool?consistency=stale", nil) })
 		n.load("return", operations, withHandle("return"))
-		n.load("checkout-in-bulk", callers, func(i int) exchange {
+		grantedInBulk := n.load("checkout-in-bulk", callers, func(i int) exchange {
 			items := make([]apiv1.BulkItem, operations/callers)
 			for j := range items {
 				items[j].Checkout = checkout(i*len(items) + j)
+			}
+			return n.prepare(desktop, "POST", "/v1/bulk", map[string]any{"items": items})
+		})
+		n.load("return-in-bulk", callers, func(i int) exchange {
+			var items []apiv1.BulkItem
+			for _, r := range answerOf[apiv1.BulkDone](t, grantedInBulk[i]).Results {
+				checkIn := apiv1.LeaseReturn{Lease: r.Lease.ID, Handle: r.Lease.Handle}
+				items = append(items, apiv1.BulkItem{CheckIn: &checkIn})
 			}
 			return n.prepare(desktop, "POST", "/v1/bulk", map[string]any{"items": items})
 		})
