@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -16,7 +17,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Nobody is denied while a pool's contracts have room for everybody (rule U4). If Bob's desktop has the only seat that
+// Nobody is denied while the contracts have room for everybody (rule U4). If Bob's desktop has the only seat that
 // can be borrowed, and Ann asks to borrow, his lease moves to a free seat of another contract. If that contract is full
 // too, one of its leases moves on to a third, and so on: the search is that for an augmenting path in a flow network.
 // Seats keep their cost when they move, so only the counts of contracts change.
@@ -71,9 +72,27 @@ type roomSearch struct {
 }
 
 func (t *Tables) mayMakeRoomFor(c *Claim) bool {
-	return len(c.pool.MoreContracts) > 0 && len(c.sources) > 0 && c.purpose != forStandby &&
-		t.HasRule(rules.LeasesMakeRoom) &&
+	return t.links.Len() > 0 && len(c.sources) > 0 && c.purpose != forStandby && t.HasRule(rules.LeasesMakeRoom) &&
+		len(t.withLinked([]string{c.pool.Contract})) > 1 &&
 		t.amountAboutToMove(c.pool, cmp.Or(c.sources[0].unitLine, c.Ask.Product)) == 0
+}
+
+// withLinked adds to some contracts all those that moves can reach, through pools that have several contracts.
+func (t *Tables) withLinked(keys []string) []string {
+	if t.links.Len() == 0 || !t.HasRule(rules.LeasesMakeRoom) {
+		return keys
+	}
+	for i := 0; i < len(keys); i++ {
+		prefix := store.NameKey(keys[i], "")
+		t.links.Ascend(prefix, func(link string, _ uint64) bool {
+			other, ok := strings.CutPrefix(link, prefix)
+			if ok {
+				lists.AddOnce(&keys, other)
+			}
+			return ok
+		})
+	}
+	return keys
 }
 
 // makeRoom returns moves after which a group of a claim's sources has room for it within a tier, or nil.
@@ -92,15 +111,16 @@ func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) 
 	return now
 }
 
-// unusedInContracts returns how much of a line the running contracts of a pool have left, for all pools together.
+// unusedInContracts returns how much of a line is left in the running contracts that moves can reach from a pool.
 func (t *Tables) unusedInContracts(p *Pool, lineName string, tier int) (n uint64) {
-	for _, c := range t.ContractsOfPool(p) {
+	for _, key := range t.withLinked(p.Contracts()) {
+		c := t.ContractNamed(key)
 		line, _ := c.ProductLine(lineName)
 		if tier == overdraftTier {
 			line.Quantity += line.Overdraft
 		}
 		if !c.HasEnded(t.Now) {
-			n += contracts.Excess(line.Quantity, t.UseOfLine(c.Key(), lineName).Used)
+			n += contracts.Excess(line.Quantity, t.UseOfLine(key, lineName).Used)
 		}
 	}
 	return n
@@ -148,7 +168,7 @@ func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Con
 		for _, to := range mover.sources {
 			free := func(after *plan) uint64 { return m.free(after, mover, sources{to}) }
 			hasRoom := func(after *plan) bool { return after != nil && free(after) >= max(to.cost, 1) }
-			if !m.mayTake(to, from, occ) || hasRoom(now) == chains {
+			if !mayTake(to, from, occ) || hasRoom(now) == chains {
 				continue
 			}
 			mayShift := func(l *Lease) bool { return m.shift(now, l, from, to) != nil }
@@ -167,10 +187,9 @@ func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Con
 	}
 }
 
-// mayTake reports whether an occupant's seats may move between two contracts. The new one must be among those of the
-// claim's pool, because only their queues have been scanned for earmarks.
-func (m *roomSearch) mayTake(to source, from *contracts.Contract, occ occupant) bool {
-	return to.Contract != from && m.claim.pool.DrawsOn(to.Key()) && to.cost == occ.held.Charge.GetCost() &&
+// mayTake reports whether an occupant's seats may move between two contracts.
+func mayTake(to source, from *contracts.Contract, occ occupant) bool {
+	return to.Contract != from && to.cost == occ.held.Charge.GetCost() &&
 		canTakeOver(to.Contract, from, occ.product, occ.held.Charge.GetUnits())
 }
 

@@ -22,10 +22,12 @@ type (
 		seats, overdraft uint64
 		release          int
 		borrows, bound   bool
+		// inPool says which pools have the contract.
+		inPool [3]bool
 	}
 	need struct {
 		lease         uint64
-		release       int
+		release, pool int
 		borrow, proof bool
 		// fixed is the contract of a borrowed seat, which can't move, or else -1.
 		fixed int
@@ -33,7 +35,7 @@ type (
 )
 
 func (o offering) covers(n need) bool {
-	return n.release <= o.release && (o.borrows || !n.borrow) && (o.bound || !n.proof)
+	return o.inPool[n.pool] && n.release <= o.release && (o.borrows || !n.borrow) && (o.bound || !n.proof)
 }
 
 // assignable tries every assignment of seats to contracts.
@@ -98,13 +100,13 @@ func TestNobodyIsDeniedBesideRoom(t *testing.T) {
 	}
 }
 
-// drawOfferings sells some contracts, and opens the shared pools p0 and p1 on all of them.
+// drawOfferings sells some contracts, and opens the shared pool p0 on all of them, and p1 and p2 on some.
 func drawOfferings(t *rapid.T, m *Purchases) (list []offering) {
 	var ids []string
 	cost, seat := Pick[uint64](t, "cost", 0, 2), Pick(t, "seat", signed.SeatSession, signed.SeatPerson)
 	for i := range Pick(t, "contracts", 3, 2, 4) {
-		// The first contract covers every request, so that none is served without the proof that it asks for.
-		o := offering{Pick[uint64](t, "seats", 1, 2), Pick[uint64](t, "overdraft", 0, 0, 1), 2, true, true}
+		o := offering{seats: Pick[uint64](t, "seats", 1, 2), overdraft: Pick[uint64](t, "overdraft", 0, 0, 1)}
+		o.release, o.borrows, o.bound = 2, true, true
 		if i > 0 {
 			o.release, o.borrows, o.bound = Pick(t, "release", 0, 1, 2), OneIn(t, 2, "borrows"), OneIn(t, 2, "bound")
 		}
@@ -127,22 +129,28 @@ func drawOfferings(t *rapid.T, m *Purchases) (list []offering) {
 		}
 		list, ids = append(list, o), append(ids, id)
 	}
-	size := uint64(0)
-	for _, o := range list {
-		size += (o.seats + o.overdraft) * max(cost, 1)
-	}
-	for _, name := range []string{"p0", "p1"} {
-		m.Open(&fsmpb.Pool{Name: name, Size: size, Shared: true}, rapid.Permutation(ids).Draw(t, "order")...)
+	for pool := range 3 {
+		own, size := rapid.Permutation(ids).Draw(t, "order"), uint64(0)
+		if pool > 0 {
+			own = own[:rapid.IntRange(1, len(ids)).Draw(t, "contracts of the pool")]
+		}
+		for _, id := range own {
+			o := &list[id[0]-'a']
+			o.inPool[pool] = true
+			size += (o.seats + o.overdraft) * max(cost, 1)
+		}
+		m.Open(&fsmpb.Pool{Name: fmt.Sprint("p", pool), Size: size, Shared: true}, own...)
 	}
 	return list
 }
 
 // askAndCompare sends a random request, and returns the needs that have seats afterwards.
 func askAndCompare(t *rapid.T, m *Purchases, offerings []offering, needs []need, user string) []need {
-	n := need{release: Pick(t, "release", 0, 1, 2), fixed: -1}
-	n.borrow, n.proof = OneIn(t, 8, "borrow"), OneIn(t, 3, "proof")
+	n := need{release: Pick(t, "release", 0, 1, 2), pool: Pick(t, "pool", 0, 1, 2), fixed: -1}
+	// Only a pool with the first contract is sure to give the proof that a request asks for.
+	n.borrow, n.proof = OneIn(t, 8, "borrow"), OneIn(t, 3, "proof") && offerings[0].inPool[n.pool]
 	ask := &fsmpb.Checkout{
-		Pool: Pick(t, "pool", "p0", "p1"), Count: Pick[uint64](t, "count", 1, 1, 1, 2), Proof: n.proof,
+		Pool: fmt.Sprint("p", n.pool), Count: Pick[uint64](t, "count", 1, 1, 1, 2), Proof: n.proof,
 		ReleasedMs: releaseDate(n.release).UnixMilli(), BorrowDays: map[bool]uint32{true: 1}[n.borrow],
 	}
 	all := append(slices.Repeat([]need{n}, int(ask.Count)), needs...)
@@ -182,9 +190,10 @@ func askAndCompare(t *rapid.T, m *Purchases, offerings []offering, needs []need,
 func chargesOf(m *Purchases) map[uint64][]int {
 	charges := map[uint64][]int{}
 	for _, l := range m.State.LeaseTable.Rows.Values() {
-		charge := m.State.StatusOfLease(l).Lease.Charge
-		for _, part := range charge.Contracts {
-			for range part.N / max(charge.Cost, 1) {
+		lease := m.State.StatusOfLease(l).Lease
+		charge := lease.Charge
+		for _, part := range m.State.PoolByID(l.PoolID).ChargedTo(charge, lease.Count) {
+			for range part.N / max(charge.GetCost(), 1) {
 				charges[l.ID] = append(charges[l.ID], int(part.Name[0]-'a'))
 			}
 		}
@@ -227,6 +236,20 @@ func TestTicketIsServedByAMove(t *testing.T) {
 	m.WantLease("ann", nil)
 	m.WantLease("bob", nil)
 	wantTicket(m, "cy", &fsmpb.Checkout{ReleasedMs: newRelease})
+	m.Must(CheckInBody(1, Holder(1)))
+	wantOffers(m, 1)
+	Equal(t, "the contracts of the leases", chargesOf(m), map[uint64][]int{2: {1}})
+}
+
+// U4, Q2: a seat that comes free in one pool serves a ticket in another, which lacks that contract.
+func TestTicketIsServedByAMoveInAnotherPool(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 1}, Sale{Quantity: 1, OldVersionsOnly: true})
+	m.SetRules(rules.Newest)
+	m.Open(&fsmpb.Pool{Name: "both", Size: 2, Shared: true}, "a", "b")
+	m.Open(&fsmpb.Pool{Name: "new", Size: 1, Shared: true}, "a")
+	m.WantLease("ann", &fsmpb.Checkout{Pool: "both"})
+	m.WantLease("bob", &fsmpb.Checkout{Pool: "both"})
+	wantTicket(m, "cy", &fsmpb.Checkout{Pool: "new"})
 	m.Must(CheckInBody(1, Holder(1)))
 	wantOffers(m, 1)
 	Equal(t, "the contracts of the leases", chargesOf(m), map[uint64][]int{2: {1}})

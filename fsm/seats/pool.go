@@ -371,6 +371,10 @@ func (t *Tables) indexPool(d store.Direction, p *Pool) {
 	for _, key := range p.Contracts() {
 		store.UpdateIndex(&t.poolsOf, d, store.OwnedName{Owner: key, Name: p.Name})
 	}
+	for _, key := range p.MoreContracts {
+		store.UpdateCount(t.links, d, store.NameKey(p.Contract, key), 1)
+		store.UpdateCount(t.links, d, store.NameKey(key, p.Contract), 1)
+	}
 	if d == store.Remove || (p.ValidUntilMs != 0 && !p.Ended) {
 		store.UpdateIndex(&t.Deadlines, d, PoolDeadline(p))
 	}

@@ -182,8 +182,11 @@ func (t *Tables) competesForAny(p *Pool) bool {
 
 // addContracts includes the queues of some contracts of the pool rival, and those of their pools' other contracts.
 func (q *queueScan) addContracts(contracts []string, rival *Pool) {
-	for _, key := range contracts {
-		if slices.Contains(q.contracts, key) {
+	if q.tables.TicketTable.Len() == 0 || !slices.ContainsFunc(contracts, q.omits) {
+		return
+	}
+	for _, key := range q.tables.withLinked(contracts) {
+		if !q.omits(key) {
 			continue
 		}
 		q.contracts = append(q.contracts, key)
@@ -195,6 +198,8 @@ func (q *queueScan) addContracts(contracts []string, rival *Pool) {
 		}
 	}
 }
+
+func (q *queueScan) omits(contract string) bool { return !slices.Contains(q.contracts, contract) }
 
 func (t *Tables) poolsWithQueue(contract string) []*Pool { return t.poolsIn(t.queues, contract) }
 

@@ -93,7 +93,7 @@ func (s *State) inviteTo(p *Pool, ask *fsmpb.Checkout) {
 
 // offerNext makes one offer in the marked pools, and reports whether there was any to make.
 func (s *State) offerNext() bool {
-	for _, key := range s.FreedContracts {
+	for _, key := range s.withLinked(s.FreedContracts) {
 		for _, p := range s.poolsWithQueue(key) {
 			s.changedPools = append(s.changedPools, p.ID)
 		}

@@ -48,6 +48,8 @@ type Tables struct {
 	groupSpellings store.Index[store.OwnedName] // the names of the stored groups, by groupKey in lower case
 	// clusterGroups counts the cluster's own groups, and customerGroups those of all customers.
 	clusterGroups, customerGroups groupCount
+	// links counts the pools that join two contracts, under both orders of their keys.
+	links store.Ordered[string, uint64]
 	// Tallies counts the seats in use under each limit, such as "two seats for each person". It also counts each
 	// holding's leases under a limit, so that the seat which they share is counted only once.
 	Tallies store.Ordered[string, uint64]
@@ -117,6 +119,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("formerPoolsOf", &t.formerPoolsOf, store.OwnedName.Less))
 	visit(store.DerivedMap("poolUses", &t.PoolUses))
 	visit(store.DerivedMap("draws", &t.Draws))
+	visit(store.DerivedMap("links", &t.links))
 	visit(store.DerivedMap("tallies", &t.Tallies))
 	visit(store.DerivedValue("limitCount", &t.LimitCount))
 	visit(store.DerivedIndex("queues", &t.queues, store.OwnedName.Less))
