@@ -22,6 +22,9 @@ func sourceFiles(t *testing.T, root string) map[string][]*ast.File {
 	t.Helper()
 	files := map[string][]*ast.File{}
 	err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
+		if filepath.Base(path) == "testdata" {
+			return fs.SkipDir
+		}
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
 			return err
 		}

@@ -31,7 +31,8 @@ const (
 // checkoutInAnyPool decides a checkout that names no pool, as if it had named the chosen one. The
 // outcome records that request, so that audit rows and reports know the pool.
 func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
-	if o.Refusal = s.earlierChoiceRefusal(original.Choice); o.Refusal != nil {
+	o.Refusal = s.earlierChoiceRefusal(original.Choice)
+	if o.Refusal != nil {
 		return
 	}
 	ask, tried, refusal := s.choosePool(original, s.Actor)

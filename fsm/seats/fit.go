@@ -299,7 +299,8 @@ func (d *Decision) chooseSeats() *fsmpb.Refusal {
 	}
 	refusal := d.checkLowWater()
 	if refusal == nil {
-		if d.shortage = d.place(nil, noLimit); d.shortage == nil {
+		d.shortage = d.place(nil, noLimit)
+		if d.shortage == nil {
 			return d.checkPlacement()
 		}
 		refusal = d.shortageRefusal()

@@ -289,7 +289,8 @@ func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 	}
 	s.AddObservedOrigin(ask)
 	if ask.Choice != nil {
-		if ask, _, _ = s.choosePool(ask, s.Actor); ask == nil {
+		ask, _, _ = s.choosePool(ask, s.Actor)
+		if ask == nil {
 			return false
 		}
 	}
