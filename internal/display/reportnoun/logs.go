@@ -97,6 +97,8 @@ func describeOrder(usage feature, have, needed uint64) string {
 		return fmt.Sprint("renew ", needed)
 	case needed == 0:
 		return "don't renew"
+	case needed > have && have > 0 && usage.Permanent > 0:
+		return fmt.Sprint("order ", needed, ": renew ", have, ", buy ", needed-have, " more")
 	case needed > have:
 		return fmt.Sprint("buy ", needed-have, " more")
 	case usage.Permanent > 0:
@@ -113,18 +115,20 @@ func LogPeriod(result *logreport.Report) string {
 
 // LogCaveats says what the numbers of a report mean, and what limits all of them. Each item is a sentence or two.
 func LogCaveats(result *logreport.Report) (caveats []string) {
-	const halfYearDays = 182
 	if !slices.ContainsFunc(result.Features, func(x feature) bool { return x.SeatsNeeded != nil }) {
 		return nil
 	}
 	caveats = append(caveats, fmt.Sprintf("licet recommends the fewest seats with which at most %g %% of a day's "+
 		"users wait for more than 10 minutes, with no margin for growth.",
 		float64(result.Target.UnservedPerThousand)/10))
-	if days := int(result.Until.Sub(result.From).Hours() / 24); days < halfYearDays {
+	if days := int(result.Until.Sub(result.From).Hours() / 24); days < recommend.HighCertaintyDays {
 		caveats = append(caveats,
 			"The report covers only "+humanize.Plural(days, "day")+", and other months may be busier.")
 	}
-	if !slices.ContainsFunc(result.Features, func(x feature) bool { return x.Seats > 0 }) {
+	if slices.ContainsFunc(result.Features, func(x feature) bool { return x.MayHaveReservations }) {
+		caveats = append(caveats, "Any seats that are reserved but idle come on top; add --status to include them.")
+	}
+	if !result.HasLicenseFile && !slices.ContainsFunc(result.Features, func(x feature) bool { return x.Seats > 0 }) {
 		caveats = append(caveats, "Before you order, make this report again with the vendor's license file. "+
 			"It says how many seats you have, and whether sessions share one.")
 	}

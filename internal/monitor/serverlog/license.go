@@ -38,15 +38,17 @@ type License struct {
 	PermanentSeats uint64
 	// Overdraft is how many seats the server grants beyond Seats.
 	Overdraft uint64
-	Named     Named
+	// Named describes the valid licenses, or else those that expired last.
+	Named, expiredNamed Named
 	// ChangedOn is the latest day on which one of the licenses was issued, started or ended, or zero.
 	ChangedOn time.Time
 	// SeatsByFile has the seats that each license file would give by itself.
 	SeatsByFile map[string]uint64
 	// SeatsByLastDay has the seats that aren't permanent, by their last day.
 	SeatsByLastDay map[time.Time]uint64
-	// LastExpiredOn is the last day of the most recently expired license, or zero.
+	// LastExpiredOn is the last day of the most recently expired licenses, or zero. They had ExpiredSeats.
 	LastExpiredOn time.Time
+	ExpiredSeats  uint64
 	// Sharing is nil if the rule is unknown.
 	Sharing *Sharing
 	// Components has a package's features in lower case, each with the seats that one license of the package gives it.
@@ -78,6 +80,11 @@ func (l *Log) Licenses(at time.Time) []*License {
 	for _, line := range l.effectiveLines(at) {
 		set.getOrAdd(line.Feature).add(line, at)
 	}
+	for _, license := range set {
+		if license.Seats == 0 {
+			license.Named = license.expiredNamed // a renewal will have the same terms
+		}
+	}
 	// Add the packages that the logs mention.
 	for suite, components := range l.componentsBySuite {
 		license := set.getOrAdd(suite)
@@ -102,6 +109,9 @@ func (l *Log) Licenses(at time.Time) []*License {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Daemon, b.Daemon))
 	})
 }
+
+// HasLicenseFile reports whether a license file was among the files.
+func (l *Log) HasLicenseFile() bool { return len(l.licenseLines) > 0 }
 
 // hasExpired reports whether a time is after the line's last day. It compares only the dates, as text.
 func (license licenseLine) hasExpired(at time.Time) bool {
@@ -198,11 +208,15 @@ func (l *License) add(line licenseLine, at time.Time) {
 	if line.hasExpired(at) {
 		l.ChangedOn = slices.MaxFunc([]time.Time{l.ChangedOn, line.lastDay}, time.Time.Compare)
 		if line.lastDay.After(l.LastExpiredOn) {
-			l.LastExpiredOn = line.lastDay
+			l.LastExpiredOn, l.ExpiredSeats, l.expiredNamed = line.lastDay, 0, Named{}
+		}
+		if line.lastDay.Equal(l.LastExpiredOn) {
+			l.ExpiredSeats = min(l.ExpiredSeats+line.seats, maxSeats)
+			l.expiredNamed.add(line)
 		}
 		return
 	}
-	l.addNamed(line)
+	l.Named.add(line)
 	l.Overdraft += uint64(parseSeats(line.options["OVERDRAFT"]))
 	// The feature's sharing rule is known only if all its valid licenses agree.
 	rule := line.sharing()
@@ -221,15 +235,15 @@ func (l *License) add(line licenseLine, at time.Time) {
 	}
 }
 
-// addNamed counts a line's seats as named if it has one of the options for that. Without a number, the option allows a
+// add counts a line's seats as named if it has one of the options for that. Without a number, the option allows a
 // name for each seat. RLM's named_user can have a time after its number.
-func (l *License) addNamed(line licenseLine) {
+func (n *Named) add(line licenseLine) {
 	for _, option := range []string{"USER_BASED", "NAMED_USER", "HOST_BASED"} {
 		if value, found := line.options[option]; found {
 			names, _, _ := strings.Cut(value, " ")
-			l.Named.Seats = min(l.Named.Seats+line.seats, maxSeats)
-			l.Named.Names = min(l.Named.Names+cmp.Or(uint64(parseSeats(names)), line.seats), maxSeats)
-			l.Named.ByHost = option == "HOST_BASED"
+			n.Seats = min(n.Seats+line.seats, maxSeats)
+			n.Names = min(n.Names+cmp.Or(uint64(parseSeats(names)), line.seats), maxSeats)
+			n.ByHost = option == "HOST_BASED"
 			return
 		}
 	}

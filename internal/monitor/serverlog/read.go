@@ -48,6 +48,9 @@ var defaultLimits = limits{
 // ErrTooLarge means that the files together exceed a limit.
 var ErrTooLarge = errors.New("the input is too large for one report")
 
+// ErrNoLicenses means that a license file grants nothing.
+var ErrNoLicenses = errors.New("no valid FEATURE, INCREMENT or LICENSE line")
+
 // Log is the merged content of a license server's logs and license files, with the entries in order of time.
 type Log struct {
 	Names
@@ -398,7 +401,7 @@ func notALogError(name, firstLine string) error {
 			"let the server write the log itself, "+
 			"instead of redirecting its output", name)
 	case licenseKeyword().MatchString(firstLine):
-		return fmt.Errorf("%s looks like a license file, but has no valid FEATURE, INCREMENT or LICENSE line", name)
+		return fmt.Errorf("%s looks like a license file, but has %w", name, ErrNoLicenses)
 	case beginsReportLog(firstLine):
 		what = "is a report log, which only `licet report logs` can read"
 	case strings.Contains(firstLine, "Report Log"), strings.Contains(firstLine, "REPORT_LOG"):

@@ -79,6 +79,10 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 	if err := cmp.Or(ctx.Err(), f.computeStatistics(from, until)); err != nil {
 		return err
 	}
+	// The report states its own period, but a daemon's log may be much shorter.
+	if f.usage.CoveredTime < min(report.Until.Sub(report.From)-calc.Week, recommend.HighCertaintyDays*calc.Day) {
+		f.usage.AddReasonf(recommend.MediumCertainty, "Its log covers only %d days.", f.usage.CoveredTime/calc.Day)
+	}
 	f.recommendOrExplain(ctx, report.Target, until)
 	return ctx.Err()
 }
@@ -94,12 +98,12 @@ func (f *loggedFeature) recommendOrExplain(ctx context.Context, target replay.Ta
 			"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.usage.Peak)
 	}
 	f.makeRecommendation(ctx, target, until)
-	switch {
-	case f.SeatsNeeded == nil || f.usage.Peak == 0:
-	case f.hasOnlyNamedSeats():
+	if f.SeatsNeeded == nil || f.usage.Peak == 0 {
+		return
+	}
+	f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)
+	if f.usage.NamedSeats >= *f.SeatsNeeded {
 		f.recommendByNames(until)
-	default:
-		f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)
 	}
 }
 
@@ -138,13 +142,13 @@ func (f *loggedFeature) whyNoRecommendation(until time.Time) (recommend.Advice, 
 
 // collectDemand collects the year's requests for a replay, which simulates them with other numbers of seats. If there
 // are too many, it collects only the latest.
-func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Demand {
-	demand := &replay.Demand{Span: f.lastYear, AllowedWait: replay.DefaultAllowedWait}
-	demand.From = f.demandStart(until)
+func (p *logPlayer) collectDemand(ctx context.Context, until time.Time) *replay.Demand {
+	demand := &replay.Demand{Span: p.lastYear, AllowedWait: replay.DefaultAllowedWait, PauseOrStop: ctx.Err}
+	demand.From = p.demandStart(until)
 	// Seats that were checked out before the start and are still in use count too. Their grants are held back, by
 	// lease, until the start is reached.
 	openGrants := map[uint64]events.Event{}
-	visit := func(event *events.Event) {
+	p.visitEvent = func(event *events.Event) {
 		if !event.At.Before(demand.From) {
 			flushOpenGrants(demand, openGrants)
 			demand.Add(event)
@@ -159,8 +163,7 @@ func (f *loggedFeature) collectDemand(size uint64, until time.Time) *replay.Dema
 			demand.Add(event)
 		}
 	}
-	player := &logPlayer{loggedFeature: f, poolSize: size, visitEvent: visit}
-	player.play(until)
+	p.play(until)
 	flushOpenGrants(demand, openGrants)
 	return demand
 }
@@ -215,7 +218,7 @@ func (f *loggedFeature) computeStatistics(from, until time.Time) error {
 	player.play(until)
 	f.unmatchedCheckIns = player.unmatchedCheckIns
 	f.stuckCheckouts = player.maxStuckCheckouts
-	f.Users = len(f.namesInLog(from, until, userOf))
+	f.Users = len(f.namesInLog(from, until, false))
 	err := cmp.Or(aggregator.Finish(until), denials.flush())
 	for _, count := range denials.Counts() {
 		f.TrueDenials += count.TrueDenials
@@ -256,20 +259,27 @@ func (f *loggedFeature) countLine(entry serverlog.Entry) {
 	f.Substituted += calc.OneIf(entry.Kind == serverlog.Substituted)
 }
 
-// namesInLog returns the users or hosts that have lines in a period, and whether each of them got a seat.
-func (f *loggedFeature) namesInLog(from, until time.Time, nameOf func(serverlog.Holder) string) map[string]bool {
-	served := map[string]bool{}
+// namesInLog returns the users or hosts that have lines in a period, with the first and last time at which they had a
+// seat. Those times are 0 if they were always denied.
+func (f *loggedFeature) namesInLog(from, until time.Time, byHost bool) map[string]serverlog.Period {
+	names := map[string]serverlog.Period{}
 	for _, i := range f.entryIndexes {
-		if entry := f.log.Entries[i]; entry.At >= from.Unix() && entry.At < until.Unix() {
-			name := events.LowerUser(nameOf(f.log.Holders[entry.HolderIndex]))
-			served[name] = served[name] || !entry.Kind.IsDenial()
+		entry := f.log.Entries[i]
+		name := f.log.Holders[entry.HolderIndex].User
+		if byHost {
+			name = f.log.Holders[entry.HolderIndex].Host
+		}
+		name = events.LowerUser(name)
+		if name != "" && entry.At >= from.Unix() && entry.At < until.Unix() {
+			use := names[name]
+			if !entry.Kind.IsDenial() {
+				use = serverlog.Period{From: cmp.Or(use.From, entry.At), Until: entry.At}
+			}
+			names[name] = use
 		}
 	}
-	delete(served, "")
-	return served
+	return names
 }
-
-func userOf(holder serverlog.Holder) string { return holder.User }
 
 // batchedDenials counts denials in batches, because a replay.Demand can hold only a limited number of requests.
 type batchedDenials struct {

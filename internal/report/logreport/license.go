@@ -41,8 +41,8 @@ func featuresLicensedBy(licenses []*serverlog.License) (list []OwnedFeature) {
 		key := serverlog.Feature{Daemon: daemon, Name: name}.LowerCase()
 		seats[key] = min(seats[key]+addedSeats, signed.MaxQuantity)
 		if addedSeats > 0 {
-			owned := OwnedFeature{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true}
-			list = append(list, owned)
+			list = append(list,
+				OwnedFeature{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true})
 		}
 	}
 	for _, license := range licenses {
@@ -51,8 +51,7 @@ func featuresLicensedBy(licenses []*serverlog.License) (list []OwnedFeature) {
 			continue // its components have no separate seats
 		}
 		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
-			seatsPerLicense := license.Components[name]
-			add(license.Daemon, name, license.Seats*seatsPerLicense)
+			add(license.Daemon, name, license.Seats*license.Components[name])
 		}
 	}
 	return list
@@ -65,9 +64,7 @@ func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 	// at the end, so that every component is compared with only the lines that name the suite.
 	entriesForSuite := map[*loggedFeature][]uint32{}
 	for _, feature := range features {
-		isComponent := len(feature.packages) > 0
-		isPackage := len(feature.components) > 0
-		if isComponent && !isPackage {
+		if len(feature.packages) > 0 && len(feature.components) == 0 {
 			feature.joinPackage(entriesForSuite)
 		}
 	}
@@ -129,17 +126,14 @@ func (f *loggedFeature) joinSuite(suite *loggedFeature, entriesForSuite map[*log
 	// If the licenses give no seats for the suite, go by the log: a checkout without the suite suggests that the
 	// component has a license of its own.
 	usedWithoutSuite := suite.license.Seats == 0 && slices.ContainsFunc(componentOnly, isCheckout)
-	boughtByItself := f.license.Seats > 0 || usedWithoutSuite
-	if boughtByItself {
+	if f.license.Seats > 0 || usedWithoutSuite {
 		f.entryIndexes = componentOnly // the other entries already count for the suite
 		return
 	}
 	f.Package = suite.Feature
-	suiteNeverLogged := len(suite.entryIndexes) == 0
 	for _, i := range componentOnly {
 		kind := f.log.Entries[i].Kind
-		gotNoSeat := kind == serverlog.Queued || kind == serverlog.Dequeued || kind.IsDenial()
-		if suiteNeverLogged || gotNoSeat {
+		if len(suite.entryIndexes) == 0 || kind == serverlog.Queued || kind == serverlog.Dequeued || kind.IsDenial() {
 			entriesForSuite[suite] = append(entriesForSuite[suite], i)
 		}
 	}
@@ -179,12 +173,8 @@ func (f *loggedFeature) loggedWithSuite(index uint32) bool {
 	entry := f.log.Entries[index]
 	sameRequest := func(i uint32) bool {
 		other := f.log.Entries[i]
-		secondsApart := max(other.At-entry.At, entry.At-other.At)
-		if other.HolderIndex != entry.HolderIndex || secondsApart > withinSeconds {
-			return false
-		}
-		bothDenied := other.Kind.IsDenial() && entry.Kind.IsDenial()
-		return other.Kind == entry.Kind || bothDenied
+		return other.HolderIndex == entry.HolderIndex && max(other.At-entry.At, entry.At-other.At) <= withinSeconds &&
+			(other.Kind == entry.Kind || other.Kind.IsDenial() && entry.Kind.IsDenial())
 	}
 	return slices.ContainsFunc(f.packages, func(suite *loggedFeature) bool {
 		i, _ := slices.BinarySearch(suite.entryIndexes, index)
@@ -260,6 +250,7 @@ func (f *loggedFeature) usageInLicenses(busiest *loggedFeature) FeatureUsage {
 func (f *loggedFeature) clearRecommendation(sentence string) {
 	f.SeatsNeeded = nil
 	f.Caveats = recommend.Caveats{}
+	f.MayHaveReservations = false
 	f.Pool = recommend.PoolResult{}
 	f.Advice = ""
 	f.Sentence = sentence
@@ -267,9 +258,9 @@ func (f *loggedFeature) clearRecommendation(sentence string) {
 	f.Why = ""
 }
 
-// addLicenseDetails adds the package and the next expiry to the feature's recommendation.
+// addLicenseDetails adds the package, the expiry and the permanent seats to the feature's recommendation. The order
+// makes no sense without a past expiry or the permanent seats, so its reason begins with them.
 func (f *loggedFeature) addLicenseDetails() {
-	const layout = "2 Jan 2006"
 	switch license := f.license; {
 	case f.Package != "":
 		f.Seats = 0
@@ -278,74 +269,107 @@ func (f *loggedFeature) addLicenseDetails() {
 		next := slices.MinFunc(slices.Collect(maps.Keys(license.SeatsByLastDay)), time.Time.Compare)
 		f.Expires = next.Format(time.DateOnly)
 		f.Sentence += fmt.Sprintf(" The license for %s expires on %s.",
-			humanize.Plural(license.SeatsByLastDay[next], "seat"), next.Format(layout))
+			humanize.Plural(license.SeatsByLastDay[next], "seat"), next.Format(recommend.DateLayout))
 	case license.Seats == 0 && !license.LastExpiredOn.IsZero():
 		f.Expires = license.LastExpiredOn.Format(time.DateOnly)
-		f.Sentence += " Its license expired on " + license.LastExpiredOn.Format(layout) + ", so check the license file."
+		expired := "Its license expired on " + license.LastExpiredOn.Format(recommend.DateLayout)
+		f.Sentence += " " + expired + ", so check the license file."
+		f.Reason = expired + ". " + f.Reason
 	}
 	f.Permanent = min(f.license.PermanentSeats, f.Seats)
 	if f.Permanent > 0 && f.SeatsNeeded != nil {
 		f.Sentence += fmt.Sprintf(" The license for %s is permanent, which leaves %d to order.",
 			humanize.Plural(f.Permanent, "seat"), calc.SubOrZero(*f.SeatsNeeded, f.Permanent))
+		f.Reason = "You own " + humanize.Plural(f.Permanent, "permanent seat") + ". " + f.Reason
 		if f.Permanent == f.Seats && *f.SeatsNeeded < f.Seats {
 			f.Advice = recommend.Keep // there is no renewal to drop them from
 		}
 	}
 }
 
-// hasOnlyNamedSeats reports whether each seat belongs to a listed user or host, so that nobody competes for one.
-func (f *loggedFeature) hasOnlyNamedSeats() bool {
-	named := f.license.Named
-	return named.Seats > 0 && f.Seats <= named.Seats && named.Names <= named.Seats
+// namedUse is how the named seats of a feature were used in a period.
+type namedUse struct {
+	// served counts the users or hosts that got a seat, and denied those that never did.
+	served, denied uint64
+	// overlapping is the most of them that were between their first and their last use at the same time. A seat can
+	// pass from one name to the next, but not among these.
+	overlapping uint64
 }
 
-// namedSeatsSince returns the named seats for the users or hosts that got a seat in a period, up to those that exist,
-// and the seats for all that asked for one.
-func (f *loggedFeature) namedSeatsSince(from, until time.Time) (used, wanted uint64) {
-	named := f.license.Named
-	nameOf := userOf
-	if named.ByHost {
-		nameOf = func(holder serverlog.Holder) string { return holder.Host }
+func (f *loggedFeature) namedUseSince(from, until time.Time) (use namedUse) {
+	var firsts, lasts []int64
+	for _, period := range f.namesInLog(calc.Later(from, f.lastYear.From), until, f.license.Named.ByHost) {
+		if period.From == 0 {
+			use.denied++
+		} else {
+			firsts, lasts = append(firsts, period.From), append(lasts, period.Until)
+		}
 	}
-	for _, served := range f.namesInLog(from, until, nameOf) {
-		used += calc.OneIf(served)
-		wanted++
+	slices.Sort(firsts)
+	slices.Sort(lasts)
+	for _, first := range firsts {
+		use.served++
+		gone, _ := slices.BinarySearch(lasts, first)
+		use.overlapping = max(use.overlapping, use.served-uint64(gone)) //nolint:gosec // G115: an index
 	}
-	seatsFor := func(names uint64) uint64 { return (names*named.Seats + named.Names - 1) / named.Names }
-	// Over a year, a seat can pass from one name to the next.
-	return min(seatsFor(used), named.Seats, f.Seats), seatsFor(wanted)
+	return use
 }
 
-// assumeNamedSeatsIdle treats the named seats of a feature that also has others like reservations, and returns them.
-func (f *loggedFeature) assumeNamedSeatsIdle(until time.Time) uint64 {
-	if f.license.Named.Seats == 0 {
+// seatsForNames converts users or hosts to named seats, rounding up.
+func (f *loggedFeature) seatsForNames(names uint64) uint64 {
+	named := f.license.Named
+	return (names*named.Seats + named.Names - 1) / named.Names
+}
+
+// countNamedSeats works out the named seats that were used. If there are no others, it sets f.usage.NamedSeats.
+// Otherwise it treats them like reservations, and returns them.
+func (f *loggedFeature) countNamedSeats(until time.Time) (besideOthers uint64) {
+	named := f.license.Named
+	if named.Seats == 0 {
 		return 0
 	}
-	used, _ := f.namedSeatsSince(f.lastYear.From, until)
-	f.idleReservedSeats = min(f.idleReservedSeats+used, calc.SubOrZero(f.Seats, f.usage.Peak))
+	owned := cmp.Or(f.Seats, f.license.ExpiredSeats, named.Seats)
+	used := min(f.seatsForNames(f.namedUseSince(f.lastYear.From, until).served), named.Seats, owned)
+	if owned <= named.Seats && named.Names <= named.Seats {
+		recent := f.namedUseSince(until.Add(-core.RecentWeeks*calc.Week), until)
+		f.usage.NamedSeats = max(used, f.seatsForNames(recent.overlapping))
+		return 0
+	}
+	f.idleReservedSeats = min(f.idleReservedSeats+used, calc.SubOrZero(owned, f.usage.Peak))
 	return used
 }
 
 // recommendByNames replaces the result of the replay, because a named user needs a seat however rarely they work.
 func (f *loggedFeature) recommendByNames(until time.Time) {
-	needed, _ := f.namedSeatsSince(f.lastYear.From, until)
-	recent, wanted := f.namedSeatsSince(calc.Later(f.lastYear.From, until.Add(-core.RecentWeeks*calc.Week)), until)
-	f.clearRecommendation(fmt.Sprintf("You need %d of your %s.", needed, humanize.Plural(f.Seats, "named seat")))
-	f.SeatsNeeded = &needed
-	f.Advice = recommend.Keep
-	f.Certainty = "high"
-	f.Why = "Each named user or host needs a seat, however rarely they work."
-	if needed < f.Seats {
-		f.Advice = recommend.Drop
-		f.Certainty = "medium"
-		f.Why += " Check that the others on the server's list no longer need theirs."
+	needed, noun := f.usage.NamedSeats, "named user"
+	if f.license.Named.ByHost {
+		noun = "named host"
 	}
-	if highest := max(needed, wanted); recommend.CertaintyBetween(recent, highest) != recommend.HighCertainty {
-		why := fmt.Sprintf("In the last %d weeks, %d named seats were used, and %d were asked for. "+
-			"Check who has left, and who should be on the server's list.", core.RecentWeeks, recent, wanted)
-		f.Range = &recommend.Range{Lowest: recent, Highest: highest, Why: why, Topics: []string{"named users"}}
+	f.clearRecommendation("You need " + humanize.Plural(needed, "named seat") + ".")
+	f.SeatsNeeded = &needed
+	f.Certainty = "medium"
+	f.Why = humanize.Plural(f.namedUseSince(f.lastYear.From, until).served, noun) +
+		" used it, and each needs a seat however rarely they work."
+	switch {
+	case f.Seats == 0:
+	case needed < f.Seats:
+		f.Advice = recommend.Drop
+		f.Why += " Check that the others on the server's list no longer need theirs."
+	case needed > f.Seats:
+		f.Advice = recommend.Buy
+		f.Why += " That is more than your license allows, so check first whether a license file is missing."
+	default:
+		f.Advice, f.Certainty = recommend.Keep, "high"
+	}
+	recent := f.namedUseSince(until.Add(-core.RecentWeeks*calc.Week), until)
+	lowest := min(needed, f.seatsForNames(recent.served))
+	highest := max(needed, lowest+f.seatsForNames(recent.denied))
+	if recommend.CertaintyBetween(lowest, highest) != recommend.HighCertainty {
+		f.Why = fmt.Sprintf("In the last %d weeks, %s used it, and %d more got no seat. "+
+			"Check who has left, and who should be on the server's list.",
+			core.RecentWeeks, humanize.Plural(recent.served, noun), recent.denied)
+		f.Range = &recommend.Range{Lowest: lowest, Highest: highest, Why: f.Why, Topics: []string{"named users"}}
 		f.Certainty = "low"
-		f.Why = why
 	}
 	f.Reason = phrase.FirstSentence(f.Why)
 }

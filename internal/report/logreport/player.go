@@ -17,6 +17,8 @@ import (
 type logPlayer struct {
 	*loggedFeature
 	poolSize uint64
+	// everybodyWaits makes every checkout willing to queue.
+	everybodyWaits bool
 	// visitEvent receives each event. If it is nil, the player builds no events.
 	visitEvent func(*events.Event)
 	// visitEntry, if set, is called after an entry's events, with the seats in use.
@@ -100,7 +102,9 @@ func (p *logPlayer) emit(at int64, event events.Event) {
 	p.reusedEvent.Product = p.Feature
 	if event.Checkout != nil {
 		p.reusedEvent.User = event.Checkout.User
-		p.reusedEvent.Host = event.Checkout.Client
+		if !p.everybodyWaits { // or a classroom that queues from many hosts would pass for a compute farm
+			p.reusedEvent.Host = event.Checkout.Client
+		}
 	}
 	p.visitEvent(&p.reusedEvent)
 }
@@ -126,7 +130,7 @@ func (p *logPlayer) checkoutFor(holder uint32, seats uint64, queue bool) *fsmpb.
 			User:    events.LowerUser(who.User),
 			Client:  who.Host,
 			Count:   seats,
-			Queue:   queue,
+			Queue:   queue || p.everybodyWaits,
 		}
 	}
 	return p.checkoutCache[key]
@@ -149,11 +153,10 @@ func (p *logPlayer) playEntry(entry serverlog.Entry) {
 		// The request got no seat: it was denied, or it joined or left the queue.
 		seatEvent, code := monitoring.LoggedRequest(entry.Kind.Name())
 		kind := events.KindBySeatEvent[seatEvent]
-		queued := kind != events.Denied
 		p.emit(entry.At, events.Event{
 			Kind:     kind,
 			Reason:   code,
-			Checkout: p.checkoutFor(entry.HolderIndex, uint64(entry.Seats), queued),
+			Checkout: p.checkoutFor(entry.HolderIndex, uint64(entry.Seats), kind != events.Denied),
 		})
 	}
 	if p.visitEntry != nil {

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
@@ -23,14 +24,15 @@ import (
 func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Target, until time.Time) {
 	usage := f.usage
 	reservedInLog := f.assumeReservations(until)
-	namedSeats := f.assumeNamedSeatsIdle(until)
+	namedSeats := f.countNamedSeats(until)
 	usage.Size = cmp.Or(f.Seats, usage.Peak+f.idleReservedSeats, 1)
 	usage.FromLogFile = true
 	usage.SizeUnknown = f.Seats == 0
 	if usage.CoveredTime >= stats.MinTrendDays*calc.Day {
-		demand := f.collectDemand(usage.Size, until)
-		demand.PauseOrStop = ctx.Err // stops the simulation when ctx ends
-		usage.Simulate(demand, target, until)
+		player := logPlayer{loggedFeature: f, poolSize: usage.Size}
+		usage.Simulate(player.collectDemand(ctx, until), target, until)
+		player = logPlayer{loggedFeature: f, poolSize: usage.Size, everybodyWaits: true}
+		usage.WarnOfBriefPeaks(func() *replay.Demand { return player.collectDemand(ctx, until) }, target, until)
 	}
 	f.explainMissingLines()
 	if namedSeats > 0 {
@@ -51,12 +53,7 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Ta
 		DailyUsage:            usage.DailyUsage,
 		UnallocatedByContract: map[string]uint64{},
 	}
-	f.storeRecommendation(product.Recommend(recommend.Recommendation{Target: target}, until))
-}
-
-// storeRecommendation copies a recommendation into the feature's part of the report. It includes numbers only if there
-// was enough history for a simulation.
-func (f *loggedFeature) storeRecommendation(result recommend.Recommendation) {
+	result := product.Recommend(recommend.Recommendation{Target: target}, until)
 	f.Advice = result.Advice
 	f.Sentence = result.Sentence
 	if result.Advice == recommend.TooEarly || f.usage.Simulation == nil {
@@ -80,13 +77,13 @@ func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string 
 	needed := humanize.Plural(*f.SeatsNeeded, "seat")
 	switch {
 	case result.Peak == 0:
-		return result.Sentence
+		return phrase.FirstSentence(result.Sentence) // what to drop depends on the license
 	case result.Range != nil:
 		return fmt.Sprintf("You need %s seats, and the log alone can't tell how many.", result.Range)
 	case f.Seats > 0 && result.SeatsToBuy > 0:
 		return fmt.Sprintf("You need %s, so buy %d more.", needed, result.SeatsToBuy)
 	case f.Seats > 0 && result.SeatsToDrop > 0:
-		return fmt.Sprintf("You need %d of your %d seats. %s", *f.SeatsNeeded, f.Seats, recommend.TradeOff(result))
+		return fmt.Sprintf("You need %d of your %d seats.", *f.SeatsNeeded, f.Seats)
 	}
 	return "You need " + needed + "."
 }
@@ -114,24 +111,21 @@ func (f *loggedFeature) explainMissingLines() {
 // f.Seats from 20 to 10.
 func (f *loggedFeature) reconcileLicenseFiles(until time.Time) {
 	sizes := slices.Sorted(maps.Values(f.license.SeatsByFile))
-	isSumOfFiles := !f.seatsOverridden && len(sizes) >= 2 && slices.Max(sizes) < f.Seats
-	if !isSumOfFiles {
+	if f.seatsOverridden || len(sizes) < 2 || slices.Max(sizes) >= f.Seats {
 		return
 	}
 	evidence := f.gatherEvidence(f.sharingRule, until)
 	// sizes[i] is the smallest file that covers the peak by itself.
 	i, _ := slices.BinarySearch(sizes, evidence.peak)
 	recentlyDenied := until.Sub(time.Unix(evidence.lastDenialAt, 0)) < core.RecentWeeks*calc.Week
-	oneFileCoversPeak := i < len(sizes)
-	smallestFileUnneeded := evidence.peak <= f.Seats-sizes[0]
 	switch {
-	case oneFileCoversPeak && recentlyDenied:
+	case i < len(sizes) && recentlyDenied:
 		f.usage.AddReasonf(recommend.MediumCertainty,
 			"The license files add up to %d seats, but users were denied with at most %d in use, "+
 				"so licet counts only the file with %d. If that is wrong, add --seats.", f.Seats, evidence.peak,
 			sizes[i])
 		f.Seats = sizes[i]
-	case smallestFileUnneeded:
+	case evidence.peak <= f.Seats-sizes[0]: // the smallest file is not needed
 		f.usage.AddReasonf(recommend.MediumCertainty, "The %d seats are the sum of %d license files. "+
 			"If one file replaces another, you have fewer, so leave out the older file.", f.Seats, len(sizes))
 	}
@@ -235,23 +229,17 @@ func (f *loggedFeature) explainReservations(reservedInLog uint64) {
 	if usage.Peak == 0 {
 		return
 	}
-	switch {
-	case reservedInLog > 0 || f.idleReservedSeats > 0:
-		// Name all 5 reserved seats if they were read from the log, and otherwise the idle ones from the status.
-		usage.AddReasonf(recommend.HighCertainty, "The number includes %s.",
-			humanize.Plural(max(reservedInLog, f.idleReservedSeats), "reserved seat"))
-		if reservedInLog > 0 {
-			// licet has only assumed that 3 seats were idle. If all reserved seats were in use, the logged usage
-			// includes them, and 3 fewer are needed. But the 5 reservations always need 5 seats.
-			seats := max(calc.SubOrZero(usage.SeatsNeeded(), f.idleReservedSeats), reservedInLog)
-			why := fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
-				"To settle that, add --status with the server's status at such a time.", seats)
-			usage.AddAlternative(why, "reservations", seats)
-		}
-	case usage.SpareSeats > 0 && !f.hasServerStatus && !f.log.HasReportLog(f.daemon.name):
-		// licet knows of no reservations, but may have missed some, so warn before seats are given up. A status would
-		// have shown them, and so would a report log, which is more detailed than the usual debug log.
-		usage.AddReasonf(recommend.HighCertainty,
-			"Any seats that are reserved but idle come on top; add --status to include them.")
+	if reserved := max(reservedInLog, f.idleReservedSeats); reserved > 0 {
+		usage.AddReasonf(recommend.HighCertainty, "The number includes %s.", humanize.Plural(reserved, "reserved seat"))
+	} else {
+		// A status would have shown reservations, and so would a report log.
+		f.MayHaveReservations = usage.SpareSeats > 0 && !f.hasServerStatus && !f.log.HasReportLog(f.daemon.name)
+	}
+	if reservedInLog > 0 {
+		// licet has only assumed that 3 seats were idle. If all reserved seats were in use, the logged usage includes
+		// them, and 3 fewer are needed. But the 5 reservations always need 5 seats.
+		seats := max(calc.SubOrZero(usage.SeatsNeeded(), f.idleReservedSeats), reservedInLog)
+		usage.AddAlternative(fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
+			"To settle that, add --status with the server's status at such a time.", seats), "reservations", seats)
 	}
 }

@@ -62,6 +62,8 @@ type Report struct {
 	Notes      []string        `json:"notes,omitempty"`
 	Target     replay.Target   `json:"target"`
 	Features   []*FeatureUsage `json:"features"`
+
+	HasLicenseFile bool `json:"-"`
 }
 
 // FeatureUsage is what a log says about one feature.
@@ -98,6 +100,8 @@ type FeatureUsage struct {
 	Certainty string           `json:"sure,omitempty"`
 	Why       string           `json:"why,omitempty"`
 	recommend.Caveats
+	// MayHaveReservations is true if the seats to give up could be reserved, for all that the files show.
+	MayHaveReservations bool `json:"-"`
 
 	// History and Pool are for charts. History plays the log again, because keeping a year for each of 20,000 features
 	// would take gigabytes. Pool has no Simulation without a recommendation.
@@ -137,7 +141,7 @@ func newEmptyReport(log *serverlog.Log, options Options, zone *time.Location) (*
 	from, until := log.Span()
 	report := &Report{
 		From: calc.Later(from, options.From), Until: until, Lines: log.Lines, Unreadable: log.Unreadable.Lines,
-		Target: replay.DefaultTarget(), Features: []*FeatureUsage{},
+		Target: replay.DefaultTarget(), Features: []*FeatureUsage{}, HasLicenseFile: log.HasLicenseFile(),
 	}
 	if !options.To.IsZero() && !options.To.After(until) {
 		report.Until = options.To.Add(-time.Second) // To is exclusive, and Until is inclusive
@@ -187,8 +191,7 @@ func selectFeatures(features []*loggedFeature, wanted func(name string) bool) []
 		return isWanted(f) || slices.ContainsFunc(f.components, isWanted)
 	}
 	return slices.DeleteFunc(features, func(feature *loggedFeature) bool {
-		keep := isOrContainsWanted(feature) || slices.ContainsFunc(feature.packages, isOrContainsWanted)
-		return !keep
+		return !isOrContainsWanted(feature) && !slices.ContainsFunc(feature.packages, isOrContainsWanted)
 	})
 }
 

@@ -58,9 +58,8 @@ func (f *loggedFeature) inferSharingFromLog(until time.Time) (alternative *serve
 	if !unshared.hasParallelCheckouts {
 		return nil // nobody had two sessions at once, so there was nothing to share
 	}
-	licenseSaysUnshared := f.license.Sharing != nil // chooseSharing has handled the licenses that allow sharing
-	if licenseSaysUnshared && !f.exceedsSeats {
-		return nil
+	if f.license.Sharing != nil && !f.exceedsSeats {
+		return nil // the license forbids sharing, because chooseSharing has handled those that allow it
 	}
 	shared := f.gatherEvidence(sharingByUserAndHost, until)
 	likely, certain := f.compareSharing(unshared, shared)
@@ -95,8 +94,7 @@ func (f *loggedFeature) compareSharing(unshared, shared sharingEvidence) (likely
 		return unshared.lastExcessAt > shared.lastExcessAt, false
 	}
 	// The server's seats are unknown, so guess from the users' habits (see findParallelUsers).
-	usersOpenSeveralWindows := len(f.daemon.parallelUsers) >= minEvidence && !unshared.hasMultiSeatCheckout
-	return usersOpenSeveralWindows, false
+	return len(f.daemon.parallelUsers) >= minEvidence && !unshared.hasMultiSeatCheckout, false
 }
 
 // minEvidence is how many users or denials it takes to rule out coincidence.
@@ -145,7 +143,7 @@ func (f *loggedFeature) addSharingAlternative(
 		condition = "a user's sessions on one host share a seat"
 	}
 	nextStep := "The vendor's license file would settle that, so add it to the logs."
-	if f.license.Seats > 0 {
+	if f.log.HasLicenseFile() {
 		nextStep = "The license file doesn't settle that, so check whether the server's status counts each session."
 	}
 	why := fmt.Sprintf("If %s, you need %s. %s", condition, humanize.Plural(*variant.SeatsNeeded, "seat"), nextStep)

@@ -14,9 +14,9 @@ import (
 )
 
 const (
-	// highCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy
+	// HighCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy
 	// season.
-	highCertaintyDays = 48 * calc.DaysPerWeek
+	HighCertaintyDays = 48 * calc.DaysPerWeek
 	halfYearWeeks     = 26
 	// minIdleDaysToDrop is for how long nobody must have used a product before licet recommends dropping it.
 	minIdleDaysToDrop = halfYearWeeks * calc.DaysPerWeek
@@ -34,8 +34,7 @@ const (
 
 var certaintyLevelNames = [...]string{HighCertainty: "high", MediumCertainty: "medium", LowCertainty: "low"}
 
-// builder puts together the Recommendation for one product: its numbers, its sentence, and the reasons for its
-// certainty.
+// builder puts together the Recommendation for one product.
 type builder struct {
 	Recommendation
 	*ProductUsage
@@ -63,8 +62,8 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 			"There is not enough history yet: a recommendation needs %d days of data, and licet has %d.",
 			stats.MinTrendDays, b.Days)
 	} else {
-		b.planOrder()    // decides how many seats to move, buy and drop
-		b.chooseAdvice() // puts that into a sentence
+		b.planOrder()
+		b.chooseAdvice()
 		b.addCaveats()
 		b.explain()
 	}
@@ -100,16 +99,12 @@ func (b *builder) addPoolResults() {
 
 // addReasonf adds a sentence to Why, and lowers the certainty to atBest unless it is lower already.
 func (b *builder) addReasonf(atBest int, format string, args ...any) {
-	b.certainty = max(b.certainty, atBest) // the greater number is the lower certainty
-	b.reasons = append(b.reasons, fmt.Sprintf(format, args...))
+	reason := fmt.Sprintf(format, args...)
+	b.certainty = max(b.certainty, atBest)
+	b.reasons = append(b.reasons, reason)
 	if atBest == LowCertainty {
-		b.stressLastReason()
+		b.mainCaveat = cmp.Or(b.mainCaveat, reason)
 	}
-}
-
-// stressLastReason makes the reason that was just added the main one, unless there is one already.
-func (b *builder) stressLastReason() {
-	b.mainCaveat = cmp.Or(b.mainCaveat, b.reasons[len(b.reasons)-1])
 }
 
 func (b *builder) poolsWhere(matches func(*PoolUsage) bool) []*PoolUsage {
@@ -120,20 +115,15 @@ func (p *PoolUsage) wasSimulated() bool { return p.Simulation != nil }
 
 // hasUnexplainedDenials reports whether users were denied, and licet can't tell how many seats would have helped.
 func (p *PoolUsage) hasUnexplainedDenials() bool {
-	shortButNotSimulated := !p.wasSimulated() && !p.IsOnlyPolled() && p.shortageDays() >= minShortageDays
-	alwaysDenied := p.Peak == 0 && p.Denials > 0 && p.Shortfall == 0
-	return shortButNotSimulated || alwaysDenied
+	return !p.wasSimulated() && !p.IsOnlyPolled() && p.shortageDays() >= minShortageDays ||
+		p.Peak == 0 && p.Denials > 0 && p.Shortfall == 0
 }
 
-// mayShrink reports whether licet may recommend fewer seats for the pool.
+// mayShrink reports whether licet may recommend fewer seats for the pool. The real peak of a new or polled pool is
+// unknown, and a shared or ended pool has no seats of its own.
 func (p *PoolUsage) mayShrink() bool {
-	if p.CoveredTime < stats.MinTrendDays*calc.Day || p.IsOnlyPolled() {
-		return false // the pool is too new, or only polled, so its real peak is unknown
-	}
-	if p.isShared() || p.Definition.GetEnded() {
-		return false // the pool has no seats of its own
-	}
-	return !p.VendorForbidsFewerSeats
+	return p.CoveredTime >= stats.MinTrendDays*calc.Day && !p.IsOnlyPolled() &&
+		!p.isShared() && !p.Definition.GetEnded() && !p.VendorForbidsFewerSeats
 }
 
 // seatsAbovePeak returns the seats that were never in use. A pool keeps at least one seat, and room for the users of
@@ -176,15 +166,20 @@ func (b *builder) chooseAdvice() {
 
 // adviseSufficient chooses the advice for a product that needs no more seats.
 func (b *builder) adviseSufficient() {
-	daysUsed := b.daysInUse()
+	daysUsed := min(len(daysInUse(b.days)), b.Days)
 	peakPhrase := fmt.Sprintf("usage peaked at %d of %s", b.Peak, humanize.Plural(b.OwnedSeats, b.SeatOrUnit))
 	hardlyUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats || hardlyUsedDayRatio*daysUsed <= b.Days
 	polled := b.poolsWhere((*PoolUsage).IsOnlyPolled)
+	unused := daysUsed == 0 && len(polled) == 0 && !b.hasProtectedSeats()
 	switch {
 	case len(polled) > 0 && b.SeatsToDrop == 0:
 		b.advisePolled(polled, peakPhrase)
-	case daysUsed == 0 && len(polled) == 0 && !b.hasProtectedSeats():
-		b.adviseUnused()
+	case unused && b.isIdleTooBrieflyToDrop():
+		b.setAdvicef(TooEarly, "Nobody has used it in %d days, but it may be needed at other times of the year. "+
+			"licet recommends dropping it only after %d idle days.", b.Days, minIdleDaysToDrop)
+		b.certainty = LowCertainty
+	case unused:
+		b.setAdvicef(HardlyUsed, "Nobody has used it in %d days. %s", b.Days, b.describeActions())
 	case b.SeatsToDrop > 0 && hardlyUsed:
 		b.setAdvicef(HardlyUsed, "It was in use on %s, and %s. %s",
 			humanize.Plural(daysUsed, "day"), peakPhrase, b.describeActions())
@@ -212,27 +207,6 @@ func (b *builder) adviseKeep(peak string) {
 	}
 }
 
-// adviseUnused chooses the advice for a product that nobody has used.
-func (b *builder) adviseUnused() {
-	if b.isIdleTooBrieflyToDrop() {
-		b.setAdvicef(TooEarly, "Nobody has used it in %d days, but it may be needed at other times of the year. "+
-			"licet recommends dropping it only after %d idle days.", b.Days, minIdleDaysToDrop)
-		b.certainty = LowCertainty
-		return
-	}
-	b.setAdvicef(HardlyUsed, "Nobody has used it in %d days. %s", b.Days, b.describeActions())
-}
-
-func (b *builder) daysInUse() int {
-	used := 0
-	for _, point := range b.days {
-		if point.Peak > 0 {
-			used++
-		}
-	}
-	return min(used, b.Days)
-}
-
 // describeActions says in whole sentences what to move, buy and drop, and what that costs or saves.
 func (b *builder) describeActions() string {
 	var parts []string
@@ -244,24 +218,21 @@ func (b *builder) describeActions() string {
 			fmt.Sprintf("use %d more of the %ss that you already own", b.ownedElsewhere, b.SeatOrUnit))
 	}
 	if b.SeatsToBuy > 0 {
-		cost := b.formatIfPriced(" for %s a year", b.Cost)
-		parts = append(parts, "buy "+humanize.Plural(b.SeatsToBuy, "more "+b.SeatOrUnit)+cost)
+		parts = append(parts,
+			"buy "+humanize.Plural(b.SeatsToBuy, "more "+b.SeatOrUnit)+b.formatIfPriced(" for %s a year", b.Cost))
 	}
 	if b.SeatsToDrop > 0 {
-		saving := b.formatIfPriced(" to save %s a year", b.Saving)
-		parts = append(parts, "drop "+humanize.Plural(b.SeatsToDrop, b.SeatOrUnit)+saving)
+		parts = append(parts,
+			"drop "+humanize.Plural(b.SeatsToDrop, b.SeatOrUnit)+b.formatIfPriced(" to save %s a year", b.Saving))
 	}
-	var sentences []string
-	if actions := phrase.JoinAnd(parts); actions != "" {
-		sentences = append(sentences, strings.ToUpper(actions[:1])+actions[1:]+".")
-	}
-	if tradeOff := TradeOff(b.Recommendation); tradeOff != "" {
-		sentences = append(sentences, tradeOff)
+	actions := phrase.JoinAnd(parts)
+	if actions != "" {
+		actions = strings.ToUpper(actions[:1]) + actions[1:] + "."
 	}
 	if b.SeatsToBuy == 0 && b.SeatsToDrop == 0 {
-		sentences = append(sentences, noNeedToBuy)
+		return humanize.JoinNonEmpty(" ", actions, noNeedToBuy)
 	}
-	return strings.Join(sentences, " ")
+	return humanize.JoinNonEmpty(" ", actions, TradeOff(b.Recommendation))
 }
 
 const noNeedToBuy = "You don't need to buy more."

@@ -15,6 +15,9 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
+// DateLayout formats a date in a sentence.
+const DateLayout = "2 Jan 2006"
+
 // Range is how many seats may be needed, if the data can be read in several ways.
 type Range struct {
 	Lowest  uint64 `json:"lowest"`
@@ -48,7 +51,7 @@ func (p *PoolUsage) AddReasonf(certaintyAtBest int, format string, args ...any) 
 // AddAlternative notes how many seats the pool needs if an assumption is wrong.
 func (p *PoolUsage) AddAlternative(why, topic string, seats ...uint64) {
 	for _, n := range seats {
-		p.alternatives = append(p.alternatives, alternative{n, why, topic})
+		p.alternatives = append(p.alternatives, alternative{max(n, p.NamedSeats), why, topic})
 	}
 }
 
@@ -86,6 +89,20 @@ func (p *PoolUsage) addRetryAlternatives(demand *replay.Demand, seatsFor func(*r
 	}
 }
 
+// WarnOfBriefPeaks adds a range if far fewer seats would do for users who wait for one. Simulate has to guess what
+// users do after a denial, unless the history shows it. waiting returns the demand in which everybody queues.
+func (p *PoolUsage) WarnOfBriefPeaks(waiting func() *replay.Demand, target replay.Target, until time.Time) {
+	if !p.wasSimulated() || p.shortageDays() >= minShortageDays || !isFarAbove(p.SeatsNeeded(), 1) {
+		return
+	}
+	search := newSeatSearch(waiting(), until)
+	seats := search.scenario(search.smallestChange(target.MetBy, p.SeatChange())).Size
+	if search.err == nil && isFarAbove(p.SeatsNeeded(), seats) {
+		p.AddAlternative(fmt.Sprintf("The peaks last only minutes, so you need only %d if denied users try again. "+
+			"Check whether they, or their programs, would wait for a seat.", seats), "retries", seats)
+	}
+}
+
 // CertaintyBetween returns the certainty that remains if either of two numbers of seats may be right. The certainty is
 // high if they differ by at most one seat or a tenth, and medium up to a seventh.
 func CertaintyBetween(a, b uint64) int {
@@ -115,9 +132,8 @@ func (b *builder) addCaveats() {
 	if bounds.Lowest < bounds.Highest {
 		b.Range = &bounds
 		// A recommendation with a range has medium certainty at best.
-		level := max(MediumCertainty, CertaintyBetween(bounds.Lowest, bounds.Highest))
-		b.addReasonf(level, "%s", bounds.Why)
-		b.stressLastReason()
+		b.addReasonf(max(MediumCertainty, CertaintyBetween(bounds.Lowest, bounds.Highest)), "%s", bounds.Why)
+		b.mainCaveat = cmp.Or(b.mainCaveat, bounds.Why)
 		b.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", b.Range, b.SeatOrUnit)
 	}
 }
@@ -165,6 +181,13 @@ type BusyDays struct {
 // warnOfBusyDays adds a warning about exceptional days to the recommendation. Either the recommended seats are needed
 // only on those days, or they are too few for those days. seatsFor returns the seats that a demand needs.
 func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, wanted uint64, seatsFor func(*replay.Demand) uint64) {
+	// The first days of use have no ordinary days to be compared with.
+	first := slices.IndexFunc(p.dailyDemand(), func(day stats.Point) bool { return day.Peak > 0 })
+	if first >= stats.MinTrendDays && len(p.days)-first < stats.MinTrendDays {
+		p.AddReasonf(LowCertainty, "%s new: its use began on %s. Run the report again in a few weeks.",
+			poolsWithVerb([]*PoolUsage{p}, "is", ""), p.days[first].From.Format(DateLayout))
+		return
+	}
 	wanted = max(wanted, p.SeatsNeeded()) // the pool may keep more seats than meet the target
 	minSeats := demand.MinimumSeats()
 	if !p.mayShrink() {
@@ -206,6 +229,10 @@ func (p *PoolUsage) dailyDemand() []stats.Point {
 	return days
 }
 
+func daysInUse(days []stats.Point) []stats.Point {
+	return slices.DeleteFunc(slices.Clone(days), func(day stats.Point) bool { return day.Peak == 0 })
+}
+
 // isFarAbove reports whether a number of seats exceeds another by more than a quarter, and by more than one.
 func isFarAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 
@@ -213,7 +240,7 @@ func isFarAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 // other days. minSeats is the fewest seats that the pool may have, and wanted is the number that would be recommended
 // if all days counted.
 func (p *PoolUsage) exceptionalDays(demand *replay.Demand, minSeats, wanted uint64) (dates []time.Time, peak uint64) {
-	days := slices.DeleteFunc(p.dailyDemand(), func(point stats.Point) bool { return point.Peak == 0 })
+	days := daysInUse(p.dailyDemand())
 	slices.SortStableFunc(days, func(a, b stats.Point) int { return cmp.Compare(b.Peak, a.Peak) })
 	// A tenth of the days in use may be exceptional. Allow at least minShortageDays (3), because a shortage on that
 	// many days already makes licet recommend more seats.
@@ -295,11 +322,16 @@ func (p *PoolUsage) warnOfFallenDemand(demand *replay.Demand, wanted uint64, sea
 	if weeks*calc.DaysPerWeek < stats.MinTrendDays || p.deniesAllLately() {
 		return
 	}
-	seatsInLast := func(weeks int) uint64 {
-		from := p.days[max(0, len(p.days)-weeks*calc.DaysPerWeek)].From // p.days has no gaps of a log
-		return seatsIgnoring(demand, seatsFor, from.After)
+	startOfLast := func(weeks int) time.Time {
+		return p.days[max(0, len(p.days)-weeks*calc.DaysPerWeek)].From // p.days has no gaps of a log
 	}
-	recent := seatsInLast(weeks)
+	recent := seatsIgnoring(demand, seatsFor, startOfLast(weeks).After)
+	why := fmt.Sprintf("In the last %d weeks, %s needed only %d.", weeks, p.displayName(), recent)
+	if p.Peak > 0 && calc.Later(p.lastUsed, p.lastDenied).Before(startOfLast(weeks)) {
+		recent = 0 // a replay has at least one seat
+		why = poolsWithVerb([]*PoolUsage{p}, "has", "") + " been unused since " +
+			p.lastUsed.Format(DateLayout) + "."
+	}
 	if p.busyDays != nil {
 		wanted = p.busyDays.SeatsForOtherDays // those days have their own warning
 	}
@@ -307,10 +339,10 @@ func (p *PoolUsage) warnOfFallenDemand(demand *replay.Demand, wanted uint64, sea
 	if recent >= wanted || !shortageIsOver && CertaintyBetween(recent, wanted) != LowCertainty {
 		return
 	}
-	why := fmt.Sprintf("In the last %d weeks, %s needed only %d. Choose %d only if the earlier demand will return.",
-		weeks, p.displayName(), recent, wanted)
+	why += fmt.Sprintf(" Choose %d only if the earlier demand will return.", wanted)
 	p.AddAlternative(why, "falling demand", recent, wanted)
-	if lacking := calc.SubOrZero(seatsInLast(halfYearWeeks), p.Size); lacking < p.Shortfall {
+	lacking := calc.SubOrZero(seatsIgnoring(demand, seatsFor, startOfLast(halfYearWeeks).After), p.Size)
+	if lacking < p.Shortfall {
 		p.Shortfall = lacking
 		p.AddReasonf(MediumCertainty, "licet recommends buying only what %s lacked in the last %d weeks.",
 			p.displayName(), halfYearWeeks)

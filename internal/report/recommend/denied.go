@@ -158,19 +158,15 @@ func MonitoredPoolDefinition(name, product string, size uint64, watch *fsmpb.Wat
 func (p *PoolUsage) AdaptDemandIfMonitored(demand *replay.Demand) {
 	if p.Monitored && demand.Definition != nil {
 		demand.From = calc.Later(demand.From, p.logCoverage.from)
-		size := demand.Definition.Pool.Size
-		demand.Definition = MonitoredPoolDefinition(p.Pool, p.Product, size, demand.Definition.Watch)
+		demand.Definition = MonitoredPoolDefinition(
+			p.Pool, p.Product, demand.Definition.Pool.Size, demand.Definition.Watch)
 	}
 }
 
 // isPolledAndOftenFull reports whether a polled pool was full on enough recent days that somebody was probably denied.
 func (p *PoolUsage) isPolledAndOftenFull(until time.Time) bool {
-	if !p.IsOnlyPolled() || p.FullDays < minShortageDays {
-		return false
-	}
-	// fullDates is in ascending order.
-	latestFullDates := p.fullDates[p.FullDays-minShortageDays:]
-	return until.Sub(latestFullDates[0]) <= recentlyFullPeriod
+	return p.IsOnlyPolled() && p.FullDays >= minShortageDays &&
+		until.Sub(p.fullDates[p.FullDays-minShortageDays]) <= recentlyFullPeriod
 }
 
 // explainMonitored says what the recommendation for monitored pools is based on.

@@ -21,7 +21,11 @@ func (b *builder) explainHistory() {
 	switch {
 	case b.Days < stats.MinTrendDays:
 		b.addReasonf(LowCertainty, "Run the report again in %s.", humanize.Plural(stats.MinTrendDays-b.Days, "day"))
-	case b.Days < highCertaintyDays:
+	case b.PoolUsages[0].FromLogFile: // such a report states its period once, for all features
+		if b.Days < HighCertaintyDays {
+			b.certainty = MediumCertainty
+		}
+	case b.Days < HighCertaintyDays:
 		b.addReasonf(MediumCertainty,
 			"The recommendation is based on only %d days of data, and other months may differ.", b.Days)
 	default:
@@ -64,7 +68,6 @@ func (b *builder) explain() {
 		b.addReasonf(HighCertainty, "An idle timeout could save up to %s left open overnight. Set it with "+
 			"--idle-after for a pool, or with TIMEOUT in a server's options file.",
 			humanize.Plural(b.IdleSeats, b.SeatOrUnit))
-		b.stressLastReason()
 	}
 }
 
@@ -106,7 +109,7 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 		b.addReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
 			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", pool.Pool,
 			pool.sizeThatAvoidsBuying)
-	case pool.CoveredTime < highCertaintyDays*calc.Day && b.Days >= highCertaintyDays:
+	case pool.CoveredTime < HighCertaintyDays*calc.Day && b.Days >= HighCertaintyDays:
 		b.addReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.CoveredTime/calc.Day)
 	case pool.Shortfall != 0:
 		b.explainShortfall(pool, today)
@@ -191,8 +194,8 @@ func unservedShare(s replay.Service) string {
 	}
 }
 
-// mainReason returns the one sentence that a reader of the order should know: a serious doubt, or a way to save seats,
-// or else why the number differs from today's.
+// mainReason returns what a reader of the order should know: a serious doubt, or else why the number is right. A way
+// to save seats may follow.
 func (b *builder) mainReason() string {
 	var today replay.Service
 	for _, pool := range b.poolsWhere(func(p *PoolUsage) bool { return p.Shortfall > 0 }) {
@@ -202,17 +205,23 @@ func (b *builder) mainReason() string {
 		}
 		today.Add(scenario.Service)
 	}
-	reason := b.Sentence
-	switch {
+	reason := phrase.FirstSentence(b.Sentence)
+	switch first := b.PoolUsages[0]; {
 	case b.Advice == TooEarly || b.Advice == Check:
+		return reason
 	case b.mainCaveat != "":
-		reason = b.mainCaveat
+		return phrase.FirstSentence(b.mainCaveat)
 	case b.Advice == Buy && today.UnservedUserDays > 0:
 		reason = fmt.Sprintf("Today %s of a day's users find no seat in time.", unservedShare(today))
-	case b.PoolUsages[0].SizeUnknown:
+	case first.SizeUnknown && first.wasSimulated() && b.SeatsNeeded() != b.Peak:
+		reason = "With " + b.describeWaiting(first, first.Simulation.ScenarioFor(first.SeatChange()))
+	case first.SizeUnknown:
 		reason = fmt.Sprintf("Usage peaked at %d.", b.Peak)
 	case b.Advice == Drop && TradeOff(b.Recommendation) != noTradeOff:
 		reason = cmp.Or(TradeOff(b.Recommendation), reason)
 	}
-	return phrase.FirstSentence(reason)
+	if b.IdleSeats > 0 {
+		reason += fmt.Sprintf(" An idle timeout could save up to %d of the needed %ss.", b.IdleSeats, b.SeatOrUnit)
+	}
+	return reason
 }

@@ -221,6 +221,17 @@ func fromBoth(t *testing.T, tasks []task, seatsAt func(time.Duration) int) map[s
 
 func (x recommendation) isAbout(need int) bool { return need-1 <= x.seats && x.seats <= need+1 }
 
+// reachesDownTo reports whether the range is due to brief peaks, and begins at what the tasks need if everybody retries
+// each minute. A log without denials would look the same for such people.
+func (x recommendation) reachesDownTo(tasks []task) bool {
+	tasks = slices.Clone(tasks)
+	for i := range tasks {
+		tasks[i].habit = habit{pause: time.Minute, retries: 30}
+	}
+	return x.Range != nil && strings.Contains(x.Reason, "peaks last only minutes") &&
+		recommendation{seats: int(x.Range.Lowest)}.isAbout(trueNeed(tasks))
+}
+
 func (x recommendation) spans(lowest, highest int) bool {
 	want := fmt.Sprint(lowest, " to ", highest)
 	return x.Range != nil && x.Range.String() == want && x.sure == "low" &&
@@ -241,13 +252,15 @@ func TestKnownDemand(t *testing.T) {
 		tasks     []task
 		ambiguous bool
 	}{
-		"people give up":              {tasks: staff(240, givesUp)},
-		"people give up short tasks":  {tasks: staff(30, givesUp)},
-		"people retry soon":           {tasks: staff(240, retriesSoon)},
-		"people retry late":           {tasks: staff(240, retriesLate)},
-		"people retry after lunch":    {tasks: staff(240, afterLunch)},
-		"people differ":               {tasks: staff(240, givesUp, retriesSoon, retriesLate, afterLunch)},
-		"a script runs all night":     {tasks: slices.Concat(staff(240, givesUp), script(func(int) string { return "build" }))},
+		"people give up":             {tasks: staff(240, givesUp)},
+		"people give up short tasks": {tasks: staff(30, givesUp)},
+		"people retry soon":          {tasks: staff(240, retriesSoon)},
+		"people retry late":          {tasks: staff(240, retriesLate)},
+		"people retry after lunch":   {tasks: staff(240, afterLunch)},
+		"people differ":              {tasks: staff(240, givesUp, retriesSoon, retriesLate, afterLunch)},
+		"a script runs all night": {
+			tasks: slices.Concat(staff(240, givesUp), script(func(int) string { return "build" })),
+		},
 		"scripts poll":                {tasks: batch(12, polls)},
 		"jobs fail on many hosts":     {tasks: batch(12, givesUp), ambiguous: true},
 		"jobs restart on other hosts": {tasks: staff(240, habit{15 * time.Minute, 20, true}), ambiguous: true},
@@ -261,7 +274,7 @@ func TestKnownDemand(t *testing.T) {
 				all[fmt.Sprint("log with ", owned)] = fromLog(t, record, owned)
 			}
 			for source, got := range all {
-				if !got.isAbout(need) || got.Range != nil && !tt.ambiguous {
+				if !got.isAbout(need) || got.Range != nil && !tt.ambiguous && !got.reachesDownTo(tt.tasks) {
 					t.Errorf("%s: the true need is %d, but got %+v", source, need, got)
 				}
 			}
@@ -474,6 +487,39 @@ func TestTeamHasLeft(t *testing.T) {
 	}
 }
 
+func TestUseEndsOrBegins(t *testing.T) {
+	t.Parallel()
+	for want, tasks := range map[string][]task{
+		"unused since 31 Mar 2026":             daily("a", 5, 0, 30),
+		"is new: its use began on 20 Jun 2026": slices.Concat(daily("a", 4, 110, 120), daily("b", 6, 113, 115)),
+	} {
+		record, _ := serve(tasks, always(10))
+		// A line at each end makes the log cover 120 days.
+		other := &task{user: "x", host: "y"}
+		record = slices.Concat([]step{{verb: "UNSUPPORTED", task: other}}, record,
+			[]step{{at: 120 * oneDay, verb: "UNSUPPORTED", task: other}})
+		got := fromLog(t, record, 10)
+		isGone := strings.HasPrefix(want, "unused")
+		if !strings.Contains(got.Reason, want) || got.BusyDays != nil || got.spans(0, 5) != isGone {
+			t.Errorf("got %+v, want the reason %q", got, want)
+		}
+	}
+}
+
+// Three shifts of ten people overlap by two minutes. Nobody was denied, so the log doesn't show who would try again.
+func TestBriefPeaksGiveARange(t *testing.T) {
+	t.Parallel()
+	var tasks []task
+	for i := range knownDays * 30 {
+		at := time.Duration(i/10)*8*time.Hour + time.Duration(i%10)*5*time.Second
+		tasks = append(tasks, task{at, 8*time.Hour + 2*time.Minute, fmt.Sprint("user", i%30), "desk", givesUp})
+	}
+	record, _ := serve(tasks, always(20))
+	if got := fromLog(t, record, 20); !got.isAbout(trueNeed(tasks)) || !got.reachesDownTo(tasks) {
+		t.Errorf("got %+v, want a range from the need of people who retry to that of people who give up", got)
+	}
+}
+
 // Each day, three people leave their programs open, and stay away on the next day.
 func TestSessionsLeftOpen(t *testing.T) {
 	t.Parallel()
@@ -484,7 +530,7 @@ func TestSessionsLeftOpen(t *testing.T) {
 		tasks = append(tasks, x)
 	}
 	for source, got := range fromBoth(t, tasks, always(20)) {
-		if got.seats != 13 || got.IdleSeats != 3 || !strings.Contains(got.Reason, "save up to 3 seats") {
+		if got.seats != 13 || got.IdleSeats != 3 || !strings.Contains(got.Reason, "save up to 3 of the needed") {
 			t.Errorf("%s: got %+v, want 13 seats, of which 3 are idle", source, got)
 		}
 	}

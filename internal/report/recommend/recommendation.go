@@ -299,13 +299,15 @@ func (b *builder) reconcileWithContracts() {
 // or if the recorded usage may understate the demand.
 func (b *builder) adjustDropForSpecialCases() {
 	mayHideDemand := func(p *PoolUsage) bool { return p.blockedByRules || p.hasUnexplainedDenials() }
+	// Polling misses denials and short checkouts.
+	mayHaveRequests := func(p *PoolUsage) bool { return p.Denials > 0 || p.IsOnlyPolled() }
 	switch {
 	case b.hasProtectedSeats():
 		b.SeatsToDrop = 0
 		b.UnusedSeats = 0
 	case b.isIdleTooBrieflyToDrop():
 		b.SeatsToDrop = 0
-	case b.wasNeverRequested():
+	case b.Peak == 0 && !slices.ContainsFunc(b.PoolUsages, mayHaveRequests):
 		b.SeatsToDrop = b.OwnedSeats
 		b.UnusedSeats = b.OwnedSeats
 	case b.SeatsToDrop > 0 && slices.ContainsFunc(b.PoolUsages, mayHideDemand):
@@ -314,13 +316,6 @@ func (b *builder) adjustDropForSpecialCases() {
 			humanize.Plural(b.SeatsToDrop, b.SeatOrUnit))
 		b.SeatsToDrop = 0
 	}
-}
-
-// wasNeverRequested reports whether it is certain that nobody has used the product or was denied it. For a pool that
-// monitors another license server, only that server's log can show this.
-func (b *builder) wasNeverRequested() bool {
-	mayHaveRequests := func(p *PoolUsage) bool { return p.Denials > 0 || p.IsOnlyPolled() }
-	return b.Peak == 0 && !slices.ContainsFunc(b.PoolUsages, mayHaveRequests)
 }
 
 // hasProtectedSeats reports whether licet must not suggest dropping seats. A vendor can run the cluster for its

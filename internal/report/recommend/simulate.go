@@ -78,24 +78,21 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	if err := p.readRecordedDemand(demand, until); err != nil {
 		return err
 	}
-	minChange := calc.SignedDiff(demand.MinimumSeats(), demand.CurrentSeats())
+	search := newSeatSearch(demand, until) // before requests are left out, which would lower its minimum
 	needsStateMachine := !demand.AllowsFastReplay()
 	if needsStateMachine {
 		demand.KeepLatestRequests(maxStateMachineRequests)
 	}
 
-	search := newSeatSearch(demand, until, minChange)
 	servesEverybody := replay.Target{}.MetBy // an empty target tolerates no waiting
 	// The peak with unlimited seats is a good first guess at the seats that serve everybody.
 	const practicallyUnlimited = signed.MaxQuantity / 2
 	unlimitedPeak := search.scenario(practicallyUnlimited).PeakSeats
 	changeForPeak := calc.SignedDiff(unlimitedPeak, demand.CurrentSeats())
 	changeToServeAll := search.smallestChange(servesEverybody, changeForPeak)
-	firstGuess := min(0, changeToServeAll) // today's seats, unless fewer already serve everybody
-	fastBest := search.smallestChange(target.MetBy, firstGuess)
+	fastBest := search.smallestChange(target.MetBy, min(0, changeToServeAll))
 	bestChange := fastBest
 	if needsStateMachine {
-		// Search again with the state machine, starting from the results of the fast replays.
 		search.useStateMachine = true
 		clear(search.scenarios)
 		bestChange = search.smallestChange(target.MetBy, fastBest)
@@ -108,7 +105,8 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	// seatsFor returns the seats that a variant of the demand needs. It uses fast replays, which ignore the pool's
 	// rules. If these say that the variant needs 2 seats more than the original, it adds 2 to the exact result.
 	seatsFor := func(demand *replay.Demand) uint64 {
-		variant := newSeatSearch(demand, until, minChange)
+		variant := newSeatSearch(demand, until)
+		variant.minChange = search.minChange
 		difference := variant.smallestChange(target.MetBy, fastBest) - fastBest
 		search.err = cmp.Or(search.err, variant.err)
 		return uint64(max(1, calc.SignedDiff(p.Size, 0)+bestChange+difference))
@@ -160,17 +158,15 @@ func (p *PoolUsage) buildSimulation(search *seatSearch, bestChange, changeToServ
 	if search.useStateMachine {
 		budget = stateMachineBudget
 	}
-	chosenChange := p.SeatChange()
-	affordablePoints := budget / max(len(search.Requests), 1)
-	points := search.curve(chosenChange, bestChange, changeToServeAll, min(maxCurvePoints, affordablePoints))
+	points := min(maxCurvePoints, budget/max(len(search.Requests), 1))
 	unservedToday := search.scenario(0).Unserved
 	return &Simulation{
 		From:      search.From,
 		Until:     search.until,
 		Shortfall: p.Shortfall,
 		Unserved:  unservedToday,
-		Served:    calc.SubOrZero(unservedToday, search.scenario(chosenChange).Unserved),
-		Curve:     points,
+		Served:    calc.SubOrZero(unservedToday, search.scenario(p.SeatChange()).Unserved),
+		Curve:     search.curve(p.SeatChange(), bestChange, changeToServeAll, points),
 	}
 }
 
@@ -246,8 +242,9 @@ type seatSearch struct {
 	err             error
 }
 
-// newSeatSearch returns a search that uses fast replays, and tries no change below minChange.
-func newSeatSearch(demand *replay.Demand, until time.Time, minChange int64) *seatSearch {
+// newSeatSearch returns a search that uses fast replays, and keeps the demand's minimum of seats.
+func newSeatSearch(demand *replay.Demand, until time.Time) *seatSearch {
+	minChange := calc.SignedDiff(demand.MinimumSeats(), demand.CurrentSeats())
 	return &seatSearch{Demand: demand, until: until, minChange: minChange, scenarios: map[int64]replay.Scenario{}}
 }
 

@@ -58,6 +58,8 @@ type PoolUsage struct {
 	// FromLogFile is true if the report is made from another license server's log file. Such a server has features
 	// instead of pools. SizeUnknown is true if that report doesn't know the number of seats.
 	FromLogFile, SizeUnknown bool
+	// NamedSeats is how many seats named users need, however rarely they work. No alternative is lower.
+	NamedSeats uint64
 	// DeletedPoolsPeak is the peak of the product's deleted pools, whose users may move to this pool.
 	DeletedPoolsPeak uint64
 
@@ -74,8 +76,6 @@ type PoolUsage struct {
 	lastUsed, lastDenied time.Time
 	// logCoverage says for how long licet has read a monitored server's log.
 	logCoverage logCoverage
-
-	// The remaining fields belong to the simulation.
 
 	// allowedWait is how long a request may wait before it counts as unserved.
 	allowedWait     time.Duration
@@ -125,13 +125,10 @@ func (p *ProductUsage) ClashesWithOtherVendor(other *ProductUsage) bool {
 func (d *DailyUsage) AddHour(hour *stats.Hour) {
 	d.CoveredTime += hour.CoveredTime()
 	d.staleTime += hour.StaleTime()
-	hasNoData := hour.StaleTime() > 0 && hour.CoveredTime() <= 0 && hour.Peak == 0
-	if hasNoData {
-		// Skip hours without data, which would look like a day without demand.
-		return
+	if hour.StaleTime() > 0 && hour.CoveredTime() <= 0 && hour.Peak == 0 {
+		return // hours without data would look like a day without demand
 	}
-	beginsNewDay := len(d.days) == 0 || hour.From.Sub(d.days[len(d.days)-1].From) >= calc.Day
-	if beginsNewDay {
+	if len(d.days) == 0 || hour.From.Sub(d.days[len(d.days)-1].From) >= calc.Day {
 		d.days = append(d.days, stats.Point{From: hour.From.Truncate(calc.Day)})
 	}
 	last := &d.days[len(d.days)-1]

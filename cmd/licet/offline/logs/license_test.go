@@ -150,6 +150,8 @@ func TestSeatsAndDoubts(t *testing.T) {
 		"used by others": {append(morning("b", "v@x w@x y@x z@x"), denied...), a + "4", "--features b", "b 0>4", ""},
 
 		"permanent and rented":          {nil, a + "3\n" + rented + "6", "", "a 9>4 2026-12-31", "renew 1, drop 5"},
+		"permanent and too few":         {denied, a + "3\n" + rented + "1", "", "a 4>6 2026-12-31", "order 3: renew 1"},
+		"permanent is the reason":       {nil, a + "9", "", "a 9>4", "You own 9 permanent seats. Its usage"},
 		"permanent is enough":           {nil, a + "4\n" + rented + "6", "", "a 10>4 2026-12-31", "don't renew"},
 		"a file is missing":             {nil, a + "3", "", "a", "other license files"},
 		"a file with a rule is missing": {nil, a + "3 DUP_GROUP=UH", "", "a", "other license files"},
@@ -196,6 +198,11 @@ func TestNamedLicenses(t *testing.T) {
 	const a = "INCREMENT a loom 1 permanent "
 	const unlisted = ` (User/host not on INCLUDE list for feature. (-39,349))`
 	others := []string{`18:00 DENIED: "a" ann@x` + unlisted, `18:00 DENIED: "a" bob@x` + unlisted}
+	classroom := byTime(morning("a", "student@1 student@2 student@3 student@4 student@5 student@6 student@7 student@8"))
+	for i, line := range classroom {
+		classroom[i] = "2" + line[1:] // in the evening
+	}
+	const expired = "INCREMENT a loom 1 15-mar-2026 "
 	for _, c := range []struct {
 		license, want string
 		more          []string
@@ -204,6 +211,14 @@ func TestNamedLicenses(t *testing.T) {
 		{a + "6 USER_BASED", "a 6>6", nil},
 		{a + "9 USER_BASED", "a 9>6", nil},
 		{a + "6 USER_BASED", "a 6>6(6-8)", others},
+		{a + "9 USER_BASED", "a 9>8", classroom},
+		{a + "9 USER_BASED DUP_GROUP=U", "a 9>7", classroom},
+		{"LICENSE loom a 1 permanent 9 named_user", "a 9>8", classroom},
+		{a + "4 USER_BASED", "a 4>6", nil},
+		{expired + "9 USER_BASED", "a 0>6 2026-03-15", nil},
+		{expired + "4 USER_BASED\n" + expired + "5", "a 0>5 2026-03-15", nil},
+		{expired + "9 USER_BASED\n" + a + "5", "a 5>1", nil},
+		{"INCREMENT a loom 1 1-mar-2025 9 USER_BASED\n" + expired + "5", "a 0>1 2026-03-15", nil},
 		{a + "18 USER_BASED=9", "a 18>12", nil},
 		{a + "3 USER_BASED=6", "a 3>3", nil},
 		{a + "6 HOST_BASED", "a 6>3", nil},
@@ -216,6 +231,39 @@ func TestNamedLicenses(t *testing.T) {
 		commandtest.WriteFile(t, log+".lic", c.license)
 		if got := needs(t, log, log+".lic"); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.license, got, c.want)
+		}
+	}
+}
+
+// Cy takes over Bob's seat in the middle of the month, so three people need two seats.
+func TestNamedSeatIsPassedOn(t *testing.T) {
+	log := month(t, byTime(morning("a", "ann@x bob@y"))...)
+	text, err := os.ReadFile(log)
+	if err != nil {
+		t.Fatal(err)
+	}
+	commandtest.WriteFile(t, log, strings.Replace(string(text), "bob@", "cy@", 30))
+	commandtest.WriteFile(t, log+".lic", "INCREMENT a loom 1 permanent 2 USER_BASED")
+	if got := needs(t, log, log+".lic"); got != "a 2>2" {
+		t.Errorf("owned and needed seats are %q, want a 2>2", got)
+	}
+}
+
+func TestWording(t *testing.T) {
+	log := month(t, byTime(morning("a b", "ann@x bob@x"))...)
+	for _, c := range []struct{ license, once, never string }{
+		{
+			"INCREMENT a loom 1 15-mar-2026 9 USER_BASED",
+			"Its license expired on 15 Mar 2026. 2 named users used it", "with the vendor's license file",
+		},
+		{"INCREMENT a loom 1 permanent 9\nINCREMENT b loom 1 permanent 9", "only 29 days", "Drop"},
+		{"INCREMENT a loom 1 permanent 9\nINCREMENT b loom 1 permanent 9", "add --status", "Drop"},
+		{"VENDOR loom", "Use the license file that lists your features", "debug log"},
+	} {
+		commandtest.WriteFile(t, log+".lic", c.license)
+		got := licet(t, nil, "report", "logs", "--details", log, log+".lic")
+		if text := got.Out + got.Err; strings.Count(text, c.once) != 1 || strings.Contains(text, c.never) {
+			t.Errorf("%s: want %q once, and no %q, in %+v", c.license, c.once, c.never, got)
 		}
 	}
 }

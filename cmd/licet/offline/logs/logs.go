@@ -263,6 +263,10 @@ func explainError(s *command.Session, err error) error {
 		return command.Failf(command.ExitRefused,
 			"Leave out the older files, or make a separate report for each vendor daemon.", "%v", err)
 	}
+	if errors.Is(err, serverlog.ErrNoLicenses) {
+		return command.Failf(command.ExitRefused,
+			"Use the license file that lists your features, or leave it out and add --status or --seats.", "%v", err)
+	}
 	if fault, ok := errors.AsType[*core.Fault](err); ok {
 		return command.Failf(command.ExitNotFound, "Choose another period with --from and --to.", "%v", fault)
 	}
