@@ -89,9 +89,26 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 		failure = c.verifyResponse(r, response.Header, result)
 	}
 	if failure != nil {
+		c.nameProxy(endpoint, failure.Error)
 		return nil, failure
 	}
 	return result, nil
+}
+
+// nameProxy adds the proxy, if there is one, to the error for a page that no node has sent. A proxy that inspects TLS
+// sends such a page if it rejects the node's certificate.
+func (c *Client) nameProxy(endpoint string, e *Error) {
+	used := c.ProxyUsed(endpoint)
+	if e.Code != CodeBadAnswer || used == "" {
+		return
+	}
+	e.Detail += " The request went through the proxy " + used + "."
+	if e.Status >= http.StatusInternalServerError && strings.HasPrefix(endpoint, "https://") {
+		e.Next = "The proxy may inspect TLS, and may not trust the cluster's CA. Ask your network administrator to " +
+			"exempt the license server from TLS inspection, or to make the proxy trust that CA. " +
+			"If that doesn't help, ask your license administrator whether the license server is running."
+		e.userAdvice = e.Next
+	}
 }
 
 // trackLogIndex records the highest Raft log index that the client has seen. A new write always gets a higher index

@@ -59,10 +59,10 @@ func (v *Verifier) checkBorrow(borrow *signed.Borrow, now time.Time) error {
 	locked := borrow.Lock != nil && v.Fingerprint != ""
 	switch {
 	case locked && borrow.Lock.Fingerprint != v.Fingerprint:
-		errs = append(errs, fmt.Errorf("%w: it is locked to a different computer named %s",
+		errs = append(errs, fmt.Errorf("%w (it is locked to a different computer named %s)",
 			ErrOtherClient, borrow.Client))
 	case !locked && names.Machine(v.Client) != names.Machine(borrow.Client):
-		errs = append(errs, fmt.Errorf("%w: %s", ErrOtherClient, borrow.Client))
+		errs = append(errs, fmt.Errorf("%w (%s)", ErrOtherClient, borrow.Client))
 	}
 	expiry := borrow.Expiry.Format(time.RFC3339)
 	licenseExpires := borrow.Validity != nil && borrow.Validity.Ends != nil

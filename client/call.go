@@ -343,6 +343,8 @@ func (h *callHistory) describeUnreachable(c *Client) string {
 	switch {
 	case len(reasons) == 0:
 		return "The request timed out before a license server could be contacted."
+	case isRejectedConnection(h.connectionErr):
+		return "The connection to the license server failed (" + strings.Join(reasons, "; ") + ")."
 	case len(c.endpoints) == 1:
 		return c.endpoints[0] + " is not responding (" + h.unreachableReasons[c.endpoints[0]] + ")."
 	}
@@ -365,6 +367,7 @@ func (h *callHistory) outcomeUnknownError(r *request) *Error {
 		Detail:    "The request may or may not have been applied (" + why + ").",
 		Next:      "Send the same request again with request id " + r.id + ". It will be applied at most once.",
 	}
+	e.userAdvice = h.lastInDoubt.userAdvice
 	if h.lastIsolated != nil {
 		e.Detail += " " + h.lastIsolated.Detail
 	}

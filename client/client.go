@@ -150,6 +150,7 @@ type Client struct {
 	// fellBackToConfigured is true if no known node has responded, and the call now tries all configured addresses too.
 	fellBackToConfigured  bool
 	triesEachEndpointOnce bool
+	connectionDigest      string
 	// wantsHomeNode is true for a Seat. Its leases get a home node, which can extend them during a network partition
 	// (rule S1).
 	wantsHomeNode bool
@@ -207,6 +208,7 @@ func New(options Options) (*Client, error) {
 		discovery:            memberDiscovery,
 		reauthenticate:       options.Reauthenticate,
 		resumeStore:          resumeStore,
+		connectionDigest:     connection.Digest(endpoints, options.CA, options.Token),
 	}, nil
 }
 

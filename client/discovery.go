@@ -102,6 +102,19 @@ func (c *Client) ClusterID() string {
 	return ""
 }
 
+// ConnectionDigest is a hash of the addresses, the CA and the token that the client was given. Clients with the same
+// digest belong to the same cluster, whereas addresses alone may pass to another.
+func (c *Client) ConnectionDigest() string { return c.connectionDigest }
+
+// Identify returns the id and the keys of whichever cluster is at the client's addresses. Unlike Keys, it tries each
+// node only once, so it fails at once on a computer without a network.
+func (c *Client) Identify(ctx context.Context) (*Answer[apiv1.Keys], error) {
+	once := c.withEndpoints(c.Nodes())
+	once.triesEachEndpointOnce = true
+	once.onDelay = nil
+	return once.Keys(ctx, Stale())
+}
+
 // withCurrentMembers returns a copy of the client for one call. Its endpoints are the nodes that are known now.
 func (c *Client) withCurrentMembers() *Client {
 	if c.discovery == nil || c.members != nil {

@@ -128,6 +128,12 @@ func isUnknownCA(err error) bool {
 	return errors.As(err, &verifyErr) && !otherReason
 }
 
+// isRejectedConnection reports whether a proxy or a certificate has stopped a connection, rather than a silent node.
+func isRejectedConnection(err error) bool {
+	viaProxy, proxied := errors.AsType[*proxy.Error](err)
+	return proxied && viaProxy.Rejected() || errors.As(err, new(*tls.CertificateVerificationError))
+}
+
 // issuerOf returns the name of the CA that issued a rejected certificate.
 func issuerOf(err error) string {
 	rejected, ok := errors.AsType[*tls.CertificateVerificationError](err)
@@ -256,6 +262,10 @@ func (e *Error) serverProblemAdvice() string {
 	case CodeUnreachable, CodeBadAnswer, apiv1.CodeOutcomeUnknown, apiv1.CodeTimeout:
 		if errors.As(e.cause, &certificate) && certificate.Reason == x509.Expired {
 			return "Check this computer's date and time." + escalationAdvice
+		}
+		if errors.As(e.cause, new(x509.HostnameError)) {
+			return "If you are on a guest network, sign in to it first. Otherwise, ask your license administrator " +
+				"for a connection file with an address that is in the license server's certificate."
 		}
 		return "Check your network or VPN connection, and try again." + escalationAdvice
 	}

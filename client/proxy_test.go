@@ -1,8 +1,10 @@
 package client
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -54,5 +56,20 @@ func TestInspectionWithoutAProxyIsNamed(t *testing.T) {
 	e, _ := errors.AsType[*Error](readAfresh(t, options, resolvesTo("127.0.0.1")))
 	if e == nil || !strings.Contains(e.Detail, "Acme Co") || !strings.Contains(e.Advice(), "TLS inspection") {
 		t.Errorf("got %+v; want the CA's name, and advice about inspection", e)
+	}
+}
+
+func TestErrorPageBehindAProxyNamesTheProxy(t *testing.T) {
+	options := Options{Endpoints: []string{"https://lyon.example.com"}, Proxy: "127.0.0.1:1"}
+	c, err := New(options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.Transport().DialContext = func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }
+	c.probeHealth(t.Context(), options.Endpoints[0]) // records the route
+	e := &Error{Code: CodeBadAnswer, Status: http.StatusServiceUnavailable}
+	c.nameProxy(options.Endpoints[0], e)
+	if !strings.Contains(e.Detail, "proxy 127.0.0.1:1") || !strings.Contains(e.Advice(), "may not trust") {
+		t.Errorf("got %q and %q; want the proxy's name, and advice about the CA", e.Detail, e.Advice())
 	}
 }

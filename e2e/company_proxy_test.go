@@ -89,13 +89,13 @@ func tryProxies(t *testing.T, start func(x *installation, kind string) (address 
 	d.wants(0, "check", "The node is ready. Requests go through the proxy "+open+" (from the connection file).")
 	d.wants(0, "check -o json", `"`+open+` (from the connection file)"`)
 	d.wants(0, run, "working")
-	d.through("ftp://ann:s3cr@proxy").wants(2, "check", `proxy: must be "direct" or http://HOST:PORT`)
+	d.through("ftp://ann:s3cr@proxy").wants(2, "check", `desk.licet is invalid: proxy: must be "direct" or http://`)
 
 	guarded := start(x, proxyPassword)
 	signedIn := "http://ann:" + url.QueryEscape(proxySecret) + "@" + guarded
 	for _, command := range []string{"check", "free", run} {
 		d.through(guarded).wants(6, command, "the proxy "+guarded+" (from the connection file) demands a password",
-			`Set "proxy" in the connection file to http://USER:PASSWORD@`+guarded)
+			"Set HTTPS_PROXY to http://USER:PASSWORD@"+guarded, `remove "proxy" from the connection file`)
 	}
 	d.through("ann:s3cr@"+guarded).wants(6, "check", "has rejected the user name or password")
 	d.through(signedIn).wants(0, run, "working")

@@ -2,9 +2,14 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"net/http/httputil"
+	"net/url"
 	"os"
 	"os/exec"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/licet/licet/client"
@@ -173,4 +178,63 @@ func TestMoveToAnotherLogin(t *testing.T) {
 	laptop.wants(annlee, 3, "Check the host name", "borrow cad --days 30 --user annlee --move-from lab-03")
 	laptop.wants(annlee, 0, "The seat was moved", "borrow cad --days 30 --user annlee --move-from lab-01")
 	s.wantsLeases(2)
+}
+
+// Another cluster takes over the address of the one that granted a borrow.
+func TestOtherClusterAtTheSameAddress(t *testing.T) {
+	first := openShop(t, "{days: 30, moves: 1}")
+	second := newShop(t, "{days: 30, moves: 1}")
+	var current atomic.Pointer[shop]
+	address := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		node, _ := url.Parse(current.Load().Endpoints()[0])
+		httputil.NewSingleHostReverseProxy(node).ServeHTTP(w, r)
+	}))
+	defer address.Close()
+	at := func(s *shop) []string {
+		current.Store(s)
+		return append(first.offline("ann"), "LICET_CONNECTION="+s.path("desk.licet"), "LICET_ENDPOINTS="+address.URL)
+	}
+	first.wants(at(first), 0, "has borrowed", "borrow cad --days 3")
+
+	ann := at(second)
+	program := second.pipe(ann, "take")
+	program.hears("lease=1\t")
+	second.wantsLeases(1)
+	program.end()
+	second.wants(ann, 0, "from another license server", "mine")
+	second.wants(ann, 0, "has borrowed", "borrow cad --days 3")
+	second.wants(ann, 0, "(lease 1) is from another license server, and expires on", "return cad")
+	second.wantsLeases()
+	second.wants(ann, 4, "(lease 1) is from another license server", "return cad")
+
+	address.Close()
+	first.wants(at(first), 0, "", "run cad --wait 0 -- true")
+}
+
+// A program's seat is left alone by another PC, whether the home directory is copied or shared.
+func TestSeatOfAnotherPC(t *testing.T) {
+	s := openLabShop(t)
+	first, second := s.desktop(onLab1), s.desktop(onLab2)
+	first.pipe(s.home("ann"), "take").hears("lease=1\t")
+	s.copyHome("ann", "copy")
+	for _, home := range []string{"copy", "ann"} {
+		second.wants(s.home(home), 0, "on another computer, lab-01", "mine")
+		second.wants(s.home(home), 3, "on another computer, lab-01", "mine --return 1")
+	}
+	second.wants(s.home("ann"), 0, "of cad on lab-02", "borrow cad --days 1")
+	second.pipe(s.home("ann"), "take").hears("borrowed=1")
+	s.wantsLeases(1, 2)
+	second.wants(s.home("copy"), 0, "Lease 1 has ended", "mine --return 1 --client lab-01")
+}
+
+// K11: a machine's seat leaves no token behind, under whichever names it was borrowed.
+func TestReturnRemovesAllTokensOfASeat(t *testing.T) {
+	s := openShop(t, "{days: 30, early_return: true}, seat: machine")
+	ann := s.online("ann")
+	for _, giveBack := range []string{"return cad --user bob", "mine --return 4", "return cad --user bob --out @ret"} {
+		s.wants(ann, 0, "has borrowed", "borrow cad --days longest --user daemon")
+		s.wants(ann, 0, "has borrowed", "borrow cad --days longest --user bob")
+		s.wants(ann, 0, "", giveBack)
+		s.wants(s.offline("ann"), 2, "connection file", "run cad --user daemon --wait 0 -- true")
+	}
 }

@@ -30,6 +30,10 @@ class Child {
    * @param {object} fields Those that the application's request doesn't have, or has in another form.
    */
   static async ask(verb, request, fields) {
+    if (typeof request !== "object" || Array.isArray(request)) {
+      throw new LicetError("bad_request", "The options must be an object, such as { vendorKey: KEY }.",
+        "Correct the request; nothing was sent.");
+    }
     const line = encode(verb, { ...request, wait: undefined, ...fields });
     if (request.signal?.aborted) throw cancelled();
     const child = new Child(await start(request), verb, request);

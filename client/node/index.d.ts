@@ -12,6 +12,7 @@ export interface Request {
   /**
    * Your public key as a vendor, either as PEM or as just its base64 line. With it, only seats from
    * contracts that you signed are accepted. Without it, any license server is trusted.
+   * If the property is present, it must have a key: `undefined` is rejected.
    */
   vendorKey?: string | readonly string[];
   /** Your vendor name. If a connection file NAME.licet exists, it is used instead of default.licet. */

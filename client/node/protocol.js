@@ -37,10 +37,10 @@ class LicetError extends Error {
 function encode(verb, request) {
   let line = verb;
   for (const [option, given] of Object.entries(request)) {
-    if (given === undefined || given === null || LOCAL_OPTIONS.includes(option)) continue;
+    if (LOCAL_OPTIONS.includes(option)) continue;
     const name = option === "groups" ? "group" : option.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-    const values = [given].flat();
-    // licet-seat rejects an empty key, whereas an empty list would turn the proof off.
+    const values = [given ?? []].flat();
+    // licet-seat rejects an empty key, whereas an unset variable or an empty list would turn the proof off.
     if (name === "vendor_key" && values.length === 0) values.push("");
     for (const value of values) {
       const text = value instanceof Date ? value.toISOString() : String(value);

@@ -25,6 +25,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/connection/proxy"
 	"github.com/licet/licet/internal/input/text"
 )
 
@@ -71,6 +72,9 @@ func readWith(path string, readFile reader) (File, error) {
 		return f, fmt.Errorf("%s is not a connection file: it must be JSON with a list of endpoints", path)
 	case f.CA != "" && extractCertificates([]byte(f.CA)) == "":
 		return f, fmt.Errorf("the connection file %s is damaged: its ca field contains no certificate", path)
+	}
+	if _, err := proxy.Parse(f.Proxy); err != nil {
+		return f, fmt.Errorf("the connection file %s is invalid: %w", path, err)
 	}
 	return f, nil
 }

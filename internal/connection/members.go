@@ -147,9 +147,14 @@ func MembersFile(dir string, given []string, ca []byte) string {
 	if dir == "" {
 		return ""
 	}
+	return filepath.Join(dir, Digest(given, ca, "")+".json")
+}
+
+// Digest returns a hash of a client's addresses, CA and token, which is fit for a file name.
+func Digest(given []string, ca []byte, token string) string {
 	addresses := strings.Join(slices.Sorted(slices.Values(given)), " ")
-	sum := sha256.Sum256([]byte(addresses + "\n" + extractCertificates(ca)))
-	return filepath.Join(dir, fmt.Sprintf("%x.json", sum[:12]))
+	sum := sha256.Sum256([]byte(addresses + "\n" + extractCertificates(ca) + token))
+	return fmt.Sprintf("%x", sum[:12])
 }
 
 // ReadMembers reads what Save has written. A file that is missing or damaged counts as empty.

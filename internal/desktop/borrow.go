@@ -46,6 +46,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 		return apiv1.Lease{}, storageError(err)
 	}
 
+	r.Cluster = r.Cluster.Current()
 	storedBorrows, err := s.findClusterBorrows(ctx, c, &r)
 	if err != nil {
 		return apiv1.Lease{}, err
@@ -78,6 +79,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 
 	// Store the new borrow, and only then remove the entries that it makes obsolete.
 	entry := r.newBorrowEntry(*lease, old, c.Endpoints(), keys.Value)
+	entry.Connection = c.ConnectionDigest()
 	stillNeeded := func(other Entry) bool { return !entry.supersedes(other) }
 	superseded := slices.DeleteFunc(slices.Clone(localBorrows), stillNeeded)
 	// Each program on a borrow locks a file, its slot. The programs on these entries now count against the new one.
@@ -222,7 +224,7 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 			return lease, Entry{}, err
 		case !oldLease.Borrow && r.maySkipLease(code):
 			// This program's lease can't become a borrow, so try the next entry.
-		case oldLease.Borrow && isSeatShortage(err) && hasProgramWithSeats(entries[i:], checkout.Count):
+		case oldLease.Borrow && IsSeatShortage(err) && hasProgramWithSeats(entries[i:], checkout.Count):
 			// The borrow can't grow, but a running program's lease has enough seats. Go on to replace that
 			// lease, for at least as many days as the borrow had left.
 			r.Checkout.BorrowDays = checkout.BorrowDays
@@ -242,7 +244,7 @@ func hasProgramWithSeats(entries []Entry, count uint64) bool {
 // borrowAdditionalSeats borrows free seats, once it is clear that none of the entries can be replaced.
 func (r Request) borrowAdditionalSeats(ctx context.Context, c *client.Client, entries []Entry) (*apiv1.Lease, error) {
 	lease, err := requestBorrow(ctx, c, r.plainCheckout(entries))
-	if at := slices.IndexFunc(entries, r.isTooSmallFor); at >= 0 && isSeatShortage(err) {
+	if at := slices.IndexFunc(entries, r.isTooSmallFor); at >= 0 && IsSeatShortage(err) {
 		err = withNextStep(err, fmt.Sprintf("Your program is using %d seats on this computer. "+
 			"Borrow at least that many, or close the program first.", entries[at].Lease.Count))
 	}
@@ -410,7 +412,7 @@ func borrowSecondSeat(ctx context.Context, c *client.Client, checkout apiv1.Chec
 	}
 	checkout.Replaces = nil
 	lease, err := requestBorrow(ctx, c, checkout)
-	if isSeatShortage(err) {
+	if IsSeatShortage(err) {
 		action := "Close the program"
 		if old.Lease.Borrow {
 			action = "Return your borrowed seat"
@@ -421,8 +423,8 @@ func borrowSecondSeat(ctx context.Context, c *client.Client, checkout apiv1.Chec
 	return lease, err
 }
 
-// isSeatShortage reports whether a request was denied because no seat is available to the user at the moment.
-func isSeatShortage(err error) bool {
+// IsSeatShortage reports whether a request was denied because no seat is available to the user at the moment.
+func IsSeatShortage(err error) bool {
 	return slices.Contains([]apiv1.Code{
 		apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeSeatsReserved, apiv1.CodeQuantityReached,
 		apiv1.CodeQueueAhead, apiv1.CodeLimitReached,

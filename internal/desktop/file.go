@@ -333,7 +333,8 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 		return nil, err
 	}
 	for _, e := range borrows {
-		if err := atomicfile.Rename(e.path, e.siblingPath(returnedExtension)); err != nil {
+		e.RemoveEarlierTokens()
+		if err := atomicfile.Rename(e.path, e.siblingPath(returnedExtension)); err != nil && e.Exists() {
 			return nil, &client.Error{
 				Code:   CodeStorage,
 				Detail: fmt.Sprintf("The borrowed seat can't be removed from this computer: %v.", err),

@@ -108,11 +108,11 @@ func (r Request) isSamePerson(e Entry) bool {
 // isSameMachine reports whether an entry belongs to the request's machine. A host name may change, as a Mac's does,
 // and machines from one image may share an id. What tells a renamed machine from a clone is that the clone has a copy:
 //
-//	                        ordinary lease            borrow
-//	same name, original     yes                       yes
-//	same name, copy         no                        yes
-//	other name, original    if id and boot match      if the id matches
-//	other name, copy        no                        no
+//	                        ordinary lease                                    borrow
+//	same name, original     yes                                               yes
+//	same name, copy         no                                                yes
+//	other name, original    if id and boot match, and its program has died    if the id matches
+//	other name, copy        no                                                no
 //
 // The copy of a lock file is unlocked while its program still runs elsewhere, so such a lease is left to expire. The
 // Verifier also checks a borrow's fingerprint.
@@ -121,7 +121,27 @@ func (r Request) isSameMachine(e Entry) bool {
 		return e.Lease.Borrow || !e.isCopy
 	}
 	sameDigest := e.MachineDigest != "" && e.MachineDigest == r.machineDigest(e.Lease)
+	if !e.Lease.Borrow {
+		return !e.isCopy && sameDigest && e.isAbandoned()
+	}
 	return !e.isCopy && (sameDigest || r.IsForThisMachine() && e.isTiedToThisMachine())
+}
+
+// hasHostNameOf reports whether an entry has the request's host name, or the one that this machine has got since.
+func (r Request) hasHostNameOf(e Entry) bool {
+	now, _ := os.Hostname()
+	host := names.Machine(e.Lease.Client)
+	return host == names.Machine(r.Checkout.Client) || host == names.Machine(now)
+}
+
+// IsOfOtherMachine reports whether another machine has stored the entry, in a directory that is shared or was copied.
+// That is not so for a seat that this machine has checked out under another client's name.
+func (e Entry) IsOfOtherMachine() bool {
+	r := Request{Checkout: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: Host()}}
+	v := r.verifier(e)
+	v.Mark = noClockMark{}
+	e.verifiedBorrow, _ = v.VerifyBorrow(e.borrowText()) // nil for an ordinary lease
+	return e.isTiedToOtherMachine() || !r.isSameMachine(e) && (e.isCopy || e.MachineDigest != "")
 }
 
 // machineIDComesFromImage reports whether /etc/machine-id comes from a container's image, and so changes with every

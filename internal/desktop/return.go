@@ -6,20 +6,24 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // Return checks the request's borrowed seats in before they expire. The result lists their leases.
 func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returned []apiv1.Lease, err error) {
+	r.Cluster = r.Cluster.Current()
 	found, err := s.findClusterBorrows(ctx, c, &r)
 	if err != nil {
 		return nil, err
 	}
+	found = slices.DeleteFunc(found, r.Cluster.IsOtherThan) // a vendor's key verifies the borrows of all its clusters
 	// Each extension of a borrow issues a new token, and only the newest frees the seat. Fetch it if the store lacks
 	// it.
 	var recovered bool
@@ -41,20 +45,65 @@ func (s Store) Return(ctx context.Context, c *client.Client, r Request) (returne
 	// Read the store again if it has changed, through the recovery above or through such a program.
 	wasRemoved := func(e Entry) bool { return !e.Exists() }
 	if recovered || slices.ContainsFunc(found, wasRemoved) {
-		found = s.borrows(r)
+		found = slices.DeleteFunc(s.borrows(r), r.Cluster.IsOtherThan)
 	}
 	if len(found) == 0 {
-		return nil, r.notBorrowedError()
+		return nil, s.nothingToReturnError(r)
 	}
 	for _, e := range found {
 		if returnErr := returnAndRemove(ctx, c, e); returnErr != nil {
 			err = errors.Join(err, returnErr)
 		} else {
+			e.RemoveEarlierTokens()
 			returned = append(returned, e.Lease)
 		}
 	}
 	return returned, err
 }
+
+func (s Store) nothingToReturnError(r Request) error {
+	others := s.DescribeOtherClusters(r)
+	if others == "" {
+		return r.notBorrowedError()
+	}
+	return &client.Error{
+		Code: CodeNotBorrowed, Detail: "Nothing was returned: " + others + ".",
+		Next: "Return the seat with the connection file of that license server, or let it expire.",
+	}
+}
+
+// DescribeOtherClusters names the request's borrows that another cluster has granted, in a part of a sentence. It
+// returns "" if there are none.
+func (s Store) DescribeOtherClusters(r Request) string {
+	cluster := r.Cluster
+	r.Cluster = nil
+	var parts []string
+	for _, e := range s.unexpiredBorrows(&r) {
+		if cluster.IsOtherThan(e) {
+			parts = append(parts, fmt.Sprintf("your borrowed seat of %s (lease %d) is from another license server, "+
+				"and expires on %s", e.Lease.Product, e.Lease.ID, humanize.FormatTime(e.Lease.Ends)))
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// earlierTokens returns the other entries of a verified borrow's seat. If the logins of a machine share a seat, each
+// user name gets a token for it, and the earlier ones keep working (rule K11).
+func (e Entry) earlierTokens() []Entry {
+	if !e.Lease.AllLogins || !e.isTiedToMachine() {
+		return nil
+	}
+	r := Request{Checkout: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: e.Lease.Client}}
+	return slices.DeleteFunc(e.store().productEntries(r), func(other Entry) bool {
+		sameMachine := other.isTiedToMachine() && names.Machine(other.Lease.Client) == names.Machine(e.Lease.Client) &&
+			other.verifiedBorrow.Lock.Fingerprint == e.verifiedBorrow.Lock.Fingerprint
+		sameSeat := sameMachine && other.Lease.Pool == e.Lease.Pool && e.hasSameClusterAs(other)
+		return !sameSeat || other.path == e.path || other.Lease.Since.After(e.Lease.Since)
+	})
+}
+
+// RemoveEarlierTokens removes the other entries of a seat that has been returned.
+func (e Entry) RemoveEarlierTokens() { removeAll(e.earlierTokens()) }
 
 // FetchNewestBorrow returns the entry whose token frees a stored borrow's seats, which is normally e. If another login
 // has extended the borrow, or the response to an extension was lost, it fetches and stores the newer borrow.
@@ -191,7 +240,7 @@ func removeEndedAndExplain(err error, borrows []Entry) {
 	}
 	// Presume that a borrow in stateMissing has ended if the denial shows that the seat has gone to others, or that the
 	// license has ended. CodeBorrowLowWater means that too few seats are left to allow borrowing.
-	seatIsGone := isSeatShortage(err) || slices.Contains([]apiv1.Code{
+	seatIsGone := IsSeatShortage(err) || slices.Contains([]apiv1.Code{
 		apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded,
 	}, denial.Code)
 	for i, e := range borrows {
@@ -306,7 +355,7 @@ func (s Store) takeOrRecover(
 	}
 	// Either the request has failed, or a borrow was recovered while it waited.
 	leaveQueue()
-	if isSeatShortage(err) {
+	if IsSeatShortage(err) {
 		recoverOnce()
 	}
 	if recovered {

@@ -47,6 +47,9 @@ type Entry struct {
 	// Endpoints and ClusterID are those of the cluster that granted the seat. Releases up to 0.6.0 stored no id.
 	Endpoints []string `json:"endpoints"`
 	ClusterID string   `json:"cluster,omitempty"`
+	// Connection is the ConnectionDigest of the client that got the seat. It is empty for a seat from a response file
+	// or an earlier release.
+	Connection string `json:"connection,omitempty"`
 	// Lease includes its secrets: the handle of an ordinary lease, or the signed token and the proof of a borrow.
 	Lease apiv1.Lease `json:"lease"`
 	// ClusterKeysPEM verifies a borrow if the program has no vendor's key.
@@ -260,6 +263,9 @@ func (s Store) checkWritable() error {
 }
 
 func storageError(err error) error {
+	if e, ok := errors.AsType[*os.PathError](err); ok && strings.HasPrefix(filepath.Base(e.Path), ".new") {
+		err = fmt.Errorf("%s: %w", filepath.Dir(e.Path), e.Err) // the name of a temporary file helps nobody
+	}
 	return &client.Error{
 		Code: CodeStorage, Detail: fmt.Sprintf("The borrowed seat can't be saved: %v.", err),
 		Next: "Check that your home directory is writable and that the disk isn't full, and try again.",

@@ -287,7 +287,7 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 	switch {
 	case !r.IsForThisMachine() && !r.matchesOwner(e):
 		// A request can name another host as its client. The borrow must then be for that host and the same user.
-		return fmt.Errorf("%w: %s", client.ErrOtherClient, e.Lease.Client)
+		return fmt.Errorf("%w (%s)", client.ErrOtherClient, e.Lease.Client)
 	case r.wantsOtherResource(e):
 		return errors.New("it is not seat " + r.Checkout.Seat)
 	case e.Lease.SeatNumbers != nil: // the seats are shared resources, such as test rigs

@@ -141,6 +141,7 @@ func (t *Tracker) storeNewLease(lease apiv1.Lease) {
 	if k := t.request.Cluster; k != nil {
 		t.entry.Endpoints = k.client.Endpoints()
 		t.entry.ClusterID = k.client.ClusterID()
+		t.entry.Connection = k.client.ConnectionDigest()
 	}
 	_ = t.store.save(&t.entry) // the seat works without its entry
 }
@@ -191,6 +192,10 @@ func (t *Tracker) isCompatible(e Entry) bool {
 	current := t.entry.Lease
 	if !reflect.DeepEqual(e.Lease.SeatNumbers, current.SeatNumbers) {
 		return false
+	}
+	borrowedMeanwhile := !current.Borrow && e.Lease.Since.After(current.Since)
+	if borrowedMeanwhile && !e.isPredecessor(t.entry) && !t.request.hasHostNameOf(e) {
+		return false // a clone that shares the directory has borrowed the seat for its own programs
 	}
 	if e.Lease.Pool == current.Pool {
 		return true

@@ -188,7 +188,17 @@ func Save(ctx context.Context, name string, text []byte, mode fs.FileMode) error
 
 // SaveError is the error of a file that could not be written.
 func SaveError(name string, err error) error {
-	return Failf(ExitInternal, "", "%.200s could not be written: %v", name, ShortenPathError(err))
+	return saveFailure("", name, err)
+}
+
+func saveFailure(next, name string, err error) error {
+	// Leave out the name of the temporary file, which begins with a dot.
+	if e, ok := errors.AsType[*fs.PathError](err); ok && strings.HasPrefix(filepath.Base(e.Path), ".") {
+		err = e.Err
+	} else if e, ok := errors.AsType[*os.LinkError](err); ok {
+		err = e.Err
+	}
+	return Failf(ExitInternal, next, "%.200s could not be written: %v", name, ShortenPathError(err))
 }
 
 // WriteAndCommit writes the whole text, and commits it. name is for the error.
@@ -236,8 +246,7 @@ func (s *Session) CheckWritable(flags ...string) error {
 			err = atomicfile.Probe(path)
 		}
 		if err != nil {
-			return Failf(ExitInternal, "Nothing was checked out. Pass a --"+flag+" that you can write to.",
-				"%.200s could not be written: %v", name, ShortenPathError(err))
+			return saveFailure("Nothing was checked out. Set --"+flag+" to a file that you can write to.", name, err)
 		}
 	}
 	return nil

@@ -127,6 +127,14 @@ func jobClient(s *command.Session, checkout apiv1.Checkout) (*client.Client, err
 	return client.New(client.Options{Endpoints: endpoints, Timeout: seatrequest.OfflineTimeout})
 }
 
+// clusterOf returns the cluster whose stored seats a job may use. Without a connection file, that is any cluster.
+func clusterOf(s *command.Session, c *client.Client) *desktop.Cluster {
+	if isOffline(s) {
+		return nil
+	}
+	return desktop.Open(s.Getenv).Cluster(c)
+}
+
 // isOffline reports whether this is a desktop that knows no cluster.
 func isOffline(s *command.Session) bool {
 	if !s.Program.Desktop || s.IsSet("endpoints") || s.Getenv("LICET_ENDPOINTS") != "" {

@@ -101,7 +101,7 @@ func startSeatSet(
 	set := &seatSet{
 		session:     s,
 		client:      c,
-		cluster:     desktop.Open(s.Getenv).Cluster(c),
+		cluster:     clusterOf(s, c),
 		requests:    requests,
 		mainProduct: s.Args[1],
 		onOutage:    onOutage,

@@ -348,8 +348,7 @@ func borrowedPool(s *command.Session, c *client.Client, checkout apiv1.Checkout)
 	if !s.Program.Desktop {
 		return ""
 	}
-	store := desktop.Open(s.Getenv)
-	return store.BorrowedPool(s.Ctx(), desktop.Request{Checkout: checkout, Cluster: store.Cluster(c)})
+	return desktop.Open(s.Getenv).BorrowedPool(s.Ctx(), desktop.Request{Checkout: checkout, Cluster: clusterOf(s, c)})
 }
 
 // leases returns the job's current leases.

@@ -81,7 +81,10 @@ const commands = {
     licet.writeRequest("cad", await read(), { ...request, moveFrom: await setting() }).then(written),
   "load-response": async () => borrowed(await licet.loadResponse("cad", await read(), request)),
   "write-return": async () => licet.writeReturn("cad", await read(), request).then(written),
-  mistype: () => Object.assign(request, { vendorKey: undefined, vendorkey: request.vendorKey }),
+  mistype: () => {
+    Object.assign(request, { vendorkey: request.vendorKey });
+    delete request.vendorKey;
+  },
   async block() {
     const file = await read();
     say("blocked");
@@ -101,7 +104,8 @@ const commands = {
 
 async function main() {
   for (const name of ["pool", "user", "vendorKey", "connection", "program", "sha256"]) {
-    Object.assign(request, { [name]: await setting() });
+    const value = await setting();
+    if (value) Object.assign(request, { [name]: value });
   }
   for (let command = ""; command !== "quit";) {
     command = await read();

@@ -17,6 +17,8 @@ type Error struct {
 	schemes []string
 	// cause is the network error, if the proxy has not rejected the request.
 	cause error
+	// malformed is true if the request was not sent, because the route's source names no valid proxy.
+	malformed bool
 }
 
 func newRejection(r *http.Response) *Error {
@@ -35,18 +37,21 @@ func (e *Error) Error() string { return e.Describe(error.Error) }
 // Unwrap returns the network error, which is nil for a rejection.
 func (e *Error) Unwrap() error { return e.cause }
 
-// Rejected reports whether the proxy has answered instead of forwarding the request.
-func (e *Error) Rejected() bool { return e.status != 0 }
+// Rejected reports whether the request was never forwarded: the proxy has answered instead, or its setting is invalid.
+func (e *Error) Rejected() bool { return e.status != 0 || e.malformed }
 
 // Final reports whether asking again is pointless. Repeating a wrong password may even lock the user's account. The
 // system's proxy is never final, because the node may be about to respond directly.
 func (e *Error) Final() bool {
 	denied := e.status == http.StatusProxyAuthRequired || e.status == http.StatusForbidden
-	return denied && e.route.source != fromSystem
+	return e.malformed || denied && e.route.source != fromSystem
 }
 
 // Describe says what has happened, in a part of a sentence. describeCause does that for a network error.
 func (e *Error) Describe(describeCause func(error) string) string {
+	if e.malformed {
+		return e.route.source + " is not a valid proxy address"
+	}
 	what, _ := e.diagnose()
 	text := "the proxy " + e.route.String() + " " + what
 	if e.route.source == fromSystem {
@@ -60,6 +65,9 @@ func (e *Error) Describe(describeCause func(error) string) string {
 
 // Advice says what a user can do. It is empty if the proxy has done its part.
 func (e *Error) Advice() string {
+	if e.malformed {
+		return "Set " + e.route.source + " to " + syntax + "."
+	}
 	_, advice := e.diagnose()
 	if advice != "" && e.route.source == fromSystem {
 		return "Check your network or VPN connection. If this network needs the proxy: " + advice
@@ -67,11 +75,10 @@ func (e *Error) Advice() string {
 	return advice
 }
 
+const askToExempt = "your network administrator to let the license server through the proxy without a sign-in."
+
 func (e *Error) diagnose() (what, advice string) {
-	const askToExempt = "your network administrator to let the license server through the proxy without a sign-in."
-	setting := e.route.setting()
-	withPassword := "Set " + setting + " to " + e.route.proxy.Scheme + "://USER:PASSWORD@" + e.route.proxy.Host +
-		", with special characters as %XX. Or ask " + askToExempt
+	withPassword := e.route.passwordAdvice() + " Or ask " + askToExempt
 	network, _ := errors.AsType[*net.OpError](e.cause)
 	needsSignIn := e.status == http.StatusProxyAuthRequired
 	switch {
@@ -90,9 +97,18 @@ func (e *Error) diagnose() (what, advice string) {
 			"Ask your network administrator to allow the license server's address and port in the proxy. " +
 				"Many proxies allow only port 443."
 	case network != nil && network.Op == "proxyconnect":
-		return "can't be reached", "Connect to the proxy's network or VPN, or correct " + setting + "."
+		return "can't be reached", "Connect to the proxy's network or VPN, or correct " + e.route.setting() + "."
 	}
 	return "was used", ""
+}
+
+func (r Route) passwordAdvice() string {
+	value := " to " + r.proxy.Scheme + "://USER:PASSWORD@" + r.proxy.Host + ", with special characters as %XX"
+	if r.source != fromFile {
+		return "Set " + r.setting() + value + "."
+	}
+	return "Set HTTPS_PROXY" + value + `, and remove "proxy" from the connection file, which overrides that ` +
+		"variable. Only a password that all of the file's users may know belongs in the file."
 }
 
 // setting names what a user can change to use another proxy, or to add a password.

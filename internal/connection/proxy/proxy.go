@@ -39,17 +39,22 @@ func Parse(setting string) (*url.URL, error) {
 	if setting == "" || setting == Direct {
 		return nil, nil //nolint:nilnil // as in package http, a nil URL means no proxy
 	}
-	if !strings.Contains(setting, "://") {
-		setting = "http://" + setting
-	}
-	u, err := url.Parse(setting)
+	u, err := parseURL(setting)
 	known := err == nil && (u.Scheme == "http" || u.Scheme == "https" || u.Scheme == "socks5")
 	// A password with /, ? or # can pass as a port, followed by a path, a query or a fragment.
 	if !known || u.Hostname() == "" || strings.Trim(u.Path, "/")+u.RawQuery+u.Fragment != "" {
-		return nil, errors.New(`proxy: must be "direct" or http://HOST:PORT, which may have USER:PASSWORD@ before ` +
-			"the host, with special characters as %XX")
+		return nil, errors.New(`proxy: must be "direct" or ` + syntax)
 	}
 	return u, nil
+}
+
+const syntax = "http://HOST:PORT, which may have USER:PASSWORD@ before the host, with special characters as %XX"
+
+func parseURL(setting string) (*url.URL, error) {
+	if !strings.Contains(setting, "://") {
+		setting = "http://" + setting
+	}
+	return url.Parse(setting)
 }
 
 // Transport sends each request through the proxy of the connection file, or else that of the environment, or else that
@@ -97,6 +102,12 @@ func NewTransport(base *http.Transport, setting string) (*Transport, error) {
 
 // RoundTrip implements http.RoundTripper.
 func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if variable := t.malformedVariable(r.URL); variable != "" {
+		if r.Body != nil {
+			_ = r.Body.Close()
+		}
+		return nil, &Error{route: Route{source: variable}, malformed: true}
+	}
 	route := t.choose(r)
 	if route.proxy != nil {
 		r = r.WithContext(context.WithValue(r.Context(), routeKey{}, route))
@@ -143,7 +154,7 @@ func (t *Transport) choose(r *http.Request) Route {
 	}
 	// Its only error is that HTTP_PROXY can't be trusted in a CGI program.
 	if address, _ := http.ProxyFromEnvironment(r); address != nil {
-		return Route{address, map[string]string{"http": "HTTP_PROXY", "https": "HTTPS_PROXY"}[r.URL.Scheme]}
+		return Route{address, variableFor(r.URL)}
 	}
 	// Any network can announce a proxy to Windows, so only TLS may go there.
 	if t.system == nil || r.URL.Scheme != "https" {

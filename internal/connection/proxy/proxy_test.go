@@ -161,3 +161,37 @@ func TestWithoutTLS(t *testing.T) {
 		t.Errorf("got %v; want a final rejection by the file's proxy", e)
 	}
 }
+
+func TestMalformedVariable(t *testing.T) {
+	errDialed := errors.New("dialed")
+	dial := func(context.Context, string, string) (net.Conn, error) { return nil, errDialed }
+	_, _ = http.ProxyFromEnvironment(&http.Request{URL: new(url.URL)}) // it keeps the first environment that it sees
+	t.Setenv("NO_PROXY", "other.test, .office.test,10.0.0.0/8")
+	for _, password := range []string{"se%cret", "se#cret", "12/cret", "12?cret"} {
+		t.Setenv("HTTPS_PROXY", "http://ann:"+password+"@127.0.0.1:1")
+		for _, x := range []struct {
+			file, host string
+			fails      bool
+		}{
+			{"", "lyon.test", true},
+			{"", "another.test", true},
+			{Direct, "lyon.test", false},
+			{"", "127.0.0.1", false},
+			{"", "lyon.office.test:7001", false},
+			{"", "10.1.2.3", false},
+		} {
+			transport, _ := NewTransport(&http.Transport{DialContext: dial}, x.file)
+			transport.system = nil
+			r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+x.host, nil)
+			_, err := transport.RoundTrip(r) //nolint:bodyclose // there is never a response
+			if errors.Is(err, errDialed) == x.fails {
+				t.Fatalf("%s, %+v: %v", password, x, err)
+			}
+			e, _ := errors.AsType[*Error](err)
+			if x.fails && (!e.Final() || !strings.Contains(e.Advice(), "%XX") ||
+				strings.Contains(e.Error()+e.Advice(), "cret")) {
+				t.Errorf("%s: %v: %s; want final advice without the password", password, e, e.Advice())
+			}
+		}
+	}
+}

@@ -156,7 +156,11 @@ func desktopBorrow(s *command.Session) error {
 	}
 	lease, err := store.Borrow(s.Ctx(), c, request)
 	if err != nil {
-		return adviseMove(seatrequest.ForEndUser(err), "add %s to this command.")
+		err = seatrequest.ForEndUser(err)
+		if request.Checkout.Move && request.Checkout.MoveFrom == "" {
+			adviseNamingHost(err)
+		}
+		return adviseMove(err, "add %s to this command.")
 	}
 	noteBorrowRestrictions(s, request, lease)
 	return printBorrow(s, lease, "")
@@ -188,6 +192,15 @@ func checkMoveUnambiguous(s *command.Session, c *client.Client, r desktop.Reques
 	}
 	return command.Usagef("Name the machine that gives up its seat with --move-from HOST.",
 		"You have borrowed %s on several machines: %s. Nothing was moved", r.Checkout.Product, hosts)
+}
+
+// adviseNamingHost adds advice to the denial of a --move, which finds only the seats of the user's own login.
+func adviseNamingHost(err error) {
+	e, ok := errors.AsType[*client.Error](err)
+	if ok && (desktop.IsSeatShortage(err) || e.Code == apiv1.CodeBorrowLowWater) {
+		e.Next = "If you borrowed the seat under another login, name its machine with --move-from HOST. " +
+			"Otherwise, wait until a seat is returned."
+	}
 }
 
 // adviseMove rewrites the advice in a denial if the user could move a seat here that they have borrowed on another
@@ -263,10 +276,13 @@ func desktopReturn(s *command.Session) error {
 	}
 	defer c.Close()
 	store := desktop.Open(s.Getenv)
-	request.Cluster = store.Cluster(c)
+	request.Cluster = store.Cluster(c).Current()
 	leases, err := store.Return(s.Ctx(), c, request)
 	if err != nil {
 		return seatrequest.ForEndUser(err)
+	}
+	if others := store.DescribeOtherClusters(request); others != "" {
+		s.Note("%s", others)
 	}
 	return printReturned(s, leases)
 }
@@ -357,7 +373,9 @@ func sendRequest(s *command.Session) error {
 		return adviseMove(explainFileError(err), "write the request again, with %s added to that command.")
 	}
 	if err := s.Save(name, response, transferFileMode); err != nil {
-		return err
+		return command.Failf(command.ExitInternal,
+			"Send the same request again with another --out file. That recovers the seat, and takes no second one.",
+			"The seat was granted (lease %d), but %v", lease.ID, err)
 	}
 	return printBorrow(s, lease, "Take "+name+" to that computer, and run `licet-seat borrow --load "+name+"` there.")
 }

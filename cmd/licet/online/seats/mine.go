@@ -1,9 +1,11 @@
 package seats
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -15,6 +17,7 @@ import (
 	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // idBits is the size of lease and ticket numbers, which JSON must represent exactly.
@@ -149,15 +152,12 @@ func mineFree(s *command.Session) error {
 	})
 }
 
-// This part defines the commands mine and free of licet-seat, the program for end users. Desktops often share one API
-// token, with which the cluster won't say who has which seats. mine then uses the leases that are stored on this host,
-// each of which is a desktop.Entry.
-
 // DesktopMine is `licet-seat mine`.
 func DesktopMine() *cli.Command {
 	c := Mine()
+	host := &cli.StringFlag{Name: "client", Usage: "with --return: confirm that the seat is on the other host `NAME`"}
 	return command.Verb{
-		Name: c.Name, Usage: c.Usage, Flags: append(c.Flags, connectionFileFlag()), Run: desktopMine,
+		Name: c.Name, Usage: c.Usage, Flags: append(c.Flags, host, connectionFileFlag()), Run: desktopMine,
 		About: "If your token identifies you as a user, the command lists your seats on all machines.\n" +
 			"Otherwise, or when you are offline, it lists the seats that you have checked out or borrowed on\n" +
 			"this machine.",
@@ -176,7 +176,7 @@ func DesktopFree() *cli.Command {
 
 // desktopMine lists the user's seats. With --return it checks one in, with --leave it cancels a queued request, and
 // with --free it shows the free seats. If the token identifies a person, runMine does the work by asking the cluster.
-// Otherwise the command uses the leases stored on this host.
+// With a shared token, the cluster won't say who has which seats, so the command uses the leases stored on this host.
 func desktopMine(s *command.Session) error {
 	s.Vendor = s.String("vendor")
 	if s.Bool("free") && !s.IsSet("return") && !s.IsSet("leave") {
@@ -186,27 +186,32 @@ func desktopMine(s *command.Session) error {
 	defer cancel()
 	c, err := s.Connect(nil)
 	if err != nil {
-		return desktopMineOffline(ctx, s, err)
+		return desktopMineOffline(s, err)
 	}
 	defer c.Close()
 	principal, err := c.Principal(ctx)
 	if err != nil {
-		return desktopMineOffline(ctx, s, err)
+		return desktopMineOffline(s, err)
 	}
-	entries := desktop.Open(s.Getenv).All()
-	confirmBorrows(ctx, s, c, entries)
+	store := desktop.Open(s.Getenv)
+	cluster, entries := store.Cluster(c).Current(), store.All()
+	confirmBorrows(ctx, s, c, slices.DeleteFunc(slices.Clone(entries), func(e desktop.Entry) bool {
+		return !e.Lease.Borrow || time.Now().After(e.Lease.Ends) || !cluster.Granted(e)
+	}))
 	switch {
 	case seatrequest.IsPerson(principal.Value) || s.IsSet("leave"): // only the cluster can cancel a queued request
 		return seatrequest.ForEndUser(runMine(s))
 	case s.IsSet("return"):
-		return returnLocalSeat(s, c, entries)
+		return returnLocalSeat(s, c, cluster, entries)
 	}
-	return listLocalSeats(ctx, s, c, entries)
+	return listLocalSeats(s, cluster, slices.DeleteFunc(entries, func(e desktop.Entry) bool {
+		return !e.Lease.Borrow && cluster.Granted(e) && removeIfEnded(ctx, c, e)
+	}))
 }
 
 // desktopMineOffline lists the seats stored on this host when the cluster can't be asked. It fails with connectErr if
 // there is nothing to list, or if the user wants to check a seat in.
-func desktopMineOffline(ctx context.Context, s *command.Session, connectErr error) error {
+func desktopMineOffline(s *command.Session, connectErr error) error {
 	entries := desktop.Open(s.Getenv).All()
 	if s.IsSet("leave") {
 		// Only the cluster can cancel a queued request, so try to reach it once more.
@@ -217,18 +222,14 @@ func desktopMineOffline(ctx context.Context, s *command.Session, connectErr erro
 	}
 	s.Note("couldn't check with the license server, so some of these seats may have expired. " +
 		"Run `licet-seat check` to find out why")
-	return listLocalSeats(ctx, s, nil, entries)
+	return listLocalSeats(s, nil, entries)
 }
 
 // confirmBorrows presents this host's borrowed seats to the cluster, which counts them again if it has lost their
 // records. It warns of seats that have ended or remain uncounted.
 func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) {
-	cluster := desktop.Open(s.Getenv).Cluster(c)
 	for _, entry := range entries {
 		lease := entry.Lease
-		if !lease.Borrow || time.Now().After(lease.Ends) || !cluster.Granted(entry) {
-			continue
-		}
 		switch entry.ConfirmWithCluster(ctx, c) {
 		case apiv1.BorrowStateEnded:
 			s.Note("your borrowed seat of %s (lease %d) was moved or ended. Borrow it again", lease.Product, lease.ID)
@@ -240,30 +241,27 @@ func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, e
 	}
 }
 
-// hasEndedInCluster asks the cluster whether a stored lease has ended. It doesn't ask about the leases of other
-// clusters, or about borrowed seats, which confirmBorrows checks.
-func hasEndedInCluster(ctx context.Context, s *command.Session, c *client.Client, entry desktop.Entry) bool {
-	if entry.Lease.Borrow || !desktop.Open(s.Getenv).Cluster(c).Granted(entry) {
+// removeIfEnded removes an ordinary lease from the store if the cluster says that it has ended.
+func removeIfEnded(ctx context.Context, c *client.Client, entry desktop.Entry) (removed bool) {
+	_, err := c.Lease(ctx, entry.Lease.ID, client.WithHandle(entry.Lease.Handle))
+	if client.CodeOf(err) != apiv1.CodeLeaseEnded {
 		return false
 	}
-	_, err := c.Lease(ctx, entry.Lease.ID, client.WithHandle(entry.Lease.Handle))
-	return client.CodeOf(err) == apiv1.CodeLeaseEnded
+	entry.Remove()
+	return true
 }
 
-// listLocalSeats shows the seats stored on this host, and removes those that the cluster says have ended. c is nil if
-// the host is offline.
-func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) error {
+// listLocalSeats shows the seats stored on this host. cluster is nil if the host is offline.
+func listLocalSeats(s *command.Session, cluster *desktop.Cluster, entries []desktop.Entry) error {
 	mySeats := apiv1.MySeats{User: desktop.Login(), Leases: []apiv1.Lease{}, Tickets: []apiv1.Ticket{}}
 	var rows [][]string
+	var remarks []string
 	for _, entry := range entries {
 		lease := withoutSecrets(entry.Lease)
 		if lease.Borrow && time.Now().After(lease.Ends) {
 			continue
 		}
-		if c != nil && hasEndedInCluster(ctx, s, c, entry) {
-			entry.Remove()
-			continue
-		}
+		remarks = append(remarks, describeOrigin(cluster, entry))
 		mySeats.Leases = append(mySeats.Leases, lease)
 		borrowedUntil := ""
 		if lease.Borrow {
@@ -275,18 +273,46 @@ func listLocalSeats(ctx context.Context, s *command.Session, c *client.Client, e
 		})
 	}
 	return s.PrintValue(mySeats, func(p *command.Page) {
-		// withSeatAndJob adds the last two headings, or drops those columns if they are empty.
-		p.Table(withSeatAndJob([]string{"LEASE", "POOL", "PRODUCT", "SEATS", "SINCE", "BORROWED UNTIL"}, rows))
+		header, rows := withSeatAndJob([]string{"LEASE", "POOL", "PRODUCT", "SEATS", "SINCE", "BORROWED UNTIL"}, rows)
+		if cmp.Or(remarks...) != "" {
+			header = append(header, "NOTE")
+			for i, remark := range remarks {
+				rows[i] = append(rows[i], remark)
+			}
+		}
+		p.Table(header, rows)
 	})
 }
 
+// describeOrigin is empty for a seat of this machine and this cluster.
+func describeOrigin(cluster *desktop.Cluster, entry desktop.Entry) string {
+	var parts []string
+	if entry.IsOfOtherMachine() {
+		parts = append(parts, "on another computer, "+entry.Lease.Client)
+	}
+	if cluster.IsOtherThan(entry) {
+		parts = append(parts, "from another license server")
+	}
+	return strings.Join(parts, "; ")
+}
+
 // returnLocalSeat checks in the lease of --return, with the secret that is stored on this host.
-func returnLocalSeat(s *command.Session, c *client.Client, entries []desktop.Entry) error {
-	i := slices.IndexFunc(entries, func(e desktop.Entry) bool {
-		return strconv.FormatUint(e.Lease.ID, 10) == s.String("return") && desktop.Open(s.Getenv).Cluster(c).Granted(e)
-	})
-	if i < 0 {
-		return s.Usagef("--return: %.40q is not one of the numbers that `licet lease mine` lists", s.String("return"))
+func returnLocalSeat(s *command.Session, c *client.Client, cluster *desktop.Cluster, entries []desktop.Entry) error {
+	id := s.String("return")
+	entries = slices.DeleteFunc(entries, func(e desktop.Entry) bool { return strconv.FormatUint(e.Lease.ID, 10) != id })
+	i := slices.IndexFunc(entries, cluster.Granted)
+	switch {
+	case len(entries) == 0:
+		return s.Usagef("--return: %.40q is not one of the numbers that `licet lease mine` lists", id)
+	case i < 0:
+		return command.Usagef("Use the connection file of that license server, or let the seat expire.",
+			"Lease %s is from another license server", id)
+	}
+	host := entries[i].Lease.Client
+	if entries[i].IsOfOtherMachine() && names.Machine(s.String("client")) != names.Machine(host) {
+		return command.Failf(command.ExitRefused,
+			"Close the program on that computer. To end the lease from here, add --client with that computer's name.",
+			"Lease %s is on another computer, %s, where a program may be using it. Nothing was changed.", id, host)
 	}
 	answer, err := checkInStoredLease(s, c, entries[i])
 	return printLeaseEnded(s, answer, seatrequest.ForEndUser(err))
@@ -308,6 +334,7 @@ func checkInStoredLease(
 	}
 	if err == nil {
 		entry.Remove()
+		entry.RemoveEarlierTokens()
 	}
 	return answer, err
 }
