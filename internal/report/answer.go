@@ -82,8 +82,6 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	return &run.Answer, cmp.Or(run.stopErr, run.hideOtherCustomers(err))
 }
 
-// withRealNameFallback wraps Source.DisplayName, so that reports can always call it. The result leaves a name as it is
-// if pseudonymise is nil, or if the name is the placeholder for no user.
 func withRealNameFallback(pseudonymise func(string, string, time.Time) string) func(string, string, time.Time) string {
 	return func(what, name string, at time.Time) string {
 		if pseudonymise == nil || name == seats.UnnamedUser {
@@ -108,7 +106,6 @@ func (r *reportRun) answerByKind(kind string) error {
 	return methods[kind]()
 }
 
-// withQuestionDefaults fills in the time limits and the start of the period, if the question leaves them out.
 func (s Source) withQuestionDefaults(question Question) Question {
 	question.AllowedWait = cmp.Or(question.AllowedWait, replay.DefaultAllowedWait)
 	question.IdleAfter = cmp.Or(question.IdleAfter, DefaultIdle)
@@ -140,7 +137,6 @@ func (r *reportRun) answerDenials() error {
 	return err
 }
 
-// answerWhatIf makes the report "what-if", which replays one pool's requests with other numbers of seats.
 func (r *reportRun) answerWhatIf() error {
 	const onlyDenied = false
 	var demand *replay.Demand
@@ -170,7 +166,7 @@ func (r *reportRun) answerWhatIf() error {
 	return nil
 }
 
-// answerHolders makes the report "holders", which lists the leases at the end of the period and says which seem idle.
+// answerHolders lists the leases at the end of the period and says which seem idle.
 func (r *reportRun) answerHolders() error {
 	// Read only the last stretch of the audit trail. A seat that was checked out earlier has been held for longer than
 	// question.IdleAfter, and so counts as idle whatever else happened.
@@ -237,7 +233,7 @@ type reportRun struct {
 	// follows compacted entries.
 	poolFound       bool
 	lastCompactedAt time.Time
-	// stopErr is the first error that source.OnProgress returned.
+	// stopErr is the first error of source.OnProgress.
 	stopErr error
 }
 
@@ -249,7 +245,6 @@ func (r *reportRun) endTime(now time.Time) time.Time {
 	return now.UTC()
 }
 
-// isPastEnd reports whether a time is at or after the end of the question's period.
 func (r *reportRun) isPastEnd(at time.Time) bool {
 	return !r.question.To.IsZero() && !at.Before(r.question.To)
 }
@@ -280,7 +275,6 @@ func (r *reportRun) addGapf(from, to time.Time, format string, args ...any) {
 	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...), IsGap: true})
 }
 
-// addRemark adds a remark, unless the report already has one with the same text.
 func (r *reportRun) addRemark(added core.Remark) {
 	if slices.ContainsFunc(r.remarks, func(known core.Remark) bool { return added.Text == known.Text }) {
 		return

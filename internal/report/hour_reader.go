@@ -56,6 +56,9 @@ func (r *reportRun) visitSums(
 	}
 	reader := &hourReader{reportRun: r, levels: levels | stats.WithSteps, visitedUntil: r.question.From}
 	reader.sums = stats.Sums{LabelOf: labelOf, Visit: visit}
+	if r.source.hasSharedPools() {
+		reader.sums.SizeOf = r.source.jointSize
+	}
 	reader.visit = reader.sums.Add
 	err := reader.read()
 	if until := reader.sums.InexactUntil; !until.IsZero() {
@@ -83,7 +86,6 @@ func (r *hourReader) read() error {
 	return r.computeHoursUntil(r.question.To)
 }
 
-// usableDays lists the stored days that the report can use.
 func (r *hourReader) usableDays() (list []time.Time) {
 	// Normally, a period that the recent changes cover is short, and needs no files. But if they go back to the
 	// cluster's creation, Covers is true for any period, and says nothing about its length. Use the files then.
@@ -181,7 +183,6 @@ func (r *hourReader) fillUpTo(to time.Time) error {
 	return nil
 }
 
-// addGapUpTo tells the user that there is no data between visitedUntil and a later time.
 func (r *hourReader) addGapUpTo(to time.Time) {
 	r.addGapf(r.visitedUntil, to.Add(-time.Millisecond),
 		"this node has no figures from %s to %s; the report leaves that time out. Another node may have them",
@@ -190,14 +191,12 @@ func (r *hourReader) addGapUpTo(to time.Time) {
 
 func (r *hourReader) hasFoundData() bool { return !r.From.IsZero() }
 
-// setStartOnce sets the time at which the report's data begins, unless earlier data has been found.
 func (r *hourReader) setStartOnce(at time.Time) {
 	if !r.hasFoundData() {
 		r.From = at
 	}
 }
 
-// addRemarks adds the remarks that overlap a period to the report.
 func (r *hourReader) addRemarks(list []core.Remark, from, to time.Time) {
 	for _, remark := range list {
 		if remark.Overlaps(from, to) {
@@ -209,7 +208,6 @@ func (r *hourReader) addRemarks(list []core.Remark, from, to time.Time) {
 // computeHoursUntil computes and emits the hours from the cursor up to a time, and advances the cursor. to is either
 // r.question.To, which may be zero, or the end of a hole in the stored files.
 func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
-	// part is the same report, limited to the period to compute.
 	part := &reportRun{source: r.source, question: r.question, percentDone: r.percentDone, unitPools: r.unitPools}
 	part.question.From = r.visitedUntil
 	part.question.To = to
@@ -244,7 +242,6 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	return err
 }
 
-// computeFromRecent feeds the recent changes to the aggregator, and extends the report to the end of part.
 func (r *hourReader) computeFromRecent(part *reportRun, aggregator *stats.Aggregator) {
 	r.setStartOnce(calc.Later(r.visitedUntil, r.recent.From))
 	r.addRemarks(r.recent.Remarks, r.visitedUntil, part.question.To)
@@ -254,7 +251,6 @@ func (r *hourReader) computeFromRecent(part *reportRun, aggregator *stats.Aggreg
 	r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
 }
 
-// computeFromEntries feeds the audit entries of part to the aggregator, and extends the report to the end of part.
 func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggregator) error {
 	if err := part.seek(r.visitedUntil); err != nil {
 		return err
@@ -284,6 +280,7 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 	err := part.readEvents(func(event *events.Event) {
 		aggregator.AddEvent(event)
 		poolsChanged = poolsChanged || event.Kind == events.PoolDefined
+		r.noteSharedPool(event.Definition)
 	})
 	// Reading starts at an earlier snapshot, and may yield remarks about hours that r already has.
 	stepStart, _ := stats.StepAround(r.visitedUntil, r.question.Step())

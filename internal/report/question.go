@@ -195,7 +195,7 @@ func (r *reportRun) restrictToUnitPools() {
 		r.question.Product = ""
 		r.unitsProduct = units
 		r.restrictTo(func(p *fsmpb.Pool) bool { return pools[p.Name] })
-		r.notef("the numbers are units of %s, not seats", units)
+		r.notef("the numbers are units, not seats")
 	}
 }
 
@@ -208,7 +208,6 @@ func isMonitored(view *fsm.View, server string) bool {
 	return false
 }
 
-// restrictTo hides all pools that wanted rejects.
 func (r *reportRun) restrictTo(wanted func(*fsmpb.Pool) bool) {
 	before := r.source
 	r.source.MaySeePool = func(p *fsmpb.Pool, at time.Time) bool { return wanted(p) && before.maySee(p, at) }

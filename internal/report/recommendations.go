@@ -42,6 +42,7 @@ func (r *reportRun) answerRecommendations() error {
 	prices := r.loadPrices()
 	r.Recommendations = []recommend.Recommendation{}
 	for _, product := range products {
+		r.countJointSize(product)
 		r.countOwnedSeats(product)
 		product.PriceCents = float64(prices.Get(base.ProductKey(product.VendorID, product.Name)))
 		result := product.Recommend(recommend.Recommendation{Target: r.target(), Currency: r.Currency}, r.Until)
@@ -89,7 +90,6 @@ func (r *reportRun) settings() base.Settings {
 	return r.source.State.Settings()
 }
 
-// target returns how many unserved requests, and how long a wait, the recommended seats may cause.
 func (r *reportRun) target() replay.Target {
 	return replay.Target{
 		UnservedPerThousand: r.settings().MissedPerThousand,
@@ -105,6 +105,17 @@ func (r *reportRun) markProtectedPools(products []*recommend.ProductUsage) {
 			pool.VendorForbidsFewerSeats = r.source.State != nil &&
 				slices.ContainsFunc(pool.ContractIDs(), r.source.State.ForbidsFewerSeats)
 		}
+	}
+}
+
+func (r *reportRun) countJointSize(product *recommend.ProductUsage) {
+	var parts []stats.Part
+	for _, pool := range product.PoolUsages {
+		part := stats.Part{Pool: pool.Pool, Product: product.Name, Contract: pool.Contract, Size: pool.Size}
+		parts = append(parts, part)
+	}
+	if r.source.State != nil {
+		product.JointSize = r.source.jointSize(parts, r.Until)
 	}
 }
 
@@ -127,9 +138,6 @@ func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 		product.LoadBoughtSeats(view)
 	}
 }
-
-// This part runs the replays on which recommendations are based. A replay simulates a pool's recorded requests (its
-// demand) with other numbers of seats. The target says how many requests may go unserved, and how long jobs may wait.
 
 // simulateDemand replays the demand of each pool, and finds the seats that meet the target.
 func (r *reportRun) simulateDemand(products []*recommend.ProductUsage) error {
@@ -154,7 +162,6 @@ func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 	onProgress := r.source.OnProgress
 	target := r.target()
 	until := r.Until
-	// OnProgress reports progress, and blocks while the report is paused. The reader and the replays share it.
 	lockedProgress := func(percent int) error {
 		mu.Lock()
 		defer mu.Unlock()
@@ -183,7 +190,6 @@ func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 	return replays.Wait()
 }
 
-// simulateWithoutPanic replays one pool's demand, and turns a panic into an error.
 func simulateWithoutPanic(
 	pool *recommend.PoolUsage, demand *replay.Demand, target replay.Target, until time.Time,
 ) (failure error) {
@@ -200,7 +206,6 @@ func simulateWithoutPanic(
 // statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
 const statisticsPercent = 20
 
-// poolProduct identifies one product in one pool.
 type poolProduct struct{ Pool, Product string }
 
 // readProductUsage reads the hourly statistics of the products that pools still have, in order of name.
@@ -280,15 +285,10 @@ func (r *reportRun) asksAboutUnitsOf(stock *fsmpb.Stock) bool {
 	return product == "" || product == stock.Units || base.QuantitiesFromProto(stock.Costs).Get(product) != 0
 }
 
-// A monitored pool mirrors a feature of another license server, and reports count it like any other pool. This file
-// notes what licet can't know about such a pool: its usage while its data is stale, and, without the server's log,
-// the denials and short checkouts (rules O7, O8).
-
-// monitoredSummary collects what a report has seen of monitored pools, for its notes. All parts of a report share
-// one, which may be nil.
+// monitoredSummary collects what a report can't know of monitored pools, for its notes (rules O7, O8). All parts of a
+// report share one, which may be nil.
 type monitoredSummary struct {
-	// worstOrigin is the least reliable source of any hour so far. From best to worst, the sources are licet itself, a
-	// monitored server, and a monitored server whose data was stale.
+	// worstOrigin is the least reliable source of any hour so far.
 	worstOrigin      stats.Origin
 	seenInAuditTrail bool
 	// lackedLog is true if licet had only a server's status for some time, and not its log.
@@ -360,16 +360,7 @@ func (r *reportRun) monitoredServers() map[string]time.Time {
 	return lastUpdates
 }
 
-// Some pools count units instead of seats (rule U2). If a seat of cad costs 5 units, a peak of 10 in such a pool means
-// 2 seats. This file collects these pools in r.unitPools, and adds a note below the report that says what their numbers
-// mean. It learns about pools from three places:
-//
-//	r.source.State  a node's present state, or nil if the report has only audit files
-//	a ledger        the pools as the audit entries have defined them
-//	the statistics  the products and contracts of pools that the state no longer has
-
-// noteUnitAndMonitoredPools adds a ledger's pools of units to r.unitPools. In the same pass, it records whether any
-// pool monitors another license server, which gets a note too. It writes neither note itself.
+// noteUnitAndMonitoredPools records which of a ledger's pools count units (rule U2), and whether any is monitored.
 func (r *reportRun) noteUnitAndMonitoredPools(ledger *events.Ledger) {
 	if r.unitPools == nil {
 		return // this run only reads entries, and writes no notes
@@ -382,10 +373,8 @@ func (r *reportRun) noteUnitAndMonitoredPools(ledger *events.Ledger) {
 		if pool.Stock.GetUnits() != "" && !ofOtherCustomer {
 			r.unitPools[name] = pool.Stock
 		}
-		// Without a node's state, the report has to learn of monitored pools from the audit entries.
-		isMonitored := pool.Watch != nil
-		if isMonitored && r.monitored != nil && r.source.State == nil {
-			r.monitored.seenInAuditTrail = true
+		if r.monitored != nil && r.source.State == nil {
+			r.monitored.seenInAuditTrail = r.monitored.seenInAuditTrail || pool.Watch != nil
 		}
 	}
 }
@@ -428,7 +417,7 @@ func unitPoolsOf(view *fsm.View) map[string]*fsmpb.Stock {
 	return pools
 }
 
-// noteUnits adds a note for each pool in the answer that counts units, except in the reports on denials and holders.
+// noteUnits says which rows of the answer count units.
 func (r *reportRun) noteUnits() {
 	if r.question.Kind == "denials" || r.question.Kind == "holders" {
 		return
@@ -439,12 +428,18 @@ func (r *reportRun) noteUnits() {
 		if !r.answerIncludesPool(name) || lacksAskedProduct {
 			continue
 		}
+		const note = "the numbers for %s are units, not seats (units per seat: %s)"
 		var perProduct []string
 		for _, cost := range costs {
-			perProduct = append(perProduct, fmt.Sprint(cost.Name, " ", cost.N))
+			if r.question.Kind != "usage" || r.question.SplitBy != string(stats.ByProduct) {
+				perProduct = append(perProduct, fmt.Sprint(cost.Name, " ", cost.N))
+			} else if r.question.Matches(name, cost.Name) {
+				r.notef(note, cost.Name, fmt.Sprint(cost.N))
+			}
 		}
-		r.notef("the numbers for pool %s are units, not seats (units per seat: %s)",
-			name, strings.Join(perProduct, ", "))
+		if perProduct != nil {
+			r.notef(note, "pool "+name, strings.Join(perProduct, ", "))
+		}
 	}
 }
 

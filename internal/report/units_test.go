@@ -67,10 +67,10 @@ func TestReportsOfUnits(t *testing.T) {
 		Kind: "usage", GroupBy: "all", SplitBy: "product", Span: core.Span{From: r.Now.Add(-22 * time.Hour)},
 	}, r.Files.LastSeq())
 	if i := slices.IndexFunc(a.Points, func(p stats.Point) bool { return p.Product == "sim" }); i < 0 ||
-		a.Points[i].Peak != 84 {
+		a.Points[i].Peak != 84 || a.Points[i].Units != "tokens" {
 		t.Errorf("usage: %+v", a.Points)
 	}
-	if !slices.Contains(a.Notes, "the numbers for pool cae are units, not seats (units per seat: cad 21, sim 42)") {
+	if !slices.Contains(a.Notes, "the numbers for sim are units, not seats (units per seat: 42)") {
 		t.Errorf("notes: %q", a.Notes)
 	}
 	a = r.Answer(report.Question{

@@ -12,10 +12,10 @@ import (
 func (r *reportRun) answerUsage() error {
 	split := cmp.Or(stats.Split(r.question.SplitBy), stats.ByPool)
 	usage := r.newUsage()
-	pools := map[string]string{}
+	subjects := map[string]stats.Point{}
 	var err error
 	if split == stats.ByProduct {
-		err = r.visitProducts(pools, usage.Add)
+		err = r.visitProducts(subjects, usage.Add)
 	} else {
 		err = r.visitSplit(split, usage.Add)
 	}
@@ -27,7 +27,8 @@ func (r *reportRun) answerUsage() error {
 		return !usage.SpansGaps() && r.gaps.Overlap(calc.Later(p.From, r.question.From), p.From.Add(usage.Step))
 	})
 	for i, point := range r.Points {
-		r.Points[i].Pool = cmp.Or(point.Pool, pools[point.Product])
+		r.Points[i].Pool = cmp.Or(point.Pool, subjects[point.Product].Pool)
+		r.Points[i].Units = subjects[point.Product].Units
 	}
 	return err
 }
@@ -93,7 +94,8 @@ func (r *reportRun) visitSplit(split stats.Split, visit func(*stats.Hour)) error
 	switch {
 	case split == stats.ByPool || split == stats.ByPoolProduct:
 		return r.visitHours(r.question.From, parts, visit)
-	case stored != 0 && r.question.Pool == "" && r.source.MaySeePool == nil:
+	case stored != 0 && r.question.Pool == "" && r.source.MaySeePool == nil &&
+		(split == stats.BySite || !r.source.hasSharedPools()):
 		return r.visitHours(r.question.From, stored, visit)
 	}
 	return r.visitSums(parts|stored, visit, func(part *stats.Hour) stats.Label {
@@ -105,16 +107,18 @@ func (r *reportRun) visitSplit(split stats.Split, visit func(*stats.Hour)) error
 }
 
 // visitProducts visits the hours of each product, and of each product that grants units, over all their pools. It
-// fills in pools with each product's pool, or "" if it has several.
-func (r *reportRun) visitProducts(pools map[string]string, visit func(*stats.Hour)) error {
+// fills in subjects with each product's units, and its pool unless it has several.
+func (r *reportRun) visitProducts(subjects map[string]stats.Point, visit func(*stats.Hour)) error {
 	labelOf := func(product, pool string) stats.Label {
 		if product == "" {
 			return stats.Label{}
 		}
-		if first, known := pools[product]; known && first != pool {
+		earlier, known := subjects[product]
+		units := cmp.Or(r.unitPools[pool].GetUnits(), earlier.Units)
+		if known && earlier.Pool != pool {
 			pool = ""
 		}
-		pools[product] = pool
+		subjects[product] = stats.Point{Pool: pool, Units: units}
 		return stats.Label{Level: stats.PerProduct, Product: product}
 	}
 	err := r.visitSums(stats.PerPoolProduct|stats.PerProduct, visit, func(part *stats.Hour) stats.Label {

@@ -17,17 +17,6 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This part defines the tables of the reports, for both the command line and the console. Each column has four fields:
-//
-//   - Its name on the command line. In "client|host", scripts get the left side and people the right. An empty side
-//     hides the column from those readers.
-//   - Where it is shown: inList in the command line's list, inConsole only in the console. ifUsed hides an empty one.
-//   - Its title in the console, or "" to hide it there.
-//   - The function that returns its value. showIf(condition, value) leaves the cell empty unless the condition holds.
-//     codeWithText pairs a stable code for scripts with a text for people.
-//
-// A value has two columns if the command line and the console show it in different positions or formats.
-
 type (
 	point    = stats.Point
 	denial   = *replay.DenialCount
@@ -54,6 +43,7 @@ func Usage(split stats.Split, by string) noun.Table[point] {
 		{"size", inList, "", func(x point) any { return showIf(x.Size != 0, x.Size) }},
 		{"", inConsole, "Seats", func(x point) any { return x.Size }},
 		{"denials", inList, "Denials", func(x point) any { return x.Denials }},
+		{"counted in", inList | ifUsed, "", func(x point) any { return showIf(x.Units != "", "units") }},
 	}))
 }
 

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
@@ -210,15 +211,19 @@ func (f *loggedFeature) computeStatistics(from, until time.Time) error {
 		aggregator.AddEvent(event)
 		denials.addEvent(event)
 	}
+	people := map[events.Person]bool{}
 	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
 		if entry.At >= from.Unix() {
 			f.countLine(entry)
+			holder := f.log.Holders[entry.HolderIndex]
+			people[events.PersonOf(&fsmpb.Checkout{User: holder.User, Client: holder.Host})] = true
 		}
 	}
 	player.play(until)
 	f.unmatchedCheckIns = player.unmatchedCheckIns
 	f.stuckCheckouts = player.maxStuckCheckouts
-	f.Users = len(f.namesInLog(from, until, false))
+	delete(people, events.Person{})
+	f.Users = len(people)
 	err := cmp.Or(aggregator.Finish(until), denials.flush())
 	for _, count := range denials.Counts() {
 		f.TrueDenials += count.TrueDenials

@@ -89,6 +89,7 @@ func (b *builder) addPoolResults() {
 		b.Seats += pool.Size
 		b.Pools = append(b.Pools, pool.PoolResult)
 	}
+	b.Seats = cmp.Or(b.JointSize, b.Seats)
 	b.OwnedSeats = cmp.Or(b.boughtSeats, b.Seats) // boughtSeats is 0 if it is unknown
 	if b.Days >= stats.MinTrendDays && !b.PoolUsages[0].SizeUnknown {
 		// Days counts whole days, but a pool can also have been full on the partial first and last days. Avoid

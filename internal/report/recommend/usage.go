@@ -33,6 +33,8 @@ type ProductUsage struct {
 	SeatOrUnit string
 	PoolUsages []*PoolUsage
 	DailyUsage
+	// JointSize, if it is known, replaces the sum of the pools' sizes, in which shared seats count twice.
+	JointSize uint64
 	// HasGaps is true if audit entries are missing in the report's time.
 	HasGaps bool
 	// UnallocatedByContract has the seats that are in no pool, by contract. It is nil if they are unknown.

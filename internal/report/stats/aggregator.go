@@ -66,7 +66,6 @@ func ChangeOf(event *events.Event) (c Change, ok bool) {
 type Aggregator struct {
 	// Span chooses the pool and product. Changes before its From only set up the seats in use.
 	core.Span
-	// Levels is a bit mask of the kinds of counters to keep, such as PerPool and PerSite.
 	Levels Level
 	// IncludesPool reports whether to count a pool. If it is nil, all pools count.
 	IncludesPool func(*fsmpb.Pool, time.Time) bool
@@ -180,7 +179,6 @@ func (a *Aggregator) Finish(until time.Time) error {
 	return a.Err
 }
 
-// closeHour visits the current hour of all counters, and opens the next one.
 func (a *Aggregator) closeHour(at int64) {
 	a.nowMs = at
 	for _, counter := range a.orderedCounters {
@@ -224,9 +222,7 @@ type hourCounter struct {
 	contributionCount, liveCount int
 	changedThisHour              bool
 	steps                        []step
-	// liveByOrigin counts the live contributions by where their data comes from: licet itself, a monitored server, or a
-	// monitored server whose data is out of date (stale).
-	liveByOrigin [OriginStale + 1]int
+	liveByOrigin                 [OriginStale + 1]int
 	// liveWithLog counts the live contributions from monitored servers whose logs licet reads.
 	liveWithLog int
 	// monitoring is the monitoring state of the counter's pool. It means nothing for sums.
@@ -246,7 +242,6 @@ func (a *Aggregator) adjustUsage(c *hourCounter, seats, tickets int64) {
 	c.Peak = max(c.Peak, uint64(max(c.seatsInUse, 0)))
 }
 
-// addElapsedTime adds the seat time and the waiting time up to a moment.
 func (c *hourCounter) addElapsedTime(until int64) {
 	c.SeatMs += uint64(max(c.seatsInUse*(until-c.countedUntilMs), 0))
 	c.WaitMs += uint64(max(c.queueLength*(until-c.countedUntilMs), 0))
@@ -285,7 +280,6 @@ func (c *hourCounter) isMonitoredPoolFull() bool {
 	return allTaken || c.monitoring.GetNoRoom()
 }
 
-// adjustLiveCounts adds a contribution to the counts of live ones, or takes it out if delta is -1.
 func (c *hourCounter) adjustLiveCounts(part *contribution, delta int) {
 	c.liveCount += delta
 	c.liveByOrigin[part.origin] += delta
@@ -314,7 +308,6 @@ func (p *trackedPool) hasProduct(product string) bool {
 	return (&seats.Pool{Pool: p.definition.Pool}).Product(product) != nil
 }
 
-// capacityFor returns how many of the pool's seats a product can use.
 func (p *trackedPool) capacityFor(product string) uint64 {
 	if p.definition.Watch != nil {
 		// The product's cap doesn't apply to the users of a monitored server.
@@ -325,10 +318,7 @@ func (p *trackedPool) capacityFor(product string) uint64 {
 
 // contribution is what a pool, or one of its products, adds to its counters. It remembers the values, so that
 // detachContribution can subtract exactly what was added.
-//
-// isLive is true while the pool exists and has the product. Afterwards its remaining seats still count, but its size is
-// left out of the sums. origin says whether licet grants the seats, or only monitors another license server
-// (definition.Watch), and hasLog whether licet reads that server's log.
+// Once the pool or its product is deleted, it is no longer live: its seats still count, but sums leave out its size.
 type contribution struct {
 	seatsInUse, queueLength int64
 	size                    uint64
@@ -375,8 +365,7 @@ func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, delet
 	}
 }
 
-// attachContribution updates the contribution of a product, or of wholePool, from the pool's definition. It then adds
-// the contribution to its counters, unless the aggregator is to leave that pool or product out.
+// attachContribution updates a contribution from the pool's definition, and adds it to its counters.
 func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 	part := pool.contributions[product]
 	poolHasProduct := pool.hasProduct(product)
@@ -400,8 +389,6 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 			counter.Size = part.size
 		}
 		if part.isLive {
-			// A counter counts its live contributions by origin and hasLog. Both depend only on the definition, so
-			// every pass of the loop sets the same values.
 			counter.monitoring = pool.definition.Watch
 			part.origin = originOf(pool.definition)
 			part.hasLog = counter.monitoring.GetLogged()

@@ -60,12 +60,20 @@ type Sums struct {
 	LabelOf func(part *Hour) Label
 	// Visit is called with each sum, in order of time for each Label.
 	Visit func(*Hour)
+	// SizeOf, if set, replaces the sum of the pools' sizes.
+	SizeOf func(pools []Part, at time.Time) uint64
 	// InexactUntil is the end of the last hour whose peak may be too high, because a pool had no steps.
 	InexactUntil time.Time
 
 	open map[Label]*[24]*sum
 	// counted has the peaks of the sums that an Aggregator has counted itself.
 	counted map[countedKey]uint64
+}
+
+// Part is a pool in a sum, or one product of it.
+type Part struct {
+	Pool, Product, Contract string
+	Size                    uint64
 }
 
 // countedKey includes the seat time, which shows that a counted sum has no other pools in use than the chosen ones.
@@ -79,6 +87,7 @@ type countedKey struct {
 type sum struct {
 	Hour
 	steps [][]byte
+	parts []Part
 	// unordered counts the parts that changed, but have no steps.
 	unordered int
 }
@@ -107,6 +116,9 @@ func (s *Sums) Add(part *Hour) {
 		day[hour] = &sum{Hour: Hour{Label: label, From: part.From, StaleMs: part.StaleMs, Deleted: true}}
 	}
 	day[hour].add(part)
+	if s.SizeOf != nil && !part.Deleted {
+		day[hour].parts = append(day[hour].parts, Part{part.Pool, part.Product, part.Contract, part.Size})
+	}
 }
 
 func (h *Hour) countedKey() countedKey { return countedKey{h.Product, h.Site, h.From.Hour(), h.SeatMs} }
@@ -136,10 +148,18 @@ func (x *sum) add(part *Hour) {
 // Flush visits the sums, and forgets them.
 func (s *Sums) Flush() {
 	for _, day := range s.open {
+		previous := &sum{}
 		for _, x := range day {
 			if x == nil {
 				continue
 			}
+			if len(x.parts) > 0 {
+				x.Size = previous.Size // SizeOf is too slow to call for every hour
+				if !slices.Equal(x.parts, previous.parts) {
+					x.Size = s.SizeOf(x.parts, x.From)
+				}
+			}
+			previous = x
 			x.Peak += peakOf(x.steps)
 			if x.unordered > 0 && x.unordered+len(x.steps) > 1 {
 				if peak, known := s.counted[x.countedKey()]; known {

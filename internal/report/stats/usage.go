@@ -43,6 +43,8 @@ type Point struct {
 	Product string    `json:"product,omitempty"`
 	Site    string    `json:"site,omitempty"`
 	From    time.Time `json:"from"`
+	// Units is the product whose units the numbers are, if they aren't seats. Only ByProduct has it.
+	Units string `json:"units,omitempty"`
 	// Peak is the most seats in use at once, including offers and lingering seats. Average is weighted by time.
 	Peak    uint64  `json:"peak"`
 	Average float64 `json:"average"`
@@ -87,8 +89,7 @@ type pointSeries struct {
 	seatMs      uint64
 	coveredTime time.Duration
 	// staleTime is the time within the last point for which a monitored license server supplied no current data.
-	staleTime time.Duration
-	// lastFullDay is the last day that FullDays has counted.
+	staleTime   time.Duration
 	lastFullDay time.Time
 }
 
@@ -153,7 +154,6 @@ func (u *Usage) findOrAddSeries(hour *Hour) *pointSeries {
 	return u.lastUsedSeries
 }
 
-// addSeries creates a series that begins at start, and adds the points that it will have to expectedCount.
 func (u *Usage) addSeries(key seriesKey, start time.Time) *pointSeries {
 	if u.series == nil {
 		u.series = map[seriesKey]*pointSeries{}

@@ -282,3 +282,12 @@ func TestExpiryIsNoFallInDemand(t *testing.T) {
 		t.Errorf("got %+v, want a mention of an expired license, and none of falling use", got)
 	}
 }
+
+func TestSharedLoginCountsForEachHost(t *testing.T) {
+	log := month(t, byTime(morning("a", "teacher@pc1 student@pc1 student@pc2 student@PC2 student@pc3"))...)
+	got := licet(t, nil, "report", "logs", "-o", "json", log)
+	var a logreport.Report
+	if err := json.Unmarshal([]byte(got.Out), &a); err != nil || len(a.Features) != 1 || a.Features[0].Users != 4 {
+		t.Errorf("want 4 users: %+v, %v", got, err)
+	}
+}

@@ -120,7 +120,8 @@ func TestVerify(t *testing.T) {
 	run.Want(t, command.ExitRefused, "the license key is not genuine: signature does not match", "verify", forged,
 		"--public-key", "vendor.pub")
 	run.Want(t, command.ExitOK, "", "vendor", "keygen", "--dir", "other")
-	run.Want(t, command.ExitRefused, "signed by an unknown key", "verify", key, "--public-key", "other/vendor.pub")
+	run.Want(t, command.ExitRefused, "can't be verified with these keys: signed by an unknown key",
+		"verify", key, "--public-key", "other/vendor.pub")
 	var out strings.Builder
 	code := command.Program{Commands: []func() *cli.Command{Verify}}.Run(t.Context(),
 		[]string{"licet", "verify", "-", "--public-key", "vendor.pub", "--at", "2026-06-01"},

@@ -151,13 +151,21 @@ func (noMark) Load() ([]byte, error) { return nil, nil }
 
 func (noMark) Store([]byte) error { return nil }
 
+// judge says what a failed verification shows. A document may well be genuine if licet lacks its signer's key.
+func judge(err error) string {
+	if errors.Is(err, signed.ErrUnknownKey) {
+		return "can't be verified with these keys"
+	}
+	return "is not genuine"
+}
+
 // verifyBorrow verifies and prints a borrow token. A token can be genuine but invalid, for example if it has expired.
 // Such a token is printed too, before the command fails.
 func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.Time) error {
 	borrow, verifyErr := v.VerifyBorrow(token)
 	if borrow == nil {
 		return command.Failf(command.ExitRefused, "Fetch the public keys with `licet cluster keys --out FILE`.",
-			"the borrow token is not genuine: %v", verifyErr)
+			"the borrow token %s: %v", judge(verifyErr), verifyErr)
 	}
 	result := borrowResult{Valid: verifyErr == nil, At: at, Borrow: borrow}
 	if grant := borrow.Grant; grant != nil {
@@ -203,7 +211,7 @@ func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time)
 		const next = "Fetch the instance's key with `licet instance key`, " +
 			"and the public keys with `licet cluster keys --out FILE`."
 		reason := signed.Explain(verifyErr.Error())
-		return command.Failf(command.ExitRefused, next, "the license key is not genuine: %s", reason)
+		return command.Failf(command.ExitRefused, next, "the license key %s: %s", judge(verifyErr), reason)
 	}
 	result := licenseKeyResult{State: phase, At: at, Ends: license.Ends(), LicenseKey: license}
 	if err := s.PrintValue(result, func(p *command.Page) { showLicenseKey(p, result) }); err != nil {
@@ -269,7 +277,7 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 	if err != nil {
 		return command.Failf(command.ExitRefused,
 			"Ask the customer for the signed usage report (`licet contract usage`) and the cluster's public keys "+
-				"(`licet cluster keys --out FILE`).", "the usage report is not genuine: %v", err)
+				"(`licet cluster keys --out FILE`).", "the usage report %s: %v", judge(err), err)
 	}
 	return s.PrintValue(report, func(p *command.Page) {
 		usage := apiv1.ContractUsage{

@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/internal/display/chart"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
+	"github.com/licet/licet/internal/humanize"
 	reports "github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/remote"
@@ -168,9 +169,6 @@ func reportFlags(hasChart bool, extra ...cli.Flag) []cli.Flag {
 	return command.ReadFlags(flags...)
 }
 
-// reportUsage prints the result of `licet report usage`. Like the functions below, it is called by reportAction, which
-// has already run the query. printReport takes the value for JSON and YAML output, and then the columns and the rows
-// for a table.
 func reportUsage(s *command.Session, query reports.Question, report *reports.Answer) error {
 	split := stats.Split(query.SplitBy)
 	if err := saveChart(s, chart.Usage(report.Points, query.Step(), split), report.Notes); err != nil {
@@ -396,6 +394,9 @@ func reportAction(show func(*command.Session, reports.Question, *reports.Answer)
 			return err
 		}
 		answer, err := runQuery(s, query)
+		if err == nil && isEmpty(answer) {
+			err = checkSelection(s, query)
+		}
 		if s.Ctx().Err() != nil {
 			return command.Failf(command.ExitInternal, "Choose a shorter period with --from, or one pool with --pool.",
 				"the report was interrupted")
@@ -405,6 +406,50 @@ func reportAction(show func(*command.Session, reports.Question, *reports.Answer)
 		}
 		return show(s, query, answer)
 	}
+}
+
+func isEmpty(a *reports.Answer) bool {
+	return len(a.Points)+len(a.Denials)+len(a.Holders)+len(a.Recommendations)+len(a.Charges) == 0 &&
+		!slices.ContainsFunc(a.Week, func(x stats.WeekHour) bool { return x.Hours > 0 }) &&
+		!slices.ContainsFunc(a.Scenarios, func(x replay.Scenario) bool { return x.RequestCount > 0 })
+}
+
+// checkSelection rejects a --pool or --product that didn't exist in the report's period, because an empty report would
+// suggest that nobody used it. It asks the history rather than the cluster's state, which lacks deleted pools.
+func checkSelection(s *command.Session, query reports.Question) error {
+	span := core.Span{From: query.From, To: query.To}
+	for _, filter := range []struct{ flag, name string }{{"pool", query.Pool}, {"product", query.Product}} {
+		if filter.name == "" {
+			continue
+		}
+		usage, err := runQuery(s, reports.Question{
+			Kind: "usage", GroupBy: "all", SplitBy: filter.flag, Span: span, Vendor: query.Vendor, Server: query.Server,
+		})
+		if err != nil {
+			return nil //nolint:nilerr // the report itself has succeeded
+		}
+		var known []string
+		for _, point := range usage.Points {
+			known = append(known, cmp.Or(point.Product, point.Pool))
+		}
+		if !slices.Contains(known, filter.name) {
+			slices.Sort(known)
+			return unknownSelection(filter.flag, filter.name, span.Pool, slices.Compact(known))
+		}
+		span.Pool = query.Pool
+	}
+	return nil
+}
+
+func unknownSelection(flag, name, pool string, known []string) error {
+	next := "Choose another period. `licet pool list` shows today's pools and products."
+	if len(known) > 0 {
+		next = fmt.Sprintf("Choose another period, or one of these %ss: %s.", flag, humanize.AbbreviateList(known))
+	}
+	if pool != "" {
+		name += " in pool " + pool
+	}
+	return command.Failf(command.ExitNotFound, next, "the report found no %s %s in this period", flag, name)
 }
 
 // adviseOnReportError adds an exit status and a next step to the errors that it knows.

@@ -127,3 +127,25 @@ func TestReportsOfAYoungTrail(t *testing.T) {
 		}
 	}
 }
+
+// A mistyped name must not look like a pool or product that nobody uses.
+func TestReportsRejectUnknownNames(t *testing.T) {
+	trail := officeFile(t)
+	const noProduct, noPool = "no product nosuch in this period", "no pool nosuch in this period"
+	for report, want := range map[string]string{
+		"usage --product nosuch": noProduct, "denials --product nosuch": noProduct, "week --product nosuch": noProduct,
+		"holders --product nosuch": noProduct, "recommend --product nosuch": noProduct,
+		"seat-hours --product nosuch": noProduct, "forecast --pool nosuch": noPool, "denials --pool nosuch": "design",
+		"what-if --pool design --product nosuch": "no product nosuch in pool design",
+	} {
+		got := run(t, nil, append(strings.Fields("report "+report), "--file", trail)...)
+		if got.Code != command.ExitNotFound || got.Out != "" || !strings.Contains(got.Err, want) {
+			t.Errorf("%s: got %+v, want %q", report, got, want)
+		}
+	}
+	got := run(t, nil, "report", "denials", "--pool", "design", "--file", trail, "-o", "json",
+		"--from", "2026-08-02T02:00:00Z", "--to", "2026-08-02T03:00:00Z")
+	if got.Code != command.ExitOK || !strings.Contains(got.Out, `"denials":[]`) {
+		t.Errorf("a night without denials: got %+v, want an empty report", got)
+	}
+}

@@ -69,6 +69,10 @@ func Flags() []cli.Flag {
 			Category: checkoutTopic,
 			Usage:    "charge the seats to `COST-CENTRE` in reports",
 		},
+		&cli.StringFlag{
+			Name: "released", Category: checkoutTopic,
+			Usage: "release `DATE` of the program, for a contract that covers only releases up to a date",
+		},
 		&cli.StringFlag{Name: "seat", Usage: "check out the shared resource `SEAT`, by name or number"},
 		&cli.StringFlag{
 			Name: "priority", Category: checkoutTopic,
@@ -147,6 +151,13 @@ func readLeaseFlags(s *command.Session, request *apiv1.Checkout) (err error) {
 	}
 	if s.IsSet("groups") {
 		request.Groups = strings.Split(s.String("groups"), ",")
+	}
+	if s.IsSet("released") {
+		released, err := humanize.ParseTime(s.String("released"), false)
+		if err != nil {
+			return s.Usagef("--released: %v", err)
+		}
+		request.Released = &released
 	}
 	borrowErr := readBorrowDays(s, request)
 	jobErr := readJobFlags(s, request)

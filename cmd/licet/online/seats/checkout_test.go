@@ -78,3 +78,17 @@ func TestCommandsWaitThroughAPartition(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckoutStatesARelease(t *testing.T) {
+	f := commandtest.NewFake(t, 200, "{}")
+	ask := func(date string) int {
+		return run(t, commandtest.EnvironFor(f.Server), "checkout", "design", "cad", "--released", date).Code
+	}
+	if code := ask("March"); code != command.ExitUsage {
+		t.Errorf("a bad date exits with status %d", code)
+	}
+	ask("2026-03-02")
+	if !strings.Contains(strings.Join(f.Bodies, ""), `"released":"2026-03-02T00:00:00Z"`) {
+		t.Errorf("the checkout sent %q", f.Bodies)
+	}
+}
