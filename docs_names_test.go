@@ -36,6 +36,7 @@ var foreignNames = []string{
 	"FarSites",                              // a pattern that finds BenchmarkFarSites
 	"LoadBalancer", "externalTrafficPolicy", // Kubernetes
 	"UnzipSizeLimit", "UnzipXMLSizeLimit", // excelize
+	"HTTP_PROXY", // net/http
 }
 
 // TestDocsNameWhatExists: the identifiers and paths that the docs set in backticks are in the repository.
