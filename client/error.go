@@ -255,19 +255,11 @@ func (e *Error) hasFact(name string) bool { return e.Facts[name] != (apiv1.Fact{
 // serverProblemAdvice returns advice for end users in place of a Next that mentions nodes, logs or request ids.
 // It returns "" for all other errors.
 func (e *Error) serverProblemAdvice() string {
-	var certificate x509.CertificateInvalidError
 	switch e.Code {
 	case CodeUntrusted:
 		return "If you are on a guest network, sign in to it first. " + newConnectionAdvice
 	case CodeUnreachable, CodeBadAnswer, apiv1.CodeOutcomeUnknown, apiv1.CodeTimeout:
-		if errors.As(e.cause, &certificate) && certificate.Reason == x509.Expired {
-			return "Check this computer's date and time." + escalationAdvice
-		}
-		if errors.As(e.cause, new(x509.HostnameError)) {
-			return "If you are on a guest network, sign in to it first. Otherwise, ask your license administrator " +
-				"for a connection file with an address that is in the license server's certificate."
-		}
-		return "Check your network or VPN connection, and try again." + escalationAdvice
+		return e.connectionAdvice()
 	}
 	if leaseEndCause(e) == "license_ended" {
 		return "Save your work, and ask your license administrator to renew the license."
@@ -284,4 +276,16 @@ func (e *Error) serverProblemAdvice() string {
 		return "Try again in a few minutes." + escalationAdvice
 	}
 	return ""
+}
+
+func (e *Error) connectionAdvice() string {
+	var certificate x509.CertificateInvalidError
+	if errors.As(e.cause, &certificate) && certificate.Reason == x509.Expired {
+		return "Check this computer's date and time." + escalationAdvice
+	}
+	if errors.As(e.cause, new(x509.HostnameError)) {
+		return "If you are on a guest network, sign in to it first. Otherwise, ask your license administrator " +
+			"for a connection file with an address that is in the license server's certificate."
+	}
+	return "Check your network or VPN connection, and try again." + escalationAdvice
 }

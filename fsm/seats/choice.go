@@ -291,15 +291,19 @@ func (a poolRating) isBetterThan(b poolRating) bool {
 	return cmp.Or(cmp.Compare(a.merit, b.merit), cmp.Compare(a.tieBreaker, b.tieBreaker)) > 0
 }
 
+func (d *Decision) meritOfGrant() merit {
+	if d.joins != nil || d.reusedLease() != nil {
+		return needsNoNewSeat
+	}
+	return hasFreeSeats
+}
+
 func (d *Decision) rating() poolRating {
 	rating := poolRating{pool: d.pool}
 	refusal := d.Refusal()
 	switch code := refusals.Code(refusal.GetCode()); {
 	case refusal == nil:
-		rating.merit = hasFreeSeats
-		if d.joins != nil || d.reusedLease() != nil {
-			rating.merit = needsNoNewSeat
-		}
+		rating.merit = d.meritOfGrant()
 		if d.tables.HasRule(rules.BorrowsGetLastingSeats) {
 			rating.tieBreaker = d.endsMs
 		}

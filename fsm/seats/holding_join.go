@@ -257,23 +257,31 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSea
 	}
 }
 
+// maySkipTickets reports whether a ticket may be excluded while a later one is invited: by a limit, by the terms of one
+// of several contracts, or because a project's tickets ask for different products.
+func (t *Tables) maySkipTickets(p *Pool, project string) bool {
+	return project != "" || t.HasRule(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
+}
+
+// withoutLingeringSession leaves a holding's lingering lease out of the limits, because the next session replaces it.
+func (t *Tables) withoutLingeringSession(p *Pool, ref holdingRef) *Tables {
+	l := t.lingeringInHolding(ref.key)
+	if l == nil || len(p.Limits) == 0 || !t.HasRule(rules.QueuesAreServedLast) {
+		return t
+	}
+	scratch := t.withScratchCounts()
+	scratch.tallyLease(store.Remove, l)
+	return scratch
+}
+
 // invitationsToChange gives a holding's room to the first tickets that can join it, and returns the tickets for which
 // that is a change.
 func (t *Tables) invitationsToChange(p *Pool, ref holdingRef, project string, search invitationSearch) []*Ticket {
 	var list []*Ticket
 	holding := t.Holding(ref.key)
 	room := t.roomIn(p, holding, ref)
-	// A project's tickets can ask for different products. A limit, or the terms of one of several contracts, can also
-	// exclude a ticket while a later one is invited.
-	readAll := search == wholeQueue || project != ""
-	limits := t
-	if t.HasRule(rules.QueuesAreServedLast) {
-		readAll = readAll || len(p.Limits) > 0 || len(p.MoreContracts) > 0
-		if l := t.lingeringInHolding(ref.key); l != nil && len(p.Limits) > 0 {
-			limits = t.withScratchCounts()
-			limits.tallyLease(store.Remove, l) // the next session replaces it
-		}
-	}
+	readAll := search == wholeQueue || t.maySkipTickets(p, project)
+	limits := t.withoutLingeringSession(p, ref)
 	for ticket := range t.holdingTickets(p, ref, project) {
 		// Limits can prevent a new invitation, but don't withdraw an existing one.
 		invites := room > 0 && ticket.Ask.Product == holding.Product && !t.contractsKeepOut(p, holding, ticket.Ask) &&

@@ -334,12 +334,12 @@ type earmark struct {
 // earmarks are in the order of the queue.
 type earmarks []earmark
 
-// madeBy returns the earmarks of a ticket that lacks seats, one for each contract that it could use. earlier are those
+// madeBy returns the earmarks of a ticket that lacks seats, one for each contract that it could use. list has those
 // of the tickets ahead of it.
-func (earlier earmarks) madeBy(c *Claim, ticketID uint64) (list earmarks) {
+func (list earmarks) madeBy(c *Claim, ticketID uint64) (made earmarks) {
 	// What the ticket is short of depends on the earlier earmarks. Whether a contract can keep its promise doesn't.
 	left := slices.Clone(c.sources)
-	earlier.deductFrom(c.tables, c, left)
+	list.deductFrom(c.tables, c, left)
 	i := 0
 	for group := range left.groups {
 		needed := group.amountNeeded(c.Ask)
@@ -350,14 +350,14 @@ func (earlier earmarks) madeBy(c *Claim, ticketID uint64) (list earmarks) {
 		}
 		for _, src := range c.sources[i : i+len(group)] {
 			promiseBroken := src.free[overdraftTier] < min(src.unusedPromise, needed)
-			list = append(list, earmark{ticketID, c.pool.ID, c.reservation, src.Key(), line, promiseBroken})
+			made = append(made, earmark{ticketID, c.pool.ID, c.reservation, src.Key(), line, promiseBroken})
 			if c.tables.needsLastSeats(src, c.Ask) {
-				list = append(list, earmark{ticketID, c.pool.ID, c.reservation, src.Key(), c.Ask.Product, true})
+				made = append(made, earmark{ticketID, c.pool.ID, c.reservation, src.Key(), c.Ask.Product, true})
 			}
 		}
 		i += len(group)
 	}
-	return list
+	return made
 }
 
 // needsLastSeats reports whether a contract limits the seats of a product that is priced in units, and has no more left
@@ -386,9 +386,7 @@ func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadIn
 	var lastCounted earmark
 	boughtSeatWithheld := false
 	for _, mark := range list {
-		i := slices.IndexFunc(available, func(src source) bool {
-			return src.Key() == mark.contract && (mark.line == src.unitLine || mark.line == c.Ask.Product)
-		})
+		i := slices.IndexFunc(available, func(src source) bool { return mark.covers(src, c.Ask.Product) })
 		samePool := mark.pool == c.pool.ID
 		if i < 0 || samePool && mark.reservation != c.reservation && c.fitsReservation(t) {
 			continue
@@ -412,12 +410,20 @@ func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadIn
 	}
 	// A request waits rather than take overdraft while bought seats are kept for a ticket (rule U1).
 	if boughtSeatWithheld && heldBack {
-		for i, src := range available {
-			boughtOrPromised := max(src.free[boughtTier], src.unusedPromise)
-			available[i].free[overdraftTier] = min(src.free[overdraftTier], boughtOrPromised)
-		}
+		withholdOverdraft(available)
 	}
 	return aheadInOtherPools, heldBack
+}
+
+func (mark earmark) covers(src source, product string) bool {
+	return src.Key() == mark.contract && (mark.line == src.unitLine || mark.line == product)
+}
+
+func withholdOverdraft(list sources) {
+	for i, src := range list {
+		boughtOrPromised := max(src.free[boughtTier], src.unusedPromise)
+		list[i].free[overdraftTier] = min(src.free[overdraftTier], boughtOrPromised)
+	}
 }
 
 // limitTo lowers a source's free amounts to at most n, because the rest of a line is earmarked.

@@ -28,7 +28,7 @@ type replacement struct {
 }
 
 func (x *replacement) replacedBorrow() *Lease {
-	if x.replaced == nil || !x.replaced[0].Borrow {
+	if len(x.replaced) == 0 || !x.replaced[0].Borrow {
 		return nil
 	}
 	return x.replaced[0]
@@ -103,9 +103,13 @@ func (c *Claim) replace(l *Lease) *fsmpb.Refusal {
 	return nil
 }
 
+func (c *Claim) isLockedOutOf(l *Lease) bool {
+	lockedTo := l.lockedFingerprint()
+	return lockedTo != "" && c.Ask.Fingerprint != "" && c.Ask.Fingerprint != lockedTo && !c.movesBorrow
+}
+
 func (c *Claim) whyNotReplace(l *Lease) string {
 	p := c.tables.PoolByID(l.PoolID)
-	lockedTo := l.lockedFingerprint()
 	switch {
 	case len(l.StatusLines()) > 0 && (p.ID != c.pool.ID || c.Ask.Count < l.Count()):
 		return "the other server counts its seats, so the new lease needs as many in the same pool"
@@ -113,7 +117,7 @@ func (c *Claim) whyNotReplace(l *Lease) string {
 		l.Product != c.Ask.Product,
 		contracts.VendorOf(p.Contract) != contracts.VendorOf(c.pool.Contract):
 		return "it is for another user, machine or product"
-	case lockedTo != "" && c.Ask.Fingerprint != "" && c.Ask.Fingerprint != lockedTo && !c.movesBorrow:
+	case c.isLockedOutOf(l):
 		return "it is locked to another machine" // a copied handle must not move a borrow
 	case l.Project != "" || c.Ask.Project != "":
 		return "the connections of a project can't be replaced"

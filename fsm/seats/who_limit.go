@@ -96,12 +96,8 @@ func (c LimitCounter) Key(p *Pool) string { return p.Name + "\x00" + c.Name + "\
 // makes an exception from a later "two seats for each person".
 func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 	add := func(limit *fsmpb.Limit, subject string) {
-		same := func(c LimitCounter) bool {
-			return c.Each == limit.Each && c.Product == limit.Product && c.subject == subject
-		}
-		overridden := limit.Each != "" && slices.ContainsFunc(list, same)
-		if !overridden {
-			list = append(list, LimitCounter{limit, subject})
+		if counter := (LimitCounter{limit, subject}); !slices.ContainsFunc(list, counter.isOverriddenBy) {
+			list = append(list, counter)
 		}
 	}
 	for _, limit := range r.Pool.Limits {
@@ -125,6 +121,10 @@ func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 		}
 	}
 	return list
+}
+
+func (c LimitCounter) isOverriddenBy(earlier LimitCounter) bool {
+	return c.Each != "" && c.Each == earlier.Each && c.Product == earlier.Product && c.subject == earlier.subject
 }
 
 // checkLimits denies a claim that would take a user, a host or a group beyond a limit. While a ticket waits, it only
@@ -449,7 +449,7 @@ func (l *limitQueue) keepRoom(ticket *Ticket) {
 	for _, counter := range counters {
 		key := counter.Key(p)
 		kept := l.keptByCounter[key]
-		if !slices.Contains(freedByHolder, counter) && (kept == nil || kept[len(kept)-1].weight < weight) {
+		if !slices.Contains(freedByHolder, counter) && (len(kept) == 0 || kept[len(kept)-1].weight < weight) {
 			l.keptByCounter[key] = append(kept, keptRoom{ticket.turn(), weight})
 		}
 		if used, _ := t.Tallies.Get(key); used+weight > counter.Seats {

@@ -510,7 +510,10 @@ var mutations = []mutation{
 		{"fsm/seats/charge.go", "\treturn ask\n}", "\task.ReleasedMs = 0\n\treturn ask\n}"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a session joins a seat whatever its release", edits: []edit{
-		{"fsm/seats/holding_join.go", "case open == nil || len(p.MoreContracts) == 0:", "case open == nil || p != nil:"},
+		{
+			"fsm/seats/holding_join.go",
+			"case open == nil || len(p.MoreContracts) == 0:", "case open == nil || p != nil:",
+		},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a limit overlooks a dearer contract", edits: []edit{
 		{"fsm/seats/fit_seats.go", "costsMore && weight > maxWeight:", "costsMore && maxWeight == 0:"},

@@ -163,8 +163,8 @@ func TestWithoutTLS(t *testing.T) {
 }
 
 func TestMalformedVariable(t *testing.T) {
-	errDialed := errors.New("dialed")
-	dial := func(context.Context, string, string) (net.Conn, error) { return nil, errDialed }
+	errDialled := errors.New("dialled")
+	dial := func(context.Context, string, string) (net.Conn, error) { return nil, errDialled }
 	_, _ = http.ProxyFromEnvironment(&http.Request{URL: new(url.URL)}) // it keeps the first environment that it sees
 	t.Setenv("NO_PROXY", "other.test, .office.test,10.0.0.0/8")
 	for _, password := range []string{"se%cret", "se#cret", "12/cret", "12?cret"} {
@@ -184,7 +184,7 @@ func TestMalformedVariable(t *testing.T) {
 			transport.system = nil
 			r, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, "https://"+x.host, nil)
 			_, err := transport.RoundTrip(r) //nolint:bodyclose // there is never a response
-			if errors.Is(err, errDialed) == x.fails {
+			if errors.Is(err, errDialled) == x.fails {
 				t.Fatalf("%s, %+v: %v", password, x, err)
 			}
 			e, _ := errors.AsType[*Error](err)
