@@ -140,6 +140,12 @@ func TestNewConnectionFile(t *testing.T) {
 	renamed := func(name string) string { return strings.ReplaceAll(string(s.read("desk.licet")), "127.0.0.1", name) }
 	after, neverUsed := connectedBy("new.licet", renamed("localhost")), connectedBy("late.licet", renamed("LOCALHOST"))
 
+	// A lease is stored with the cluster's id, which a new node tells its clients once it knows the members' addresses.
+	eventually(t, "a desktop learns the members", func() error {
+		s.wants(s.online("probe"), 0, "", "mine")
+		_, err := os.Stat(s.path("probe/licet/members"))
+		return err
+	})
 	// The only seat is that of a running program, and becomes the borrow.
 	program := s.pipe(s.online("ann"), "take")
 	program.hears("lease=1\t")
