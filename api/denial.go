@@ -60,14 +60,14 @@ func (s *service) listDenials(c *call) (*response, error) {
 }
 
 // personKey identifies a person. customer is empty unless they belong to a hosted customer.
-type personKey struct{ customer, name string }
+type personKey struct{ customer, name, host string }
 
 // deniedPeople collects the people who got no seat. lockedOut has those with an unavoidable denial in the last hour.
 type deniedPeople struct{ unserved, lockedOut map[personKey]bool }
 
 // add counts the person of a denial that needs attention.
 func (p deniedPeople) add(denial *seats.Denial, hosted bool, nowMs int64) {
-	person := personKey{name: denial.Person()}
+	person := personKey{name: denial.Person(), host: denial.Machine}
 	if hosted {
 		person.customer = denial.Customer
 	}

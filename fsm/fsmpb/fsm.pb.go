@@ -6366,7 +6366,9 @@ type DenialRecord struct {
 	// True if the person joined a queue afterwards.
 	Queued bool `protobuf:"varint,12,opt,name=queued,proto3" json:"queued,omitempty"`
 	// The since_ms of the ShortageRecord that counts the person, or 0.
-	EpisodeMs     int64 `protobuf:"varint,13,opt,name=episode_ms,json=episodeMs,proto3" json:"episode_ms,omitempty"`
+	EpisodeMs int64 `protobuf:"varint,13,opt,name=episode_ms,json=episodeMs,proto3" json:"episode_ms,omitempty"`
+	// The person's host, without its domain, from revision 8 of the rules on. An entry without one covers all hosts.
+	Machine       string `protobuf:"bytes,14,opt,name=machine,proto3" json:"machine,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6490,6 +6492,13 @@ func (x *DenialRecord) GetEpisodeMs() int64 {
 		return x.EpisodeMs
 	}
 	return 0
+}
+
+func (x *DenialRecord) GetMachine() string {
+	if x != nil {
+		return x.Machine
+	}
+	return ""
 }
 
 var File_fsm_fsmpb_fsm_proto protoreflect.FileDescriptor
@@ -7033,7 +7042,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\x12\x19\n" +
 	"\bpause_ms\x18\x04 \x01(\x03R\apauseMs\x12\x16\n" +
 	"\x06digest\x18\x05 \x01(\fR\x06digest\x12\x18\n" +
-	"\arecords\x18\x06 \x01(\x04R\arecords\"\xfb\x02\n" +
+	"\arecords\x18\x06 \x01(\x04R\arecords\"\x95\x03\n" +
 	"\fDenialRecord\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
@@ -7049,7 +7058,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\tserved_ms\x18\v \x01(\x03R\bservedMs\x12\x16\n" +
 	"\x06queued\x18\f \x01(\bR\x06queued\x12\x1d\n" +
 	"\n" +
-	"episode_ms\x18\r \x01(\x03R\tepisodeMsB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"episode_ms\x18\r \x01(\x03R\tepisodeMs\x12\x18\n" +
+	"\amachine\x18\x0e \x01(\tR\amachineB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_fsm_proto_rawDescOnce sync.Once

@@ -327,6 +327,9 @@ const (
 // DenialsAreListed keeps a list of recent denials, and sends notifications about shortages of seats (K16, K17).
 const DenialsAreListed Change = Revision7
 
+// DenialsTellHostsApart counts a login as one denied person for each of its hosts, as reports do (K16, K17).
+const DenialsTellHostsApart Change = Revision8
+
 // HoldersLearnOfRestores distinguishes a lease that was lost in a restore or a recovery from a lease that has ended,
 // and keeps a backup from bringing ended leases back. The holder of a lost lease can ask for the same shared resources
 // again (K14).

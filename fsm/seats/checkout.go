@@ -64,7 +64,7 @@ func (s *State) answerWithTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Check
 		return
 	}
 	o.Result = s.enqueue(d.Claim, expired)
-	s.markDenialsQueued(d.pool, ask.Product, ask.User)
+	s.markDenialsQueued(d.pool, ask)
 }
 
 func (s *State) answerWithDenial(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checkout, refusal *fsmpb.Refusal) {

@@ -23,7 +23,8 @@ const (
 	denialRetentionMs = base.DayMs
 )
 
-// Denial sums up one person's recent denials of one product in one pool. It is immutable.
+// Denial sums up one person's recent denials of one product in one pool. A person is a user on a host, because many
+// people may share a login. It is immutable.
 type Denial struct {
 	*fsmpb.DenialRecord
 	store.Hashed
@@ -50,10 +51,12 @@ func (d *Denial) LacksSeats() bool {
 }
 
 // denialPrefix returns the start of the table keys of a person's denials of a product, in all pools.
-func denialPrefix(product, person string) string { return product + "\x00" + person + "\x00" }
+func denialPrefix(product, user, host string) string {
+	return product + "\x00" + user + "\x00" + host + "\x00"
+}
 
 func (d *Denial) key() string {
-	return denialPrefix(d.Product, d.Person()) + store.NameKey(d.Pool, d.Customer)
+	return denialPrefix(d.Product, d.Person(), d.Machine) + store.NameKey(d.Pool, d.Customer)
 }
 
 // denialAge orders denials by time. Every denial is indexed under the customer "", for the whole cluster, and a
@@ -117,6 +120,9 @@ func (s *State) noteDenial(p *Pool, ask *fsmpb.Checkout, refusal *fsmpb.Refusal,
 		// Leave out the refusal's hint. Its wording differs between builds, and all nodes must store the same.
 		Refusal: &fsmpb.Refusal{Code: refusal.Code, Facts: slices.Clone(refusal.Facts)},
 	}}
+	if s.HasRule(rules.DenialsTellHostsApart) {
+		d.Machine = ShortHostName(machineOf(ask))
+	}
 	if p != nil {
 		d.Pool = p.Name
 		d.Customer = s.CustomerOf(p.Contract)
@@ -183,8 +189,12 @@ func (s *State) KeepDenialsOf(present *Tables) {
 	}
 }
 
-func (s *State) markDenialsServed(p *Pool, product, user string, atMs int64) {
-	for _, d := range s.unservedDenials(p, product, user) {
+// markDenialsServed records that the holder of a lease has got a seat of a product.
+func (s *State) markDenialsServed(p *Pool, product string, l *Lease, atMs int64) {
+	if s.DenialTable.Len() == 0 {
+		return // the usual case, which needs no lookup
+	}
+	for _, d := range s.unservedDenials(p, product, l.User, s.HolderOf(p, l).machine) {
 		if atMs >= d.LastMs {
 			d.ServedMs = atMs
 			s.SetDenial(d)
@@ -193,8 +203,8 @@ func (s *State) markDenialsServed(p *Pool, product, user string, atMs int64) {
 }
 
 // markDenialsQueued records that a person has joined a queue, and so no longer counts for a pending notification.
-func (s *State) markDenialsQueued(p *Pool, product, user string) {
-	for _, d := range s.unservedDenials(p, product, user) {
+func (s *State) markDenialsQueued(p *Pool, ask *fsmpb.Checkout) {
+	for _, d := range s.unservedDenials(p, ask.Product, ask.User, machineOf(ask)) {
 		d.Queued = true
 		old, ok := s.ShortageTable.Get(store.NameKey(d.Pool, d.Product))
 		if ok && old.People > 0 && old.SinceMs == d.EpisodeMs {
@@ -207,16 +217,15 @@ func (s *State) markDenialsQueued(p *Pool, product, user string) {
 	}
 }
 
-// unservedDenials returns copies of a user's unserved entries for a product, in any pool of the same company as p.
-func (t *Tables) unservedDenials(p *Pool, product, user string) (list []*fsmpb.DenialRecord) {
-	if t.DenialTable.Len() == 0 {
-		return nil
-	}
+// unservedDenials returns copies of a person's unserved entries for a product, in any pool of the same company as p.
+func (t *Tables) unservedDenials(p *Pool, product, user, machine string) (list []*fsmpb.DenialRecord) {
 	// Depending on its pool, an entry has the user's name with or without the login domain.
 	for _, name := range slices.Compact([]string{user, t.personIn(p, user)}) {
-		for d := range store.RowsWithPrefix(t.DenialTable, denialPrefix(product, name)) {
-			if d.ServedMs == 0 && !t.isOfOtherCompany(d, p) {
-				list = append(list, store.Clone(d.DenialRecord))
+		for _, host := range slices.Compact([]string{"", ShortHostName(machine)}) { // "" covers all hosts
+			for d := range store.RowsWithPrefix(t.DenialTable, denialPrefix(product, name, host)) {
+				if d.ServedMs == 0 && !t.isOfOtherCompany(d, p) {
+					list = append(list, store.Clone(d.DenialRecord))
+				}
 			}
 		}
 	}

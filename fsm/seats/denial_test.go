@@ -130,6 +130,34 @@ func TestListOfDenials(t *testing.T) {
 	CheckRestored(t, r.State)
 }
 
+// K16, K17
+func TestSharedLoginIsDeniedOnEachHost(t *testing.T) {
+	r := CustomersReplica(t, "a")
+	r.SetRules(rules.Revision7)
+	r.Must(askFor("a", "owner"))
+	askFrom := func(pool, host string) *fsmpb.Body {
+		body := askFor(pool, "student")
+		body.GetCheckout().Client = host
+		return body
+	}
+	denyClass := func() {
+		for _, host := range []string{"pc-1", "PC-1.example", "pc-2", "pc-3"} {
+			r.MustFail(refusals.PoolFull, askFrom("a", host))
+		}
+	}
+	denyClass()
+	WantNotices(t, "earlier rules", listDenials(r), "a student 4 false")
+	WantNotices(t, "earlier notification", shortagesAfter(r, time.Hour), "a 1")
+	r.SetRules(rules.Newest)
+	denyClass()
+	WantNotices(t, "notification", shortagesAfter(r, time.Minute), "a 3")
+	r.OpenPoolOfOne("a", "a2")
+	r.Must(askFrom("a2", "pc-2.example"))
+	WantNotices(t, "list", listDenials(r),
+		"a student 1 false", "a student 1 true", "a student 2 false", "a student 4 true")
+	CheckRestored(t, r.State)
+}
+
 // K16, M6
 func TestListOfDenialsIsBounded(t *testing.T) {
 	r := withFullPools(t)

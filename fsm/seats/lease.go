@@ -89,7 +89,7 @@ func (d *Decision) leaseDetails() *LeaseDetails {
 
 // storeLease adds a new lease to the table, the indexes and the seat counts.
 func (s *State) storeLease(p *Pool, l *Lease) {
-	s.markDenialsServed(p, l.Product, l.User, l.SinceMs)
+	s.markDenialsServed(p, l.Product, l, l.SinceMs)
 	s.LeaseTable.Set(&s.Checksum, l.ID, l)
 	s.indexLease(store.Add, l)
 	s.MarkPoolChanged(p)

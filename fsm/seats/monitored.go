@@ -145,7 +145,7 @@ func (s *State) RecordLoggedRequest(p *Pool, logged *fsmpb.LogEvent, kind fsmpb.
 	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
 		s.noteDenial(p, ask, refusals.New(code), min(logged.AtMs, s.Now.WallMs))
 	case fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:
-		s.markDenialsQueued(p, ask.Product, ask.User)
+		s.markDenialsQueued(p, ask)
 	}
 	if s.Recorder.Outcome == nil {
 		return // seat changes are not being recorded

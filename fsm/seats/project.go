@@ -61,7 +61,7 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 			return nil, refusal
 		}
 		project = s.convertToken(d, project)
-		s.markDenialsServed(d.pool, cmd.Product, l.User, s.Now.WallMs)
+		s.markDenialsServed(d.pool, cmd.Product, l, s.Now.WallMs)
 	}
 	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: project.Proto()}}, nil
 }
