@@ -296,6 +296,7 @@ func (c *company) closeDown() {
 	for _, d := range c.desks {
 		if d.borrows.Load() && d.isBlocked() {
 			c.must(c.changeBlock(d, &fsmpb.BlockPerson{Lift: true}))
+			c.setBlocked(d, time.Time{}) // the user may have borrowed at a second desk too
 			c.agree()
 		}
 		if d.borrows.Load() {

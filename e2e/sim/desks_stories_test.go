@@ -169,3 +169,15 @@ func TestRetriedRenewalsStopNoResumedProgram(t *testing.T) {
 		c.wait(deskTTL)
 	})
 }
+
+// R7: a blocked user who has borrowed on two hosts can return both seats once the block is lifted.
+func TestUnblockedUserReturnsBorrows(t *testing.T) {
+	inCompany(t, purchase{seats: 2}, map[string]int{"borrows": 2}, func(c *company) {
+		desks := c.hire(c.head, 2)
+		desks[1].user = desks[0].user
+		for _, d := range desks {
+			c.must(d.borrow())
+		}
+		c.block(desks[0])
+	})
+}
