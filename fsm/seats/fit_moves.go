@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"maps"
+
 	"math"
 	"slices"
 	"strings"
@@ -43,8 +43,6 @@ func (s *State) makeMoves(moves []move) {
 type plan struct {
 	*Tables
 	moves []move
-	// moved has the seats of each occupant that has moved.
-	moved map[moverKey]SeatCount
 }
 
 // moverKey identifies a lease with seats of its own, or else a holding.
@@ -60,7 +58,8 @@ func moverKeyOf(l *Lease) moverKey {
 	return moverKey{lease: l.ID}
 }
 
-// roomSearch looks for moves that free seats for a claim.
+// roomSearch looks for moves that free seats for a claim, one path at a time. Its plans have only the moves of the
+// current path, so that a path costs the same however many came before it.
 type roomSearch struct {
 	claim *Claim
 	// tier is the last one that the claim and the moved leases may use.
@@ -69,6 +68,11 @@ type roomSearch struct {
 	steps    int
 	// visited lists the contracts from which the current path has already tried to move a seat.
 	visited []*contracts.Contract
+	// settled has the moves of the earlier paths, and moved the seats that they lead to.
+	settled []move
+	moved   map[moverKey]SeatCount
+	// firstUnmoved has, by a class's first key, the id below which all its leases are in moved.
+	firstUnmoved map[PoolKey]uint64
 }
 
 func (t *Tables) mayMakeRoomFor(c *Claim) bool {
@@ -101,14 +105,35 @@ func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) 
 	if t.unusedInContracts(c.pool, cmp.Or(group[0].unitLine, c.Ask.Product), tier) < weight {
 		return nil
 	}
-	m := &roomSearch{claim: c, tier: tier, earmarks: earmarks}
+	if plan, free := t.searchRoom(c, group, weight, tier, earmarks); free >= weight {
+		return plan
+	}
+	return nil
+}
+
+// searchRoom moves leases until a group has a weight free, or no further move helps. It also returns what is then free.
+func (t *Tables) searchRoom(c *Claim, group sources, weight uint64, tier int, earmarks earmarks) (*plan, uint64) {
+	m := &roomSearch{
+		claim: c, tier: tier, earmarks: earmarks, moved: map[moverKey]SeatCount{}, firstUnmoved: map[PoolKey]uint64{},
+	}
 	now := &plan{Tables: t}
 	free := func(after *plan) uint64 { return m.free(after, c, group) }
-	for now != nil && free(now) < weight {
+	for free(now) < weight {
 		m.visited = nil
-		now = m.vacate(now, group, free)
+		path := m.vacate(now, group, free)
+		if path == nil {
+			break
+		}
+		for _, x := range path.moves {
+			if last := len(m.settled) - 1; last >= 0 && m.settled[last].lease == x.lease {
+				m.settled = m.settled[:last] // the lease moves all these seats in one step
+			}
+			m.settled = append(m.settled, x)
+			m.moved[moverKeyOf(x.lease)] = x.seats
+		}
+		now = &plan{Tables: path.Tables}
 	}
-	return now
+	return &plan{now.Tables, m.settled}, free(now)
 }
 
 // unusedInContracts returns how much of a line is left in the running contracts that moves can reach from a pool.
@@ -160,7 +185,7 @@ func (m *roomSearch) vacate(now *plan, group sources, free func(*plan) uint64) *
 // waysToMove yields the plans that move a seat of one lease of a class off a contract: to one that has room or, with
 // chains, to one in which room can be made.
 func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Contract, chains bool) iter.Seq[*plan] {
-	occ := now.plannedSeatsOf(class.first)
+	occ := m.plannedSeats(now, class.first)
 	ask := now.requestOf(occupant{product: occ.product, lease: class.first})
 	ask.Count = 1
 	mover := now.claimInQueue(now.PoolByID(class.first.PoolID), ask, occ.held.reservation)
@@ -180,7 +205,7 @@ func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Con
 			if l == nil || !hasRoom(next) {
 				continue
 			}
-			if seats := m.shift(next, l, from, to); seats != nil && !yield(next.with(move{l, *seats})) {
+			if seats := m.shift(next, l, from, to); seats != nil && !yield(m.extend(next, move{l, *seats})) {
 				return
 			}
 		}
@@ -195,7 +220,7 @@ func mayTake(to source, from *contracts.Contract, occ occupant) bool {
 
 // shift returns a lease's seats with one of them charged to another contract, or nil if that isn't allowed.
 func (m *roomSearch) shift(now *plan, l *Lease, from *contracts.Contract, to source) *SeatCount {
-	p, occ := now.PoolByID(l.PoolID), now.plannedSeatsOf(l)
+	p, occ := now.PoolByID(l.PoolID), m.plannedSeats(now, l)
 	parts := base.QuantitiesFromProto(p.ChargedTo(occ.held.Charge, occ.held.Count))
 	n := min(parts.Get(from.Key()), max(to.cost, 1))
 	// A program has been told until when it may run, and its home nodes may extend it that long.
@@ -214,20 +239,22 @@ func (m *roomSearch) shift(now *plan, l *Lease, from *contracts.Contract, to sou
 	return &seats
 }
 
-func (x *plan) plannedSeatsOf(l *Lease) occupant {
-	occ := x.movableSeatsOf(l)
-	if seats, ok := x.moved[moverKeyOf(l)]; ok {
+func (m *roomSearch) plannedSeats(now *plan, l *Lease) occupant {
+	occ := now.movableSeatsOf(l)
+	if seats, ok := m.moved[moverKeyOf(l)]; ok {
 		occ.held = seats
+	}
+	for _, x := range now.moves {
+		if moverKeyOf(x.lease) == moverKeyOf(l) {
+			occ.held = x.seats
+		}
 	}
 	return occ
 }
 
-func (x *plan) with(next move) *plan {
-	after := &plan{x.withScratchCounts(), append(slices.Clip(x.moves), next), map[moverKey]SeatCount{}}
-	maps.Copy(after.moved, x.moved)
-	after.moved[moverKeyOf(next.lease)] = next.seats
-	p, occ := x.PoolByID(next.lease.PoolID), x.plannedSeatsOf(next.lease)
-	after.addUse(p, occ.product, occ.held.freedDelta())
+func (m *roomSearch) extend(now *plan, next move) *plan {
+	p, occ := now.PoolByID(next.lease.PoolID), m.plannedSeats(now, next.lease)
+	after := &plan{now.withoutOccupant(p, occ), append(slices.Clip(now.moves), next)}
 	after.addUse(p, occ.product, next.seats.takenDelta())
 	return after
 }
@@ -242,7 +269,7 @@ type leaseClass struct {
 // classesOn yields the classes that have seats of a contract, until the search has used up its steps.
 func (m *roomSearch) classesOn(now *plan, c *contracts.Contract) iter.Seq[leaseClass] {
 	isOnContract := func(l *Lease) bool {
-		return slices.Contains(now.contractsOfCharge(now.PoolByID(l.PoolID), now.plannedSeatsOf(l).held.Charge), c)
+		return slices.Contains(now.contractsOfCharge(now.PoolByID(l.PoolID), m.plannedSeats(now, l).held.Charge), c)
 	}
 	return func(yield func(leaseClass) bool) {
 		for _, p := range now.ContractPools(c.Key()) {
@@ -255,7 +282,7 @@ func (m *roomSearch) classesOn(now *plan, c *contracts.Contract) iter.Seq[leaseC
 			}
 		}
 		// A lease that the plan has moved is in a class of its own.
-		for _, x := range now.moves {
+		for _, x := range slices.Concat(m.settled, now.moves) {
 			if isOnContract(x.lease) && (!m.step() || !yield(leaseClass{x.lease, slices.Values([]*Lease{x.lease})})) {
 				return
 			}
@@ -266,8 +293,15 @@ func (m *roomSearch) classesOn(now *plan, c *contracts.Contract) iter.Seq[leaseC
 func (m *roomSearch) unmovedMembers(now *plan, first PoolKey) iter.Seq[*Lease] {
 	inClass := func(k PoolKey) (uint64, bool) { return k.ID, k.Pool == first.Pool && k.group == first.group }
 	return func(yield func(*Lease) bool) {
-		for l := range store.RowsBy(now.LeaseTable, now.leaseClasses, first, inClass) {
-			if _, moved := now.moved[moverKeyOf(l)]; !moved && (!m.step() || !yield(l)) {
+		from, allMoved := PoolKey{first.Pool, first.group, m.firstUnmoved[first]}, true
+		for l := range store.RowsBy(now.LeaseTable, now.leaseClasses, from, inClass) {
+			_, moved := m.moved[moverKeyOf(l)]
+			allMoved = allMoved && moved
+			if allMoved {
+				m.firstUnmoved[first] = l.ID + 1
+			}
+			onPath := slices.ContainsFunc(now.moves, func(x move) bool { return moverKeyOf(x.lease) == moverKeyOf(l) })
+			if !moved && !onPath && (!m.step() || !yield(l)) {
 				return
 			}
 		}

@@ -2,6 +2,7 @@ package seats_test
 
 import (
 	"fmt"
+	"runtime"
 	"slices"
 	"testing"
 	"time"
@@ -297,6 +298,29 @@ func TestSearchForRoomIsBounded(t *testing.T) {
 			m.WantLease("cy", &fsmpb.Checkout{ReleasedMs: newRelease, Count: 10})
 			wantDenial(m, refusals.QuantityReached, "dan", &fsmpb.Checkout{ReleasedMs: newRelease, Count: n/2 - 10})
 		})
+	}
+}
+
+// P9, U4: counting the free seats takes a few searches, whose cost is in proportion to the leases that would move.
+func TestCountingFreeSeatsCostsLittlePerMove(t *testing.T) {
+	const n, movable = 2 * seats.MaxMoveSteps, seats.MaxMoveSteps / 2
+	m := &Purchases{Replica: NewReplica(t), Docs: map[string]*signed.Contract{}}
+	m.SetRules(rules.Newest)
+	for _, id := range []string{"a", "b"} {
+		m.Load(SeatContract(id, map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: n}}))
+	}
+	m.Open(&fsmpb.Pool{Name: "both", Size: 2 * n, Shared: true}, "a", "b")
+	m.Open(&fsmpb.Pool{Name: "one", Size: n, Shared: true}, "a")
+	for range n {
+		m.WantLease("ann", &fsmpb.Checkout{Pool: "both"})
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	status, _ := m.State.Pool("one")
+	runtime.ReadMemStats(&after)
+	Equal(t, "the free seats", status.Free[0].Seats, movable)
+	if bytes := (after.TotalAlloc - before.TotalAlloc) / movable; bytes > 50_000 {
+		t.Errorf("counting allocates %d bytes for each lease that would move, want at most 50,000", bytes)
 	}
 }
 

@@ -266,8 +266,13 @@ func (t *Tables) countFree(p *Pool, product string) Free {
 	}
 	maximum := one.maxSeats()
 	fits := func(count uint64) bool { return count <= maximum && decide(count).Refusal() == nil }
-	// The likely answer saves the binary search.
-	if likely := maximum - min(maximum, t.UseOf(p).Used); likely > 0 && fits(likely) && !fits(likely+1) {
+	// The likely answer saves the binary search, each step of which may have to plan hundreds of moves.
+	likely := contracts.Excess(maximum, t.UseOf(p).Used/one.weight)
+	if t.mayMakeRoomFor(one.Claim) {
+		_, free := t.searchRoom(one.Claim, lists.First(one.sources.groups), likely*one.weight, overdraftTier, nil)
+		likely = min(likely, free/one.weight)
+	}
+	if likely > 0 && fits(likely) && !fits(likely+1) {
 		return Free{Seats: likely}
 	}
 	//nolint:gosec // G115: a quantity is far below 2^31
