@@ -62,12 +62,14 @@ func moverKeyOf(l *Lease) moverKey {
 // current path, so that a path costs the same however many came before it.
 type roomSearch struct {
 	claim *Claim
+	// group has the sources in which the claim needs room.
+	group sources
 	// tier is the last one that the claim and the moved leases may use.
 	tier     int
 	earmarks earmarks
 	steps    int
-	// visited lists the contracts from which the current path has already tried to move a seat.
-	visited []*contracts.Contract
+	// visited has the contracts that are on the current path, or have turned out to be dead ends.
+	visited map[*contracts.Contract]bool
 	// settled has the moves of the earlier paths, and moved the seats that they lead to.
 	settled []move
 	moved   map[moverKey]SeatCount
@@ -114,12 +116,13 @@ func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) 
 // searchRoom moves leases until a group has a weight free, or no further move helps. It also returns what is then free.
 func (t *Tables) searchRoom(c *Claim, group sources, weight uint64, tier int, earmarks earmarks) (*plan, uint64) {
 	m := &roomSearch{
-		claim: c, tier: tier, earmarks: earmarks, moved: map[moverKey]SeatCount{}, firstUnmoved: map[PoolKey]uint64{},
+		claim: c, group: group, tier: tier, earmarks: earmarks,
+		moved: map[moverKey]SeatCount{}, firstUnmoved: map[PoolKey]uint64{},
 	}
 	now := &plan{Tables: t}
 	free := func(after *plan) uint64 { return m.free(after, c, group) }
 	for free(now) < weight {
-		m.visited = nil
+		m.visited = map[*contracts.Contract]bool{}
 		path := m.vacate(now, group, free)
 		if path == nil {
 			break
@@ -161,18 +164,19 @@ func (m *roomSearch) free(after *plan, c *Claim, group sources) uint64 {
 }
 
 // vacate extends a plan by moving a seat off one of some contracts, so that free rises. Otherwise it returns nil. Not
-// every move helps: the seat may be promised to the lease's pool, or its new one may be among those that are wanted.
+// every move helps: the seat may be promised to the lease's pool, or its new one may be one that the claim needs.
 func (m *roomSearch) vacate(now *plan, group sources, free func(*plan) uint64) *plan {
-	before := free(now)
+	before, forClaim := free(now), m.free(now, m.claim, m.group)
 	for _, from := range group {
-		if slices.Contains(m.visited, from.Contract) {
+		if m.visited[from.Contract] {
 			continue
 		}
-		m.visited = append(m.visited, from.Contract)
+		m.visited[from.Contract] = true
 		for _, chains := range []bool{false, true} { // a single move is better than a chain
 			for class := range m.classesOn(now, from.Contract) {
 				for next := range m.waysToMove(class, now, from.Contract, chains) {
-					if free(next) > before {
+					if free(next) > before && m.free(next, m.claim, m.group) >= forClaim {
+						delete(m.visited, from.Contract) // the caller may yet reject this path
 						return next
 					}
 				}

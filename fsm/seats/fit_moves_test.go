@@ -256,6 +256,18 @@ func TestTicketIsServedByAMoveInAnotherPool(t *testing.T) {
 	Equal(t, "the contracts of the leases", chargesOf(m), map[uint64][]int{2: {1}})
 }
 
+// U4: the search doesn't give up after a chain that ends on a seat which the request needs itself.
+func TestChainLeavesTheWantedSeats(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 2}, Sale{Quantity: 1}, Sale{Quantity: 1})
+	m.SetRules(rules.Newest)
+	m.Open(&fsmpb.Pool{Name: "two", Size: 3, Shared: true}, "a", "b")
+	m.Open(&fsmpb.Pool{Name: "three", Size: 4, Shared: true}, "b", "a", "c")
+	m.WantLease("ann", &fsmpb.Checkout{Pool: "two"})
+	m.WantLease("bob", &fsmpb.Checkout{Pool: "three"})
+	m.WantLease("cy", &fsmpb.Checkout{Pool: "two", Count: 2})
+	m.WantUse("cad", 2, 1, 1)
+}
+
 // U4: a lease doesn't move to a contract that ends before the time that its program has been promised.
 func TestNoMoveToAContractThatEndsSooner(t *testing.T) {
 	m := NewPurchases(t, Sale{Quantity: 1}, Sale{Quantity: 1, OldVersionsOnly: true, EndsSoon: true})
