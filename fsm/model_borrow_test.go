@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/ed25519"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -32,6 +33,8 @@ type laptop struct {
 	text string
 	// seats is what the newest token was last charged to.
 	seats []seatsOfRow
+	// reduced has the contracts and lines that a revision has reduced since the newest token was signed.
+	reduced map[[2]string]bool
 }
 
 func (l *laptop) lease() uint64 { return l.tokens[len(l.tokens)-1].Lease }
@@ -75,6 +78,7 @@ func (x *mixedStep) followTokens() (signedFor *laptop) {
 			x.T.Fatal(err)
 		}
 		signedFor.tokens, signedFor.text = append(signedFor.tokens, token), text
+		signedFor.reduced = map[[2]string]bool{}
 	}
 	for _, l := range x.laptops {
 		other := func(row seatsOfRow) bool { return row.leases == nil || row.leases[0].ID != l.lease() }
@@ -125,12 +129,51 @@ func (x *mixedStep) offlineAt(contract, line string, at time.Time) (n uint64) {
 	return n
 }
 
+// noteReductions tells the laptops which lines the command has reduced by a revision.
+func (x *mixedStep) noteReductions() {
+	for _, old := range x.was.ContractTable.Rows.Values() {
+		next := x.contract(old.Key())
+		if next == nil || next.Document == old.Document {
+			continue
+		}
+		// A late command can begin several revisions, one after the other.
+		begun := slices.DeleteFunc(old.PendingRevisions(),
+			func(c *contracts.Contract) bool { return c.StartMs() > x.now.Now.WallMs })
+		for line := range old.Doc.Products {
+			had, _ := old.ProductLine(line)
+			before := had.Quantity + had.Overdraft
+			for _, c := range append(begun, next) {
+				after := soldAt(&contracts.Contract{Doc: c.Doc}, line, x.now.Now.Wall())
+				for _, l := range x.laptops {
+					if after < before {
+						l.reduced[[2]string{old.Key(), line}] = true
+					}
+				}
+				before = after
+			}
+		}
+	}
+}
+
+// runningOutAt returns how much of a row's line works offline with tokens from before the last reduction. Those are
+// left to expire, and keep nobody from extending a borrow (C4).
+func (x *mixedStep) runningOutAt(row seatsOfRow, at time.Time) (n uint64) {
+	for _, l := range x.laptops {
+		isOld := l.reduced[[2]string{row.contract, row.line}] || l.reduced[[2]string{row.contract, row.product}]
+		if isOld && l.worksAt(at) > 0 {
+			n += sumOf(l.seats, "", row.contract, row.line)
+		}
+	}
+	return n
+}
+
 func withoutBorrows(rows []seatsOfRow) []seatsOfRow {
 	borrowed := func(x seatsOfRow) bool { return len(x.leases) > 0 && x.leases[0].Borrow }
 	return slices.DeleteFunc(slices.Clone(rows), borrowed)
 }
 
 func (x *mixedStep) offline() string {
+	x.noteReductions()
 	now, signedFor := x.now.Now.Wall(), x.followTokens()
 	for _, row := range x.after {
 		same := func(was seatsOfRow) bool { return was.row == row.row && was.contract == row.contract }
@@ -165,6 +208,10 @@ func (x *mixedStep) outlasts(l *laptop) string {
 		for _, at := range times {
 			x.reached("borrow ends with extra seats", at.After(now) && at.Equal(l.tokens[len(l.tokens)-1].Expiry))
 			used, sold := x.offlineAt(row.contract, row.line, at), soldAt(c, row.line, at)
+			if onlyExtends := l.worksAt(now) == earlier.worksAt(now); onlyExtends {
+				x.reached("extended after a reduction", used > sold)
+				used -= x.runningOutAt(row, at)
+			}
 			if !at.Before(now) && l.worksAt(at) > earlier.worksAt(at) && used > sold {
 				return fmt.Sprintf("at %v, %d of %s work offline; %s sells %d", at, used, row.line, row.contract, sold)
 			}
@@ -215,6 +262,25 @@ func (m *mixedRun) activate(t *rapid.T) {
 	m.step(CheckoutBody(ask))
 }
 
+// reduce cuts a contract down to one seat, and has each laptop try to extend its borrow.
+func (m *mixedRun) reduce(t *rapid.T) {
+	doc := *m.docs["a"]
+	doc.Revision++
+	doc.Products = maps.Clone(doc.Products)
+	doc.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: 1}
+	doc.Products["units"] = signed.Product{Model: signed.Floating, Quantity: 4}
+	m.docs[doc.ID] = &doc
+	m.step(ContractBody(MustSign(t, &doc, VendorKey)))
+	m.Now = m.Now.Add(time.Hour)
+	for _, l := range slices.Clone(m.laptops) {
+		b := l.tokens[len(l.tokens)-1]
+		m.step(CheckoutBody(&fsmpb.Checkout{
+			Pool: b.Pool, Product: b.Product, User: b.User, Client: b.Client, Count: b.Count, Fingerprint: l.lock,
+			BorrowDays: 3, Holder: Holder(1), Replaces: &fsmpb.Replaced{Lease: b.Lease, Holder: Holder(1)},
+		}))
+	}
+}
+
 func (m *mixedRun) giveBack(t *rapid.T) {
 	if len(m.laptops) == 0 {
 		m.activate(t)
@@ -239,6 +305,7 @@ func (m *mixedRun) amend(t *rapid.T) {
 func (m *mixedRun) changeExpiry(t *rapid.T) {
 	doc := *m.docs[Pick(t, "contract", "a", "a", "b")]
 	doc.Revision++
+	doc.Start = Epoch.AddDate(0, 0, -1)
 	doc.Expiry = m.Now.Add(Pick(t, "lasts", 9000*time.Hour, 20*time.Second, 9000*time.Hour, 8*time.Hour))
 	m.docs[doc.ID] = &doc
 	m.step(ContractBody(MustSign(t, &doc, VendorKey)))
@@ -295,12 +362,13 @@ func (m *mixedRun) playBorrows(t *rapid.T, seat signed.Terms) {
 		actions["wait"], actions["ticket"], actions["return again"] = m.wait, m.touchTicket, m.giveBack
 		for i := range 4 {
 			actions[fmt.Sprint("beside a job ", i)] = m.borrowBesideJob
-			actions[fmt.Sprint("amend ", i%3)] = m.changeExpiry
+			actions[fmt.Sprint("amend ", i%2)] = m.changeExpiry
 		}
 	}
 	for range 2 {
 		t.Repeat(actions)
 	}
+	m.reduce(t)
 }
 
 // K10 to K13: laptops borrow, move and lose responses, while contracts end, come back and shrink. What works
@@ -311,7 +379,7 @@ func TestMixedBorrows(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { playBorrows(t, met, signed.Terms{}) })
 	for _, name := range []string{
 		"withdrawn borrow", "borrowed again without the handle", "borrow ends with extra seats",
-		"moved", "out of moves",
+		"moved", "out of moves", "extended after a reduction",
 	} {
 		for seed := 0; seed < 300 && !met[[2]string{name, ""}]; seed++ {
 			rapid.Custom(func(t *rapid.T) int { playBorrows(t, met, signed.Terms{}); return 0 }).Example(seed)

@@ -61,19 +61,20 @@ func (m *mixedRun) checkProgress(t *rapid.T) {
 		if !waits || !idle.served[x.ID] {
 			return false
 		}
-		lack := busy.lack(now)
-		lacked[x.ID] = append(lacked[x.ID], lack)
-		isExcusedAhead := func(y *seats.Ticket) bool { return y.PoolID == x.PoolID && alternates(lacked[y.ID]) }
-		waitsBehindIt := lack == refusals.QueueAhead &&
-			slices.ContainsFunc(busy.s.TicketTable.Rows.Values(), isExcusedAhead)
-		return !alternates(lacked[x.ID]) && !waitsBehindIt
+		lacked[x.ID] = append(lacked[x.ID], busy.lack(now))
+		if alternates(lacked[x.ID]) {
+			busy.leave(now) // the tickets behind it have no excuse
+			return false
+		}
+		return true
 	}
 	for finished := 0; ; finished++ {
 		waiting = slices.DeleteFunc(waiting, func(x *seats.Ticket) bool { return !starves(x) })
 		if len(waiting) == 0 {
 			return
 		}
-		if !busy.finishOldest(true) || finished == maxOvertaken {
+		busy.finishOldest(true)
+		if finished == maxOvertaken {
 			t.Fatalf("Q9: %d jobs have finished, and ticket %d still waits. The tickets lacked %v\n%s",
 				finished, waiting[0].ID, lackedInTurn(lacked), busy)
 		}
