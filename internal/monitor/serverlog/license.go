@@ -55,6 +55,8 @@ type License struct {
 	Components map[string]uint64
 	// IsSuite is true if a checkout of a component also takes a seat of the package.
 	IsSuite bool
+	// AwaitsRenewal is true for an expired package, unless one of its components has a later license.
+	AwaitsRenewal bool
 }
 
 // LowerCase returns the feature in lower case, because servers ignore the case of names.
@@ -105,9 +107,32 @@ func (l *Log) Licenses(at time.Time) []*License {
 			}
 		}
 	}
+	set.markPackagesToRenew(at)
 	return slices.SortedFunc(maps.Values(set), func(a, b *License) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Daemon, b.Daemon))
 	})
+}
+
+func (set licenseSet) markPackagesToRenew(at time.Time) {
+	licensedUntil := map[Feature]int64{}
+	for key, license := range set {
+		end := license.LastExpiredOn
+		if license.Seats > 0 {
+			end = at
+		}
+		for _, name := range append(slices.Collect(maps.Keys(license.Components)), key.Name) {
+			feature := Feature{key.Daemon, name}
+			licensedUntil[feature] = max(licensedUntil[feature], end.Unix())
+		}
+	}
+	for key, license := range set {
+		license.AwaitsRenewal = len(license.Components) > 0
+		for name := range license.Components {
+			if licensedUntil[Feature{key.Daemon, name}] > license.LastExpiredOn.Unix() {
+				license.AwaitsRenewal = false
+			}
+		}
+	}
 }
 
 // HasLicenseFile reports whether a license file was among the files.

@@ -40,14 +40,13 @@ func featuresLicensedBy(licenses []*serverlog.License) (list []OwnedFeature) {
 	add := func(daemon, name string, addedSeats uint64) {
 		key := serverlog.Feature{Daemon: daemon, Name: name}.LowerCase()
 		seats[key] = min(seats[key]+addedSeats, signed.MaxQuantity)
-		if addedSeats > 0 {
-			list = append(list,
-				OwnedFeature{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true})
-		}
+		list = append(list, OwnedFeature{Daemons: []string{daemon}, Name: name, Seats: seats[key], fromLicense: true})
 	}
 	for _, license := range licenses {
-		add(license.Daemon, license.Name, license.Seats)
-		if license.IsSuite {
+		if license.Seats > 0 || license.AwaitsRenewal {
+			add(license.Daemon, license.Name, license.Seats)
+		}
+		if license.Seats == 0 || license.IsSuite {
 			continue // its components have no separate seats
 		}
 		for _, name := range slices.Sorted(maps.Keys(license.Components)) {
@@ -125,7 +124,8 @@ func (f *loggedFeature) joinSuite(suite *loggedFeature, entriesForSuite map[*log
 	isCheckout := func(i uint32) bool { return f.log.Entries[i].Kind == serverlog.Checkout }
 	// If the licenses give no seats for the suite, go by the log: a checkout without the suite suggests that the
 	// component has a license of its own.
-	usedWithoutSuite := suite.license.Seats == 0 && slices.ContainsFunc(componentOnly, isCheckout)
+	usedWithoutSuite := suite.license.Seats == 0 && !suite.license.AwaitsRenewal &&
+		slices.ContainsFunc(componentOnly, isCheckout)
 	if f.license.Seats > 0 || usedWithoutSuite {
 		f.entryIndexes = componentOnly // the other entries already count for the suite
 		return
@@ -156,6 +156,7 @@ func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
 	if named := parent.license.Named; f.license.Named.Seats == 0 {
 		named.Seats *= seatsPerLicense
 		f.license.Named = named
+		f.license.ExpiredSeats = parent.license.ExpiredSeats * seatsPerLicense
 	}
 	if f.Seats == actual {
 		// All seats come from the package, so they are spread over the license files as the package's are.

@@ -203,6 +203,7 @@ func TestNamedLicenses(t *testing.T) {
 		classroom[i] = "2" + line[1:] // in the evening
 	}
 	const expired = "INCREMENT a loom 1 15-mar-2026 "
+	const expiredPackage = "INCREMENT p loom 1 15-mar-2026 9 USER_BASED\nPACKAGE p loom 1 COMPONENTS=a"
 	for _, c := range []struct {
 		license, want string
 		more          []string
@@ -226,6 +227,10 @@ func TestNamedLicenses(t *testing.T) {
 		{`LICENSE loom a 1 permanent 9 named_user="9 24"`, "a 9>6", nil},
 		{"LICENSE loom a 1 permanent 9 named_user", "a 9>6", nil},
 		{"PACKAGE p loom 1 COMPONENTS=a:1:2\nINCREMENT p loom 1 permanent 9 USER_BASED", "a in p, p 9>6", nil},
+		{expiredPackage + ":1:2", "a in p, p 0>6 2026-03-15", nil},
+		{expiredPackage + " OPTIONS=SUITE", "a in p, p 0>6 2026-03-15", nil},
+		{expiredPackage + "\n" + a + "5", "a 5>1", nil},
+		{expiredPackage + "\nPACKAGE q loom 1 COMPONENTS=a\nINCREMENT q loom 1 permanent 5", "a in q, q 5>1", nil},
 	} {
 		log := month(t, append(turns, c.more...)...)
 		commandtest.WriteFile(t, log+".lic", c.license)
