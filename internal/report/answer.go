@@ -53,6 +53,10 @@ type Source struct {
 
 	// customerPools lists the pools of the hosted customer who asked. It is nil for any other user.
 	customerPools core.CustomerPools
+	// pools has the definitions from State, or else from the audit entries that the report has read so far.
+	pools map[string]*fsmpb.PoolRecord
+	// sizesAddUp is true if no pool is shared. Only a node knows.
+	sizesAddUp bool
 }
 
 // Answer runs a report. It returns a *core.Fault, or the error of OnProgress.
@@ -63,10 +67,11 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	run := &reportRun{
 		source:            s,
 		question:          question,
-		unitPools:         unitPoolsOf(s.State),
+		unitPools:         map[string]*fsmpb.Stock{},
 		seesOnlySomePools: s.MaySeePool != nil,
 		monitored:         new(monitoredSummary),
 	}
+	run.loadPools()
 	run.applyFilters()
 	err := run.answerByKind(question.Kind)
 	run.noteRemarks()

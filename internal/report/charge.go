@@ -224,7 +224,7 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 	}
 	rates := map[poolProduct]float64{}
 	for key, total := range costs {
-		if r.isShared(key.Pool) {
+		if r.source.pools[key.Pool].GetPool().GetShared() {
 			// A shared pool has no seats of its own, so it pays for its peak.
 			total.ownedSeatHours = float64(total.peak) * total.hours
 		}
@@ -272,12 +272,4 @@ func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
 		total.peak = max(total.peak, hour.Peak)
 	})
 	return costs, err
-}
-
-func (r *reportRun) isShared(pool string) bool {
-	if r.source.State == nil {
-		return false
-	}
-	definition := r.source.State.PoolDefinition(pool)
-	return definition != nil && definition.Shared
 }

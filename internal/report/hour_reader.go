@@ -56,11 +56,16 @@ func (r *reportRun) visitSums(
 	}
 	reader := &hourReader{reportRun: r, levels: levels | stats.WithSteps, visitedUntil: r.question.From}
 	reader.sums = stats.Sums{LabelOf: labelOf, Visit: visit}
-	if r.source.hasSharedPools() {
+	showsSizes := r.question.Kind != "week" && r.question.SplitBy != string(stats.BySite)
+	if showsSizes && !r.source.sizesAddUp {
 		reader.sums.SizeOf = r.source.jointSize
 	}
 	reader.visit = reader.sums.Add
 	err := reader.read()
+	if reader.sums.SizeIsEstimate {
+		r.notef("the size of several shared pools may be too low: where licet doesn't know what their contract " +
+			"granted, it counts the largest pool, or their peak")
+	}
 	if until := reader.sums.InexactUntil; !until.IsZero() {
 		r.notef("before %s, a peak of several pools may be too high: some hours have only each pool's own peak",
 			calc.FormatTime(until))
@@ -280,7 +285,6 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 	err := part.readEvents(func(event *events.Event) {
 		aggregator.AddEvent(event)
 		poolsChanged = poolsChanged || event.Kind == events.PoolDefined
-		r.noteSharedPool(event.Definition)
 	})
 	// Reading starts at an earlier snapshot, and may yield remarks about hours that r already has.
 	stepStart, _ := stats.StepAround(r.visitedUntil, r.question.Step())

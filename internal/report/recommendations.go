@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
-	"math"
 	"slices"
 	"strings"
 	"sync"
@@ -12,7 +11,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -42,7 +40,6 @@ func (r *reportRun) answerRecommendations() error {
 	prices := r.loadPrices()
 	r.Recommendations = []recommend.Recommendation{}
 	for _, product := range products {
-		r.countJointSize(product)
 		r.countOwnedSeats(product)
 		product.PriceCents = float64(prices.Get(base.ProductKey(product.VendorID, product.Name)))
 		result := product.Recommend(recommend.Recommendation{Target: r.target(), Currency: r.Currency}, r.Until)
@@ -105,17 +102,6 @@ func (r *reportRun) markProtectedPools(products []*recommend.ProductUsage) {
 			pool.VendorForbidsFewerSeats = r.source.State != nil &&
 				slices.ContainsFunc(pool.ContractIDs(), r.source.State.ForbidsFewerSeats)
 		}
-	}
-}
-
-func (r *reportRun) countJointSize(product *recommend.ProductUsage) {
-	var parts []stats.Part
-	for _, pool := range product.PoolUsages {
-		part := stats.Part{Pool: pool.Pool, Product: product.Name, Contract: pool.Contract, Size: pool.Size}
-		parts = append(parts, part)
-	}
-	if r.source.State != nil {
-		product.JointSize = r.source.jointSize(parts, r.Until)
 	}
 }
 
@@ -373,6 +359,9 @@ func (r *reportRun) noteUnitAndMonitoredPools(ledger *events.Ledger) {
 		if pool.Stock.GetUnits() != "" && !ofOtherCustomer {
 			r.unitPools[name] = pool.Stock
 		}
+		if r.source.State == nil {
+			r.source.pools[name] = pool.PoolRecord
+		}
 		if r.monitored != nil && r.source.State == nil {
 			r.monitored.seenInAuditTrail = r.monitored.seenInAuditTrail || pool.Watch != nil
 		}
@@ -395,7 +384,7 @@ func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
 	if contract == nil || contract.Doc.Terms[hour.Product].Uses == "" {
 		return
 	}
-	if view.PoolDefinition(hour.Pool) != nil {
+	if r.source.pools[hour.Pool] != nil {
 		return
 	}
 	terms := contract.Doc.Terms[hour.Product]
@@ -404,17 +393,22 @@ func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
 	r.unitPools[hour.Pool] = &fsmpb.Stock{Units: terms.Uses, Costs: costs.Proto()}
 }
 
-// unitPoolsOf returns the pools that count units in a node's state, which may be nil.
-func unitPoolsOf(view *fsm.View) map[string]*fsmpb.Stock {
-	pools := map[string]*fsmpb.Stock{}
-	if view != nil {
-		for _, pool := range view.Pools("", "", math.MaxInt) {
-			if pool.Stock.GetUnits() != "" {
-				pools[pool.Name] = pool.Stock
-			}
+// loadPools takes the pools' definitions from a node's state.
+func (r *reportRun) loadPools() {
+	r.source.pools = map[string]*fsmpb.PoolRecord{}
+	if r.source.State == nil {
+		return
+	}
+	r.source.sizesAddUp = true
+	for _, pool := range r.source.State.PoolDefinitions() {
+		r.source.pools[pool.Name] = pool.Proto()
+		if pool.Shared {
+			r.source.sizesAddUp = false
+		}
+		if pool.Stock.GetUnits() != "" {
+			r.unitPools[pool.Name] = pool.Stock
 		}
 	}
-	return pools
 }
 
 // noteUnits says which rows of the answer count units.

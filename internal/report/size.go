@@ -2,90 +2,107 @@ package report
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// supply is what some pools offer of one line of their contracts, and what each contract grants of it.
+// supply is what some pools offer of one line of their contracts.
 type supply struct {
-	pooled  uint64
-	granted map[string]uint64
-	// outdated is true if the state has only a later revision of a contract, which may grant less.
-	shared, outdated bool
+	pooled uint64
+	// uncertain is true if it is unknown what one of the contracts granted at the time.
+	uncertain bool
+	contracts map[string]*contractSupply
 }
 
-func (s Source) hasSharedPools() bool {
-	return s.State != nil && slices.ContainsFunc(s.State.PoolDefinitions(), (*seats.Pool).GetShared)
-}
+// contractSupply has what a contract grants, the sum of its unshared pools, and the size of its largest pool.
+type contractSupply struct{ granted, promised, largest uint64 }
 
-// noteSharedPool warns if a report adds up sizes without knowing the contracts.
-func (r *hourReader) noteSharedPool(definition *fsmpb.PoolRecord) {
-	addsUp := r.question.SplitBy == string(stats.ByProduct) || r.question.SplitBy == string(stats.Total)
-	if definition.GetPool().GetShared() && r.source.State == nil && r.question.Pool == "" &&
-		(r.question.Kind == "verdict" || r.question.Kind == "usage" && addsUp) {
-		r.notef("the size of several pools may count the seats of shared pools twice; ask the cluster instead of files")
-	}
-}
-
-// jointSize returns how many seats some pools have together. Shared pools offer the same seats, so the sum of the sizes
-// is limited to what the contracts grant. It needs a State.
-func (s Source) jointSize(parts []stats.Part, at time.Time) uint64 {
-	var sum, limit uint64
+// jointSize returns how many seats some pools had together. Shared pools offer the same seats, so the sum of the sizes
+// is limited to what the contracts granted. The audit trail doesn't record that, so the result is a range unless the
+// state still has their revisions of that time.
+func (s Source) jointSize(parts []stats.Part, at time.Time) (least, most uint64) {
+	var sum uint64
 	supplies := map[string]*supply{}
 	for _, part := range parts {
 		sum += part.Size
-		pool := s.State.PoolDefinition(part.Pool)
-		if pool == nil || pool.Monitoring != nil || !slices.Contains(pool.Contracts(), part.Contract) {
-			limit += part.Size
+		record := s.pools[part.Pool]
+		if record == nil || record.Watch != nil { // a deleted or monitored pool counts in full
+			least += part.Size
+			most += part.Size
 			continue
 		}
-		for _, line := range linesOf(pool, part.Product) {
-			x := cmp.Or(supplies[line], &supply{granted: map[string]uint64{}})
-			supplies[line] = x
+		pool := &seats.Pool{Pool: record.Pool}
+		keys := pool.Contracts()
+		if !pool.DrawsOn(part.Contract) {
+			keys = []string{part.Contract} // the pool has since moved to another contract
+		}
+		for _, line := range linesOf(record, part.Product) {
+			x := calc.Entry(&supplies, line)
 			x.pooled += part.Size
-			x.shared = x.shared || pool.Shared
-			for _, contract := range s.State.ContractsOfPool(pool) {
-				x.addContract(contract, line, at, s.Now)
+			first := calc.Entry(&x.contracts, part.Contract)
+			first.largest = max(first.largest, part.Size)
+			if !pool.Shared {
+				first.promised += part.Size
+			}
+			for _, key := range keys {
+				granted, certain := s.grantedAt(key, line, at)
+				calc.Entry(&x.contracts, key).granted = granted
+				x.uncertain = x.uncertain || !certain
 			}
 		}
 	}
 	for _, x := range supplies {
-		limit += x.size()
+		var granted, promised, evident uint64
+		for _, c := range x.contracts {
+			granted += c.granted
+			promised += c.promised
+			evident += max(c.largest, c.promised)
+		}
+		size := min(x.pooled, max(granted, promised))
+		if x.uncertain || granted == 0 {
+			least += max(size, evident)
+			most += x.pooled
+		} else {
+			least += size
+			most += size
+		}
 	}
-	return min(sum, limit)
+	return min(least, sum), min(most, sum)
 }
 
 // linesOf returns the lines of its contracts from which a pool grants a product, or all products if that is empty.
-func linesOf(pool *seats.Pool, product string) (lines []string) {
-	if only := cmp.Or(pool.Stock.GetUnits(), product); only != "" {
+func linesOf(record *fsmpb.PoolRecord, product string) (lines []string) {
+	if only := cmp.Or(record.Stock.GetUnits(), product); only != "" {
 		return []string{only}
 	}
-	for _, listed := range pool.Products {
+	for _, listed := range record.Pool.Products {
 		lines = append(lines, listed.Name)
 	}
 	return lines
 }
 
-func (x *supply) addContract(c *contracts.Contract, line string, at, now time.Time) {
+// grantedAt returns how much of a line a contract granted at a time. Unless certain, it may have been more.
+func (s Source) grantedAt(key, line string, at time.Time) (granted uint64, certain bool) {
+	if s.State == nil || s.State.ContractNamed(key) == nil {
+		return 0, false
+	}
+	c := s.State.ContractNamed(key)
+	certain = c.ReducedAfterLease.Get(line) == 0 || s.Now.Sub(at) <= calc.Day // a reduction has no date
+	if former, err := signed.ReadContract(c.Former.GetDocument()); err == nil {
+		reducedByRenewal := former.Products[line].Quantity > c.Doc.Products[line].Quantity
+		certain = (certain || reducedByRenewal) && !at.Before(former.Start)
+		if at.Before(c.Doc.Start) {
+			c = &contracts.Contract{Doc: former}
+		}
+	}
 	if !at.Before(c.Doc.Start) && at.Before(c.Ends()) {
-		x.granted[c.Key()], _ = c.LimitAt(line, at.UnixMilli())
+		granted, _ = c.LimitAt(line, at.UnixMilli())
 	}
-	reducedSince := c.ReducedAfterLease.Get(line) != 0 && now.Sub(at) > calc.Day
-	x.outdated = x.outdated || reducedSince || c.Former != nil && at.Before(c.Doc.Start)
-}
-
-func (x *supply) size() (granted uint64) {
-	if !x.shared || x.outdated || len(x.granted) == 0 {
-		return x.pooled
-	}
-	for _, n := range x.granted {
-		granted += n
-	}
-	return min(x.pooled, granted)
+	return granted, certain
 }

@@ -1,9 +1,12 @@
 package report_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report"
@@ -59,12 +62,89 @@ func TestSharedSeatsCountOnce(t *testing.T) {
 				}
 			}
 		}
-		if notes := answer(t, r.rowsAlone(), report.Question{Kind: "usage", SplitBy: "total"}).Notes; len(notes) != 1 {
-			t.Errorf("want a note that files don't have the contracts: %q", notes)
+		files := answer(t, r.rowsAlone(), report.Question{Kind: "usage", SplitBy: "total", Span: two})
+		if len(files.Notes) != 1 || files.Points[0].Size != each {
+			t.Errorf("want the size %d, and a note that files don't have the contracts: %+v", each, files)
 		}
 		got := answer(t, source, report.Question{Kind: "verdict", Span: two}).Recommendations
 		if len(got) != 1 || got[0].Seats != want {
 			t.Errorf("pools of %d: want %d seats: %+v", each, want, got)
+		}
+	}
+}
+
+// Two shared pools of 4 have a contract for 6 seats, of which 5 are used. Its renewal has 5.
+func TestSharedSeatsBeforeARenewal(t *testing.T) {
+	t.Parallel()
+	r := reporttest.NewCompany(t)
+	r.Purchase("acme", 6, 100)
+	for _, name := range []string{"lyon", "paris"} {
+		r.PutPool(&fsmpb.Pool{
+			Name: name, Size: 4, Shared: true, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
+			Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+		})
+	}
+	r.RunWorkdays(2, 3, 2)
+	document, err := (&signed.Contract{
+		ID: "acme", Revision: 1000, Customer: "Acme", Email: "it@example.com",
+		Start: r.Now.Truncate(day), Expiry: r.Now.AddDate(1, 0, 0),
+		Products: map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 5}},
+	}).Sign(reporttest.VendorKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+	r.RunWorkdays(2, 1, 1)
+	source := r.Source()
+	for want, state := range map[string]*fsm.View{"[6 6 5 5 5]": r.State.View(), "[5 5 5 5 5]": nil} {
+		source.State = state
+		usage := answer(t, source, report.Question{Kind: "usage", SplitBy: "product"})
+		var sizes []uint64
+		for _, point := range usage.Points {
+			sizes = append(sizes, point.Size)
+		}
+		if fmt.Sprint(sizes) != want || (len(usage.Notes) > 0) != (state == nil) {
+			t.Errorf("the sizes are %v, with the notes %q; want %s", sizes, usage.Notes, want)
+		}
+		if got := answer(t, source, report.Question{Kind: "verdict"}).Recommendations[0]; got.Seats != 5 {
+			t.Errorf("want 5 seats: %+v", got)
+		}
+	}
+}
+
+// H4: every other day, three people borrow the seat that their job goes on sharing.
+func TestSharedBorrowNeedsOneSeat(t *testing.T) {
+	t.Parallel()
+	r := reporttest.NewCompany(t)
+	r.SellPerPerson("cad", 0)
+	r.PutPool(&fsmpb.Pool{
+		Name: "design", Size: 8, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
+		Products: []*fsmpb.PoolProduct{{Name: "cad", MaxCheckoutDays: 3}},
+	})
+	for range 15 {
+		var jobs []uint64
+		for _, user := range []string{"ann", "bob", "cho"} {
+			editor := r.Request(user, "cad")
+			jobs = append(jobs, r.Request(user, "cad"))
+			r.Wait(time.Hour)
+			if refusal := r.Do(reporttest.Checkout(&fsmpb.Checkout{
+				Pool: "design", Product: "cad", User: user, BorrowDays: 1,
+				Replaces: &fsmpb.Replaced{Lease: editor, Holder: reporttest.Handle},
+			})).Refusal; refusal != nil {
+				t.Fatal(refusal)
+			}
+		}
+		r.Wait(20 * time.Hour)
+		r.Flush()
+		for _, job := range jobs {
+			r.Do(reporttest.CheckIn(job))
+		}
+		r.Wait(25 * time.Hour)
+	}
+	for _, from := range []time.Time{{}, reporttest.Epoch.Add(4 * day)} { // the second replay begins during a borrow
+		got := answer(t, r.Source(), report.Question{Kind: "verdict", Span: core.Span{From: from}}).Recommendations[0]
+		if got.Peak != 3 || got.SeatsNeeded() != 3 || got.Range != nil {
+			t.Errorf("from %v: want a peak and a need of 3: %+v", from, got)
 		}
 	}
 }

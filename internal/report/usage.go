@@ -95,7 +95,7 @@ func (r *reportRun) visitSplit(split stats.Split, visit func(*stats.Hour)) error
 	case split == stats.ByPool || split == stats.ByPoolProduct:
 		return r.visitHours(r.question.From, parts, visit)
 	case stored != 0 && r.question.Pool == "" && r.source.MaySeePool == nil &&
-		(split == stats.BySite || !r.source.hasSharedPools()):
+		(split == stats.BySite || r.source.sizesAddUp):
 		return r.visitHours(r.question.From, stored, visit)
 	}
 	return r.visitSums(parts|stored, visit, func(part *stats.Hour) stats.Label {

@@ -99,7 +99,7 @@ func (f *loggedFeature) recommendOrExplain(ctx context.Context, target replay.Ta
 			"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.usage.Peak)
 	}
 	f.makeRecommendation(ctx, target, until)
-	if f.SeatsNeeded == nil || f.usage.Peak == 0 {
+	if f.SeatsNeeded == nil || *f.SeatsNeeded == 0 {
 		return
 	}
 	f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)

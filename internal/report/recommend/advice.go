@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/stats"
@@ -39,6 +40,8 @@ type builder struct {
 	Recommendation
 	*ProductUsage
 	until time.Time
+	// unused is true if nobody wants the product any more, or ever did.
+	unused bool
 	// ownedElsewhere counts the needed seats that the company owns, but that no move can supply.
 	seatsMoved, ownedElsewhere uint64
 	certainty                  int
@@ -55,6 +58,7 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	b.Moves = []Transfer{}
 	b.Price = p.PriceCents / 100
 	b.Peak = p.HighestPeak()
+	b.unused = b.isUnused()
 	b.addPoolResults()
 	b.explainHistory()
 	if b.Days < stats.MinTrendDays {
@@ -85,11 +89,14 @@ func (b *builder) addPoolResults() {
 		if b.isIdleTooBrieflyToDrop() {
 			pool.SpareSeats = 0
 		}
+		if b.unused {
+			pool.Shortfall = 0
+		}
 		fullDates = append(fullDates, pool.fullDates...)
 		b.Seats += pool.Size
 		b.Pools = append(b.Pools, pool.PoolResult)
 	}
-	b.Seats = cmp.Or(b.JointSize, b.Seats)
+	b.Seats = min(b.Seats, cmp.Or(b.latestSize, b.Seats))
 	b.OwnedSeats = cmp.Or(b.boughtSeats, b.Seats) // boughtSeats is 0 if it is unknown
 	if b.Days >= stats.MinTrendDays && !b.PoolUsages[0].SizeUnknown {
 		// Days counts whole days, but a pool can also have been full on the partial first and last days. Avoid
@@ -133,6 +140,18 @@ func (p *PoolUsage) seatsAbovePeak() uint64 {
 	return calc.SubOrZero(p.Size, max(p.Peak+p.DeletedPoolsPeak, 1))
 }
 
+// isUnused reports whether nobody has had or requested a seat in the recent weeks, and licet may say so.
+func (b *builder) isUnused() bool {
+	recent := b.days[max(0, len(b.days)-core.RecentWeeks*calc.DaysPerWeek):]
+	if len(recent) == 0 || len(daysInUse(recent)) > 0 {
+		return false
+	}
+	return !slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool {
+		// Polling misses denials and short checkouts.
+		return !p.lastDenied.Before(recent[0].From) || p.IsOnlyPolled() || p.VendorForbidsFewerSeats
+	})
+}
+
 func (b *builder) isIdleTooBrieflyToDrop() bool { return b.Peak == 0 && b.Days < minIdleDaysToDrop }
 
 // chooseAdvice picks the most urgent advice that applies.
@@ -143,6 +162,8 @@ func (b *builder) chooseAdvice() {
 	unexplained := b.poolsWhere((*PoolUsage).hasUnexplainedDenials)
 	tooFew := poolsWithVerb(shortPools, "has", "have") + " too few " + b.SeatOrUnit + "s"
 	switch {
+	case b.unused:
+		b.adviseUnused()
 	case b.SeatsToBuy > 0 && len(shortPools) == 0:
 		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s",
 			humanize.Plural(b.OwnedSeats, b.SeatOrUnit), b.describeActions())
@@ -165,22 +186,29 @@ func (b *builder) chooseAdvice() {
 	}
 }
 
+func (b *builder) adviseUnused() {
+	switch used := daysInUse(b.days); {
+	case len(used) > 0:
+		b.setAdvicef(HardlyUsed, "It has been unused since %s. %s",
+			used[len(used)-1].From.Format(DateLayout), b.describeActions())
+	case b.isIdleTooBrieflyToDrop():
+		b.setAdvicef(TooEarly, "Nobody has used it in %d days, but it may be needed at other times of the year. "+
+			"licet recommends dropping it only after %d idle days.", b.Days, minIdleDaysToDrop)
+		b.certainty = LowCertainty
+	default:
+		b.setAdvicef(HardlyUsed, "Nobody has used it in %d days. %s", b.Days, b.describeActions())
+	}
+}
+
 // adviseSufficient chooses the advice for a product that needs no more seats.
 func (b *builder) adviseSufficient() {
 	daysUsed := min(len(daysInUse(b.days)), b.Days)
 	peakPhrase := fmt.Sprintf("usage peaked at %d of %s", b.Peak, humanize.Plural(b.OwnedSeats, b.SeatOrUnit))
 	hardlyUsed := hardlyUsedSeatRatio*b.Peak <= b.Seats || hardlyUsedDayRatio*daysUsed <= b.Days
 	polled := b.poolsWhere((*PoolUsage).IsOnlyPolled)
-	unused := daysUsed == 0 && len(polled) == 0 && !b.hasProtectedSeats()
 	switch {
 	case len(polled) > 0 && b.SeatsToDrop == 0:
 		b.advisePolled(polled, peakPhrase)
-	case unused && b.isIdleTooBrieflyToDrop():
-		b.setAdvicef(TooEarly, "Nobody has used it in %d days, but it may be needed at other times of the year. "+
-			"licet recommends dropping it only after %d idle days.", b.Days, minIdleDaysToDrop)
-		b.certainty = LowCertainty
-	case unused:
-		b.setAdvicef(HardlyUsed, "Nobody has used it in %d days. %s", b.Days, b.describeActions())
 	case b.SeatsToDrop > 0 && hardlyUsed:
 		b.setAdvicef(HardlyUsed, "It was in use on %s, and %s. %s",
 			humanize.Plural(daysUsed, "day"), peakPhrase, b.describeActions())

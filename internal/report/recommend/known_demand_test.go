@@ -506,6 +506,19 @@ func TestUseEndsOrBegins(t *testing.T) {
 	}
 }
 
+// Nine people worked for two months, and nobody has in the five months since.
+func TestAbandonedProductNeedsNoSeats(t *testing.T) {
+	t.Parallel()
+	for _, owned := range []int{6, 9, 12} {
+		record, _ := serve(daily("a", 9, 0, 60), always(owned))
+		record = append(record, step{at: 210 * oneDay, verb: "UNSUPPORTED", task: &task{user: "x", host: "y"}})
+		got := fromLog(t, record, owned)
+		if got.seats != 0 || fmt.Sprint(got.Range) != "0 to 9" || !strings.Contains(got.Reason, "unused since") {
+			t.Errorf("%d owned: got %+v, want 0 seats, and a range up to 9", owned, got)
+		}
+	}
+}
+
 // Three shifts of ten people overlap by two minutes. Nobody was denied, so the log doesn't show who would try again.
 func TestBriefPeaksGiveARange(t *testing.T) {
 	t.Parallel()

@@ -299,17 +299,16 @@ func (b *builder) reconcileWithContracts() {
 // or if the recorded usage may understate the demand.
 func (b *builder) adjustDropForSpecialCases() {
 	mayHideDemand := func(p *PoolUsage) bool { return p.blockedByRules || p.hasUnexplainedDenials() }
-	// Polling misses denials and short checkouts.
-	mayHaveRequests := func(p *PoolUsage) bool { return p.Denials > 0 || p.IsOnlyPolled() }
 	switch {
 	case b.hasProtectedSeats():
 		b.SeatsToDrop = 0
 		b.UnusedSeats = 0
 	case b.isIdleTooBrieflyToDrop():
 		b.SeatsToDrop = 0
-	case b.Peak == 0 && !slices.ContainsFunc(b.PoolUsages, mayHaveRequests):
+	case b.unused:
+		b.SeatsToBuy = 0
 		b.SeatsToDrop = b.OwnedSeats
-		b.UnusedSeats = b.OwnedSeats
+		b.UnusedSeats = calc.SubOrZero(b.OwnedSeats, b.Peak)
 	case b.SeatsToDrop > 0 && slices.ContainsFunc(b.PoolUsages, mayHideDemand):
 		b.addReasonf(MediumCertainty,
 			"At the recorded usage you could drop %s, but the users who were denied may need more.",

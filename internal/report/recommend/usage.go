@@ -15,6 +15,8 @@ import (
 // DailyUsage has the peak and the size of a pool or product for each day.
 type DailyUsage struct {
 	days []stats.Point
+	// latestSize is 0 if it is unknown. For a product, it counts the seats of shared pools once.
+	latestSize uint64
 	// CoveredTime is the total time with statistics.
 	CoveredTime time.Duration
 	// staleTime is the total time in which pools that monitor another license server had no current data from it.
@@ -33,8 +35,6 @@ type ProductUsage struct {
 	SeatOrUnit string
 	PoolUsages []*PoolUsage
 	DailyUsage
-	// JointSize, if it is known, replaces the sum of the pools' sizes, in which shared seats count twice.
-	JointSize uint64
 	// HasGaps is true if audit entries are missing in the report's time.
 	HasGaps bool
 	// UnallocatedByContract has the seats that are in no pool, by contract. It is nil if they are unknown.
@@ -125,6 +125,7 @@ func (p *ProductUsage) ClashesWithOtherVendor(other *ProductUsage) bool {
 
 // AddHour adds an hour. Hours must come in order of time.
 func (d *DailyUsage) AddHour(hour *stats.Hour) {
+	d.latestSize = hour.Size
 	d.CoveredTime += hour.CoveredTime()
 	d.staleTime += hour.StaleTime()
 	if hour.StaleTime() > 0 && hour.CoveredTime() <= 0 && hour.Peak == 0 {

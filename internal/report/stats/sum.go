@@ -60,12 +60,15 @@ type Sums struct {
 	LabelOf func(part *Hour) Label
 	// Visit is called with each sum, in order of time for each Label.
 	Visit func(*Hour)
-	// SizeOf, if set, replaces the sum of the pools' sizes.
-	SizeOf func(pools []Part, at time.Time) uint64
+	// SizeOf, if set, replaces the sum of the pools' sizes. If it returns a range, the highest peak so far decides
+	// within that range, and SizeIsEstimate is set.
+	SizeOf         func(pools []Part, at time.Time) (least, most uint64)
+	SizeIsEstimate bool
 	// InexactUntil is the end of the last hour whose peak may be too high, because a pool had no steps.
 	InexactUntil time.Time
 
-	open map[Label]*[24]*sum
+	open         map[Label]*[24]*sum
+	highestPeaks map[Label]uint64
 	// counted has the peaks of the sums that an Aggregator has counted itself.
 	counted map[countedKey]uint64
 }
@@ -94,8 +97,8 @@ type sum struct {
 
 // Add adds an hour of a pool to its sum. An hour of one of the SumLevels only stands in for missing steps.
 func (s *Sums) Add(part *Hour) {
-	if s.open == nil {
-		s.open = map[Label]*[24]*sum{}
+	if s.counted == nil {
+		s.highestPeaks = map[Label]uint64{}
 		s.counted = map[countedKey]uint64{}
 	}
 	if part.Level&SumLevels != 0 {
@@ -106,11 +109,7 @@ func (s *Sums) Add(part *Hour) {
 	if label.Level == 0 {
 		return
 	}
-	day := s.open[label]
-	if day == nil {
-		day = new([24]*sum)
-		s.open[label] = day
-	}
+	day := calc.Entry(&s.open, label)
 	hour := part.From.Hour()
 	if day[hour] == nil {
 		day[hour] = &sum{Hour: Hour{Label: label, From: part.From, StaleMs: part.StaleMs, Deleted: true}}
@@ -148,25 +147,27 @@ func (x *sum) add(part *Hour) {
 // Flush visits the sums, and forgets them.
 func (s *Sums) Flush() {
 	for _, day := range s.open {
-		previous := &sum{}
+		var sized []Part
+		var least, most uint64
 		for _, x := range day {
 			if x == nil {
 				continue
 			}
-			if len(x.parts) > 0 {
-				x.Size = previous.Size // SizeOf is too slow to call for every hour
-				if !slices.Equal(x.parts, previous.parts) {
-					x.Size = s.SizeOf(x.parts, x.From)
-				}
-			}
-			previous = x
 			x.Peak += peakOf(x.steps)
-			if x.unordered > 0 && x.unordered+len(x.steps) > 1 {
-				if peak, known := s.counted[x.countedKey()]; known {
-					x.Peak = min(x.Peak, peak)
-				} else {
-					s.InexactUntil = calc.Later(s.InexactUntil, x.To)
+			inexact := x.unordered > 0 && x.unordered+len(x.steps) > 1
+			if peak, known := s.counted[x.countedKey()]; inexact && known {
+				x.Peak = min(x.Peak, peak)
+			} else if inexact {
+				s.InexactUntil = calc.Later(s.InexactUntil, x.To)
+			}
+			if len(x.parts) > 0 {
+				if !slices.Equal(x.parts, sized) { // SizeOf is too slow to call for every hour
+					sized = x.parts
+					least, most = s.SizeOf(sized, x.To.Add(-time.Millisecond))
 				}
+				s.highestPeaks[x.Label] = max(s.highestPeaks[x.Label], x.Peak)
+				x.Size = min(max(least, s.highestPeaks[x.Label]), most)
+				s.SizeIsEstimate = s.SizeIsEstimate || x.Size < most
 			}
 			s.Visit(&x.Hour)
 		}

@@ -14,6 +14,19 @@ func OneIf(condition bool) uint64 {
 	return 0
 }
 
+// Entry returns the value of a key in a map, and first adds a zero value if there is none. The map may be nil.
+func Entry[K comparable, V any](m *map[K]*V, key K) *V {
+	value := (*m)[key]
+	if value == nil {
+		if *m == nil {
+			*m = map[K]*V{}
+		}
+		value = new(V)
+		(*m)[key] = value
+	}
+	return value
+}
+
 // SignedDiff returns a-b, which may be negative.
 func SignedDiff(a, b uint64) int64 { return int64(a&Mask48) - int64(b&Mask48) }
 
