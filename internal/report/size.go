@@ -20,7 +20,7 @@ type supply struct {
 	contracts map[string]*contractSupply
 }
 
-// contractSupply has what a contract grants, the sum of its unshared pools, and the size of its largest pool.
+// contractSupply has what a contract grants to its pools, the sum of its unshared pools, and its largest pool.
 type contractSupply struct{ granted, promised, largest uint64 }
 
 // jointSize returns how many seats some pools had together. Shared pools offer the same seats, so the sum of the sizes
@@ -52,7 +52,8 @@ func (s Source) jointSize(parts []stats.Part, at time.Time) (least, most uint64)
 			}
 			for _, key := range keys {
 				granted, certain := s.grantedAt(key, line, at)
-				calc.Entry(&x.contracts, key).granted = granted
+				c := calc.Entry(&x.contracts, key)
+				c.granted = min(granted, c.granted+part.Size)
 				x.uncertain = x.uncertain || !certain
 			}
 		}

@@ -73,7 +73,8 @@ func TestSharedSeatsCountOnce(t *testing.T) {
 	}
 }
 
-// Two shared pools of 4 have a contract for 6 seats, of which 5 are used. Its renewal has 5.
+// Two shared pools of 4 have a contract for 6 seats, of which 5 are used. Its renewal has 5. A third pool has
+// one seat of another contract.
 func TestSharedSeatsBeforeARenewal(t *testing.T) {
 	t.Parallel()
 	r := reporttest.NewCompany(t)
@@ -84,6 +85,8 @@ func TestSharedSeatsBeforeARenewal(t *testing.T) {
 			Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 		})
 	}
+	r.Purchase("spare", 50, 100)
+	r.PutPool(&fsmpb.Pool{Name: "nice", Contract: "spare", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}}})
 	r.RunWorkdays(2, 3, 2)
 	document, err := (&signed.Contract{
 		ID: "acme", Revision: 1000, Customer: "Acme", Email: "it@example.com",
@@ -96,7 +99,7 @@ func TestSharedSeatsBeforeARenewal(t *testing.T) {
 	r.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
 	r.RunWorkdays(2, 1, 1)
 	source := r.Source()
-	for want, state := range map[string]*fsm.View{"[6 6 5 5 5]": r.State.View(), "[5 5 5 5 5]": nil} {
+	for want, state := range map[string]*fsm.View{"[7 7 6 6 6]": r.State.View(), "[5 5 5 5 5]": nil} {
 		source.State = state
 		usage := answer(t, source, report.Question{Kind: "usage", SplitBy: "product"})
 		var sizes []uint64
@@ -106,8 +109,8 @@ func TestSharedSeatsBeforeARenewal(t *testing.T) {
 		if fmt.Sprint(sizes) != want || (len(usage.Notes) > 0) != (state == nil) {
 			t.Errorf("the sizes are %v, with the notes %q; want %s", sizes, usage.Notes, want)
 		}
-		if got := answer(t, source, report.Question{Kind: "verdict"}).Recommendations[0]; got.Seats != 5 {
-			t.Errorf("want 5 seats: %+v", got)
+		if got := answer(t, source, report.Question{Kind: "verdict"}).Recommendations[0]; got.Seats != sizes[4] {
+			t.Errorf("want the last size: %+v", got)
 		}
 	}
 }
