@@ -360,7 +360,7 @@ func (s *service) addExportedUsage(stream *trailStream, v *fsm.View, out *apiv1.
 	source.LastSeq = stream.lastSeq
 	// Spaces, which JSON ignores, keep the connection alive while the report is computed.
 	source.OnProgress = func(int) error { return stream.yield(func() { stream.writeText(" ") }) }
-	usage, err := source.Answer(report.Question{Kind: "usage", GroupBy: "day", SplitBy: string(stats.ByPool)})
+	usage, err := source.Answer(report.Question{Kind: "usage", GroupBy: "day", SplitBy: stats.ByPool})
 	if err != nil {
 		return err
 	}

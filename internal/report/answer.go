@@ -12,10 +12,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
@@ -61,9 +61,12 @@ type Source struct {
 
 // Answer runs a report. It returns a *core.Fault, or the error of OnProgress.
 func (s Source) Answer(question Question) (*Answer, error) {
-	s.customerPools = core.CustomerPoolsOf(s.State)
-	s.DisplayName = withRealNameFallback(s.DisplayName)
-	question = s.withQuestionDefaults(question)
+	question.AllowedWait = cmp.Or(question.AllowedWait, replay.DefaultAllowedWait)
+	question.IdleAfter = cmp.Or(question.IdleAfter, DefaultIdle)
+	defaultsToYear := slices.Contains([]string{"verdict", "what-if", "forecast"}, question.Kind)
+	if end := cmp.Or(question.To, s.Now); defaultsToYear && question.From.IsZero() && !end.IsZero() {
+		question.From = core.YearBefore(end)
+	}
 	run := &reportRun{
 		source:            s,
 		question:          question,
@@ -73,7 +76,17 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	}
 	run.loadPools()
 	run.applyFilters()
-	err := run.answerByKind(question.Kind)
+	methods := map[string]func() error{
+		"usage":      run.answerUsage,
+		"forecast":   run.answerUsageForecast,
+		"denials":    run.answerDenials,
+		"holders":    run.answerHolders,
+		"what-if":    run.answerWhatIf,
+		"verdict":    run.answerRecommendations,
+		"week":       run.answerWeek,
+		"seat-hours": run.answerSeatHours,
+	}
+	err := methods[question.Kind]()
 	run.noteRemarks()
 	run.noteUnits()
 	if err == nil {
@@ -83,58 +96,38 @@ func (s Source) Answer(question Question) (*Answer, error) {
 		}
 	} else if _, isFault := errors.AsType[*core.Fault](err); !isFault {
 		err = core.Faultf(core.Unreadable, "licet could not read the audit trail: %v", err)
-	}
-	return &run.Answer, cmp.Or(run.stopErr, run.hideOtherCustomers(err))
-}
-
-func withRealNameFallback(pseudonymise func(string, string, time.Time) string) func(string, string, time.Time) string {
-	return func(what, name string, at time.Time) string {
-		if pseudonymise == nil || name == seats.UnnamedUser {
-			return name
+		if run.askedByCustomer() {
+			err = core.Faultf(core.Unreadable,
+				"licet could not read the audit trail; an operator can run this report to see why")
 		}
-		return pseudonymise(what, name, at)
 	}
+	if run.askedByCustomer() {
+		run.Rows = 0 // it counts the audit entries of all customers
+	}
+	return &run.Answer, cmp.Or(run.stopErr, err)
 }
 
-// answerByKind makes the report of the given kind, which must be valid.
-func (r *reportRun) answerByKind(kind string) error {
-	methods := map[string]func() error{
-		"usage":      r.answerUsage,
-		"forecast":   r.answerUsageForecast,
-		"denials":    r.answerDenials,
-		"holders":    r.answerHolders,
-		"what-if":    r.answerWhatIf,
-		"verdict":    r.answerRecommendations,
-		"week":       r.answerWeek,
-		"seat-hours": r.answerSeatHours,
+// nameAt returns the name or the pseudonym to show; see DisplayName.
+func (s Source) nameAt(what, name string, at time.Time) string {
+	if s.DisplayName == nil || name == seats.UnnamedUser {
+		return name
 	}
-	return methods[kind]()
-}
-
-func (s Source) withQuestionDefaults(question Question) Question {
-	question.AllowedWait = cmp.Or(question.AllowedWait, replay.DefaultAllowedWait)
-	question.IdleAfter = cmp.Or(question.IdleAfter, DefaultIdle)
-	defaultsToYear := slices.Contains([]string{"verdict", "what-if", "forecast"}, question.Kind)
-	if end := cmp.Or(question.To, s.Now); defaultsToYear && question.From.IsZero() && !end.IsZero() {
-		question.From = core.YearBefore(end)
-	}
-	return question
+	return s.DisplayName(what, name, at)
 }
 
 func (r *reportRun) answerDenials() error {
 	groupings := map[string]func(*events.Event) string{
-		"user":    func(e *events.Event) string { return r.source.DisplayName("person", e.User, e.At) },
+		"user":    func(e *events.Event) string { return r.source.nameAt("person", e.User, e.At) },
 		"pool":    func(e *events.Event) string { return e.Pool },
 		"product": func(e *events.Event) string { return e.Product },
 		"site":    func(e *events.Event) string { return e.Site },
-		"hour":    func(e *events.Event) string { return calc.FormatTime(e.At.Truncate(time.Hour)) },
+		"hour":    func(e *events.Event) string { return humanize.FormatTime(e.At.Truncate(time.Hour)) },
 		"day":     func(e *events.Event) string { return e.At.Format(time.DateOnly) },
 	}
 	counts := &replay.DenialCounter{GroupOf: groupings[r.question.GroupBy]}
-	const onlyDenied = true
 	err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
-		return reader.eachPool(onlyDenied, func(pool string) error {
-			demand, err := reader.readDemand(pool, r.question.Product, onlyDenied)
+		return reader.eachPool(func(pool string) error {
+			demand, err := reader.readDemand(pool, r.question.Product)
 			return cmp.Or(err, counts.Add(demand, r.Until))
 		})
 	})
@@ -143,10 +136,9 @@ func (r *reportRun) answerDenials() error {
 }
 
 func (r *reportRun) answerWhatIf() error {
-	const onlyDenied = false
 	var demand *replay.Demand
 	if err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) (err error) {
-		demand, err = reader.readDemand(r.question.Pool, r.question.Product, onlyDenied)
+		demand, err = reader.readDemand(r.question.Pool, r.question.Product)
 		return err
 	}); err != nil {
 		return err
@@ -194,15 +186,14 @@ func (r *reportRun) answerHolders() error {
 		return err
 	}
 	r.updateRenewals()
-	r.markIdleLeases()
 	isHidden := func(h Holder) bool { return !r.seesLedgerPool(h.Pool) }
 	r.Holders = slices.DeleteFunc(holders.List(r.ledger, r.Until), isHidden)
 	for i := range r.Holders {
 		holder := &r.Holders[i]
-		holder.User = r.source.DisplayName("person", holder.User, r.Until)
-		holder.Client = r.source.DisplayName("machine", holder.Client, r.Until)
+		holder.User = r.source.nameAt("person", holder.User, r.Until)
+		holder.Client = r.source.nameAt("machine", holder.Client, r.Until)
 		if holder.OtherHost != "" {
-			holder.OtherHost = r.source.DisplayName("machine", holder.OtherHost, r.Until)
+			holder.OtherHost = r.source.nameAt("machine", holder.OtherHost, r.Until)
 		}
 	}
 	return nil
@@ -280,6 +271,15 @@ func (r *reportRun) addGapf(from, to time.Time, format string, args ...any) {
 	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...), IsGap: true})
 }
 
+// addRemarks adds the remarks that apply to a period.
+func (r *reportRun) addRemarks(list []core.Remark, from, to time.Time) {
+	for _, remark := range list {
+		if remark.Overlaps(from, to) {
+			r.addRemark(remark)
+		}
+	}
+}
+
 func (r *reportRun) addRemark(added core.Remark) {
 	if slices.ContainsFunc(r.remarks, func(known core.Remark) bool { return added.Text == known.Text }) {
 		return
@@ -301,29 +301,33 @@ func (r *reportRun) noteRemarks() {
 		}
 	}
 	notes = slices.Compact(notes)
-	r.Notes = append(notes, r.Notes...)
 	if len(notes) > core.MaxNotes {
-		r.Notes = slices.Replace(r.Notes, core.MaxNotes, len(notes),
+		notes = append(notes[:core.MaxNotes],
 			"the audit trail has more gaps, restored backups or clock corrections than are listed here")
 	}
+	r.Notes = append(notes, r.Notes...)
+}
+
+// partFor returns a run for the same question about another span. It has its own period, notes and position.
+func (r *reportRun) partFor(span core.Span) *reportRun {
+	part := &reportRun{source: r.source, question: r.question, percentDone: r.percentDone, unitPools: r.unitPools}
+	part.question.Span = span
+	return part
 }
 
 // runSubreport calls read with a separate reportRun for one span, and adds that run's notes to this report. Meanwhile,
 // the progress moves from its current value to donePercent.
 func (r *reportRun) runSubreport(span core.Span, donePercent int, read func(*reportRun) error) error {
-	part := &reportRun{source: r.source, question: r.question, unitPools: r.unitPools, monitored: r.monitored}
+	part := r.partFor(span)
+	part.percentDone = 0
+	part.monitored = r.monitored
 	startPercent := r.percentDone
-	part.question.Span = span
 	part.source.OnProgress = func(percent int) error {
 		r.percentDone = max(r.percentDone, startPercent+(donePercent-startPercent)*percent/100)
 		return r.reportProgress()
 	}
 	err := read(part)
-	for _, remark := range part.remarks {
-		if remark.Overlaps(span.From, span.To) {
-			r.addRemark(remark)
-		}
-	}
+	r.addRemarks(part.remarks, span.From, span.To)
 	for _, note := range part.Notes {
 		r.notef("%s", note)
 	}

@@ -53,7 +53,13 @@ func (r *reportRun) answerSeatHours() error {
 	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
 	var err error
 	if r.question.GroupBy == "" || r.question.GroupBy == "site" {
-		err = b.addFromStatistics()
+		// The hourly statistics know each pool's site, and are kept longer than the audit entries.
+		err = b.visitHours(stats.PerPoolProduct, func(hour *stats.Hour) {
+			if hour.SeatMs > 0 {
+				key := chargeKey{payer: hour.Site, pool: hour.Pool, product: hour.Product}
+				b.seatMs[key] += float64(hour.SeatMs)
+			}
+		})
 	} else {
 		err = r.withDayReader(dayrecord.SeatTimePage, b.addFromDayRecords)
 	}
@@ -78,17 +84,6 @@ func (r *reportRun) answerSeatHours() error {
 	return err
 }
 
-// addFromStatistics charges sites. The hourly statistics know each pool's site, and are kept longer than the audit
-// entries.
-func (b *bill) addFromStatistics() error {
-	return b.visitHours(b.question.From, stats.PerPoolProduct, func(hour *stats.Hour) {
-		if hour.SeatMs > 0 {
-			key := chargeKey{payer: hour.Site, pool: hour.Pool, product: hour.Product}
-			b.seatMs[key] += float64(hour.SeatMs)
-		}
-	})
-}
-
 func (b *bill) addFromDayRecords(reader *dayReader) error {
 	type usage struct {
 		checkout                              *fsmpb.Checkout
@@ -97,9 +92,9 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 	// The answer is the same for everybody, so try whether DisplayName replaces an arbitrary name.
 	namesHiddenOn := map[int64]bool{}
 	for _, record := range reader.records {
-		namesHiddenOn[record.Date.Unix()] = b.source.DisplayName("person", "", calc.Later(record.Date, b.From)) != ""
+		namesHiddenOn[record.Date.Unix()] = b.source.nameAt("person", "", calc.Later(record.Date, b.From)) != ""
 	}
-	return reader.eachPool(false, func(name string) error {
+	return reader.eachPool(func(name string) error {
 		seatMs := map[usage]int64{}
 		trustsCaller := true
 		err := reader.visitEvents(name, func(event *events.Event) {
@@ -169,7 +164,7 @@ func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
 	for key, ms := range b.seatMs {
 		row := Charge{Payer: cmp.Or(b.spellings[key.payer], key.payer), Product: key.product}
 		if key.needsPseudonym {
-			row.Payer = b.source.DisplayName("person", key.payer, b.From)
+			row.Payer = b.source.nameAt("person", key.payer, b.From)
 		}
 		if b.question.GroupBy == "reservation" {
 			row.Pool = key.pool
@@ -229,7 +224,8 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 			total.ownedSeatHours = float64(total.peak) * total.hours
 		}
 		const hoursPerYear = 365 * 24
-		periodCents := float64(total.centsPerSeatYear) * total.ownedSeatHours / hoursPerYear
+		centsPerSeatYear := r.source.Prices.Get(base.ProductKey(contracts.VendorOf(total.contract), key.Product))
+		periodCents := float64(centsPerSeatYear) * total.ownedSeatHours / hoursPerYear
 		rates[key] = periodCents / max(total.usedSeatMs, 1)
 	}
 	return rates, err
@@ -238,12 +234,14 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 // poolCost has the totals from which the cost of a pool's product is computed.
 type poolCost struct {
 	hours, ownedSeatHours, usedSeatMs float64
-	peak, centsPerSeatYear            uint64
+	peak                              uint64
+	contract                          string
 }
 
 // sumPoolCosts adds up the seats that each pool owned and used in the report's period.
 func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
-	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.From, To: r.question.To}
+	span := r.question.Span
+	span.From = r.From
 	levels := stats.PerPoolProduct
 	if len(r.unitPools) > 0 {
 		// All products of such a pool share its units.
@@ -251,21 +249,15 @@ func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
 		levels = stats.PerPool | stats.PerPoolProduct
 	}
 	costs := map[poolProduct]*poolCost{}
-	scan := &reportRun{source: r.source, question: Question{Span: span}, percentDone: r.percentDone}
-	scan.unitPools = r.unitPools
-	err := scan.visitHours(span.From, levels, func(hour *stats.Hour) {
+	err := r.partFor(span).visitHours(levels, func(hour *stats.Hour) {
 		// A pool of units is priced as a whole, and any other pool by product.
 		if (hour.Level == stats.PerPool) != (r.unitPools[hour.Pool] != nil) {
 			return
 		}
 		key := r.billedAs(hour.Pool, hour.Product)
-		total := costs[key]
+		total := calc.Entry(&costs, key)
 		hours := hour.CoveredTime().Hours()
-		if total == nil {
-			product := base.ProductKey(contracts.VendorOf(hour.Contract), key.Product)
-			total = &poolCost{centsPerSeatYear: r.source.Prices.Get(product)}
-			costs[key] = total
-		}
+		total.contract = cmp.Or(total.contract, hour.Contract)
 		total.hours += hours
 		total.ownedSeatHours += float64(hour.Size) * hours
 		total.usedSeatMs += float64(hour.SeatMs)

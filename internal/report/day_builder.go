@@ -34,8 +34,10 @@ type dayBuilder struct {
 	seqBeforeLastEvent uint64
 	pools              map[string]*poolDay
 	groups             groupDirectory
-	onDayFinished      func(*dayrecord.Record) error
-	err                error
+	// finishedDays collects the days that have ended, unless onDayFinished is set to receive them.
+	finishedDays  []*dayrecord.Record
+	onDayFinished func(*dayrecord.Record) error
+	err           error
 }
 
 // poolDay has a pool's encoded events of the current day, and the state with which the next day must start.
@@ -51,17 +53,16 @@ type poolDay struct {
 	hasDenials bool
 }
 
-// newDayBuilder returns a builder that starts where the report does. It calls onFinish with each finished day.
-func (r *reportRun) newDayBuilder(onFinish func(*dayrecord.Record) error) (*dayBuilder, error) {
-	err := r.seek(r.question.From)
-	return &dayBuilder{
-		reportRun: r, seqBeforeLastEvent: r.startAfterSeq, onDayFinished: onFinish,
-		pools: map[string]*poolDay{}, groups: groupDirectory{},
-	}, err
-}
-
-// readNewEntries processes the audit entries that it has not seen yet.
+// readNewEntries processes the audit entries that it has not seen yet. The first call starts where the run does.
 func (b *dayBuilder) readNewEntries() error {
+	if b.pools == nil {
+		if err := b.seek(b.question.From); err != nil {
+			return err
+		}
+		b.seqBeforeLastEvent = b.startAfterSeq
+		b.pools = map[string]*poolDay{}
+		b.groups = groupDirectory{}
+	}
 	err := b.readEvents(b.addEvent)
 	if err == nil {
 		b.advance(b.Until)
@@ -114,7 +115,6 @@ func (b *dayBuilder) findOrAddPool(name string) *poolDay {
 	if pool == nil {
 		pool = &poolDay{
 			definition: &events.Event{PoolDeleted: true, Definition: &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}}},
-			meters:     map[account]*meter{},
 			leases:     map[uint64]*events.Event{},
 			tickets:    map[uint64]*events.Event{},
 			consumers:  map[consumer]*consumption{},
@@ -140,8 +140,7 @@ func (p *poolDay) appendToPages(date time.Time, event *events.Event) {
 	}
 }
 
-// advance opens the first day once the report's period has begun, and passes each day that has ended by now to
-// onDayFinished.
+// advance opens the first day once the report's period has begun, and finishes each day that has ended by now.
 func (b *dayBuilder) advance(now time.Time) {
 	if !b.periodHasBegun() && !now.Before(b.From) {
 		b.openDay(b.From)
@@ -150,10 +149,13 @@ func (b *dayBuilder) advance(now time.Time) {
 		return
 	}
 	for end := b.date.Add(calc.Day); !now.Before(end) && b.err == nil; end = end.Add(calc.Day) {
-		dayErr := b.onDayFinished(b.buildRecord(end, nil))
+		if record := b.buildRecord(end, nil); b.onDayFinished != nil {
+			b.err = b.onDayFinished(record)
+		} else {
+			b.finishedDays = append(b.finishedDays, record)
+		}
 		// Let the report pause or stop after each day, because years can lie between two audit entries.
-		stopErr := b.reportProgress()
-		b.err = cmp.Or(dayErr, stopErr)
+		b.err = cmp.Or(b.err, b.reportProgress())
 		b.openDay(end)
 	}
 }

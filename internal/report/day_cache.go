@@ -97,8 +97,8 @@ func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 	source.State = view.ForCustomer(noSuchCustomer)
 	source.MaySeePool = func(*fsmpb.Pool, time.Time) bool { return false }
 	questions := []Question{
-		{Kind: "usage", SplitBy: string(stats.ByPool)},
-		{Kind: "usage", SplitBy: string(stats.ByPoolProduct)},
+		{Kind: "usage", SplitBy: stats.ByPool},
+		{Kind: "usage", SplitBy: stats.ByPoolProduct},
 		{Kind: "denials"},
 	}
 	for _, q := range questions {
@@ -116,9 +116,8 @@ type currentDays struct {
 	setbackCount int
 	// semaphore guards the fields below. Unlike with a mutex, a wait for it can time out.
 	semaphore chan struct{}
-	// builder has the unfinished day. It is nil before the first update and after a failed one.
+	// builder is nil before the first update and after a failed one.
 	builder          *dayBuilder
-	finishedDays     []*dayrecord.Record
 	lastUpdateFailed bool
 }
 
@@ -137,7 +136,11 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 	if reader.askedByCustomer() {
 		waits = lockAttempts
 	}
-	current := h.currentDaysFrom(from, reader.source)
+	current := h.currentDays.Load()
+	if current == nil || !current.from.Equal(from) || current.setbackCount != len(reader.source.ClockSetbacks) {
+		current = newCurrentDays(from, reader.source)
+		h.currentDays.Store(current)
+	}
 	if !current.tryLock(waits, reader.reportProgress) {
 		return false
 	}
@@ -146,7 +149,7 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 		return false
 	}
 	builder := current.builder
-	reader.records = append(reader.records, current.finishedDays...)
+	reader.records = append(reader.records, builder.finishedDays...)
 	reader.records = append(reader.records, builder.buildRecord(builder.Until, reader))
 	reader.Until = builder.Until
 	// Count the newly read entries for this report alone, and keep no reference to the report in the cache.
@@ -165,16 +168,6 @@ func (r *dayReader) canUseCurrentDays(from time.Time) bool {
 	return from.Equal(from.Truncate(calc.Day)) || (r.askedByCustomer() && from.Equal(r.clusterCreated))
 }
 
-// currentDaysFrom returns the cached records that start at a time, and replaces the cache if it has others.
-func (h *HourlyStats) currentDaysFrom(from time.Time, source Source) *currentDays {
-	current := h.currentDays.Load()
-	if current == nil || !current.from.Equal(from) || current.setbackCount != len(source.ClockSetbacks) {
-		current = newCurrentDays(from, source)
-		h.currentDays.Store(current)
-	}
-	return current
-}
-
 // UpdateToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to
 // read what all customers have done since the last report. The audit files must have all entries up to source.LastSeq,
 // and source.Now must be that entry's time.
@@ -187,11 +180,11 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	if current.setbackCount != len(source.ClockSetbacks) || source.Now.Sub(current.from) > maxCachedSpan {
 		return // the next report replaces the cache
 	}
-	if !current.tryLockNow() {
+	if !current.tryLock(0, nil) {
 		return
 	}
 	defer current.unlock()
-	isBehind := current.builder == nil || current.lastEntryRead() < source.LastSeq
+	isBehind := current.builder == nil || current.builder.ledger.LastSeq < source.LastSeq
 	// After a failure, the next report tries again and reports the error.
 	if current.lastUpdateFailed || !isBehind {
 		return
@@ -205,36 +198,21 @@ func (h *HourlyStats) UpdateToday(source Source) {
 // update reads the new audit entries. It returns false after an error, or if the history has a flaw such as a gap. The
 // report then reads the entries itself, and reports the problem.
 func (c *currentDays) update(source Source) bool {
-	err := c.feedBuilder(source)
-	c.lastUpdateFailed = err != nil || len(c.builder.remarks) > 0 // each remark describes a flaw
-	if c.lastUpdateFailed {
-		c.builder = nil
-		c.finishedDays = nil
-	}
-	return !c.lastUpdateFailed
-}
-
-// feedBuilder passes the new audit entries to the builder, which it first creates if necessary.
-func (c *currentDays) feedBuilder(source Source) (err error) {
 	if c.builder == nil {
-		run := source.runFor(core.Span{From: c.from})
-		c.builder, err = run.newDayBuilder(func(record *dayrecord.Record) error {
-			c.finishedDays = append(c.finishedDays, record)
-			return nil
-		})
-		if err != nil {
-			return err
-		}
-	} else if source.LastSeq <= c.lastEntryRead()+maxEntriesBehind {
+		c.builder = &dayBuilder{reportRun: source.runFor(core.Span{From: c.from})}
+	} else if source.LastSeq <= c.builder.ledger.LastSeq+maxEntriesBehind {
 		// Only a few entries are new. Read them all even if this report is cancelled, because an error discards the
 		// builder, and the next report would have to read the whole day.
 		source.OnProgress = func(int) error { return nil }
 	}
 	c.builder.source = source
-	return c.builder.readNewEntries()
+	err := c.builder.readNewEntries()
+	c.lastUpdateFailed = err != nil || len(c.builder.remarks) > 0 // each remark describes a flaw
+	if c.lastUpdateFailed {
+		c.builder = nil
+	}
+	return !c.lastUpdateFailed
 }
-
-func (c *currentDays) lastEntryRead() uint64 { return c.builder.ledger.LastSeq }
 
 // tryLock waits for the lock up to the given number of times, and stops early if pauseOrStop fails. It doesn't wait for
 // ever, because the report that has the lock may be blocked by a slow client.
@@ -246,11 +224,6 @@ func (c *currentDays) tryLock(waits int, pauseOrStop func() error) bool {
 		case <-time.After(lockWait):
 		}
 	}
-	return c.tryLockNow()
-}
-
-// tryLockNow takes the lock if it is free.
-func (c *currentDays) tryLockNow() bool {
 	select {
 	case c.semaphore <- struct{}{}:
 		return true
@@ -282,9 +255,18 @@ func UpdateDayRecords(source Source) error {
 		return err
 	}
 	from := calc.Later(calc.CeilDay(trailStart), today.Add(-maxDayRecords*calc.Day))
-	stored, err := source.pruneDayRecords(from, today)
-	if err != nil {
-		return err
+	// Keep the records of the days in [from, today), and delete all other files.
+	stored := map[string]bool{}
+	for _, date := range source.daysWithRecord() {
+		stored[source.dayRecordPath(date)] = !date.Before(from) && date.Before(today)
+	}
+	for _, path := range dayRecordFiles(source.Path) {
+		if stored[path] {
+			continue
+		}
+		if err := os.Remove(path); err != nil {
+			return err
+		}
 	}
 	return source.writeMissingDayRecords(from, today, stored)
 }
@@ -319,24 +301,6 @@ func dayRecordFiles(dir string) (paths []string) {
 	return paths
 }
 
-// pruneDayRecords keeps the records of the days in [from, today), and deletes all other files. stored is true for the
-// paths that remain.
-func (s Source) pruneDayRecords(from, today time.Time) (stored map[string]bool, err error) {
-	stored = map[string]bool{}
-	for _, date := range s.daysWithRecord() {
-		stored[s.dayRecordPath(date)] = !date.Before(from) && date.Before(today)
-	}
-	for _, path := range dayRecordFiles(s.Path) {
-		if stored[path] {
-			continue
-		}
-		if err := os.Remove(path); err != nil {
-			return nil, err
-		}
-	}
-	return stored, nil
-}
-
 // writeMissingDayRecords reads the audit entries, and writes a record for each day in [from, today) that has none.
 func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]bool) error {
 	firstMissing := from
@@ -350,15 +314,13 @@ func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]
 		return err
 	}
 	run := s.runFor(core.Span{From: firstMissing})
-	builder, err := run.newDayBuilder(func(record *dayrecord.Record) error {
+	builder := &dayBuilder{reportRun: run}
+	builder.onDayFinished = func(record *dayrecord.Record) error {
 		isWholeDay := !record.Date.Before(run.From) && record.Date.Before(today)
 		if !isWholeDay || stored[s.dayRecordPath(record.Date)] {
 			return nil
 		}
 		return record.Write(s.dayRecordPath(record.Date))
-	})
-	if err != nil {
-		return err
 	}
 	return builder.readNewEntries()
 }
@@ -368,9 +330,7 @@ func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]
 // error ends the work.
 func EraseDayRecords(dir string, eraser *trail.Eraser, beforeMs int64, pauseOrStop func() error) error {
 	for _, path := range dayRecordFiles(dir) {
-		eraseErr := eraseDayRecord(path, eraser, beforeMs, pauseOrStop)
-		stopErr := pauseOrStop()
-		if err := cmp.Or(eraseErr, stopErr); err != nil {
+		if err := cmp.Or(eraseDayRecord(path, eraser, beforeMs, pauseOrStop), pauseOrStop()); err != nil {
 			return err
 		}
 	}
@@ -394,12 +354,23 @@ func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, pauseOrSt
 	}
 	changed := false
 	for key, page := range record.Pages {
-		erased, hadName, ok := eraseDayPage(record, key, eraser)
-		if !ok {
+		erase, customerKnown := eraser.ForPool(key.Pool, record.StartsAfterSeq)
+		encoded, readErr := record.ReadPage(key, nil)
+		var erased []byte
+		hadName := false
+		err := new(dayrecord.Decoder).Decode(encoded, record.Date, func(event *events.Event) {
+			// erase changes the message, and reports whether it had a forgotten name.
+			if erase(event.Checkout) || erase(event.Definition) {
+				hadName = true
+				changed = true
+			}
+			erased = dayrecord.AppendEvent(erased, record.Date, event)
+		})
+		// If the pool's customer is unknown, the name might belong to a namesake at another customer.
+		if cmp.Or(readErr, err) != nil || hadName && !customerKnown {
 			return os.Remove(path)
 		}
 		page.Compressed = dayrecord.Compress(erased)
-		changed = changed || hadName
 		record.Pages[key] = page
 		if err := pauseOrStop(); err != nil {
 			return err
@@ -409,26 +380,4 @@ func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, pauseOrSt
 		return nil
 	}
 	return record.Write(path)
-}
-
-// eraseDayPage returns the encoded events of one page of a record without the forgotten names, and whether it had any.
-// ok is false if the page is damaged. It is also false if a name was erased although the pool's customer is unknown,
-// because the name might belong to a namesake at another customer, who has not been forgotten.
-func eraseDayPage(record *dayrecord.Record, key dayrecord.PageKey, eraser *trail.Eraser) (
-	erased []byte, hadName, ok bool,
-) {
-	erase, customerKnown := eraser.ForPool(key.Pool, record.StartsAfterSeq)
-	encoded, err := record.ReadPage(key, nil)
-	if err != nil {
-		return nil, false, false
-	}
-	err = new(dayrecord.Decoder).Decode(encoded, record.Date, func(event *events.Event) {
-		// erase changes the message, and reports whether it had a forgotten name.
-		if erase(event.Checkout) || erase(event.Definition) {
-			hadName = true
-		}
-		erased = dayrecord.AppendEvent(erased, record.Date, event)
-	})
-	uncertain := hadName && !customerKnown
-	return erased, hadName, err == nil && !uncertain
 }

@@ -73,13 +73,13 @@ func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
 	return r.question.Product == "" || bytes.Contains(products, r.productPattern)
 }
 
-// eachPool visits the pools that the report is about. With onlyDenied, it skips those in which everybody got a seat at
-// once, unless the question names the pool.
-func (r *dayReader) eachPool(onlyDenied bool, visit func(pool string) error) error {
+// eachPool visits the pools that the report is about. A report on denials skips those in which everybody got a
+// seat at once, unless the question names the pool.
+func (r *dayReader) eachPool(visit func(pool string) error) error {
 	pools := map[string]bool{}
 	for _, record := range r.records {
 		for key, page := range record.Pages {
-			relevant := page.HasDenials || !onlyDenied || r.question.Pool != ""
+			relevant := page.HasDenials || r.question.Kind != "denials" || r.question.Pool != ""
 			if relevant && !pools[key.Pool] && r.wantsPage([]byte(key.Pool), []byte(page.Products), key.Kind) {
 				pools[key.Pool] = true
 			}
@@ -143,13 +143,13 @@ func (r *dayReader) loadPage(i int, key dayrecord.PageKey) (err error) {
 }
 
 // readDemand collects the requests of a pool.
-func (r *dayReader) readDemand(pool, product string, onlyDenied bool) (*replay.Demand, error) {
+func (r *dayReader) readDemand(pool, product string) (*replay.Demand, error) {
 	demand := &replay.Demand{
 		Span:        core.Span{Pool: pool, Product: product, From: r.From, To: r.question.To},
 		AllowedWait: r.question.AllowedWait,
 		PauseOrStop: r.reportProgress,
 		StartMs:     r.readFrom.UnixMilli(),
-		OnlyDenied:  onlyDenied,
+		OnlyDenied:  r.question.Kind == "denials",
 		Gaps:        r.gaps,
 	}
 	return demand, r.visitEvents(pool, demand.Add)
@@ -181,17 +181,13 @@ func (r *dayReader) openRecords() error {
 		r.records = append(r.records, before...)
 		r.records = append(r.records, record)
 		coveredUntil = date.Add(calc.Day)
-		r.Until = date.Add(calc.Day)
+		r.Until = coveredUntil
 		if err := cmp.Or(err, r.reportProgress()); err != nil {
 			return err
 		}
 	}
-	return r.addRemainingRecords(coveredUntil)
-}
-
-// addRemainingRecords adds the records for the time after the last stored one. The cache of the current days starts
-// only at midnight, so a hosted customer's report takes the time before that from the cache of past periods.
-func (r *dayReader) addRemainingRecords(coveredUntil time.Time) error {
+	// The cache of the current days starts only at midnight, so a hosted customer's report takes the time before that
+	// from the cache of past periods.
 	midnight := calc.CeilDay(coveredUntil)
 	if !r.isPastEnd(midnight) && r.canCacheForCustomers(coveredUntil, midnight) {
 		before, err := r.buildRecords(coveredUntil, midnight)
@@ -236,20 +232,12 @@ func (r *dayReader) buildRecords(from, to time.Time) (list []*dayrecord.Record, 
 
 // buildDayRecords builds the records of the run's period from the audit entries. Unless reader is nil, the
 // record of an unfinished last day has only the pages that reader wants.
-func (r *reportRun) buildDayRecords(reader *dayReader) (list []*dayrecord.Record, err error) {
-	builder, err := r.newDayBuilder(func(record *dayrecord.Record) error {
-		list = append(list, record)
-		return nil
-	})
-	if err != nil {
-		return list, err
-	}
-	if err := builder.readNewEntries(); err != nil {
-		return list, err
-	}
+func (r *reportRun) buildDayRecords(reader *dayReader) ([]*dayrecord.Record, error) {
+	builder := &dayBuilder{reportRun: r}
+	err := builder.readNewEntries()
 	// The current day is empty if reading never reached the period, or if the period ends at its midnight.
-	if builder.periodHasBegun() && !builder.date.Equal(r.question.To) {
-		list = append(list, builder.buildRecord(r.Until, reader))
+	if err == nil && builder.periodHasBegun() && !builder.date.Equal(r.question.To) {
+		return append(builder.finishedDays, builder.buildRecord(r.Until, reader)), nil
 	}
-	return list, nil
+	return builder.finishedDays, err
 }

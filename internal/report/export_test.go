@@ -13,7 +13,7 @@ import (
 // Hours returns copies of the hours that a report reads.
 func (s Source) Hours(span core.Span, levels stats.Level) (list []stats.Hour, err error) {
 	r := &reportRun{source: s, question: Question{Span: span, GroupBy: "hour"}}
-	err = r.visitHours(span.From, levels, func(h *stats.Hour) {
+	err = r.visitHours(levels, func(h *stats.Hour) {
 		list = append(list, *h)
 		list[len(list)-1].Steps = nil // their numbers depend on the pools that were counted with them
 	})

@@ -1,7 +1,6 @@
 package report
 
 import (
-	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -56,15 +55,13 @@ type HolderList struct {
 
 // Add processes an event. It remembers each user's latest checkout of each product.
 func (h *HolderList) Add(event *events.Event) {
-	if h.lastCheckout == nil {
-		h.lastCheckout = map[events.UserKey]*events.Event{}
-	}
 	if event.Kind != events.Granted || !h.Matches(event.Pool, event.Product) {
 		return
 	}
 	key := events.UserKey{Pool: event.Pool, Product: event.Product, User: event.User}
-	if last := h.lastCheckout[key]; last == nil || !event.At.Before(last.At) {
-		h.lastCheckout[key] = &events.Event{At: event.At, Host: event.Host}
+	if last := calc.Entry(&h.lastCheckout, key); !event.At.Before(last.At) {
+		last.At = event.At
+		last.Host = event.Host
 	}
 }
 
@@ -104,23 +101,17 @@ func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 		h.setIdleness(&holder, lease, newest[lease.UserKey()], at)
 		list = append(list, holder)
 	}
-	return slices.Clip(list)
-}
-
-// latestCheckout returns when and on which host a user last checked out a product. newest is their latest active lease
-// of it. A recent checkout counts even if its lease has ended. One that is older than h.IdleAfter doesn't, because the
-// report may not have read the events that far back.
-func (h *HolderList) latestCheckout(newest *events.Lease, at time.Time) (checkedOutAt time.Time, host string) {
-	if last := h.lastCheckout[newest.UserKey()]; last != nil && at.Sub(last.At) <= h.IdleAfter {
-		return last.At, last.Host
-	}
-	return newest.GrantedAt, newest.Host
+	return list
 }
 
 // setIdleness notes why a seat seems idle, if it does. newest is the same user's latest lease.
 func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at time.Time) {
 	sharesWithNewest := lease.IsSession() && newest.SharedKey == lease.SharedKey
-	latestAt, latestHost := h.latestCheckout(newest, at)
+	latestAt, latestHost := newest.GrantedAt, newest.Host
+	// A recent checkout counts even if its lease has ended. The report may not have read older ones.
+	if last := h.lastCheckout[newest.UserKey()]; last != nil && at.Sub(last.At) <= h.IdleAfter {
+		latestAt, latestHost = last.At, last.Host
+	}
 	movedToOtherHost := latestHost != lease.Host && latestAt.After(lease.GrantedAt)
 	switch {
 	case lease.Lingering:
@@ -146,17 +137,12 @@ func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 		r.ledger.AddSnapshotItem(outcome)
 	}
 	r.poolFound = r.ledger.Pools[r.question.Pool] != nil
-	return r.visitRecentCheckouts(visit)
-}
-
-// visitRecentCheckouts visits the events of the last IdleAfter, such as 12 hours. The state would not show Ann's
-// checkout on the other host if that lease has ended. Older checkouts are not needed: a lease that has been held for
-// longer than IdleAfter is presumed idle anyway.
-func (r *reportRun) visitRecentCheckouts(visit func(*events.Event)) error {
+	// The state lacks a checkout on another host whose lease has ended. Older checkouts than these are not needed,
+	// because a lease that has been held for longer than IdleAfter is presumed idle anyway.
 	span := core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.Until.Add(-r.question.IdleAfter)}
 	return r.runSubreport(span, 100, func(part *reportRun) error {
 		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
-			return reader.eachPool(false, func(pool string) error { return reader.visitEvents(pool, visit) })
+			return reader.eachPool(func(pool string) error { return reader.visitEvents(pool, visit) })
 		})
 	})
 }
@@ -169,43 +155,29 @@ func (r *reportRun) seesLedgerPool(name string) bool {
 
 // updateRenewals corrects the leases' times of renewal. Compaction drops renewals from the audit trail, so the ledger's
 // times may be too early. The state has the latest renewal of each active lease. If the lease has ended, or was renewed
-// again after the report's period, the right time is unknown and the report gets a note.
+// again after the report's period, the right time is unknown and the report gets a note. It also marks the leases
+// whose program has reported that it is unused, which the state calls Overdue.
 func (r *reportRun) updateRenewals() {
-	missing := false
 	for _, lease := range r.ledger.Leases {
+		var status *fsmpb.LeaseStatus
+		if r.source.State != nil {
+			status, _ = r.source.State.Lease(lease.ID)
+		}
+		record := status.GetLease()
+		renewed := calc.TimeFromMs(record.GetHeardMs())
+		known := record != nil && !renewed.After(r.Until)
+		// A renewal after the report's period doesn't say whether the program was unused in that period.
+		lease.ReportedIdle = record.GetOverdue() && (known || r.question.To.IsZero())
 		renews := !lease.Borrowed && !lease.Lingering && !lease.AtMonitoredServer
-		otherPool := r.question.Pool != "" && r.question.Pool != lease.Pool
 		mayLackRenewals := renews && lease.RenewedAt.Before(r.lastCompactedAt)
-		if !mayLackRenewals || otherPool || !r.seesLedgerPool(lease.Pool) {
+		if !mayLackRenewals || !r.question.Matches(lease.Pool, lease.Product) || !r.seesLedgerPool(lease.Pool) {
 			continue
 		}
-		record := r.leaseInState(lease.ID)
-		if renewed := calc.TimeFromMs(record.GetHeardMs()); record != nil && !renewed.After(r.Until) {
+		if known {
 			lease.RenewedAt = calc.Later(lease.RenewedAt, renewed)
 		} else {
-			missing = true
+			r.notef("the renewals of this period were compacted, " +
+				"so leases may have been renewed later than the report shows")
 		}
 	}
-	if missing {
-		r.notef("the renewals of this period were compacted, so leases may have been renewed later than the report shows")
-	}
-}
-
-// markIdleLeases marks the leases whose program said, at its last renewal, that it has been unused for longer than the
-// pool allows. The state calls that Overdue. A renewal after the report's period says nothing about that period.
-func (r *reportRun) markIdleLeases() {
-	for _, lease := range r.ledger.Leases {
-		record := r.leaseInState(lease.ID)
-		renewedLater := !r.question.To.IsZero() && calc.TimeFromMs(record.GetHeardMs()).After(r.question.To)
-		lease.ReportedIdle = record.GetOverdue() && !renewedLater
-	}
-}
-
-// leaseInState returns a lease as a running node has it now, or nil.
-func (r *reportRun) leaseInState(id uint64) *fsmpb.LeaseRecord {
-	if r.source.State == nil {
-		return nil
-	}
-	status, _ := r.source.State.Lease(id)
-	return status.GetLease()
 }

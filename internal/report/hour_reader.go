@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
@@ -39,11 +40,11 @@ type hourReader struct {
 	checkedForUnits map[poolProduct]bool
 }
 
-// visitHours visits the hourly statistics from a time to the report's end, except hours that overlap a gap. Each
+// visitHours visits the hourly statistics of the question's period, except hours that overlap a gap. Each
 // series is visited in order of time. The Hour is valid only during the call. The stats.SumLevels include all pools,
 // so a report on only some of them needs visitSums.
-func (r *reportRun) visitHours(from time.Time, levels stats.Level, visit func(*stats.Hour)) error {
-	return (&hourReader{reportRun: r, levels: levels, visit: visit, visitedUntil: from}).read()
+func (r *reportRun) visitHours(levels stats.Level, visit func(*stats.Hour)) error {
+	return (&hourReader{reportRun: r, levels: levels, visit: visit}).read()
 }
 
 // visitSums adds up the hours of the report's pools, as labelOf groups them. Reports combine peaks in no other way. One
@@ -54,9 +55,9 @@ func (r *reportRun) visitSums(
 	if r.askedByCustomer() {
 		levels &^= stats.SumLevels // they cover all customers
 	}
-	reader := &hourReader{reportRun: r, levels: levels | stats.WithSteps, visitedUntil: r.question.From}
+	reader := &hourReader{reportRun: r, levels: levels | stats.WithSteps}
 	reader.sums = stats.Sums{LabelOf: labelOf, Visit: visit}
-	showsSizes := r.question.Kind != "week" && r.question.SplitBy != string(stats.BySite)
+	showsSizes := r.question.Kind != "week" && r.question.SplitBy != stats.BySite
 	if showsSizes && !r.source.sizesAddUp {
 		reader.sums.SizeOf = r.source.jointSize
 	}
@@ -68,12 +69,13 @@ func (r *reportRun) visitSums(
 	}
 	if until := reader.sums.InexactUntil; !until.IsZero() {
 		r.notef("before %s, a peak of several pools may be too high: some hours have only each pool's own peak",
-			calc.FormatTime(until))
+			humanize.FormatTime(until))
 	}
 	return err
 }
 
 func (r *hourReader) read() error {
+	r.visitedUntil = r.question.From
 	r.entriesFrom = sync.OnceValue(r.findEntriesFrom)
 	r.checkedForUnits = map[poolProduct]bool{}
 	r.recent = r.source.Stats.recentChangesOf(r.source, r.question.Pool)
@@ -127,7 +129,7 @@ func (r *hourReader) visitDay(date time.Time) error {
 	if err := r.fillUpTo(from); err != nil {
 		return err
 	}
-	r.setStartOnce(from)
+	r.From = cmp.Or(r.From, from)
 	r.addRemarks(stored.Remarks, from, to)
 	stored.VisitHours(from, to, r.emit)
 	r.sums.Flush()
@@ -156,14 +158,14 @@ func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) 
 		from = calc.CeilHour(r.visitedUntil)
 		if from.After(r.visitedUntil) && !canComputePartHour(r.visitedUntil) {
 			from = calc.Later(stored.From, r.visitedUntil.Truncate(time.Hour))
-			r.notef(widenedNote, calc.FormatTime(r.visitedUntil))
+			r.notef(widenedNote, humanize.FormatTime(r.visitedUntil))
 		}
 	}
 	if end := r.question.To; end.Before(to) && end.After(from) {
 		to = end.Truncate(time.Hour)
 		if to.Before(end) && !canComputePartHour(to) {
 			to = calc.CeilHour(end)
-			r.notef(widenedNote, calc.FormatTime(end))
+			r.notef(widenedNote, humanize.FormatTime(end))
 		}
 	}
 	if !r.visitedUntil.Before(stored.To) || r.isPastEnd(from) {
@@ -191,29 +193,15 @@ func (r *hourReader) fillUpTo(to time.Time) error {
 func (r *hourReader) addGapUpTo(to time.Time) {
 	r.addGapf(r.visitedUntil, to.Add(-time.Millisecond),
 		"this node has no figures from %s to %s; the report leaves that time out. Another node may have them",
-		calc.FormatTime(r.visitedUntil), calc.FormatTime(to))
+		humanize.FormatTime(r.visitedUntil), humanize.FormatTime(to))
 }
 
 func (r *hourReader) hasFoundData() bool { return !r.From.IsZero() }
 
-func (r *hourReader) setStartOnce(at time.Time) {
-	if !r.hasFoundData() {
-		r.From = at
-	}
-}
-
-func (r *hourReader) addRemarks(list []core.Remark, from, to time.Time) {
-	for _, remark := range list {
-		if remark.Overlaps(from, to) {
-			r.addRemark(remark)
-		}
-	}
-}
-
 // computeHoursUntil computes and emits the hours from the cursor up to a time, and advances the cursor. to is either
 // r.question.To, which may be zero, or the end of a hole in the stored files.
 func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
-	part := &reportRun{source: r.source, question: r.question, percentDone: r.percentDone, unitPools: r.unitPools}
+	part := r.partFor(r.question.Span)
 	part.question.From = r.visitedUntil
 	part.question.To = to
 	aggregator := &stats.Aggregator{
@@ -228,7 +216,12 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	// Memory must have every change since the cursor, and the period must end after the first of them. A period from
 	// 7:00 to 8:00, before the cluster existed, passes only the first test. computeFromEntries reports it as empty.
 	if r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From) {
-		r.computeFromRecent(part, aggregator)
+		r.From = cmp.Or(r.From, calc.Later(r.visitedUntil, r.recent.From))
+		r.addRemarks(r.recent.Remarks, r.visitedUntil, part.question.To)
+		aggregator.VisitHour = r.emit
+		r.recent.Feed(aggregator)
+		r.Until = part.endTime(calc.Later(r.source.Now, r.recent.LastEntryAt))
+		r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
 	} else {
 		err = r.computeFromEntries(part, aggregator)
 		// A period without entries is not an error if the report has stored hours before or after it. No hour was
@@ -247,15 +240,6 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	return err
 }
 
-func (r *hourReader) computeFromRecent(part *reportRun, aggregator *stats.Aggregator) {
-	r.setStartOnce(calc.Later(r.visitedUntil, r.recent.From))
-	r.addRemarks(r.recent.Remarks, r.visitedUntil, part.question.To)
-	aggregator.VisitHour = r.emit
-	r.recent.Feed(aggregator)
-	r.Until = part.endTime(calc.Later(r.source.Now, r.recent.LastEntryAt))
-	r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
-}
-
 func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggregator) error {
 	if err := part.seek(r.visitedUntil); err != nil {
 		return err
@@ -267,11 +251,11 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 			r.addGapUpTo(part.From)
 		}
 	}
-	r.setStartOnce(part.From)
+	r.From = cmp.Or(r.From, part.From)
 	poolsChanged := false
 	aggregator.VisitHour = func(hour *stats.Hour) {
 		if poolsChanged {
-			part.noteUnitAndMonitoredPools(part.ledger) // a sum must not mix units and seats
+			part.notePools() // a sum must not mix units and seats
 			poolsChanged = false
 		}
 		if !part.gaps.Overlap(hour.From, hour.To) {

@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/fold"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
@@ -70,14 +71,13 @@ type levelKey struct {
 
 // readCached reads a level through the cache, because a product's page in the console reads each day four times.
 func (h *HourlyStats) readCached(key levelKey, hosted, withSteps bool) (*stats.StoredDay, error) {
-	if h == nil {
-		return key.read(withSteps)
+	if h != nil {
+		if stored, cached := h.levelCache.Get(key); cached && (stored.WithSteps || !withSteps) {
+			return stored, nil
+		}
 	}
-	if stored, cached := h.levelCache.Get(key); cached && (stored.WithSteps || !withSteps) {
-		return stored, nil
-	}
-	stored, err := key.read(withSteps)
-	if err != nil {
+	stored, err := stats.ReadLevel(key.dir, time.Unix(key.date, 0), key.level, withSteps)
+	if err != nil || h == nil {
 		return stored, err
 	}
 	// Skip a large level instead of making room for it. Reports read the days in order, so making room would evict the
@@ -89,10 +89,6 @@ func (h *HourlyStats) readCached(key levelKey, hosted, withSteps bool) (*stats.S
 		}
 	}
 	return stored, nil
-}
-
-func (k levelKey) read(withSteps bool) (*stats.StoredDay, error) {
-	return stats.ReadLevel(k.dir, time.Unix(k.date, 0), k.level, withSteps)
 }
 
 const (
@@ -268,7 +264,12 @@ func (h *HourlyStats) finishHour(end time.Time) error {
 	h.switchDay(end.Add(-time.Hour)) // addHour may have had nothing to add
 	h.today.To = end
 	h.todayUnsaved = true
-	h.copyRemarksToDay(end)
+	for _, remark := range h.run.remarks {
+		sameText := func(other core.Remark) bool { return remark.Text == other.Text }
+		if remark.Overlaps(h.today.From, end) && !slices.ContainsFunc(h.today.Remarks, sameText) {
+			h.today.Remarks = append(h.today.Remarks, remark)
+		}
+	}
 	// The run goes on indefinitely, so free what it no longer needs.
 	recentFrom := end.Add(-stats.RecentPeriod)
 	h.recent.CollapseBefore(recentFrom)
@@ -276,16 +277,6 @@ func (h *HourlyStats) finishHour(end time.Time) error {
 	h.run.gaps = nil
 	h.run.ledger.ForgetDeletedPools()
 	return cmp.Or(h.aggregator.Err, h.run.source.OnProgress(0))
-}
-
-// copyRemarksToDay adds the run's remarks about the current day up to end, unless the day has them already.
-func (h *HourlyStats) copyRemarksToDay(end time.Time) {
-	for _, remark := range h.run.remarks {
-		sameText := func(other core.Remark) bool { return remark.Text == other.Text }
-		if remark.Overlaps(h.today.From, end) && !slices.ContainsFunc(h.today.Remarks, sameText) {
-			h.today.Remarks = append(h.today.Remarks, remark)
-		}
-	}
 }
 
 // saveToday writes the current day if it has changed, and deletes the days beyond MaxDays.
@@ -372,15 +363,9 @@ func (h *HourlyStats) startRun(source Source) error {
 		if run.From.After(storedUntil) && !startsAtFirstEntry {
 			run.addGapf(storedUntil, run.From,
 				"this node has no rows from %s to %s; the report leaves that time out. Another node may have them",
-				calc.FormatTime(storedUntil), calc.FormatTime(run.From))
+				humanize.FormatTime(storedUntil), humanize.FormatTime(run.From))
 		}
 	}
-	h.attachRun(run, storedUntil)
-	return run.loadDueSnapshot(run.startAfterSeq)
-}
-
-// attachRun makes run the source of the statistics for the time after storedUntil.
-func (h *HourlyStats) attachRun(run *reportRun, storedUntil time.Time) {
 	h.aggregator = &stats.Aggregator{
 		Span:      core.Span{From: storedUntil},
 		Levels:    stats.AllLevels,
@@ -397,6 +382,7 @@ func (h *HourlyStats) attachRun(run *reportRun, storedUntil time.Time) {
 	h.run = run
 	run.ledger.OutcomeCache = h.Outcomes
 	h.lastCountedSeq.Store(run.startAfterSeq)
+	return run.loadDueSnapshot(run.startAfterSeq)
 }
 
 // newestSetbackSeq returns the number of the audit entry at which the cluster's clock was last set back, or 0.

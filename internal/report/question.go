@@ -2,7 +2,6 @@ package report
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -14,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
@@ -171,9 +171,10 @@ func (r *reportRun) applyFilters() {
 		}
 	}
 	if server := r.question.Server; server != "" {
+		ofServer := func(p *seats.Pool) bool { return p.Monitoring.GetServer() == server }
 		prefix := seats.MonitoredPoolName(server, "")
 		r.restrictTo(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
-		if mayNote && !isMonitored(view, server) {
+		if mayNote && !slices.ContainsFunc(view.PoolDefinitions(), ofServer) {
 			r.notef("no server is monitored under the name %s", server)
 		}
 	}
@@ -197,15 +198,6 @@ func (r *reportRun) restrictToUnitPools() {
 		r.restrictTo(func(p *fsmpb.Pool) bool { return pools[p.Name] })
 		r.notef("the numbers are units, not seats")
 	}
-}
-
-func isMonitored(view *fsm.View, server string) bool {
-	for pool := range view.MonitoredPools {
-		if pool.Monitoring.Server == server {
-			return true
-		}
-	}
-	return false
 }
 
 func (r *reportRun) restrictTo(wanted func(*fsmpb.Pool) bool) {
@@ -287,25 +279,11 @@ func (r *reportRun) remarkText(note core.Remark) string {
 		return remarkWording.Replace(note.Text)
 	case note.IsGap:
 		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out",
-			calc.FormatTime(note.From), calc.FormatTime(note.To))
+			humanize.FormatTime(note.From), humanize.FormatTime(note.To))
 	case note.From.IsZero():
-		return "the report has no data before " + calc.FormatTime(r.From) +
+		return "the report has no data before " + humanize.FormatTime(r.From) +
 			", and may miss seats that were checked out earlier"
 	}
-	return "history has a break at " + calc.FormatTime(note.From) +
+	return "history has a break at " + humanize.FormatTime(note.From) +
 		", such as a restored backup, so later statistics may be inexact"
-}
-
-// hideOtherCustomers removes everything about other customers from a customer's report. err is the report's
-// error or nil, and the result is the error to show in its place.
-func (r *reportRun) hideOtherCustomers(err error) error {
-	if !r.askedByCustomer() {
-		return err
-	}
-	r.Rows = 0 // it counts the audit entries of all customers
-	if failure, ok := errors.AsType[*core.Fault](err); ok && failure.Code == core.Unreadable {
-		return core.Faultf(core.Unreadable,
-			"licet could not read the audit trail; an operator can run this report to see why")
-	}
-	return err
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
-	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
@@ -30,7 +30,6 @@ func (r *reportRun) answerRecommendations() error {
 	if err != nil {
 		return err
 	}
-	r.markProtectedPools(products)
 	if err := r.simulateDemand(products); err != nil {
 		return err
 	}
@@ -43,7 +42,10 @@ func (r *reportRun) answerRecommendations() error {
 		r.countOwnedSeats(product)
 		product.PriceCents = float64(prices.Get(base.ProductKey(product.VendorID, product.Name)))
 		result := product.Recommend(recommend.Recommendation{Target: r.target(), Currency: r.Currency}, r.Until)
-		if slices.ContainsFunc(products, product.ClashesWithOtherVendor) {
+		ofOtherVendor := func(p *recommend.ProductUsage) bool {
+			return p.Name == product.Name && p.VendorID != product.VendorID
+		}
+		if slices.ContainsFunc(products, ofOtherVendor) {
 			result.Vendor = r.vendorName(product.VendorID)
 		}
 		result.CountsUnits = product.SeatOrUnit == "unit"
@@ -71,8 +73,7 @@ func (r *reportRun) countDaysFilledTogether(products []*recommend.ProductUsage) 
 		return nil
 	}
 	span := core.Span{From: r.question.From, To: r.question.To}
-	scan := &reportRun{source: r.source, question: Question{Span: span}, percentDone: r.percentDone}
-	return scan.visitHours(r.question.From, stats.PerPool, func(hour *stats.Hour) {
+	return r.partFor(span).visitHours(stats.PerPool, func(hour *stats.Hour) {
 		for _, pool := range usagesByPool[hour.Pool] {
 			pool.CountFullDay(hour)
 		}
@@ -91,17 +92,6 @@ func (r *reportRun) target() replay.Target {
 	return replay.Target{
 		UnservedPerThousand: r.settings().MissedPerThousand,
 		JobWaitMinutes:      r.settings().JobWaitMinutes,
-	}
-}
-
-// markProtectedPools marks the hosted customers' pools for which the vendor forbids recommending fewer seats (rule
-// M7).
-func (r *reportRun) markProtectedPools(products []*recommend.ProductUsage) {
-	for _, product := range products {
-		for _, pool := range product.PoolUsages {
-			pool.VendorForbidsFewerSeats = r.source.State != nil &&
-				slices.ContainsFunc(pool.ContractIDs(), r.source.State.ForbidsFewerSeats)
-		}
 	}
 }
 
@@ -162,31 +152,26 @@ func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 			if pool.IsOnlyPolled() || product.CoveredTime < stats.MinTrendDays*calc.Day {
 				continue
 			}
-			const onlyDenied = false
-			demand, err := r.readDemand(pool.Pool, pool.Product, onlyDenied)
+			demand, err := r.readDemand(pool.Pool, pool.Product)
 			if err != nil {
 				_ = replays.Wait() // the error from reading comes first
 				return err
 			}
 			pool.AdaptDemandIfMonitored(demand)
 			demand.PauseOrStop = func() error { return lockedProgress(0) } // 0 leaves the progress as it is
-			replays.Go(func() error { return simulateWithoutPanic(pool, demand, target, until) })
+			replays.Go(func() (failure error) {
+				defer func() {
+					// The API recovers only from panics in its own goroutine, and a report must not stop the node.
+					if cause := recover(); cause != nil {
+						failure = fmt.Errorf("the simulation of pool %s failed: %v", pool.Pool, cause)
+					}
+				}()
+				pool.Simulate(demand, target, until)
+				return nil
+			})
 		}
 	}
 	return replays.Wait()
-}
-
-func simulateWithoutPanic(
-	pool *recommend.PoolUsage, demand *replay.Demand, target replay.Target, until time.Time,
-) (failure error) {
-	defer func() {
-		// The API recovers only from panics in its own goroutine, and a report must not stop the node.
-		if cause := recover(); cause != nil {
-			failure = fmt.Errorf("the simulation of pool %s failed: %v", pool.Pool, cause)
-		}
-	}()
-	pool.Simulate(demand, target, until)
-	return nil
 }
 
 // statisticsPercent is the progress of a recommendation once it has read the statistics. The replays take the rest.
@@ -232,14 +217,13 @@ func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]
 	err := r.runSubreport(span, statisticsPercent, func(part *reportRun) error {
 		err := part.visitSums(levels, func(sum *stats.Hour) {
 			key := recommend.ProductKey{Name: sum.Product, VendorID: sum.Contract}
-			if products[key] == nil {
-				products[key] = &recommend.ProductUsage{ProductKey: key, SeatOrUnit: seatOrUnit}
-			}
-			products[key].AddHour(sum)
+			calc.Entry(&products, key).AddHour(sum)
 		}, addPool)
 		r.From = part.From
 		r.Until = part.Until
-		for _, product := range products {
+		for key, product := range products {
+			product.ProductKey = key
+			product.SeatOrUnit = seatOrUnit
 			product.HasGaps = part.gaps.Overlap(part.From, part.Until)
 		}
 		return err
@@ -259,6 +243,7 @@ func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]
 	for _, product := range products {
 		for _, pool := range product.PoolUsages {
 			pool.DeletedPoolsPeak = product.DeletedPoolsPeak
+			pool.VendorForbidsFewerSeats = r.source.State != nil && r.source.State.ForbidsFewerSeats(pool.Contract)
 		}
 	}
 	return slices.Collect(maps.Values(products)), nil
@@ -275,8 +260,7 @@ func (r *reportRun) asksAboutUnitsOf(stock *fsmpb.Stock) bool {
 // report share one, which may be nil.
 type monitoredSummary struct {
 	// worstOrigin is the least reliable source of any hour so far.
-	worstOrigin      stats.Origin
-	seenInAuditTrail bool
+	worstOrigin stats.Origin
 	// lackedLog is true if licet had only a server's status for some time, and not its log.
 	lackedLog bool
 	// staleFrom and staleTo span the hours in which a pool was stale.
@@ -300,14 +284,27 @@ func (m *monitoredSummary) add(hour *stats.Hour) {
 // noteMonitored adds notes on which of the report's pools are monitored, and on what licet therefore doesn't know.
 func (r *reportRun) noteMonitored() {
 	lastUpdates := r.monitoredServers()
-	hasMonitoredPools := len(lastUpdates) > 0 || r.monitored.seenInAuditTrail
+	hasMonitoredPools := len(lastUpdates) > 0
+	for _, pool := range r.source.pools {
+		if r.source.State == nil && pool.Watch != nil {
+			hasMonitoredPools = true
+		}
+	}
 	hasReadTheirHours := r.monitored.worstOrigin != stats.OriginLicet
 	if hasMonitoredPools && !hasReadTheirHours {
-		r.scanMonitoredHours()
+		// The hourly statistics say when a pool was stale. The report is valid without them, so a failure is a note.
+		// visitHours itself adds each hour to the summary.
+		scan := r.partFor(r.question.Span)
+		scan.question.From = r.From
+		scan.monitored = r.monitored
+		if err := scan.visitHours(stats.PerPoolProduct, func(*stats.Hour) {}); err != nil {
+			r.notef("licet could not tell whether a monitored pool was stale in this period%s",
+				r.hideFromCustomer(": "+err.Error()))
+		}
 	}
 	for _, server := range slices.Sorted(maps.Keys(lastUpdates)) {
 		r.notef("the pools of server %s are monitored, and were last updated at %s",
-			server, calc.FormatTime(lastUpdates[server]))
+			server, humanize.FormatTime(lastUpdates[server]))
 	}
 	if r.monitored.lackedLog {
 		r.notef("without its log (`licet observe --log`), licet can't see a monitored server's denials, " +
@@ -315,19 +312,7 @@ func (r *reportRun) noteMonitored() {
 	}
 	if r.monitored.worstOrigin == stats.OriginStale {
 		r.notef("a monitored pool was stale at times between %s and %s; its usage then is unknown, and is left out",
-			calc.FormatTime(r.monitored.staleFrom), calc.FormatTime(r.monitored.staleTo))
-	}
-}
-
-// scanMonitoredHours reads the hourly statistics, which say when a pool was stale. The report is valid without them, so
-// a failure only adds a note.
-func (r *reportRun) scanMonitoredHours() {
-	// A separate run leaves the report's period and progress unchanged. visitHours itself adds each hour to the shared
-	// summary, so the visitor has nothing to do.
-	scan := &reportRun{source: r.source, question: r.question, percentDone: r.percentDone, monitored: r.monitored}
-	if err := scan.visitHours(r.From, stats.PerPoolProduct, func(*stats.Hour) {}); err != nil {
-		r.notef("licet could not tell whether a monitored pool was stale in this period%s",
-			r.hideFromCustomer(": "+err.Error()))
+			humanize.FormatTime(r.monitored.staleFrom), humanize.FormatTime(r.monitored.staleTo))
 	}
 }
 
@@ -339,19 +324,19 @@ func (r *reportRun) monitoredServers() map[string]time.Time {
 	}
 	for pool, at := range r.source.State.MonitoredPools {
 		selected := r.question.Matches(pool.Name, pool.Products[0].Name) && !pool.Monitoring.Ignored
-		if selected && (r.source.MaySeePool == nil || r.source.MaySeePool(pool.Pool, at)) {
+		if selected && r.source.maySee(pool.Pool, at) {
 			lastUpdates[pool.Monitoring.Server] = calc.Later(lastUpdates[pool.Monitoring.Server], at)
 		}
 	}
 	return lastUpdates
 }
 
-// noteUnitAndMonitoredPools records which of a ledger's pools count units (rule U2), and whether any is monitored.
-func (r *reportRun) noteUnitAndMonitoredPools(ledger *events.Ledger) {
+// notePools records which of the ledger's pools count units (rule U2), and their definitions if there is no state.
+func (r *reportRun) notePools() {
 	if r.unitPools == nil {
 		return // this run only reads entries, and writes no notes
 	}
-	for name, pool := range core.OnlyPools(r.source.customerPools, ledger.Pools) {
+	for name, pool := range core.OnlyPools(r.source.customerPools, r.ledger.Pools) {
 		// A hosted customer sees only their own pools, but an earlier pool of the same name may have been another
 		// customer's. A customer's report always has a State.
 		ofOtherCustomer := r.askedByCustomer() &&
@@ -361,9 +346,6 @@ func (r *reportRun) noteUnitAndMonitoredPools(ledger *events.Ledger) {
 		}
 		if r.source.State == nil {
 			r.source.pools[name] = pool.PoolRecord
-		}
-		if r.monitored != nil && r.source.State == nil {
-			r.monitored.seenInAuditTrail = r.monitored.seenInAuditTrail || pool.Watch != nil
 		}
 	}
 }
@@ -376,15 +358,12 @@ func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
 		return
 	}
 	key := poolProduct{hour.Pool, hour.Product}
-	if r.checkedForUnits[key] {
+	if r.source.pools[hour.Pool] != nil || r.checkedForUnits[key] {
 		return
 	}
 	r.checkedForUnits[key] = true
 	contract := view.ContractNamed(hour.Contract)
 	if contract == nil || contract.Doc.Terms[hour.Product].Uses == "" {
-		return
-	}
-	if r.source.pools[hour.Pool] != nil {
 		return
 	}
 	terms := contract.Doc.Terms[hour.Product]
@@ -393,12 +372,13 @@ func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
 	r.unitPools[hour.Pool] = &fsmpb.Stock{Units: terms.Uses, Costs: costs.Proto()}
 }
 
-// loadPools takes the pools' definitions from a node's state.
+// loadPools takes the pools' definitions from a node's state, and a hosted customer's list of pools.
 func (r *reportRun) loadPools() {
 	r.source.pools = map[string]*fsmpb.PoolRecord{}
 	if r.source.State == nil {
 		return
 	}
+	r.source.customerPools = r.source.State.VisiblePoolNames()
 	r.source.sizesAddUp = true
 	for _, pool := range r.source.State.PoolDefinitions() {
 		r.source.pools[pool.Name] = pool.Proto()
@@ -425,7 +405,7 @@ func (r *reportRun) noteUnits() {
 		const note = "the numbers for %s are units, not seats (units per seat: %s)"
 		var perProduct []string
 		for _, cost := range costs {
-			if r.question.Kind != "usage" || r.question.SplitBy != string(stats.ByProduct) {
+			if r.question.Kind != "usage" || r.question.SplitBy != stats.ByProduct {
 				perProduct = append(perProduct, fmt.Sprint(cost.Name, " ", cost.N))
 			} else if r.question.Matches(name, cost.Name) {
 				r.notef(note, cost.Name, fmt.Sprint(cost.N))

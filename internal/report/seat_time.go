@@ -85,7 +85,7 @@ func (b *dayBuilder) addShares(meters []*meter, shares int64, at time.Time) {
 // metersOf returns the meter of a consumer's own account, and then that of their reservation, if they have one.
 func (b *dayBuilder) metersOf(pool *poolDay, who consumer) []*meter {
 	verified := slices.Concat(splitGroups(who.VerifiedGroups), b.storedGroupsOf(pool, who.Payer))
-	meters := []*meter{pool.meterOf(account{
+	meters := []*meter{calc.Entry(&pool.meters, account{
 		events.SeatTimeUsed, who.product, who.User, who.CostCentre, events.JoinGroups(verified), who.ClaimedGroups,
 	})}
 	groups := groupsIn(pool.rules().TrustsCaller(), verified, splitGroups(who.ClaimedGroups))
@@ -97,7 +97,7 @@ func (b *dayBuilder) metersOf(pool *poolDay, who consumer) []*meter {
 		members.Groups = nil
 		if slices.ContainsFunc(reservation.Groups, isOwnGroup) || pool.requester(who.Payer).Matches(members) {
 			// Only the first reservation counts (rule P7).
-			return append(meters, pool.meterOf(accountOf(events.ReservationUsed, who.product, reservation)))
+			return append(meters, calc.Entry(&pool.meters, accountOf(events.ReservationUsed, who.product, reservation)))
 		}
 	}
 	return meters
@@ -111,20 +111,13 @@ func accountOf(kind events.Kind, product string, reservation *fsmpb.Reservation)
 	return key
 }
 
-func (p *poolDay) meterOf(key account) *meter {
-	if p.meters[key] == nil {
-		p.meters[key] = new(meter)
-	}
-	return p.meters[key]
-}
-
 // restartMeters begins to count anew, for another day or under another definition of the pool.
 func (b *dayBuilder) restartMeters(pool *poolDay, at time.Time) {
 	pool.meters = map[account]*meter{}
 	for _, product := range pool.rules().Products {
 		for _, reservation := range product.Reservations {
 			shares := int64(reservation.Seats&calc.Mask48) * sharesPerSeat
-			pool.meterOf(accountOf(events.ReservationUsed, product.Name, reservation)).limit = shares
+			calc.Entry(&pool.meters, accountOf(events.ReservationUsed, product.Name, reservation)).limit = shares
 			if !pool.definition.PoolDeleted {
 				reserved := accountOf(events.SeatsReserved, product.Name, reservation)
 				pool.meters[reserved] = &meter{shares: shares, countedUntil: at}

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/auditfile"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
@@ -40,7 +41,7 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 		applyErr = r.applyEntry(entry)
 		return applyErr == nil
 	})
-	r.noteUnitAndMonitoredPools(r.ledger)
+	r.notePools()
 	r.Until = r.endTime(calc.Later(latestTime, r.ledger.Now))
 	r.poolFound = r.poolFound || r.ledger.Pools[r.question.Pool] != nil
 	return cmp.Or(applyErr, readErr)
@@ -132,13 +133,13 @@ func (r *reportRun) noteRestoreOrSetback(entry *trail.Write) {
 	if entry.Kind == events.KindRestore {
 		r.pendingSnapshot = r.firstSnapshotFrom(entry.Seq)
 		until, caveat := r.effectOfBreak(now)
-		r.addRemarkf(now, until, "a backup was restored at %s%s", calc.FormatTime(now), caveat)
+		r.addRemarkf(now, until, "a backup was restored at %s%s", humanize.FormatTime(now), caveat)
 	}
 	if setback := entry.ClockSetback(); setback != nil && !now.Before(r.From) {
 		r.addRemarkf(now, now,
 			"the cluster's time was set back from %s to %s; "+
 				"what happened at a later time before that counts for that moment",
-			calc.FormatTime(calc.TimeFromMs(setback.FromMs)), calc.FormatTime(calc.TimeFromMs(setback.ToMs)))
+			humanize.FormatTime(calc.TimeFromMs(setback.FromMs)), humanize.FormatTime(calc.TimeFromMs(setback.ToMs)))
 	}
 }
 
@@ -156,7 +157,7 @@ func (r *reportRun) skipToSnapshot(seq uint64, defaultEnd time.Time, why, advice
 	r.addRemark(core.Remark{
 		From: gapStart, To: gapEnd, IsGap: true, AppliesUntil: until,
 		Text: fmt.Sprintf("%s from %s to %s; the report leaves that time out%s%s",
-			why, calc.FormatTime(gapStart), calc.FormatTime(gapEnd), caveat, advice),
+			why, humanize.FormatTime(gapStart), humanize.FormatTime(gapEnd), caveat, advice),
 	})
 }
 
@@ -192,7 +193,7 @@ func (r *reportRun) seek(neededFrom time.Time) error {
 	trailStart := calc.TimeFromMs(first.WallMs)
 	if r.isPastEnd(trailStart) {
 		return core.Faultf(core.NoEntries, "the audit trail has no entries for this period; it begins at %s",
-			calc.FormatTime(trailStart))
+			humanize.FormatTime(trailStart))
 	}
 	r.From = calc.Later(r.question.From, trailStart)
 	r.startAfterSeq = first.FirstSeq() - 1
@@ -200,26 +201,17 @@ func (r *reportRun) seek(neededFrom time.Time) error {
 	if r.startAfterSeq > 0 {
 		r.seekInTrimmedTrail(first, neededFrom)
 	}
-	if snapshot := r.lastSnapshotBefore(neededFrom); snapshot != nil {
-		r.pendingSnapshot = snapshot
+	// An offline report has no LastSeq, and so skips no entries: they can be verified, but snapshots can't.
+	for i, snapshot := range r.snapshots {
+		inRange := r.startAfterSeq <= snapshot.Seq && snapshot.Seq <= r.source.LastSeq
+		if inRange && calc.TimeFromMs(snapshot.WallMs).Before(neededFrom) {
+			r.pendingSnapshot = &r.snapshots[i]
+		}
 	}
 	if r.pendingSnapshot != nil {
 		r.startAfterSeq = r.pendingSnapshot.Seq
 	}
 	return nil
-}
-
-// lastSnapshotBefore returns the last snapshot before a time that lies between r.startAfterSeq and Source.LastSeq, or
-// nil. For an offline report, Source.LastSeq is 0, so no snapshot lets it skip any entries. This is intended: entries
-// can be verified, but snapshots can't.
-func (r *reportRun) lastSnapshotBefore(at time.Time) (last *audit.SeatSnapshot) {
-	for i, snapshot := range r.snapshots {
-		inRange := r.startAfterSeq <= snapshot.Seq && snapshot.Seq <= r.source.LastSeq
-		if inRange && calc.TimeFromMs(snapshot.WallMs).Before(at) {
-			last = &r.snapshots[i]
-		}
-	}
-	return last
 }
 
 // seekInTrimmedTrail handles an audit trail whose first entries were deleted. Only a snapshot can say who had seats
@@ -230,7 +222,7 @@ func (r *reportRun) seekInTrimmedTrail(first *trail.Write, neededFrom time.Time)
 		r.addRemarkf(time.Time{}, calc.TimeFromMs(calc.EndOfTimeMs),
 			"the trail begins with row %d, at %s; seats that were taken before are not counted, "+
 				"so more may have been in use",
-			first.Seq, calc.FormatTime(calc.TimeFromMs(first.WallMs)))
+			first.Seq, humanize.FormatTime(calc.TimeFromMs(first.WallMs)))
 		return
 	}
 	if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(neededFrom) {
@@ -239,7 +231,7 @@ func (r *reportRun) seekInTrimmedTrail(first *trail.Write, neededFrom time.Time)
 		r.question.From = r.From
 		r.addRemarkf(time.Time{}, at,
 			"the report knows nothing before %s: older history was deleted, or this node never had it",
-			calc.FormatTime(at))
+			humanize.FormatTime(at))
 	}
 }
 

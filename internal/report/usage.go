@@ -10,7 +10,7 @@ import (
 )
 
 func (r *reportRun) answerUsage() error {
-	split := cmp.Or(stats.Split(r.question.SplitBy), stats.ByPool)
+	split := cmp.Or(r.question.SplitBy, stats.ByPool)
 	usage := r.newUsage()
 	subjects := map[string]stats.Point{}
 	var err error
@@ -36,7 +36,7 @@ func (r *reportRun) answerUsage() error {
 // answerUsageForecast needs whole days, and a pool's own size, which a sum of pools doesn't have.
 func (r *reportRun) answerUsageForecast() error {
 	split := stats.ByPool
-	if r.question.SplitBy == string(stats.ByProduct) {
+	if r.question.SplitBy == stats.ByProduct {
 		split = stats.ByPoolProduct
 	}
 	from := r.question.From
@@ -84,19 +84,19 @@ func (r *reportRun) answerWeek() error {
 }
 
 // visitSplit visits the hours of each pool, of each product in a pool, of each site, or of all pools together.
-func (r *reportRun) visitSplit(split stats.Split, visit func(*stats.Hour)) error {
+func (r *reportRun) visitSplit(split string, visit func(*stats.Hour)) error {
 	parts := stats.PerPool
-	stored := map[stats.Split]stats.Level{stats.BySite: stats.PerSite}[split]
+	stored := map[string]stats.Level{stats.BySite: stats.PerSite}[split]
 	if r.question.Product != "" || split == stats.ByPoolProduct {
 		parts = stats.PerPoolProduct
-		stored = map[stats.Split]stats.Level{stats.BySite: stats.PerSiteProduct, stats.Total: stats.PerProduct}[split]
+		stored = map[string]stats.Level{stats.BySite: stats.PerSiteProduct, stats.Total: stats.PerProduct}[split]
 	}
 	switch {
 	case split == stats.ByPool || split == stats.ByPoolProduct:
-		return r.visitHours(r.question.From, parts, visit)
+		return r.visitHours(parts, visit)
 	case stored != 0 && r.question.Pool == "" && r.source.MaySeePool == nil &&
 		(split == stats.BySite || r.source.sizesAddUp):
-		return r.visitHours(r.question.From, stored, visit)
+		return r.visitHours(stored, visit)
 	}
 	return r.visitSums(parts|stored, visit, func(part *stats.Hour) stats.Label {
 		if split == stats.BySite {

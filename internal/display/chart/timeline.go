@@ -325,7 +325,7 @@ const maxLines = 6
 // Usage draws the peaks over time. Each point covers an hour, a day or a month. split says whether there is a line for
 // each pool, product or site. A single line also gets its size and its denials. Of several lines, only the busiest are
 // drawn.
-func Usage(points []stats.Point, step time.Duration, split stats.Split) Picture {
+func Usage(points []stats.Point, step time.Duration, split string) Picture {
 	stepNames := map[time.Duration]string{time.Hour: "hour", day: "day", stats.Month: "month"}
 	chart := &chartdraw.Chart{Title: "Seats in use, peak per " + stepNames[step]}
 	lines := splitIntoLines(points)
@@ -432,7 +432,7 @@ func splitIntoLines(points []stats.Point) (lines [][]stats.Point) {
 
 // Forecast draws the usage of the pool that will run out of seats first, and extends its trend to that day. If no
 // pool will, it is like Usage.
-func Forecast(days []stats.Point, list []stats.Forecast, split stats.Split) Picture {
+func Forecast(days []stats.Point, list []stats.Forecast, split string) Picture {
 	var soonest stats.Forecast
 	for _, forecast := range list {
 		if forecast.RunsOutAt != nil && (soonest.RunsOutAt == nil || forecast.RunsOutAt.Before(*soonest.RunsOutAt)) {

@@ -27,7 +27,7 @@ type (
 
 // Usage returns the columns of the usage report, whose rows are by "hour", "day" or "month". The console adds its own
 // column for the pool or the time.
-func Usage(split stats.Split, by string) noun.Table[point] {
+func Usage(split string, by string) noun.Table[point] {
 	return slices.Concat(subjectColumns(split, samePoint), newTable([]column[point]{
 		{by, inList, "", func(x point) any {
 			switch by {
@@ -48,7 +48,7 @@ func Usage(split stats.Split, by string) noun.Table[point] {
 }
 
 // SubjectOf names the pool, product or site of a point.
-func SubjectOf(split stats.Split, x stats.Point) string {
+func SubjectOf(split string, x stats.Point) string {
 	// Build a table with this one row and only the subject's columns, and join the row's cells.
 	columns := subjectColumns(split, samePoint)
 	_, rows := columns.List([]point{x})
@@ -60,7 +60,7 @@ func samePoint(x point) point { return x }
 
 // subjectColumns returns the columns that say which pool, product or site a row is about. split says which of them the
 // report distinguishes, and pointOf returns the point that has a row's pool, product and site.
-func subjectColumns[T any](split stats.Split, pointOf func(T) point) noun.Table[T] {
+func subjectColumns[T any](split string, pointOf func(T) point) noun.Table[T] {
 	pool := column[T]{"pool", inList, "", func(x T) any { return cmp.Or(pointOf(x).Pool, "all") }}
 	switch split {
 	case stats.BySite:
@@ -143,7 +143,7 @@ func shortDuration(d time.Duration) string {
 }
 
 // Forecasts returns the columns of the forecast report. Its dates are in UTC, whatever the reader's time zone.
-func Forecasts(split stats.Split) noun.Table[forecast] {
+func Forecasts(split string) noun.Table[forecast] {
 	date := func(t *time.Time) any {
 		if t == nil {
 			return ""

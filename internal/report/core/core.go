@@ -10,7 +10,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
@@ -29,27 +28,17 @@ func (s Span) Matches(pool, product string) bool {
 	return (s.Pool == "" || s.Pool == pool) && (s.Product == "" || s.Product == product)
 }
 
-// ContainsTime reports whether a time is in the span's period.
-func (s Span) ContainsTime(at time.Time) bool {
-	return !at.Before(s.From) && (s.To.IsZero() || at.Before(s.To))
-}
-
 // RecentWeeks is the length of the last part of a period, which must meet the target by itself. Otherwise quiet
 // months long ago would make up for a shortage today.
 const RecentWeeks = 13
+
+// RecentTime is the length of the RecentWeeks.
+const RecentTime = RecentWeeks * calc.Week
 
 // CustomerPools has the sorted names of a hosted customer's pools, so that their reports can skip all other pools
 // before doing any work (rule M1). nil stands for all pools. It only saves work: report.Source.MaySeePool decides what
 // the customer sees.
 type CustomerPools []string
-
-// CustomerPoolsOf returns the pools of a customer's view. It returns nil for any other view, or for none.
-func CustomerPoolsOf(view *fsm.View) CustomerPools {
-	if view == nil {
-		return nil
-	}
-	return view.VisiblePoolNames()
-}
 
 // Contains reports whether a pool is in the set. The name is a byte slice, so that reading a file's index doesn't
 // allocate.

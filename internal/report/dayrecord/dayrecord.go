@@ -113,16 +113,8 @@ func Compress(encoded []byte) []byte { return bytes.Clone(zstdEncoder().EncodeAl
 
 // Write stores a record whose pages are in memory.
 func (r *Record) Write(path string) error {
-	index, pages := r.encodeIndexAndPages()
-	head := make([]byte, 0, headerSize)
-	head = binary.BigEndian.AppendUint32(head, uint32(len(index))) //nolint:gosec // G115: far below 4 GiB
-	head = binary.BigEndian.AppendUint32(head, crc32.ChecksumIEEE(index))
-	return atomicfile.Write(path, slices.Concat(head, index, pages))
-}
-
-// encodeIndexAndPages returns the two parts of the file that follow its header.
-func (r *Record) encodeIndexAndPages() (index, pages []byte) {
-	index = varint.AppendNumbers(nil, uint64(max(r.Date.Unix(), 0)), r.StartsAfterSeq, calc.OneIf(r.HasRemarks))
+	var pages []byte
+	index := varint.AppendNumbers(nil, uint64(max(r.Date.Unix(), 0)), r.StartsAfterSeq, calc.OneIf(r.HasRemarks))
 	var groups [indexGroups][]byte
 	for key, page := range r.Pages {
 		group := &groups[groupOf(key.Pool)]
@@ -137,7 +129,9 @@ func (r *Record) encodeIndexAndPages() (index, pages []byte) {
 	for _, group := range &groups {
 		index = varint.AppendText(index, group) // with its length, so that a reader can skip the group
 	}
-	return index, pages
+	head := binary.BigEndian.AppendUint32(nil, uint32(len(index))) //nolint:gosec // G115: far below 4 GiB
+	head = binary.BigEndian.AppendUint32(head, crc32.ChecksumIEEE(index))
+	return atomicfile.Write(path, slices.Concat(head, index, pages))
 }
 
 // Open reads a file's index, using buffer as scratch space. The record gets only the pages that are in one of the
@@ -150,37 +144,27 @@ func Open(
 		return nil, err
 	}
 	record := &Record{file: file, Pages: map[PageKey]Page{}}
-	index, err := readCheckedIndex(file, buffer)
-	if err != nil {
-		record.Close()
-		return nil, err
-	}
-	if err := record.decodeIndex(index, groupMask, wanted); err != nil {
+	if err := record.readIndex(buffer, groupMask, wanted); err != nil {
 		record.Close()
 		return nil, err
 	}
 	return record, nil
 }
 
-// readCheckedIndex reads a file's index into buffer, and verifies its checksum.
-func readCheckedIndex(file *os.File, buffer *[]byte) ([]byte, error) {
+// readIndex verifies the file's index, and fills the record from it. The arguments are those of Open.
+func (r *Record) readIndex(buffer *[]byte, groupMask uint64, wanted func(pool, products []byte, kind int) bool) error {
 	head := make([]byte, headerSize)
-	if _, err := file.ReadAt(head, 0); err != nil {
-		return nil, varint.ErrDamaged
+	if _, err := r.file.ReadAt(head, 0); err != nil {
+		return varint.ErrDamaged
 	}
 	size := int(min(binary.BigEndian.Uint32(head[:4]), maxIndexSize))
 	checksum := binary.BigEndian.Uint32(head[4:])
 	*buffer = slices.Grow((*buffer)[:0], size)[:size]
 	index := *buffer
-	_, err := file.ReadAt(index, headerSize)
+	_, err := r.file.ReadAt(index, headerSize)
 	if err != nil || size == 0 || crc32.ChecksumIEEE(index) != checksum {
-		return nil, varint.ErrDamaged
+		return varint.ErrDamaged
 	}
-	return index, nil
-}
-
-// decodeIndex fills the record from its file's index. groupMask and wanted select the pages, as in Open.
-func (r *Record) decodeIndex(index []byte, groupMask uint64, wanted func(pool, products []byte, kind int) bool) error {
 	pagesStart := int64(headerSize + len(index))
 	in := varint.Reader{Data: index}
 	r.Date = time.Unix(in.Int48(), 0).UTC()
@@ -216,9 +200,7 @@ func (r *Record) decodeIndex(index []byte, groupMask uint64, wanted func(pool, p
 
 // Close closes the record's file, if it has one.
 func (r *Record) Close() {
-	if r.file != nil {
-		_ = r.file.Close() // it was only read
-	}
+	_ = r.file.Close() // it was only read, or is nil
 }
 
 // ReadPage decompresses a page, and appends its encoded events to a buffer.
@@ -236,7 +218,20 @@ func (r *Record) ReadPage(key PageKey, buffer []byte) ([]byte, error) {
 // AppendEvent encodes an event of a day: its time, IDs and count, and then its details as one string. Many events
 // have the same details.
 func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
-	message, leaseMessage := marshalEventMessages(event)
+	// message is the pool's definition or the checkout request. Marshalling can't fail.
+	var message, leaseMessage []byte
+	switch event.Kind {
+	case events.PoolDefined:
+		message, _ = event.Definition.MarshalVTStrict()
+	case events.SeatTimeUsed, events.SeatsReserved, events.ReservationUsed:
+		message, _ = event.Checkout.MarshalVTStrict()
+	case events.Granted:
+		leaseMessage = marshalSeatSharing(event)
+		fallthrough
+	case events.Denied, events.Queued, events.ServerQueued, events.ServerDequeued:
+		message, _ = events.EssentialFields(event.Checkout).MarshalVTStrict()
+	default:
+	}
 	//nolint:gosec // G115: a time before midnight wraps around here, and wraps back when it is decoded
 	sinceMs := uint64(event.At.UnixMilli() - date.UnixMilli())
 	// Only seat time has Seats, and it has no Repeats, so the two share one number.
@@ -249,33 +244,12 @@ func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 	return varint.AppendText(b, details)
 }
 
-// marshalEventMessages returns the protobuf messages in an event's details. message is the pool's definition or the
-// checkout request. Only a grant has a leaseMessage. Marshalling these messages can't fail.
-func marshalEventMessages(event *events.Event) (message, leaseMessage []byte) {
-	switch event.Kind {
-	case events.PoolDefined:
-		message, _ = event.Definition.MarshalVTStrict()
-	case events.SeatTimeUsed, events.SeatsReserved, events.ReservationUsed:
-		message, _ = event.Checkout.MarshalVTStrict()
-	case events.Granted:
-		leaseMessage = marshalSeatSharing(event)
-		message, _ = events.EssentialFields(event.Checkout).MarshalVTStrict()
-	case events.Denied, events.Queued, events.ServerQueued, events.ServerDequeued:
-		message, _ = events.EssentialFields(event.Checkout).MarshalVTStrict()
-	default:
-	}
-	return message, leaseMessage
-}
-
 // marshalSeatSharing encodes the fields of a granted lease that say which seats it has, and how it shares them.
 func marshalSeatSharing(event *events.Event) []byte {
 	lease := event.LeaseRecord
 	// A lease on an unnamed host ("localhost") never shares its seat. Neither does a borrow, so both are stored as
 	// Borrow.
-	unshared := lease.Borrow
-	if !unshared && lease.Seat == "" {
-		unshared = names.Machine(event.Host) == "localhost"
-	}
+	unshared := lease.Borrow || lease.Seat == "" && names.Machine(event.Host) == "localhost"
 	record := &fsmpb.LeaseRecord{
 		Seat:        lease.Seat,
 		Sessions:    lease.Sessions,

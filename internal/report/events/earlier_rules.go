@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 )
 
@@ -78,19 +79,10 @@ func kindOfItem(item *fsmpb.Body, outcome *fsmpb.Outcome) uint32 {
 	}
 	// The refusal of a renewal or a check-in names its lease, so any other refusal is that of a checkout.
 	bodyOmitted := item.GetKind() == nil
-	if bodyOmitted && outcome.GetRefusal() != nil && findFact(outcome.Refusal, "lease") == nil {
+	if bodyOmitted && outcome.GetRefusal() != nil && refusals.Fact(outcome.Refusal, "lease") == nil {
 		return kindCheckout
 	}
 	return kindOtherBulkItem
-}
-
-func findFact(refusal *fsmpb.Refusal, name string) *fsmpb.Fact {
-	for _, f := range refusal.Facts {
-		if f.Name == name {
-			return f
-		}
-	}
-	return nil
 }
 
 func (l *Ledger) inferDenial(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
@@ -101,8 +93,8 @@ func (l *Ledger) inferDenial(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outco
 	if checkout == nil {
 		// The body was too long for the audit trail.
 		checkout = &fsmpb.Checkout{
-			Pool:    findFact(outcome.Refusal, "pool").GetText(),
-			Product: findFact(outcome.Refusal, "product").GetText(),
+			Pool:    refusals.Fact(outcome.Refusal, "pool").GetText(),
+			Product: refusals.Fact(outcome.Refusal, "product").GetText(),
 		}
 	}
 	l.emitDenial(checkout, body, outcome.Refusal)
@@ -116,24 +108,24 @@ func (l *Ledger) inferGrant(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	pool := l.findOrAddPool(record.Pool)
 	l.removeTicket(claimedTicket)
 	if record.Project == "" && pool.Pool.Linger > 0 {
-		l.takeOverLingeringLease(record)
+		// The new lease gets the seats of the oldest lease that lingers for its user.
+		list := l.lingeringByUser[UserKey{record.Pool, record.Product, record.User}]
+		if i := slices.IndexFunc(list, func(lease *Lease) bool { return !l.hasJustExpired(lease.ExpiresAt) }); i >= 0 {
+			l.endLease(list[i].ID)
+		}
 	}
 	projectHasSeat := l.sharedHoldings[SharedKey{record.Pool, record.Project}] != nil
 	if projectHasSeat {
-		l.removeProjectTicket(pool, record)
+		// The user may have been waiting for the project that they have now joined.
+		forSameProject := func(queued *ticket) bool {
+			wanted := queued.checkout
+			return wanted.Project == record.Project && wanted.User == record.User && wanted.Product == record.Product
+		}
+		if i := slices.IndexFunc(pool.queue, forSameProject); i >= 0 {
+			l.removeTicket(pool.queue[i].id)
+		}
 	}
 	l.beginLease(outcome.GetLease(), l.addedSeats(record), checkout, claimedTicket)
-}
-
-// removeProjectTicket removes the ticket with which a user was waiting for the project that they have now joined.
-func (l *Ledger) removeProjectTicket(pool *poolState, record *fsmpb.LeaseRecord) {
-	forSameProject := func(queued *ticket) bool {
-		wanted := queued.checkout
-		return wanted.Project == record.Project && wanted.User == record.User && wanted.Product == record.Product
-	}
-	if i := slices.IndexFunc(pool.queue, forSameProject); i >= 0 {
-		l.removeTicket(pool.queue[i].id)
-	}
 }
 
 // hasJustExpired reports whether a lease or ticket has expired, although no audit entry has removed it yet. If end is
@@ -223,14 +215,6 @@ func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
 		l.startLinger(lease, l.lingersUntil(lease))
 	} else {
 		l.endLease(id)
-	}
-}
-
-// takeOverLingeringLease ends the oldest lease that lingers for the user of a new lease, which gets its seats.
-func (l *Ledger) takeOverLingeringLease(record *fsmpb.LeaseRecord) {
-	list := l.lingeringByUser[UserKey{record.Pool, record.Product, record.User}]
-	if i := slices.IndexFunc(list, func(lease *Lease) bool { return !l.hasJustExpired(lease.ExpiresAt) }); i >= 0 {
-		l.endLease(list[i].ID)
 	}
 }
 

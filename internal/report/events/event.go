@@ -22,7 +22,7 @@ import (
 type Event struct {
 	Kind Kind
 	At   time.Time
-	// Pool, Product and Site say where it happened.
+	// Pool, Product and Site say where it happened. A Ledger leaves Site empty, since the pool's definition has it.
 	Pool, Product, Site string
 	User, Host          string
 	// Payers share the seats, for UsageChanged. Seats are freed under the same payers that took them.
@@ -113,9 +113,6 @@ func (e *Event) PauseSince(last time.Time) time.Duration {
 	return time.Duration(float64(e.At.Sub(last)) / (1 + float64(e.Repeats)))
 }
 
-// LowerUser converts the ASCII letters of a user name to lower case, as the state machine does.
-func LowerUser(user string) string { return names.LowerASCII(user) }
-
 // Person is whom reports count as one: a user on a host. Many people may share a login, such as "student" in a
 // classroom, and many logins may share a terminal server.
 type Person struct{ User, Host string }
@@ -123,7 +120,7 @@ type Person struct{ User, Host string }
 // PersonOf returns who made a request. It ignores the host's domain, which a monitored server's status may have while
 // its log doesn't.
 func PersonOf(checkout *fsmpb.Checkout) Person {
-	return Person{LowerUser(checkout.User), seats.ShortHostName(hostOf(checkout))}
+	return Person{names.LowerASCII(checkout.User), seats.ShortHostName(hostOf(checkout))}
 }
 
 func hostOf(checkout *fsmpb.Checkout) string {
@@ -140,7 +137,7 @@ type Payer struct {
 
 func payerOf(checkout *fsmpb.Checkout) Payer {
 	return Payer{
-		Person{LowerUser(checkout.User), hostOf(checkout)}, // a group may list a host with its domain
+		Person{names.LowerASCII(checkout.User), hostOf(checkout)}, // a group may list a host with its domain
 		checkout.Ip, checkout.CostCentre,
 		JoinGroups(checkout.Groups), JoinGroups(checkout.VouchedGroups),
 	}
@@ -156,7 +153,7 @@ func JoinGroups(groups []string) string {
 func EssentialFields(full *fsmpb.Checkout) *fsmpb.Checkout {
 	checkout := &fsmpb.Checkout{
 		Product:       full.Product,
-		User:          LowerUser(full.User),
+		User:          names.LowerASCII(full.User),
 		Client:        full.Client,
 		Machine:       full.Machine,
 		Count:         full.Count,
@@ -193,7 +190,7 @@ func (l *Ledger) emitDenial(checkout *fsmpb.Checkout, body *fsmpb.Body, refusal 
 			Reason:       refusals.Code(refusal.Code),
 			TicketID:     body.GetClaimOffer().GetTicket(),
 			Repeats:      l.repeatedDenials,
-			UnitsPerSeat: costOf(refusal),
+			UnitsPerSeat: uint64(max(refusals.Fact(refusal, "cost").GetNumber(), 0)),
 		})
 	}
 }
@@ -212,20 +209,7 @@ var SettingByDenial = map[refusals.Code]string{
 
 // IsShortage reports whether a checkout was denied or queued for lack of seats, rather than because of a rule.
 func IsShortage(code refusals.Code) bool {
-	if code == refusals.PoolFull {
-		return true
-	}
-	return code.Is(refusals.Scarce) && SettingByDenial[code] == ""
-}
-
-// costOf returns the units per seat that a denial mentions, or 0.
-func costOf(refusal *fsmpb.Refusal) uint64 {
-	for _, f := range refusal.Facts {
-		if f.Name == "cost" {
-			return uint64(f.GetNumber()) //nolint:gosec // G115: it was a uint64
-		}
-	}
-	return 0
+	return code == refusals.PoolFull || code.Is(refusals.Scarce) && SettingByDenial[code] == ""
 }
 
 // The hourly statistics contain no names, so their Ledger need not know who has a seat. To save memory, it can keep
@@ -256,12 +240,8 @@ func (l *Ledger) SwitchToTotals(view *fsm.View) {
 	l.Leases = map[uint64]*Lease{}
 	l.sharedHoldings = map[SharedKey]*sharedHolding{}
 	l.lingeringByUser = map[UserKey][]*Lease{}
-	l.correctTotals(view)
-}
-
-// correctTotals sets each total to the view's count. Seat snapshots and the audit entries of earlier rules can be
-// slightly wrong, and a running total would keep that error for ever.
-func (l *Ledger) correctTotals(view *fsm.View) {
+	// Seat snapshots and the audit entries of earlier rules can be slightly wrong, and a running total would keep that
+	// error for ever.
 	actual := map[*holding]int64{}
 	//nolint:gosec // G115: a quantity is far below 2^63
 	view.EachGrantedCount(func(pool, product string, seats uint64) {

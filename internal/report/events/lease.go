@@ -85,14 +85,13 @@ func (l *Ledger) setSeats(held *holding, seats int64) {
 
 // usageEvent returns the event for a change in a holding's seats. seats is negative if they were freed.
 func (l *Ledger) usageEvent(held *holding, seats int64) *Event {
-	pool := l.findOrAddPool(held.pool)
-	if pool.Watch.GetStale() {
+	if l.findOrAddPool(held.pool).Watch.GetStale() {
 		// The pool mirrors another license server, and its data is out of date. The usage is unknown, so nobody is
 		// charged (rule O7).
 		seats = 0
 	}
 	return &Event{
-		Kind: UsageChanged, At: l.Now, Pool: held.pool, Product: held.product, Site: pool.Pool.Site,
+		Kind: UsageChanged, At: l.Now, Pool: held.pool, Product: held.product,
 		Payers: held.payers, Seats: seats,
 	}
 }
@@ -213,7 +212,7 @@ func (l *Ledger) startLinger(lease *Lease, until time.Time) {
 
 func (l *Ledger) emitRelease(lease *Lease, at time.Time) {
 	l.emit(&Event{
-		Kind: Released, At: at, Pool: lease.Pool, Product: lease.Product, Site: l.findOrAddPool(lease.Pool).Pool.Site,
+		Kind: Released, At: at, Pool: lease.Pool, Product: lease.Product,
 		User: lease.User, Host: lease.Host, LeaseID: lease.ID,
 	})
 }

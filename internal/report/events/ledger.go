@@ -1,6 +1,7 @@
 package events
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/fold"
+	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
@@ -117,21 +119,17 @@ func (l *Ledger) emitGroup(outcome *fsmpb.Outcome) {
 }
 
 func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
-	l.applyLeaseRenewal(outcome.GetLease())
+	status := outcome.GetLease()
+	// Only a renewal omits the pool.
+	if known := l.Leases[status.GetLease().GetId()]; known != nil && status.GetLease().GetPool() == "" {
+		known.RenewedAt = l.Now
+		known.ExpiresAt = calc.TimeFromMs(status.EndsMs)
+	}
 	l.emitGroup(outcome)
 	if l.entriesListChanges {
 		l.applyListedChanges(body, outcome)
 	} else {
 		l.inferChanges(kind, body, outcome)
-	}
-}
-
-// applyLeaseRenewal extends a lease if status is the result of a renewal.
-func (l *Ledger) applyLeaseRenewal(status *fsmpb.LeaseStatus) {
-	// Only a renewal omits the pool.
-	if known := l.Leases[status.GetLease().GetId()]; known != nil && status.GetLease().GetPool() == "" {
-		known.RenewedAt = l.Now
-		known.ExpiresAt = calc.TimeFromMs(status.EndsMs)
 	}
 }
 
@@ -150,13 +148,8 @@ func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) 
 	event.Product = checkout.Product
 	event.Host = checkout.Client
 	event.Checkout = checkout
-	if event.At.IsZero() {
-		event.At = l.Now
-	}
-	event.User = LowerUser(checkout.User)
-	if pool := l.Pools[checkout.Pool]; pool != nil {
-		event.Site = pool.Pool.Site
-	}
+	event.At = cmp.Or(event.At, l.Now)
+	event.User = names.LowerASCII(checkout.User)
 	l.emit(event)
 }
 

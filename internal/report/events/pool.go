@@ -45,7 +45,6 @@ func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 		Kind:        PoolDefined,
 		At:          l.Now,
 		Pool:        record.Pool.Name,
-		Site:        record.Pool.Site,
 		Definition:  record,
 		PoolDeleted: pool.Deleted,
 	})
@@ -114,18 +113,14 @@ func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, wantNew bool) {
 		if isNew {
 			l.definePool(record, false)
 		} else {
-			l.updateMonitoredPool(record)
+			// Only the size and the monitoring state change.
+			pool := l.findOrAddPool(record.Pool.Name)
+			next := proto.CloneOf(pool.PoolRecord)
+			next.Pool.Size = record.Pool.Size
+			next.Watch = record.Watch
+			l.definePool(next, pool.Deleted)
 		}
 	}
-}
-
-// updateMonitoredPool changes a pool's size and monitoring state, and keeps the rest of its definition.
-func (l *Ledger) updateMonitoredPool(change *fsmpb.PoolRecord) {
-	pool := l.findOrAddPool(change.Pool.Name)
-	next := proto.CloneOf(pool.PoolRecord)
-	next.Pool.Size = change.Pool.Size
-	next.Watch = change.Watch
-	l.definePool(next, pool.Deleted)
 }
 
 // beginExternalLease adds a lease that a monitored server, or an isolated node, has granted.

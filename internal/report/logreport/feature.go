@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
@@ -46,6 +47,8 @@ type loggedFeature struct {
 	unmatchedCheckIns   int
 	// stuckCheckouts counts the checkouts that lasted for weeks and never ended.
 	stuckCheckouts uint64
+	// until is the exclusive end of the analysed period.
+	until time.Time
 
 	// The rest is for the 12 months on which the recommendation is based.
 	lastYear core.Span
@@ -63,34 +66,34 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 		f.Seats = 0
 		return nil
 	}
-	// From here on, until is exclusive. The extra second keeps the log's last line in the report.
-	until = until.Add(time.Second)
-	f.lastYear = core.Span{Pool: f.Feature, From: calc.Later(from, core.YearBefore(until))}
+	// The extra second keeps the log's last line in the report.
+	f.until = until.Add(time.Second)
+	f.lastYear = core.Span{Pool: f.Feature, From: calc.Later(from, core.YearBefore(f.until))}
 	f.usage = recommend.NewPoolUsage(f.Feature)
 	defer func() { f.usage.DailyUsage = recommend.DailyUsage{} }() // frees the days
-	f.History = func() ([]stats.Point, []stats.WeekHour, error) { return f.history(from, until, zone) }
+	f.History = func() ([]stats.Point, []stats.WeekHour, error) { return f.history(from, zone) }
 	// If the log also fits another sharing rule, the recommendation says how many seats that rule would need.
-	otherRule := f.chooseSharing(until)
+	otherRule := f.chooseSharing()
 	if otherRule != nil && f.Package == "" {
-		if err := f.addSharingAlternative(ctx, *otherRule, report.Target, until); err != nil {
+		if err := f.addSharingAlternative(ctx, *otherRule); err != nil {
 			return err
 		}
 	}
-	f.reconcileLicenseFiles(until)
-	if err := cmp.Or(ctx.Err(), f.computeStatistics(from, until)); err != nil {
+	f.reconcileLicenseFiles()
+	if err := cmp.Or(ctx.Err(), f.computeStatistics(from)); err != nil {
 		return err
 	}
 	// The report states its own period, but a daemon's log may be much shorter.
 	if f.usage.CoveredTime < min(report.Until.Sub(report.From)-calc.Week, recommend.HighCertaintyDays*calc.Day) {
 		f.usage.AddReasonf(recommend.MediumCertainty, "Its log covers only %d days.", f.usage.CoveredTime/calc.Day)
 	}
-	f.recommendOrExplain(ctx, report.Target, until)
+	f.recommendOrExplain(ctx)
 	return ctx.Err()
 }
 
 // recommendOrExplain gives the feature a recommendation, or a sentence that says why the log doesn't allow one.
-func (f *loggedFeature) recommendOrExplain(ctx context.Context, target replay.Target, until time.Time) {
-	f.Advice, f.Sentence = f.whyNoRecommendation(until)
+func (f *loggedFeature) recommendOrExplain(ctx context.Context) {
+	f.Advice, f.Sentence = f.whyNoRecommendation()
 	if f.Sentence != "" || f.Package != "" {
 		return
 	}
@@ -98,19 +101,19 @@ func (f *loggedFeature) recommendOrExplain(ctx context.Context, target replay.Ta
 		f.usage.AddReasonf(recommend.MediumCertainty,
 			"Up to %d seats were in use, so licet assumes that the server had more seats before.", f.usage.Peak)
 	}
-	f.makeRecommendation(ctx, target, until)
+	f.makeRecommendation(ctx)
 	if f.SeatsNeeded == nil || *f.SeatsNeeded == 0 {
 		return
 	}
 	f.Why = strings.TrimSpace(f.sharingSentence() + " " + f.Why)
 	if f.usage.NamedSeats >= *f.SeatsNeeded {
-		f.recommendByNames(until)
+		f.recommendByNames()
 	}
 }
 
 // whyNoRecommendation says why the log doesn't show how many seats are needed, or returns no sentence. The advice is
 // Check if the administrator can do something about that.
-func (f *loggedFeature) whyNoRecommendation(until time.Time) (recommend.Advice, string) {
+func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 	const maxStuckPercent = 5
 	const fewCheckouts = 10
 	switch daemon := f.daemon; {
@@ -128,7 +131,7 @@ func (f *loggedFeature) whyNoRecommendation(until time.Time) (recommend.Advice, 
 			"The log shows up to %d seats in use, but the server has only %d. Add the vendor's "+
 				"license file, which says whether sessions share seats, and any missing log files.", f.usage.Peak,
 			f.Seats)
-	case f.outgrowsLicenseFiles(until):
+	case f.outgrowsLicenseFiles():
 		return recommend.Check, fmt.Sprintf("The log shows up to %d seats in use, but the license files have only %d. "+
 			"Add the server's other license files, or confirm the number with --seats.", f.usage.Peak, f.Seats)
 	case f.usage.Peak > 0:
@@ -143,9 +146,20 @@ func (f *loggedFeature) whyNoRecommendation(until time.Time) (recommend.Advice, 
 
 // collectDemand collects the year's requests for a replay, which simulates them with other numbers of seats. If there
 // are too many, it collects only the latest.
-func (p *logPlayer) collectDemand(ctx context.Context, until time.Time) *replay.Demand {
+func (p *logPlayer) collectDemand(ctx context.Context) *replay.Demand {
 	demand := &replay.Demand{Span: p.lastYear, AllowedWait: replay.DefaultAllowedWait, PauseOrStop: ctx.Err}
-	demand.From = p.demandStart(until)
+	const maxRequests = replay.MaxRequests * 3 / 4 // stay well below the number at which a replay fails
+	requests := 0
+	for _, i := range slices.Backward(p.entryIndexes) {
+		entry := p.log.Entries[i]
+		if entry.At < p.until.Unix() && entry.Kind != serverlog.CheckIn {
+			requests++
+		}
+		if requests > maxRequests {
+			demand.From = calc.Later(demand.From, time.Unix(entry.At+1, 0).UTC())
+			break
+		}
+	}
 	// Seats that were checked out before the start and are still in use count too. Their grants are held back, by
 	// lease, until the start is reached.
 	openGrants := map[uint64]events.Event{}
@@ -164,25 +178,9 @@ func (p *logPlayer) collectDemand(ctx context.Context, until time.Time) *replay.
 			demand.Add(event)
 		}
 	}
-	p.play(until)
+	p.play()
 	flushOpenGrants(demand, openGrants)
 	return demand
-}
-
-// demandStart returns the start of the year, or a later time if the year has too many requests for a replay.
-func (f *loggedFeature) demandStart(until time.Time) time.Time {
-	const maxRequests = replay.MaxRequests * 3 / 4 // stay well below the number at which a replay fails
-	requests := 0
-	for _, i := range slices.Backward(f.entryIndexes) {
-		entry := f.log.Entries[i]
-		if entry.At < until.Unix() && entry.Kind != serverlog.CheckIn {
-			requests++
-		}
-		if requests > maxRequests {
-			return calc.Later(f.lastYear.From, time.Unix(entry.At+1, 0).UTC())
-		}
-	}
-	return f.lastYear.From
 }
 
 // flushOpenGrants moves the grants that were held back into a Demand, in the order of their leases.
@@ -198,33 +196,48 @@ func flushOpenGrants(demand *replay.Demand, pending map[uint64]events.Event) {
 
 // computeStatistics counts the feature's lines in the log, its use of seats, and its true denials: the requests that
 // got no seat soon afterwards either.
-func (f *loggedFeature) computeStatistics(from, until time.Time) error {
+func (f *loggedFeature) computeStatistics(from time.Time) error {
 	aggregator := newAggregator(from, func(hour *stats.Hour) {
 		f.Peak = max(f.Peak, hour.Peak)
 		if hour.To.After(f.lastYear.From) {
 			f.usage.AddHour(hour)
 		}
 	})
-	denials := &batchedDenials{Span: core.Span{Pool: f.Feature, From: from}, until: until}
+	// A Demand holds only so many requests, so the denials are counted in batches.
+	var denials replay.DenialCounter
+	var err error
+	emptyBatch := replay.Demand{
+		Span: core.Span{Pool: f.Feature, From: from}, AllowedWait: replay.DefaultAllowedWait, OnlyDenied: true,
+	}
+	batch := emptyBatch
 	player := &logPlayer{loggedFeature: f, poolSize: f.Seats}
 	player.visitEvent = func(event *events.Event) {
 		aggregator.AddEvent(event)
-		denials.addEvent(event)
+		batch.Add(event)
+		if batch.AttemptCount >= replay.MaxRequests/2 {
+			err = cmp.Or(err, denials.Add(&batch, f.until))
+			batch = emptyBatch
+		}
 	}
 	people := map[events.Person]bool{}
 	player.visitEntry = func(entry serverlog.Entry, _ uint64) {
 		if entry.At >= from.Unix() {
-			f.countLine(entry)
+			f.LastLineAt = time.Unix(entry.At, 0).UTC()
+			f.FirstLineAt = cmp.Or(f.FirstLineAt, f.LastLineAt)
+			f.Checkouts += calc.OneIf(entry.Kind == serverlog.Checkout)
+			f.Denials += calc.OneIf(entry.Kind.IsDenial())
+			f.Queued += calc.OneIf(entry.Kind == serverlog.Queued)
+			f.Substituted += calc.OneIf(entry.Kind == serverlog.Substituted)
 			holder := f.log.Holders[entry.HolderIndex]
 			people[events.PersonOf(&fsmpb.Checkout{User: holder.User, Client: holder.Host})] = true
 		}
 	}
-	player.play(until)
+	player.play()
 	f.unmatchedCheckIns = player.unmatchedCheckIns
 	f.stuckCheckouts = player.maxStuckCheckouts
 	delete(people, events.Person{})
 	f.Users = len(people)
-	err := cmp.Or(aggregator.Finish(until), denials.flush())
+	err = cmp.Or(err, aggregator.Finish(f.until), denials.Add(&batch, f.until))
 	for _, count := range denials.Counts() {
 		f.TrueDenials += count.TrueDenials
 		if count.IsShortage {
@@ -239,9 +252,9 @@ func newAggregator(from time.Time, visit func(*stats.Hour)) *stats.Aggregator {
 }
 
 // history returns the feature's usage over time, and in a typical week.
-func (f *loggedFeature) history(from, until time.Time, zone *time.Location) ([]stats.Point, []stats.WeekHour, error) {
+func (f *loggedFeature) history(from time.Time, zone *time.Location) ([]stats.Point, []stats.WeekHour, error) {
 	timeline := &stats.Usage{Step: calc.Day}
-	if until.Sub(from) <= 3*calc.Day {
+	if f.until.Sub(from) <= 3*calc.Day {
 		timeline.Step = time.Hour
 	}
 	var week stats.WeekSums
@@ -249,68 +262,30 @@ func (f *loggedFeature) history(from, until time.Time, zone *time.Location) ([]s
 		timeline.Add(hour)
 		week.Add(hour, zone)
 	})
-	(&logPlayer{loggedFeature: f, poolSize: f.Seats, visitEvent: aggregator.AddEvent}).play(until)
-	finished := aggregator.Finish(until)
-	points, err := timeline.Points(until)
+	(&logPlayer{loggedFeature: f, poolSize: f.Seats, visitEvent: aggregator.AddEvent}).play()
+	finished := aggregator.Finish(f.until)
+	points, err := timeline.Points(f.until)
 	return points, week.List(), cmp.Or(finished, err)
 }
 
-func (f *loggedFeature) countLine(entry serverlog.Entry) {
-	f.LastLineAt = time.Unix(entry.At, 0).UTC()
-	f.FirstLineAt = cmp.Or(f.FirstLineAt, f.LastLineAt)
-	f.Checkouts += calc.OneIf(entry.Kind == serverlog.Checkout)
-	f.Denials += calc.OneIf(entry.Kind.IsDenial())
-	f.Queued += calc.OneIf(entry.Kind == serverlog.Queued)
-	f.Substituted += calc.OneIf(entry.Kind == serverlog.Substituted)
-}
-
-// namesInLog returns the users or hosts that have lines in a period, with the first and last time at which they had a
+// namesInLog returns the users or hosts that have lines since a time, with the first and last time at which they had a
 // seat. Those times are 0 if they were always denied.
-func (f *loggedFeature) namesInLog(from, until time.Time, byHost bool) map[string]serverlog.Period {
-	names := map[string]serverlog.Period{}
+func (f *loggedFeature) namesInLog(from time.Time) map[string]serverlog.Period {
+	periods := map[string]serverlog.Period{}
 	for _, i := range f.entryIndexes {
 		entry := f.log.Entries[i]
 		name := f.log.Holders[entry.HolderIndex].User
-		if byHost {
+		if f.license.Named.ByHost {
 			name = f.log.Holders[entry.HolderIndex].Host
 		}
-		name = events.LowerUser(name)
-		if name != "" && entry.At >= from.Unix() && entry.At < until.Unix() {
-			use := names[name]
+		name = names.LowerASCII(name)
+		if name != "" && entry.At >= from.Unix() && entry.At < f.until.Unix() {
+			use := periods[name]
 			if !entry.Kind.IsDenial() {
 				use = serverlog.Period{From: cmp.Or(use.From, entry.At), Until: entry.At}
 			}
-			names[name] = use
+			periods[name] = use
 		}
 	}
-	return names
-}
-
-// batchedDenials counts denials in batches, because a replay.Demand can hold only a limited number of requests.
-type batchedDenials struct {
-	replay.DenialCounter
-	core.Span
-	until  time.Time
-	demand *replay.Demand
-	err    error
-}
-
-func (c *batchedDenials) addEvent(event *events.Event) {
-	if c.demand == nil {
-		c.demand = &replay.Demand{Span: c.Span, AllowedWait: replay.DefaultAllowedWait, OnlyDenied: true}
-	}
-	c.demand.Add(event)
-	if c.demand.AttemptCount >= replay.MaxRequests/2 {
-		c.err = c.flush()
-	}
-}
-
-// flush counts the denials of the current batch. The next event starts a new batch.
-func (c *batchedDenials) flush() error {
-	demand := c.demand
-	if demand == nil || c.err != nil {
-		return c.err
-	}
-	c.demand = nil
-	return c.Add(demand, c.until)
+	return periods
 }

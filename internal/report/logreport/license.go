@@ -64,7 +64,17 @@ func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 	entriesForSuite := map[*loggedFeature][]uint32{}
 	for _, feature := range features {
 		if len(feature.packages) > 0 && len(feature.components) == 0 {
-			feature.joinPackage(entriesForSuite)
+			// A component belongs to its package with the most log entries.
+			parent := slices.MaxFunc(feature.packages, func(a, b *loggedFeature) int {
+				return len(a.entryIndexes) - len(b.entryIndexes)
+			})
+			// Sharing says which sessions count as one seat. A component without such a rule uses its package's.
+			feature.license.Sharing = cmp.Or(feature.license.Sharing, parent.license.Sharing)
+			if parent.license.IsSuite {
+				feature.joinSuite(parent, entriesForSuite)
+			} else {
+				feature.inheritSeats(parent)
+			}
 		}
 	}
 	for suite, entries := range entriesForSuite {
@@ -96,20 +106,6 @@ func linkLicensedFeatures(features []*loggedFeature, licenses []*serverlog.Licen
 				licensed.components = append(licensed.components, feature)
 			}
 		}
-	}
-}
-
-// joinPackage attributes the component f to its parent, which is its package with the most log entries.
-func (f *loggedFeature) joinPackage(entriesForSuite map[*loggedFeature][]uint32) {
-	parent := slices.MaxFunc(f.packages, func(a, b *loggedFeature) int {
-		return len(a.entryIndexes) - len(b.entryIndexes)
-	})
-	// Sharing says which sessions count as one seat. A component without such a rule uses its package's.
-	f.license.Sharing = cmp.Or(f.license.Sharing, parent.license.Sharing)
-	if parent.license.IsSuite {
-		f.joinSuite(parent, entriesForSuite)
-	} else {
-		f.inheritSeats(parent)
 	}
 }
 
@@ -297,9 +293,9 @@ type namedUse struct {
 	overlapping uint64
 }
 
-func (f *loggedFeature) namedUseSince(from, until time.Time) (use namedUse) {
+func (f *loggedFeature) namedUseSince(from time.Time) (use namedUse) {
 	var firsts, lasts []int64
-	for _, period := range f.namesInLog(calc.Later(from, f.lastYear.From), until, f.license.Named.ByHost) {
+	for _, period := range f.namesInLog(calc.Later(from, f.lastYear.From)) {
 		if period.From == 0 {
 			use.denied++
 		} else {
@@ -324,15 +320,15 @@ func (f *loggedFeature) seatsForNames(names uint64) uint64 {
 
 // countNamedSeats works out the named seats that were used. If there are no others, it sets f.usage.NamedSeats.
 // Otherwise it treats them like reservations, and returns them.
-func (f *loggedFeature) countNamedSeats(until time.Time) (besideOthers uint64) {
+func (f *loggedFeature) countNamedSeats() (besideOthers uint64) {
 	named := f.license.Named
 	if named.Seats == 0 {
 		return 0
 	}
 	owned := cmp.Or(f.Seats, f.license.ExpiredSeats, named.Seats)
-	used := min(f.seatsForNames(f.namedUseSince(f.lastYear.From, until).served), named.Seats, owned)
+	used := min(f.seatsForNames(f.namedUseSince(f.lastYear.From).served), named.Seats, owned)
 	if owned <= named.Seats && named.Names <= named.Seats {
-		recent := f.namedUseSince(until.Add(-core.RecentWeeks*calc.Week), until)
+		recent := f.namedUseSince(f.until.Add(-core.RecentTime))
 		f.usage.NamedSeats = max(used, f.seatsForNames(recent.overlapping))
 		return 0
 	}
@@ -341,7 +337,7 @@ func (f *loggedFeature) countNamedSeats(until time.Time) (besideOthers uint64) {
 }
 
 // recommendByNames replaces the result of the replay, because a named user needs a seat however rarely they work.
-func (f *loggedFeature) recommendByNames(until time.Time) {
+func (f *loggedFeature) recommendByNames() {
 	needed, noun := f.usage.NamedSeats, "named user"
 	if f.license.Named.ByHost {
 		noun = "named host"
@@ -349,7 +345,7 @@ func (f *loggedFeature) recommendByNames(until time.Time) {
 	f.clearRecommendation("You need " + humanize.Plural(needed, "named seat") + ".")
 	f.SeatsNeeded = &needed
 	f.Certainty = "medium"
-	f.Why = humanize.Plural(f.namedUseSince(f.lastYear.From, until).served, noun) +
+	f.Why = humanize.Plural(f.namedUseSince(f.lastYear.From).served, noun) +
 		" used it, and each needs a seat however rarely they work."
 	switch {
 	case f.Seats == 0:
@@ -362,7 +358,7 @@ func (f *loggedFeature) recommendByNames(until time.Time) {
 	default:
 		f.Advice, f.Certainty = recommend.Keep, "high"
 	}
-	recent := f.namedUseSince(until.Add(-core.RecentWeeks*calc.Week), until)
+	recent := f.namedUseSince(f.until.Add(-core.RecentTime))
 	lowest := min(needed, f.seatsForNames(recent.served))
 	highest := max(needed, lowest+f.seatsForNames(recent.denied))
 	if recommend.CertaintyBetween(lowest, highest) != recommend.HighCertainty {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/calc"
@@ -55,14 +56,18 @@ type checkoutKey struct {
 
 var noLeaseDetails = new(fsmpb.LeaseRecord)
 
-// play visits the events before a time. In the gaps between the daemon's logged periods the usage is unknown, so all
+// play visits the events of the period. In the gaps between the daemon's logged periods the usage is unknown, so all
 // seats are released and the pool is marked as stale.
-func (p *logPlayer) play(until time.Time) {
-	last := until.Unix() - 1
+func (p *logPlayer) play() {
+	last := p.until.Unix() - 1
 	p.holdings = map[uint32][]heldSeats{}
 	p.checkoutCache = map[checkoutKey]*fsmpb.Checkout{}
 	p.sessions = serverlog.Sessions{}
-	pending := p.entriesWithRestarts()
+	pending := p.entryIndexes
+	if len(pending) > 0 && len(p.daemon.startIndexes) > 0 {
+		pending = slices.Concat(pending, p.daemon.startIndexes)
+		slices.Sort(pending)
+	}
 	for i, period := range p.daemon.loggedPeriods {
 		if period.From > last {
 			return
@@ -80,16 +85,6 @@ func (p *logPlayer) play(until time.Time) {
 			p.emitDefinition(period.Until, &fsmpb.Watch{Reserved: p.idleReservedSeats, Logged: true, Stale: true})
 		}
 	}
-}
-
-// entriesWithRestarts returns the sorted indexes in log.Entries of the feature's entries and of its daemon's starts.
-func (p *logPlayer) entriesWithRestarts() []uint32 {
-	if len(p.entryIndexes) == 0 || len(p.daemon.startIndexes) == 0 {
-		return p.entryIndexes
-	}
-	indexes := slices.Concat(p.entryIndexes, p.daemon.startIndexes)
-	slices.Sort(indexes)
-	return indexes
 }
 
 func (p *logPlayer) emit(at int64, event events.Event) {
@@ -127,7 +122,7 @@ func (p *logPlayer) checkoutFor(holder uint32, seats uint64, queue bool) *fsmpb.
 		who := p.log.Holders[holder]
 		p.checkoutCache[key] = &fsmpb.Checkout{
 			Product: p.Feature,
-			User:    events.LowerUser(who.User),
+			User:    names.LowerASCII(who.User),
 			Client:  who.Host,
 			Count:   seats,
 			Queue:   queue || p.everybodyWaits,

@@ -21,18 +21,19 @@ import (
 
 // makeRecommendation replays the feature's demand to find how many seats it needs. If its current seats are unknown,
 // the search starts from the peak.
-func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Target, until time.Time) {
+func (f *loggedFeature) makeRecommendation(ctx context.Context) {
 	usage := f.usage
-	reservedInLog := f.assumeReservations(until)
-	namedSeats := f.countNamedSeats(until)
+	target := replay.DefaultTarget()
+	reservedInLog := f.assumeReservations()
+	namedSeats := f.countNamedSeats()
 	usage.Size = cmp.Or(f.Seats, usage.Peak+f.idleReservedSeats, 1)
 	usage.FromLogFile = true
 	usage.SizeUnknown = f.Seats == 0
 	if usage.CoveredTime >= stats.MinTrendDays*calc.Day {
 		player := logPlayer{loggedFeature: f, poolSize: usage.Size}
-		usage.Simulate(player.collectDemand(ctx, until), target, until)
+		usage.Simulate(player.collectDemand(ctx), target, f.until)
 		player = logPlayer{loggedFeature: f, poolSize: usage.Size, everybodyWaits: true}
-		usage.WarnOfBriefPeaks(func() *replay.Demand { return player.collectDemand(ctx, until) }, target, until)
+		usage.WarnOfBriefPeaks(func() *replay.Demand { return player.collectDemand(ctx) }, target, f.until)
 	}
 	f.explainMissingLines()
 	if namedSeats > 0 {
@@ -53,7 +54,7 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context, target replay.Ta
 		DailyUsage:            usage.DailyUsage,
 		UnallocatedByContract: map[string]uint64{},
 	}
-	result := product.Recommend(recommend.Recommendation{Target: target}, until)
+	result := product.Recommend(recommend.Recommendation{Target: target}, f.until)
 	f.Advice = result.Advice
 	f.Sentence = result.Sentence
 	if result.Advice == recommend.TooEarly || f.usage.Simulation == nil {
@@ -109,15 +110,15 @@ func (f *loggedFeature) explainMissingLines() {
 // reconcileLicenseFiles questions f.Seats if it is the sum of several license files, because one file may only be the
 // renewal of another. For example, if two files have 10 seats each, but users were denied with 10 in use, it lowers
 // f.Seats from 20 to 10.
-func (f *loggedFeature) reconcileLicenseFiles(until time.Time) {
+func (f *loggedFeature) reconcileLicenseFiles() {
 	sizes := slices.Sorted(maps.Values(f.license.SeatsByFile))
 	if f.seatsOverridden || len(sizes) < 2 || slices.Max(sizes) >= f.Seats {
 		return
 	}
-	evidence := f.gatherEvidence(f.sharingRule, until)
+	evidence := f.gatherEvidence(f.sharingRule)
 	// sizes[i] is the smallest file that covers the peak by itself.
 	i, _ := slices.BinarySearch(sizes, evidence.peak)
-	recentlyDenied := until.Sub(time.Unix(evidence.lastDenialAt, 0)) < core.RecentWeeks*calc.Week
+	recentlyDenied := f.until.Sub(time.Unix(evidence.lastDenialAt, 0)) < core.RecentTime
 	switch {
 	case i < len(sizes) && recentlyDenied:
 		f.usage.AddReasonf(recommend.MediumCertainty,
@@ -133,19 +134,19 @@ func (f *loggedFeature) reconcileLicenseFiles(until time.Time) {
 
 // outgrowsLicenseFiles reports whether the server has lately granted more seats than the license files have, although
 // no license has changed since. The server must then have other files.
-func (f *loggedFeature) outgrowsLicenseFiles(until time.Time) bool {
+func (f *loggedFeature) outgrowsLicenseFiles() bool {
 	if f.seatsOverridden || len(f.license.SeatsByFile) == 0 || f.usage.Peak <= f.Seats {
 		return false
 	}
-	since := calc.Later(until.Add(-core.RecentWeeks*calc.Week), f.license.ChangedOn.Add(calc.Day))
-	return f.Seats > 0 && f.gatherEvidence(f.sharingRule, until).exceedsSeatsSince(since)
+	since := calc.Later(f.until.Add(-core.RecentTime), f.license.ChangedOn.Add(calc.Day))
+	return f.Seats > 0 && f.gatherEvidence(f.sharingRule).exceedsSeatsSince(since)
 }
 
 // findPrerequisites sets the prerequisite of each feature that has one. For example, if users mostly check out a
 // toolbox while they hold the main program, and that program is often denied, it is the toolbox's prerequisite: its
 // shortage holds down the use of the toolbox. Only the recent weeks count.
 func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time.Time) {
-	recent := log.Between(until.Add(-core.RecentWeeks*calc.Week), until)
+	recent := log.Between(until.Add(-core.RecentTime), until)
 	checkouts := make([]uint64, len(features))
 	denials := make([]uint64, len(features))
 	for _, entry := range recent {
@@ -211,11 +212,11 @@ func (f *loggedFeature) explainPrerequisite() {
 
 // assumeReservations estimates f.idleReservedSeats if there is no status. It assumes that the reserved seats were
 // idle, as far as the peak leaves room for that.
-func (f *loggedFeature) assumeReservations(until time.Time) (reservedInLog uint64) {
+func (f *loggedFeature) assumeReservations() (reservedInLog uint64) {
 	if f.hasServerStatus || len(f.reservationIndexes) == 0 {
 		return 0
 	}
-	reservedInLog = f.log.ReservedSeats(slices.Concat(f.reservationIndexes, f.daemon.startIndexes), until)
+	reservedInLog = f.log.ReservedSeats(slices.Concat(f.reservationIndexes, f.daemon.startIndexes), f.until)
 	f.idleReservedSeats = reservedInLog
 	if f.Seats != 0 {
 		f.idleReservedSeats = min(reservedInLog, calc.SubOrZero(f.Seats, f.usage.Peak))

@@ -112,32 +112,6 @@ type FeatureUsage struct {
 // Analyse makes a report on a log. It returns a *core.Fault, or the error of ctx.
 func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report, error) {
 	zone := cmp.Or(options.Zone, time.UTC)
-	report, err := newEmptyReport(log, options, zone)
-	if err != nil {
-		return nil, err
-	}
-	features, daemons := groupByFeature(log, report.Until)
-	licenses := log.Licenses(report.Until)
-	owned := append(featuresLicensedBy(licenses), options.Owned...)
-	// Add the numbers of seats. absent names the owned features that have no lines here, but may in another log.
-	features, absent := mergeOwnedFeatures(features, daemons, owned)
-	applyLicenses(features, licenses)
-	// The analysis of one feature may need that of another, even of an unwanted one, so prepare all before selecting.
-	for _, feature := range features {
-		feature.analyseOnce = sync.OnceValue(func() error { return feature.analyse(ctx, report, zone) })
-	}
-	features = selectFeatures(features, options.Wanted)
-	if err := analyseInParallel(features, options.Progress); err != nil {
-		return nil, err
-	}
-	report.addAnalysedFeatures(features)
-	absent = slices.DeleteFunc(absent, func(name string) bool { return !options.Wanted(name) })
-	report.Notes = logNotes(log, features, absent)
-	return report, nil
-}
-
-// newEmptyReport returns a report without features, for the part of the requested period that the log covers.
-func newEmptyReport(log *serverlog.Log, options Options, zone *time.Location) (*Report, error) {
 	from, until := log.Span()
 	report := &Report{
 		From: calc.Later(from, options.From), Until: until, Lines: log.Lines, Unreadable: log.Unreadable.Lines,
@@ -152,20 +126,40 @@ func newEmptyReport(log *serverlog.Log, options Options, zone *time.Location) (*
 	}
 	report.From = report.From.In(zone)
 	report.Until = report.Until.In(zone)
-	return report, nil
-}
-
-func analyseInParallel(features []*loggedFeature, progress func(entries int)) error {
+	features, daemons := groupByFeature(log, report.Until)
+	licenses := log.Licenses(report.Until)
+	owned := append(featuresLicensedBy(licenses), options.Owned...)
+	// Add the numbers of seats. absent names the owned features that have no lines here, but may in another log.
+	features, absent := mergeOwnedFeatures(features, daemons, owned)
+	applyLicenses(features, licenses)
+	// The analysis of one feature may need that of another, even of an unwanted one, so prepare all before selecting.
+	for _, feature := range features {
+		feature.analyseOnce = sync.OnceValue(func() error { return feature.analyse(ctx, report, zone) })
+	}
+	// Keep the wanted features, together with their packages and the components of those.
+	isWanted := func(f *loggedFeature) bool { return options.Wanted(f.name) }
+	isOrContainsWanted := func(f *loggedFeature) bool {
+		return isWanted(f) || slices.ContainsFunc(f.components, isWanted)
+	}
+	features = slices.DeleteFunc(features, func(feature *loggedFeature) bool {
+		return !isOrContainsWanted(feature) && !slices.ContainsFunc(feature.packages, isOrContainsWanted)
+	})
 	const maxWorkers = 4
 	var group errgroup.Group
 	group.SetLimit(min(runtime.GOMAXPROCS(0), maxWorkers))
 	for _, feature := range features {
 		group.Go(func() error {
-			defer progress(len(feature.entryIndexes))
+			defer options.Progress(len(feature.entryIndexes))
 			return feature.analyseOnce()
 		})
 	}
-	return group.Wait()
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	report.addAnalysedFeatures(features)
+	absent = slices.DeleteFunc(absent, func(name string) bool { return !options.Wanted(name) })
+	report.Notes = logNotes(log, features, absent)
+	return report, nil
 }
 
 // addAnalysedFeatures completes the features' results, and lists those that have lines or seats in order of urgency.
@@ -182,17 +176,6 @@ func (r *Report) addAnalysedFeatures(features []*loggedFeature) {
 		}
 	}
 	slices.SortFunc(r.Features, compareFeatures)
-}
-
-// selectFeatures returns the wanted features, together with their packages and the components of those.
-func selectFeatures(features []*loggedFeature, wanted func(name string) bool) []*loggedFeature {
-	isWanted := func(f *loggedFeature) bool { return wanted(f.name) }
-	isOrContainsWanted := func(f *loggedFeature) bool {
-		return isWanted(f) || slices.ContainsFunc(f.components, isWanted)
-	}
-	return slices.DeleteFunc(features, func(feature *loggedFeature) bool {
-		return !isOrContainsWanted(feature) && !slices.ContainsFunc(feature.packages, isOrContainsWanted)
-	})
 }
 
 // compareFeatures orders features as recommend.ByUrgency orders products. The components of packages come last.
@@ -244,7 +227,15 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 		}
 		if daemon := feature.daemon; !seen[daemon] {
 			seen[daemon] = true
-			notes = appendDaemonNotes(notes, log, daemon)
+			if daemon.denials == 0 && !log.HasReportLog(daemon.name) {
+				notes = append(notes, fmt.Sprintf(
+					"the log of %s has no denials; check that its options file doesn't have NOLOG DENIED", daemon.name))
+			}
+			for i := 1; i < min(len(daemon.loggedPeriods), core.MaxNotes); i++ {
+				notes = append(notes, fmt.Sprintf(
+					"the log of %s has a gap from %s to %s, and the report leaves that time out",
+					daemon.name, dateOf(daemon.loggedPeriods[i-1].Until), dateOf(daemon.loggedPeriods[i].From)))
+			}
 		}
 	}
 	noteAbout(unmatched,
@@ -254,19 +245,6 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 		"all of this server's license files, and that they are current")
 	noteAbout(absent, "the log has no lines about %s; check that they are this server's features, and whether "+
 		"their vendor daemon writes its own log")
-	return notes
-}
-
-// appendDaemonNotes appends what is missing from the log of one vendor daemon: its denials, or periods of time.
-func appendDaemonNotes(notes []string, log *serverlog.Log, daemon *loggedDaemon) []string {
-	if daemon.denials == 0 && !log.HasReportLog(daemon.name) {
-		notes = append(notes, fmt.Sprintf(
-			"the log of %s has no denials; check that its options file doesn't have NOLOG DENIED", daemon.name))
-	}
-	for i := 1; i < min(len(daemon.loggedPeriods), core.MaxNotes); i++ {
-		notes = append(notes, fmt.Sprintf("the log of %s has a gap from %s to %s, and the report leaves that time out",
-			daemon.name, dateOf(daemon.loggedPeriods[i-1].Until), dateOf(daemon.loggedPeriods[i].From)))
-	}
 	return notes
 }
 
@@ -335,7 +313,8 @@ func mergeOwnedFeatures(
 	}
 	for _, item := range owned {
 		name := strings.ToLower(item.Name)
-		activeDaemons := item.daemonsWithCheckouts(daemons)
+		irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !item.isServedBy(d) }
+		activeDaemons := slices.DeleteFunc(slices.Clone(daemons), irrelevant)
 		i := slices.IndexFunc(byName[name], func(f *loggedFeature) bool { return item.isServedBy(f.daemon) })
 		mayBeInOtherLog := len(item.Daemons) == 0 || len(activeDaemons) < len(item.Daemons)
 		var feature *loggedFeature
@@ -357,25 +336,7 @@ func mergeOwnedFeatures(
 		feature.hasServerStatus = feature.hasServerStatus || item.FromStatus
 		feature.seatsOverridden = !item.fromLicense
 	}
-	setFeatureDisplayNames(list, byName)
-	return list, absent
-}
-
-// isServedBy reports whether a daemon may serve the feature. If the feature names no daemons, any of them may.
-func (o OwnedFeature) isServedBy(daemon *loggedDaemon) bool {
-	same := func(name string) bool { return strings.EqualFold(name, daemon.name) }
-	return len(o.Daemons) == 0 || slices.ContainsFunc(o.Daemons, same)
-}
-
-// daemonsWithCheckouts returns the daemons that serve the owned feature, and have logged a checkout of any feature.
-func (o OwnedFeature) daemonsWithCheckouts(daemons []*loggedDaemon) []*loggedDaemon {
-	irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !o.isServedBy(d) }
-	return slices.DeleteFunc(slices.Clone(daemons), irrelevant)
-}
-
-// setFeatureDisplayNames sets the names that the report shows. If several daemons serve features with the same name,
-// each is shown as DAEMON.FEATURE. byName has the features by their lower-case names.
-func setFeatureDisplayNames(list []*loggedFeature, byName map[string][]*loggedFeature) {
+	// If several daemons serve features with the same name, each is shown as DAEMON.FEATURE.
 	for _, feature := range list {
 		feature.Feature = feature.name
 		feature.Daemon = feature.daemon.name
@@ -384,4 +345,11 @@ func setFeatureDisplayNames(list []*loggedFeature, byName map[string][]*loggedFe
 			feature.Feature = feature.Daemon + "." + feature.name
 		}
 	}
+	return list, absent
+}
+
+// isServedBy reports whether a daemon may serve the feature. If the feature names no daemons, any of them may.
+func (o OwnedFeature) isServedBy(daemon *loggedDaemon) bool {
+	same := func(name string) bool { return strings.EqualFold(name, daemon.name) }
+	return len(o.Daemons) == 0 || slices.ContainsFunc(o.Daemons, same)
 }

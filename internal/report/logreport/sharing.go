@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
-	"github.com/licet/licet/internal/report/replay"
 )
 
 // Ann opens a program three times on one host, and the debug log of a FlexNet or RLM server shows three checkouts. Do
@@ -30,44 +29,39 @@ import (
 var sharingByUserAndHost = serverlog.Sharing{Shared: true, SameUser: true, SameHost: true}
 
 // chooseSharing sets f.sharingRule to the likeliest rule; the default is no sharing. If the log also fits a second
-// rule, chooseSharing returns that alternative, and otherwise nil.
-func (f *loggedFeature) chooseSharing(until time.Time) (alternative *serverlog.Sharing) {
+// rule, chooseSharing returns that alternative, and otherwise nil. It sets f.exceedsSeats if the rule that it has
+// inferred needs more seats than exist.
+func (f *loggedFeature) chooseSharing() (alternative *serverlog.Sharing) {
+	var noSharing serverlog.Sharing
 	rule := f.license.Sharing
 	switch {
 	case f.log.HasReportLog(f.daemon.name):
 		return nil // this kind of log records seats instead of sessions
 	case rule != nil && rule.Shared:
 		f.sharingRule = *rule
-		var noSharing serverlog.Sharing
 		// The log doesn't show displays. If the rule depends on them, each session may have had its own display
 		// and seat, provided that the server has enough seats for that.
-		if rule.SameDisplay && f.gatherEvidence(noSharing, until).lastExcessAt == 0 {
+		if rule.SameDisplay && f.gatherEvidence(noSharing).lastExcessAt == 0 {
 			return &noSharing
 		}
 		return nil
 	}
-	return f.inferSharingFromLog(until)
-}
-
-// inferSharingFromLog is chooseSharing for a feature whose license is unknown or doesn't mention sharing. A program
-// can ask for sharing all the same. It also sets f.exceedsSeats if even the chosen rule needs more seats than exist.
-func (f *loggedFeature) inferSharingFromLog(until time.Time) (alternative *serverlog.Sharing) {
-	var noSharing serverlog.Sharing
-	unshared := f.gatherEvidence(noSharing, until)
-	f.exceedsSeats = unshared.exceedsSeatsSince(until.Add(-recentExcess))
+	// The license is unknown or doesn't mention sharing, but a program can ask for it all the same.
+	unshared := f.gatherEvidence(noSharing)
+	f.exceedsSeats = unshared.exceedsSeatsSince(f.until.Add(-recentExcess))
 	if !unshared.hasParallelCheckouts {
 		return nil // nobody had two sessions at once, so there was nothing to share
 	}
 	if f.license.Sharing != nil && !f.exceedsSeats {
-		return nil // the license forbids sharing, because chooseSharing has handled those that allow it
+		return nil // the license forbids sharing
 	}
-	shared := f.gatherEvidence(sharingByUserAndHost, until)
+	shared := f.gatherEvidence(sharingByUserAndHost)
 	likely, certain := f.compareSharing(unshared, shared)
 	alternative = &sharingByUserAndHost
 	if likely {
 		f.sharingRule = sharingByUserAndHost
 		alternative = &noSharing
-		f.exceedsSeats = shared.exceedsSeatsSince(until.Add(-recentExcess))
+		f.exceedsSeats = shared.exceedsSeatsSince(f.until.Add(-recentExcess))
 	}
 	if certain {
 		return nil
@@ -125,16 +119,14 @@ func (f *loggedFeature) findParallelUsers() {
 }
 
 // addSharingAlternative adds the recommendation under another rule to the range.
-func (f *loggedFeature) addSharingAlternative(
-	ctx context.Context, rule serverlog.Sharing, target replay.Target, until time.Time,
-) error {
+func (f *loggedFeature) addSharingAlternative(ctx context.Context, rule serverlog.Sharing) error {
 	variant := *f
 	variant.sharingRule = rule
 	variant.usage = recommend.NewPoolUsage(f.Feature)
-	if err := variant.computeStatistics(f.lastYear.From, until); err != nil {
+	if err := variant.computeStatistics(f.lastYear.From); err != nil {
 		return err
 	}
-	variant.makeRecommendation(ctx, target, until)
+	variant.makeRecommendation(ctx)
 	if variant.SeatsNeeded == nil {
 		return nil
 	}
@@ -186,7 +178,7 @@ type sharingEvidence struct {
 }
 
 // gatherEvidence goes through the feature's entries as if a sharing rule applied.
-func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing, until time.Time) sharingEvidence {
+func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing) sharingEvidence {
 	evidence := sharingEvidence{denialsByUsage: map[uint64]int{}}
 	variant := *f
 	variant.sharingRule = rule
@@ -211,7 +203,7 @@ func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing, until time.Time) 
 			evidence.hasParallelCheckouts = evidence.hasParallelCheckouts || isParallel
 		}
 	}
-	player.play(until)
+	player.play()
 	return evidence
 }
 

@@ -208,7 +208,13 @@ func (b *builder) adviseSufficient() {
 	polled := b.poolsWhere((*PoolUsage).IsOnlyPolled)
 	switch {
 	case len(polled) > 0 && b.SeatsToDrop == 0:
-		b.advisePolled(polled, peakPhrase)
+		frequency := "never"
+		if slices.ContainsFunc(polled, func(p *PoolUsage) bool { return p.FullDays > 0 }) {
+			frequency = "rarely"
+		}
+		b.setAdvicef(Keep, "This product was %s seen at capacity, and its observed %s. "+
+			"Polling misses denials and short checkouts, so licet can't tell how many seats you need.",
+			frequency, peakPhrase)
 	case b.SeatsToDrop > 0 && hardlyUsed:
 		b.setAdvicef(HardlyUsed, "It was in use on %s, and %s. %s",
 			humanize.Plural(daysUsed, "day"), peakPhrase, b.describeActions())

@@ -83,7 +83,7 @@ func (p *PoolUsage) addRetryAlternatives(demand *replay.Demand, seatsFor func(*r
 		try(demand, "If a user's denials on several hosts were separate jobs")
 		return
 	}
-	if demand.LinkRetriesAcrossHosts() > 0 {
+	if demand.LinkRetriesAcrossHosts() {
 		demand.RefineHoldTimes()
 		try(demand, "If a user's denials on several hosts were retries")
 	}

@@ -78,7 +78,7 @@ func (p *PoolUsage) warnOfUnusableSeats(demand *replay.Demand, denied []*replay.
 //	10                    10           current
 //	7                     any          current: the size was not its cause
 func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (denied []*replay.Request) {
-	from := until.Add(-core.RecentWeeks * calc.Week)
+	from := until.Add(-core.RecentTime)
 	// The requests are in order of time, so these values are computed once for each denialDay, an index into p.days.
 	denialDay := -1
 	var peakSoFar uint64    // the highest recent usage up to that day
@@ -181,7 +181,7 @@ func (b *builder) explainMonitored() {
 		default:
 			b.addReasonf(LowCertainty, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
 				"or run `licet report logs` on the server's debug log.", pool.Pool,
-				humanize.Plural(pool.roundedFullHours(), "hour"))
+				humanize.Plural(int(math.Round(pool.FullHours)), "hour"))
 		}
 		if pool.staleTime >= max(time.Hour, pool.CoveredTime/staleTimeDivisor) {
 			b.addReasonf(MediumCertainty, "The usage of %s is unknown for %s.",
@@ -190,28 +190,15 @@ func (b *builder) explainMonitored() {
 	}
 }
 
-func (p *PoolUsage) roundedFullHours() int { return int(math.Round(p.FullHours)) }
-
 // adviseOftenFull chooses the advice for a product whose polled pools were often full.
 func (b *builder) adviseOftenFull(pools []*PoolUsage) {
 	hours := 0
 	var days []time.Time
 	for _, pool := range pools {
-		hours += pool.roundedFullHours()
+		hours += int(math.Round(pool.FullHours))
 		days = append(days, pool.fullDates...)
 	}
 	b.setAdvicef(Check, "%s full on %s, for about %s in total. "+
 		"Before you buy more, check the monitored server's log for denials.", poolsWithVerb(pools, "was", "were"),
 		humanize.Plural(countDays(days), "day"), humanize.Plural(max(hours, 1), "hour"))
-}
-
-// advisePolled chooses the advice for a product whose polled pools showed no shortage. peak is a phrase such as "usage
-// peaked at 3 of 5 seats".
-func (b *builder) advisePolled(pools []*PoolUsage, peak string) {
-	frequency := "never"
-	if slices.ContainsFunc(pools, func(p *PoolUsage) bool { return p.FullDays > 0 }) {
-		frequency = "rarely"
-	}
-	b.setAdvicef(Keep, "This product was %s seen at capacity, and its observed %s. Polling misses denials and short "+
-		"checkouts, so licet can't tell how many seats you need.", frequency, peak)
 }

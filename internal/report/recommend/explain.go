@@ -104,6 +104,9 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 		b.addReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.",
 			pool.displayName())
 	}
+	const minSignificantUnserved = 10
+	definition := pool.Definition.Pool
+	productsShareSeats := len(definition.Products) > 1 && b.SeatOrUnit == "seat"
 	switch {
 	case pool.sizeThatAvoidsBuying > 0:
 		b.addReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
@@ -111,17 +114,7 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 			pool.sizeThatAvoidsBuying)
 	case pool.CoveredTime < HighCertaintyDays*calc.Day && b.Days >= HighCertaintyDays:
 		b.addReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.CoveredTime/calc.Day)
-	case pool.Shortfall != 0:
-		b.explainShortfall(pool, today)
-	}
-}
-
-// explainShortfall adds a reason why a pool that lacks seats might do without buying more, if there is one.
-func (b *builder) explainShortfall(pool *PoolUsage, today replay.Scenario) {
-	const minSignificantUnserved = 10
-	definition := pool.Definition.Pool
-	productsShareSeats := len(definition.Products) > 1 && b.SeatOrUnit == "seat"
-	switch {
+	case pool.Shortfall == 0: // the other cases are ways to do without buying
 	case definition.Linger > 0:
 		b.addReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.",
 			pool.Pool)

@@ -300,7 +300,7 @@ func (b *builder) reconcileWithContracts() {
 func (b *builder) adjustDropForSpecialCases() {
 	mayHideDemand := func(p *PoolUsage) bool { return p.blockedByRules || p.hasUnexplainedDenials() }
 	switch {
-	case b.hasProtectedSeats():
+	case slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.VendorForbidsFewerSeats }): // rule M7
 		b.SeatsToDrop = 0
 		b.UnusedSeats = 0
 	case b.isIdleTooBrieflyToDrop():
@@ -315,10 +315,4 @@ func (b *builder) adjustDropForSpecialCases() {
 			humanize.Plural(b.SeatsToDrop, b.SeatOrUnit))
 		b.SeatsToDrop = 0
 	}
-}
-
-// hasProtectedSeats reports whether licet must not suggest dropping seats. A vendor can run the cluster for its
-// customers, and licet then suggests fewer seats to a customer only if the vendor allows it (rule M7).
-func (b *builder) hasProtectedSeats() bool {
-	return slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.VendorForbidsFewerSeats })
 }

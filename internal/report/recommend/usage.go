@@ -118,11 +118,6 @@ func NewPoolUsage(product string) *PoolUsage {
 	}
 }
 
-// ClashesWithOtherVendor reports whether another vendor's product has the same name.
-func (p *ProductUsage) ClashesWithOtherVendor(other *ProductUsage) bool {
-	return p.Name == other.Name && p.VendorID != other.VendorID
-}
-
 // AddHour adds an hour. Hours must come in order of time.
 func (d *DailyUsage) AddHour(hour *stats.Hour) {
 	d.latestSize = hour.Size
@@ -197,11 +192,11 @@ func countDays(times []time.Time) int {
 
 // dayIndex returns the index in d.days of a moment's day. If that day is missing, it takes the next one, or the last.
 func (d *DailyUsage) dayIndex(at time.Time) int {
-	i, _ := slices.BinarySearchFunc(d.days, at.Truncate(calc.Day), comparePoint)
+	i, _ := slices.BinarySearchFunc(d.days, at.Truncate(calc.Day), func(p stats.Point, date time.Time) int {
+		return p.From.Compare(date)
+	})
 	return min(i, len(d.days)-1)
 }
-
-func comparePoint(p stats.Point, date time.Time) int { return p.From.Compare(date) }
 
 // nthHighestPeak returns the nth highest daily peak, which is the usage that was reached on at least n days.
 func nthHighestPeak(days []stats.Point, n int) uint64 {
@@ -238,8 +233,19 @@ func (b *builder) explainTrend() {
 	}
 	b.addReasonf(certainty, "Demand is growing: its daily peak was %.0f %% higher %s.", trend.GrowthPercent(), when)
 	// Extrapolating needs a longer history than detecting a trend does.
-	if days >= 2*stats.MinTrendDays {
-		b.explainFutureGrowth(trend, days, certainty)
+	if days < 2*stats.MinTrendDays {
+		return
+	}
+	const maxWeeksAhead = 52
+	weeksAhead := min(maxWeeksAhead, stats.HorizonFactor*days/calc.DaysPerWeek)
+	// Where requests can wait, the seats cover only a part of the peak.
+	coveredShare := min(1, float64(b.SeatsNeeded())/trend.EndPeak)
+	extraSeats := uint64(math.Ceil(coveredShare * trend.GrowthPerWeek * float64(weeksAhead)))
+	b.addReasonf(certainty,
+		"At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
+		humanize.Plural(extraSeats, "more "+b.SeatOrUnit), weeksAhead)
+	if b.SeatsToDrop > 0 && extraSeats >= b.SeatsToDrop && !b.PoolUsages[0].SizeUnknown {
+		b.addReasonf(MediumCertainty, "So drop %ss only if you can buy them back.", b.SeatOrUnit)
 	}
 }
 
@@ -277,19 +283,4 @@ func (b *builder) measureDemandTrend() (sum stats.Trend, days int) {
 // deniesAllLately reports whether the pool has stopped granting seats, as it does after an expiry.
 func (p *PoolUsage) deniesAllLately() bool {
 	return p.Peak > 0 && p.lastDenied.Sub(p.lastUsed) > calc.Week
-}
-
-// explainFutureGrowth says how many more seats will be needed if demand keeps growing as it has for the given days.
-func (b *builder) explainFutureGrowth(growth stats.Trend, days int, certainty int) {
-	const maxWeeksAhead = 52
-	weeksAhead := min(maxWeeksAhead, stats.HorizonFactor*days/calc.DaysPerWeek)
-	// Where requests can wait, the seats cover only a part of the peak.
-	coveredShare := min(1, float64(b.SeatsNeeded())/growth.EndPeak)
-	extraSeats := uint64(math.Ceil(coveredShare * growth.GrowthPerWeek * float64(weeksAhead)))
-	b.addReasonf(certainty,
-		"At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
-		humanize.Plural(extraSeats, "more "+b.SeatOrUnit), weeksAhead)
-	if b.SeatsToDrop > 0 && extraSeats >= b.SeatsToDrop && !b.PoolUsages[0].SizeUnknown {
-		b.addReasonf(MediumCertainty, "So drop %ss only if you can buy them back.", b.SeatOrUnit)
-	}
 }

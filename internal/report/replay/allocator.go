@@ -244,7 +244,30 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 	}
 	adaptPoolForReplay(pool)
 	a.distinct.rewriteSeatList(pool, run.Definition.Pool.Size)
-	a.installPool(pool)
+	// Load a contract that a dummy vendor has signed, and create and activate the pool.
+	vendor := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
+	document, err := run.replayContract(calc.TimeFromMs(run.nowMs), calc.TimeFromMs(run.untilMs)).Sign(vendor)
+	run.err = err
+	public := vendor.Public().(ed25519.PublicKey)
+	initialise := &fsmpb.Initialise{
+		ClusterId:  replayName,
+		VendorKeys: [][]byte{public},
+		SigningKey: public,
+		Rules:      rules.Newest,
+	}
+	settings := &fsmpb.Settings{RequestLimit: base.MinRequestLimit}
+	for _, body := range []*fsmpb.Body{
+		{Kind: &fsmpb.Body_Initialise{Initialise: initialise}},
+		{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: settings}}},
+		{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
+		{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: pool, Create: true}}},
+		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool.Name, Active: true}}},
+	} {
+		if refusal := a.execute(body).GetRefusal(); refusal != nil {
+			run.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s",
+				run.SeatChange, refusals.Detail(refusal))
+		}
+	}
 	return a
 }
 
@@ -270,35 +293,6 @@ func adaptPoolForReplay(pool *fsmpb.Pool) {
 		product.Restriction = nil
 		product.BorrowRestriction = nil
 		product.MaxCheckoutDays = seats.MaxCheckoutDays
-	}
-}
-
-// installPool initialises the state machine, loads a contract that a dummy vendor has signed, and creates and
-// activates the pool. It records a failure in a.run.err.
-func (a *stateAllocator) installPool(pool *fsmpb.Pool) {
-	run := a.run
-	vendor := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	document, err := run.replayContract(calc.TimeFromMs(run.nowMs), calc.TimeFromMs(run.untilMs)).Sign(vendor)
-	run.err = err
-	public := vendor.Public().(ed25519.PublicKey)
-	initialise := &fsmpb.Initialise{
-		ClusterId:  replayName,
-		VendorKeys: [][]byte{public},
-		SigningKey: public,
-		Rules:      rules.Newest,
-	}
-	settings := &fsmpb.Settings{RequestLimit: base.MinRequestLimit}
-	for _, body := range []*fsmpb.Body{
-		{Kind: &fsmpb.Body_Initialise{Initialise: initialise}},
-		{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: settings}}},
-		{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}},
-		{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: pool, Create: true}}},
-		{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool.Name, Active: true}}},
-	} {
-		if refusal := a.execute(body).GetRefusal(); refusal != nil {
-			run.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s",
-				run.SeatChange, refusals.Detail(refusal))
-		}
 	}
 }
 

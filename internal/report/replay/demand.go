@@ -2,6 +2,7 @@ package replay
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"time"
 
@@ -86,11 +87,10 @@ type endedLease struct {
 
 // Add processes an event. It ignores a lease or a ticket that it already knows.
 func (d *Demand) Add(event *events.Event) {
-	if d.requesters == nil {
-		d.requesters = map[requesterKey]*requester{}
+	if d.requestsByLease == nil {
+		d.serverQueue = map[requesterKey][]*Request{}
 		d.requestsByLease = map[uint64]*Request{}
 		d.requestsByTicket = map[uint64]*Request{}
-		d.queueHosts = map[string]*queueHosts{}
 		d.termsByProduct = map[string]*productTerms{}
 	}
 	if event.Pool != d.Pool || d.AttemptCount > MaxRequests {
@@ -124,22 +124,13 @@ func (d *Demand) Add(event *events.Event) {
 // setDefinition stores the pool's new definition. If the pool has a new size or other contracts, its contracts no
 // longer count as used up.
 func (d *Demand) setDefinition(next *fsmpb.PoolRecord) {
-	if d.contractsExhaustedMs != 0 && changesOwnSeats(d.Definition.GetPool(), next.Pool) {
+	old, pool := d.Definition.GetPool(), next.Pool
+	sameSeats := old.GetSize() == pool.Size && old.GetContract() == pool.Contract &&
+		slices.Equal(old.GetMoreContracts(), pool.MoreContracts)
+	if !sameSeats && !pool.Shared { // a shared pool only uses the seats that other pools leave
 		d.contractsExhaustedMs = 0
 	}
 	d.Definition = next
-}
-
-// changesOwnSeats reports whether a new definition gives a pool another size or other contracts.
-func changesOwnSeats(previous, next *fsmpb.Pool) bool {
-	if next.Shared {
-		return false // a shared pool has no seats of its own, and only uses those that other pools leave
-	}
-	return previous.GetSize() != next.Size || !slices.Equal(contractsOf(previous), contractsOf(next))
-}
-
-func contractsOf(pool *fsmpb.Pool) []string {
-	return append([]string{pool.GetContract()}, pool.GetMoreContracts()...)
 }
 
 // addTicket records that a request has joined the queue.
@@ -241,7 +232,8 @@ func (d *Demand) endLease(event *events.Event) {
 // includesAttempt reports whether an attempt is in the report's period, and for its product.
 func (d *Demand) includesAttempt(attempted *attempt) bool {
 	at := calc.TimeFromMs(attempted.AtMs)
-	return d.ContainsTime(at) && !d.Gaps.Overlap(at, at) && d.includesProduct(attempted.checkout.Product)
+	inPeriod := !at.Before(d.From) && (d.To.IsZero() || at.Before(d.To))
+	return inPeriod && !d.Gaps.Overlap(at, at) && d.includesProduct(attempted.checkout.Product)
 }
 
 // finalise works out what can only be known after the last event.
@@ -262,11 +254,7 @@ func (d *Demand) finalise() error {
 	if !d.OnlyDenied {
 		// Only a replay needs the rest. A scheduler may restart a denied job on another host, so link those retries
 		// too, if the history shows that pattern.
-		linked := 0
-		if d.retriesChangeHosts() {
-			linked = d.LinkRetriesAcrossHosts()
-		}
-		d.RetriesAcrossHosts = linked > 0
+		d.RetriesAcrossHosts = d.retriesChangeHosts() && d.LinkRetriesAcrossHosts()
 		// With another number of seats, other requests are denied. So estimate how long denied users would have kept
 		// their seats, and whether served users would have retried.
 		d.FillInAssumptions()
@@ -307,12 +295,33 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 	d.learnFromCheckout(event) // notes the product's cost and license model
 	if current.AtMs < d.StartMs {
 		// The lease or ticket was already active when the events began, so treat it as requested at that moment.
-		atStart := attempt{checkout: asInSnapshot(event), AtMs: d.StartMs, wasQueued: current.wasQueued}
+		atStart := attempt{checkout: event.Checkout, AtMs: d.StartMs, wasQueued: current.wasQueued}
+		if !current.wasQueued {
+			// A seat snapshot has fewer details of a lease than its audit entry. Both must give the same replay.
+			checkout := event.Checkout
+			atStart.checkout = &fsmpb.Checkout{
+				Product: checkout.Product,
+				User:    event.User,
+				Client:  checkout.Client,
+				Machine: checkout.Machine,
+				Project: checkout.Project,
+				Count:   max(checkout.Count, 1),
+			}
+		}
 		return d.appendRequest(&Request{attempt: atStart, predatesStart: true})
 	}
 	d.noteQueueHost(event) // a user who queues from many hosts is a compute farm
-	user := d.findOrAddRequester(event)
-	user.closeUnlessContinuedBy(event, max(d.AllowedWait, promptRetryWindow))
+	user := d.requesters[requesterKeyOf(event)]
+	if user == nil {
+		if len(d.requesters) > 2*len(d.Requests)+spareRequesters {
+			// Limit the memory by forgetting everybody who has no open request.
+			maps.DeleteFunc(d.requesters, func(_ requesterKey, h *requester) bool { return h.openRequest == nil })
+		}
+		user = calc.Entry(&d.requesters, requesterKeyOf(event))
+	}
+	if user.openRequest != nil && !user.openRequest.isContinuedBy(event, max(d.AllowedWait, promptRetryWindow)) {
+		user.openRequest = nil
+	}
 	if request := user.openRequest; request != nil && request.queuedMs == 0 {
 		// The open request was denied and never queued, so this checkout is a retry of it. If the event stands for
 		// several checkouts, assume that they were evenly spaced.
@@ -324,17 +333,6 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 		return request
 	}
 	return d.startRequest(event, user, current)
-}
-
-// closeUnlessContinuedBy closes the user's open request if it has moved to another pool, or if they were no longer
-// waiting for it at the event's checkout.
-func (r *requester) closeUnlessContinuedBy(event *events.Event, maxPause time.Duration) {
-	if r.openRequest == nil {
-		return
-	}
-	if r.openRequest.movedToOtherPool || !r.openRequest.isContinuedBy(event, maxPause) {
-		r.openRequest = nil
-	}
 }
 
 // startRequest creates a request with its first attempt (cases 2 to 4). The result, even nil, becomes the user's
@@ -376,26 +374,8 @@ func (d *Demand) appendRequest(request *Request) *Request {
 	return request
 }
 
-// asInSnapshot returns the checkout of a request from before StartMs. Such a request is read either from its audit
-// entry or from a snapshot of the seats in use, which has fewer details about leases. Dropping those details makes a
-// replay give the same result for both.
-func asInSnapshot(event *events.Event) *fsmpb.Checkout {
-	checkout := event.Checkout
-	if event.Kind == events.Queued || event.Kind == events.ServerQueued {
-		return checkout
-	}
-	return &fsmpb.Checkout{
-		Product: checkout.Product,
-		User:    event.User,
-		Client:  checkout.Client,
-		Machine: checkout.Machine,
-		Project: checkout.Project,
-		Count:   max(checkout.Count, 1),
-	}
-}
-
 // requesterKeyOf returns who made an event's request.
-func (d *Demand) requesterKeyOf(event *events.Event) requesterKey {
+func requesterKeyOf(event *events.Event) requesterKey {
 	key := requesterKey{event.Product, event.User, event.Checkout.Project, event.Checkout.Seat, event.Checkout.Job}
 	if key.job == "" {
 		key.job = events.PersonOf(event.Checkout).Host // a classroom's PCs and a farm's hosts are not retries
@@ -430,22 +410,13 @@ func (d *Demand) learnFromCheckout(event *events.Event) *productTerms {
 		d.contractsExhaustedMs = event.At.UnixMilli()
 	}
 	product.unitsPerSeat = cmp.Or(event.UnitsPerSeat, product.unitsPerSeat)
-	product.inferLicenseModel(event)
-	return product
-}
-
-// inferLicenseModel updates the guess of how a product is licensed. The first guess is floating seats. The other models
-// license projects: Mono allows one connection to a project, and Team several.
-func (p *productTerms) inferLicenseModel(event *events.Event) {
+	// Floating seats are the first guess. The other models license projects: Mono allows one connection, Team several.
 	if event.Reason == refusals.ProjectBusy {
-		p.model = signed.Mono // no other model causes this denial
-		return
+		product.model = signed.Mono // no other model causes this denial
+	} else if event.Checkout.Project != "" && dependsOnUsage(event.Reason) && product.model == signed.Floating {
+		product.model = signed.Team // the checkout succeeded, or failed only because of the seats in use
 	}
-	// A checkout for a project was valid if it succeeded, or failed only because of the seats in use.
-	acceptsProjects := event.Checkout.Project != "" && dependsOnUsage(event.Reason)
-	if acceptsProjects && p.model == signed.Floating {
-		p.model = signed.Team // until a denial shows that it is Mono
-	}
+	return product
 }
 
 // queueHosts has the hosts from which one user has asked to queue on one day.
@@ -462,11 +433,10 @@ func (d *Demand) noteQueueHost(event *events.Event) {
 	if !event.Checkout.Queue || event.Checkout.Job != "" || d.queueHosts[event.Checkout.User].isFarm() {
 		return
 	}
-	user := d.queueHosts[event.Checkout.User]
+	user := calc.Entry(&d.queueHosts, event.Checkout.User)
 	today := event.At.UnixMilli() / calc.Day.Milliseconds()
-	if user == nil || user.day != today {
-		user = &queueHosts{day: today}
-		d.queueHosts[event.Checkout.User] = user
+	if user.day != today {
+		*user = queueHosts{day: today}
 	}
 	if !slices.Contains(user.hosts, event.Host) {
 		user.hosts = append(user.hosts, event.Host)

@@ -79,30 +79,23 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 				continue
 			}
 			count := c.countAttempt(demand, request, attempt)
-			switch {
+			switch outcome := demand.outcomeOf(request, request.servedMs, until.UnixMilli()); {
 			case i > 0:
 				// A request's outcome is counted only once, under its first attempt.
 			case !demand.ShouldCount(request):
 				// The request only retries an earlier one, or is outside the report's period.
 			case request.isJob:
 				count.Jobs++
+			case outcome == served:
+				count.ServedLater++
+			case outcome == unserved:
+				count.TrueDenials++
 			default:
-				count.addOutcome(demand.outcomeOf(request, request.servedMs, until.UnixMilli()))
+				count.Undecided++
 			}
 		}
 	}
 	return nil
-}
-
-func (c *DenialCount) addOutcome(outcome outcome) {
-	switch outcome {
-	case served:
-		c.ServedLater++
-	case unserved:
-		c.TrueDenials++
-	case undecided:
-		c.Undecided++
-	}
 }
 
 // countAttempt adds an attempt to the count for its group and reason, and returns that count.
@@ -125,19 +118,15 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 			User:    person.User,
 		})
 	}
-	if c.counts == nil {
-		c.counts = map[denialKey]*DenialCount{}
-	}
-	count := c.counts[key]
-	if count == nil {
-		count = &DenialCount{
+	count := calc.Entry(&c.counts, key)
+	if count.people == nil {
+		*count = DenialCount{
 			Group:      key.group,
 			Reason:     key.reason,
 			IsShortage: key.isShortage,
 			Setting:    key.setting,
 			people:     map[events.Person]bool{},
 		}
-		c.counts[key] = count
 	}
 	count.people[person] = true
 	// The audit trail compacts identical denials into one entry, which has the number of repeats.
@@ -209,12 +198,7 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 			realSeats = append(realSeats, &fsmpb.OwnSeat{Number: n})
 		}
 	}
-	pool.Seats = resizeSeatList(s.replaceNamesWithNumbers(realSeats), pool.Size)
-}
-
-// replaceNamesWithNumbers returns copies of the seats without their names, and records each name's number in
-// s.numberByName. The seats that somebody has requested come first.
-func (s *distinctSeats) replaceNamesWithNumbers(realSeats []*fsmpb.OwnSeat) []*fsmpb.OwnSeat {
+	// Copy the seats without their names. Those that somebody has requested come first.
 	s.numberByName = map[string]string{}
 	var requested, others []*fsmpb.OwnSeat
 	for _, original := range realSeats {
@@ -227,23 +211,14 @@ func (s *distinctSeats) replaceNamesWithNumbers(realSeats []*fsmpb.OwnSeat) []*f
 			others = append(others, seat)
 		}
 	}
-	return slices.Concat(requested, others)
-}
-
-// resizeSeatList drops seats from the end of a list, or adds seats with the highest free numbers, until the list has
-// the given size. It adds none beyond seats.MaxListedSeats.
-func resizeSeatList(original []*fsmpb.OwnSeat, size uint64) []*fsmpb.OwnSeat {
-	if size <= uint64(len(original)) {
-		return original[:size]
-	}
-	list := original
-	for number := uint32(seats.MaxSharedResources); uint64(len(list)) < min(size, seats.MaxListedSeats); number-- {
-		taken := slices.ContainsFunc(original, func(seat *fsmpb.OwnSeat) bool { return seat.Number == number })
-		if !taken {
+	list := slices.Concat(requested, others)
+	// New seats get the highest free numbers.
+	for number := uint32(seats.MaxSharedResources); uint64(len(list)) < min(pool.Size, seats.MaxListedSeats); number-- {
+		if !slices.ContainsFunc(realSeats, func(seat *fsmpb.OwnSeat) bool { return seat.Number == number }) {
 			list = append(list, &fsmpb.OwnSeat{Number: number})
 		}
 	}
-	return list
+	pool.Seats = list[:min(pool.Size, uint64(len(list)))]
 }
 
 // seatOf returns the seat that a request asks for in the replay, or "". A lease from before the replay keeps its seat.

@@ -38,17 +38,14 @@ func (d *Demand) addDenial(event *events.Event) {
 
 // joinServerQueue records that a request has joined the monitored server's queue.
 func (d *Demand) joinServerQueue(event *events.Event) {
-	if d.serverQueue == nil {
-		d.serverQueue = map[requesterKey][]*Request{}
-	}
 	request := d.addAttempt(event)
 	request.queuedMs = request.lastAttempt().AtMs
-	d.serverQueue[d.requesterKeyOf(event)] = append(d.stillInServerQueue(event), request)
+	d.serverQueue[requesterKeyOf(event)] = append(d.stillInServerQueue(event), request)
 }
 
 // leaveServerQueue records that the user's oldest queued request has left the monitored server's queue.
 func (d *Demand) leaveServerQueue(event *events.Event) {
-	for _, request := range d.serverQueue[d.requesterKeyOf(event)] {
+	for _, request := range d.serverQueue[requesterKeyOf(event)] {
 		if request.dequeuedMs == 0 {
 			request.dequeuedMs = event.At.UnixMilli()
 			return
@@ -58,25 +55,22 @@ func (d *Demand) leaveServerQueue(event *events.Event) {
 
 // stillInServerQueue returns a user's queued requests, without those at the front that have given up.
 func (d *Demand) stillInServerQueue(event *events.Event) []*Request {
-	queue := d.serverQueue[d.requesterKeyOf(event)]
-	i := slices.IndexFunc(queue, func(r *Request) bool {
-		return r.dequeuedMs == 0 || event.At.UnixMilli()-r.dequeuedMs <= grantedWithinMs
-	})
-	if i < 0 {
-		return nil
+	queue := d.serverQueue[requesterKeyOf(event)]
+	for len(queue) > 0 && queue[0].dequeuedMs != 0 && event.At.UnixMilli()-queue[0].dequeuedMs > grantedWithinMs {
+		queue = queue[1:]
 	}
-	return queue[i:]
+	return queue
 }
 
 // takeFromServerQueue removes and returns the queued request that a checkout serves, or returns nil.
 func (d *Demand) takeFromServerQueue(event *events.Event) *Request {
 	queue := d.stillInServerQueue(event)
-	delete(d.serverQueue, d.requesterKeyOf(event))
+	delete(d.serverQueue, requesterKeyOf(event))
 	if len(queue) == 0 {
 		return nil
 	}
 	if len(queue) > 1 {
-		d.serverQueue[d.requesterKeyOf(event)] = queue[1:]
+		d.serverQueue[requesterKeyOf(event)] = queue[1:]
 	}
 	request := queue[0]
 	request.dequeuedMs = cmp.Or(request.dequeuedMs, event.At.UnixMilli())
@@ -108,23 +102,19 @@ func (d *Demand) assumeDeniedSizes() {
 			sizesByUser[user] = sizesByUser[user].add(request.lastAttempt().Quantity)
 			allSizes = allSizes.add(request.lastAttempt().Quantity)
 		}
-		request.guessDeniedSizes(calc.SubOrZero(capacity, used), sizesByUser[user], allSizes)
+		free := calc.SubOrZero(capacity, used)
+		// A denied attempt asked for more than were free. Take the user's latest checkout that was so large, or else
+		// anybody's, or else the latest of any size.
+		for i := range len(request.laterAttempts) + 1 {
+			attempt := request.attemptAt(i)
+			if attempt.checkout.Count == 0 && attempt.denialCode == refusals.PoolFull {
+				attempt.Quantity = cmp.Or(
+					sizesByUser[user].latestAbove(free), allSizes.latestAbove(free), allSizes.latestAbove(0), 1)
+			}
+		}
 		if granted {
 			used += request.lastAttempt().Quantity
 			held.push(cmp.Or(request.releasedMs, calc.EndOfTimeMs), request)
-		}
-	}
-}
-
-// guessDeniedSizes sets the Quantity of each denied attempt whose size the log omits. The attempt must have asked for
-// more than were free. The guess is the size of the same user's latest checkout that was so large, or else that of
-// anybody's. Failing that, it is the size of the latest checkout, or 1.
-func (r *Request) guessDeniedSizes(free uint64, userSizes, allSizes recentSizes) {
-	for i := range len(r.laterAttempts) + 1 {
-		attempt := r.attemptAt(i)
-		if attempt.checkout.Count == 0 && attempt.denialCode == refusals.PoolFull {
-			attempt.Quantity = cmp.Or(
-				userSizes.latestAbove(free), allSizes.latestAbove(free), allSizes.latestAbove(0), 1)
 		}
 	}
 }

@@ -117,7 +117,7 @@ func (r *Request) gaveUp() bool {
 // isContinuedBy reports whether the user was still waiting for this request when they made an event's checkout.
 // They were if the request is still queued, or if they paused for at most maxPause before they tried again.
 func (r *Request) isContinuedBy(event *events.Event, maxPause time.Duration) bool {
-	if r.servedMs != 0 {
+	if r.servedMs != 0 || r.movedToOtherPool {
 		return false
 	}
 	if r.isStillQueued() {
@@ -257,11 +257,17 @@ func (d *Demand) FillInAssumptions() {
 	isMonitored := d.Definition.GetWatch() != nil
 	for _, request := range d.Requests {
 		for k := range len(request.laterAttempts) + 1 {
-			request.attemptAt(k).Quantity = d.quantityOf(request.attemptAt(k).checkout)
+			attempt := request.attemptAt(k)
+			attempt.Quantity = max(attempt.checkout.Count, 1) * max(d.unitsPerSeat(attempt.checkout.Product), 1)
 		}
 		request.CountsInResults = d.ShouldCount(request)
 		if request.grantedMs == 0 {
-			request.holdMs = assumedHoldTime(finished[request.checkout.Product], request)
+			byHour := calc.Entry(&finished, request.checkout.Product)
+			// Take the time to borrow, or else a sample, if possible from the same hour of the day.
+			request.holdMs = cmp.Or(int64(request.checkout.BorrowDays)*24*calc.HourMs,
+				sampleHoldTime(byHour[request.hourOfDay()], request),
+				sampleHoldTime(byHour[anyHour], request),
+				calc.HourMs)
 			continue
 		}
 		request.holdMs = cmp.Or(request.releasedMs, calc.EndOfTimeMs) - request.grantedMs
@@ -279,13 +285,6 @@ func (d *Demand) FillInAssumptions() {
 	}
 	d.RefineHoldTimes()
 	d.NumberUserDays()
-}
-
-// assumedHoldTime guesses how many milliseconds a request that got no seat would have kept one. It takes the first that
-// exists of: the time to borrow, a sample from the same hour of the day, a sample from any hour, and one hour.
-func assumedHoldTime(finished *requestsByHour, request *Request) int64 {
-	return cmp.Or(int64(request.checkout.BorrowDays)*24*calc.HourMs,
-		sampleHoldTime(finished[request.hourOfDay()], request), sampleHoldTime(finished[anyHour], request), calc.HourMs)
 }
 
 // assumedRetryPause guesses after how many milliseconds the user would retry a denied request. 0 means that they would
@@ -326,17 +325,13 @@ func (d *Demand) RefineHoldTimes() {
 // observedBehaviour returns each product's requests that have checked their seats in, and each user's pause in
 // milliseconds before retrying after their latest denial. The pause is 0 for a user who gave up.
 func (d *Demand) observedBehaviour() (finished map[string]*requestsByHour, retryPauses map[string]int64) {
-	finished = map[string]*requestsByHour{}
 	retryPauses = map[string]int64{}
-	for product := range d.termsByProduct {
-		finished[product] = new(requestsByHour)
-	}
 	for _, request := range d.Requests {
 		if request.predatesStart || request.checkout.BorrowDays > 0 {
 			continue
 		}
 		if request.releasedMs > request.grantedMs {
-			byHour := finished[request.checkout.Product]
+			byHour := calc.Entry(&finished, request.checkout.Product)
 			hour := request.hourOfDay()
 			byHour[hour] = append(byHour[hour], request)
 			byHour[anyHour] = append(byHour[anyHour], request)
@@ -382,11 +377,6 @@ func (d *Demand) unitsPerSeat(product string) uint64 {
 		return terms.unitsPerSeat
 	}
 	return base.QuantitiesFromProto(d.Definition.Stock.Costs).Get(product)
-}
-
-// quantityOf returns how many of the pool's seats or units a checkout takes.
-func (d *Demand) quantityOf(checkout *fsmpb.Checkout) uint64 {
-	return max(checkout.Count, 1) * max(d.unitsPerSeat(checkout.Product), 1)
 }
 
 // DefaultChanges returns the numbers of additional seats that the what-if report tries by default.

@@ -1,7 +1,6 @@
 package replay
 
 import (
-	"maps"
 	"math"
 	"slices"
 	"time"
@@ -97,20 +96,6 @@ type requester struct {
 	overlappingRequests, parallelStarts int32
 }
 
-// findOrAddRequester finds or adds the history of whoever made an event's request.
-func (d *Demand) findOrAddRequester(event *events.Event) *requester {
-	history := d.requesters[d.requesterKeyOf(event)]
-	if history == nil {
-		if len(d.requesters) > 2*len(d.Requests)+spareRequesters {
-			// Limit the memory by forgetting everybody who has no open request.
-			maps.DeleteFunc(d.requesters, func(_ requesterKey, h *requester) bool { return h.openRequest == nil })
-		}
-		history = new(requester)
-		d.requesters[d.requesterKeyOf(event)] = history
-	}
-	return history
-}
-
 // notePause counts the pause before a new request. If the previous request ended without a seat, it returns that
 // request and the pause, which become the new request's previousDenied and pauseAfterDenial.
 func (r *requester) notePause(event *events.Event) (denied *Request, pause time.Duration) {
@@ -204,12 +189,13 @@ func (e retryEvidence) showsRetries(assumed bool) bool {
 // of each requester. This file finds those that look like another requester's, because they come from another host.
 
 // LinkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
-// scheduler restarts a job. It returns how many retries it found.
-func (d *Demand) LinkRetriesAcrossHosts() (linked int) {
+// scheduler restarts a job. It reports whether it found any.
+func (d *Demand) LinkRetriesAcrossHosts() (linked bool) {
 	// The candidates are the requests that a user has recently given up and not yet retried, the oldest first.
 	candidatesByUser := map[requesterKey][]*Request{}
 	for _, request := range d.Requests {
-		user := request.userKey()
+		ask := request.checkout
+		user := requesterKey{ask.Product, ask.User, ask.Project, ask.Seat, ask.Job} // without the host
 		candidates := candidatesByUser[user]
 		for len(candidates) > 0 && request.AtMs-candidates[0].lastAttempt().AtMs > likelyRetryWindow.Milliseconds() {
 			candidates = candidates[1:]
@@ -217,7 +203,7 @@ func (d *Demand) LinkRetriesAcrossHosts() (linked int) {
 		if len(candidates) > 0 && request.retryOf == nil && request.mayBeRetryFromOtherHost(candidates[0]) {
 			request.markAsRetryOf(candidates[0])
 			candidates = candidates[1:]
-			linked++
+			linked = true
 		}
 		if request.gaveUp() {
 			candidates = append(candidates, request)
@@ -232,11 +218,6 @@ func (d *Demand) LinkRetriesAcrossHosts() (linked int) {
 func (r *Request) mayBeRetryFromOtherHost(earlier *Request) bool {
 	gaveUpMs := max(earlier.lastAttempt().AtMs, earlier.dequeuedMs)
 	return r.requester != earlier.requester && gaveUpMs <= r.AtMs && r.mayBeRetryOf(earlier)
-}
-
-// userKey returns the requester's key without the host.
-func (r *Request) userKey() requesterKey {
-	return requesterKey{r.checkout.Product, r.checkout.User, r.checkout.Project, r.checkout.Seat, r.checkout.Job}
 }
 
 // retriesChangeHosts reports whether denied users seem to retry from other hosts. The sign is that their pause after

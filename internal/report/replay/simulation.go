@@ -270,7 +270,7 @@ func (s *simulation) sumResults() {
 			s.UnservedUserDays = byOutcome[dayUnserved] + s.ReservedUserDays
 			s.UserDays = byOutcome[dayServed] + s.LimitedUserDays + s.UnservedUserDays
 		}
-		if s.untilMs-request.AtMs < core.RecentWeeks*calc.Week.Milliseconds() {
+		if s.untilMs-request.AtMs < core.RecentTime.Milliseconds() {
 			s.Recent = s.Service
 		}
 	}
@@ -500,11 +500,7 @@ func (d *Demand) findJobSubmitters() map[*requester]*jobSubmitter {
 		if !isRepeated || !who.isFrequent(who.parallelStarts) {
 			continue
 		}
-		submitter := submitters[who]
-		if submitter == nil {
-			submitter = new(jobSubmitter)
-			submitters[who] = submitter
-		}
+		submitter := calc.Entry(&submitters, who)
 		if !request.gaveUp() {
 			submitter.denials += request.countCheckouts() - 1 // every checkout before the last was denied
 		}

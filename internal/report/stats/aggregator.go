@@ -356,9 +356,7 @@ func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, delet
 	pool.deleted = deleted
 	pool.excluded = a.IncludesPool != nil && !a.IncludesPool(definition.Pool, calc.TimeFromMs(ms))
 	for _, product := range definition.Pool.Products {
-		if pool.contributions[product.Name] == nil {
-			pool.contributions[product.Name] = new(contribution)
-		}
+		calc.Entry(&pool.contributions, product.Name)
 	}
 	for _, product := range slices.Sorted(maps.Keys(pool.contributions)) {
 		a.attachContribution(pool, product)
@@ -378,7 +376,12 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 		if a.Levels&label.Level == 0 {
 			continue
 		}
-		counter := a.findOrAddCounter(label)
+		counter := a.counters[label]
+		if counter == nil {
+			counter = &hourCounter{Hour: Hour{Label: label, From: calc.TimeFromMs(a.nowMs)}, countedUntilMs: a.nowMs}
+			a.counters[label] = counter
+			a.orderedCounters = append(a.orderedCounters, counter)
+		}
 		a.adjustUsage(counter, part.seatsInUse, part.queueLength)
 		counter.contributionCount++
 		switch {
@@ -428,16 +431,6 @@ func labelsOf(record *fsmpb.PoolRecord, product string) []Label {
 	}
 	own.Level = PerPoolProduct
 	return []Label{own, {Level: PerProduct, Product: product}, {Level: PerSiteProduct, Product: product, Site: site}}
-}
-
-func (a *Aggregator) findOrAddCounter(label Label) *hourCounter {
-	counter := a.counters[label]
-	if counter == nil {
-		counter = &hourCounter{Hour: Hour{Label: label, From: calc.TimeFromMs(a.nowMs)}, countedUntilMs: a.nowMs}
-		a.counters[label] = counter
-		a.orderedCounters = append(a.orderedCounters, counter)
-	}
-	return counter
 }
 
 // forgetDeleted forgets deleted pools and products once their last seat is free.

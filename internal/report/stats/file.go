@@ -49,14 +49,12 @@ type DayHeader struct {
 	Remarks        []core.Remark `json:"remarks,omitempty"`
 }
 
-func levelMember(level Level) string {
-	return map[Level]string{
-		PerPool:        "pools",
-		PerPoolProduct: "pool-products",
-		PerProduct:     "products",
-		PerSite:        "sites",
-		PerSiteProduct: "site-products",
-	}[level]
+var levelMembers = map[Level]string{
+	PerPool:        "pools",
+	PerPoolProduct: "pool-products",
+	PerProduct:     "products",
+	PerSite:        "sites",
+	PerSiteProduct: "site-products",
 }
 
 // DayPath returns the file with a day's statistics, given the directory of the audit trail.
@@ -167,38 +165,18 @@ func (w *DayWriter) Add(hour *Hour) {
 		fieldOrigin:          uint64(hour.Origin),
 		fieldLoggedMs:        hour.LoggedMs,
 	}
-	series.appendChanges(values)
-	series.encodedSteps = varint.AppendText(series.encodedSteps, hour.Steps)
-	series.nextHour = hourOfDay + 1
-}
-
-// appendChanges encodes an hour as a mask of the fields that differ from the previous hour, and their values.
-func (s *openSeries) appendChanges(values hourFields) {
 	var mask uint64
 	var changed []byte
 	for i, n := range values {
-		if n != s.previousHour[i] {
+		if n != series.previousHour[i] {
 			mask |= 1 << i
 			changed = binary.AppendUvarint(changed, n)
 		}
 	}
-	s.encodedHours = append(binary.AppendUvarint(s.encodedHours, mask), changed...)
-	s.previousHour = values
-}
-
-func (w *DayWriter) encodeLevel(level Level) (b, steps []byte) {
-	for _, series := range w.series {
-		if series.Level != level {
-			continue
-		}
-		for _, text := range []string{series.Pool, series.Product, series.Site, series.Contract} {
-			b = varint.AppendText(b, text)
-		}
-		b = binary.AppendUvarint(b, uint64(max(series.CreatedMs, 0)))
-		b = varint.AppendText(b, series.encodedHours)
-		steps = varint.AppendText(steps, series.encodedSteps)
-	}
-	return b, steps
+	series.encodedHours = append(binary.AppendUvarint(series.encodedHours, mask), changed...)
+	series.previousHour = values
+	series.encodedSteps = varint.AppendText(series.encodedSteps, hour.Steps)
+	series.nextHour = hourOfDay + 1
 }
 
 // Write replaces the day's file in one step.
@@ -216,10 +194,21 @@ func (w *DayWriter) Write(trailDir string) error {
 	header, err := json.Marshal(w.DayHeader)
 	err = errors.Join(err, put(headerMember, header))
 	for level := range AllLevels.All {
-		series, steps := w.encodeLevel(level)
-		err = errors.Join(err, put(levelMember(level), series))
+		var encoded, steps []byte
+		for _, series := range w.series {
+			if series.Level != level {
+				continue
+			}
+			for _, text := range []string{series.Pool, series.Product, series.Site, series.Contract} {
+				encoded = varint.AppendText(encoded, text)
+			}
+			encoded = binary.AppendUvarint(encoded, uint64(max(series.CreatedMs, 0)))
+			encoded = varint.AppendText(encoded, series.encodedHours)
+			steps = varint.AppendText(steps, series.encodedSteps)
+		}
+		err = errors.Join(err, put(levelMembers[level], encoded))
 		if level&SumLevels == 0 {
-			err = errors.Join(err, put(levelMember(level)+stepsSuffix, steps))
+			err = errors.Join(err, put(levelMembers[level]+stepsSuffix, steps))
 		}
 	}
 	dir := filepath.Join(trailDir, Directory)
@@ -256,16 +245,16 @@ func ReadLevel(dir string, date time.Time, level Level, withSteps bool) (*Stored
 	switch {
 	case stored.Format != dayFormat:
 		return nil, fmt.Errorf("the file has format %d, and this version reads %d", stored.Format, dayFormat)
-	case !stored.coversPartOf(date):
+	case !stored.From.Truncate(calc.Day).Equal(date), !stored.From.Before(stored.To), stored.To.Sub(date) > calc.Day:
 		return nil, varint.ErrDamaged
 	}
-	data, err := readMember(archive, levelMember(level))
+	data, err := readMember(archive, levelMembers[level])
 	if err != nil {
 		return stored, err
 	}
 	var steps []byte
 	if withSteps {
-		steps, err = readMember(archive, levelMember(level)+stepsSuffix)
+		steps, err = readMember(archive, levelMembers[level]+stepsSuffix)
 	}
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
@@ -297,11 +286,6 @@ func (d *StoredDay) decodeLevel(level Level, data, encodedSteps []byte) error {
 	return nil
 }
 
-// coversPartOf reports whether the header's period is not empty, and lies within the day that begins at date.
-func (h *DayHeader) coversPartOf(date time.Time) bool {
-	return h.From.Truncate(calc.Day).Equal(date) && h.From.Before(h.To) && !h.To.After(date.Add(calc.Day))
-}
-
 // readMember unpacks a member and checks its checksum.
 func readMember(archive *zip.ReadCloser, name string) ([]byte, error) {
 	file, err := archive.Open(name)
@@ -330,7 +314,13 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 		in := varint.Reader{Data: series.encodedHours}
 		steps := varint.Reader{Data: series.encodedSteps}
 		for start := midnight; len(in.Data) > 0; start += calc.HourMs {
-			values.readChanges(&in)
+			mask := in.Uint64()
+			for i := 0; mask != 0 && i < len(values); i++ {
+				if mask&1 != 0 {
+					values[i] = in.Uint64()
+				}
+				mask >>= 1
+			}
 			hour.Steps = steps.Bytes()
 			start += int64(values[fieldSkippedHours]&31) * calc.HourMs // masked, so that a damaged file can't overflow
 			fromMs := start + int64(values[fieldLateStartMs]&calc.Mask48)
@@ -338,37 +328,22 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 				hour.Label = series.Label
 				hour.From = calc.TimeFromMs(fromMs)
 				hour.To = calc.TimeFromMs(start + calc.HourMs - int64(values[fieldEarlyEndMs]&calc.Mask48))
-				values.copyCountsTo(&hour)
+				hour.Peak = values[fieldPeak]
+				hour.SeatMs = values[fieldSeatMs]
+				hour.Denials = values[fieldDenials]
+				hour.ShortageDenials = values[fieldShortageDenials]
+				hour.Queued = values[fieldQueued]
+				hour.WaitMs = values[fieldWaitMs]
+				hour.Size = values[fieldSize]
+				hour.Deleted = values[fieldDeleted] != 0
+				hour.StaleMs = values[fieldStaleMs]
+				hour.FullMs = values[fieldFullMs]
+				hour.Origin = Origin(values[fieldOrigin])
+				hour.LoggedMs = values[fieldLoggedMs]
 				visit(&hour)
 			}
 		}
 	}
-}
-
-// readChanges advances to the next hour of a series, by overwriting the fields that its mask names.
-func (f *hourFields) readChanges(in *varint.Reader) {
-	mask := in.Uint64()
-	for i := 0; mask != 0 && i < len(f); i++ {
-		if mask&1 != 0 {
-			f[i] = in.Uint64()
-		}
-		mask >>= 1
-	}
-}
-
-func (f *hourFields) copyCountsTo(hour *Hour) {
-	hour.Peak = f[fieldPeak]
-	hour.SeatMs = f[fieldSeatMs]
-	hour.Denials = f[fieldDenials]
-	hour.ShortageDenials = f[fieldShortageDenials]
-	hour.Queued = f[fieldQueued]
-	hour.WaitMs = f[fieldWaitMs]
-	hour.Size = f[fieldSize]
-	hour.Deleted = f[fieldDeleted] != 0
-	hour.StaleMs = f[fieldStaleMs]
-	hour.FullMs = f[fieldFullMs]
-	hour.Origin = Origin(f[fieldOrigin])
-	hour.LoggedMs = f[fieldLoggedMs]
 }
 
 // CustomerSeries returns the series of a customer's pools, from a list that is sorted by pool. If own is nil, it

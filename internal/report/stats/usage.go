@@ -13,16 +13,13 @@ import (
 // MaxPoints bounds how many points a report of usage has.
 const MaxPoints = 1_000_000
 
-// Split says how usage is broken down.
-type Split string
-
 // The ways to break usage down.
 const (
-	ByPool        Split = "pool"
-	ByProduct     Split = "product"
-	ByPoolProduct Split = "pool-product"
-	BySite        Split = "site"
-	Total         Split = "total"
+	ByPool        = "pool"
+	ByProduct     = "product"
+	ByPoolProduct = "pool-product"
+	BySite        = "site"
+	Total         = "total"
 )
 
 // Month stands for a calendar month of UTC as the length of a step.
@@ -67,8 +64,6 @@ type Usage struct {
 	Until time.Time
 
 	series map[seriesKey]*pointSeries
-	// lastUsedSeries is the series of the previous hour, which saves a lookup for most hours.
-	lastUsedSeries *pointSeries
 	// pointCount counts the points so far. expectedCount estimates how many there will be at Until.
 	pointCount, expectedCount int
 }
@@ -105,23 +100,15 @@ func (u *Usage) Add(hour *Hour) {
 			return // CheckSize reports this
 		}
 		u.finishPoint(series, series.pointEnd)
-		series.startPoint(hour, u.Step)
+		from, to := StepAround(hour.From, u.Step)
+		point := Point{Pool: series.pool, Product: series.product, Site: series.site, From: from}
+		series.points = append(series.points, point)
+		series.pointStart = hour.From
+		series.pointEnd = to
+		series.seatMs = 0
+		series.coveredTime = 0
+		series.staleTime = 0
 	}
-	series.addToLastPoint(hour)
-}
-
-func (series *pointSeries) startPoint(hour *Hour, step time.Duration) {
-	from, to := StepAround(hour.From, step)
-	point := Point{Pool: series.pool, Product: series.product, Site: series.site, From: from}
-	series.points = append(series.points, point)
-	series.pointStart = hour.From
-	series.pointEnd = to
-	series.seatMs = 0
-	series.coveredTime = 0
-	series.staleTime = 0
-}
-
-func (series *pointSeries) addToLastPoint(hour *Hour) {
 	point := &series.points[len(series.points)-1]
 	point.Peak = max(point.Peak, hour.Peak)
 	point.Denials += hour.Denials
@@ -144,24 +131,13 @@ func (u *Usage) findOrAddSeries(hour *Hour) *pointSeries {
 	if hour.Level&(PerSite|PerSiteProduct) != 0 {
 		key = seriesKey{site: hour.Site}
 	}
-	if u.lastUsedSeries != nil && u.lastUsedSeries.seriesKey == key {
-		return u.lastUsedSeries
-	}
-	u.lastUsedSeries = u.series[key]
-	if u.lastUsedSeries == nil {
-		u.lastUsedSeries = u.addSeries(key, hour.From)
-	}
-	return u.lastUsedSeries
-}
-
-func (u *Usage) addSeries(key seriesKey, start time.Time) *pointSeries {
-	if u.series == nil {
-		u.series = map[seriesKey]*pointSeries{}
-	}
-	series := &pointSeries{seriesKey: key, existsSince: start}
-	u.series[key] = series
-	if !u.SinglePoint && u.Until.After(start) {
-		u.expectedCount += int(u.Until.Sub(start) / u.Step)
+	series := calc.Entry(&u.series, key)
+	if series.existsSince.IsZero() {
+		series.seriesKey = key
+		series.existsSince = hour.From
+		if !u.SinglePoint && u.Until.After(hour.From) {
+			u.expectedCount += int(u.Until.Sub(hour.From) / u.Step)
+		}
 	}
 	return series
 }

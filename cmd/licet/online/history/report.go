@@ -170,7 +170,7 @@ func reportFlags(hasChart bool, extra ...cli.Flag) []cli.Flag {
 }
 
 func reportUsage(s *command.Session, query reports.Question, report *reports.Answer) error {
-	split := stats.Split(query.SplitBy)
+	split := query.SplitBy
 	if err := saveChart(s, chart.Usage(report.Points, query.Step(), split), report.Notes); err != nil {
 		return err
 	}
@@ -212,7 +212,7 @@ func reportHolders(s *command.Session, _ reports.Question, report *reports.Answe
 }
 
 func reportForecast(s *command.Session, query reports.Question, report *reports.Answer) error {
-	split := stats.Split(query.SplitBy)
+	split := query.SplitBy
 	if err := saveChart(s, chart.Forecast(report.Points, report.Forecasts, split), report.Notes); err != nil {
 		return err
 	}

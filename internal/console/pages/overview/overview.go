@@ -421,7 +421,7 @@ func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (c
 		delete(uncharted, total.Pool)
 		question := report.Question{
 			GroupBy: "hour",
-			SplitBy: string(stats.Total),
+			SplitBy: stats.Total,
 			Span:    core.Span{Pool: total.Pool, Product: total.Product},
 		}
 		hours, err := recentPoints(ctx, req, question)
@@ -437,8 +437,8 @@ func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (c
 // tightest first. Products are included because one can reach its cap in a pool that is half empty.
 func totalsByTightness(ctx context.Context, req *web.Request) ([]stats.Point, error) {
 	var totals []stats.Point
-	for _, split := range []stats.Split{stats.ByPool, stats.ByPoolProduct} {
-		points, err := recentPoints(ctx, req, report.Question{GroupBy: "all", SplitBy: string(split)})
+	for _, split := range []string{stats.ByPool, stats.ByPoolProduct} {
+		points, err := recentPoints(ctx, req, report.Question{GroupBy: "all", SplitBy: split})
 		if err != nil {
 			return nil, err
 		}

@@ -310,7 +310,7 @@ func (h *productHistory) addTimeline() *ui.Section {
 	}
 	table := h.page.AddTable(humanize.JoinNonEmpty(" ", "Usage", ofPool, h.period.titleSuffix),
 		"No usage was recorded in this period.")
-	result, err := h.run(report.Question{Kind: "usage", GroupBy: "hour", SplitBy: string(stats.Total)})
+	result, err := h.run(report.Question{Kind: "usage", GroupBy: "hour", SplitBy: stats.Total})
 	if table.ShowError(err) || len(result.Points) == 0 {
 		return table
 	}

@@ -55,9 +55,6 @@ func CeilDay(at time.Time) time.Time { return at.Add(Day - 1).Truncate(Day) }
 // "never".
 const EndOfTimeMs = 250_271_596_800_000
 
-// FormatTime formats a time as RFC 3339 in UTC.
-func FormatTime(at time.Time) string { return at.UTC().Format(time.RFC3339) }
-
 // TimeFromMs converts Unix milliseconds to a time in UTC.
 func TimeFromMs(ms int64) time.Time { return time.UnixMilli(ms).UTC() }
 

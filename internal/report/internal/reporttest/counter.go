@@ -14,9 +14,9 @@ type Counter struct {
 }
 
 // NewCounter returns a Counter for points of one hour or one day.
-func NewCounter(step time.Duration, split stats.Split) *Counter {
+func NewCounter(step time.Duration, split string) *Counter {
 	c := &Counter{usage: stats.Usage{Step: step}}
-	levels := map[stats.Split]stats.Level{stats.ByPool: stats.PerPool, stats.ByPoolProduct: stats.PerPoolProduct}
+	levels := map[string]stats.Level{stats.ByPool: stats.PerPool, stats.ByPoolProduct: stats.PerPoolProduct}
 	c.Levels = levels[split]
 	c.VisitHour = c.usage.Add
 	return c
