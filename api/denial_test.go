@@ -45,3 +45,13 @@ func TestEachRoleSeesItsDenials(t *testing.T) {
 	f.node.setNow(f.node.now.Add(time.Minute))
 	wantText(t, f.denials(token, "?unserved=true"), "1 1 0", "kim user_barred 1")
 }
+
+// K16
+func TestSharedLoginCountsForEachHost(t *testing.T) {
+	f := newWeekFixture(t)
+	for _, host := range []string{"pc-1", "pc-2"} {
+		f.send("POST", "/v1/checkouts",
+			map[string]string{"pool": "far", "product": "cad", "user": "kim@acme.example", "client": host}).want(403)
+	}
+	wantText(t, f.denials(token, "?pool=far"), "2 2 2", "kim user_barred 1", "kim user_barred 1")
+}
