@@ -36,7 +36,7 @@ func TestBrowserLogReport(t *testing.T) {
 
 // saveToFirstChart saves a screenshot that ends below the first chart of usage.
 func (b *browser) saveToFirstChart(file string) {
-	b.eval(`String(document.querySelector(".fold:has(.timeline)").open = true)`)
+	b.eval(`String(document.querySelector(".fold:has(.timeline)")?.setAttribute("open", ""))`)
 	const chartEnd = `Math.ceil(document.querySelector(".timeline").getBoundingClientRect().bottom) + 16`
 	inBrowser(b, chromedp.EmulateViewport(laptop, inBrowser(b, chromedp.Evaluate[int64](chartEnd))))
 	b.saveScreen(file)
