@@ -132,7 +132,7 @@ func (b *builder) addCaveats() {
 	if b.unused && b.Peak > 0 {
 		// A quiet season looks the same, so the range reaches up to what the pools needed.
 		earlierNeed, _, _ := b.sumPoolNeeds()
-		bounds.Highest += earlierNeed
+		bounds.Highest = max(bounds.Highest+earlierNeed, b.PoolUsages[0].NamedSeats)
 		bounds.Why = phrase.FirstSentence(b.Sentence) + " Renew it only if the earlier demand will return."
 		bounds.Topics = []string{"falling demand"}
 	}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 	"github.com/licet/licet/internal/report/logreport"
@@ -251,6 +252,24 @@ func TestNamedSeatIsPassedOn(t *testing.T) {
 	commandtest.WriteFile(t, log+".lic", "INCREMENT a loom 1 permanent 2 USER_BASED")
 	if got := needs(t, log, log+".lic"); got != "a 2>2" {
 		t.Errorf("owned and needed seats are %q, want a 2>2", got)
+	}
+}
+
+// Three named users took turns for a month, and have stayed away for five months since.
+func TestNamedUsersHaveLeft(t *testing.T) {
+	var text strings.Builder
+	for day := range 180 {
+		date := time.Date(2026, 1, 5+day, 0, 0, 0, 0, time.UTC)
+		fmt.Fprintln(&text, "0:00:00 (loom) TIMESTAMP", date.Format("1/2/2006"))
+		if day < 30 {
+			fmt.Fprintf(&text, "9:00:00 (loom) OUT: \"a\" u%d@x\n11:00:00 (loom) IN: \"a\" u%[1]d@x\n", day%3)
+		}
+	}
+	log := t.TempDir() + "/lmgrd.log"
+	commandtest.WriteFile(t, log, text.String())
+	commandtest.WriteFile(t, log+".lic", "INCREMENT a loom 1 permanent 5 USER_BASED")
+	if got := needs(t, log, log+".lic"); got != "a 5>0(0-3)" {
+		t.Errorf("owned and needed seats are %q, want a 5>0(0-3)", got)
 	}
 }
 
