@@ -358,11 +358,12 @@ func (p *PoolUsage) warnOfFallenDemand(demand *replay.Demand, wanted uint64, sea
 
 // countIdleSeats finds out how many of the wanted seats an idle timeout could save.
 func (p *PoolUsage) countIdleSeats(demand *replay.Demand, wanted uint64, seatsFor func(*replay.Demand) uint64) {
-	if p.VendorForbidsFewerSeats || !demand.CloseOvernightSessions() {
+	if p.VendorForbidsFewerSeats {
 		return
 	}
-	if seats := seatsFor(demand); CertaintyBetween(seats, wanted) != HighCertainty {
-		p.idleSeats = calc.SubOrZero(min(wanted, p.SeatsNeeded()), seats)
-	}
-	demand.FillInAssumptions()
+	demand.WithoutOvernightSessions(func() {
+		if seats := seatsFor(demand); CertaintyBetween(seats, wanted) != HighCertainty {
+			p.idleSeats = calc.SubOrZero(min(wanted, p.SeatsNeeded()), seats)
+		}
+	})
 }

@@ -152,30 +152,32 @@ func (d *Demand) NumberUserDays() {
 	}
 }
 
-// CloseOvernightSessions gives people's sessions of more than 12 hours the length of an ordinary one, and reports
-// whether there were any. If nearly all are that long, they are probably computations, and stay as they are.
-// FillInAssumptions undoes the change.
-func (d *Demand) CloseOvernightSessions() bool {
-	var overnight []*Request
+// WithoutOvernightSessions calls replay while people's sessions of more than 12 hours have the length of an ordinary
+// one. It does nothing if there are none, or if nearly all are that long, because those are probably computations.
+func (d *Demand) WithoutOvernightSessions(replay func()) {
+	overnight := map[*Request]int64{}
 	var ordinary int
 	var hours, squares float64
 	for _, request := range d.Requests {
 		switch length := float64(request.holdMs) / float64(calc.HourMs); {
 		case request.isJob || request.borrowed || request.checkout.BorrowDays > 0:
 		case length > 12:
-			overnight = append(overnight, request)
+			overnight[request] = request.holdMs
 		default:
 			ordinary++
 			hours += length
 			squares += length * length
 		}
 	}
-	if hours == 0 || len(overnight) > 3*ordinary {
-		return false
+	if hours == 0 || len(overnight) == 0 || len(overnight) > 3*ordinary {
+		return
 	}
-	for _, request := range overnight {
+	for request := range overnight {
 		// The mean is weighted by length, so that a script's many short checkouts don't lower it.
 		request.holdMs = int64(squares / hours * float64(calc.HourMs))
 	}
-	return len(overnight) > 0
+	replay()
+	for request, holdMs := range overnight {
+		request.holdMs = holdMs
+	}
 }
