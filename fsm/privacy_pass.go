@@ -441,12 +441,12 @@ func (f *erasurePass) eraseInLeaseDetails(eraseText func(string) string) {
 		}
 		record := &fsmpb.LeaseRecord{Id: l.ID, CostCentre: old.CostCentre, Job: old.Job, Groups: old.Groups}
 		erase(f, record, func(r *fsmpb.LeaseRecord) {
-			details := *old
-			details.CostCentre = r.CostCentre
-			details.Job = r.Job
-			details.Groups = r.Groups
 			next := store.Edit(l)
-			next.Details = seats.NewLeaseDetails(details)
+			next.EditDetails(func(x *seats.LeaseDetails) {
+				x.CostCentre = r.CostCentre
+				x.Job = r.Job
+				x.Groups = r.Groups
+			})
 			f.LeaseTable.Set(&f.Checksum, l.ID, next)
 		})
 	}

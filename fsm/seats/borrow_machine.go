@@ -53,17 +53,12 @@ func borrowerKey(pool uint64, user, product, machine string, id uint64) PoolKey 
 }
 
 // hostName returns the canonical name of a lease's machine (rule N1).
-func (l *Lease) hostName() string {
-	if l.Details == nil || l.Details.machine == "" {
-		return plain.Lower(l.Client)
-	}
-	return l.Details.machine
-}
+func (l *Lease) hostName() string { return cmp.Or(l.details().machine, plain.Lower(l.Client)) }
 
 // machineKey identifies the machine of a borrow. It is "" for a borrow without a fingerprint.
 func (l *Lease) machineKey() string {
 	switch {
-	case l.Details == nil || l.Details.fingerprint == "":
+	case l.details().fingerprint == "":
 		return ""
 	case l.Details.locked:
 		return lockedKey(l.hostName(), l.Details.fingerprint)
@@ -126,7 +121,7 @@ func checkLocking(ask *fsmpb.Checkout) error {
 }
 
 func (l *Lease) lockedFingerprint() string {
-	if l.Details == nil || !l.Details.locked {
+	if !l.details().locked {
 		return ""
 	}
 	return l.Details.fingerprint
@@ -236,12 +231,7 @@ func (c *Claim) borrowSharedByLogins() *Lease {
 }
 
 // OtherLogins returns the other users who have a token for a borrow. The caller must not change the list.
-func (l *Lease) OtherLogins() []string {
-	if l.Details == nil {
-		return nil
-	}
-	return l.Details.otherLogins
-}
+func (l *Lease) OtherLogins() []string { return l.details().otherLogins }
 
 // logins returns a new list of all users of a borrow, the earliest first.
 func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
@@ -269,9 +259,8 @@ func (c *Claim) inheritedLogins() (others []string) {
 func (s *State) DropLogin(lease uint64, name string) {
 	l, _ := s.LeaseTable.Get(lease)
 	next := store.Edit(l)
-	next.Details = store.Edit(l.Details)
 	isName := func(x string) bool { return x == name }
-	next.Details.otherLogins = slices.DeleteFunc(slices.Clone(l.OtherLogins()), isName)
+	next.EditDetails(func(x *LeaseDetails) { x.otherLogins = slices.DeleteFunc(slices.Clone(x.otherLogins), isName) })
 	s.ReplaceLease(l, next)
 }
 

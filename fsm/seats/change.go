@@ -68,15 +68,12 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 	*c = fsmpb.SeatChange{
 		Event: event, Cause: cause, Seats: taken,
 		Lease: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project,
-		SinceMs: l.SinceMs,
+		SinceMs: l.SinceMs, CostCentre: l.details().CostCentre,
 	}
 	if cause == CauseReturned || cause == CauseReplaced {
 		c.HeardMs = cmp.Or(s.Recorder.checkedInMs, s.Now.WallMs)
 	} else {
 		c.HeardMs = s.lastHeardMs(l)
-	}
-	if l.Details != nil {
-		c.CostCentre = l.Details.CostCentre
 	}
 	s.Recorder.addSize(c)
 }
@@ -125,14 +122,8 @@ func (s *State) recordConversion(d *Decision, from *Holding) {
 			Pool: d.pool.Name, Product: product, User: d.Ask.User, Client: d.Ask.Client, Project: d.Ask.Project,
 		}
 	}
-	if s.HasRule(rules.ConversionsTellUnits) {
-		record(from.Product, from.Held.freedDelta().used)
-		record(d.product.Name, d.seats.takenDelta().used)
-	} else {
-		// Earlier rules record one token each, even if a token costs several units.
-		record(from.Product, -1)
-		record(d.product.Name, 1)
-	}
+	record(from.Product, -s.recordedWeight(from.Held))
+	record(d.product.Name, s.recordedWeight(d.seats))
 }
 
 // SeatChanges returns in full what one command, or one item of a bulk command, did to leases, offers and tickets, in

@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -159,4 +160,39 @@ func (s *State) closeHolding(p *Pool, occ occupant, done *fsmpb.Expired) {
 		s.EndLease(l, CausePoolEnded, ByHolder)
 		done.Leases = append(done.Leases, l.ID)
 	}
+}
+
+// WaitingClient returns the host on which the user already waits for the pool's product, or "" (rule Q5).
+func (t *Tables) WaitingClient(ask *fsmpb.Checkout) string {
+	onAnyHost := &fsmpb.Checkout{Pool: ask.Pool, Product: ask.Product, User: plain.Lower(ask.User)}
+	if ticket := t.firstTicketFor(onAnyHost); t.ticketAlive(ticket) {
+		return ticket.Ask.Client
+	}
+	return ""
+}
+
+// recordedWeight is the weight of a converted project's token. Earlier rules record 1, even if it costs several units.
+func (t *Tables) recordedWeight(token SeatCount) int64 {
+	if !t.HasRule(rules.ConversionsTellUnits) {
+		return 1
+	}
+	return token.takenDelta().used
+}
+
+// revokeWithBlockNote ends a blocked user's standby lease if earlier rules apply, and reports whether it has.
+func (s *State) revokeWithBlockNote(l *Lease) bool {
+	if s.HasRule(rules.BlocksHoldAtRenewals) {
+		return false
+	}
+	_, _ = s.Revoke(&fsmpb.Revoke{Lease: l.ID, Reason: blockedNote}) // the lease has just been stored
+	return true
+}
+
+// inferHeardMs is lastHeardMs for a lease from before rules.LeasesKeepTheirOrigin, which has only its end.
+func (t *Tables) inferHeardMs(l *Lease) int64 {
+	seconds := l.TTL
+	if l.Lingering {
+		seconds = t.PoolByID(l.PoolID).Linger
+	}
+	return min(max(t.wallEndMs(l)-int64(seconds)*1000, l.SinceMs), t.Now.WallMs)
 }

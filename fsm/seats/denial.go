@@ -194,7 +194,7 @@ func (s *State) markDenialsServed(p *Pool, product string, l *Lease, atMs int64)
 	if s.DenialTable.Len() == 0 {
 		return // the usual case, which needs no lookup
 	}
-	for _, d := range s.unservedDenials(p, product, l.User, s.HolderOf(p, l).machine) {
+	for _, d := range s.unservedDenials(p, product, l.User, l.hostName()) {
 		if atMs >= d.LastMs {
 			d.ServedMs = atMs
 			s.SetDenial(d)

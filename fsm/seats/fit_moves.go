@@ -343,7 +343,7 @@ func (t *Tables) indexClass(d store.Direction, l *Lease) {
 		return
 	}
 	names := lists.Map(occ.held.Charge.GetContracts(), (*fsmpb.Quantity).GetName)
-	needs := cmp.Or(l.Details, new(LeaseDetails))
+	needs := l.details()
 	class := fmt.Sprintln(occ.product, names, occ.held.Charge.GetCost(),
 		needs.releasedMs, needs.needsProof, needs.trustedKeys)
 	store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, store.Hash64(class), l.ID})

@@ -400,12 +400,7 @@ func (c *Claim) localResult(l *Lease, extended *fsmpb.LeaseStatus) *fsmpb.Outcom
 // number from the node's report or from the program's renewal, whichever comes first.
 
 // Resumption returns the number of the lease's latest known resumption, or 0.
-func (l *Lease) Resumption() uint64 {
-	if l.Details == nil {
-		return 0
-	}
-	return l.Details.resumption
-}
+func (l *Lease) Resumption() uint64 { return l.details().resumption }
 
 // Resumed is the refusal for a program whose lease a later program has resumed.
 func Resumed(lease uint64) *fsmpb.Refusal {
@@ -438,9 +433,7 @@ func (s *State) noteResumption(next *Lease, number uint64) bool {
 	if number <= next.Resumption() || !s.HasRule(rules.LeasesFollowResumptions) {
 		return false
 	}
-	details := lists.ValueOr(next.Details, LeaseDetails{})
-	details.resumption = number
-	next.Details = &details
+	next.EditDetails(func(x *LeaseDetails) { x.resumption = number })
 	return true
 }
 

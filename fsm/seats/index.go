@@ -32,10 +32,8 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	if t.LimitCount > 0 {
 		t.tallyLease(d, l)
 	}
-	if l.Details != nil {
-		for _, n := range l.Details.resourceNumbers {
-			t.indexResource(d, resourceKey{l.PoolID, n, l.ID})
-		}
+	for _, n := range l.ResourceNumbers() {
+		t.indexResource(d, resourceKey{l.PoolID, n, l.ID})
 	}
 	t.indexLeaseEnd(d, l)
 }

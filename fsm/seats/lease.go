@@ -84,7 +84,7 @@ func (d *Decision) leaseDetails() *LeaseDetails {
 		details.releasedMs = ask.ReleasedMs
 	}
 	details.fingerprint, details.locked = d.leaseLock()
-	return NewLeaseDetails(details)
+	return newLeaseDetails(details)
 }
 
 // storeLease adds a new lease to the table, the indexes and the seat counts.
@@ -209,14 +209,7 @@ func (t *Tables) lastHeardMs(l *Lease) int64 {
 	if l.HeardMs != 0 || onlyCheckedOut {
 		return max(l.HeardMs, l.SinceMs)
 	}
-	// Earlier rules didn't set HeardMs, so subtract the lease time or linger time from the lease's end.
-	seconds := l.TTL
-	if l.Lingering {
-		seconds = t.PoolByID(l.PoolID).Linger
-	}
-	endsWallMs := l.EndsMs + t.Now.PauseMs
-	heardMs := endsWallMs - int64(seconds)*1000
-	return min(max(heardMs, l.SinceMs), t.Now.WallMs)
+	return t.inferHeardMs(l)
 }
 
 // Lease holds the seats of a successful checkout (rules K2 to K6). It is immutable.
@@ -286,8 +279,25 @@ type LeaseDetails struct {
 	resumption uint64
 }
 
-// NewLeaseDetails returns a pointer to a copy of x, or nil if x has nothing worth storing.
-func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
+var noDetails = new(LeaseDetails)
+
+// details returns the lease's details for reading, even if it has none.
+func (l *Lease) details() *LeaseDetails {
+	if l.Details == nil {
+		return noDetails
+	}
+	return l.Details
+}
+
+// EditDetails changes a copy of a lease's details. The lease must be new, or a copy itself.
+func (l *Lease) EditDetails(change func(*LeaseDetails)) {
+	details := *l.details()
+	change(&details)
+	l.Details = newLeaseDetails(details)
+}
+
+// newLeaseDetails returns a pointer to a copy of x, or nil if x has nothing worth storing.
+func newLeaseDetails(x LeaseDetails) *LeaseDetails {
 	noTexts := x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == ""
 	noLists := len(x.Groups) == 0 && len(x.vouchedGroups) == 0 && len(x.resourceNumbers) == 0 && len(x.statusLines) == 0
 	noNumbers := x.releasedMs == 0 && x.resumption == 0
@@ -373,7 +383,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		apiToken:  r.ApiToken,
 		HomeNodes: r.Anchorage,
 		HeardMs:   r.HeardMs,
-		Details: NewLeaseDetails(LeaseDetails{
+		Details: newLeaseDetails(LeaseDetails{
 			CostCentre: r.CostCentre, Job: r.Job, Groups: r.Groups,
 			ip: r.Ip, vouchedGroups: r.VouchedGroups, signIn: r.SignIn, machine: r.SpelledClient,
 			resourceNumbers: r.SeatNumbers,

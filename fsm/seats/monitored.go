@@ -35,15 +35,10 @@ import (
 const UnnamedUser = "(unnamed)"
 
 // IsExternal reports whether the lease stands for a checkout at a monitored server.
-func (l *Lease) IsExternal() bool { return l.Details != nil && l.Details.external }
+func (l *Lease) IsExternal() bool { return l.details().external }
 
 // StatusLines returns the monitored server's status lines that were matched with the lease (rule O3).
-func (l *Lease) StatusLines() []*fsmpb.LineSeats {
-	if l.Details == nil {
-		return nil
-	}
-	return l.Details.statusLines
-}
+func (l *Lease) StatusLines() []*fsmpb.LineSeats { return l.details().statusLines }
 
 // EndExternalLease removes an external lease that was checked in at the given wall time.
 func (s *State) EndExternalLease(l *Lease, atMs int64) {
@@ -112,12 +107,7 @@ func (c *Claim) leaseWithExpiredLines() *Lease {
 
 // SetStatusLines replaces a lease's status lines. The lease must be new, or a copy.
 func (l *Lease) SetStatusLines(lines []*fsmpb.LineSeats) {
-	var details LeaseDetails
-	if l.Details != nil {
-		details = *l.Details
-	}
-	details.statusLines = lines
-	l.Details = NewLeaseDetails(details)
+	l.EditDetails(func(x *LeaseDetails) { x.statusLines = lines })
 }
 
 // externalLeaseRefusal refuses to end a lease that only the monitored server can end. l may be nil.

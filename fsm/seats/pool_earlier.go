@@ -5,9 +5,10 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
 )
 
-// Earlier rules treated pools differently in these ways, and old log entries must replay with the same results.
+// Earlier rules treated pools and their usage statistics differently in these ways.
 
 // maxTicketsToCheck returns how many tickets a change of their pool checks again. Earlier rules check only MaxQueue,
 // although a pool can have more, because tickets with an offer don't count towards queue_limit.
@@ -39,4 +40,49 @@ func (t *Tables) revisionAt(c *contracts.Contract, atMs int64) *contracts.Contra
 		return c.Next
 	}
 	return revision
+}
+
+// meterPeakOnly is meterUse before rules.MetersHaveDetails. Revision 0 meters nothing. The others record no seat hours,
+// so only a new month or a new peak changes the month's row, and both are cached beside the product's counts.
+func (s *State) meterPeakOnly(contract, product string, before uint64) {
+	counts := s.UseOfLine(contract, product)
+	if s.Meta.Rules == 0 || s.Now.WallMs < counts.CachedMonthEndMs && counts.inUse() <= counts.CachedPeak {
+		return
+	}
+	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, counts.inUse())
+	if counts.isZero() {
+		return // an unused product has no stored counts to hold the cache
+	}
+	counts = store.Edit(counts)
+	counts.CachedMonthEndMs = MonthBegins(row.Month + 1).UnixMilli()
+	counts.CachedPeak = row.Peak
+	s.setLineUse(contract, product, counts)
+}
+
+// overdraftAtPeak is overdraftAtChange before rules.MetersFollowContracts, which measured only at a new peak.
+func overdraftAtPeak(c *contracts.Contract, line, row *Meter, before, after uint64) uint64 {
+	switch {
+	case row == nil:
+		return line.overdraftOf(c, max(before, after))
+	case after > row.Peak:
+		return line.overdraftOf(c, after)
+	}
+	return 0
+}
+
+// linesAtRestore is meteredLines, except that a restore before rules.MetersFollowContracts left out dropped lines.
+func (t *Tables) linesAtRestore(c *contracts.Contract) []*Meter {
+	if !t.HasRule(rules.MetersFollowContracts) {
+		return grantedLines(c)
+	}
+	return t.meteredLines(c)
+}
+
+// uncountedEvictionsEnd stands in for Counters.UsageFromHour, which evictions didn't set before rules.Revision3. If the
+// table is full, it assumes that there were some.
+func (t *Tables) uncountedEvictionsEnd() int64 {
+	if oldest, ok := t.usageAge.Keys.Min(); ok && t.usageIsFull() {
+		return oldest.hour + 1
+	}
+	return 0
 }

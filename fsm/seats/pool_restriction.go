@@ -236,19 +236,10 @@ func (r *Requester) whyNotIncluded(restriction *fsmpb.Restriction) string {
 // ends it (rule R7).
 
 // SignIn returns the company account behind a lease, or "" if there is none or it is the lease's user.
-func (l *Lease) SignIn() string {
-	if l.Details == nil {
-		return ""
-	}
-	return l.Details.signIn
-}
+func (l *Lease) SignIn() string { return l.details().signIn }
 
 // SetSignIn replaces a lease's sign-in. The lease must be new, or a copy.
-func (l *Lease) SetSignIn(name string) {
-	details := lists.ValueOr(l.Details, LeaseDetails{})
-	details.signIn = name
-	l.Details = NewLeaseDetails(details)
-}
+func (l *Lease) SetSignIn(name string) { l.EditDetails(func(x *LeaseDetails) { x.signIn = name }) }
 
 // signInBeside returns the company account that has sent the current command, or "" if there is none or it is the user.
 func (s *State) signInBeside(user string) string {

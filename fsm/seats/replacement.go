@@ -138,7 +138,7 @@ func (t *Tables) isForOtherHolder(l *Lease, ask *fsmpb.Checkout) bool {
 		return false // no node has reported who got this standby seat, so the lease's handle is enough
 	}
 	return t.personIn(p, l.User) != t.personIn(p, ask.User) ||
-		ShortHostName(t.HolderOf(p, l).machine) != ShortHostName(machineOf(ask))
+		ShortHostName(l.hostName()) != ShortHostName(machineOf(ask))
 }
 
 // resourcesStillSuit reports whether a lease's shared resources are in the pool, in service, and the ones that were

@@ -165,10 +165,7 @@ func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 // service.
 func (t *Tables) assignResources(c *Claim, l *Lease) {
 	p := c.pool
-	details := new(LeaseDetails)
-	if l.Details != nil {
-		details = store.Edit(l.Details)
-	}
+	details := store.Edit(l.details())
 	needsMore := func() bool { return uint64(len(details.resourceNumbers)) < l.Held.Count }
 	takeIfFree := func(seat *fsmpb.OwnSeat) {
 		if seat == nil || seat.OutOfService != nil || !needsMore() {
@@ -212,12 +209,7 @@ func (a resourceKey) less(b resourceKey) bool {
 }
 
 // ResourceNumbers returns the numbers of the lease's shared resources in ascending order, or nil (rule V5).
-func (l *Lease) ResourceNumbers() []uint32 {
-	if l.Details == nil {
-		return nil
-	}
-	return l.Details.resourceNumbers
-}
+func (l *Lease) ResourceNumbers() []uint32 { return l.details().resourceNumbers }
 
 // holderOfResource reports whether a resource is taken, and by which lease. lease is 0 if an offer has it.
 func (t *Tables) holderOfResource(pool uint64, n uint32) (lease uint64, taken bool) {

@@ -154,12 +154,7 @@ func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 }
 
 // Standby returns nil unless the lease is a standby seat without a known user.
-func (l *Lease) Standby() *fsmpb.Standby {
-	if l.Details == nil {
-		return nil
-	}
-	return l.Details.standby
-}
+func (l *Lease) Standby() *fsmpb.Standby { return l.details().standby }
 
 // standbyLeases yields all standby leases, by pool and then by age.
 func (t *Tables) standbyLeases() iter.Seq[*Lease] {
@@ -493,11 +488,8 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 		unmeteredUntilMs = old.SinceMs
 	}
 	s.meterOutage(request, next, unmeteredUntilMs)
-	if s.mustEndForBlock(p, next) {
+	if s.BlocksOnLease(p, next) != nil && !s.revokeWithBlockNote(next) {
 		s.EndBlockedLease(next)
-	} else if s.BlocksOnLease(p, next) != nil {
-		// Earlier rules record the block only as a note. Revoke can't fail, because the lease has just been stored.
-		_, _ = s.Revoke(&fsmpb.Revoke{Lease: next.ID, Reason: blockedNote})
 	}
 }
 

@@ -248,17 +248,11 @@ func (t *Tables) RequesterOf(p *Pool, ask *fsmpb.Checkout) *Requester {
 
 // HolderOf returns who holds a lease, as far as the lease has recorded it.
 func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester {
-	requester := &Requester{
-		Tables: t, Pool: p, User: l.User, machine: plain.Lower(l.Client),
-		LoginsMatchEmails: t.HasRule(rules.PoolsKnowWhoAsks),
+	details := l.details()
+	return &Requester{
+		Tables: t, Pool: p, User: l.User, machine: l.hostName(), claimedGroups: details.Groups,
+		ip: details.ip, vouchedGroups: details.vouchedGroups, LoginsMatchEmails: t.HasRule(rules.PoolsKnowWhoAsks),
 	}
-	if details := l.Details; details != nil {
-		requester.claimedGroups = details.Groups
-		requester.ip = details.ip
-		requester.vouchedGroups = details.vouchedGroups
-		requester.machine = cmp.Or(details.machine, requester.machine)
-	}
-	return requester
 }
 
 // Machine returns the name of the requester's host.
@@ -467,13 +461,4 @@ func (t *Tables) ListedSpelling(pool, product string, spellings []string) string
 		}
 	}
 	return slices.Concat(reserved, allowed, spellings)[0]
-}
-
-// WaitingClient returns the host on which the user already waits for the pool's product, or "" (rule Q5).
-func (t *Tables) WaitingClient(ask *fsmpb.Checkout) string {
-	onAnyHost := &fsmpb.Checkout{Pool: ask.Pool, Product: ask.Product, User: plain.Lower(ask.User)}
-	if ticket := t.firstTicketFor(onAnyHost); t.ticketAlive(ticket) {
-		return ticket.Ask.Client
-	}
-	return ""
 }
