@@ -264,7 +264,7 @@ func (s *service) explainCheckout(c *call) (*response, error) {
 // queue, which doesn't help if the pool has no queue or the queue is full. The problem in err is changed in place.
 func (s *service) withQueueAdvice(err error) error {
 	p, ok := errors.AsType[*problems.Problem](err)
-	if !ok || !seats.MayQueue(refusals.Code(p.Code)) {
+	if !ok || !refusals.Code(p.Code).Is(refusals.Queues) {
 		return err
 	}
 	pool := p.Facts["pool"].String()

@@ -53,7 +53,8 @@ func (c *call) mayManageOwnSeatsIn(v *fsm.View, pool string) bool {
 	case p.Person == "": // an API token
 		return false
 	case p.Scope.Customer != "":
-		return v.CustomerOf(v.ContractOfPool(pool)) == p.Scope.Customer
+		stored := v.PoolDefinition(pool)
+		return stored != nil && !stored.Deleting && v.CustomerOf(stored.Contract) == p.Scope.Customer
 	default:
 		return v.MayRead(p, fsm.ReadTarget{Right: roles.MayReadPool, Pool: pool}) ||
 			v.MayKnowOfPool(names.Spellings(p.Person), pool)

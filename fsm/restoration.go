@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"bytes"
+	"cmp"
 	"compress/flate"
 	"crypto/ed25519"
 	"crypto/sha256"
@@ -303,9 +304,9 @@ func (s *State) mergeIdentity(present *View, currentKey ed25519.PublicKey) error
 	merged.Rules = max(merged.Rules, s.Meta.Rules)
 	if rules.MetersHaveDetails.In(merged.Rules) {
 		// The usage statistics of both states are kept, so metering began at the earlier of their two times.
-		merged.PeaksRecordedSinceMs = s.seats().EarlierTime(merged.PeaksRecordedSinceMs, s.Meta.PeaksRecordedSinceMs)
-		merged.SeatHoursRecordedSinceMs = s.seats().
-			EarlierTime(merged.SeatHoursRecordedSinceMs, s.Meta.SeatHoursRecordedSinceMs)
+		earlier := func(a, b int64) int64 { return min(cmp.Or(a, s.Now.WallMs), cmp.Or(b, s.Now.WallMs)) }
+		merged.PeaksRecordedSinceMs = earlier(merged.PeaksRecordedSinceMs, s.Meta.PeaksRecordedSinceMs)
+		merged.SeatHoursRecordedSinceMs = earlier(merged.SeatHoursRecordedSinceMs, s.Meta.SeatHoursRecordedSinceMs)
 	}
 	var err error
 	if merged.VendorKeys, err = s.mergeVendorKeys(merged.VendorKeys, s.Meta.VendorKeys); err != nil {

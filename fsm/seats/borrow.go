@@ -44,16 +44,10 @@ func (t *Tables) isLiveBorrow(l *Lease) bool {
 	return t.HasRule(rules.BorrowsCountUntilTheyEnd) || !t.LeaseHasEnded(l)
 }
 
-// meterSeats adds an event, such as the early return of a borrow, to the monthly usage statistics (meters). For each
-// contract of the lease, update gets this month's row and that contract's number of seats. The row is then stored.
+// meterSeats adds an event, such as an early return, to this month's usage of each contract of some seats.
 func (s *State) meterSeats(l *Lease, held SeatCount, update func(row *Meter, seats uint64)) {
 	for _, part := range s.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count) {
-		meter := &Meter{Contract: part.Name, Product: l.Product}
-		used := s.meteredUse(meter)
-		// The use is the same before and after, so updateMeter only brings this month's row up to date.
-		row := store.Edit(s.updateMeter(meter, used, used))
-		update(row, seatsIn(held.Charge, part.N))
-		s.MeterTable.Set(&s.Checksum, row.Key(), row)
+		s.editMeter(part.Name, l.Product, func(row *Meter) { update(row, seatsIn(held.Charge, part.N)) })
 	}
 }
 
@@ -93,26 +87,15 @@ func (t *Tables) roomUntilMs(c *contracts.Contract, needed base.Quantities, unti
 			break
 		}
 		for _, line := range needed {
-			if !t.borrowFitsAt(c, line, ms) {
+			allowed, limited := c.LimitAt(line.Name, ms)
+			// The borrows needn't be counted if there is room even beside all seats that are in use now.
+			mayBeFull := limited && t.UseOfLine(c.Key(), line.Name).Used+line.N > allowed
+			if mayBeFull && t.borrowedAt(c, line.Name, ms, nil)+line.N > allowed {
 				return ms
 			}
 		}
 	}
 	return untilMs
-}
-
-// borrowFitsAt reports whether a contract's line will have room for a further borrow at wall time ms, beside the
-// borrows that last beyond that time.
-func (t *Tables) borrowFitsAt(c *contracts.Contract, needed base.Quantity, ms int64) bool {
-	allowed, limited := c.LimitAt(needed.Name, ms)
-	if !limited {
-		return true
-	}
-	inUseNow := t.UseOfLine(c.Key(), needed.Name).Used
-	if inUseNow+needed.N <= allowed {
-		return true // it fits even if all seats stay in use, so the borrows needn't be counted
-	}
-	return t.borrowedAt(c, needed.Name, ms, nil)+needed.N <= allowed
 }
 
 // borrowWithoutRoom returns a borrow that would not fit until its end if the pool moved to another contract, or nil.
@@ -292,18 +275,6 @@ func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
 	return slices.Max(policies) // a higher value is stricter
 }
 
-// recentEarlyReturns returns how many borrowed seats of a product were returned early in the last earlyReturnMonths
-// months.
-func (t *Tables) recentEarlyReturns(c *contracts.Contract, product string) (n uint64) {
-	allMonths := t.metersBefore(&Meter{Contract: c.Key(), Product: product}, afterAllMonths)
-	for _, row := range allMonths {
-		if row.Month > base.MonthOf(t.Now.Wall())-earlyReturnMonths {
-			n += row.EarlyReturns
-		}
-	}
-	return n
-}
-
 // returnRefusal refuses to return, revoke or move a running borrow unless the vendor's terms allow it.
 func (t *Tables) returnRefusal(l *Lease) *fsmpb.Refusal { return t.earlyEndRefusal(l, false) }
 
@@ -333,7 +304,12 @@ func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uin
 		return refusals.New(refusals.BorrowNotReturnable, facts...)
 	}
 	allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
-	used := t.recentEarlyReturns(c, l.Product)
+	var used uint64
+	for _, row := range t.metersBefore(&Meter{Contract: c.Key(), Product: l.Product}, afterAllMonths) {
+		if row.Month > base.MonthOf(t.Now.Wall())-earlyReturnMonths {
+			used += row.EarlyReturns
+		}
+	}
 	seats := seatsIn(l.Held.Charge, charged)
 	switch {
 	case used+seats > allowed:

@@ -46,11 +46,10 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 	if err != nil {
 		return nil, contracts.RefuseDocument(refusals.TokenInvalid, err)
 	}
-	ask, err := normaliseCheckout(s.checkoutForToken(token, cmd.Ask))
+	ask, err := s.receive(s.checkoutForToken(token, cmd.Ask))
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	s.AddObservedOrigin(ask)
 	state := s.borrowState(token, ask)
 	if state == borrowUncounted {
 		if d := s.decideLostBorrow(Request{Ask: ask, token: s.TokenWithLimits(s.Actor)}, token, nil); d != nil {
@@ -221,8 +220,7 @@ func (t *Tables) endIsRecorded(l *Lease) bool {
 // the same pool, product and machine.
 func (t *Tables) borrowerHasEndingSince(l *Lease, user string) bool {
 	borrower := hashBorrower(l.Pool, l.Product, user, l.machineKey())
-	// The index reuses the type PoolKey, without a pool, to sort by borrower and then by lease id. FirstFrom returns
-	// the first key at or after its argument, so a search from 7 finds 9.
+	// The index is sorted by borrower and then by lease id, so a search from 7 finds 9.
 	first, ok := t.endedBorrows.FirstFrom(PoolKey{group: borrower, ID: l.ID})
 	return ok && first.group == borrower
 }

@@ -34,12 +34,7 @@ func newSeatCount(number, reserved uint64, reservation string, charge *fsmpb.Cha
 }
 
 // seats returns how many seats the program has, whatever each of them costs.
-func (x SeatCount) seats() uint64 {
-	if x.Charge == nil {
-		return x.Count
-	}
-	return x.Count / max(x.Charge.Cost, 1)
-}
+func (x SeatCount) seats() uint64 { return x.Count / max(x.Charge.GetCost(), 1) }
 
 // first returns n of the seats.
 func (x SeatCount) first(n uint64) SeatCount {
@@ -254,8 +249,9 @@ func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (lis
 		}
 	}
 	leases := t.LeasesByAge(p)
+	slices.SortStableFunc(leases, func(a, b *Lease) int { return compareFlags(a.Lingering, b.Lingering) })
 	seenKeys := map[string]bool{}
-	addOccupantsOf := func(l *Lease) {
+	for _, l := range leases {
 		key := l.HoldingKey()
 		if key == "" {
 			add(t.occupantOf(l))
@@ -265,16 +261,6 @@ func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (lis
 			for _, x := range t.HoldingsOf(key) {
 				add(holdingOccupant(x))
 			}
-		}
-	}
-	for _, l := range leases {
-		if !l.Lingering {
-			addOccupantsOf(l)
-		}
-	}
-	for _, l := range leases {
-		if l.Lingering {
-			addOccupantsOf(l)
 		}
 	}
 	for _, x := range t.PoolTickets(p, math.MaxInt) {

@@ -16,12 +16,11 @@ import (
 
 // Checkout decides a request for seats. The result is a lease, a ticket or a denial.
 func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
-	ask, err := normaliseCheckout(cmd)
+	ask, err := s.receive(cmd)
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
 		return
 	}
-	s.AddObservedOrigin(ask)
 	if ask.Choice != nil {
 		s.checkoutInAnyPool(o, ask)
 		return
@@ -123,11 +122,10 @@ type Condition struct {
 // ExplainCheckout reports which conditions a checkout would pass and fail, without granting it. It sets the state's
 // clock, so call it only on a private copy, as View.Explain does.
 func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]Condition, error) {
-	ask, err := normaliseCheckout(cmd)
+	ask, err := s.receiveForExplaining(cmd, nowMs)
 	if err != nil {
 		return nil, err
 	}
-	s.prepareExplain(ask, cmd, nowMs)
 	return s.explain(ask, actor), nil
 }
 
@@ -149,6 +147,15 @@ func (t *Tables) explain(ask *fsmpb.Checkout, actor string) (list []Condition) {
 // secret, the handle. Holder is the truncated SHA-256 of that handle (rule K6).
 const HandleHashSize = 16
 
+// receive validates a checkout, and returns a normalised copy with the origin of the current command.
+func (s *State) receive(cmd *fsmpb.Checkout) (*fsmpb.Checkout, error) {
+	ask, err := normaliseCheckout(cmd)
+	if err == nil {
+		s.AddObservedOrigin(ask)
+	}
+	return ask, err
+}
+
 func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	if ask == nil {
 		return nil, fmt.Errorf("checkout: the value is missing")
@@ -159,7 +166,7 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	normal.Replaces = ask.Replaces
 	normal.User = plain.Lower(ask.User)
 	normal.Count = max(ask.Count, 1)
-	err := cmp.Or(
+	return normal, cmp.Or(
 		checkPoolOrChoice(normal),
 		signed.CheckName("product", normal.Product),
 		plain.CheckLine("user", normal.User),
@@ -179,10 +186,6 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 		checkLocking(normal),
 		plain.ErrorIf(normal.ReleasedMs < 0 || normal.ReleasedMs > base.MaxDateMs,
 			"released: it is not between 1970 and 9900"))
-	if err != nil {
-		return nil, err
-	}
-	return normal, nil
 }
 
 // PublicAsk copies the fields of a request that results may show. It leaves out the hash of the handle, and what only

@@ -72,15 +72,13 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 		if rating.isBetterThan(best) {
 			best = rating
 		}
-		vendor := s.VendorName(contracts.VendorOf(p.Contract))
-		if rating.merit > personExcluded && !slices.Contains(vendors, vendor) {
-			vendors = append(vendors, vendor)
+		if rating.merit > personExcluded {
+			lists.AddOnce(&vendors, s.VendorName(contracts.VendorOf(p.Contract)))
 		}
 	}
 	if len(vendors) > 1 {
 		// Several vendors have a product of this name, and licet can't tell which one is meant.
-		slices.Sort(vendors)
-		names := strings.Join(vendors, ", ")
+		names := strings.Join(lists.SortedSet(vendors), ", ")
 		return nil, nil, refusals.New(refusals.ProductAmbiguous, "product", ask.Product, "vendors", names)
 	}
 	ask.Pool = best.pool.Name
@@ -132,11 +130,10 @@ type PoolAnswer struct {
 // ExplainPoolChoice returns what each candidate pool would answer to a checkout that names no pool. It changes the
 // state, so call it on a copy.
 func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]PoolAnswer, *fsmpb.Refusal) {
-	original, err := normaliseCheckout(cmd)
+	original, err := s.receiveForExplaining(cmd, nowMs)
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	s.prepareExplain(original, cmd, nowMs)
 	ask, tried, refusal := s.choosePool(original, actor)
 	if refusal != nil {
 		return nil, refusal
@@ -211,7 +208,8 @@ func (t *Tables) hasBoundContract(p *Pool) bool {
 // that have seats set aside before shared ones, then by name.
 func (t *Tables) comparePools(a, b *Pool) int {
 	order := func(p *Pool) uint32 { return cmp.Or(p.Order, MaxOrder+1) }
-	isTrial := func(p *Pool) bool { return t.Trials.Len() > 0 && t.hasOnlyTrials(p) }
+	purchased := func(c *contracts.Contract) bool { return !t.yieldsToPurchases(c) }
+	isTrial := func(p *Pool) bool { return t.Trials.Len() > 0 && !slices.ContainsFunc(t.ContractsOfPool(p), purchased) }
 	return cmp.Or(
 		cmp.Compare(order(a), order(b)),
 		compareFlags(isTrial(a), isTrial(b)),
@@ -231,36 +229,19 @@ func compareFlags(a, b bool) int {
 	return -1
 }
 
-func (t *Tables) hasOnlyTrials(p *Pool) bool {
-	purchased := func(c *contracts.Contract) bool { return !t.yieldsToPurchases(c) }
-	return !slices.ContainsFunc(t.ContractsOfPool(p), purchased)
-}
-
 // yieldsToPurchases reports whether a contract's seats are used only while no purchased seat is free (rule U3).
 func (t *Tables) yieldsToPurchases(c *contracts.Contract) bool {
 	return c.Doc.TrialDays > 0 && t.HasRule(rules.PurchasesTakeOver)
 }
 
-// indexProducts adds a pool to the indexes by product and by site with standby seats, or removes it.
-func (t *Tables) indexProducts(d store.Direction, p *Pool) {
-	for _, product := range p.Products {
-		store.UpdateIndex(&t.byProduct, d, store.OwnedName{Owner: product.Name, Name: p.Name})
-		for _, site := range product.Standby {
-			store.UpdateIndex(&t.standbyPools, d, store.OwnedName{Owner: site.Name, Name: p.Name})
-		}
-	}
-}
-
 // merit ranks what a pool would answer. licet takes the first pool with the highest merit.
 type merit int
 
-// unrated is below the merit of every pool.
-const unrated merit = -1
-
 // The merits, from worst to best.
 const (
+	unrated merit = iota
 	// poolGone and personExcluded mark the pools that the person can't use at all.
-	poolGone merit = iota
+	poolGone
 	personExcluded
 	poolNotOpenYet
 	// needsOtherRequest is a denial that another request would avoid, such as one for fewer seats.
@@ -281,9 +262,7 @@ const (
 type poolRating struct {
 	pool  *Pool
 	merit merit
-	// tieBreaker decides between equal merits, and the highest wins. For a granted borrow it is the borrow's end, so
-	// the longest borrow wins. For needsOtherRequest it is the maximum that the pool allows, so the most generous pool
-	// wins.
+	// tieBreaker decides between equal merits. It is a granted borrow's end, or the maximum that a denial names.
 	tieBreaker int64
 }
 
@@ -374,11 +353,9 @@ func (t *Ticket) AskIn(p *Pool) *fsmpb.Checkout {
 	return ask
 }
 
-func vendorProductKey(vendor, product string) string { return vendor + "\x00" + product }
-
 // indexChoice adds a ticket to the queues of its other pools, or removes it from them.
 func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
-	owner := vendorProductKey(ticket.choice.scope.GetVendor(), ticket.Ask.Product)
+	owner := store.NameKey(ticket.choice.scope.GetVendor(), ticket.Ask.Product)
 	store.UpdateIndex(&t.choosers, d, store.OwnedID{Owner: owner, ID: ticket.ID})
 	if ticket.choice.nextContractStartMs != 0 {
 		deadline := base.Deadline{Ms: ticket.choice.nextContractStartMs, Kind: base.TicketWakes, ID: ticket.ID}
@@ -398,10 +375,7 @@ func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
 func (t *Tables) shortestQueue(ticket *Ticket) (p *Pool, ahead uint64) {
 	p = t.PoolByID(ticket.PoolID)
 	ahead = t.aheadIn(p, ticket)
-	if ticket.choice == nil {
-		return p, ahead
-	}
-	for _, id := range ticket.choice.otherPoolIDs {
+	for _, id := range ticket.PoolIDs()[1:] {
 		other := t.PoolByID(id)
 		aheadInOther := t.aheadIn(other, ticket)
 		if other.Active && (aheadInOther < ahead || !p.Active) {
@@ -420,7 +394,7 @@ func (s *State) inviteArrivedTickets() {
 		s.arrivedTickets = s.arrivedTickets[1:]
 		if ticket, _ := s.TicketTable.Get(k.ID); ticket.IsWaiting() && ticket.isQueuedIn(k.Pool) {
 			p := s.PoolByID(k.Pool)
-			s.updateInvitations(p, ticket.AskIn(p))
+			s.inviteTo(p, ticket.AskIn(p))
 		}
 	}
 }
@@ -471,9 +445,7 @@ func (t *Tables) queuesFor(ticket *Ticket, scope *fsmpb.Choice) (pools []uint64,
 			pools = append(pools, p.ID)
 		case refusal.Code == string(refusals.ContractPending):
 			startMs := t.leadContract(p, ticket.Ask).StartMs()
-			if nextStartMs == 0 || startMs < nextStartMs {
-				nextStartMs = startMs
-			}
+			nextStartMs = min(cmp.Or(nextStartMs, startMs), startMs)
 		}
 	}
 	return pools, nextStartMs
@@ -564,21 +536,15 @@ func (s *State) WidenQueues(contract string) {
 
 func (s *State) widenQueue(p *Pool) {
 	for _, product := range p.Products {
-		owner := vendorProductKey(contracts.VendorOf(p.Contract), product.Name)
+		owner := store.NameKey(contracts.VendorOf(p.Contract), product.Name)
 		for _, ticket := range store.RowsOwned(s.TicketTable, s.choosers, []string{owner}, 0, math.MaxInt) {
-			if s.isMissingFromQueue(p, ticket) {
+			if ticket.Offered || ticket.isQueuedIn(p.ID) || !s.choiceIncludes(ticket.choice.scope, p) {
+				continue
+			}
+			code := refusals.Code(s.ticketRefusal(p, ticket).GetCode())
+			if code == "" || code == refusals.ContractPending {
 				s.UpdateTicketQueues(ticket)
 			}
 		}
 	}
-}
-
-// isMissingFromQueue reports whether a ticket is not yet in a pool that could serve it, now or from the
-// start of its contract.
-func (t *Tables) isMissingFromQueue(p *Pool, ticket *Ticket) bool {
-	if ticket.Offered || ticket.isQueuedIn(p.ID) || !t.choiceIncludes(ticket.choice.scope, p) {
-		return false
-	}
-	refusal := t.ticketRefusal(p, ticket)
-	return refusal == nil || refusal.Code == string(refusals.ContractPending)
 }

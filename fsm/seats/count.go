@@ -359,7 +359,10 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 		store.AddSigned(&counts.usedWithCharge, delta.used)
 	}
 	if delta.reserved != 0 {
-		poolUse.addReservedUse(p, counts, delta)
+		counts.reservedInUse = plusSignedQuantity(counts.reservedInUse, delta.reservation, delta.reserved)
+		poolUse.freeReserved -= counts.freeReserved
+		counts.freeReserved = p.freeReservedSeats(p.Product(product), counts.reservedInUse)
+		poolUse.freeReserved += counts.freeReserved
 	}
 	counts.add(delta)
 	poolUse.add(delta)
@@ -368,15 +371,6 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 		t.indexQueueByContract(p, poolUse.Waiting > 0)
 		t.countSharedQueue(p, product, delta.waiting)
 	}
-}
-
-// addReservedUse counts delta.reserved seats as taken from their reservation. It then updates the number of free
-// reserved seats, in the product's counts and in u. Both must come from edit.
-func (u *PoolUse) addReservedUse(p *Pool, counts *productUse, delta useDelta) {
-	counts.reservedInUse = plusSignedQuantity(counts.reservedInUse, delta.reservation, delta.reserved)
-	u.freeReserved -= counts.freeReserved
-	counts.freeReserved = p.freeReservedSeats(p.Product(counts.Product), counts.reservedInUse)
-	u.freeReserved += counts.freeReserved
 }
 
 func plusSignedQuantity(q base.Quantities, name string, change int64) base.Quantities {
@@ -426,19 +420,8 @@ func (p *Pool) freeReservedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) ui
 	return p.Monitoring.GetReserved() + lists.Sum(x.GetReservations(), unused)
 }
 
-// changeUse applies a change to the running totals (addUse). If seats are taken or freed, it also records the usage.
+// changeUse is addUse for a command. It also marks the affected queues, and records the usage.
 func (s *State) changeUse(p *Pool, product string, delta useDelta) {
-	s.markUseChange(p, product, delta)
-	if delta.used == 0 || delta.isStandby {
-		s.addUse(p, product, delta)
-		return
-	}
-	s.endShortageEpisode(p, product) // a seat is or was free, so the next denial begins a new shortage
-	s.addUseAndRecordUsage(p, product, delta)
-}
-
-// markUseChange notes the work that a change leaves for the end of the command.
-func (s *State) markUseChange(p *Pool, product string, delta useDelta) {
 	if delta.offered > 0 && s.needsMarks() {
 		lists.AddOnce(&s.changedPools, p.ID) // an offer brings nobody below a limit, so no invitation can follow
 	} else {
@@ -450,6 +433,12 @@ func (s *State) markUseChange(p *Pool, product string, delta useDelta) {
 			s.SchedulePoolUpdate(FollowMark{Pool: p.Name}) // its size includes seats that are no longer granted
 		}
 	}
+	if delta.used == 0 || delta.isStandby {
+		s.addUse(p, product, delta)
+		return
+	}
+	s.endShortageEpisode(p, product) // a seat is or was free, so the next denial begins a new shortage
+	s.addUseAndRecordUsage(p, product, delta)
 }
 
 // addUseAndRecordUsage updates the running totals, the hourly usage and the monthly meters. A new hour or month starts

@@ -346,7 +346,7 @@ func (t *Tables) productCapacity(p *Pool, product string) (capacity, left uint64
 func (t *Tables) TakesProductFrom(p *Pool, c *contracts.Contract, product string) bool {
 	_, granted := c.Doc.Products[product]
 	listed := granted && !p.Deleting && p.DrawsOn(c.Key()) && p.Product(product) != nil
-	return listed && t.conflictingLead(p, c, product) == nil
+	return listed && !t.countsDifferently(p, c, product)
 }
 
 // UsesContract reports whether any seats of a pool are charged to a contract.
@@ -455,10 +455,7 @@ func (s *State) markPoolsForResize(changed *Pool) {
 // RedefinePool stores a pool that the state machine itself has changed. next is an edited copy of old, and must keep
 // every contract that has seats in use. If the contracts can't cover the pool's size, the pool gets what they have.
 func (s *State) RedefinePool(old, next *Pool) {
-	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
-	if s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
-		s.DrainFully(old, new(fsmpb.PoolChanged))
-	}
+	s.applyExpiry(old, next, new(fsmpb.PoolChanged))
 	stock, demands := s.allot(old, next)
 	// Without a stock, the pool would count as having its whole size, which a site's quota may not allow either.
 	next.Stock = nil

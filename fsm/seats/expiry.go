@@ -19,10 +19,6 @@ func PoolDeadline(p *Pool) base.Deadline {
 	return base.Deadline{Ms: p.ValidUntilMs, Kind: base.PoolEnds, Name: p.Name}
 }
 
-func borrowDeadline(l *Lease) base.Deadline {
-	return base.Deadline{Ms: l.EndsMs, Kind: base.BorrowEnds, ID: l.ID}
-}
-
 // ExpireLeaseOrTicket handles a deadline that has passed, and lists what has expired in done. It reclaims a lease that
 // was not renewed (rule K2), passes an unclaimed offer on (rule Q2), or drops an abandoned ticket (rule Q3).
 func (s *State) ExpireLeaseOrTicket(deadline base.LeaseDeadline, done *fsmpb.Expired) {

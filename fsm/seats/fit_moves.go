@@ -7,7 +7,6 @@ import (
 
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -89,14 +88,9 @@ func (t *Tables) withLinked(keys []string) []string {
 		return keys
 	}
 	for i := 0; i < len(keys); i++ {
-		prefix := store.NameKey(keys[i], "")
-		t.links.Ascend(prefix, func(link string, _ uint64) bool {
-			other, ok := strings.CutPrefix(link, prefix)
-			if ok {
-				lists.AddOnce(&keys, other)
-			}
-			return ok
-		})
+		for _, other := range store.KeysAfter(t.links, store.NameKey(keys[i], "")) {
+			lists.AddOnce(&keys, other)
+		}
 	}
 	return keys
 }

@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -63,17 +64,6 @@ func (x *Holding) Proto() *fsmpb.ProjectRecord {
 		Charge:      x.Held.Charge,
 		Borrow:      x.Borrow,
 	}
-}
-
-func holdingFromProto(r *fsmpb.ProjectRecord) *Holding {
-	x := &Holding{
-		Pool: r.Pool, Project: r.Project, Product: r.Product, Connections: r.Connections, SinceMs: r.SinceMs,
-		User: r.User, Machine: r.Machine, seatsPerSession: r.Count, Number: r.Number, Borrow: r.Borrow,
-	}
-	if x.Borrow == 0 {
-		x.Held = newSeatCount(max(r.Count, 1), r.Reserved, r.Reservation, r.Charge)
-	}
-	return x
 }
 
 // projectKey is the key of a project's holding. A pool's projects sort before its other holdings.
@@ -197,13 +187,6 @@ func (s *State) addSession(d *Decision) *Lease {
 	return l
 }
 
-// preferFreeingEndedSeats runs before a lease is removed, and endSharingSession afterwards. Suppose that contract A has
-// ended when Ann closes a program. She should lose A's seat and keep B's, but only the newest holding can close. So her
-// two holdings first swap their seats.
-func (s *State) preferFreeingEndedSeats(p *Pool, l *Lease) {
-	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), true)
-}
-
 // endSharingSession takes a removed lease out of its holding, and records the lease's end.
 func (s *State) endSharingSession(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 	freed := s.leaveHolding(p, l.HoldingKey())
@@ -245,13 +228,7 @@ type sessionKey struct {
 }
 
 func (a sessionKey) less(b sessionKey) bool {
-	if a.key != b.key {
-		return a.key < b.key
-	}
-	if a.overdue != b.overdue {
-		return b.overdue
-	}
-	return a.id < b.id
+	return cmp.Or(strings.Compare(a.key, b.key), compareFlags(a.overdue, b.overdue), cmp.Compare(a.id, b.id)) < 0
 }
 
 // sessionsOf returns up to limit sessions of a key, those in use first.
@@ -284,14 +261,6 @@ type session struct {
 	// byLogin is true if the key has "ann" for the user "ann@example.com", so that both names share one seat.
 	byLogin bool
 	Idleness
-}
-
-func (c *Claim) newSharingSession() *session {
-	ref := &c.holdingRef
-	return &session{
-		holdingKey: ref.key, sharing: ref.sharing, machine: ref.machine, sharedSeats: c.Ask.Count,
-		byLogin: ref.user != "" && ref.user != c.Ask.User,
-	}
 }
 
 // fillRecord adds the session's fields to the record of its lease. The record's Seat is the kind of sharing.
@@ -454,13 +423,6 @@ func (s *State) grantSharedBorrow(d *Decision) *Lease {
 	next.Borrow = borrow.ID
 	s.setHolding(next)
 	return borrow
-}
-
-// leaveSeatsToSharers gives the seats of a borrow that has just been removed to the sessions that shared it.
-func (s *State) leaveSeatsToSharers(p *Pool, borrow *Lease) {
-	if holding := s.holdingOn(borrow); holding != nil {
-		s.setSeatsOfHolding(p, holding, borrow.Held.first(holding.seatsPerSession))
-	}
 }
 
 // setSeatsOfHolding gives a holding seats in place of a borrow's, or takes its seats away, and updates all counts.

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
@@ -133,6 +134,11 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 	return ref
 }
 
+// holdingRef returns the key and the sharing of a lease's holding.
+func (l *Lease) holdingRef() holdingRef {
+	return holdingRef{key: l.HoldingKey(), sharing: lists.ValueOr(l.session, session{}).sharing}
+}
+
 const unlimitedRoom = math.MaxUint64
 
 // roomIn returns how many more sessions a holding takes. The holding may be nil.
@@ -148,7 +154,7 @@ func (t *Tables) roomIn(p *Pool, holding *Holding, ref holdingRef) uint64 {
 	case t.lingeringInHolding(ref.key) != nil:
 		return uint64(ref.sessionsPerSeat) // a new session replaces the lingering one
 	}
-	return uint64(ref.sessionsPerSeat) - min(uint64(ref.sessionsPerSeat), holding.Connections)
+	return contracts.Excess(uint64(ref.sessionsPerSeat), holding.Connections)
 }
 
 // machineOf returns the canonical name of a request's machine (rule N1).
@@ -193,8 +199,6 @@ func (s *State) placeSession(c *Claim, newSeats SeatCount) *Claim {
 // IsInvited reports whether the ticket has an invitation.
 func (t *Ticket) IsInvited() bool { return t.Offered && t.Held.Count == 0 }
 
-func projectOrHost(ask *fsmpb.Checkout) string { return cmp.Or(ask.Project, machineOf(ask)) }
-
 // holdingTickets yields in queue order the tickets that wait for a holding or are invited to it. project is empty
 // unless the holding is a project's.
 func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Seq[*Ticket] {
@@ -225,12 +229,6 @@ func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, ticketID uint64) (n 
 	return n
 }
 
-// updateInvitations invites as many tickets as the holding of a request has room for, and withdraws the other
-// invitations.
-func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout) {
-	s.inviteInOrder(p, ask, frontOfQueue)
-}
-
 type invitationSearch int
 
 const (
@@ -239,8 +237,8 @@ const (
 	wholeQueue
 )
 
-// inviteInOrder is like updateInvitations, but lets the caller choose how far to search.
-func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSearch) {
+// updateInvitations invites as many tickets as a request's holding has room for, and withdraws the other invitations.
+func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout, search invitationSearch) {
 	if !s.HasRule(rules.TicketsJoinSharedSeats) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
 		return
 	}
@@ -255,12 +253,6 @@ func (s *State) inviteInOrder(p *Pool, ask *fsmpb.Checkout, search invitationSea
 			s.makeOffer(p, ticket, placement{})
 		}
 	}
-}
-
-// maySkipTickets reports whether a ticket may be excluded while a later one is invited: by a limit, by the terms of one
-// of several contracts, or because a project's tickets ask for different products.
-func (t *Tables) maySkipTickets(p *Pool, project string) bool {
-	return project != "" || t.HasRule(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
 }
 
 // withoutLingeringSession leaves a holding's lingering lease out of the limits, because the next session replaces it.
@@ -339,7 +331,13 @@ func (s *State) updatePoolInvitations(p *Pool) {
 		case !updatedHoldings[key]:
 			// One call covers all tickets of the holding. It does nothing for a request that shares no seat.
 			updatedHoldings[key] = true
-			s.inviteInOrder(p, ticket.Ask, search)
+			s.updateInvitations(p, ticket.Ask, search)
 		}
 	}
+}
+
+// maySkipTickets reports whether a ticket may be excluded while a later one is invited: by a limit, by the terms of one
+// of several contracts, or because a project's tickets ask for different products.
+func (t *Tables) maySkipTickets(p *Pool, project string) bool {
+	return project != "" || t.HasRule(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
 }

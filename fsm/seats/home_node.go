@@ -50,21 +50,13 @@ func SplitHomeNodeName(name string) (site, node, admission string) {
 	return site, node, admission
 }
 
-// keptUntilMs returns until when a lease keeps its seats if nothing else happens.
-func (l *Lease) keptUntilMs() int64 {
-	if l.HomeNodes == nil {
-		return l.EndsMs
-	}
-	return l.latestEndMs()
-}
-
-// latestEndMs returns until when on the lease clock the holder of a lease with HomeNodes may still use the seats.
-func (l *Lease) latestEndMs() (ms int64) {
+// keptUntilMs returns until when on the lease clock a lease keeps its seats, because its holder may still use them.
+func (l *Lease) keptUntilMs() (ms int64) {
 	// A withdrawn lease's own end matters only if the lease waits for its holder to check it in (rule V8).
 	if !l.Withdrawn() || l.HomeNodes.AwaitsHolder {
 		ms = l.EndsMs
 	}
-	for _, anchor := range l.HomeNodes.Anchors {
+	for _, anchor := range l.HomeNodes.GetAnchors() {
 		ms = max(ms, anchor.UntilMs)
 	}
 	return ms
@@ -128,7 +120,7 @@ func (t *Tables) homeNodeStatus(p *Pool, l *Lease) *fsmpb.AnchorStatus {
 	if len(l.HomeNodes.Anchors) == 0 {
 		return nil
 	}
-	untilWallMs := l.latestEndMs() + t.Now.PauseMs
+	untilWallMs := l.keptUntilMs() + t.Now.PauseMs
 	if !l.Withdrawn() {
 		untilWallMs = min(untilWallMs, t.heldUntilMs(p, t.chargeOf(p, l)))
 	}
@@ -336,7 +328,8 @@ type LocalStart struct {
 // rules exclude the request. It is nil if the lease can't serve the request. StartLocally changes the state, so call it
 // only on a private copy (see View.Fork).
 func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
-	ask, err := normaliseCheckout(start.Ask)
+	s.Command = start.Origin
+	ask, err := s.receive(start.Ask)
 	if err != nil {
 		return nil
 	}
@@ -344,8 +337,6 @@ func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 	if refusal != nil {
 		return nil // the lease has ended, or the handle is wrong
 	}
-	s.Command = start.Origin // AddObservedOrigin copies the observations from s.Command into the request
-	s.AddObservedOrigin(ask)
 	p := s.PoolByID(l.PoolID)
 	if ask.Choice != nil && s.choiceIncludes(ask.Choice, p) {
 		// The request leaves the choice of a pool to licet, so choose the lease's pool.
@@ -435,16 +426,4 @@ func (s *State) noteResumption(next *Lease, number uint64) bool {
 	}
 	next.EditDetails(func(x *LeaseDetails) { x.resumption = number })
 	return true
-}
-
-func (s *State) recordResumptions(list []*fsmpb.Resumption) {
-	for _, resumption := range list {
-		l := s.StoredLease(resumption.GetLease(), resumption.GetHolder())
-		if l == nil {
-			continue
-		}
-		if next := store.Edit(l); s.noteResumption(next, resumption.Number) {
-			s.ReplaceLease(l, next)
-		}
-	}
 }

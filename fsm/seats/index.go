@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/store"
 )
@@ -42,7 +43,7 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 	// The wall clock and the lease clock can't be compared, so each has its own index.
 	if l.Borrow {
-		store.UpdateIndex(&t.Deadlines, d, borrowDeadline(l))
+		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: l.EndsMs, Kind: base.BorrowEnds, ID: l.ID})
 		t.indexBorrow(d, l)
 	} else {
 		store.UpdateIndex(&t.LeaseDue, d, l.deadline())
@@ -79,7 +80,7 @@ func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticke
 	user := loginHash(ticket.Ask.User)
 	store.UpdateIndex(&t.TicketsByPool, d, PoolKey{Pool: pool, ID: ticket.ID})
 	store.UpdateIndex(&t.ticketUsers, d, ticketKey{pool, user, ticket.turn()})
-	nameHash := store.Hash64(projectOrHost(ticket.Ask))
+	nameHash := store.Hash64(cmp.Or(ticket.Ask.Project, machineOf(ticket.Ask)))
 	store.UpdateIndex(&t.ticketPlaces, d, ticketKey{pool, nameHash, ticket.turn()})
 	t.updateLingerWaits(pool, user)
 }
@@ -104,14 +105,8 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 		store.UpdateIndex(&t.LeaseDue, store.Remove, old.deadline())
 		store.UpdateIndex(&t.LeaseDue, store.Add, next.deadline())
 	}
-	switch {
-	case old.IsWaiting() == next.IsWaiting(): // a ticket that is nil or has an offer is not waiting
-	case next == nil:
-		t.indexWaiting(store.Remove, p, old)
-	case next.IsWaiting():
-		t.indexWaiting(store.Add, p, next)
-	default: // the ticket has got an offer; next has the same request and turn as old, and so the same keys
-		t.indexWaiting(store.Remove, p, next)
+	if old.IsWaiting() != next.IsWaiting() { // both have the same request and turn, and so the same keys
+		t.indexWaiting(store.AddIf(next.IsWaiting()), p, cmp.Or(next, old))
 	}
 }
 

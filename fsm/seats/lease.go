@@ -50,8 +50,11 @@ func (s *State) newLease(d *Decision, held SeatCount) *Lease {
 	if s.HasRule(rules.LeasesKeepTheirOrigin) {
 		l.Details = d.leaseDetails()
 	}
-	if d.holdingRef.kind != signed.SeatSession {
-		l.session = d.newSharingSession()
+	if ref := &d.holdingRef; ref.kind != signed.SeatSession {
+		l.session = &session{
+			holdingKey: ref.key, sharing: ref.sharing, machine: ref.machine, sharedSeats: d.Ask.Count,
+			byLogin: ref.user != "" && ref.user != d.Ask.User,
+		}
 	}
 	if d.Ask.BorrowDays > 0 {
 		l.Borrow = true
@@ -183,14 +186,7 @@ func (s *State) ReplaceLease(old, next *Lease) {
 	}
 }
 
-func (l *Lease) useDelta() useDelta {
-	delta := l.Held.takenDelta()
-	if l.Borrow {
-		delta.borrowed = delta.used
-	}
-	delta.isStandby = l.Standby() != nil
-	return delta
-}
+func (l *Lease) useDelta() useDelta { return occupant{held: l.Held, lease: l}.useDelta() }
 
 // deadline returns the lease's key in the index of expiry times, which leases share with tickets.
 func (l *Lease) deadline() base.LeaseDeadline {

@@ -81,7 +81,7 @@ func (t *Tables) holderKeepsSeats(l *Lease, cause fsmpb.SeatCause) bool {
 // removeLease deletes a lease and frees its seats. Only EndLease knows whether that is safe.
 func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
 	p := s.PoolByID(l.PoolID)
-	s.preferFreeingEndedSeats(p, l)
+	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), true) // a seat of an ended contract is freed first
 	s.LeaseTable.Delete(&s.Checksum, l.ID)
 	s.indexLease(store.Remove, l)
 	s.MarkPoolChanged(p)
@@ -93,8 +93,8 @@ func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
 			s.meterReturn(l)
 		}
 		s.recordLease(LeaseEnded, cause, l, l.Held.freedDelta().used)
-		if l.Borrow {
-			s.leaveSeatsToSharers(p, l)
+		if sharers := s.holdingOn(l); sharers != nil {
+			s.setSeatsOfHolding(p, sharers, l.Held.first(sharers.seatsPerSession))
 		}
 	}
 	if p.Monitoring != nil {

@@ -48,20 +48,13 @@ func (t *Tables) PoolLeases(p *Pool, limit int) []*Lease {
 
 // leasesByUser returns all leases of a pool with those of each user together, and the withdrawn ones last.
 func (t *Tables) leasesByUser(p *Pool) []*Lease {
-	keys := lists.Map(t.PoolLeases(p, math.MaxInt), func(l *Lease) PoolKey {
-		k := l.poolKey()
-		if !l.Withdrawn() { // poolKey gives withdrawn leases the highest groups
-			k.group = store.Hash64(l.User)
-		}
-		return k
-	})
-	slices.SortFunc(keys, func(a, b PoolKey) int {
-		return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.ID, b.ID))
-	})
-	return lists.Map(keys, func(k PoolKey) *Lease {
-		l, _ := t.LeaseTable.Get(k.ID)
-		return l
-	})
+	leases := t.PoolLeases(p, math.MaxInt)
+	groups := make(map[*Lease]uint64, len(leases))
+	for _, l := range leases {
+		groups[l] = cmp.Or(l.poolKey().group, store.Hash64(l.User)) // withdrawn leases have the highest groups
+	}
+	slices.SortFunc(leases, func(a, b *Lease) int { return cmp.Or(cmp.Compare(groups[a], groups[b]), byAge(a, b)) })
+	return leases
 }
 
 // LeasesByAge returns all leases of a pool, the oldest first.

@@ -1,6 +1,8 @@
 package seats
 
 import (
+	"cmp"
+
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
@@ -43,15 +45,8 @@ type lingerKey struct {
 }
 
 func (a lingerKey) less(b lingerKey) bool {
-	switch {
-	case a.pool != b.pool:
-		return a.pool < b.pool
-	case a.loginHash != b.loginHash:
-		return a.loginHash < b.loginHash
-	case a.product != b.product:
-		return a.product < b.product
-	}
-	return a.id < b.id
+	return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.loginHash, b.loginHash),
+		cmp.Compare(a.product, b.product), cmp.Compare(a.id, b.id)) < 0
 }
 
 // lingeringLeaseFor returns a lingering lease of the request's user that the request can use, or nil. It skips expired

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
 )
 
@@ -126,7 +127,15 @@ func canTakeOver(c, from *contracts.Contract, product, units string) bool {
 // recallSessions ends the newest sessions of a holding key, until the others fit into the holdings whose contracts
 // continue.
 func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
-	room := s.sessionsThatCanStay(p, key)
+	// Holdings can swap seats, so if two have lost their contracts, the two newest close.
+	newestFirst := s.HoldingsOf(key)
+	staying := newestFirst
+	for _, holding := range newestFirst {
+		if s.HoldingLapsed(p, holding) {
+			staying = staying[1:]
+		}
+	}
+	room := lists.Sum(staying, func(x *Holding) uint64 { return x.Connections })
 	running := slices.DeleteFunc(s.sessionsOf(key, math.MaxInt), (*Lease).Withdrawn)
 	kept := min(room, uint64(len(running)))
 	for _, l := range running[kept:] {
@@ -135,22 +144,6 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	// The newest holding may still be open, because a lease that an isolated node may be extending is only withdrawn,
 	// and keeps its seat for now.
 	s.chooseSeatsOfNewestHolding(p, key, false)
-}
-
-// sessionsThatCanStay returns how many sessions of a key still have a seat. Holdings can swap seats, and close from the
-// newest to the oldest. So if two holdings have lost their contracts, the two newest close, and the others stay.
-func (t *Tables) sessionsThatCanStay(p *Pool, key string) (sessions uint64) {
-	newestFirst := t.HoldingsOf(key)
-	closing := 0
-	for _, holding := range newestFirst {
-		if t.HoldingLapsed(p, holding) {
-			closing++
-		}
-	}
-	for _, holding := range newestFirst[closing:] {
-		sessions += holding.Connections
-	}
-	return sessions
 }
 
 // HoldingLapsed reports whether a holding has seats of a contract that has ended.
@@ -278,24 +271,13 @@ func (t *Tables) amountAboutToMove(p *Pool, line string) (n uint64) {
 	if len(p.MoreContracts) == 0 {
 		return 0
 	}
+	// An unfinished SettleStock is due again within a millisecond. A later deadline is only the start of a contract.
+	isSettling := p.Stock.GetDueMs() != 0 && p.Stock.DueMs <= t.Now.WallMs+1
 	for _, c := range t.ContractsOfPool(p) {
-		if !c.HasEnded(t.Now) {
-			continue
-		}
-		// Seats that SettleStock has left behind will never move.
-		if t.awaitsSettleStock(p, c) || !t.HasRule(rules.IsolatedSeatsBlockNothing) {
+		// The move begins when an Expire command sets c.Ended. Seats that it leaves behind will never move.
+		if c.HasEnded(t.Now) && (!c.Ended || isSettling || !t.HasRule(rules.IsolatedSeatsBlockNothing)) {
 			n += t.UseOf(p).usedOfLine(c.Key(), line)
 		}
 	}
 	return n
-}
-
-// awaitsSettleStock reports whether SettleStock has yet to finish moving a pool's seats off a contract. c.HasEnded must
-// be true, which goes by the clock. The flag c.Ended is set later, when an Expire command handles that end.
-func (t *Tables) awaitsSettleStock(p *Pool, c *contracts.Contract) bool {
-	if !c.Ended {
-		return true // the move has not begun
-	}
-	// An unfinished SettleStock is due again within a millisecond. A later deadline is only the start of a contract.
-	return p.Stock.DueMs != 0 && p.Stock.DueMs <= t.Now.WallMs+1
 }

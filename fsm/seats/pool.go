@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -75,11 +76,8 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		next.ID = s.Counters.LastPool
 		s.claimPoolName(next)
 	}
-	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
 	changed := new(fsmpb.PoolChanged)
-	if exists && s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
-		s.DrainFully(old, changed)
-	}
+	s.applyExpiry(old, next, changed)
 	s.recordRisksOfExpiry(old, next.ValidUntilMs)
 	s.ReplacePool(old, next)
 	_ = s.leaveDroppedContracts(old, next) // droppedContractsRefusal has tried it on a copy of the state
@@ -101,6 +99,14 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 			s.WakeContracts(old.Contracts()...)
 		}
 		o.Result = s.poolResult(next, changed)
+	}
+}
+
+// applyExpiry sets next.Ended. If next revives an ended pool, that is drained first.
+func (s *State) applyExpiry(old, next *Pool, changed *fsmpb.PoolChanged) {
+	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
+	if old != nil && s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
+		s.DrainFully(old, changed)
 	}
 }
 
@@ -308,18 +314,14 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 			continue
 		}
 		countAndListID(&changed.Leases, &changed.LeasesTotal, l.ID)
-		if l.User == previousUser {
-			continue
+		if l.User != previousUser {
+			countAndListID(&changed.Users, &changed.UsersTotal, l.User)
 		}
 		previousUser = l.User
-		changed.UsersTotal++
-		if changed.UsersTotal <= base.NamedAtOnce {
-			changed.Users = append(changed.Users, l.User)
-		}
 	}
 }
 
-func countAndListID(list *[]uint64, total *uint64, id uint64) {
+func countAndListID[T any](list *[]T, total *uint64, id T) {
 	*total++
 	if *total <= base.NamedAtOnce {
 		*list = append(*list, id)
@@ -378,9 +380,17 @@ func (t *Tables) indexPool(d store.Direction, p *Pool) {
 	if d == store.Remove || (p.ValidUntilMs != 0 && !p.Ended) {
 		store.UpdateIndex(&t.Deadlines, d, PoolDeadline(p))
 	}
-	t.indexProducts(d, p)
+	for _, product := range p.Products {
+		store.UpdateIndex(&t.byProduct, d, store.OwnedName{Owner: product.Name, Name: p.Name})
+		for _, site := range product.Standby {
+			store.UpdateIndex(&t.standbyPools, d, store.OwnedName{Owner: site.Name, Name: p.Name})
+		}
+	}
 	t.countPool(d, p)
-	t.indexAccessRules(d, p)
+	t.LimitCount += int(d) * len(p.Limits)
+	for _, name := range p.lookup.groups {
+		store.UpdateIndex(&t.groupPools, d, store.OwnedID{Owner: plain.Lower(name), ID: p.ID})
+	}
 	if d == store.Remove {
 		t.EndingPools.Delete(p.Name)
 		return

@@ -91,9 +91,7 @@ func (s *State) storeUsingStandIns(batch *poolBatch, puts []*fsmpb.PutPool) *fsm
 			batchBytes += old.Proto().SizeVT()
 		}
 		if refusal := batch.add(s, put, s.storeBatchPool); refusal != nil {
-			name := &fsmpb.Fact_Text{Text: put.Pool.Name}
-			refusal.Facts = append(refusal.Facts, &fsmpb.Fact{Name: "definition", Value: name})
-			return refusal
+			return addFacts(refusal, "definition", put.Pool.Name)
 		}
 		next, _ := s.PoolTable.Get(put.Pool.Name)
 		batchBytes += next.Proto().SizeVT()

@@ -210,11 +210,10 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		supply.free += src.free[overdraftTier] // all free seats, including the overdraft
 		supply.maxCapacity += src.capacity
 
-		const unitCost = 1
 		// The two line capacities ignore the solver's own 4 seats. freeInLine already does (6 credits). For the
 		// maximum, ask what the contract could give of plain credits (24).
 		freeOfLine += src.freeInLine
-		supply.maxLineCapacity += t.newSource(p, src.Contract, supply.line, unitCost).capacity
+		supply.maxLineCapacity += t.newSource(p, src.Contract, supply.line, 1).capacity
 
 		promisedToNobody := contracts.Excess(granted, allPools.promised)
 		promisedToPool := p.PromiseIn(key, supply.line)
@@ -360,7 +359,7 @@ func (t *Tables) supplies(p *Pool) (list []Supply) {
 			}
 		})
 		for _, product := range p.Products {
-			if t.conflictingLead(p, c, product.Name) != nil {
+			if t.countsDifferently(p, c, product.Name) {
 				supply.IncompatibleProducts = append(supply.IncompatibleProducts, product.Name)
 			}
 		}
@@ -378,15 +377,8 @@ func (p *Pool) allottedByLine(contract string) (allotted base.Quantities) {
 	return allotted
 }
 
-// conflictingLead returns the pool's lead contract for a product if c counts that product differently, for example by
-// machine instead of by session. Otherwise it returns nil.
-func (t *Tables) conflictingLead(p *Pool, c *contracts.Contract, product string) *contracts.Contract {
-	ask := &fsmpb.Checkout{Product: product}
-	lead := t.leadContract(p, ask)
-	fit := t.fitness(c, ask)
-	grantsProduct := fit != lacksProduct && fit != hasEnded
-	if grantsProduct && !SameSeatDefinition(c, lead, product) {
-		return lead
-	}
-	return nil
+// countsDifferently reports whether c grants a product, but defines a seat unlike the pool's defining contract.
+func (t *Tables) countsDifferently(p *Pool, c *contracts.Contract, product string) bool {
+	_, granted := c.Doc.Products[product]
+	return granted && !c.HasEnded(t.Now) && !SameSeatDefinition(c, t.definingContract(p, product), product)
 }

@@ -87,12 +87,16 @@ func (s *State) promiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Re
 		promised := s.UseOfLine(c.Key(), product.Name).promised
 		byOthers := promised - had
 		if wants > had && byOthers+wants > line.Quantity {
-			return refusals.New(refusals.ContractExhausted, "contract", c.Key(),
-				"of", "product", "line", product.Name, "product", product.Name, "asked", wants,
-				"free", contracts.Excess(line.Quantity, byOthers), "allocated", promised, "max", line.Quantity)
+			free := contracts.Excess(line.Quantity, byOthers)
+			return exhaustedRefusal(c.Key(), product.Name, wants, free, promised, line.Quantity)
 		}
 	}
 	return nil
+}
+
+func exhaustedRefusal(contract, line string, asked, free, allocated, limit uint64) *fsmpb.Refusal {
+	return refusals.New(refusals.ContractExhausted, "contract", contract, "of", "product", "line", line,
+		"product", line, "asked", asked, "free", free, "allocated", allocated, "max", limit)
 }
 
 // contractSwitchRefusal checks that another contract can take over a simple pool, so that nobody loses a seat (rule
@@ -118,9 +122,7 @@ func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *Pool) *
 		}
 		taken := s.UseOfLine(to.Key(), counts.Product).Used
 		if limit := line.Quantity + line.Overdraft; taken+counts.Used > limit {
-			return refusals.New(refusals.ContractExhausted, "contract", to.Key(),
-				"of", "product", "line", counts.Product, "product", counts.Product,
-				"asked", counts.Used, "free", contracts.Excess(limit, taken), "allocated", taken, "max", limit)
+			return exhaustedRefusal(to.Key(), counts.Product, counts.Used, contracts.Excess(limit, taken), taken, limit)
 		}
 	}
 	// None of the new contract's seats are set aside for the pool yet, so promiseRefusal checks it like a new pool.

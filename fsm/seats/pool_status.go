@@ -5,7 +5,6 @@ import (
 	"maps"
 	"slices"
 	"sort"
-	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm/contracts"
@@ -105,15 +104,8 @@ type ProductStatus struct {
 // Products returns the products of a contract, sorted by name. It includes products that a revision
 // has dropped while pools still promise or use them (rule C4).
 func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
-	names := slices.Sorted(maps.Keys(c.Doc.Products))
-	prefix := store.NameKey(c.Key(), "")
-	t.Draws.Ascend(prefix, func(key string, _ *LineUse) bool {
-		product, ofContract := strings.CutPrefix(key, prefix)
-		if ofContract {
-			names = append(names, product)
-		}
-		return ofContract
-	})
+	inUse := store.KeysAfter(t.Draws, store.NameKey(c.Key(), ""))
+	names := append(slices.Sorted(maps.Keys(c.Doc.Products)), inUse...)
 	return lists.Map(lists.SortedSet(names), func(name string) ProductStatus {
 		line, _ := c.ProductLine(name)
 		lineUse := t.UseOfLine(c.Key(), name)
@@ -155,18 +147,6 @@ func (t *Tables) Pool(name string) (PoolStatus, *fsmpb.Refusal) {
 func (t *Tables) QueueHasRoom(name string) bool {
 	p, refusal := t.findPool(name)
 	return refusal == nil && t.UseOf(p).Waiting < uint64(p.QueueLimit)
-}
-
-// MayQueue reports whether a request that is denied with this code could wait in a queue (rule Q1).
-func MayQueue(code refusals.Code) bool { return code.Is(refusals.Queues) }
-
-// ContractOfPool returns the id of a pool's contract, or "" if there is no such pool.
-func (t *Tables) ContractOfPool(name string) string {
-	p, refusal := t.findPool(name)
-	if refusal != nil {
-		return ""
-	}
-	return p.Contract
 }
 
 // Pools returns up to limit pools of a contract in name order, starting after the given name. An

@@ -267,9 +267,8 @@ func (s *State) Restock(old *Pool) *Pool {
 // setStockDue sets when Expire next applies changes of a pool's contracts, and returns the pool as it is stored then.
 func (s *State) setStockDue(old *Pool, ms int64) *Pool {
 	next := store.Edit(old)
-	next.Stock = &fsmpb.Stock{
-		Allotments: old.Stock.Allotments, Units: old.Stock.Units, Costs: old.Stock.Costs, DueMs: ms,
-	}
+	next.Stock = store.Clone(old.Stock)
+	next.Stock.DueMs = ms
 	s.Deadlines.Keys.Delete(base.Deadline{Ms: old.Stock.DueMs, Kind: base.StockChanges, Name: old.Name})
 	s.SetPool(next)
 	if ms != 0 {
@@ -339,6 +338,16 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 	return s.droppedContractsRefusal(old, next)
 }
 
+// droppedContractsRefusal tries leaveDroppedContracts on a copy of the state.
+func (s *State) droppedContractsRefusal(old, next *Pool) *fsmpb.Refusal {
+	if old == nil || len(slices.DeleteFunc(old.Contracts(), next.DrawsOn)) == 0 {
+		return nil
+	}
+	stateCopy, poolCopy := s.fork(), store.Edit(next)
+	stateCopy.ReplacePool(old, poolCopy)
+	return stateCopy.leaveDroppedContracts(old, poolCopy)
+}
+
 func keepsAnyContract(old, next *Pool) bool {
 	return old != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn)
 }
@@ -383,12 +392,11 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	var units []string // for each product, the units in which its seats are paid, or ""
 	gainsProduct := old == nil
 	for _, product := range next.Products {
-		lead := s.definingContract(next, product.Name)
 		hadProduct := keepsAnyContract(old, next) && old.Product(product.Name) != nil
-		if refusal := s.productCountingRefusal(old, next, lead, product.Name, hadProduct); refusal != nil {
+		if refusal := s.productCountingRefusal(old, next, product.Name, hadProduct); refusal != nil {
 			return refusal
 		}
-		units = append(units, lead.Doc.Terms[product.Name].Uses)
+		units = append(units, s.definingContract(next, product.Name).Doc.Terms[product.Name].Uses)
 		gainsProduct = gainsProduct || !hadProduct
 	}
 	if refusal := mixedUnitsRefusal(next, units); gainsProduct && refusal != nil {
@@ -403,18 +411,16 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// productCountingRefusal checks that the lead contract grants a product, and that the pool's other contracts count the
-// product's seats in the same way. hadProduct is true if the product is not new to the pool.
-func (s *State) productCountingRefusal(
-	old, next *Pool, lead *contracts.Contract, product string, hadProduct bool,
-) *fsmpb.Refusal {
+// productCountingRefusal checks that a contract of the pool grants a product, and that the others count it alike.
+func (s *State) productCountingRefusal(old, next *Pool, product string, hadProduct bool) *fsmpb.Refusal {
+	lead := s.definingContract(next, product)
 	if _, granted := lead.Doc.Products[product]; !granted && !hadProduct {
 		return refusals.New(refusals.ProductNotGranted, "contract", strings.Join(next.Contracts(), " or "),
 			"product", product)
 	}
 	for _, c := range s.ContractsOfPool(next) {
 		alreadyCombined := hadProduct && old.DrawsOn(c.Key()) && old.DrawsOn(lead.Key())
-		if !alreadyCombined && s.conflictingLead(next, c, product) != nil {
+		if !alreadyCombined && s.countsDifferently(next, c, product) {
 			return refusals.BadInput(fmt.Errorf(
 				"more_contracts: product %s has a different model, seat, sessions or units "+
 					"in %s and %s; give each contract its own pool", product, lead.Key(), c.Key()))
@@ -474,22 +480,7 @@ func (s *State) demandRefusal(old, next *Pool, d *demand, oldDemands []*demand) 
 		promised += s.UseOfLine(c.Key(), d.line).promised
 		quantity += line.Quantity
 	}
-	return refusals.New(refusals.ContractExhausted, "contract", strings.Join(next.Contracts(), " + "),
-		"of", "product", "line", d.line, "product", d.line,
-		"asked", d.wanted, "free", d.covered, "allocated", promised, "max", quantity)
-}
-
-// droppedContractsRefusal checks that all seats in use can move off the contracts that a pool gives up. It finds out
-// by moving them in a copy of the state.
-func (s *State) droppedContractsRefusal(old, next *Pool) *fsmpb.Refusal {
-	dropped := func(key string) bool { return !next.DrawsOn(key) }
-	if old == nil || !slices.ContainsFunc(old.Contracts(), dropped) {
-		return nil
-	}
-	stateCopy := s.fork()
-	poolCopy := store.Edit(next)
-	stateCopy.ReplacePool(old, poolCopy)
-	return stateCopy.leaveDroppedContracts(old, poolCopy)
+	return exhaustedRefusal(strings.Join(next.Contracts(), " + "), d.line, d.wanted, d.covered, promised, quantity)
 }
 
 // leaveDroppedContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if some

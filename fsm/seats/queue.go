@@ -113,9 +113,7 @@ func (q *queueScan) skip(head laneHead, c *Claim, earlier earmarks, shortage *Sh
 	case shortage == nil:
 		// The ticket hides the rest of its lane from the scan, so keep the seats until an Expire command removes it.
 		queue.block(c, true)
-	case shortage.Code != refusals.QuantityReached:
-		queue.block(c, shortage.wholePool)
-	case q.noteScarcity(c, shortage):
+	case shortage.Code != refusals.QuantityReached, q.noteScarcity(c, shortage):
 		queue.block(c, shortage.wholePool)
 	default:
 		// Later requests may be able to use the pool's other contracts.

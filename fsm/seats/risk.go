@@ -60,7 +60,7 @@ func (t *Tables) describeRisk(l *Lease, counter seatCounter, homeNodes []string,
 		r.BorrowEndsMs = l.EndsMs
 	}
 	if len(homeNodes) > 0 && !awaited {
-		r.GraceEndsMs = l.latestEndMs() + t.Now.PauseMs
+		r.GraceEndsMs = l.keptUntilMs() + t.Now.PauseMs
 	}
 	return r
 }

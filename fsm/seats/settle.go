@@ -87,7 +87,7 @@ func (s *State) inviteTo(p *Pool, ask *fsmpb.Checkout) {
 	if ask == nil {
 		s.updatePoolInvitations(p)
 	} else {
-		s.updateInvitations(p, ask)
+		s.updateInvitations(p, ask, frontOfQueue)
 	}
 }
 

@@ -104,13 +104,12 @@ func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 	anyPoolHasLimits := s.LimitCount > 0 // even limits in another pool cause the result to be refreshed
 	if checkoutWasQueued && anyPoolHasLimits {
 		if p := s.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
-			s.updateInvitations(p, ticket.Ask)
+			s.inviteTo(p, ticket.Ask)
 		}
 		// Serve the queues now, so that the result shows any offer or invitation. ticketResult reads the ticket again.
 		s.WakeChangedPools()
 		o.Result = s.ticketResult(ticket)
 	}
-	// This is the normal step for every command. The call above only brings it forward for a queued checkout.
 	if len(s.changedPools) > 0 {
 		s.WakeChangedPools()
 	}

@@ -60,7 +60,7 @@ func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, over
 // mayBeInUseAt reports whether node is the lease's current home node, and the holder may still be using the seats.
 func (l *Lease) mayBeInUseAt(node string, leaseNowMs int64) bool {
 	current := l.HomeNodes.Anchors[0] // former home nodes come after it
-	return current.Node == node && l.latestEndMs() > leaseNowMs
+	return current.Node == node && l.keptUntilMs() > leaseNowMs
 }
 
 // FirstLossMs returns the wall time at which the first program loses its seat if its home node stays isolated, or 0
@@ -221,10 +221,9 @@ func (t *Tables) SiteOf(address func() netip.Addr) (found string) {
 }
 
 // seatCounter adds up the seats of leases without counting a shared seat twice. It has the sessions seen, by holding.
-type seatCounter map[string]uint32
+type seatCounter map[string]uint64
 
-// addLease records a lease, and returns the seats that it adds to the total. For example, if a seat allows two
-// sessions, the first, third and fifth session of a holding each add a seat.
+// addLease records a lease, and returns the seats that it adds to the total.
 func (c seatCounter) addLease(t *Tables, l *Lease) SeatCount {
 	key := l.HoldingKey()
 	if key == "" {
@@ -232,13 +231,8 @@ func (c seatCounter) addLease(t *Tables, l *Lease) SeatCount {
 	}
 	earlierSessions := c[key]
 	c[key]++
-	if t.sharesBorrow(l) {
-		return SeatCount{} // the borrow keeps the seats
+	if t.sharesBorrow(l) || !l.holdingRef().needsNewSeat(earlierSessions) {
+		return SeatCount{}
 	}
-	isLimited := l.session != nil && l.session.sessionsPerSeat != 0
-	seatsAreFull := isLimited && earlierSessions%l.session.sessionsPerSeat == 0
-	if earlierSessions == 0 || seatsAreFull {
-		return t.occupantOf(l).held
-	}
-	return SeatCount{}
+	return t.occupantOf(l).held
 }

@@ -109,22 +109,17 @@ func (s *State) renewOrReleaseStandby(node string, pending map[string]bool, rele
 		case released[handleHash]:
 			s.EndLease(l, CauseReturned, ByHolder)
 		case !s.LeaseHasEnded(l):
-			s.renewStandby(l, pending[handleHash])
+			// A node loses its handles when it restarts. A user may have got one, so the lease is left to expire.
+			next := l.editStandby()
+			next.Standby().Abandoned = !pending[handleHash]
+			if pending[handleHash] {
+				next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+StandbyTTLMs)
+				s.addHomeNode(s.PoolByID(l.PoolID), next)
+			}
+			s.ReplaceLease(l, next)
 		}
 		delete(pending, handleHash)
 	}
-}
-
-// renewStandby renews a lease if its node still has the handle. A node loses its handles when it restarts. The lease is
-// then marked as abandoned and left to expire, because a user may have got the handle before the restart.
-func (s *State) renewStandby(l *Lease, hasHandle bool) {
-	next := l.editStandby()
-	next.Standby().Abandoned = !hasHandle
-	if hasHandle {
-		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+StandbyTTLMs)
-		s.addHomeNode(s.PoolByID(l.PoolID), next)
-	}
-	s.ReplaceLease(l, next)
 }
 
 // editStandby returns a copy of a standby lease whose details may be changed.
@@ -189,12 +184,10 @@ func (t *Tables) StandbySeats(p *Pool, product, site string, spent []uint64) (re
 	return ready, unconfirmed
 }
 
-// standbyChargedTo returns how many seats or units the standby leases of a pool charge to a line, which is one product
-// of a contract.
+// standbyChargedTo returns how much of a contract's line the standby leases of a pool take.
 func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
-		chargedLine := cmp.Or(l.Held.Charge.GetUnits(), l.Product)
-		if chargedLine == line {
+		if cmp.Or(l.Held.Charge.GetUnits(), l.Product) == line {
 			byContract := base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count))
 			n += byContract.Get(contract)
 		}
@@ -242,47 +235,27 @@ func (t *Tables) StandbyToRecallFor(pool, product string) []*Lease {
 		list = slices.DeleteFunc(list, unrelated)
 	}
 	slices.SortStableFunc(list, func(a, b *Lease) int {
-		return cmp.Compare(recallPenalty(a, pool, product), recallPenalty(b, pool, product))
+		return cmp.Or(
+			compareFlags(a.Product != product, b.Product != product),
+			compareFlags(a.Pool != pool, b.Pool != pool),
+			compareFlags(a.Standby().RecalledMs != 0, b.Standby().RecalledMs != 0)) // it is meant for another request
 	})
 	return list
-}
-
-// recallPenalty rates how badly a standby lease suits a request for a pool and a product. The best leases get 0.
-func recallPenalty(l *Lease, pool, product string) (penalty int) {
-	// Each penalty outweighs the smaller ones together.
-	const (
-		otherProduct    = 4
-		otherPool       = 2
-		alreadyRecalled = 1 // the lease's seat is meant for another request
-	)
-	if l.Product != product {
-		penalty += otherProduct
-	}
-	if l.Pool != pool {
-		penalty += otherPool
-	}
-	if l.Standby().RecalledMs != 0 {
-		penalty += alreadyRecalled
-	}
-	return penalty
 }
 
 // RecallStandby asks a standby lease's node to release it. A repeated recall keeps the time of the first.
 func (s *State) RecallStandby(l *Lease) {
 	next := l.editStandby()
-	if l.Standby().RecalledMs == 0 {
-		next.Standby().RecalledMs = s.Now.LeaseMs()
-	}
+	next.Standby().RecalledMs = cmp.Or(l.Standby().RecalledMs, s.Now.LeaseMs())
 	s.ReplaceLease(l, next)
 }
 
 // LacksPurchasedSeats reports whether a checkout would find no seats, or only overdraft. It changes nothing.
 func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
-	ask, err := normaliseCheckout(cmd)
+	ask, err := s.receive(cmd)
 	if err != nil {
 		return false
 	}
-	s.AddObservedOrigin(ask)
 	if ask.Choice != nil {
 		ask, _, _ = s.choosePool(ask, s.Actor)
 		if ask == nil {
@@ -295,15 +268,10 @@ func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 
 // IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.
 func (t *Tables) IsOverdrawn(l *fsmpb.LeaseRecord) bool {
-	charge := l.GetCharge()
-	line := cmp.Or(charge.GetUnits(), l.GetProduct())
-	for _, contract := range charge.GetContracts() {
-		inUse := t.UseOfLine(contract.Name, line).inUse()
-		if t.ContractNamed(contract.Name).Overdrawn(line, inUse) > 0 {
-			return true
-		}
-	}
-	return false
+	line := cmp.Or(l.GetCharge().GetUnits(), l.GetProduct())
+	return slices.ContainsFunc(l.GetCharge().GetContracts(), func(part *fsmpb.Quantity) bool {
+		return t.ContractNamed(part.Name).Overdrawn(line, t.UseOfLine(part.Name, line).inUse()) > 0
+	})
 }
 
 func hasStandby(x *fsmpb.PoolProduct) bool { return len(x.GetStandby()) > 0 }
@@ -379,13 +347,9 @@ func (t *Tables) expectsMoves(p *Pool) bool {
 // fitsWithoutOverdraft reports whether the seats in held fit into what their contracts have left, without an overdraft.
 // The seats must not be counted as in use yet.
 func (t *Tables) fitsWithoutOverdraft(p *Pool, product string, held SeatCount) bool {
-	for _, part := range p.ChargedTo(held.Charge, held.Count) {
-		supply := t.newSource(p, t.ContractNamed(part.Name), product, held.Charge.GetCost())
-		if supply.free[boughtTier] < part.N {
-			return false
-		}
-	}
-	return true
+	return !slices.ContainsFunc(p.ChargedTo(held.Charge, held.Count), func(part *fsmpb.Quantity) bool {
+		return t.newSource(p, t.ContractNamed(part.Name), product, held.Charge.GetCost()).free[boughtTier] < part.N
+	})
 }
 
 // An isolated node can't write to the log. It checks each checkout against its own copy of the state, and reports
@@ -408,7 +372,18 @@ const SiteIsolated refusals.Code = "site_isolated"
 
 // ReportOutage records the grants, denials and resumptions of a node that was isolated.
 func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refusal) {
-	if err := s.checkOutageReport(cmd); err != nil {
+	count := uint64(len(cmd.Requests))
+	if s.HasRule(rules.LeasesFollowResumptions) {
+		count += uint64(len(cmd.Resumptions))
+	}
+	err := plain.CheckRange("number of requests", count, 1, MaxOutageRequests)
+	for _, request := range cmd.Requests {
+		_, invalid := normaliseCheckout(request.GetAsk())
+		err = cmp.Or(err, invalid,
+			plain.ErrorIf(request.GetAsk().GetPool() == "", "pool: the value is missing"),
+			plain.CheckOptional(plain.CheckLine, "sign_in", request.GetAsk().GetSignIn()))
+	}
+	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	for _, request := range cmd.Requests {
@@ -422,23 +397,14 @@ func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refu
 			s.RecordLoggedRequest(p, denial, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL, SiteIsolated)
 		}
 	}
-	s.recordResumptions(cmd.Resumptions)
+	for _, resumption := range cmd.Resumptions {
+		if l := s.StoredLease(resumption.GetLease(), resumption.GetHolder()); l != nil {
+			if next := store.Edit(l); s.noteResumption(next, resumption.Number) {
+				s.ReplaceLease(l, next)
+			}
+		}
+	}
 	return nil, nil
-}
-
-func (s *State) checkOutageReport(cmd *fsmpb.ReportOutage) error {
-	count := uint64(len(cmd.Requests))
-	if s.HasRule(rules.LeasesFollowResumptions) {
-		count += uint64(len(cmd.Resumptions))
-	}
-	err := plain.CheckRange("number of requests", count, 1, MaxOutageRequests)
-	for _, request := range cmd.Requests {
-		_, invalid := normaliseCheckout(request.GetAsk())
-		err = cmp.Or(err, invalid,
-			plain.ErrorIf(request.GetAsk().GetPool() == "", "pool: the value is missing"),
-			plain.CheckOptional(plain.CheckLine, "sign_in", request.GetAsk().GetSignIn()))
-	}
-	return err
 }
 
 // AssignStandby gives a standby lease its user. If the lease has ended, it only records its grant, use and end.
@@ -519,11 +485,10 @@ func (s *State) beginUnreportedStandbyUse(p *Pool, l *Lease) *Lease {
 // each such pool, it returns a copy of the checkout that names the pool. It returns a denial only if the checkout has a
 // single candidate pool, which denies it and wouldn't queue it. For a malformed checkout, it returns neither.
 func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb.Checkout, _ *fsmpb.Refusal) {
-	original, err := normaliseCheckout(cmd)
+	original, err := s.receive(cmd)
 	if err != nil {
 		return nil, nil
 	}
-	s.AddObservedOrigin(original)
 	original.Replaces = nil // an isolated node can't end another lease
 	pools := []*Pool{s.PoolDefinition(original.Pool)}
 	if original.Choice != nil { // the checkout leaves the choice of the pool to licet
@@ -559,11 +524,10 @@ func (s *State) meterOutage(request *fsmpb.OutageRequest, l *Lease, countedFromM
 	for _, charged := range p.ChargedTo(request.Charge, 1) {
 		// The use counts for the present month, because an earlier month's usage report may be signed already.
 		addUse := func(product string, amount uint64) {
-			line := &Meter{Contract: charged.Name, Product: product}
-			row := store.Edit(s.updateMeter(line, s.meteredUse(line), s.meteredUse(line)))
-			row.SeatMs += amount * usedMs
-			row.Peak = max(row.Peak, amount)
-			s.MeterTable.Set(&s.Checksum, row.Key(), row)
+			s.editMeter(charged.Name, product, func(row *Meter) {
+				row.SeatMs += amount * usedMs
+				row.Peak = max(row.Peak, amount)
+			})
 		}
 		addUse(l.Product, 1)
 		// Units are metered for the product that provides them, and for the one that used them.

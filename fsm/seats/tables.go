@@ -223,8 +223,7 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 	if idTaken || neverIssued {
 		return store.Damaged(fmt.Errorf("pool %s has the number %d, which is 0 or already in use", p.Name, p.ID))
 	}
-	s.SetPool(p)
-	s.indexPool(store.Add, p)
+	s.ReplacePool(nil, p)
 	return nil
 }
 
@@ -270,8 +269,13 @@ func (s *State) LoadHolding(r *fsmpb.ProjectRecord) error {
 	if err != nil {
 		return err
 	}
-	holding := holdingFromProto(r)
-	if holding.Borrow != 0 && s.borrowUnder(holding) == nil {
+	holding := &Holding{
+		Pool: r.Pool, Project: r.Project, Product: r.Product, Connections: r.Connections, SinceMs: r.SinceMs,
+		User: r.User, Machine: r.Machine, seatsPerSession: r.Count, Number: r.Number, Borrow: r.Borrow,
+	}
+	if holding.Borrow == 0 {
+		holding.Held = newSeatCount(max(r.Count, 1), r.Reserved, r.Reservation, r.Charge)
+	} else if s.borrowUnder(holding) == nil {
 		return store.Damaged(fmt.Errorf("a seat of pool %s shares an unknown lease %d", p.Name, holding.Borrow))
 	}
 	s.setHolding(holding)

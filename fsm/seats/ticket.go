@@ -218,9 +218,7 @@ func (t *Ticket) useDelta() useDelta {
 	if !t.Offered {
 		return useDelta{waiting: 1}
 	}
-	delta := t.Held.takenDelta()
-	delta.offered = delta.used
-	return delta
+	return occupant{held: t.Held, offer: t}.useDelta()
 }
 
 // setTicket stores next in place of old, which may be nil. It updates the indexes and seat counts.

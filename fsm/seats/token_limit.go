@@ -118,8 +118,7 @@ func (t *Tables) ResolveTokenPools(pools []string) ([]string, *fsmpb.Refusal) {
 			pools[i] = contracts.FirstVendor + roles.AllOfVendor
 		}
 	}
-	slices.Sort(pools)
-	return slices.Compact(pools), nil
+	return lists.SortedSet(pools), nil
 }
 
 // TokenPoolsForDisplay returns a token's list of pools for display. It replaces "first:*" with a wildcard that has the

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"cmp"
 	"encoding/binary"
 	"maps"
 	"math/bits"
@@ -218,11 +217,6 @@ func (s *State) RewindMeter(row *Meter) *Meter {
 	return next
 }
 
-// EarlierTime returns the earlier of two times, where 0 stands for now.
-func (s *State) EarlierTime(a, b int64) int64 {
-	return min(cmp.Or(a, s.Now.WallMs), cmp.Or(b, s.Now.WallMs))
-}
-
 // meterUse updates the month's row after a product's use has changed from before.
 func (s *State) meterUse(contract, product string, before uint64) {
 	if !s.HasRule(rules.MetersHaveDetails) {
@@ -260,6 +254,14 @@ func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 	s.CountSeatTime(row, before, s.Now.WallMs)
 	s.MeterTable.Set(&s.Checksum, key, row)
 	return row
+}
+
+// editMeter brings this month's row of a product up to date, and changes it.
+func (s *State) editMeter(contract, product string, change func(*Meter)) {
+	line := &Meter{Contract: contract, Product: product}
+	row := store.Edit(s.updateMeter(line, s.meteredUse(line), s.meteredUse(line)))
+	change(row)
+	s.MeterTable.Set(&s.Checksum, row.Key(), row)
 }
 
 // overdraftAtChange returns the overdraft to record when a line's use changes. row is nil at the month's first change.
@@ -313,17 +315,15 @@ func (s *State) MeterAccounts() {
 			for _, area := range areas {
 				line := &Meter{Contract: before.Contract, Product: area.Name, Area: true}
 				oldUse, newUse := before.Active.Get(area.Name), now.Get(area.Name)
-				if oldUse != newUse && s.isMetered(c, line) {
+				hasRows := func() bool {
+					return s.HasRule(rules.MetersFollowContracts) && s.metersBefore(line, afterAllMonths) != nil
+				}
+				if oldUse != newUse && (line.grantedBy(c) || hasRows()) {
 					s.updateMeter(line, oldUse, newUse)
 				}
 			}
 		}
 	}
-}
-
-// isMetered reports whether an area gets rows: the contract grants it, or did so earlier and has left rows.
-func (t *Tables) isMetered(c *contracts.Contract, area *Meter) bool {
-	return area.grantedBy(c) || t.HasRule(rules.MetersFollowContracts) && t.metersBefore(area, afterAllMonths) != nil
 }
 
 // pruneMeters drops a product's rows that are at least MeteredMonths older than its new row.

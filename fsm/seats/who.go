@@ -134,13 +134,14 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	}
 }
 
-// prepareExplain prepares s, a copy of the state, to explain the checkout cmd at nowMs. ask is its normalised form.
-func (s *State) prepareExplain(ask, cmd *fsmpb.Checkout, nowMs int64) {
+// receiveForExplaining is receive at nowMs, for a checkout that carries its own origin. s must be a copy of the state.
+func (s *State) receiveForExplaining(cmd *fsmpb.Checkout, nowMs int64) (*fsmpb.Checkout, error) {
 	s.Now = s.Now.Tick(nowMs, 0)
 	s.Command = &fsmpb.Command{
-		Ip: cmd.Ip, Groups: cmd.VouchedGroups, ActorName: cmd.SignIn, Proof: cmd.Proof, TrustedKeys: cmd.TrustedKeys,
+		Ip: cmd.GetIp(), Groups: cmd.GetVouchedGroups(), ActorName: cmd.GetSignIn(),
+		Proof: cmd.GetProof(), TrustedKeys: cmd.GetTrustedKeys(),
 	}
-	s.AddObservedOrigin(ask)
+	return s.receive(cmd)
 }
 
 // recordOrigin adds to the outcome the address and groups by which a pool judged a request, for reports to replay.
@@ -209,9 +210,6 @@ func newPoolLookup(p *fsmpb.Pool) (lookup poolLookup) {
 // hasRevision4AccessRules reports whether a pool has access rules that need rules.Revision4: any but restrictions by
 // domain or e-mail address, and reservations for users, domains or groups.
 func hasRevision4AccessRules(p *fsmpb.Pool) bool {
-	if p == nil {
-		return false
-	}
 	isNewerRestriction := func(r *fsmpb.Restriction) bool {
 		return Included(r).Len()+excluded(r).Len() > len(r.GetIncludeDomains())+len(r.GetExcludeDomains())
 	}

@@ -107,8 +107,6 @@ func (w Who) Without(others Who) Who {
 	}
 }
 
-func memberCount(w Who) uint64 { return uint64(w.Len()) } //nolint:gosec // G115: a length is not negative
-
 // Group looks up a group of t.OnlyCustomer, or of the cluster if that is empty.
 func (t *Tables) Group(name string) (*Group, *fsmpb.Refusal) {
 	if g := t.FindGroup(t.OnlyCustomer, name); g != nil {
@@ -396,14 +394,6 @@ func (t *Tables) ResolveTrust(spec *fsmpb.Pool, old *Pool) {
 	}
 }
 
-// indexAccessRules adds a pool to the index by group name and to the count of limits, or removes it.
-func (t *Tables) indexAccessRules(d store.Direction, p *Pool) {
-	t.LimitCount += int(d) * len(p.Limits)
-	for _, name := range p.lookup.groups {
-		store.UpdateIndex(&t.groupPools, d, store.OwnedID{Owner: plain.Lower(name), ID: p.ID})
-	}
-}
-
 // poolsUsingGroup returns the pools in whose rules a name refers to this group. The name alone isn't enough, because
 // the cluster and each customer can have their own "design". GroupIn returns the one that a pool means.
 func (t *Tables) poolsUsingGroup(group *Group) []*Pool {
@@ -429,3 +419,5 @@ func (t *Tables) GroupIsNamed(group string) bool {
 	first, _ := t.groupPools.FirstFrom(store.OwnedID{Owner: group})
 	return first.Owner == group
 }
+
+func memberCount(w Who) uint64 { return uint64(w.Len()) } //nolint:gosec // G115: a length is not negative

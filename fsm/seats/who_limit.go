@@ -6,7 +6,6 @@ import (
 	"math"
 	"slices"
 	"strconv"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -96,8 +95,11 @@ func (c LimitCounter) Key(p *Pool) string { return p.Name + "\x00" + c.Name + "\
 // makes an exception from a later "two seats for each person".
 func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 	add := func(limit *fsmpb.Limit, subject string) {
-		if counter := (LimitCounter{limit, subject}); !slices.ContainsFunc(list, counter.isOverriddenBy) {
-			list = append(list, counter)
+		overrides := func(earlier LimitCounter) bool {
+			return earlier.Each == limit.Each && earlier.Product == limit.Product && earlier.subject == subject
+		}
+		if limit.Each == "" || !slices.ContainsFunc(list, overrides) {
+			list = append(list, LimitCounter{limit, subject})
 		}
 	}
 	for _, limit := range r.Pool.Limits {
@@ -121,10 +123,6 @@ func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 		}
 	}
 	return list
-}
-
-func (c LimitCounter) isOverriddenBy(earlier LimitCounter) bool {
-	return c.Each != "" && c.Each == earlier.Each && c.Product == earlier.Product && c.subject == earlier.subject
 }
 
 // checkLimits denies a claim that would take a user, a host or a group beyond a limit. While a ticket waits, it only
@@ -265,15 +263,12 @@ func (t *Tables) tallyLease(d store.Direction, l *Lease) {
 		return
 	}
 	weight := l.Held.Count
-	ref := holdingRef{key: l.HoldingKey()}
+	ref := l.holdingRef()
 	if ref.key != "" {
 		// All holdings of a key weigh the same. While a snapshot is being loaded, they are still missing, and
 		// RecountLimits follows.
 		if holding := t.firstHoldingOf(l); holding != nil {
 			weight = holding.Held.Count
-		}
-		if l.Project == "" {
-			ref.sharing = l.session.sharing
 		}
 	}
 	t.HolderOf(p, l).tally(d, l.Product, weight, ref)
@@ -322,13 +317,8 @@ func (ref holdingRef) needsNewSeat(otherSessions uint64) bool {
 // RecountLimits counts a pool's leases and offers afresh, after its limits or their groups have changed.
 func (t *Tables) RecountLimits(p *Pool) {
 	prefix := p.Name + "\x00"
-	poolKeys := func(yield func(string) bool) {
-		t.Tallies.Ascend(prefix, func(key string, _ uint64) bool {
-			return strings.HasPrefix(key, prefix) && yield(key)
-		})
-	}
-	for _, key := range slices.Collect(poolKeys) {
-		t.Tallies.Delete(key)
+	for _, rest := range store.KeysAfter(t.Tallies, prefix) {
+		t.Tallies.Delete(prefix + rest)
 	}
 	if len(p.Limits) == 0 {
 		return

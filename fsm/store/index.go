@@ -320,3 +320,15 @@ func RowsBy[T any, K cmp.Ordered, R Row](
 		})
 	}
 }
+
+// KeysAfter returns in order what follows a prefix in the keys that have it.
+func KeysAfter[V any](x Ordered[string, V], prefix string) (list []string) {
+	x.Ascend(prefix, func(key string, _ V) bool {
+		rest, ok := strings.CutPrefix(key, prefix)
+		if ok {
+			list = append(list, rest)
+		}
+		return ok
+	})
+	return list
+}
