@@ -60,8 +60,7 @@ func (t *Tables) borrowsAfter(p *Pool, ms int64) iter.Seq[*Lease] {
 	return rowsIn(t.LeaseTable, t.borrows, borrowKey(p.ID, ms+1, 0))
 }
 
-// borrowedAt returns how much of a contract's line will still be borrowed at a time. It counts the borrows for
-// which include returns true, or all of them if include is nil.
+// borrowedAt returns how much of a contract's line will still be borrowed at a time. include may be nil.
 func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, include func(*Lease) bool) (n uint64) {
 	for _, p := range t.ContractPools(c.Key()) {
 		for l := range t.borrowsAfter(p, ms) {
@@ -75,8 +74,7 @@ func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, includ
 	return n
 }
 
-// roomUntilMs returns until when a contract has room for a further borrow, which takes the quantities in needed. The
-// result is at most untilMs.
+// roomUntilMs returns until when, up to untilMs, a contract has room for what a further borrow needs.
 func (t *Tables) roomUntilMs(c *contracts.Contract, needed base.Quantities, untilMs int64) int64 {
 	if !t.HasRule(rules.BorrowsCountUntilTheyEnd) {
 		return untilMs
@@ -224,8 +222,7 @@ func (t *Tables) extensionEndsMs(old *Lease, c *contracts.Contract, line base.Qu
 // allows early ends always, never, or for a number of seats called Moves (rule C8). Returning a borrow, revoking it and
 // moving it to another host all count, in the meters.
 
-// earlyReturnMonths is the number of calendar months, including the current one, to which a contract's limit on moves
-// applies.
+// earlyReturnMonths is the number of calendar months, including this one, that a contract's limit on moves covers.
 const earlyReturnMonths = 12
 
 // ReturnBorrow ends a borrow early. The caller must present its token (rule K4).
@@ -270,9 +267,8 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 // returnPolicyOf returns the strictest rule on early returns among the contracts of a borrow.
 func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
 	charged := t.contractsOfCharge(t.PoolByID(l.PoolID), l.Held.Charge)
-	policies := lists.Map(charged,
-		func(c *contracts.Contract) contracts.ReturnPolicy { return c.ReturnPolicy(l.Product) })
-	return slices.Max(policies) // a higher value is stricter
+	policyOf := func(c *contracts.Contract) contracts.ReturnPolicy { return c.ReturnPolicy(l.Product) }
+	return slices.Max(lists.Map(charged, policyOf)) // a higher value is stricter
 }
 
 // returnRefusal refuses to return, revoke or move a running borrow unless the vendor's terms allow it.
@@ -292,8 +288,7 @@ func (t *Tables) earlyEndRefusal(l *Lease, wholePool bool) *fsmpb.Refusal {
 	return nil
 }
 
-// returnTermsRefusal checks an early end against one of the borrow's contracts. charged is the amount that the borrow
-// takes from that contract, and wholePool is as in earlyEndRefusal.
+// returnTermsRefusal is earlyEndRefusal for one contract, and the amount that is charged to it.
 func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uint64, wholePool bool) *fsmpb.Refusal {
 	facts := []any{"lease", l.ID, "until", timeText(l.EndsMs), "contract", c.Key(), "product", l.Product}
 	policy := c.ReturnPolicy(l.Product)

@@ -207,7 +207,6 @@ func (c *Claim) canKeepResources() bool {
 // If several users (logins) of a machine share one borrow, the hash has anyLogin in place of the user. A forgotten
 // borrow is returned without its fingerprint, so its hash has only the machine's name (asInToken).
 
-// endIsRecorded reports whether the state has an ending for a borrow, or for a later one that has extended it.
 func (t *Tables) endIsRecorded(l *Lease) bool {
 	_, hasOwnEnding := t.EndingTable.Get(l.ID)
 	endedOn := func(l *Lease) bool {

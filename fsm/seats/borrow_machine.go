@@ -32,8 +32,7 @@ import (
 // If a contract counts machines, all logins of a machine share its borrow. Bob's request then extends Ann's borrow, and
 // the new lease lists her among its other logins. Her token keeps working.
 
-// anyMachine stands for all machines of a user in the index of borrowers.
-const anyMachine = ""
+const anyMachine, anyLogin = "", ""
 
 // lockedKey identifies the machine of a locked borrow. It includes the host name, because the containers of one
 // image may share a fingerprint.
@@ -66,8 +65,6 @@ func (l *Lease) machineKey() string {
 	return portableKey(l.Client, l.Details.fingerprint)
 }
 
-// indexBorrow adds a borrow to the indexes, or removes it. The index of borrowers has a key for each way in which a
-// request can look for the borrow.
 func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
 	store.UpdateIndex(&t.borrows, d, borrowKey(l.PoolID, l.EndsMs, l.ID))
 	indexUnder := func(user, machine string) {
@@ -111,7 +108,6 @@ func (c *Claim) borrowOn(machine string) *Lease {
 	return lists.First(c.borrowsOf(c.Ask.User, machine))
 }
 
-// checkLocking validates the fields of a request that lock a borrow, or move it from another machine.
 func checkLocking(ask *fsmpb.Checkout) error {
 	return cmp.Or(
 		plain.CheckOptional(signed.CheckFingerprint, "fingerprint", ask.Fingerprint),
@@ -191,8 +187,7 @@ func (c *Claim) findReplacedBorrow() *fsmpb.Refusal {
 	return c.replace(l)
 }
 
-// ownBorrow returns the borrow that the request's machine already has in the pool, or nil. Each kind of borrow has its
-// own key in the index (see indexBorrow), so ownBorrow tries them all.
+// ownBorrow returns the borrow that the request's machine already has in the pool, or nil.
 func (c *Claim) ownBorrow() *Lease {
 	ask := c.Ask
 	locked := c.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint))
@@ -206,9 +201,6 @@ func (c *Claim) ownBorrow() *Lease {
 func (c *Claim) extendsBorrow() bool {
 	return c.replacedBorrow() != nil && (c.foundOwnBorrow || c.Ask.Fingerprint != "" && !c.movesBorrow)
 }
-
-// anyLogin stands for all users of a machine in the index of borrowers.
-const anyLogin = ""
 
 // maxOtherLogins is how many logins a borrow remembers beside its user. Further logins can use the borrow, but can't
 // move it to another machine.
@@ -236,8 +228,7 @@ func (l *Lease) OtherLogins() []string { return l.details().otherLogins }
 // logins returns a new list of all users of a borrow, the earliest first.
 func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
 
-// inheritedLogins returns the other logins of a new borrow: the users of the one that it extends, apart from the
-// requester.
+// inheritedLogins returns the users of the borrow that a claim extends, apart from the requester.
 func (c *Claim) inheritedLogins() (others []string) {
 	if c.lostBorrow != nil && c.lostBorrow.logins != nil {
 		return c.lostBorrow.logins
@@ -301,8 +292,6 @@ func (c *Claim) oldestBorrowOnSourceHost(user string) *Lease {
 	return similar
 }
 
-// hostKey returns the key under which the index of borrowers lists a machine. It ignores the domain, so pc1 and
-// pc1.acme.example have the same key.
 func hostKey(machine string) string { return "host " + ShortHostName(machine) }
 
 // mentionOwnBorrow helps Ann if she is denied a seat on her new laptop while her old one still has a borrow. It adds

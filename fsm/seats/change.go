@@ -50,10 +50,7 @@ func (s *State) recordGrant(claim *Claim, l *Lease) {
 	c.Event = LeaseBegan
 	c.Seats = l.useDelta().used
 	c.Ticket = claim.ticketID()
-	// If Ann's sessions share a seat, it belongs to a holding (the occupant), and her leases have 0 seats each. Record
-	// the seat once, with the lease that creates the holding.
-	opensSharedSeat := claim.holdingRef.key != "" && claim.joins == nil
-	if opensSharedSeat {
+	if claim.holdingRef.key != "" && claim.joins == nil { // a holding's seats are recorded with its first session
 		c.Seats = s.occupantOf(l).useDelta().used
 	}
 }
@@ -78,7 +75,6 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 	s.Recorder.addSize(c)
 }
 
-// recordTicketChange records a new ticket, or an offer that was made or withdrawn.
 func (s *State) recordTicketChange(old, next *Ticket, taken int64) {
 	switch {
 	case s.Recorder.Outcome == nil:
@@ -109,15 +105,12 @@ func (s *State) recordTicketMove(ticket *Ticket) {
 	s.recordTicket(TicketMoved, NoCause, ticket, 0)
 }
 
-// recordConversion records that an open project changes its license (its token), for example from a product for one
-// user to a product for a team. One change frees the old token, and another takes the new one.
 func (s *State) recordConversion(d *Decision, from *Holding) {
 	if s.Recorder.Outcome == nil {
 		return
 	}
 	record := func(product string, taken int64) {
-		c := s.Recorder.add()
-		*c = fsmpb.SeatChange{
+		*s.Recorder.add() = fsmpb.SeatChange{
 			Event: ProjectConverted, Seats: taken,
 			Pool: d.pool.Name, Product: product, User: d.Ask.User, Client: d.Ask.Client, Project: d.Ask.Project,
 		}
@@ -292,16 +285,5 @@ func (s *State) recordLongRequest(ask *fsmpb.Checkout, granted bool) {
 	leaseShowsRequest := granted && !ask.GetQueue() && ask.GetBorrowDays() == 0
 	if s.Recorder.CommandTooLong && !leaseShowsRequest {
 		s.recordRequest(ask)
-	}
-}
-
-// recordCustomer adds the customer to the outcome's copy of a request that got none of the pools in c, and so has no
-// pool to show whose it is.
-func (s *State) recordCustomer(o *fsmpb.Outcome, c *fsmpb.Choice) {
-	if o.Ask == nil || !s.HasRule(rules.CustomersAreApart) {
-		return
-	}
-	if customer := cmp.Or(c.Customer, s.customerOfPools(c.Pools)); customer != "" {
-		o.Ask.Choice = &fsmpb.Choice{Customer: customer}
 	}
 }

@@ -36,7 +36,6 @@ func newSeatCount(number, reserved uint64, reservation string, charge *fsmpb.Cha
 // seats returns how many seats the program has, whatever each of them costs.
 func (x SeatCount) seats() uint64 { return x.Count / max(x.Charge.GetCost(), 1) }
 
-// first returns n of the seats.
 func (x SeatCount) first(n uint64) SeatCount {
 	x.Count = n * max(x.Charge.GetCost(), 1)
 	x.reserved = min(x.reserved, x.Count)
@@ -57,8 +56,7 @@ func (x SeatCount) first(n uint64) SeatCount {
 // Weight returns what the seats of a lease take from their pool: their units, or else their number.
 func Weight(l *fsmpb.LeaseRecord) uint64 { return l.GetCount() * max(l.GetCharge().GetCost(), 1) }
 
-// ChargedTo returns how much of a charge falls on each contract. Without a charge, all n seats fall on the pool's first
-// contract.
+// ChargedTo returns each contract's part of a charge. Without one, all n seats fall on the pool's first contract.
 func (p *Pool) ChargedTo(charge *fsmpb.Charge, n uint64) []*fsmpb.Quantity {
 	if charge == nil {
 		return []*fsmpb.Quantity{{Name: p.Contract, N: n}}
@@ -128,7 +126,15 @@ func (m *Meter) UnitsOf() (product string, ok bool) {
 // outcome comes from its vendor, or "" (rule C6).
 func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	if ask := o.GetTicket().GetTicket().GetAsk(); ask != nil {
-		return t.provingContractOfTicket(ask.Pool)
+		// A ticket grants nothing, so any bound contract will do.
+		if p, refusal := t.findPool(ask.Pool); refusal == nil {
+			for _, c := range t.ContractsOfPool(p) {
+				if t.ProofChain(c) != nil && !c.HasEnded(t.Now) {
+					return c.Key()
+				}
+			}
+		}
+		return ""
 	}
 	lease, project := o.GetLease().GetLease(), o.GetProject().GetProject()
 	if lease != nil && lease.Pool == "" {
@@ -140,20 +146,6 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	charge := cmp.Or(lease.GetCharge(), project.GetCharge())
 	if c := t.provingContractOf(t.findContractsOfCharge(pool, charge)); c != nil {
 		return c.Key()
-	}
-	return ""
-}
-
-// provingContractOfTicket returns any bound contract of a pool, or "", because a ticket grants nothing.
-func (t *Tables) provingContractOfTicket(pool string) string {
-	p, refusal := t.findPool(pool)
-	if refusal != nil {
-		return ""
-	}
-	for _, c := range t.ContractsOfPool(p) {
-		if t.ProofChain(c) != nil && !c.HasEnded(t.Now) {
-			return c.Key()
-		}
 	}
 	return ""
 }
@@ -189,8 +181,6 @@ func (t *Tables) provesFor(c *contracts.Contract, ask *fsmpb.Checkout) bool {
 	return len(ask.TrustedKeys) == 0 || slices.ContainsFunc(ask.TrustedKeys, vouches)
 }
 
-// knownVendorKeys returns the ids that belong to a known vendor key, without duplicates, and at most
-// base.MaxVendorKeys.
 func (t *Tables) knownVendorKeys(ids []string) (list []string) {
 	for _, id := range ids {
 		if _, known := t.VendorOfKey(id); known && len(list) < base.MaxVendorKeys {
@@ -217,7 +207,6 @@ func (t *Tables) occupantOf(l *Lease) occupant {
 	return occupant{product: l.Product, held: l.Held, lease: l}
 }
 
-// seatsOf returns the occupant of the seats that a holding's sessions use: a borrow, or else the holding itself.
 func (t *Tables) seatsOf(x *Holding) occupant {
 	if borrow := t.borrowUnder(x); borrow != nil {
 		return t.occupantOf(borrow)
@@ -239,9 +228,8 @@ func (t *Tables) leasesOf(occ occupant) []*Lease {
 	return nil
 }
 
-// occupants returns a pool's occupants that have seats of a matching contract: first running programs, the oldest
-// first, then lingering leases, then offers. It reads all leases of the pool, which is too slow for a checkout or a
-// renewal.
+// occupants returns a pool's occupants that have seats of a matching contract: running programs by age, then lingering
+// leases, then offers. It reads all leases of the pool, which is too slow for a checkout or a renewal.
 func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (list []occupant) {
 	add := func(occ occupant) {
 		if occ.held.Count > 0 && slices.ContainsFunc(t.contractsOfCharge(p, occ.held.Charge), matches) {
@@ -388,7 +376,6 @@ func (s *State) setHeld(occ occupant, held SeatCount) occupant {
 	return occ
 }
 
-// tallyOccupant adds an occupant's seats to the counts for the pool's limits on users and groups, or removes them.
 func (t *Tables) tallyOccupant(d store.Direction, occ occupant) {
 	t.tallyOffer(d, occ.offer)
 	for _, l := range t.leasesOf(occ) {

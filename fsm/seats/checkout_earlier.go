@@ -41,7 +41,6 @@ func (s *State) answerWithOwnTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Ch
 	return true
 }
 
-// firstTicketFor returns the user's first ticket for the pool and product, or nil.
 func (t *Tables) firstTicketFor(ask *fsmpb.Checkout) *Ticket {
 	p := t.PoolDefinition(ask.Pool)
 	if p == nil {

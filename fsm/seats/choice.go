@@ -39,7 +39,11 @@ func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	if refusal != nil {
 		o.Refusal = refusal
 		s.recordLongRequest(original, false)
-		s.recordCustomer(o, original.Choice)
+		// The recorded request has no pool to show whose it is.
+		customer := cmp.Or(original.Choice.Customer, s.customerOfPools(original.Choice.Pools))
+		if o.Ask != nil && customer != "" && s.HasRule(rules.CustomersAreApart) {
+			o.Ask.Choice = &fsmpb.Choice{Customer: customer}
+		}
 		s.noteDenial(nil, original, refusal, s.Now.WallMs)
 		return
 	}
@@ -95,7 +99,6 @@ func (t *Tables) noPoolRefusal(ask *fsmpb.Checkout) *fsmpb.Refusal {
 	return refusals.New(refusals.NoPool, "product", ask.Product)
 }
 
-// checkPoolOrChoice checks that a checkout has a pool or leaves the choice to licet, but not both.
 func checkPoolOrChoice(ask *fsmpb.Checkout) error {
 	c := ask.Choice
 	switch {
@@ -321,11 +324,9 @@ func (d *Decision) rating() poolRating {
 type ticketChoice struct {
 	// scope limits the pools to choose among: to those that the caller may use, and to one vendor.
 	scope *fsmpb.Choice
-	// otherPoolIDs holds the pools in which the ticket waits besides its home pool, in ascending order. It is empty
-	// once the ticket has an offer.
+	// otherPoolIDs has the pools besides its home pool, in ascending order. It is empty once the ticket has an offer.
 	otherPoolIDs []uint64
-	// nextContractStartMs is the wall time at which one more pool can serve the ticket because its contract starts, or
-	// 0.
+	// nextContractStartMs is when the start of a contract lets one more pool serve the ticket, or 0.
 	nextContractStartMs int64
 }
 
@@ -353,7 +354,6 @@ func (t *Ticket) AskIn(p *Pool) *fsmpb.Checkout {
 	return ask
 }
 
-// indexChoice adds a ticket to the queues of its other pools, or removes it from them.
 func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
 	owner := store.NameKey(ticket.choice.scope.GetVendor(), ticket.Ask.Product)
 	store.UpdateIndex(&t.choosers, d, store.OwnedID{Owner: owner, ID: ticket.ID})
@@ -386,8 +386,7 @@ func (t *Tables) shortestQueue(ticket *Ticket) (p *Pool, ahead uint64) {
 	return p, ahead
 }
 
-// inviteArrivedTickets invites each ticket that has just entered a pool's queue, if its holding is in that pool (rule
-// H3).
+// inviteArrivedTickets invites each ticket that has just entered the queue of its holding's pool (rule H3).
 func (s *State) inviteArrivedTickets() {
 	for len(s.arrivedTickets) > 0 {
 		k := s.arrivedTickets[0]

@@ -161,7 +161,6 @@ func (c *Claim) weigh() {
 	c.weight = c.Ask.Count * max(cost, 1)
 }
 
-// reusedLease returns the lease that the claim gives back, if that is in the same pool.
 func (c *Claim) reusedLease() *Lease {
 	if c.givesBack == nil || c.givesBack.PoolID != c.pool.ID {
 		return nil
@@ -169,7 +168,6 @@ func (c *Claim) reusedLease() *Lease {
 	return c.givesBack
 }
 
-// turn returns the turn of the claim's ticket, or the one that it would get.
 func (c *Claim) turn() turn {
 	if c.Ticket != nil {
 		return c.Ticket.turn()

@@ -84,7 +84,6 @@ func (u *PoolUse) Equal(other *PoolUse) bool {
 
 var noUse = new(productUse)
 
-// ofProduct returns the counts of a product. They are all zero for an unused product.
 func (u *PoolUse) ofProduct(product string) *productUse {
 	for _, counts := range u.Products {
 		if counts.Product == product {
@@ -94,7 +93,6 @@ func (u *PoolUse) ofProduct(product string) *productUse {
 	return noUse
 }
 
-// countsOf returns the counts of a product, or of the whole pool if product is empty.
 func (u *PoolUse) countsOf(product string) *use {
 	if product == "" {
 		return &u.use
@@ -145,7 +143,6 @@ func (u *PoolUse) usedOfLine(contract, line string) (n uint64) {
 	return n
 }
 
-// usedByLine returns usedOfLine for every line that is in use, by lineKey.
 func (u *PoolUse) usedByLine() base.Quantities {
 	all := u.chargedByLine
 	for _, x := range u.Products {
@@ -154,7 +151,6 @@ func (u *PoolUse) usedByLine() base.Quantities {
 	return all
 }
 
-// eachUsedLine visits the lines that are in use in a pool, in order.
 func (u *PoolUse) eachUsedLine(visit func(contract, line string, used uint64)) {
 	for _, x := range u.usedByLine() {
 		contract, line, _ := strings.Cut(x.Name, " ")
@@ -163,14 +159,17 @@ func (u *PoolUse) eachUsedLine(visit func(contract, line string, used uint64)) {
 }
 
 // CheckCharges refuses a snapshot in which a pool has seats of a contract that is not its own.
-func (u *PoolUse) CheckCharges() (err error) {
-	u.eachUsedLine(func(contract, _ string, _ uint64) {
-		if !u.Pool.DrawsOn(contract) {
-			err = store.Damaged(
-				fmt.Errorf("pool %s has seats of contract %q, which is not one of its own", u.Pool.Name, contract))
-		}
-	})
-	return err
+func (u *PoolUse) CheckCharges() error {
+	if foreign := slices.DeleteFunc(u.usedContracts(), u.Pool.DrawsOn); len(foreign) > 0 {
+		return store.Damaged(
+			fmt.Errorf("pool %s has seats of contract %q, which is not one of its own", u.Pool.Name, foreign[0]))
+	}
+	return nil
+}
+
+func (u *PoolUse) usedContracts() (keys []string) {
+	u.eachUsedLine(func(contract, _ string, _ uint64) { lists.AddOnce(&keys, contract) })
+	return keys
 }
 
 // UseOf returns a pool's seat counts. Every stored pool has them.
@@ -194,8 +193,6 @@ func (t *Tables) PoolByID(id uint64) *Pool {
 	return u.Pool
 }
 
-// setUse stores the counts that PoolUse.edit returned. It drops the product's entry if that is all
-// zero.
 func (t *Tables) setUse(poolUse *PoolUse, counts *productUse) {
 	if counts.isZero() {
 		poolUse.Products = slices.DeleteFunc(poolUse.Products, func(x *productUse) bool { return x == counts })
@@ -210,7 +207,6 @@ func (x SeatCount) takenDelta() useDelta {
 
 func (x SeatCount) freedDelta() useDelta { return x.takenDelta().negative() }
 
-// useDelta is a change to the seat counts. Its numbers may be negative.
 type useDelta struct {
 	used, offered, borrowed, waiting int64
 	// reserved is the part of used that comes from the named reservation.
@@ -243,8 +239,7 @@ func (x useDelta) negative() useDelta {
 	return x
 }
 
-// LineUse holds the seat counts of one product over all pools of a contract (rule P1). It is derived
-// data and immutable.
+// LineUse holds the seat counts of one product over all pools of a contract (rule P1). It is derived and immutable.
 type LineUse struct {
 	// promised counts the seats that are promised to unshared pools, and Used those in use in all pools.
 	promised, Used uint64
@@ -286,7 +281,6 @@ func (t *Tables) usedBeyondPromises(u *LineUse) uint64 {
 	return u.sharedUse
 }
 
-// beyondPromiseCounter returns the field of u that counts the seats which p uses beyond its promise.
 func (u *LineUse) beyondPromiseCounter(p *Pool) *uint64 {
 	if p.Shared || p.Stock != nil {
 		return &u.sharedUse
@@ -316,7 +310,6 @@ func (t *Tables) setLineUse(contract, product string, u *LineUse) {
 	store.SetOrDelete(!u.isZero(), t.Draws, store.NameKey(contract, product), u)
 }
 
-// countSharedQueue adds to the tickets that wait for a product in the shared pools of a contract.
 func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 	if p.Shared && p.Stock == nil {
 		lineUse := store.Edit(t.UseOfLine(p.Contract, product))
@@ -413,8 +406,7 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 	}
 }
 
-// freeReservedSeats returns how many reserved seats of a product are free, including those that a monitored server
-// reserves.
+// freeReservedSeats includes the seats that a monitored server reserves.
 func (p *Pool) freeReservedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) uint64 {
 	unused := func(r *fsmpb.Reservation) uint64 { return contracts.Excess(r.Seats, inUse.Get(r.Name)) }
 	return p.Monitoring.GetReserved() + lists.Sum(x.GetReservations(), unused)

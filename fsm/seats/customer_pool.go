@@ -242,15 +242,11 @@ func (t *Tables) CustomerOfPool(name string) string {
 }
 
 // customerOfPools returns the customer who has or last had all of these pools, or "".
-func (t *Tables) customerOfPools(names []string) (customer string) {
-	for i, name := range names {
-		owner := t.CustomerOfPool(name)
-		if i > 0 && owner != customer {
-			return ""
-		}
-		customer = owner
+func (t *Tables) customerOfPools(names []string) string {
+	if owners := lists.SortedSet(lists.Map(names, t.CustomerOfPool)); len(owners) == 1 {
+		return owners[0]
 	}
-	return customer
+	return ""
 }
 
 // CallerQuotaCustomer returns the customer whose quota a caller uses, or "" if there is none (rule M6).
@@ -333,8 +329,7 @@ func (p *Pool) countsProductsApart() bool {
 
 // productCapacity returns the most seats of a product that a pool's contracts give it, and how many it has left.
 func (t *Tables) productCapacity(p *Pool, product string) (capacity, left uint64) {
-	buffer := make(sources, 0, 1)
-	for _, contract := range t.sourcesFor(p, &fsmpb.Checkout{Product: product}, buffer) {
+	for _, contract := range t.sourcesFor(p, &fsmpb.Checkout{Product: product}) {
 		used := t.UseOf(p).usedOfLine(contract.Key(), product)
 		capacity += contract.capacity
 		left += contract.capacity - min(used, contract.capacity)
@@ -350,9 +345,8 @@ func (t *Tables) TakesProductFrom(p *Pool, c *contracts.Contract, product string
 }
 
 // UsesContract reports whether any seats of a pool are charged to a contract.
-func (t *Tables) UsesContract(p *Pool, key string) (found bool) {
-	t.UseOf(p).eachUsedLine(func(contract, _ string, _ uint64) { found = found || contract == key })
-	return found
+func (t *Tables) UsesContract(p *Pool, key string) bool {
+	return slices.Contains(t.UseOf(p).usedContracts(), key)
 }
 
 // withFollowedSize fills in the size of a definition that asks to follow its contracts, and has no size. The
@@ -365,7 +359,7 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 	next := &Pool{Pool: store.Clone(given)}
 	old, exists := t.PoolTable.Get(given.Name)
 	next.Size = 1 // the smallest valid size
-	if t.namesUnknownContract(next) {
+	if slices.Contains(t.ContractsOfPool(next), nil) {
 		return next.Pool // checkAndCompletePool rejects the definition later, and names the contract
 	}
 	if exists && old.GetFollow() {
@@ -386,10 +380,6 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 	return next.Pool
 }
 
-func (t *Tables) namesUnknownContract(p *Pool) bool {
-	return slices.Contains(t.ContractsOfPool(p), nil)
-}
-
 // resolveFollow sets next.Follow. A definition that has both `follow` and a size is handled as follows:
 //
 //   - A pool that already follows stops doing so if the definition changes its size, products or contracts. Scripts
@@ -399,7 +389,7 @@ func (t *Tables) resolveFollow(given *fsmpb.Pool, old, next *Pool) *fsmpb.Refusa
 	if old != nil && next.Follow == nil {
 		next.Follow = old.Follow
 	}
-	if !next.GetFollow() || given.Size == 0 || t.namesUnknownContract(next) {
+	if !next.GetFollow() || given.Size == 0 || slices.Contains(t.ContractsOfPool(next), nil) {
 		return nil
 	}
 	if old != nil && old.GetFollow() {

@@ -50,7 +50,6 @@ func (d *Denial) LacksSeats() bool {
 	return code.Is(refusals.Scarce) || code == refusals.CountAboveLimit && refusals.Fact(d.Refusal, "why") != nil
 }
 
-// denialPrefix returns the start of the table keys of a person's denials of a product, in all pools.
 func denialPrefix(product, user, host string) string {
 	return product + "\x00" + user + "\x00" + host + "\x00"
 }
@@ -189,7 +188,6 @@ func (s *State) KeepDenialsOf(present *Tables) {
 	}
 }
 
-// markDenialsServed records that the holder of a lease has got a seat of a product.
 func (s *State) markDenialsServed(p *Pool, product string, l *Lease, atMs int64) {
 	if s.DenialTable.Len() == 0 {
 		return // the usual case, which needs no lookup
@@ -328,7 +326,6 @@ func (s *State) ReportShortages(pool string) {
 	}
 }
 
-// reportShortage creates the notification for the current episode, and stores the shortage as reported.
 func (s *State) reportShortage(p *Pool, shortage *fsmpb.ShortageRecord) {
 	n := &notices.Notice{
 		Kind: notices.SeatsDenied, Contract: p.Contract, Address: s.ContractContact(p.Contract),

@@ -58,7 +58,6 @@ func (t *Tables) UpdateEndingPools(p *Pool) {
 	store.SetOrDelete(needsExpire, t.EndingPools, p.Name, struct{}{})
 }
 
-// recheckEndingPool updates EndingPools after a pool has lost a lease or ticket.
 func (t *Tables) recheckEndingPool(p *Pool) {
 	// Normally the pool can only leave the set, so an empty set needs no update. The exception is a pool that is being
 	// deleted: it comes back into the set when its last withdrawn lease is gone.
@@ -117,7 +116,6 @@ func (t *Tables) WhyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 	return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "revoked")
 }
 
-// licenseEnded reports whether a lease is in a pool that has reached its end, or that of its last contract.
 func (t *Tables) licenseEnded(l *Lease) bool {
 	p := t.PoolByID(l.PoolID)
 	return t.HasRule(rules.HoldersLearnOfTheEnd) && !p.Deleting && t.PoolHasEnded(p)
@@ -194,9 +192,8 @@ func (s *State) addEnding(r *fsmpb.EndingRecord) {
 // A pool that has ended or is being deleted is drained: its leases and tickets are ended. One command handles only a
 // batch, and the leader sends Expire commands for the rest while the pool is in EndingPools.
 //
-// A lease whose program may still be running, for example at an isolated site, is only withdrawn: it keeps its seats
-// until it runs out. A deleted pool waits for such leases outside EndingPools. It returns there once it is empty, and a
-// last call of DrainPool removes it.
+// A deleted pool waits for its withdrawn leases outside EndingPools. It returns there once it is empty, and a last call
+// of DrainPool removes it.
 
 // endWithLicense ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
 func (s *State) endWithLicense(l *Lease, done *fsmpb.Expired) (freed bool) {
@@ -210,7 +207,6 @@ func (s *State) endWithLicense(l *Lease, done *fsmpb.Expired) (freed bool) {
 	return freed
 }
 
-// isDrained reports whether draining the pool has nothing more to do for this lease.
 func (l *Lease) isDrained(p *Pool) bool {
 	mustBeRevoked := l.Borrow && p.Deleting
 	return l.Withdrawn() && !mustBeRevoked

@@ -101,12 +101,10 @@ func LacksSeats(refusal *fsmpb.Refusal) bool {
 	return refusals.Code(refusal.GetCode()).Is(refusals.Queues)
 }
 
-// mayWait reports whether a denied request asks for a ticket, and lacks only seats.
 func (d *Decision) mayWait() bool {
 	return LacksSeats(d.Refusal()) && d.Ask.Queue && d.Ask.BorrowDays == 0
 }
 
-// counts returns the tables in which the claim's own seats are free.
 func (d *Decision) counts() *Tables {
 	if d.ownSeatsFree == nil {
 		d.ownSeatsFree = d.withoutOwnSeats()
@@ -352,10 +350,13 @@ func (d *Decision) checkLowWater() *fsmpb.Refusal {
 
 func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 	t, p, shortage := d.tables, d.pool, d.shortage
-	if shortage.awaitedResource != nil {
-		return shortage.resourceRefusal(p)
-	}
-	if shortage.Code == refusals.PoolStale {
+	switch resource := shortage.awaitedResource; {
+	case shortage.Code == refusals.SeatOutOfService:
+		return refusals.New(shortage.Code, "pool", p.Name, "seat", resourceTitle(resource),
+			"note", resource.GetOutOfService())
+	case resource != nil:
+		return refusals.New(shortage.Code, "pool", p.Name, "seat", resourceTitle(resource))
+	case shortage.Code == refusals.PoolStale:
 		return refusals.New(refusals.PoolStale,
 			"pool", p.Name, "server", p.Monitoring.Server, "seen", timeText(t.LastObservation(p).GetSeenMs()))
 	}

@@ -38,13 +38,11 @@ func (s *State) makeMoves(moves []move) {
 	}
 }
 
-// plan is a series of moves, with the counts that they lead to.
 type plan struct {
 	*Tables
 	moves []move
 }
 
-// moverKey identifies a lease with seats of its own, or else a holding.
 type moverKey struct {
 	lease   uint64
 	holding string
@@ -150,7 +148,7 @@ func (t *Tables) unusedInContracts(p *Pool, lineName string, tier int) (n uint64
 
 // free returns how much some of a claim's sources can give it after a plan.
 func (m *roomSearch) free(after *plan, c *Claim, group sources) uint64 {
-	list := after.sourcesUnder(c.pool, c.contract, c.Ask, nil)
+	list := after.sourcesUnder(c.pool, c.contract, c.Ask)
 	m.earmarks.deductFrom(after.Tables, c, list)
 	return slices.DeleteFunc(list, func(x source) bool {
 		return !slices.ContainsFunc(group, func(y source) bool { return x.Contract == y.Contract })
@@ -210,7 +208,6 @@ func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Con
 	}
 }
 
-// mayTake reports whether an occupant's seats may move between two contracts.
 func mayTake(to source, from *contracts.Contract, occ occupant) bool {
 	return to.Contract != from && to.cost == occ.held.Charge.GetCost() &&
 		canTakeOver(to.Contract, from, occ.product, occ.held.Charge.GetUnits())
@@ -306,7 +303,6 @@ func (m *roomSearch) unmovedMembers(now *plan, first PoolKey) iter.Seq[*Lease] {
 	}
 }
 
-// step reports whether the search may examine one more lease.
 func (m *roomSearch) step() bool {
 	m.steps++
 	return m.steps <= MaxMoveSteps

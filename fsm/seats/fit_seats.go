@@ -108,7 +108,7 @@ func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_
 // usableSources returns the groups that could serve a claim if nothing were in use, with what they have free in t. If
 // no group could, it returns all, so that a denial can say what the first one lacks.
 func (c *Claim) usableSources(t *Tables) sources {
-	all := t.sourcesUnder(c.pool, c.contract, c.Ask, nil)
+	all := t.sourcesUnder(c.pool, c.contract, c.Ask)
 	if len(all) < 2 || !t.HasRule(rules.AllCostsAreWeighed) || c.product == nil {
 		return all
 	}
@@ -145,7 +145,6 @@ func (t *Tables) fitPool(c *Claim, weight uint64) (SeatCount, *Shortage) {
 	return seats, t.poolShortage(c.pool, c.product, c.reservation, weight)
 }
 
-// seatsFromPool divides a weight into the part that a reservation has free, and the rest.
 func (t *Tables) seatsFromPool(p *Pool, product, reservation string, weight uint64) SeatCount {
 	seats := SeatCount{Count: weight, reserved: min(t.freeInReservation(p, product, reservation), weight)}
 	if seats.reserved > 0 {
@@ -162,7 +161,6 @@ func (t *Tables) freeInReservation(p *Pool, product, reservation string) uint64 
 	return contracts.Excess(reserved, t.UseOf(p).ofProduct(product).reservedInUse.Get(reservation))
 }
 
-// fitsReservation reports whether a claim needs only free seats of its own reservation.
 func (c *Claim) fitsReservation(t *Tables) bool {
 	return c.weight <= t.freeInReservation(c.pool, c.Ask.Product, c.reservation)
 }
@@ -245,7 +243,6 @@ func (t *Tables) belowLowWater(c *Claim, weight uint64) bool {
 	return c.Ask.BorrowDays > 0 && t.UseOf(c.pool).ofProduct(product).borrowed+weight > c.pool.borrowLimit(product)
 }
 
-// borrowLimit returns how much of a product can be borrowed: its seats in the pool, minus the low-water mark.
 func (p *Pool) borrowLimit(product string) uint64 {
 	x := p.Product(product)
 	return contracts.Excess(p.capOf(x), x.LowWater)

@@ -83,7 +83,6 @@ func (x *Holding) Key() string {
 	return seatKey(x.Pool, x.Product, x.User, x.Machine, x.seatsPerSession)
 }
 
-// rowKey returns the holding's key in the table. The last holding of a key comes first.
 func (x *Holding) rowKey() string {
 	if x.Project != "" {
 		return x.Key()
@@ -187,16 +186,6 @@ func (s *State) addSession(d *Decision) *Lease {
 	return l
 }
 
-// endSharingSession takes a removed lease out of its holding, and records the lease's end.
-func (s *State) endSharingSession(p *Pool, l *Lease, cause fsmpb.SeatCause) {
-	freed := s.leaveHolding(p, l.HoldingKey())
-	// The newest holding may have stayed open with the ended contract's seat. Its contract decides until when all of
-	// the key's sessions may run, so swap a seat of a running contract back in.
-	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), false)
-	s.recordLease(LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
-	s.markInvitationsOfLease(p, l, freed)
-}
-
 // leaveHolding subtracts a session from a key's newest holding, and closes the holding if that leaves it empty. It
 // returns how many seats that frees.
 func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
@@ -263,6 +252,10 @@ type session struct {
 	Idleness
 }
 
+var noSession = new(session)
+
+func (l *Lease) sessionOrNone() *session { return cmp.Or(l.session, noSession) }
+
 // fillRecord adds the session's fields to the record of its lease. The record's Seat is the kind of sharing.
 func (x *session) fillRecord(r *fsmpb.LeaseRecord) {
 	if x.holdingKey != "" {
@@ -294,7 +287,6 @@ func sessionFromProto(r *fsmpb.LeaseRecord) *session {
 }
 
 // HoldingKey returns a key that is the same for all leases that share seats, or "" if the lease has seats of its own.
-// Leases share only if they ask for the same number of seats, so the count is part of the key.
 func HoldingKey(r *fsmpb.LeaseRecord) string {
 	switch {
 	case r.Project != "":
@@ -321,12 +313,7 @@ func (l *Lease) HoldingKey() string {
 }
 
 // Count returns how many seats the lease has or shares, or 0 for a project's lease.
-func (l *Lease) Count() uint64 {
-	if l.session == nil {
-		return l.Held.seats()
-	}
-	return l.Held.seats() + l.session.sharedSeats // a lease either has seats or shares them, so one of these is 0
-}
+func (l *Lease) Count() uint64 { return l.Held.seats() + l.sessionOrNone().sharedSeats }
 
 // Ann's editor and her job share a seat, and she borrows it by replacing the editor's lease. The job keeps its own
 // lease, and shares the borrow (rule H4). The seat is counted once at all times:
@@ -339,7 +326,6 @@ func (l *Lease) Count() uint64 {
 // maxBorrowSharers is how many sessions of a seat are compared with a request to borrow it.
 const maxBorrowSharers = 64
 
-// holdingOn returns the holding whose sessions share a borrow, or nil.
 func (t *Tables) holdingOn(borrow *Lease) *Holding {
 	if key, ok := t.sharedBorrows.Get(borrow.ID); ok {
 		return t.Holding(key)
@@ -405,7 +391,6 @@ func (c *Claim) mayShareWith(l *Lease, holding *Holding) bool {
 	return len(sessions) <= maxBorrowSharers && !slices.ContainsFunc(sessions, c.isForOtherHolder)
 }
 
-// checkSharers denies a borrow whose seats come from a contract that would not grant the sessions that are to share it.
 func (d *Decision) checkSharers() *fsmpb.Refusal {
 	if d.sharers == nil || d.tables.chargeAllowsSessions(d.pool, d.seats, holdingOccupant(d.sharers)) {
 		return nil
@@ -413,7 +398,6 @@ func (d *Decision) checkSharers() *fsmpb.Refusal {
 	return notReplacedRefusal(d.givesBack.ID, "the borrowed seat would not cover the other programs that share it")
 }
 
-// grantSharedBorrow creates a borrow that takes its seats from the holding d.sharers.
 func (s *State) grantSharedBorrow(d *Decision) *Lease {
 	key := d.sharers.Key()
 	s.endReplacedLeases(d.Claim) // if that ends a borrow, the holding gets seats again

@@ -136,7 +136,7 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 
 // holdingRef returns the key and the sharing of a lease's holding.
 func (l *Lease) holdingRef() holdingRef {
-	return holdingRef{key: l.HoldingKey(), sharing: lists.ValueOr(l.session, session{}).sharing}
+	return holdingRef{key: l.HoldingKey(), sharing: l.sessionOrNone().sharing}
 }
 
 const unlimitedRoom = math.MaxUint64
@@ -311,7 +311,6 @@ func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
 	}
 }
 
-// updatePoolInvitations brings a pool's invitations up to date after a change of the pool or its contract.
 func (s *State) updatePoolInvitations(p *Pool) {
 	if !s.HasRule(rules.TicketsJoinSharedSeats) || s.HoldingTable.Len() == 0 {
 		return

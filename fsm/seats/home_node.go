@@ -93,7 +93,6 @@ func (s *State) addHomeNode(p *Pool, l *Lease) bool {
 	return true
 }
 
-// dropHomeNodes removes the anchors for which drops returns true, and returns the updated lease.
 func (s *State) dropHomeNodes(l *Lease, drops func(*fsmpb.Anchor) bool) *Lease {
 	next := store.Edit(l)
 	next.HomeNodes = store.Clone(l.HomeNodes)
@@ -293,7 +292,6 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home ExtensionInput) (o *fsmpb.Outcome
 	return &fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: status}}, anchor.EndsMs
 }
 
-// secondsLessDrift converts a duration to whole seconds, after taking off the allowance for clock drift.
 func secondsLessDrift(ms int64) int64 { return ms * DriftParts / (DriftParts + 1) / 1000 }
 
 // MayExtendInPartition reports whether a lease has a home node, or is newer than the view and so may have one.
@@ -357,7 +355,18 @@ func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 	if extended == nil {
 		return nil
 	}
-	return d.localResult(l, extended)
+	// Describe the lease as if it had just been granted to the new program, with the times of the extension.
+	o := &fsmpb.Outcome{Result: d.grantResult(l)}
+	status := o.GetLease()
+	status.EndsMs = extended.EndsMs
+	status.Anchor = extended.Anchor
+	status.Lease.Ttl = extended.Lease.Ttl
+	status.Lease.User = ask.User
+	status.Lease.Client = ask.Client
+	status.Lease.Job = ask.Job
+	status.Lease.Idle = 0
+	status.Lease.Warned = false
+	return o
 }
 
 // hasSeatsFor reports whether a lease of the pool has exactly the seats of a request that can start without a quorum.
@@ -366,24 +375,6 @@ func (p *Pool) hasSeatsFor(l *Lease, ask *fsmpb.Checkout) bool {
 		return false
 	}
 	return ask.Pool == p.Name && ask.Product == l.Product && ask.Count == l.Count() && p.resourcesStillSuit(l, ask)
-}
-
-// localResult describes an extended lease as if it had just been granted for the request.
-func (c *Claim) localResult(l *Lease, extended *fsmpb.LeaseStatus) *fsmpb.Outcome {
-	o := &fsmpb.Outcome{Result: c.grantResult(l)}
-	status := o.GetLease()
-	// The times and the status of the lease's home node (Anchor) come from the extension.
-	status.EndsMs = extended.EndsMs
-	status.Anchor = extended.Anchor
-	record := status.Lease
-	record.Ttl = extended.Lease.Ttl
-	// The lease now serves a program that has just started, and so has neither been idle nor been warned about that.
-	record.User = c.Ask.User
-	record.Client = c.Ask.Client
-	record.Job = c.Ask.Job
-	record.Idle = 0
-	record.Warned = false
-	return o
 }
 
 // An isolated node gives each program that resumes a lease a higher number than the one before, as part of its handle.
@@ -411,7 +402,6 @@ func (t *Tables) isResumedAfter(id uint64, holder []byte, resumption uint64) boo
 	return l != nil && l.Resumption() > resumption
 }
 
-// leaseOfProgram is like leaseOfHolder, but also refuses a program that the lease has passed on from.
 func (t *Tables) leaseOfProgram(id uint64, holder []byte, resumption uint64) (*Lease, *fsmpb.Refusal) {
 	if t.isResumedAfter(id, holder, resumption) {
 		return nil, Resumed(id)

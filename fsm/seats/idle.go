@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -29,12 +28,7 @@ type Idleness struct {
 }
 
 // Idleness returns the lease's idleness, which is zero if it has reported none.
-func (l *Lease) Idleness() Idleness {
-	if l.session == nil {
-		return Idleness{}
-	}
-	return l.session.Idleness
-}
+func (l *Lease) Idleness() Idleness { return l.sessionOrNone().Idleness }
 
 // updateIdleness records a renewal's idle time in next, the renewed copy of l, and undoes the extension if the seat is
 // to be reclaimed (rule L2). timeoutSeconds is 0 if the pool doesn't reclaim idle seats.
@@ -79,7 +73,7 @@ func (l *Lease) setIdleness(to Idleness) {
 	if to == l.Idleness() {
 		return
 	}
-	next := lists.ValueOr(l.session, session{})
+	next := *l.sessionOrNone()
 	next.Idleness = to
 	l.session = &next
 	if next == (session{}) {
@@ -87,7 +81,6 @@ func (l *Lease) setIdleness(to Idleness) {
 	}
 }
 
-// indexSession updates the indexes that depend on a lease's holding and idleness.
 func (t *Tables) indexSession(d store.Direction, l *Lease) {
 	idleness := l.Idleness()
 	if key := l.HoldingKey(); key != "" {
@@ -99,11 +92,6 @@ func (t *Tables) indexSession(d store.Direction, l *Lease) {
 	} else if idleness.overdue {
 		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, overdueGroup, l.ID})
 	}
-}
-
-func (t *Tables) secondsLeft(l *Lease) uint32 {
-	seconds := (l.EndsMs - t.Now.LeaseMs()) / 1000
-	return uint32(min(max(seconds, 0), math.MaxUint32))
 }
 
 // queueNeedsSeats reports whether ending the idle lease l would help to serve a waiting ticket (rule L3). It simulates

@@ -15,7 +15,6 @@ import (
 // To add an index over leases or tickets, add a field to Tables, list it in Tables.Each, and fill it in indexLease or
 // indexTicket. Loading, copying and checking then need no further code.
 
-// indexLease adds a lease to the indexes or removes it. It does not change the seat counts.
 func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	store.UpdateIndex(&t.leasesByPool, d, l.poolKey())
 	store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.User, l.ID))
@@ -110,7 +109,6 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 	}
 }
 
-// indexWaiting adds or removes the entries that a ticket has only while it waits for an offer.
 func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
 	t.indexLane(d, p, ticket)
 	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: ticket.turn()})
@@ -130,7 +128,6 @@ func (a PoolKey) less(b PoolKey) bool {
 	return a.ID < b.ID
 }
 
-// rowsIn yields the rows that an index has for a pool, from one key on.
 func rowsIn[R store.Row](table store.Table[uint64, R], index store.Index[PoolKey], from PoolKey) iter.Seq[R] {
 	return store.RowsBy(table, index, from, func(k PoolKey) (id uint64, inPool bool) {
 		return k.ID, k.Pool == from.Pool

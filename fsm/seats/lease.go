@@ -2,6 +2,7 @@ package seats
 
 import (
 	"cmp"
+	"math"
 	"strings"
 	"time"
 
@@ -14,7 +15,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// addLease builds the lease for a decision, stores it and records the grant. held is empty for a session.
 func (s *State) addLease(d *Decision, held SeatCount) *Lease {
 	l := s.newLease(d, held)
 	switch monitored := d.pool.Monitoring != nil; {
@@ -90,7 +90,6 @@ func (d *Decision) leaseDetails() *LeaseDetails {
 	return newLeaseDetails(details)
 }
 
-// storeLease adds a new lease to the table, the indexes and the seat counts.
 func (s *State) storeLease(p *Pool, l *Lease) {
 	s.markDenialsServed(p, l.Product, l, l.SinceMs)
 	s.LeaseTable.Set(&s.Checksum, l.ID, l)
@@ -163,7 +162,7 @@ func (s *State) briefRenewalRecord(l *Lease) *fsmpb.LeaseRecord {
 		// The pool is about to reclaim the idle seat, so tell the holder how much time is left.
 		brief.Warned = true
 		brief.Idle = l.session.seconds
-		brief.Ttl = s.secondsLeft(l)
+		brief.Ttl = uint32(min(max(l.EndsMs-s.Now.LeaseMs(), 0)/1000, math.MaxUint32))
 	}
 	return brief
 }
@@ -188,7 +187,6 @@ func (s *State) ReplaceLease(old, next *Lease) {
 
 func (l *Lease) useDelta() useDelta { return occupant{held: l.Held, lease: l}.useDelta() }
 
-// deadline returns the lease's key in the index of expiry times, which leases share with tickets.
 func (l *Lease) deadline() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: l.keptUntilMs(), TaggedID: l.ID << 1}
 }
@@ -277,19 +275,20 @@ type LeaseDetails struct {
 
 var noDetails = new(LeaseDetails)
 
-// details returns the lease's details for reading, even if it has none.
-func (l *Lease) details() *LeaseDetails {
-	if l.Details == nil {
-		return noDetails
-	}
-	return l.Details
-}
+func (l *Lease) details() *LeaseDetails { return cmp.Or(l.Details, noDetails) }
 
 // EditDetails changes a copy of a lease's details. The lease must be new, or a copy itself.
 func (l *Lease) EditDetails(change func(*LeaseDetails)) {
 	details := *l.details()
 	change(&details)
 	l.Details = newLeaseDetails(details)
+}
+
+// copyOriginTo gives a request what a lease knows of its holder and their program.
+func (x *LeaseDetails) copyOriginTo(ask *fsmpb.Checkout) {
+	ask.Groups, ask.VouchedGroups = x.Groups, x.vouchedGroups
+	ask.Ip, ask.SignIn = x.ip, x.signIn
+	ask.ReleasedMs, ask.Proof, ask.TrustedKeys = x.releasedMs, x.needsProof, x.trustedKeys
 }
 
 // newLeaseDetails returns a pointer to a copy of x, or nil if x has nothing worth storing.

@@ -86,7 +86,10 @@ func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
 	s.indexLease(store.Remove, l)
 	s.MarkPoolChanged(p)
 	if l.Held.Count == 0 {
-		s.endSharingSession(p, l, cause)
+		freed := s.leaveHolding(p, l.HoldingKey())
+		s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), false) // it may have stayed open with that seat
+		s.recordLease(LeaseEnded, cause, l, -int64(freed))     //nolint:gosec // G115: a quantity is far below 2^63
+		s.markInvitationsOfLease(p, l, freed)
 	} else {
 		s.changeUse(p, l.Product, l.useDelta().negative())
 		if l.Borrow && cause != CauseReplaced {
@@ -177,7 +180,6 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	return s.endForCaller(l, CauseReturned, ByHolder), nil
 }
 
-// checkInWithdrawn frees a withdrawn lease's seats if its program checks it in, and so has stopped using them.
 func (s *State) checkInWithdrawn(cmd *fsmpb.CheckIn) {
 	if l := s.StoredLease(cmd.Lease, cmd.Holder); l != nil && l.Withdrawn() && !l.Borrow && !cmd.ByPerson {
 		s.endWithdrawn(l)
@@ -226,7 +228,7 @@ func (s *State) endForCaller(l *Lease, cause fsmpb.SeatCause, by Ender) fsmpb.Re
 
 // othersKeepSeats reports whether other leases of a person or host go on using a lease's seats after its end.
 func (t *Tables) othersKeepSeats(l *Lease) bool {
-	if l.session == nil || l.session.holdingKey == "" {
+	if l.sessionOrNone().holdingKey == "" {
 		return l.Borrow && t.holdingOn(l) != nil
 	}
 	holding := t.Holding(l.session.holdingKey)

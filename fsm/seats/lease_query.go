@@ -66,7 +66,6 @@ func byAge(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) }
 
 func (t *Tables) hasLeases(p *Pool) bool { return len(t.PoolLeases(p, 1)) > 0 }
 
-// needsDraining reports whether emptying a pool still has tickets or leases to end.
 func (t *Tables) needsDraining(p *Pool) bool {
 	first := t.PoolLeases(p, 1) // the leases that need no more work sort last
 	return len(first) > 0 && !first[0].isDrained(p) || t.HasTickets(p)
@@ -169,8 +168,6 @@ func (t *Tables) leaseEndsMs(p *Pool, l *Lease) int64 {
 	return min(t.wallEndMs(l), t.heldUntilMs(p, t.chargeOf(p, l)))
 }
 
-// wallEndMs returns a lease's own end on the wall clock. Only a borrow, which works offline, has its EndsMs on that
-// clock. Other leases run on the lease clock, which stands still while the cluster has no leader.
 func (t *Tables) wallEndMs(l *Lease) int64 {
 	if l.Borrow {
 		return l.EndsMs

@@ -42,7 +42,6 @@ func (l *Lease) StatusLines() []*fsmpb.LineSeats { return l.details().statusLine
 
 // EndExternalLease removes an external lease that was checked in at the given wall time.
 func (s *State) EndExternalLease(l *Lease, atMs int64) {
-	// While checkedInMs is set, EndLease records that time in the audit trail instead of the current one.
 	s.Recorder.checkedInMs = max(atMs, l.SinceMs)
 	s.EndLease(l, CauseReturned, ByHolder)
 	s.Recorder.checkedInMs = 0

@@ -19,8 +19,7 @@ import (
 // leaveEndedContracts moves an occupant's seats off the contracts that have ended, or else ends its use of them.
 func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts.Contract) bool, done *fsmpb.Expired) {
 	if occ.holding != nil {
-		// A person with many sessions can have several holdings. Ending one of the others may have changed this one, so
-		// read it again.
+		// Ending another of the person's holdings may have changed this one.
 		holding, open := s.HoldingTable.Get(occ.holding.rowKey())
 		if !open || !slices.ContainsFunc(s.contractsOfCharge(p, s.seatsOf(holding).held.Charge), ended) {
 			return
@@ -88,7 +87,7 @@ func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts
 		return s.tryMoveAtOldCost(p, occ, mustLeave, lastTier)
 	}
 	ask := s.requestOf(occ)
-	targets := s.withoutOccupant(p, occ).sourcesFor(p, ask, nil)
+	targets := s.withoutOccupant(p, occ).sourcesFor(p, ask)
 	for i, src := range targets {
 		if mustLeave(src.Contract) || !occ.endsBy(src.usableUntilMs()) ||
 			!canTakeOver(src.Contract, charged[firstToLeave], occ.product, occ.held.Charge.GetUnits()) {
@@ -117,15 +116,11 @@ func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts
 // the same units, if any, and define a seat in the same way, such as one per host. The definitions are not compared if
 // from no longer has the product.
 func canTakeOver(c, from *contracts.Contract, product, units string) bool {
-	if sameUnits := c.Doc.Terms[product].Uses == units; !sameUnits {
-		return false
-	}
 	_, stillGranted := from.Doc.Products[product]
-	return !stillGranted || SameSeatDefinition(c, from, product)
+	return c.Doc.Terms[product].Uses == units && (!stillGranted || SameSeatDefinition(c, from, product))
 }
 
-// recallSessions ends the newest sessions of a holding key, until the others fit into the holdings whose contracts
-// continue.
+// recallSessions ends a key's newest sessions, until the others fit into the holdings whose contracts continue.
 func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	// Holdings can swap seats, so if two have lost their contracts, the two newest close.
 	newestFirst := s.HoldingsOf(key)
@@ -167,8 +162,7 @@ func (s *State) chooseSeatsOfNewestHolding(p *Pool, key string, wantLapsed bool)
 	all := s.HoldingsOf(key)
 	hasWantedSeats := func(x *Holding) bool { return s.HoldingLapsed(p, x) == wantLapsed }
 	if i := slices.IndexFunc(all, hasWantedSeats); i > 0 {
-		newest := all[0]
-		s.swapSeats(p, all[i], newest)
+		s.swapSeats(p, all[i], all[0])
 	}
 }
 
@@ -187,10 +181,7 @@ func (t *Tables) isMovable(occ occupant) bool {
 		running := slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool { return !l.Withdrawn() })
 		return running && occ.holding.Borrow == 0
 	}
-	if occ.lease == nil {
-		return true
-	}
-	return !occ.lease.Borrow && !occ.lease.Lingering && !occ.lease.Withdrawn()
+	return occ.lease == nil || !occ.lease.Borrow && !occ.lease.Lingering && !occ.lease.Withdrawn()
 }
 
 // SettleStock brings a pool up to date after one of its contracts has begun or ended. Seats of an ended contract move
@@ -224,14 +215,9 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 }
 
 // usesEndedContract reports whether a pool that has not ended still has seats of a contract that has.
-func (t *Tables) usesEndedContract(p *Pool) (found bool) {
-	if len(p.MoreContracts) == 0 || t.PoolHasEnded(p) {
-		return false
-	}
-	t.UseOf(p).eachUsedLine(func(contract, _ string, _ uint64) {
-		found = found || t.ContractNamed(contract).HasEnded(t.Now)
-	})
-	return found
+func (t *Tables) usesEndedContract(p *Pool) bool {
+	ended := func(key string) bool { return t.ContractNamed(key).HasEnded(t.Now) }
+	return len(p.MoreContracts) > 0 && !t.PoolHasEnded(p) && slices.ContainsFunc(t.UseOf(p).usedContracts(), ended)
 }
 
 // moveOnRenewal tries to move the seats of a renewed lease if their contract ends before the lease would, is overdrawn,

@@ -141,7 +141,7 @@ func LossesOf(before, after PoolStatus, redefined bool) (list []Loss) {
 		}
 		whyNoneFree := after.Free[newIndex].Why // empty if a seat is free
 		loss.Stops = whyNoneFree != "" && whyNoneFree != refusals.NoneQueue
-		newlyBlocked := !redefined && becomesBlocked(before.Free[oldIndex], after.Free[newIndex])
+		newlyBlocked := !redefined && after.Free[newIndex].isNewlyBlocked(before.Free[oldIndex])
 		// Standby seats are no loss, but explain why none is free.
 		if newlyBlocked || whyNoneFree == refusals.NoneStandby {
 			loss.Why = whyNoneFree // a capacity's LimitedBy never gives these reasons
@@ -154,11 +154,9 @@ func LossesOf(before, after PoolStatus, redefined bool) (list []Loss) {
 	return list
 }
 
-// becomesBlocked reports whether a change stops a product's checkouts in a way that its capacity may not show: more is
-// now in use than the contracts grant (overdrawn), or one seat now costs more units than the pool allows.
-func becomesBlocked(before, after Free) bool {
-	isBlocked := after.Why == refusals.NoneOverdrawn || after.Why == refusals.NoneTooSmall
-	return isBlocked && after.Why != before.Why
+// isNewlyBlocked reports whether a change stops a product's checkouts in a way that its capacity may not show.
+func (f Free) isNewlyBlocked(before Free) bool {
+	return (f.Why == refusals.NoneOverdrawn || f.Why == refusals.NoneTooSmall) && f.Why != before.Why
 }
 
 // PoolsOfContracts returns the names of the pools that draw on any of the contracts, sorted.
@@ -198,7 +196,7 @@ type lineSupply struct {
 
 // lineSupplyOf adds up the sources from which a checkout of a product would take its seats.
 func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
-	poolSources := t.sourcesFor(p, &fsmpb.Checkout{Product: product}, make(sources, 0, 1))
+	poolSources := t.sourcesFor(p, &fsmpb.Checkout{Product: product})
 	supply := lineSupply{line: t.lineOf(p, product), overdrawn: len(poolSources) > 0}
 	used := t.usedOfLine(p, product, supply.line)
 	var freeOfLine uint64

@@ -34,8 +34,7 @@ func excluded(r *fsmpb.Restriction) Who {
 	}
 }
 
-// normalRestriction validates a restriction (rule P5). It returns a copy whose lists are sorted and
-// normalised, or nil if they are all empty.
+// normalRestriction validates a restriction, and returns a normalised copy, or nil if it is empty (rule P5).
 func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, error) {
 	if r == nil {
 		return nil, nil
@@ -62,7 +61,6 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 	return next, nil
 }
 
-// checkIncludedNotExcluded returns an error if a normalised restriction both includes and excludes an entry.
 func checkIncludedNotExcluded(field string, r *fsmpb.Restriction) error {
 	includedPeople := slices.Concat(r.IncludeEmails, r.IncludeUsers)
 	excludedPeople := NormaliseList(slices.Concat(r.ExcludeEmails, r.ExcludeUsers))
@@ -115,7 +113,6 @@ func domainOf(user string) string {
 	return strings.TrimSuffix(user[at+1:], ".")
 }
 
-// matchDomain reports whether a sorted list contains the domain, or a "*." entry for one of its parents.
 func matchDomain(list []string, domain string) bool {
 	if domain == "" || len(list) == 0 {
 		return false
@@ -130,8 +127,11 @@ func matchDomain(list []string, domain string) bool {
 
 // checkRestriction denies a user who is blocked, or whom the pool or the product excludes (rules P5, R7).
 func (c *Claim) checkRestriction() *fsmpb.Refusal {
-	if refusal := c.checkBlocks(); refusal != nil {
-		return refusal
+	if c.tables.BlocksOnSeat(c.pool.Pool, c.Ask.User, c.Ask.SignIn) != nil {
+		if c.tables.IsBlockedInPool(c.pool.Pool, c.Ask.User) {
+			return refusals.New(refusals.PersonBlocked, "user", c.Ask.User)
+		}
+		return refusals.New(refusals.PersonBlocked, "user", c.Ask.SignIn)
 	}
 	if c.pool.Restriction == nil && c.product.Restriction == nil {
 		return nil
@@ -264,16 +264,6 @@ func (s *State) adoptSignIn(l *Lease) *Lease {
 	next.SetSignIn(name)
 	s.ReplaceLease(l, next)
 	return next
-}
-
-func (c *Claim) checkBlocks() *fsmpb.Refusal {
-	switch {
-	case c.tables.BlocksOnSeat(c.pool.Pool, c.Ask.User, c.Ask.SignIn) == nil:
-		return nil
-	case c.tables.IsBlockedInPool(c.pool.Pool, c.Ask.User):
-		return refusals.New(refusals.PersonBlocked, "user", c.Ask.User)
-	}
-	return refusals.New(refusals.PersonBlocked, "user", c.Ask.SignIn)
 }
 
 // BlocksOnLease returns the blocks on the person who has a lease of pool p. A standby lease has no person yet.

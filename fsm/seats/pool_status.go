@@ -45,11 +45,16 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	status := PoolStatus{
 		Pool:     p,
 		Use:      t.poolUseProto(p),
-		Free:     t.freeSeats(p),
 		Expiry:   last.Expires(),
 		Ends:     time.UnixMilli(p.endsMs(last)).UTC(),
 		HasEnded: t.PoolHasEnded(p),
 		tables:   t,
+	}
+	for _, product := range p.Products {
+		free := t.countFree(p, product.Name)
+		free.Reserved = t.UseOf(p).ofProduct(product.Name).freeReserved
+		free.Dropped = free.Why != "" && t.contractsDroppedProduct(p, product.Name)
+		status.Free = append(status.Free, free)
 	}
 	if p.Monitoring != nil {
 		status.ObservedAt = time.UnixMilli(t.LastObservation(p).GetSeenMs()).UTC()
@@ -81,13 +86,9 @@ func (x PoolStatus) UnderPressure() bool {
 	if x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0 || x.Monitoring.GetQueued() > 0 {
 		return true
 	}
-	return x.Active && !x.HasEnded && slices.ContainsFunc(x.Free, Free.isShortage)
-}
-
-// isShortage reports whether the product lacks free seats. It is no shortage if the contracts have dropped the product
-// or have not started yet, or if the status of a monitored server is out of date.
-func (f Free) isShortage() bool {
-	return f.Why != "" && !f.Dropped && f.Why != refusals.NoneNotStarted && f.Why != refusals.NoneStale
+	return x.Active && !x.HasEnded && slices.ContainsFunc(x.Free, func(f Free) bool {
+		return f.Why != "" && !f.Dropped && f.Why != refusals.NoneNotStarted && f.Why != refusals.NoneStale
+	})
 }
 
 // ProductStatus is a product of a contract, with totals over the contract's pools.
@@ -126,12 +127,7 @@ func UsableSeats(p *fsmpb.Pool, product string) uint64 {
 			size--
 		}
 	}
-	for _, listed := range p.Products {
-		if listed.Name == product && listed.Cap != 0 {
-			return min(listed.Cap, size)
-		}
-	}
-	return size
+	return min(cmp.Or((&Pool{Pool: p}).Product(product).GetCap(), size), size)
 }
 
 // Pool looks up a pool by name. It returns a refusal if there is none.
@@ -149,8 +145,7 @@ func (t *Tables) QueueHasRoom(name string) bool {
 	return refusal == nil && t.UseOf(p).Waiting < uint64(p.QueueLimit)
 }
 
-// Pools returns up to limit pools of a contract in name order, starting after the given name. An
-// empty contract selects all contracts.
+// Pools returns up to limit pools of a contract, or of all for "", in name order after the given name.
 func (t *Tables) Pools(contract, after string, limit int) []PoolStatus {
 	all := func(yield func(*Pool) bool) { t.ascendPools(after, yield) }
 	if contract != "" {
@@ -184,8 +179,6 @@ func (t *Tables) VisiblePoolNames() []string {
 	return append([]string{}, namesOfPools(t.PoolDefinitions())...)
 }
 
-// ascendPools visits in name order the pools that come after a name, until visit returns false. If OnlyCustomer is set,
-// it visits only that customer's pools.
 func (t *Tables) ascendPools(after string, visit func(*Pool) bool) {
 	visitLater := func(p *Pool) bool { return p.Name <= after || visit(p) }
 	contracts.AscendForCustomer(t.PoolTable, t.OnlyCustomer, t.CustomerPools, after, visitLater)
@@ -216,15 +209,6 @@ var closedPoolReasons = map[refusals.Code]refusals.NoneFree{
 	refusals.PoolNotFound:      refusals.NoneEnded,
 	refusals.CustomerSuspended: refusals.NoneSuspended,
 	refusals.CustomerRemoved:   refusals.NoneEnded,
-}
-
-func (t *Tables) freeSeats(p *Pool) []Free {
-	return lists.Map(p.Products, func(product *fsmpb.PoolProduct) Free {
-		free := t.countFree(p, product.Name)
-		free.Reserved = t.UseOf(p).ofProduct(product.Name).freeReserved
-		free.Dropped = free.Why != "" && t.contractsDroppedProduct(p, product.Name)
-		return free
-	})
 }
 
 // countFree finds the largest request that Decide would grant.
@@ -259,7 +243,6 @@ func (t *Tables) countFree(p *Pool, product string) Free {
 	return Free{Seats: uint64(sort.Search(int(maximum), func(n int) bool { return !fits(uint64(n) + 1) }))}
 }
 
-// whyNoneFree translates a shortage into the reason why no seat is free now.
 func (t *Tables) whyNoneFree(p *Pool, product string, shortage *Shortage) refusals.NoneFree {
 	counts := t.UseOf(p).countsOf(product)
 	if shortage.wholePool {
@@ -294,7 +277,7 @@ func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
 	weight := t.claimInQueue(p, ask, "").weight
 	var granted uint64
 	contractsHaveSeat := false
-	for group := range t.sourcesFor(p, ask, nil).groups {
+	for group := range t.sourcesFor(p, ask).groups {
 		for _, src := range group {
 			granted += t.contractQuantity(src.Key(), cmp.Or(src.unitLine, product))
 		}

@@ -86,7 +86,6 @@ func (p *Pool) PromiseIn(contract, line string) uint64 {
 	return p.allotted(contract, line)
 }
 
-// indexQueueByContract updates the index that lists, for each contract, the pools in which tickets wait.
 func (t *Tables) indexQueueByContract(p *Pool, hasQueue bool) {
 	for _, key := range p.Contracts() {
 		store.UpdateIndex(&t.queues, store.AddIf(hasQueue), store.OwnedName{Owner: key, Name: p.Name})
@@ -175,7 +174,6 @@ func (t *Tables) demands(p *Pool) (list []*demand) {
 	return list
 }
 
-// allotDemand adds to the stock one allotment from each of a demand's contracts, and sets d.covered and d.allotted.
 func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *demand) {
 	firstAdded := len(stock.Allotments)
 	for _, c := range d.contracts {
@@ -338,7 +336,6 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 	return s.droppedContractsRefusal(old, next)
 }
 
-// droppedContractsRefusal tries leaveDroppedContracts on a copy of the state.
 func (s *State) droppedContractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	if old == nil || len(slices.DeleteFunc(old.Contracts(), next.DrawsOn)) == 0 {
 		return nil
@@ -352,7 +349,6 @@ func keepsAnyContract(old, next *Pool) bool {
 	return old != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn)
 }
 
-// contractsRefusal checks that a pool's contracts exist, and that those which it gains have not ended.
 func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, key := range next.Contracts() {
 		c, ok := s.ContractTable.Get(key)

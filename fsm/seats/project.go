@@ -66,16 +66,13 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: project.Proto()}}, nil
 }
 
-// conversionAsk returns the checkout for a conversion, with what the lease knows of its holder and their program.
 func (s *State) conversionAsk(cmd *fsmpb.ConvertProject, l *Lease) *fsmpb.Checkout {
 	ask := &fsmpb.Checkout{
 		Pool: cmd.Pool, Product: cmd.Product, Project: cmd.Project, Count: 1,
 		User: l.User, Client: l.Client, Holder: cmd.Holder, Logins: s.HasRule(rules.PoolsKnowWhoAsks),
 	}
 	if details := l.Details; details != nil && s.HasRule(rules.PoolsKnowWhoAsks) {
-		ask.Groups, ask.VouchedGroups = details.Groups, details.vouchedGroups
-		ask.Ip, ask.SignIn = details.ip, details.signIn
-		ask.ReleasedMs, ask.Proof, ask.TrustedKeys = details.releasedMs, details.needsProof, details.trustedKeys
+		details.copyOriginTo(ask)
 	}
 	return ask
 }
@@ -113,7 +110,6 @@ func (c *Claim) conversionQueueRefusal() *fsmpb.Refusal {
 	return c.queueAheadRefusal(counts, ahead)
 }
 
-// convertToken commits a conversion, and returns the updated project.
 func (s *State) convertToken(d *Decision, project *Holding) *Holding {
 	s.changeUse(d.pool, project.Product, project.Held.freedDelta())
 	s.makeMoves(d.moves)

@@ -201,7 +201,6 @@ func (q *queueScan) omits(contract string) bool { return !slices.Contains(q.cont
 
 func (t *Tables) poolsWithQueue(contract string) []*Pool { return t.poolsIn(t.queues, contract) }
 
-// addPool includes a pool's queue in the scan, if the pool is active and has not ended.
 func (q *queueScan) addPool(p *Pool) {
 	t := q.tables
 	at, found := q.findPool(p.ID)
@@ -225,14 +224,12 @@ func (q *queueScan) addPool(p *Pool) {
 	}
 }
 
-// hasSingleLane reports whether all tickets for a product are sure to be in the same lane.
 func (p *Pool) hasSingleLane(productName string) bool {
 	product := p.Product(productName)
 	return product != nil && len(product.Reservations) == 0 && len(p.MoreContracts) == 0 &&
 		!contracts.IsResourceContract(p.Contract)
 }
 
-// sortHeads orders the heads by their turns. If one ticket is a head in several pools, the order of the pools decides.
 func (q *queueScan) sortHeads() {
 	slices.SortFunc(q.heads, func(a, b laneHead) int {
 		if a.id == b.id {
@@ -305,7 +302,6 @@ func (a turn) compare(b turn) int { return cmp.Or(cmp.Compare(a.ms, b.ms), cmp.C
 
 func (t *Ticket) turn() turn { return turn{t.TurnMs, t.ID} }
 
-// turnMsOf returns the time of the turn that a request gets if it comes now.
 func (t *Tables) turnMsOf(ask *fsmpb.Checkout) int64 {
 	if !t.HasRule(rules.TicketsHavePriorities) {
 		return 0

@@ -155,7 +155,6 @@ func (d *Decision) onlyChangesPool() bool {
 		d.keepsContracts(d.givesBack)
 }
 
-// keepsContracts reports whether the chosen seats have the same charge as a lease.
 func (d *Decision) keepsContracts(l *Lease) bool {
 	held := d.tables.occupantOf(l).held
 	oldCharge := d.tables.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count)

@@ -63,11 +63,8 @@ func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
 
 func resourceTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 
-// indexResources returns the seats by name, and those that are out of service.
 func indexResources(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, outOfService []*fsmpb.OwnSeat) {
-	if len(list) > 0 {
-		named = map[string]*fsmpb.OwnSeat{}
-	}
+	named = map[string]*fsmpb.OwnSeat{}
 	for _, seat := range list {
 		if seat.Name != "" {
 			named[seat.Name] = seat
@@ -289,19 +286,12 @@ func (s *State) dropBuiltInContract(p *Pool) {
 }
 
 func normaliseResource(seat *fsmpb.OwnSeat) error {
-	if seat.Name == "" && seat.Number == 0 {
-		return errors.New("seats: each needs a name or a number")
-	}
-	if seat.Name != "" {
-		if err := signed.CheckName("seats", seat.Name); err != nil {
-			return err
-		}
-		if strings.Trim(seat.Name, "0123456789") == "" {
-			return fmt.Errorf("seats: the name %s would be mistaken for a number; add a letter", seat.Name)
-		}
-	}
 	field := "seats." + resourceTitle(seat)
 	if err := cmp.Or(
+		plain.ErrorIf(seat.Name == "" && seat.Number == 0, "seats: each needs a name or a number"),
+		plain.CheckOptional(signed.CheckName, "seats", seat.Name),
+		plain.ErrorIf(seat.Name != "" && strings.Trim(seat.Name, "0123456789") == "",
+			"seats: the name %s would be mistaken for a number; add a letter", seat.Name),
 		plain.CheckRange(field+".number", uint64(seat.Number), 0, MaxSharedResources),
 		plain.CheckNote(field+".out_of_service", seat.GetOutOfService()),
 		plain.CheckRange(field+": number of values", uint64(len(seat.Values)), 0, maxResourceValues),

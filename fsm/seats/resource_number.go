@@ -125,15 +125,6 @@ func (t *Tables) takesRoomOf(ticketReservations []string, c *Claim) bool {
 		(t.awaitedResource(c, nil) != nil || t.poolShortage(c.pool, c.product, c.reservation, c.weight+1) != nil)
 }
 
-func (x *Shortage) resourceRefusal(p *Pool) *fsmpb.Refusal {
-	facts := []any{"pool", p.Name, "seat", resourceTitle(x.awaitedResource)}
-	if x.Code == refusals.SeatOutOfService {
-		facts = append(facts, "note", x.awaitedResource.GetOutOfService())
-	}
-	return refusals.New(x.Code, facts...)
-}
-
-// canReuse reports whether a lease's resources are in service, and include the one that a request names.
 func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 	inLease := func(x *fsmpb.OwnSeat) bool { return slices.Contains(l.ResourceNumbers(), x.GetNumber()) }
 	hasWantedResource := ask.Seat == "" || inLease(p.findResource(ask.Seat))
@@ -160,9 +151,8 @@ func (s *State) WithdrawOffersWithoutSeat(p *Pool) {
 	}
 }
 
-// assignResources picks the resources for a new lease, and marks them as taken. It prefers the resource that the
-// request names, then those that the user had before, and then the lowest free ones. It skips any that are out of
-// service.
+// assignResources takes resources that are in service for a new lease: the one that the request names, then those that
+// the user had before, and then the lowest free ones.
 func (t *Tables) assignResources(c *Claim, l *Lease) {
 	p := c.pool
 	details := store.Edit(l.details())
@@ -217,8 +207,7 @@ func (t *Tables) holderOfResource(pool uint64, n uint32) (lease uint64, taken bo
 	return x.leaseID, taken
 }
 
-// lowestFreeResource returns a pool's lowest free number: 1, or else the first gap. A gap is a free number after a
-// taken one.
+// lowestFreeResource returns 1, or else the first gap, which is a free number after a taken one.
 func (t *Tables) lowestFreeResource(pool uint64) uint32 {
 	if _, taken := t.holderOfResource(pool, 1); !taken {
 		return 1
@@ -228,14 +217,12 @@ func (t *Tables) lowestFreeResource(pool uint64) uint32 {
 	return gap.number
 }
 
-// indexResource marks a number as taken (store.Add) or free (store.Remove). Doing so twice changes nothing.
-// It also updates the gaps: taking 3 closes any gap at 3, and opens one at 4 if 4 is free.
-// Freeing 3 does the reverse.
+// indexResource marks a number as taken or free, even twice. Taking 3 closes any gap at 3, and opens one at 4 if 4 is
+// free. Freeing 3 does the reverse.
 func (t *Tables) indexResource(d store.Direction, x resourceKey) {
 	store.UpdateIndex(&t.TakenSeatNumbers, d, x)
 	if _, taken := t.holderOfResource(x.pool, x.number-1); taken {
-		opposite := -d
-		store.UpdateIndex(&t.SeatNumberGaps, opposite, resourceKey{pool: x.pool, number: x.number})
+		store.UpdateIndex(&t.SeatNumberGaps, -d, resourceKey{pool: x.pool, number: x.number})
 	}
 	if _, taken := t.holderOfResource(x.pool, x.number+1); !taken {
 		store.UpdateIndex(&t.SeatNumberGaps, d, resourceKey{pool: x.pool, number: x.number + 1})

@@ -164,7 +164,6 @@ func (r *restore) collides(l *Lease) bool {
 	return l.IsExternal() || sharesSeat || slices.ContainsFunc(l.ResourceNumbers(), isTaken)
 }
 
-// lose removes a lease of the restored state, and lets its holder check out again.
 func (r *restore) lose(l *Lease) {
 	r.EndLease(l, CauseReplaced, ByHolder)
 	r.noteLost(l)
@@ -220,7 +219,6 @@ func (r *restore) copyLeases() {
 	}
 }
 
-// renumbers reports whether the pool p has one of the given resources of old under another number.
 func renumbers(old, p *Pool, numbers []uint32) bool {
 	return slices.ContainsFunc(numbers, func(n uint32) bool {
 		same := p.lookup.resources[old.resourceNumbered(n).GetName()]
@@ -277,7 +275,6 @@ func (r *restore) recordUsage(before *Tables) {
 	r.meterSwitchToBackup(before)
 }
 
-// settlePool brings the copied leases and offers into line with a restored pool.
 func (r *restore) settlePool(p *Pool) {
 	r.RecountLimits(p) // the sessions were loaded before their holdings
 	if p.Stock == nil && len(r.UseOf(p).chargedByLine) > 0 || r.usesEndedContract(p) {

@@ -3,7 +3,6 @@ package seats
 import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -38,7 +37,6 @@ func (s *State) CatchUpWith(present *Tables) {
 	s.ServeQueues()
 }
 
-// updateRestoredLease ends a lease of the backup if it has ended since, and extends it if it was renewed since.
 func (s *State) updateRestoredLease(id uint64, present *Tables) {
 	l, ok := s.LeaseTable.Get(id)
 	if !ok || l.IsExternal() {
@@ -51,11 +49,8 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 		// Nobody ended the lease itself: it was lost in an earlier restore, or together with its pool. Keep it,
 		// because its program may still be running.
 	case !stillExists, current.Lingering && !l.Lingering:
-		// Since the backup, the lease has ended, or it was checked in and now only lingers.
 		s.EndLease(l, CauseReturned, ByHolder)
 	case current.Withdrawn() && !l.Withdrawn():
-		// The lease was taken from its holder since the backup, but keeps its seats until the nodes or the program that
-		// may still use it confirm the end.
 		s.EndLease(l, fsmpb.SeatCause(current.HomeNodes.Cause), ByOthers)
 	case current.Renewals > l.Renewals:
 		// Each state has its own lease clock, so carry over the remaining time instead of the end.
@@ -85,7 +80,6 @@ func (s *State) dropOutdatedTickets(present *Tables) {
 	}
 }
 
-// updateRestoredBorrow ends a borrow of the backup if it was revoked, moved or returned since.
 func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
 	if _, stillExists := present.LeaseTable.Get(l.ID); stillExists {
 		return
@@ -102,8 +96,7 @@ func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
 }
 
 // keepLaterBorrows adds the borrows that were granted after a backup to the backup's state s, as if their machines had
-// presented the tokens. present is the state that the restore replaces. Without this step, each restore would let the
-// same seats be borrowed once more.
+// presented the tokens. Otherwise each restore would let the same seats be borrowed once more.
 func (s *State) keepLaterBorrows(present *Tables) {
 	for _, l := range present.LeaseTable.Rows.Values() {
 		if !l.Borrow || present.LeaseHasEnded(l) {
@@ -111,25 +104,14 @@ func (s *State) keepLaterBorrows(present *Tables) {
 		}
 		record := l.Record(new(fsmpb.LeaseRecord))
 		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: record, EndsMs: l.EndsMs})
-		ask := s.checkoutForBorrowRecord(token, record)
+		ask := s.checkoutForToken(token, &fsmpb.Checkout{
+			Machine: record.SpelledClient, Holder: record.Holder, Groups: record.Groups, CostCentre: record.CostCentre,
+			Fingerprint: record.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: record.SeatNumbers},
+		})
+		ask.Portable = ask.Portable && !record.Locked
+		l.details().copyOriginTo(ask)
 		if d := s.decideLostBorrow(Request{Ask: ask}, token, record.OtherLogins); d != nil {
 			s.grant(d)
 		}
 	}
-}
-
-// checkoutForBorrowRecord is like checkoutForToken, but takes the fields that the token lacks from its lease.
-func (s *State) checkoutForBorrowRecord(token *signed.Borrow, record *fsmpb.LeaseRecord) *fsmpb.Checkout {
-	ask := s.checkoutForToken(token, &fsmpb.Checkout{
-		Machine: record.SpelledClient, Holder: record.Holder, Groups: record.Groups, CostCentre: record.CostCentre,
-		Fingerprint: record.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: record.SeatNumbers},
-	})
-	ask.Portable = ask.Portable && !record.Locked
-	ask.Ip = record.Ip
-	ask.VouchedGroups = record.VouchedGroups
-	ask.SignIn = record.SignIn
-	ask.ReleasedMs = record.ReleasedMs
-	ask.Proof = record.Proof
-	ask.TrustedKeys = record.TrustedKeys
-	return ask
 }

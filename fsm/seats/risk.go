@@ -65,7 +65,6 @@ func (t *Tables) describeRisk(l *Lease, counter seatCounter, homeNodes []string,
 	return r
 }
 
-// extendingNodes returns the isolated home nodes that may be extending a lease.
 func (t *Tables) extendingNodes(l *Lease, isolated Isolated) (nodes []string) {
 	for _, anchor := range l.HomeNodes.GetAnchors() {
 		if anchor.UntilMs > t.Now.LeaseMs() && isolated(anchor.Node) {

@@ -69,7 +69,6 @@ func (s *State) ServeQueues() {
 	s.marks = marks{}
 }
 
-// inviteMarked brings the invitations to the marked holdings up to date, including any that are marked meanwhile.
 func (s *State) inviteMarked() {
 	s.inviteArrivedTickets()
 	for len(s.joinable) > 0 {
@@ -82,7 +81,6 @@ func (s *State) inviteMarked() {
 	}
 }
 
-// inviteTo updates the invitations to the holding of a request, or to all holdings of a pool if ask is nil.
 func (s *State) inviteTo(p *Pool, ask *fsmpb.Checkout) {
 	if ask == nil {
 		s.updatePoolInvitations(p)
@@ -105,7 +103,13 @@ func (s *State) offerNext() bool {
 		if s.choosers.Keys.Len() > 0 {
 			batchSize = len(s.changedPools)
 		}
-		scan := s.scanQueues(s.poolsByID(s.changedPools[:batchSize])...)
+		var pools []*Pool
+		for _, id := range s.changedPools[:batchSize] {
+			if u, ok := s.PoolUses.Get(id); ok {
+				pools = append(pools, u.Pool)
+			}
+		}
+		scan := s.scanQueues(pools...)
 		if slices.ContainsFunc(scan.queues, func(q *scannedQueue) bool { return s.offerLingering(q.pool) }) {
 			return true
 		}
@@ -122,15 +126,6 @@ func (s *State) offerNext() bool {
 		}
 	}
 	return false
-}
-
-func (t *Tables) poolsByID(ids []uint64) (list []*Pool) {
-	for _, id := range ids {
-		if u, ok := t.PoolUses.Get(id); ok {
-			list = append(list, u.Pool)
-		}
-	}
-	return list
 }
 
 // marks records what the current command has changed. It is empty between commands.
@@ -154,7 +149,6 @@ type holdingMark struct {
 	ask  *fsmpb.Checkout
 }
 
-// needsMarks reports whether a change can matter to any ticket.
 func (s *State) needsMarks() bool {
 	return s.TicketTable.Len() > 0 && s.HasRule(rules.QueuesAreServedLast)
 }
@@ -186,7 +180,6 @@ func (s *State) markFreedContracts(p *Pool, product string) {
 	}
 }
 
-// markInvitationsStale marks the holding of a request, or all holdings of a pool if ask is nil.
 func (s *State) markInvitationsStale(p *Pool, ask *fsmpb.Checkout) {
 	if !s.HasRule(rules.QueuesAreServedLast) {
 		s.inviteTo(p, ask)

@@ -55,7 +55,6 @@ func (s *State) WakeContracts(contracts ...string) {
 	}
 }
 
-// wakeAll makes all possible offers in the pools of a contract.
 func (s *State) wakeAll(contract string) {
 	s.inviteArrivedTickets()
 	for {
@@ -188,7 +187,6 @@ func (q *queueScan) noteScarcity(c *Claim, shortage *Shortage) bool {
 	return true
 }
 
-// countAheadInOtherPools counts the tickets in other pools behind which a claim must wait.
 func (list scarcity) countAheadInOtherPools(c *Claim) (n uint64) {
 	for _, scarce := range list {
 		if scarce.pool.ID != c.pool.ID && scarce.holdsBack(c) {

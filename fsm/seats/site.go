@@ -57,7 +57,6 @@ func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, over
 	return slices.DeleteFunc(list, func(totals IsolatedSite) bool { return totals.Leases == 0 })
 }
 
-// mayBeInUseAt reports whether node is the lease's current home node, and the holder may still be using the seats.
 func (l *Lease) mayBeInUseAt(node string, leaseNowMs int64) bool {
 	current := l.HomeNodes.Anchors[0] // former home nodes come after it
 	return current.Node == node && l.keptUntilMs() > leaseNowMs
@@ -192,7 +191,6 @@ func (t *Tables) HomeNodesToMarkDown(name string) []string {
 // SiteGroupPrefix is the prefix of the name of a group that lists the networks of a site (rule S6).
 const SiteGroupPrefix = "site-"
 
-// sites yields each site whose group has networks.
 func (t *Tables) sites(yield func(site string, networks []string) bool) {
 	t.GroupTable.Rows.Ascend(SiteGroupPrefix, func(name string, group *Group) bool {
 		site, isSiteGroup := strings.CutPrefix(name, SiteGroupPrefix)
@@ -223,11 +221,10 @@ func (t *Tables) SiteOf(address func() netip.Addr) (found string) {
 // seatCounter adds up the seats of leases without counting a shared seat twice. It has the sessions seen, by holding.
 type seatCounter map[string]uint64
 
-// addLease records a lease, and returns the seats that it adds to the total.
 func (c seatCounter) addLease(t *Tables, l *Lease) SeatCount {
 	key := l.HoldingKey()
 	if key == "" {
-		return t.occupantOf(l).held // the lease shares no seat
+		return l.Held
 	}
 	earlierSessions := c[key]
 	c[key]++

@@ -242,7 +242,6 @@ func (t *Tables) capabilityOf(c *contracts.Contract, product string) capability 
 	return capability{releasesUntilMs, rank(c.Binding != ""), days, returns, rank(!c.RequiresMachineLock(product))}
 }
 
-// isBelow reports whether a allows less than b in some respect, and more in none.
 func (a capability) isBelow(b capability) bool {
 	for i := range a {
 		if a[i] > b[i] {
@@ -276,15 +275,13 @@ func (t *Tables) leastCapableFirst(p *Pool, product string) []*contracts.Contrac
 // a group.
 type sources []source
 
-// sourcesFor appends the sources of a request to an empty list.
-func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout, list sources) sources {
-	return t.sourcesUnder(p, t.leadContract(p, ask), ask, list)
+func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout) sources {
+	return t.sourcesUnder(p, t.leadContract(p, ask), ask)
 }
 
-// sourcesUnder is sourcesFor if the request's lead contract is known.
-func (t *Tables) sourcesUnder(p *Pool, lead *contracts.Contract, ask *fsmpb.Checkout, list sources) sources {
+func (t *Tables) sourcesUnder(p *Pool, lead *contracts.Contract, ask *fsmpb.Checkout) (list sources) {
 	if p.Stock == nil {
-		return append(list, t.newSource(p, lead, ask.Product, 0))
+		return sources{t.newSource(p, lead, ask.Product, 0)}
 	}
 	for _, c := range t.leastCapableFirst(p, ask.Product) {
 		if !t.wouldGrant(c, lead, ask) {
@@ -349,21 +346,12 @@ func (g sources) charge(parts base.Quantities) *fsmpb.Charge {
 	return &fsmpb.Charge{Contracts: parts.Proto(), Units: g[0].unitLine, Cost: g[0].cost}
 }
 
-func (g sources) capacity() (n uint64) {
-	for i := range g {
-		n += g[i].capacity
-	}
-	return n
+func (g sources) capacity() uint64 { return lists.Sum(g, func(x source) uint64 { return x.capacity }) }
+
+func (g sources) free(tier int) uint64 {
+	return lists.Sum(g, func(x source) uint64 { return x.free[tier] })
 }
 
-func (g sources) free(tier int) (n uint64) {
-	for i := range g {
-		n += g[i].free[tier]
-	}
-	return n
-}
-
-// tierFor returns the first tier in which a weight is free, or tierCount.
 func (g sources) tierFor(weight uint64) (tier int) {
 	for tier < tierCount && g.free(tier) < weight {
 		tier++

@@ -344,8 +344,7 @@ func (t *Tables) expectsMoves(p *Pool) bool {
 	})
 }
 
-// fitsWithoutOverdraft reports whether the seats in held fit into what their contracts have left, without an overdraft.
-// The seats must not be counted as in use yet.
+// fitsWithoutOverdraft reports whether seats that aren't counted yet fit into what their contracts have left.
 func (t *Tables) fitsWithoutOverdraft(p *Pool, product string, held SeatCount) bool {
 	return !slices.ContainsFunc(p.ChargedTo(held.Charge, held.Count), func(part *fsmpb.Quantity) bool {
 		return t.newSource(p, t.ContractNamed(part.Name), product, held.Charge.GetCost()).free[boughtTier] < part.N

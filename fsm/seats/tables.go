@@ -50,16 +50,14 @@ type Tables struct {
 	clusterGroups, customerGroups groupCount
 	// links counts the pools that join two contracts, under both orders of their keys.
 	links store.Ordered[string, uint64]
-	// Tallies counts the seats in use under each limit, such as "two seats for each person". It also counts each
-	// holding's leases under a limit, so that the seat which they share is counted only once.
+	// Tallies counts the seats and sessions under each limit, as who_limit.go explains.
 	Tallies store.Ordered[string, uint64]
 	// LimitCount counts the limits of all pools. Tallies are kept only while there are any.
 	LimitCount int
 
 	// The second group is about leases and tickets.
 
-	// LeaseDue orders leases and tickets by their ends on the lease clock, which stops while there is no leader.
-	// Borrows end by the wall clock, and are in Deadlines instead.
+	// LeaseDue orders leases and tickets by their ends on the lease clock. Borrows are in Deadlines instead.
 	LeaseDue         store.Index[base.LeaseDeadline]
 	leasesByPool     store.Index[PoolKey]
 	leaseTerms       store.Index[leaseNameKey] // leases by user or project
@@ -170,7 +168,6 @@ func (t *Tables) Each(visit func(store.Named)) {
 type State struct {
 	*Tables
 	*base.Current
-	// marks records what the current command has changed, so that the affected queues are served at its end.
 	marks
 	// FollowMarks is empty between commands.
 	FollowMarks []FollowMark

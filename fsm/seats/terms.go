@@ -35,7 +35,6 @@ type sharing struct {
 	sessionsPerSeat uint32 // 0 for any number
 }
 
-// stricter returns the sharing that both x and y allow.
 func (x sharing) stricter(y sharing) sharing {
 	if x.kind == signed.SeatSession || y.kind == signed.SeatSession {
 		return sharing{}
@@ -77,7 +76,6 @@ func (t *Tables) terms(p *Pool, product string) signed.Terms {
 	return terms
 }
 
-// configuredSharing returns the contract's sharing, overridden by the pool's settings for the product.
 func configuredSharing(terms signed.Terms, product *fsmpb.PoolProduct) sharing {
 	if product.GetSeat() == eachSession {
 		return sharing{}
@@ -104,7 +102,6 @@ func (t *Tables) idleAfter(p *Pool, product string) uint32 {
 	return max(configured, t.terms(p, product).IdleMinutes*60)
 }
 
-// configuredIdle returns the idle time in seconds that is set for a product, or else for the whole pool, or else 0.
 func (p *Pool) configuredIdle(product string) uint32 {
 	return cmp.Or(p.Product(product).GetIdleAfter(), p.IdleAfter)
 }
@@ -140,40 +137,24 @@ func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
 }
 
 func checkSeatTerms(p *fsmpb.Pool) error {
-	if err := checkIdleSetting("idle_after", p.IdleAfter); err != nil {
-		return err
-	}
+	err := checkIdleSetting("idle_after", p.IdleAfter)
 	hasIdleTime := p.IdleAfter != 0
+	kinds := []signed.SeatKind{"", eachSession, signed.SeatPersonMachine, signed.SeatPerson, signed.SeatMachine}
 	for _, product := range p.Products {
-		if err := checkProductSeatTerms(product); err != nil {
-			return err
-		}
+		field, kind := "products."+product.GetName(), signed.SeatKind(product.GetSeat())
+		err = cmp.Or(err,
+			checkIdleSetting(field+".idle_after", product.GetIdleAfter()),
+			plain.CheckRange(field+".sessions", uint64(product.GetSessions()), 0, signed.MaxSessions),
+			plain.ErrorIf(kind == eachSession && product.Sessions != 0,
+				"%s.sessions: each session has its own seat; leave sessions out", field),
+			plain.ErrorIf(!slices.Contains(kinds, kind),
+				"%s.seat: %.40q is not one of session, person_machine, person, machine", field, kind))
 		hasIdleTime = hasIdleTime || product.GetIdleAfter() != 0
 	}
-	return plain.ErrorIf(p.IdleAlways && !hasIdleTime,
-		"idle_always: it requires idle_after, the time that a seat may be idle")
+	return cmp.Or(err, plain.ErrorIf(p.IdleAlways && !hasIdleTime,
+		"idle_always: it requires idle_after, the time that a seat may be idle"))
 }
 
-func checkProductSeatTerms(product *fsmpb.PoolProduct) error {
-	field := "products." + product.GetName()
-	if err := cmp.Or(
-		checkIdleSetting(field+".idle_after", product.GetIdleAfter()),
-		plain.CheckRange(field+".sessions", uint64(product.GetSessions()), 0, signed.MaxSessions),
-	); err != nil {
-		return err
-	}
-	switch signed.SeatKind(product.GetSeat()) {
-	case "", signed.SeatPersonMachine, signed.SeatPerson, signed.SeatMachine:
-		return nil
-	case eachSession:
-		return plain.ErrorIf(product.Sessions != 0,
-			"%s.sessions: each session has its own seat; leave sessions out", field)
-	default:
-		return fmt.Errorf("%s.seat: %.40q is not one of session, person_machine, person, machine", field, product.Seat)
-	}
-}
-
-// checkIdleSetting validates an idle time, which is 0 if it is not set.
 func checkIdleSetting(field string, seconds uint32) error {
 	if seconds == 0 {
 		return nil

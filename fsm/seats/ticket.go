@@ -114,8 +114,7 @@ func (s *State) enqueue(c *Claim, expired *Ticket) fsmpb.Result {
 	return s.ticketResult(ticket)
 }
 
-// makeOffer keeps seats of a pool for a waiting ticket, which leaves all other queues. An offer without seats is an
-// invitation.
+// makeOffer keeps seats of a pool for a waiting ticket, or invites it. The ticket leaves all other queues.
 func (s *State) makeOffer(p *Pool, ticket *Ticket, placed placement) *Ticket {
 	s.makeMoves(placed.moves)
 	if ticket.choice != nil {
@@ -134,7 +133,6 @@ func (s *State) makeOffer(p *Pool, ticket *Ticket, placed placement) *Ticket {
 	return next
 }
 
-// newTicketEndMs returns when a waiting ticket expires if it is created or extended now, on the lease clock.
 func (s *State) newTicketEndMs(p *Pool) int64 { return s.Now.LeaseMs() + int64(p.TicketTtl)*1000 }
 
 // KeepTicket extends a waiting ticket (rule Q3). It does not extend an offer.
@@ -200,8 +198,7 @@ func (s *State) LeaveQueue(cmd *fsmpb.LeaveQueue) (fsmpb.Result, *fsmpb.Refusal)
 	return &fsmpb.Outcome_Ticket{Ticket: gone}, nil
 }
 
-// DropTicket is removeTicket for a ticket that leaves without a lease. Its invitation, if any, can go to another
-// ticket.
+// DropTicket is removeTicket for a ticket that leaves without a lease. Its invitation can go to another ticket.
 func (s *State) DropTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	s.removeTicket(p, ticket, cause)
 	if ticket.IsInvited() {
@@ -213,7 +210,6 @@ func (s *State) DropTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 // IsWaiting reports whether the ticket is still waiting for an offer. It returns false for nil.
 func (t *Ticket) IsWaiting() bool { return t != nil && !t.Offered }
 
-// useDelta returns what the ticket adds to its pool's counts. The seats of an offer count as both used and offered.
 func (t *Ticket) useDelta() useDelta {
 	if !t.Offered {
 		return useDelta{waiting: 1}
@@ -262,7 +258,6 @@ func (s *State) ticketResult(t *Ticket) fsmpb.Result {
 	return &fsmpb.Outcome_Ticket{Ticket: s.TicketStatus(cmp.Or(stored, t))}
 }
 
-// deadline returns the ticket's key in the index of expiry times, which tickets share with leases.
 func (t *Ticket) deadline() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: t.EndsMs, TaggedID: t.ID<<1 | 1} // the lowest bit is 0 for a lease
 }
@@ -319,8 +314,7 @@ func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
 	return ticket
 }
 
-// withdrawOffers turns a pool's offers back into waiting tickets, which keep their places (rule
-// P6). It deletes expired offers.
+// withdrawOffers returns a pool's offers to their places in the queue, and deletes the expired ones (rule P6).
 func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
 	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
 		switch {
@@ -385,7 +379,6 @@ func (t *Tables) TicketStatus(x *Ticket) *fsmpb.TicketStatus {
 	return t.ticketStatusAt(queuePool, x, ahead)
 }
 
-// ticketStatusAt returns a ticket's status when the number of tickets ahead of it in a pool is known.
 func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *fsmpb.TicketStatus {
 	p := t.PoolByID(ticket.PoolID)
 	wallEndsMs := ticket.EndsMs + t.Now.PauseMs
@@ -416,8 +409,6 @@ func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
 	return nil, refusals.New(refusals.TicketNotFound, "ticket", id)
 }
 
-// ticketOfHolder finds a ticket, and checks that it belongs to the caller. holder is the hash of the secret handle that
-// the caller has presented.
 func (t *Tables) ticketOfHolder(id uint64, holder []byte) (*Ticket, *Pool, *fsmpb.Refusal) {
 	if err := checkHandleHash(holder); err != nil {
 		return nil, nil, refusals.BadInput(err)
@@ -488,7 +479,6 @@ func (t *Tables) aheadIn(p *Pool, ticket *Ticket) uint64 {
 	return uint64(position - queueStart) //nolint:gosec // G115: a count is not negative
 }
 
-// waitingRank returns the position of k in the index of all waiting tickets.
 func (t *Tables) waitingRank(k ticketKey) int {
 	return sort.Search(t.WaitingTickets.Keys.Len(), func(i int) bool {
 		at, _ := t.WaitingTickets.Keys.GetAt(i)
@@ -496,8 +486,6 @@ func (t *Tables) waitingRank(k ticketKey) int {
 	})
 }
 
-// publicTicket returns a ticket's record without the hash of its handle, its turn and the pools that it may choose
-// from.
 func publicTicket(ticket *Ticket) *fsmpb.TicketRecord {
 	record := ticket.Proto()
 	record.Ask = PublicAsk(ticket.Ask)
@@ -541,7 +529,6 @@ func (s *State) startTimingQueue(p *Pool) {
 	s.setPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: old.MeanMs, Offers: old.Offers})
 }
 
-// timeOffer ends the current interval, and updates the moving mean.
 func (s *State) timeOffer(p *Pool) {
 	old := s.paceOf(p.ID)
 	mean := s.Now.LeaseMs() - old.SinceMs

@@ -62,7 +62,6 @@ func (t *Tables) ScopeCoversPool(scope roles.Scope, name string) bool {
 	return exists && t.coversPool(scope.Pools, p.Pool)
 }
 
-// coversPool reports whether a client token's list of pools has a pool's name, or a wildcard that matches it.
 func (t *Tables) coversPool(pools []string, p *fsmpb.Pool) bool {
 	return slices.ContainsFunc(pools, func(entry string) bool {
 		vendor, isVendorWildcard := strings.CutSuffix(entry, roles.AllOfVendor)

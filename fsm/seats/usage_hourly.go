@@ -138,7 +138,6 @@ func (s *State) DeleteUsage(rows ...*Usage) {
 	}
 }
 
-// countDenial counts a denied checkout in this hour's row. An unknown product counts for the whole pool.
 func (s *State) countDenial(p *Pool, product string, code string) {
 	if p.Product(product) == nil {
 		product = ""
@@ -167,7 +166,6 @@ func (t *Tables) ProductsWithUsage(pool string) []string {
 	return lists.Map(t.oldestUsagePerProduct(pool), func(row *Usage) string { return row.Product })
 }
 
-// oldestUsagePerProduct returns the oldest row of each product of a pool.
 func (t *Tables) oldestUsagePerProduct(pool string) (rows []*Usage) {
 	for from := UsageKey(pool, "", 0); ; {
 		next := lists.First(store.RowsWhile(t.UsageTable, from, func(row *Usage) bool { return row.Pool == pool }))
@@ -179,7 +177,6 @@ func (t *Tables) oldestUsagePerProduct(pool string) (rows []*Usage) {
 	}
 }
 
-// evictOldestUsage evicts the oldest rows while they exceed the age or count limit, and leaves room for one more.
 func (s *State) evictOldestUsage() {
 	lastExpired := s.CurrentHour() - int64(s.Meta.Settings.UsageHours) //nolint:gosec // G115: the setting is bounded
 	for range base.ForgetAtOnce {
@@ -209,9 +206,7 @@ func (s *State) evictUsageRow(row *Usage) {
 // evictCustomerUsage evicts the oldest row of a customer's largest pool, if they have used up their quota (rule M6).
 func (s *State) evictCustomerUsage(customer string) {
 	names := store.NamesOwnedBy(s.formerPoolsOf, customer) // deleted pools may still have rows
-	for _, p := range s.CustomerPools(customer) {
-		names = append(names, p.Name)
-	}
+	names = append(names, namesOfPools(s.CustomerPools(customer))...)
 	var totalRows, largestRows uint64
 	var largestPool string
 	for _, name := range names {

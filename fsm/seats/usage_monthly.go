@@ -121,7 +121,6 @@ func (t *Tables) meterOfMonth(c *contracts.Contract, line *Meter, month int64) (
 	return row, closingUse
 }
 
-// newRow returns the line's row for a month that opens with the given use.
 func (m *Meter) newRow(month int64, used uint64) *Meter {
 	return &Meter{Contract: m.Contract, Product: m.Product, Area: m.Area, Month: month, Peak: used, Open: used}
 }
@@ -217,7 +216,6 @@ func (s *State) RewindMeter(row *Meter) *Meter {
 	return next
 }
 
-// meterUse updates the month's row after a product's use has changed from before.
 func (s *State) meterUse(contract, product string, before uint64) {
 	if !s.HasRule(rules.MetersHaveDetails) {
 		s.meterPeakOnly(contract, product, before)
@@ -280,7 +278,6 @@ func (s *State) overdraftAtChange(c *contracts.Contract, line, row *Meter, month
 	return overdraft
 }
 
-// overdraftOf returns how far a use exceeds what the contract grants of the line.
 func (m *Meter) overdraftOf(c *contracts.Contract, used uint64) uint64 {
 	if m.Area {
 		return used - min(used, c.Users.Get(m.Product))
@@ -326,7 +323,6 @@ func (s *State) MeterAccounts() {
 	}
 }
 
-// pruneMeters drops a product's rows that are at least MeteredMonths older than its new row.
 func (s *State) pruneMeters(newest *Meter) {
 	for _, row := range s.metersBefore(newest, newest.Month-base.MeteredMonths+1) {
 		s.MeterTable.Delete(&s.Checksum, row.Key())
@@ -342,7 +338,6 @@ func (m *Meter) grantedBy(c *contracts.Contract) bool {
 	return granted && (!countsUnits || c.Doc.Terms[product].Uses != "")
 }
 
-// meteredLines returns the lines that a contract grants, and then the dropped lines that still have rows.
 func (t *Tables) meteredLines(c *contracts.Contract) []*Meter {
 	lines := grantedLines(c)
 	inContract := func(row *Meter) bool { return row.Contract == c.Key() }

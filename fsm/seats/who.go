@@ -186,7 +186,6 @@ func WhosOf(p *fsmpb.Pool) []Who {
 	return list
 }
 
-// poolLookup holds the groups and seats that a pool's definition names, for quick lookups.
 type poolLookup struct {
 	// groups is sorted.
 	groups []string
@@ -262,7 +261,6 @@ func (r *Requester) Matches(w Who) bool {
 		r.onMachine(w.Machines) || r.inNetwork(w.networks)
 }
 
-// emailAddress returns the user's name, with the pool's login domain added to a login.
 func (r *Requester) emailAddress() string {
 	if r.Pool.LoginDomain == "" || strings.Contains(r.User, "@") {
 		return r.User

@@ -70,7 +70,6 @@ func (c *groupCount) add(d store.Direction, group *Group) {
 	}
 }
 
-// groupTotals returns the total and the limit of the cluster's own groups, or else of all customers' groups together.
 func (t *Tables) groupTotals(customer string) (count *groupCount, limit groupCount) {
 	if customer == "" {
 		return &t.clusterGroups, groupCount{MaxGroups, maxAllMembers}
@@ -180,7 +179,6 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	}}, nil
 }
 
-// deleteGroup removes a group from the table, the indexes and the counts. It adds any tickets that it drops to changed.
 func (s *State) deleteGroup(group *Group, changed *fsmpb.PoolChanged) {
 	s.GroupTable.Delete(&s.Checksum, groupKey(group.Customer, group.Name))
 	store.UpdateIndex(&s.groupSpellings, store.Remove, group.spellingKey())
@@ -193,7 +191,6 @@ func (s *State) deleteGroup(group *Group, changed *fsmpb.PoolChanged) {
 	}
 }
 
-// mergeMembers validates the members m, and returns them together with the existing ones, in normalised form.
 func mergeMembers(m *fsmpb.Members, existing Who) (Who, error) {
 	err := cmp.Or(
 		plain.CheckEach("users", m.GetUsers(), plain.CheckLine),
@@ -207,7 +204,6 @@ func mergeMembers(m *fsmpb.Members, existing Who) (Who, error) {
 	}, err
 }
 
-// groupRefusal checks that a group can be deleted, or that its next members are within all limits.
 func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
 	if old == nil && (!cmd.Replace || cmd.Delete) {
 		return refusals.New(refusals.GroupNotFound, "group", cmd.Group)
@@ -226,7 +222,6 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 	return s.groupSizeRefusal(cmd, old, next)
 }
 
-// groupSizeRefusal checks a group's next members against the cluster's limits, and then the customer's quotas.
 func (s *State) groupSizeRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
 	growth := groupCount{members: next.Len() - old.Who().Len()}
 	if old == nil {
@@ -290,7 +285,6 @@ func (t *Tables) AcceptsGroup(name string) bool {
 	return signed.CheckName("group", name) == nil
 }
 
-// spellingKey returns the group's entry in the index that finds groups regardless of case.
 func (g *Group) spellingKey() store.OwnedName {
 	return store.OwnedName{Owner: groupKey(g.Customer, plain.Lower(g.Name)), Name: g.Name}
 }
@@ -312,28 +306,23 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 
 // listsGroup reports whether the requester's groups include the group that a rule of the pool names.
 func (r *Requester) listsGroup(userGroups []string, nameInRule string) bool {
-	return slices.ContainsFunc(userGroups, func(userGroup string) bool {
-		return userGroup == nameInRule ||
-			equalFold(userGroup, nameInRule) && r.Tables.spellSameGroup(r.Pool, userGroup, nameInRule)
+	t := r.Tables
+	return slices.Contains(userGroups, nameInRule) || slices.ContainsFunc(userGroups, func(name string) bool {
+		if !equalFold(name, nameInRule) || !t.HasRule(rules.GroupsHaveDirectoryNames) {
+			return false
+		}
+		ruleGroup := t.GroupIn(r.Pool, nameInRule)
+		if ruleGroup == nil {
+			return true // no such group is stored, so there can't be two separate ones
+		}
+		exactMatch, stored := t.GroupTable.Get(groupKey(ruleGroup.Customer, name))
+		return !stored || exactMatch == ruleGroup
 	})
 }
 
 // equalFold compares names regardless of case. Unlike strings.EqualFold, it doesn't depend on Unicode tables, which can
 // differ between the nodes' builds.
 func equalFold(a, b string) bool { return len(a) == len(b) && plain.Lower(a) == plain.Lower(b) }
-
-// spellSameGroup reports whether two names that differ only in case mean the same group in a pool.
-func (t *Tables) spellSameGroup(p *Pool, userGroup, nameInRule string) bool {
-	if !t.HasRule(rules.GroupsHaveDirectoryNames) {
-		return false
-	}
-	ruleGroup := t.GroupIn(p, nameInRule)
-	if ruleGroup == nil {
-		return true // no such group is stored, so there can't be two separate ones
-	}
-	exactMatch, stored := t.GroupTable.Get(groupKey(ruleGroup.Customer, userGroup))
-	return !stored || exactMatch == ruleGroup
-}
 
 // poolsNamingAnyCase returns the pools whose rules have a group's name, ignoring case.
 func (t *Tables) poolsNamingAnyCase(name string) (pools []*Pool) {

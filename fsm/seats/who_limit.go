@@ -54,7 +54,6 @@ func normaliseLimits(p *fsmpb.Pool) error {
 	return nil
 }
 
-// normaliseLimit validates one limit, and normalises its lists of names in place. Errors begin with field.
 func normaliseLimit(field string, limit *fsmpb.Limit, p *Pool) error {
 	who, err := WhoOf(limit).normalised(field + ".")
 	who.Groups = slices.Compact(who.Groups)
@@ -274,7 +273,6 @@ func (t *Tables) tallyLease(d store.Direction, l *Lease) {
 	t.HolderOf(p, l).tally(d, l.Product, weight, ref)
 }
 
-// tallyOffer adds a ticket's offer, if it has one, to the limits of its pool, or removes it.
 func (t *Tables) tallyOffer(d store.Direction, ticket *Ticket) {
 	if ticket == nil || !ticket.Offered {
 		return
@@ -331,9 +329,7 @@ func (t *Tables) RecountLimits(p *Pool) {
 	}
 }
 
-// CountsAlike reports whether two definitions of a pool put every seat into the same counters. Besides the limits, that
-// depends on how the pool identifies users (LoginDomain), and on whether it accepts the groups that clients send
-// (TrustsCaller).
+// CountsAlike reports whether two definitions of a pool put every seat into the same counters.
 func CountsAlike(old, next *Pool) bool {
 	if len(old.Limits)+len(next.Limits) == 0 {
 		return true
@@ -400,7 +396,6 @@ func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
 	return room != noLimit && l.tables.weightInQueue(l.pool, ask, l.maxWeight(ask, askTurn)) > room
 }
 
-// readUntil records the room that the unread tickets before a turn keep.
 func (l *limitQueue) readUntil(end turn) {
 	l.tables.WaitingTickets.Keys.Ascend(ticketKey{pool: l.pool.ID, turn: l.firstUnread}, func(k ticketKey) bool {
 		if k.pool != l.pool.ID || k.compare(end) >= 0 {
