@@ -94,11 +94,8 @@ func (c LimitCounter) Key(p *Pool) string { return p.Name + "\x00" + c.Name + "\
 // makes an exception from a later "two seats for each person".
 func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 	add := func(limit *fsmpb.Limit, subject string) {
-		overrides := func(earlier LimitCounter) bool {
-			return earlier.Each == limit.Each && earlier.Product == limit.Product && earlier.subject == subject
-		}
-		if limit.Each == "" || !slices.ContainsFunc(list, overrides) {
-			list = append(list, LimitCounter{limit, subject})
+		if counter := (LimitCounter{limit, subject}); !slices.ContainsFunc(list, counter.isOverriddenBy) {
+			list = append(list, counter)
 		}
 	}
 	for _, limit := range r.Pool.Limits {
@@ -122,6 +119,10 @@ func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 		}
 	}
 	return list
+}
+
+func (c LimitCounter) isOverriddenBy(earlier LimitCounter) bool {
+	return c.Each != "" && c.Each == earlier.Each && c.Product == earlier.Product && c.subject == earlier.subject
 }
 
 // checkLimits denies a claim that would take a user, a host or a group beyond a limit. While a ticket waits, it only
