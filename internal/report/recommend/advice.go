@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/stats"
@@ -140,9 +139,9 @@ func (p *PoolUsage) seatsAbovePeak() uint64 {
 	return calc.SubOrZero(p.Size, max(p.Peak+p.DeletedPoolsPeak, 1))
 }
 
-// isUnused reports whether nobody has had or requested a seat in the recent weeks, and licet may say so.
+// isUnused reports whether nobody has had or requested a seat in the last minIdleDaysToDrop, and licet may say so.
 func (b *builder) isUnused() bool {
-	recent := b.days[max(0, len(b.days)-core.RecentWeeks*calc.DaysPerWeek):]
+	recent := b.days[max(0, len(b.days)-minIdleDaysToDrop):]
 	if len(recent) == 0 || len(daysInUse(recent)) > 0 {
 		return false
 	}

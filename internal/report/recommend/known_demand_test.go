@@ -506,15 +506,17 @@ func TestUseEndsOrBegins(t *testing.T) {
 	}
 }
 
-// Nine people worked for two months, and nobody has in the five months since.
+// Nine people worked for two months. Five idle months since then may be a quiet season, but seven are taken as the end.
 func TestAbandonedProductNeedsNoSeats(t *testing.T) {
 	t.Parallel()
 	for _, owned := range []int{6, 9, 12} {
-		record, _ := serve(daily("a", 9, 0, 60), always(owned))
-		record = append(record, step{at: 210 * oneDay, verb: "UNSUPPORTED", task: &task{user: "x", host: "y"}})
-		got := fromLog(t, record, owned)
-		if got.seats != 0 || fmt.Sprint(got.Range) != "0 to 9" || !strings.Contains(got.Reason, "unused since") {
-			t.Errorf("%d owned: got %+v, want 0 seats, and a range up to 9", owned, got)
+		for end, want := range map[time.Duration]int{210 * oneDay: 9, 270 * oneDay: 0} {
+			record, _ := serve(daily("a", 9, 0, 60), always(owned))
+			record = append(record, step{at: end, verb: "UNSUPPORTED", task: &task{user: "x", host: "y"}})
+			got := fromLog(t, record, owned)
+			if got.seats != want || fmt.Sprint(got.Range) != "0 to 9" || !strings.Contains(got.Reason, "unused since") {
+				t.Errorf("%d owned, %v: got %+v, want %d seats, and a range from 0 to 9", owned, end, got, want)
+			}
 		}
 	}
 }
