@@ -199,6 +199,9 @@ func (x *mixedStep) outlasts(l *laptop) string {
 	for _, row := range l.seats {
 		c := x.contract(row.contract)
 		times := []time.Time{now}
+		for _, b := range earlier.tokens {
+			times = append(times, b.Expiry) // an extension takes effect then
+		}
 		for _, revision := range append(c.PendingRevisions(), c) {
 			times = append(times, revision.Doc.Start)
 			for _, extra := range revision.Doc.Extra {
@@ -262,21 +265,30 @@ func (m *mixedRun) activate(t *rapid.T) {
 	m.step(CheckoutBody(ask))
 }
 
-// reduce cuts a contract down to one seat, and has each laptop try to extend its borrow.
+// reduce has more laptops borrow, cuts a contract down to one seat, and has each laptop try to extend its borrow.
 func (m *mixedRun) reduce(t *rapid.T) {
-	doc := *m.docs["a"]
-	doc.Revision++
-	doc.Products = maps.Clone(doc.Products)
-	doc.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: 1}
-	doc.Products["units"] = signed.Product{Model: signed.Floating, Quantity: 4}
-	m.docs[doc.ID] = &doc
-	m.step(ContractBody(MustSign(t, &doc, VendorKey)))
+	sell := func(n uint64) {
+		doc := *m.docs["a"]
+		doc.Revision++
+		doc.Start, doc.Expiry = Epoch, Epoch.AddDate(50, 0, 0)
+		doc.Products = maps.Clone(doc.Products)
+		doc.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: n}
+		doc.Products["units"] = signed.Product{Model: signed.Floating, Quantity: 4 * n}
+		m.docs[doc.ID] = &doc
+		m.step(ContractBody(MustSign(t, &doc, VendorKey)))
+	}
+	sell(10)
+	for range 6 {
+		m.activate(t)
+	}
+	sell(1)
 	m.Now = m.Now.Add(time.Hour)
 	for _, l := range slices.Clone(m.laptops) {
 		b := l.tokens[len(l.tokens)-1]
 		m.step(CheckoutBody(&fsmpb.Checkout{
 			Pool: b.Pool, Product: b.Product, User: b.User, Client: b.Client, Count: b.Count, Fingerprint: l.lock,
-			BorrowDays: 3, Holder: Holder(1), Replaces: &fsmpb.Replaced{Lease: b.Lease, Holder: Holder(1)},
+			BorrowDays: seats.MaxCheckoutDays, Holder: Holder(1),
+			Replaces: &fsmpb.Replaced{Lease: b.Lease, Holder: Holder(1)},
 		}))
 	}
 }

@@ -421,7 +421,7 @@ func (x *mixedStep) losses() string {
 	}
 	x.reached("ended with its contract", true)
 	// A lease can have seats of several contracts, and a revision may have made them differ since.
-	charged := l.Held.Charge.Contracts
+	charged := x.was.PoolByID(l.PoolID).ChargedTo(l.Held.Charge, l.Held.Count)
 	ended := slices.IndexFunc(charged, func(q *fsmpb.Quantity) bool { return x.now.ContractNamed(q.Name).HasEnded(x.now.Now) })
 	from := x.contract(charged[max(ended, 0)].Name)
 	old := x.was.ContractNamed(from.Key())
