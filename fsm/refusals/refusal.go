@@ -366,7 +366,7 @@ const (
 // The key is the refusal's fact "why". Refusals from earlier releases lack that fact, and get the entry for "".
 var emptyPoolTexts = map[NoneFree]definition{
 	NonePromised: {
-		Detail: "Pool {pool} is shared, and all of the contract's seats of {product} are allocated to other pools.",
+		Detail: "All suitable seats of {product} in the contracts of pool {pool} are allocated to other pools.",
 		Next:   "Use one of those pools, or ask an operator to make one of them smaller or shared.",
 	},
 	NoneShare: {

@@ -375,6 +375,9 @@ const (
 	TicketsKeepRoomAtAnyCost Change = Revision8
 	// AllDenialsCountUnits states the denial of a project's conversion in units too (U2).
 	AllDenialsCountUnits Change = Revision8
+	// EmptyPoolsConsiderTheRequest looks only at the contracts that would grant a request, when it says why a pool has
+	// no seat for it (P9).
+	EmptyPoolsConsiderTheRequest Change = Revision8
 )
 
 // MovesCrossLogins lets a move take the seat of a named host from any of its logins, if the contract counts machines

@@ -195,3 +195,11 @@ func (t *Tables) inferHeardMs(l *Lease) int64 {
 	}
 	return min(max(t.wallEndMs(l)-int64(seconds)*1000, l.SinceMs), t.Now.WallMs)
 }
+
+// askToExplain is c.Ask. Earlier rules explain an empty pool for a plain request, which other contracts may serve.
+func (c *Claim) askToExplain() *fsmpb.Checkout {
+	if !c.tables.HasRule(rules.EmptyPoolsConsiderTheRequest) {
+		return &fsmpb.Checkout{Product: c.Ask.Product}
+	}
+	return c.Ask
+}

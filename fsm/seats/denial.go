@@ -217,25 +217,22 @@ func (s *State) markDenialsQueued(p *Pool, ask *fsmpb.Checkout) {
 
 // unservedDenials returns copies of a person's unserved entries for a product, in any pool of the same company as p.
 func (t *Tables) unservedDenials(p *Pool, product, user, machine string) (list []*fsmpb.DenialRecord) {
+	// Each hosted customer is a company, and all others together are one. A request without a pool may come from any.
+	customer := t.CustomerOf(p.Contract)
+	isOfOtherCompany := func(d *Denial) bool {
+		return d.Customer != customer && (t.IsHosted(d.Customer) || d.Pool != "" && t.IsHosted(customer))
+	}
 	// Depending on its pool, an entry has the user's name with or without the login domain.
 	for _, name := range slices.Compact([]string{user, t.personIn(p, user)}) {
 		for _, host := range slices.Compact([]string{"", ShortHostName(machine)}) { // "" covers all hosts
 			for d := range store.RowsWithPrefix(t.DenialTable, denialPrefix(product, name, host)) {
-				if d.ServedMs == 0 && !t.isOfOtherCompany(d, p) {
+				if d.ServedMs == 0 && !isOfOtherCompany(d) {
 					list = append(list, store.Clone(d.DenialRecord))
 				}
 			}
 		}
 	}
 	return list
-}
-
-// isOfOtherCompany reports whether an entry and a pool belong to different companies, whose users may have the
-// same name. Each hosted customer is a separate company, and all other customers together count as one.
-func (t *Tables) isOfOtherCompany(d *Denial, p *Pool) bool {
-	customer := t.CustomerOf(p.Contract)
-	// A request that found no pool may have come from any company.
-	return d.Customer != customer && (t.IsHosted(d.Customer) || d.Pool != "" && t.IsHosted(customer))
 }
 
 const (

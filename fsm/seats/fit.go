@@ -256,7 +256,7 @@ func (c *Claim) checkCount() *fsmpb.Refusal {
 	}
 	facts := []any{"pool", c.pool.Name, "product", c.product.Name, "asked", c.Ask.Count, "max", maximum}
 	if maximum == 0 && c.tables.HasRule(rules.EmptyPoolsSayWhy) {
-		facts = append(facts, "why", string(c.tables.whyNeverFree(c.pool, c.product.Name)))
+		facts = append(facts, "why", string(c.whyNeverFree()))
 	}
 	return c.inUnits(refusals.New(refusals.CountAboveLimit, facts...), 0)
 }

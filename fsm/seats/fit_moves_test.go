@@ -313,6 +313,16 @@ func TestSearchForRoomIsBounded(t *testing.T) {
 	}
 }
 
+// P9: a denial says that the seats for a new release are allocated to another pool, and not that they are reserved.
+func TestDenialNamesSeatsOfOtherPools(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 2}, Sale{Quantity: 2, OldVersionsOnly: true})
+	m.SetRules(rules.Newest)
+	m.Open(&fsmpb.Pool{Name: "first", Size: 2}, "a", "b")
+	m.Open(&fsmpb.Pool{Name: "second", Size: 2}, "a", "b")
+	refusal := m.Checkout("ann", &fsmpb.Checkout{Pool: "second", ReleasedMs: newRelease}).Refusal
+	Equal(t, "the reason", refusals.NoneFree(refusals.Fact(refusal, "why").GetText()), refusals.NonePromised)
+}
+
 // P9, U4: counting the free seats takes a few searches, whose cost is in proportion to the leases that would move.
 func TestCountingFreeSeatsCostsLittlePerMove(t *testing.T) {
 	const n, movable = 2 * seats.MaxMoveSteps, seats.MaxMoveSteps / 2

@@ -32,7 +32,7 @@ func (s *State) linger(p *Pool, l *Lease) {
 	s.ReplaceLease(l, next)
 	s.MarkPoolChanged(p)
 	s.recordLease(LeaseLingers, CauseReturned, next, 0)
-	if wasLastSession := l.Held.Count == 0; wasLastSession {
+	if l.Held.Count == 0 { // it was the last session of a holding
 		s.markInvitationsOfLease(p, l, 0) // a ticket may now be able to join the seat
 		s.WakePool(p)
 	}

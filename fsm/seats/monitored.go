@@ -99,8 +99,7 @@ func (c *Claim) leaseWithExpiredLines() *Lease {
 		return l.PoolID == c.pool.ID && len(l.StatusLines()) > 0 && !l.Withdrawn() &&
 			bytes.Equal(l.HandleHash[:], expired.Holder)
 	}
-	// Search the user's leases from the expired one on. leasesByName starts after the id that it is given.
-	afterID := expired.Lease - 1
+	afterID := expired.Lease - 1 // the search includes the expired lease
 	return lists.First(lists.Where(c.tables.leasesByName(c.Ask.User, afterID), hasItsLines))
 }
 

@@ -186,9 +186,13 @@ func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
 	); err != nil {
 		return nil, err
 	}
+	p.LoginDomain = plain.Lower(p.LoginDomain)
+	isDomain := checkDomain("", p.LoginDomain) == nil && !strings.HasPrefix(p.LoginDomain, "*")
+	domainErr := plain.ErrorIf(p.LoginDomain != "" && !isDomain,
+		"login_domain: %.80q is not a domain, such as example.org", p.LoginDomain)
 	var restrictionErr error
 	p.Restriction, restrictionErr = normalRestriction("restriction", p.Restriction)
-	return p, cmp.Or(restrictionErr, normaliseLoginDomain(p), normaliseProducts(p), normaliseLimits(p))
+	return p, cmp.Or(restrictionErr, domainErr, normaliseProducts(p), normaliseLimits(p))
 }
 
 // poolField is a setting of a pool that is a number or a boolean. poolFields is generated from api/spec/pools.yaml.
@@ -305,15 +309,6 @@ func Reserved(p *fsmpb.Pool) (w Who) {
 		}
 	}
 	return w
-}
-
-func normaliseLoginDomain(p *fsmpb.Pool) error {
-	p.LoginDomain = plain.Lower(p.LoginDomain)
-	isWildcard := strings.HasPrefix(p.LoginDomain, "*") // checkDomain would accept *.example.org
-	if p.LoginDomain != "" && (checkDomain("login_domain", p.LoginDomain) != nil || isWildcard) {
-		return fmt.Errorf("login_domain: %.80q is not a domain, such as example.org", p.LoginDomain)
-	}
-	return nil
 }
 
 // RulesForPool returns the oldest revision of the rules that supports all of a pool's definition. p may be nil.

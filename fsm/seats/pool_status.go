@@ -222,7 +222,7 @@ func (t *Tables) countFree(p *Pool, product string) Free {
 	case one.shortage != nil:
 		return Free{Why: t.whyNoneFree(p, product, one.shortage)}
 	case code == refusals.CountAboveLimit:
-		return Free{Why: t.whyNeverFree(p, product)}
+		return Free{Why: one.whyNeverFree()}
 	case code == refusals.QueueAhead:
 		return Free{Why: refusals.NoneQueue}
 	case code != "":
@@ -271,9 +271,11 @@ func (t *Tables) whyNoneFree(p *Pool, product string, shortage *Shortage) refusa
 	return refusals.NoneInUse
 }
 
-// whyNeverFree says why a pool could not grant one seat of a product even if nothing were in use.
-func (t *Tables) whyNeverFree(p *Pool, product string) refusals.NoneFree {
-	ask := &fsmpb.Checkout{Product: product, Count: 1}
+// whyNeverFree says why a pool could not grant a claim one seat even if nothing were in use.
+func (c *Claim) whyNeverFree() refusals.NoneFree {
+	t, p, product := c.tables, c.pool, c.Ask.Product
+	ask := store.Clone(c.askToExplain())
+	ask.Count = 1
 	weight := t.claimInQueue(p, ask, "").weight
 	var granted uint64
 	contractsHaveSeat := false
