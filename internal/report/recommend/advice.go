@@ -39,8 +39,6 @@ type builder struct {
 	Recommendation
 	*ProductUsage
 	until time.Time
-	// unused is true if nobody wants the product any more, or ever did.
-	unused bool
 	// ownedElsewhere counts the needed seats that the company owns, but that no move can supply.
 	seatsMoved, ownedElsewhere uint64
 	certainty                  int
@@ -57,7 +55,6 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	b.Moves = []Transfer{}
 	b.Price = p.PriceCents / 100
 	b.Peak = p.HighestPeak()
-	b.unused = b.isUnused()
 	b.addPoolResults()
 	b.explainHistory()
 	if b.Days < stats.MinTrendDays {
@@ -87,9 +84,6 @@ func (b *builder) addPoolResults() {
 		}
 		if b.isIdleTooBrieflyToDrop() {
 			pool.SpareSeats = 0
-		}
-		if b.unused {
-			pool.Shortfall = 0
 		}
 		fullDates = append(fullDates, pool.fullDates...)
 		b.Seats += pool.Size
@@ -139,15 +133,12 @@ func (p *PoolUsage) seatsAbovePeak() uint64 {
 	return calc.SubOrZero(p.Size, max(p.Peak+p.DeletedPoolsPeak, 1))
 }
 
-// isUnused reports whether nobody has had or requested a seat in the last minIdleDaysToDrop, and licet may say so.
+// isUnused reports whether nobody has had or requested a seat in the whole period, and licet may say so. A product
+// whose use has ended may be seasonal, and gets a range instead.
 func (b *builder) isUnused() bool {
-	recent := b.days[max(0, len(b.days)-minIdleDaysToDrop):]
-	if len(recent) == 0 || len(daysInUse(recent)) > 0 {
-		return false
-	}
-	return !slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool {
+	return b.Peak == 0 && !slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool {
 		// Polling misses denials and short checkouts.
-		return !p.lastDenied.Before(recent[0].From) || p.IsOnlyPolled() || p.VendorForbidsFewerSeats
+		return p.Denials > 0 || p.IsOnlyPolled() || p.VendorForbidsFewerSeats
 	})
 }
 
@@ -161,8 +152,12 @@ func (b *builder) chooseAdvice() {
 	unexplained := b.poolsWhere((*PoolUsage).hasUnexplainedDenials)
 	tooFew := poolsWithVerb(shortPools, "has", "have") + " too few " + b.SeatOrUnit + "s"
 	switch {
-	case b.unused:
-		b.adviseUnused()
+	case b.isUnused() && b.isIdleTooBrieflyToDrop():
+		b.setAdvicef(TooEarly, "Nobody has used it in %d days, but it may be needed at other times of the year. "+
+			"licet recommends dropping it only after %d idle days.", b.Days, minIdleDaysToDrop)
+		b.certainty = LowCertainty
+	case b.isUnused():
+		b.setAdvicef(HardlyUsed, "Nobody has used it in %d days. %s", b.Days, b.describeActions())
 	case b.SeatsToBuy > 0 && len(shortPools) == 0:
 		b.setAdvicef(Buy, "The contracts grant only %s, and the pools need more. %s",
 			humanize.Plural(b.OwnedSeats, b.SeatOrUnit), b.describeActions())
@@ -185,20 +180,6 @@ func (b *builder) chooseAdvice() {
 	}
 }
 
-func (b *builder) adviseUnused() {
-	switch used := daysInUse(b.days); {
-	case len(used) > 0:
-		b.setAdvicef(HardlyUsed, "It has been unused since %s. %s",
-			used[len(used)-1].From.Format(DateLayout), b.describeActions())
-	case b.isIdleTooBrieflyToDrop():
-		b.setAdvicef(TooEarly, "Nobody has used it in %d days, but it may be needed at other times of the year. "+
-			"licet recommends dropping it only after %d idle days.", b.Days, minIdleDaysToDrop)
-		b.certainty = LowCertainty
-	default:
-		b.setAdvicef(HardlyUsed, "Nobody has used it in %d days. %s", b.Days, b.describeActions())
-	}
-}
-
 // adviseSufficient chooses the advice for a product that needs no more seats.
 func (b *builder) adviseSufficient() {
 	daysUsed := min(len(daysInUse(b.days)), b.Days)
@@ -218,7 +199,8 @@ func (b *builder) adviseSufficient() {
 		b.setAdvicef(HardlyUsed, "It was in use on %s, and %s. %s",
 			humanize.Plural(daysUsed, "day"), peakPhrase, b.describeActions())
 	case b.SeatsToDrop > 0:
-		b.setAdvicef(Drop, "Its %s, and fewer would still meet the target. %s", peakPhrase, b.describeActions())
+		b.setAdvicef(Drop, "Its %s, and %d would still meet the target. %s",
+			peakPhrase, b.SeatsNeeded(), b.describeActions())
 	default:
 		b.adviseKeep(peakPhrase)
 	}

@@ -129,13 +129,6 @@ func (b *builder) addCaveats() {
 		b.IdleSeats += pool.idleSeats
 		bounds.widenFor(pool)
 	}
-	if b.unused && b.Peak > 0 {
-		// A quiet season looks the same, so the range reaches up to what the pools needed.
-		earlierNeed, _, _ := b.sumPoolNeeds()
-		bounds.Highest = max(bounds.Highest+earlierNeed, b.PoolUsages[0].NamedSeats)
-		bounds.Why = phrase.FirstSentence(b.Sentence) + " Renew it only if the earlier demand will return."
-		bounds.Topics = []string{"falling demand"}
-	}
 	if bounds.Lowest < bounds.Highest {
 		b.Range = &bounds
 		// A recommendation with a range has medium certainty at best.
@@ -322,8 +315,8 @@ func seatsIgnoring(demand *replay.Demand, seatsFor func(*replay.Demand) uint64, 
 }
 
 // warnOfFallenDemand offers the seats that recent use needs, if they are clearly fewer than wanted, which meet the
-// target over the whole period. A quiet season looks like a team that has left, so a product that is still in use
-// drops no seats for that reason. But none are bought for a shortage that ended half a year ago.
+// target over the whole period. A quiet season looks like a team that has left, so no seats are dropped for that
+// reason. But none are bought for a shortage that ended half a year ago.
 func (p *PoolUsage) warnOfFallenDemand(demand *replay.Demand, wanted uint64, seatsFor func(*replay.Demand) uint64) {
 	weeks := min(core.RecentWeeks, len(p.days)/calc.DaysPerWeek/3)
 	if weeks*calc.DaysPerWeek < stats.MinTrendDays || p.deniesAllLately() {

@@ -506,11 +506,12 @@ func TestUseEndsOrBegins(t *testing.T) {
 	}
 }
 
-// Nine people worked for two months. Five idle months since then may be a quiet season, but seven are taken as the end.
-func TestAbandonedProductNeedsNoSeats(t *testing.T) {
+// Nine people worked for two months, and may return next year. They keep their seats, but after half a year no more are
+// bought for them.
+func TestIdleProductMayBeSeasonal(t *testing.T) {
 	t.Parallel()
 	for _, owned := range []int{6, 9, 12} {
-		for end, want := range map[time.Duration]int{210 * oneDay: 9, 270 * oneDay: 0} {
+		for end, want := range map[time.Duration]int{210 * oneDay: 9, 270 * oneDay: min(9, owned)} {
 			record, _ := serve(daily("a", 9, 0, 60), always(owned))
 			record = append(record, step{at: end, verb: "UNSUPPORTED", task: &task{user: "x", host: "y"}})
 			got := fromLog(t, record, owned)

@@ -305,10 +305,9 @@ func (b *builder) adjustDropForSpecialCases() {
 		b.UnusedSeats = 0
 	case b.isIdleTooBrieflyToDrop():
 		b.SeatsToDrop = 0
-	case b.unused:
-		b.SeatsToBuy = 0
+	case b.isUnused():
 		b.SeatsToDrop = b.OwnedSeats
-		b.UnusedSeats = calc.SubOrZero(b.OwnedSeats, b.Peak)
+		b.UnusedSeats = b.OwnedSeats
 	case b.SeatsToDrop > 0 && slices.ContainsFunc(b.PoolUsages, mayHideDemand):
 		b.addReasonf(MediumCertainty,
 			"At the recorded usage you could drop %s, but the users who were denied may need more.",

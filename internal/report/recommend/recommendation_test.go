@@ -81,7 +81,7 @@ func TestRecommendation(t *testing.T) {
 				r.RunWorkdays(1, 5, 2)
 			},
 			advice: recommend.Drop, sure: "medium",
-			sentence: "Its usage peaked at 7 of 16 seats, and fewer would still meet the target. Drop 8 seats.",
+			sentence: "Its usage peaked at 7 of 16 seats, and 8 would still meet the target. Drop 8 seats.",
 		},
 		"a busy season counts": {
 			history:  func(r reporttest.Recorder) { r.RunWorkdays(3, 6, 2); r.RunWorkdays(57, 1, 1) },

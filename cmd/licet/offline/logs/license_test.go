@@ -268,8 +268,8 @@ func TestNamedUsersHaveLeft(t *testing.T) {
 	log := t.TempDir() + "/lmgrd.log"
 	commandtest.WriteFile(t, log, text.String())
 	commandtest.WriteFile(t, log+".lic", "INCREMENT a loom 1 permanent 5 USER_BASED")
-	if got := needs(t, log, log+".lic"); got != "a 5>0(0-3)" {
-		t.Errorf("owned and needed seats are %q, want a 5>0(0-3)", got)
+	if got := needs(t, log, log+".lic"); got != "a 5>3(0-3)" {
+		t.Errorf("owned and needed seats are %q, want a 5>3(0-3)", got)
 	}
 }
 
