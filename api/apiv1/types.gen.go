@@ -4611,7 +4611,7 @@ type Replaced struct {
 // RequestID A request id.
 type RequestID = string
 
-// Reservation Seats of a product that only certain users can check out. A reservation must list at least one user, domain, group, machine or network, and applies to every request that matches one of its entries. Everybody else shares the remaining seats (rule P7).
+// Reservation Seats of a product that only certain users can check out. A reservation must list at least one user, domain, group, machine or network. A request uses the first reservation that has an entry for it, so list the narrowest first. Everybody else shares the remaining seats (rule P7).
 type Reservation struct {
 	// Domains A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Domains Entries `json:"domains,omitempty"`

@@ -272,8 +272,8 @@ schemas:
     noun: true
     description: >-
       Seats of a product that only certain users can check out. A reservation must list at least one user, domain,
-      group, machine or network, and applies to every request that matches one of its entries. Everybody else shares the
-      remaining seats (rule P7).
+      group, machine or network. A request uses the first reservation that has an entry for it, so list the narrowest
+      first. Everybody else shares the remaining seats (rule P7).
     required: [name, seats]
     properties:
       name: {is: Name, description: "The name of the reservation, unique within the product."}
