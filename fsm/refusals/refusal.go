@@ -367,7 +367,7 @@ const (
 var emptyPoolTexts = map[NoneFree]definition{
 	NonePromised: {
 		Detail: "All suitable seats of {product} in the contracts of pool {pool} are allocated to other pools.",
-		Next:   "Use one of those pools, or ask an operator to make one of them smaller or shared.",
+		Next:   "Use one of those pools, or ask an operator to make one of them smaller, or all the pools shared.",
 	},
 	NoneShare: {
 		Detail: "Pool {pool} has no seats of {product}, because its site's quota leaves none for it.",
