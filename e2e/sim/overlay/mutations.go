@@ -149,7 +149,7 @@ var mutations = []mutation{
 		{"fsm/seats/lease_end.go", "s.changeUse(p, l.Product, l.useDelta().negative())", "_ = p"},
 	}},
 	{name: "an offer holds no seat", edits: []edit{
-		{"fsm/seats/ticket.go", "delta.offered = delta.used\n", "delta.offered, delta.used = delta.used, 0\n"},
+		{"fsm/seats/charge.go", "delta.offered = delta.used\n", "delta.offered, delta.used = delta.used, 0\n"},
 	}},
 	{name: "some tickets are passed over", edits: []edit{
 		{
