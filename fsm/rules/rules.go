@@ -383,3 +383,7 @@ const (
 // MovesCrossLogins lets a move take the seat of a named host from any of its logins, if the contract counts machines
 // (K13).
 const MovesCrossLogins Change = Revision8
+
+// UpcomingSeatsCoverUse applies to a pool that follows contracts which have yet to start. The seats that are still in
+// use count within what those contracts will grant, and not on top of it (P11).
+const UpcomingSeatsCoverUse Change = Revision8

@@ -54,14 +54,13 @@ func (s *State) checkAndResolveOwnership(old, next *Pool) *fsmpb.Refusal {
 //	added by the customer  refused if it means the cluster's group; else private, in case the cluster gets one later
 //	added by an operator   not private
 func (s *State) resolvePrivateGroups(old, next *Pool) *fsmpb.Refusal {
-	sentByCustomer := s.Command.GetCustomer() != ""
 	for _, name := range newPoolLookup(next.Pool).groups {
 		switch {
 		case old != nil && sortedContains(old.lookup.groups, name):
 			if sortedContains(old.privateGroups, name) {
 				next.privateGroups = append(next.privateGroups, name)
 			}
-		case sentByCustomer:
+		case s.Command.GetCustomer() != "":
 			if group := s.GroupIn(next, name); group != nil && group.Customer == "" {
 				return refusals.New(refusals.GroupNotFound, "group", name)
 			}
@@ -111,8 +110,7 @@ func hasMoreThan(a, b *Pool) bool {
 	if a.GetFollow() && !b.GetFollow() {
 		return true // a pool that follows its contracts grows with each purchase
 	}
-	const never = math.MaxInt64
-	endsLater := cmp.Or(a.ValidUntilMs, never) > cmp.Or(b.ValidUntilMs, never)
+	endsLater := cmp.Or(a.ValidUntilMs, math.MaxInt64) > cmp.Or(b.ValidUntilMs, math.MaxInt64)
 	missingInB := func(contract string) bool { return !b.DrawsOn(contract) }
 	return a.Size > b.Size || endsLater || slices.ContainsFunc(a.Contracts(), missingInB)
 }
@@ -301,24 +299,28 @@ func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
 // what their lines grant. The pool's size must include both. For example, if product A has expired with 3 seats in use,
 // those seats must not take the room of product B, which is paid for.
 func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
-	var current base.Quantities // the seats of the contracts that have started, by line
-	var upcoming uint64
+	var current, upcoming base.Quantities // by line
 	for _, lineDemand := range t.demands(next) {
 		lineDemand.wanted = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
 		for _, c := range lineDemand.contracts {
-			available := t.availableFor(old, next, c, lineDemand)
+			n := t.availableFor(old, next, c, lineDemand)
+			available := base.Quantities{{Name: lineKey(c.Key(), lineDemand.line), N: n}}
 			if t.Now.WallMs < c.StartMs() {
-				upcoming += available
+				upcoming = upcoming.Plus(available)
 			} else {
-				current = current.Plus(base.Quantities{{Name: lineKey(c.Key(), lineDemand.line), N: available}})
+				current = current.Plus(available)
 			}
 		}
+	}
+	// If no contract gives seats today, use those that start later. A pool's size is at least 1.
+	granted = min(cmp.Or(current.Sum(), upcoming.Sum(), 1), signed.MaxQuantity)
+	if current.Sum() == 0 && t.HasRule(rules.UpcomingSeatsCoverUse) {
+		current = upcoming
 	}
 	if old != nil {
 		excess = t.UseOf(old).usedByLine().ExcessOver(current).Sum()
 	}
-	// If no contract gives seats today, use those that start later. A pool's size is at least 1.
-	return min(cmp.Or(current.Sum(), upcoming, 1), signed.MaxQuantity), excess
+	return granted, excess
 }
 
 // countsProductsApart reports whether a pool's size is only the sum of its products' seats. A reservation then counts

@@ -2,6 +2,7 @@ package seats_test
 
 import (
 	"testing"
+	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
@@ -41,4 +42,18 @@ func TestShrinkingWithSeveralPendingRenewals(t *testing.T) {
 			t.Errorf("rules %d: shrinking = %+v, want from %d to %d when extra ends", revision, got, want[0], want[1])
 		}
 	}
+}
+
+// P11: a seat that is in use before a renewal starts doesn't make a following pool larger than the renewal.
+func TestFollowingPoolAwaitsRenewal(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 3})
+	m.SetRules(rules.Newest)
+	m.Open(&fsmpb.Pool{Name: "all", Size: 3, Shared: true, Follow: new(true)}, "a")
+	m.WantLease("ann", &fsmpb.Checkout{Pool: "all", Ttl: 600})
+	renewal := *m.Docs["a"]
+	renewal.Revision++
+	renewal.Start = m.Now.Add(time.Minute)
+	m.Must(ContractBody(MustSign(t, &renewal, VendorKey)))
+	m.Advance(2 * time.Minute)
+	Equal(t, "the pool's size", m.State.PoolDefinition("all").Size, 3)
 }
