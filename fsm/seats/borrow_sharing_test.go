@@ -147,3 +147,17 @@ func TestBorrowKeepsTheJobCovered(t *testing.T) {
 	m.WantLease("ann", &fsmpb.Checkout{BorrowDays: 1})
 	m.WantUse("cad", 1, 1)
 }
+
+// H4, U1: a shared borrow doesn't move to a contract that lacks the release of the job beside it.
+func TestSharedBorrowMovesOnlyWithItsJob(t *testing.T) {
+	m := NewPurchases(t,
+		Sale{Quantity: 1, Terms: perPerson}, Sale{Quantity: 1, Terms: perPerson, OldVersionsOnly: true})
+	m.Open(&fsmpb.Pool{Size: 1}, "a")
+	m.WantLease("ann", nil)
+	m.WantLease("ann", &fsmpb.Checkout{ReleasedMs: newRelease})
+	m.WantLease("ann", &fsmpb.Checkout{BorrowDays: 1, Replaces: handleOf(annsEditor)})
+	change := m.Redefine(func(p *fsmpb.Pool) { p.Contract = "b" })
+	Equal(t, "the refusal", refusals.Code(m.Do(change).Refusal.GetCode()), refusals.ContractInUse)
+	m.Must(CheckInBody(annsJob, Holder(1)))
+	m.Must(change)
+}

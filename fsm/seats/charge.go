@@ -228,6 +228,13 @@ func (t *Tables) leasesOf(occ occupant) []*Lease {
 	return nil
 }
 
+func (t *Tables) leasesWithSharers(occ occupant) []*Lease {
+	if occ.lease != nil && t.holdingOn(occ.lease) != nil {
+		return append(t.leasesOf(holdingOccupant(t.holdingOn(occ.lease))), occ.lease)
+	}
+	return t.leasesOf(occ)
+}
+
 // occupants returns a pool's occupants that have seats of a matching contract: running programs by age, then lingering
 // leases, then offers. It reads all leases of the pool, which is too slow for a checkout or a renewal.
 func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (list []occupant) {
@@ -265,7 +272,7 @@ func (t *Tables) requestOf(occ occupant) *fsmpb.Checkout {
 		return occ.offer.Ask
 	}
 	ask := &fsmpb.Checkout{Product: occ.product, Count: occ.held.seats(), ReleasedMs: occ.held.Charge.GetReleasedMs()}
-	for _, l := range t.leasesOf(occ) {
+	for _, l := range t.leasesWithSharers(occ) {
 		if details := l.Details; details != nil && t.HasRule(rules.SeatsMoveAsRequests) {
 			ask.ReleasedMs = max(ask.ReleasedMs, details.releasedMs)
 			ask.Proof = ask.Proof || details.needsProof

@@ -88,16 +88,7 @@ func (t *Tables) holdingReleaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Che
 // chargeAllowsSessions reports whether the contracts of newSeats would grant every lease that uses an occupant's seats.
 // The newest release need not be the hardest to satisfy, because an older program may need a proof.
 func (t *Tables) chargeAllowsSessions(p *Pool, newSeats SeatCount, occ occupant) bool {
-	if len(p.MoreContracts) == 0 {
-		return true
-	}
-	if occ.lease != nil {
-		sharers := t.holdingOn(occ.lease)
-		if sharers != nil && !t.chargeAllowsSessions(p, newSeats, holdingOccupant(sharers)) {
-			return false
-		}
-	}
-	return !slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool {
+	return len(p.MoreContracts) == 0 || !slices.ContainsFunc(t.leasesWithSharers(occ), func(l *Lease) bool {
 		return !t.chargeAllows(p, newSeats, t.requestOf(occupant{product: occ.product, held: occ.held, lease: l}))
 	})
 }
