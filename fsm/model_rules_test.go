@@ -102,11 +102,14 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 		}
 	}
 	told := &transition{was: was, now: x.now, outcomes: []*fsmpb.Outcome{o}, kinds: map[string]bool{kindOf(body): true}}
-	// A restoration withdraws the offers of monitored pools, drops the tickets behind standby seats, and serves the
-	// queues before a late Expire does. Its audit entry never lists seats.
+	// A restoration withdraws the offers of monitored pools, drops the tickets behind standby seats, resizes the
+	// following pools, and serves the queues before a late Expire does. Its audit entry never lists seats.
 	dueBefore, wasPending := was.NextDue()
 	expireIsLate := wasPending && dueBefore <= x.now.Now.WallMs
-	untold := body.GetCompleteRestoration() != nil && (m.lines != nil || was.StandbyCount() > 0 || expireIsLate)
+	sameSize := func(a, b *seats.Pool) bool { return a.Size == b.Size }
+	resized := !slices.EqualFunc(was.PoolDefinitions(), x.now.PoolDefinitions(), sameSize)
+	untold := body.GetCompleteRestoration() != nil &&
+		(m.lines != nil || was.StandbyCount() > 0 || expireIsLate || resized)
 	if fault := told.seatChanges(); fault != "" && !untold {
 		m.T.Fatalf("R2: outcomes tell all that happened to seats: %s\nafter %v\nwhich came to %v\nin %v",
 			fault, body, o, x.describe())
