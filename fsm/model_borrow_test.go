@@ -172,6 +172,16 @@ func withoutBorrows(rows []seatsOfRow) []seatsOfRow {
 	return slices.DeleteFunc(slices.Clone(rows), borrowed)
 }
 
+// breaksLowWater reports whether a request to borrow would leave too little for online use at a weight (K4).
+func (x *mixedStep) breaksLowWater(p *seats.Pool, weight uint64) bool {
+	for _, l := range x.was.LeaseTable.Rows.Values() {
+		if l.Borrow && l.Pool == p.Name && l.Product == x.ask.Product {
+			weight += l.Held.Count
+		}
+	}
+	return x.ask.BorrowDays > 0 && weight+p.Product(x.ask.Product).GetLowWater() > p.Size
+}
+
 func (x *mixedStep) offline() string {
 	x.noteReductions()
 	now, signedFor := x.now.Now.Wall(), x.followTokens()

@@ -474,6 +474,9 @@ func (x *mixedStep) refusal() string {
 	}
 	for _, id := range x.serving(p, x.ask) {
 		line, need := x.weight(id, x.ask)
+		if x.breaksLowWater(p, need) {
+			continue
+		}
 		grant := x.grant(id, line)
 		promised := sumOf(x.before, p.Name, id, line)+need <= p.PromiseIn(id, line) &&
 			sumOf(x.before, "", id, line)+need <= grant.Quantity+grant.Overdraft
