@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
@@ -53,6 +54,18 @@ func (s *service) observeServer(c *call) (*response, error) {
 		Foreign: result.GetForeign(),
 		Ended:   result.GetEnded(),
 	}), nil
+}
+
+// proposeObservation proposes only what has changed since the last status. If this node was behind, or another observer
+// came first, it then proposes the whole command (rule O11).
+func (s *service) proposeObservation(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	if short := s.Node.View().ShortenObservation(command, body.GetObserve()); short != nil {
+		outcome, err := s.proposeWithinQuota(c, short, body)
+		if !outcome.GetObserved().GetSendWhole() {
+			return outcome, err
+		}
+	}
+	return s.proposeWithinQuota(c, command, body)
 }
 
 // readObservedFeature reads the seats, users and expiry dates of one feature of the monitored server.

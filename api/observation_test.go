@@ -1,12 +1,16 @@
 package api_test
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/fsm/rules"
 )
 
 func (f *fixture) observe(rest string) *reply {
@@ -73,4 +77,68 @@ func TestLimitOfWatchedPools(t *testing.T) {
 	}
 	f.observe(features(monitoring.MaxMonitoredPools-1, 2)).refused(apiv1.CodeTooManyWatched)
 	f.observe(features(monitoring.MaxMonitoredPools-1, 1)).want(200)
+}
+
+// largeStatus has 200 features with ten holders each, and 100 ignored ones. The first feature lists one more user, who
+// has no seat and so no lease.
+func largeStatus(user string) request {
+	o := apiv1.Observation{Server: "cae"}
+	for i := range 300 {
+		feature := apiv1.ObservedFeature{Name: fmt.Sprint("f", i), Issued: 50, InUse: 10, Ignored: i%3 == 2}
+		for j := 0; j < 10 && !feature.Ignored; j++ {
+			holder := apiv1.ObservedHolder{User: fmt.Sprint("user", 10*i+j), Client: "ws", Seats: 1}
+			feature.Holders = append(feature.Holders, holder)
+		}
+		o.Features = append(o.Features, feature)
+	}
+	o.Features[0].Holders = append(o.Features[0].Holders, apiv1.ObservedHolder{User: user, Client: "ws", Seats: 1})
+	body, _ := json.Marshal(o)
+	return request{method: "POST", path: "/v1/observations", body: string(body)}
+}
+
+// O11
+func TestObservationLogsOnlyItsChanges(t *testing.T) {
+	f := newFixtureWith(t, rules.Revision7)
+	observe := func(what string, r request, want string) {
+		t.Helper()
+		var got []string
+		f.node.before = func(body *fsmpb.Body) {
+			got = append(got, map[bool]string{true: "short", false: "whole"}[body.SizeVT() < 200])
+		}
+		f.do(r).want(200)
+		if strings.Join(got, " ") != want {
+			t.Errorf("%s: proposed %v, want %s", what, got, want)
+		}
+	}
+	wantStored := func(name string, want bool) {
+		t.Helper()
+		p, _ := f.node.view().Pool("cae.f0")
+		if got := bytes.Contains(f.node.view().LastObservation(p.Pool).Status, []byte(name)); got != want {
+			t.Errorf("%s is in the state: %t, want %t", name, got, want)
+		}
+	}
+	observe("before the upgrade", largeStatus("quist"), "whole")
+	observe("again before the upgrade", largeStatus("quist"), "whole")
+	wantStored("quist", false)
+	f.node.mustApply(t, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Newest}}})
+
+	first := largeStatus("quist").with("Idempotency-Key", "first")
+	observe("the first", first, "whole")
+	observe("unchanged", largeStatus("quist"), "short")
+	outdated := f.node.view()
+	observe("one line changed", largeStatus("zweig"), "short")
+	observe("a repeated request", first, "short")
+	wantStored("zweig", true)
+	f.do(largeStatus("zweig").with("Idempotency-Key", "first")).refused(apiv1.CodeIdempotencyMismatch)
+
+	f.node.behind = outdated
+	observe("at a node that is behind", largeStatus("quist"), "short whole")
+	f.node.behind = nil
+	wantStored("quist", true)
+
+	f.do(request{method: "POST", path: "/v1/people/forget", body: `{"name":"quist"}`}).want(200)
+	wantStored("quist", false)
+	observe("after an erasure", largeStatus("zweig"), "whole")
+	f.observe("").want(200)
+	wantStored("zweig", false) // the pool is stale
 }

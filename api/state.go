@@ -59,6 +59,9 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 func (s *service) proposeOrRepeatFirstAttempt(
 	c *call, command *fsmpb.Command, body *fsmpb.Body,
 ) (*fsmpb.Outcome, error) {
+	if body.GetObserve() != nil && !c.dryRun {
+		return s.proposeObservation(c, command, body)
+	}
 	// If the command needs seats that a node keeps on standby, this waits until the node has released them.
 	outcome, err := s.proposeAfterRecall(c, command, body)
 	if err != nil || outcome.GetRefusal().GetCode() != string(refusals.IdempotencyMismatch) {

@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
@@ -79,7 +80,39 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	if kindFor(body).leaderOnly {
 		return s.stepInternalCommand(c, body)
 	}
+	if body.GetObserve().GetDelta() != nil {
+		return s.stepShortObservation(c, body.GetObserve())
+	}
 	return s.stepRequest(c, body)
+}
+
+// stepShortObservation applies the observation that a delta stands for. A delta that doesn't fit leaves no audit entry,
+// so that its node can send the whole observation with the same request id (rule O11).
+func (s *State) stepShortObservation(c *fsmpb.Command, short *fsmpb.Observe) *fsmpb.Outcome {
+	s.Command = store.Clone(c)
+	s.Command.Body = monitoring.Expand(&s.Tables, short, MaxBody)
+	body, err := DecodeBody(s.Command.Body)
+	if err != nil || body.GetObserve() == nil {
+		result := &fsmpb.Outcome_Observed{Observed: &fsmpb.Observed{SendWhole: true}}
+		return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm, Result: result}
+	}
+	return s.stepRequest(s.Command, body)
+}
+
+// ShortenObservation returns a command that has only the changes of cmd, which is c's body, or nil if that saves too
+// little. If its outcome says SendWhole, the caller must propose c itself (rule O11).
+func (v *View) ShortenObservation(c *fsmpb.Command, cmd *fsmpb.Observe) *fsmpb.Command {
+	if !v.HasRule(rules.StatusesAreStored) {
+		return nil
+	}
+	body := monitoring.Shorten(&v.Tables, cmd, c.Body)
+	size := body.SizeVT()
+	if size > len(c.Body)/2 {
+		return nil
+	}
+	short := store.Clone(c)
+	short.Body = store.AppendSized(nil, body, size)
+	return short
 }
 
 // stepInternalCommand applies a command that the cluster has issued itself, without a caller or a request id.

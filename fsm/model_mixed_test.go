@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -416,10 +417,14 @@ func (m *mixedRun) command(c *fsmpb.Command) *fsmpb.Outcome {
 // applyAndCheck applies a command to both replicas, and compares them.
 func (m *mixedRun) applyAndCheck(c *fsmpb.Command) *fsmpb.Outcome {
 	was := m.State.View()
-	data := MustEntry(m.T, 1, m.Now, c)
+	commands := []*fsmpb.Command{c, c}
+	if body, _ := fsm.DecodeBody(c.Body); body.GetObserve() != nil && was.HasRule(rules.StatusesAreStored) {
+		commands[1] = store.Clone(c) // O11: the twin gets only the difference
+		commands[1].Body = MustCommand(m.T, "", monitoring.Shorten(&was.Tables, body.GetObserve(), c.Body)).Body
+	}
 	var outcomes []*fsmpb.Outcome
-	for _, s := range []*fsm.State{m.State, m.twin} {
-		list, err := s.Apply(s.LastIndex+1, 1, data)
+	for i, s := range []*fsm.State{m.State, m.twin} {
+		list, err := s.Apply(s.LastIndex+1, 1, MustEntry(m.T, 1, m.Now, commands[i]))
 		if err != nil {
 			m.T.Fatal(err)
 		}

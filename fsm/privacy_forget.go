@@ -65,6 +65,7 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusals.New(refusals.PersonHasSeats, "leases", leases, "tickets", tickets)
 	}
 	pass.run()
+	s.seats().ClearStoredStatuses()
 	s.storeForgottenPerson(person)
 	s.base().RunErasureAfterRow(noRowsSearched)
 	records := uint64(len(pass.matchedRecords))

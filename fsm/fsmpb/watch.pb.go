@@ -34,8 +34,10 @@ type Observe struct {
 	From   string `protobuf:"bytes,4,opt,name=from,proto3" json:"from,omitempty"`
 	Before string `protobuf:"bytes,5,opt,name=before,proto3" json:"before,omitempty"`
 	// True if one of several servers is down, so that a feature may lack that server's seats.
-	Partial       bool         `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
-	Log           *ObservedLog `protobuf:"bytes,7,opt,name=log,proto3" json:"log,omitempty"`
+	Partial bool         `protobuf:"varint,6,opt,name=partial,proto3" json:"partial,omitempty"`
+	Log     *ObservedLog `protobuf:"bytes,7,opt,name=log,proto3" json:"log,omitempty"`
+	// If it is set, the only other fields are server, from and before.
+	Delta         *ObservedDelta `protobuf:"bytes,8,opt,name=delta,proto3" json:"delta,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -119,6 +121,128 @@ func (x *Observe) GetLog() *ObservedLog {
 	return nil
 }
 
+func (x *Observe) GetDelta() *ObservedDelta {
+	if x != nil {
+		return x.Delta
+	}
+	return nil
+}
+
+// ObservedDelta stands for the encoded Body of a whole Observe (rule O11).
+type ObservedDelta struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Pieces []*DeltaPiece          `protobuf:"bytes,1,rep,name=pieces,proto3" json:"pieces,omitempty"`
+	// The SHA-256 of the Body.
+	Sum           []byte `protobuf:"bytes,2,opt,name=sum,proto3" json:"sum,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObservedDelta) Reset() {
+	*x = ObservedDelta{}
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObservedDelta) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObservedDelta) ProtoMessage() {}
+
+func (x *ObservedDelta) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObservedDelta.ProtoReflect.Descriptor instead.
+func (*ObservedDelta) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *ObservedDelta) GetPieces() []*DeltaPiece {
+	if x != nil {
+		return x.Pieces
+	}
+	return nil
+}
+
+func (x *ObservedDelta) GetSum() []byte {
+	if x != nil {
+		return x.Sum
+	}
+	return nil
+}
+
+// DeltaPiece is some new bytes, followed by a range of the server's stored status.
+type DeltaPiece struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Added         []byte                 `protobuf:"bytes,1,opt,name=added,proto3" json:"added,omitempty"`
+	Offset        uint32                 `protobuf:"varint,2,opt,name=offset,proto3" json:"offset,omitempty"`
+	Length        uint32                 `protobuf:"varint,3,opt,name=length,proto3" json:"length,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DeltaPiece) Reset() {
+	*x = DeltaPiece{}
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DeltaPiece) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DeltaPiece) ProtoMessage() {}
+
+func (x *DeltaPiece) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DeltaPiece.ProtoReflect.Descriptor instead.
+func (*DeltaPiece) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *DeltaPiece) GetAdded() []byte {
+	if x != nil {
+		return x.Added
+	}
+	return nil
+}
+
+func (x *DeltaPiece) GetOffset() uint32 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+func (x *DeltaPiece) GetLength() uint32 {
+	if x != nil {
+		return x.Length
+	}
+	return 0
+}
+
 // ObservedLog is what the server's log has gained since it was last read (rule O8).
 type ObservedLog struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -133,7 +257,7 @@ type ObservedLog struct {
 
 func (x *ObservedLog) Reset() {
 	*x = ObservedLog{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[1]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -145,7 +269,7 @@ func (x *ObservedLog) String() string {
 func (*ObservedLog) ProtoMessage() {}
 
 func (x *ObservedLog) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[1]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -158,7 +282,7 @@ func (x *ObservedLog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObservedLog.ProtoReflect.Descriptor instead.
 func (*ObservedLog) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{1}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *ObservedLog) GetFrom() string {
@@ -198,7 +322,7 @@ type LogEvent struct {
 
 func (x *LogEvent) Reset() {
 	*x = LogEvent{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -210,7 +334,7 @@ func (x *LogEvent) String() string {
 func (*LogEvent) ProtoMessage() {}
 
 func (x *LogEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -223,7 +347,7 @@ func (x *LogEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogEvent.ProtoReflect.Descriptor instead.
 func (*LogEvent) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{2}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *LogEvent) GetFeature() string {
@@ -281,7 +405,7 @@ type Expiry struct {
 
 func (x *Expiry) Reset() {
 	*x = Expiry{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -293,7 +417,7 @@ func (x *Expiry) String() string {
 func (*Expiry) ProtoMessage() {}
 
 func (x *Expiry) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -306,7 +430,7 @@ func (x *Expiry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expiry.ProtoReflect.Descriptor instead.
 func (*Expiry) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{3}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Expiry) GetEndsMs() int64 {
@@ -347,7 +471,7 @@ type ObservedFeature struct {
 
 func (x *ObservedFeature) Reset() {
 	*x = ObservedFeature{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -359,7 +483,7 @@ func (x *ObservedFeature) String() string {
 func (*ObservedFeature) ProtoMessage() {}
 
 func (x *ObservedFeature) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -372,7 +496,7 @@ func (x *ObservedFeature) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObservedFeature.ProtoReflect.Descriptor instead.
 func (*ObservedFeature) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ObservedFeature) GetName() string {
@@ -462,7 +586,7 @@ type ObservedLine struct {
 
 func (x *ObservedLine) Reset() {
 	*x = ObservedLine{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -474,7 +598,7 @@ func (x *ObservedLine) String() string {
 func (*ObservedLine) ProtoMessage() {}
 
 func (x *ObservedLine) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -487,7 +611,7 @@ func (x *ObservedLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObservedLine.ProtoReflect.Descriptor instead.
 func (*ObservedLine) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ObservedLine) GetKey() uint64 {
@@ -534,14 +658,16 @@ type Observed struct {
 	// How many of the server's pools were not in the observation.
 	Stale uint64 `protobuf:"varint,3,opt,name=stale,proto3" json:"stale,omitempty"`
 	// The pools that have ended, and so no longer follow the server.
-	Ended         []string `protobuf:"bytes,4,rep,name=ended,proto3" json:"ended,omitempty"`
+	Ended []string `protobuf:"bytes,4,rep,name=ended,proto3" json:"ended,omitempty"`
+	// True if nothing was done, because the delta doesn't fit the stored status.
+	SendWhole     bool `protobuf:"varint,5,opt,name=send_whole,json=sendWhole,proto3" json:"send_whole,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Observed) Reset() {
 	*x = Observed{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -553,7 +679,7 @@ func (x *Observed) String() string {
 func (*Observed) ProtoMessage() {}
 
 func (x *Observed) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -566,7 +692,7 @@ func (x *Observed) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Observed.ProtoReflect.Descriptor instead.
 func (*Observed) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Observed) GetServer() string {
@@ -597,6 +723,13 @@ func (x *Observed) GetEnded() []string {
 	return nil
 }
 
+func (x *Observed) GetSendWhole() bool {
+	if x != nil {
+		return x.SendWhole
+	}
+	return false
+}
+
 // Watch makes a pool the mirror of another server's feature.
 type Watch struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -617,7 +750,7 @@ type Watch struct {
 
 func (x *Watch) Reset() {
 	*x = Watch{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -629,7 +762,7 @@ func (x *Watch) String() string {
 func (*Watch) ProtoMessage() {}
 
 func (x *Watch) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -642,7 +775,7 @@ func (x *Watch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Watch.ProtoReflect.Descriptor instead.
 func (*Watch) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{7}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Watch) GetServer() string {
@@ -718,13 +851,16 @@ type SightingRecord struct {
 	LastLease uint64 `protobuf:"varint,7,opt,name=last_lease,json=lastLease,proto3" json:"last_lease,omitempty"`
 	// True if a status has shown that each of a user's sessions on one host takes its own seat.
 	CountsSessions bool `protobuf:"varint,8,opt,name=counts_sessions,json=countsSessions,proto3" json:"counts_sessions,omitempty"`
-	unknownFields  protoimpl.UnknownFields
-	sizeCache      protoimpl.SizeCache
+	// An encoded Observe with only the pool's feature, and any neighbours that have no fresh pool (rule O11).
+	// It is empty while the pool is stale.
+	Status        []byte `protobuf:"bytes,9,opt,name=status,proto3" json:"status,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SightingRecord) Reset() {
 	*x = SightingRecord{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -736,7 +872,7 @@ func (x *SightingRecord) String() string {
 func (*SightingRecord) ProtoMessage() {}
 
 func (x *SightingRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -749,7 +885,7 @@ func (x *SightingRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SightingRecord.ProtoReflect.Descriptor instead.
 func (*SightingRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *SightingRecord) GetPool() uint64 {
@@ -808,6 +944,13 @@ func (x *SightingRecord) GetCountsSessions() bool {
 	return false
 }
 
+func (x *SightingRecord) GetStatus() []byte {
+	if x != nil {
+		return x.Status
+	}
+	return nil
+}
+
 // LogCursor says how far a server's log has been read.
 type LogCursor struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -821,7 +964,7 @@ type LogCursor struct {
 
 func (x *LogCursor) Reset() {
 	*x = LogCursor{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -833,7 +976,7 @@ func (x *LogCursor) String() string {
 func (*LogCursor) ProtoMessage() {}
 
 func (x *LogCursor) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -846,7 +989,7 @@ func (x *LogCursor) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCursor.ProtoReflect.Descriptor instead.
 func (*LogCursor) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *LogCursor) GetText() string {
@@ -874,7 +1017,7 @@ type LineSeats struct {
 
 func (x *LineSeats) Reset() {
 	*x = LineSeats{}
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -886,7 +1029,7 @@ func (x *LineSeats) String() string {
 func (*LineSeats) ProtoMessage() {}
 
 func (x *LineSeats) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_watch_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_watch_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -899,7 +1042,7 @@ func (x *LineSeats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LineSeats.ProtoReflect.Descriptor instead.
 func (*LineSeats) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{10}
+	return file_fsm_fsmpb_watch_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *LineSeats) GetKey() uint64 {
@@ -920,7 +1063,7 @@ var File_fsm_fsmpb_watch_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_watch_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/watch.proto\x12\flicet.fsm.v1\"\xec\x01\n" +
+	"\x15fsm/fsmpb/watch.proto\x12\flicet.fsm.v1\"\x9f\x02\n" +
 	"\aObserve\x12\x16\n" +
 	"\x06server\x18\x01 \x01(\tR\x06server\x12\x1b\n" +
 	"\tvalid_for\x18\x02 \x01(\rR\bvalidFor\x129\n" +
@@ -928,7 +1071,16 @@ const file_fsm_fsmpb_watch_proto_rawDesc = "" +
 	"\x04from\x18\x04 \x01(\tR\x04from\x12\x16\n" +
 	"\x06before\x18\x05 \x01(\tR\x06before\x12\x18\n" +
 	"\apartial\x18\x06 \x01(\bR\apartial\x12+\n" +
-	"\x03log\x18\a \x01(\v2\x19.licet.fsm.v1.ObservedLogR\x03log\"a\n" +
+	"\x03log\x18\a \x01(\v2\x19.licet.fsm.v1.ObservedLogR\x03log\x121\n" +
+	"\x05delta\x18\b \x01(\v2\x1b.licet.fsm.v1.ObservedDeltaR\x05delta\"S\n" +
+	"\rObservedDelta\x120\n" +
+	"\x06pieces\x18\x01 \x03(\v2\x18.licet.fsm.v1.DeltaPieceR\x06pieces\x12\x10\n" +
+	"\x03sum\x18\x02 \x01(\fR\x03sum\"R\n" +
+	"\n" +
+	"DeltaPiece\x12\x14\n" +
+	"\x05added\x18\x01 \x01(\fR\x05added\x12\x16\n" +
+	"\x06offset\x18\x02 \x01(\rR\x06offset\x12\x16\n" +
+	"\x06length\x18\x03 \x01(\rR\x06length\"a\n" +
 	"\vObservedLog\x12\x12\n" +
 	"\x04from\x18\x01 \x01(\tR\x04from\x12\x0e\n" +
 	"\x02to\x18\x02 \x01(\tR\x02to\x12.\n" +
@@ -960,12 +1112,14 @@ const file_fsm_fsmpb_watch_proto_rawDesc = "" +
 	"\x05seats\x18\x02 \x01(\x04R\x05seats\x12\x12\n" +
 	"\x04user\x18\x03 \x01(\tR\x04user\x12\x16\n" +
 	"\x06client\x18\x04 \x01(\tR\x06client\x12\x14\n" +
-	"\x05words\x18\x05 \x01(\tR\x05words\"h\n" +
+	"\x05words\x18\x05 \x01(\tR\x05words\"\x87\x01\n" +
 	"\bObserved\x12\x16\n" +
 	"\x06server\x18\x01 \x01(\tR\x06server\x12\x18\n" +
 	"\aforeign\x18\x02 \x03(\tR\aforeign\x12\x14\n" +
 	"\x05stale\x18\x03 \x01(\x04R\x05stale\x12\x14\n" +
-	"\x05ended\x18\x04 \x03(\tR\x05ended\"\xe6\x01\n" +
+	"\x05ended\x18\x04 \x03(\tR\x05ended\x12\x1d\n" +
+	"\n" +
+	"send_whole\x18\x05 \x01(\bR\tsendWhole\"\xe6\x01\n" +
 	"\x05Watch\x12\x16\n" +
 	"\x06server\x18\x01 \x01(\tR\x06server\x12\x1a\n" +
 	"\breserved\x18\x02 \x01(\x04R\breserved\x12\x14\n" +
@@ -974,7 +1128,7 @@ const file_fsm_fsmpb_watch_proto_rawDesc = "" +
 	"\bexpiries\x18\x05 \x03(\v2\x14.licet.fsm.v1.ExpiryR\bexpiries\x12\x16\n" +
 	"\x06logged\x18\x06 \x01(\bR\x06logged\x12\x18\n" +
 	"\aignored\x18\a \x01(\bR\aignored\x12\x17\n" +
-	"\ano_room\x18\b \x01(\bR\x06noRoom\"\xfb\x01\n" +
+	"\ano_room\x18\b \x01(\bR\x06noRoom\"\x93\x02\n" +
 	"\x0eSightingRecord\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\x04R\x04pool\x12\x17\n" +
 	"\aseen_ms\x18\x02 \x01(\x03R\x06seenMs\x12\x19\n" +
@@ -984,7 +1138,8 @@ const file_fsm_fsmpb_watch_proto_rawDesc = "" +
 	"\x06cursor\x18\x06 \x01(\v2\x17.licet.fsm.v1.LogCursorR\x06cursor\x12\x1d\n" +
 	"\n" +
 	"last_lease\x18\a \x01(\x04R\tlastLease\x12'\n" +
-	"\x0fcounts_sessions\x18\b \x01(\bR\x0ecountsSessions\":\n" +
+	"\x0fcounts_sessions\x18\b \x01(\bR\x0ecountsSessions\x12\x16\n" +
+	"\x06status\x18\t \x01(\fR\x06status\":\n" +
 	"\tLogCursor\x12\x12\n" +
 	"\x04text\x18\x01 \x01(\tR\x04text\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\"3\n" +
@@ -1004,33 +1159,37 @@ func file_fsm_fsmpb_watch_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_watch_proto_rawDescData
 }
 
-var file_fsm_fsmpb_watch_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_fsm_fsmpb_watch_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_fsm_fsmpb_watch_proto_goTypes = []any{
 	(*Observe)(nil),         // 0: licet.fsm.v1.Observe
-	(*ObservedLog)(nil),     // 1: licet.fsm.v1.ObservedLog
-	(*LogEvent)(nil),        // 2: licet.fsm.v1.LogEvent
-	(*Expiry)(nil),          // 3: licet.fsm.v1.Expiry
-	(*ObservedFeature)(nil), // 4: licet.fsm.v1.ObservedFeature
-	(*ObservedLine)(nil),    // 5: licet.fsm.v1.ObservedLine
-	(*Observed)(nil),        // 6: licet.fsm.v1.Observed
-	(*Watch)(nil),           // 7: licet.fsm.v1.Watch
-	(*SightingRecord)(nil),  // 8: licet.fsm.v1.SightingRecord
-	(*LogCursor)(nil),       // 9: licet.fsm.v1.LogCursor
-	(*LineSeats)(nil),       // 10: licet.fsm.v1.LineSeats
+	(*ObservedDelta)(nil),   // 1: licet.fsm.v1.ObservedDelta
+	(*DeltaPiece)(nil),      // 2: licet.fsm.v1.DeltaPiece
+	(*ObservedLog)(nil),     // 3: licet.fsm.v1.ObservedLog
+	(*LogEvent)(nil),        // 4: licet.fsm.v1.LogEvent
+	(*Expiry)(nil),          // 5: licet.fsm.v1.Expiry
+	(*ObservedFeature)(nil), // 6: licet.fsm.v1.ObservedFeature
+	(*ObservedLine)(nil),    // 7: licet.fsm.v1.ObservedLine
+	(*Observed)(nil),        // 8: licet.fsm.v1.Observed
+	(*Watch)(nil),           // 9: licet.fsm.v1.Watch
+	(*SightingRecord)(nil),  // 10: licet.fsm.v1.SightingRecord
+	(*LogCursor)(nil),       // 11: licet.fsm.v1.LogCursor
+	(*LineSeats)(nil),       // 12: licet.fsm.v1.LineSeats
 }
 var file_fsm_fsmpb_watch_proto_depIdxs = []int32{
-	4, // 0: licet.fsm.v1.Observe.features:type_name -> licet.fsm.v1.ObservedFeature
-	1, // 1: licet.fsm.v1.Observe.log:type_name -> licet.fsm.v1.ObservedLog
-	2, // 2: licet.fsm.v1.ObservedLog.events:type_name -> licet.fsm.v1.LogEvent
-	5, // 3: licet.fsm.v1.ObservedFeature.lines:type_name -> licet.fsm.v1.ObservedLine
-	3, // 4: licet.fsm.v1.ObservedFeature.expiries:type_name -> licet.fsm.v1.Expiry
-	3, // 5: licet.fsm.v1.Watch.expiries:type_name -> licet.fsm.v1.Expiry
-	9, // 6: licet.fsm.v1.SightingRecord.cursor:type_name -> licet.fsm.v1.LogCursor
-	7, // [7:7] is the sub-list for method output_type
-	7, // [7:7] is the sub-list for method input_type
-	7, // [7:7] is the sub-list for extension type_name
-	7, // [7:7] is the sub-list for extension extendee
-	0, // [0:7] is the sub-list for field type_name
+	6,  // 0: licet.fsm.v1.Observe.features:type_name -> licet.fsm.v1.ObservedFeature
+	3,  // 1: licet.fsm.v1.Observe.log:type_name -> licet.fsm.v1.ObservedLog
+	1,  // 2: licet.fsm.v1.Observe.delta:type_name -> licet.fsm.v1.ObservedDelta
+	2,  // 3: licet.fsm.v1.ObservedDelta.pieces:type_name -> licet.fsm.v1.DeltaPiece
+	4,  // 4: licet.fsm.v1.ObservedLog.events:type_name -> licet.fsm.v1.LogEvent
+	7,  // 5: licet.fsm.v1.ObservedFeature.lines:type_name -> licet.fsm.v1.ObservedLine
+	5,  // 6: licet.fsm.v1.ObservedFeature.expiries:type_name -> licet.fsm.v1.Expiry
+	5,  // 7: licet.fsm.v1.Watch.expiries:type_name -> licet.fsm.v1.Expiry
+	11, // 8: licet.fsm.v1.SightingRecord.cursor:type_name -> licet.fsm.v1.LogCursor
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_watch_proto_init() }
@@ -1044,7 +1203,7 @@ func file_fsm_fsmpb_watch_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_watch_proto_rawDesc), len(file_fsm_fsmpb_watch_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

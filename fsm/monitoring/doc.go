@@ -1,4 +1,4 @@
-// Package monitoring applies observations of other license servers, such as FlexNet and RLM (rules O1 to O10).
+// Package monitoring applies observations of other license servers, such as FlexNet and RLM (rules O1 to O11).
 //
 // An observation is one status of a server. It lists the server's features, and for each feature a status line per
 // holder. Each feature has a monitored pool, and each holder has a lease in that pool:
@@ -14,7 +14,7 @@
 // work as in any other pool. [State] wraps the state of that package, and [State.Observe] is the only command.
 //
 // Start reading in observe.go, which creates and resizes the pools. Then line.go matches status lines with leases,
-// and log.go replays the log.
+// and log.go replays the log. delta.go keeps an observation short in Raft's log.
 package monitoring
 
 import "github.com/licet/licet/fsm/seats"

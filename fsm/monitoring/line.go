@@ -12,13 +12,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The status of a monitored license server, such as FlexNet, has one status line for each holder of a feature (a
-// product). Each line has a key, by which licet recognises it the next time that it reads the status.
-//
-// A job is a program that checks out a seat from licet and then one from that server, so it has both a lease and a
-// status line. To count the job only once, this file matches the two. Seats that match no lease were checked out
-// without licet, and become external leases (rule O3).
-
 // statusLine is an observed status line, with the number of its seats that are not matched with a lease yet.
 type statusLine struct {
 	*fsmpb.ObservedLine
@@ -154,9 +147,6 @@ func (s *State) storeLines(j *job) {
 	s.ReplaceLease(j.Lease, next)
 }
 
-// The status of a monitored license server has a line for each holder of seats. Seats that match none of licet's own
-// leases were checked out directly from that server. This file mirrors them as external leases, one for each line.
-
 // externalHolder identifies an external lease. If any field changes, the lease ends and a new one begins.
 type externalHolder struct {
 	key, seats   uint64
@@ -214,10 +204,6 @@ func (s *State) beginExternalLease(p *seats.Pool, holder externalHolder, sinceMs
 	s.AddExternalLease(p, l, &fsmpb.LineSeats{Key: holder.key, Seats: holder.seats})
 	return l
 }
-
-// A job is a program that has both a lease from licet and seats on a monitored license server, where it appears as
-// lines in the server's status. This file keeps a job matched with the same lines from one reading of the status (an
-// observation) to the next. A line is recognised by its key, a number that need not be unique.
 
 // classifyLines compares status lines with the sorted keys of the previous observation. It returns all lines, those
 // that were there before by their keys, and the new ones.

@@ -11,10 +11,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// licet observes another license server by reading its status at intervals, and mirrors each of its checkouts as an
-// external lease. Only the status decides who has seats, so an event that is missing from the server's log does no
-// lasting harm. The log adds what happened between two observations: denials, checkouts that were too short for any
-// status to show, and the exact times of the other checkouts (rule O8). A cursor records how far the log was read.
+// Only the status decides who has seats, so an event that is missing from the log does no lasting harm (rule O8).
 
 // MaxLogEvents and MaxLogCursor limit the log in one observation.
 const MaxLogEvents, MaxLogCursor = 4000, 2048
@@ -147,12 +144,6 @@ func LoggedRequest(kind string) (fsmpb.SeatEvent, refusals.Code) {
 	}
 	return fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, DeniedByServer
 }
-
-// licet reads the status of a monitored license server at intervals, and mirrors each checkout as an external lease.
-// Comparing two such observations shows which leases end and begin. The server's log adds when they did so, and the
-// short checkouts that began and ended in between (rule O8).
-//
-// This part first plans a step for each event of the log, and then applies the steps in order.
 
 // replayLog ends and begins external leases in the order of a log, and records the log's denials and queue events.
 // Leases that are not in the log end first and begin last, so that a seat which changes hands causes no false peak.
@@ -298,9 +289,7 @@ func (s *State) applyLogSteps(p *seats.Pool, status *fsmpb.ObservedFeature, log 
 	}
 }
 
-// licet monitors another license server, such as FlexNet, and mirrors its seats as external leases. The server's
-// regular status report decides who has seats. Its log adds the exact times, and the sessions (running programs) that
-// began and ended between two reports:
+// The log has two kinds of sessions (running programs) that began between two status reports:
 //
 //	short session  no report has shown it; the log has its checkout and check-in
 //	long session   the new report shows it; the log has only its checkout

@@ -19,13 +19,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A company has 10 seats of a feature on another license server, such as FlexNet. licet mirrors the feature in a
-// monitored pool of size 10. If the server's status has lines for holders of 7 seats, these become leases, and 3 seats
-// are free. Batch jobs check those out from licet before they ask the server, or queue with a ticket until licet offers
-// them seats. A job's status line is later matched to its lease, so that the job counts once.
-//
-// An observation is one reading of the status, with any events that the server has logged since a stored cursor.
-// Besides the size and the leases, it updates two records for each pool:
+// Besides the size and the leases, an observation updates two records for each pool:
 //
 //	fsmpb.Watch (Pool.Monitoring)  the feature's properties, such as reserved seats and expiry dates
 //	fsmpb.SightingRecord           which status lines were seen, and until when the observation is valid
@@ -68,6 +62,9 @@ func (s *State) Observe(cmd *fsmpb.Observe) (fsmpb.Result, *fsmpb.Refusal) {
 		s.observeFeature(cmd, f, logs, result)
 	}
 	s.finishLog(cmd, logs)
+	if s.HasRule(rules.StatusesAreStored) {
+		s.storeStatus(cmd)
+	}
 	return &fsmpb.Outcome_Observed{Observed: result}, nil
 }
 
@@ -231,6 +228,9 @@ func (s *State) ignorePool(p *seats.Pool) {
 // RulesForObserve returns the oldest revision of the state machine's rules that supports all the fields that the
 // command uses. cmd may be nil.
 func RulesForObserve(cmd *fsmpb.Observe) uint32 {
+	if cmd.GetDelta() != nil {
+		return rules.Revision8
+	}
 	usesRevision6Fields := func(f *fsmpb.ObservedFeature) bool {
 		return f.Queued > 0 || f.Dated || len(f.Expiries) > 0 || f.Logged || f.Ignored
 	}

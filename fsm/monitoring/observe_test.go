@@ -3,6 +3,7 @@ package monitoring_test
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/licet/licet/fsm/base"
@@ -110,4 +111,28 @@ func TestLogGivesTimesAndIsReadOnce(t *testing.T) {
 	if _, refusal := s.Observe(cmd); refusal.GetCode() != string(refusals.LogCursorMoved) {
 		t.Errorf("the same log again: got %v, want %s", refusal, refusals.LogCursorMoved)
 	}
+}
+
+// O11: a delta gives back its command whatever has changed, and nothing else if it is damaged.
+func FuzzDelta(f *testing.F) {
+	f.Add("ann bob cy dee eve", "ann zed cy eve dee", uint32(1))
+	f.Add("ann ann ann", "ann ann ann ann", uint32(1<<32-1))
+	f.Add("ann bob", "", uint32(9))
+	f.Fuzz(func(t *testing.T, before, after string, shift uint32) {
+		s := newState()
+		s.Observe(status(1, strings.Fields(before)...))
+		cmd := status(2, strings.Fields(after)...)
+		body := store.AppendSized(nil, cmd, cmd.SizeVT())
+		short := monitoring.Shorten(s.Tables, cmd, body).GetObserve()
+		if got := monitoring.Expand(s.Tables, short, len(body)); !slices.Equal(got, body) {
+			t.Errorf("got %q, want %q", got, body)
+		}
+		if monitoring.Expand(s.Tables, short, len(body)-1) != nil {
+			t.Error("the limit was ignored")
+		}
+		short.Delta.Pieces[0].Offset += shift
+		if got := monitoring.Expand(s.Tables, short, len(body)); got != nil && !slices.Equal(got, body) {
+			t.Errorf("a damaged delta gave %q", got)
+		}
+	})
 }

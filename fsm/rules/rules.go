@@ -251,6 +251,9 @@ const GroupsHaveDirectoryNames Change = Revision6
 // O3, O8 to O10).
 const ObservationsSayMore Change = Revision6
 
+// StatusesAreStored keeps a monitored server's last status, so that the next needs to carry only its changes (O11).
+const StatusesAreStored Change = Revision8
+
 // These changes correct the counts of monitored pools.
 const (
 	// OldLinesFillNoNewJobs applies when a monitored server's status still lists a job that has ended. That entry is no

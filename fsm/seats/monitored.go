@@ -180,6 +180,22 @@ func (s *State) ClearLogCursors() {
 	}
 }
 
+// SetStoredStatus replaces a pool's part of its server's last status (rule O11).
+func (s *State) SetStoredStatus(p *Pool, status []byte) {
+	next := store.Clone(s.LastObservation(p))
+	next.Status = status
+	s.SetObservation(p, next)
+}
+
+// ClearStoredStatuses deletes the last status of every server. A status can name people who have no lease (rule R4).
+func (s *State) ClearStoredStatuses() {
+	for _, last := range s.SightingTable.Rows.Values() {
+		if len(last.Status) > 0 {
+			s.SetStoredStatus(s.PoolByID(last.Pool), nil)
+		}
+	}
+}
+
 // maxEndedJobs is how many users of jobs a pool remembers from one observation to the next.
 const maxEndedJobs = 1000
 
@@ -345,7 +361,7 @@ func (s *State) MarkPoolStale(p *Pool) {
 		return // the pool is already stale
 	}
 	next := store.Clone(last)
-	next.UntilMs = 0
+	next.UntilMs, next.Status = 0, nil
 	s.SetObservation(p, next)
 	p = s.UpdateMonitoredPool(p, p.Size, &fsmpb.Watch{
 		Server: p.Monitoring.Server, Reserved: p.Monitoring.Reserved,

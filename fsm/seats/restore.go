@@ -285,7 +285,7 @@ func (r *restore) settlePool(p *Pool) {
 		// The leases refer to the status lines of the present observation. The pool stays stale until the next one.
 		if last, observed := r.present.SightingTable.Get(old.ID); observed {
 			record := store.Clone(last.SightingRecord)
-			record.Pool, record.UntilMs, record.Cursor = p.ID, 0, nil
+			record.Pool, record.UntilMs, record.Cursor, record.Status = p.ID, 0, nil, nil
 			r.SetObservation(p, record)
 		}
 	}
