@@ -194,7 +194,7 @@ func (n *Node) openRaft() error {
 	if err := n.guard.CheckDataIsCurrent(); err != nil {
 		return err
 	}
-	storage, err := raftstore.Prepare(n.core.Store, n.core.Snapshots)
+	storage, err := raftstore.Prepare(n.core.Store, n.core.Snapshots, n.core.Links.AnyoneBehind)
 	if err != nil {
 		return fmt.Errorf("raft in %s: %w", o.DataDir, err)
 	}

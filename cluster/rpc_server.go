@@ -69,7 +69,11 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	if n.core.Gossip != nil {
 		reply.Gossip = n.core.Gossip.State()
 	}
+	if reply.IsLeader() {
+		reply.StoredBytes = n.core.Snapshots.StoredBytes()
+	}
 	if request.Thorough { // these are sent only on request, because they may read the disk
+		reply.HeartbeatTimeoutMs = n.core.Options.HeartbeatTimeout.Milliseconds()
 		reply.Safeguards = n.core.Safeguards()
 		reply.Rollback = n.upgrade.UpdateRollbackStatus()
 	}

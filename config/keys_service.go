@@ -94,7 +94,8 @@ var serviceKeys = []key{
 	},
 	{
 		name: "raft.snapshot_threshold", defaultText: "8192",
-		doc:  "Number of new Raft log entries after which the node takes a snapshot.",
+		doc: "Number of new Raft log entries after which the node takes a snapshot. It takes one sooner if the log " +
+			"has grown by both 64 MiB and twice the size of the last snapshot.",
 		kind: number(func(c *Config) *uint64 { return &c.Raft.SnapshotThreshold }, 1, 10_000_000, "entries"),
 	},
 	{
@@ -108,7 +109,9 @@ var serviceKeys = []key{
 		name: "raft.trailing_logs", defaultText: "10240",
 		doc: "Number of Raft log entries that the node keeps after a snapshot. " +
 			"A follower that has missed fewer entries catches up from the log; " +
-			"otherwise it needs the whole snapshot. Keep at least 10240 in production.",
+			"otherwise it needs the whole snapshot. Keep at least 10240 in production. " +
+			"The node keeps at most the bytes that make a snapshot due (see raft.snapshot_threshold). " +
+			"While a follower is catching up, it keeps twice those bytes, however many entries they hold.",
 		kind: number(func(c *Config) *uint64 { return &c.Raft.TrailingLogs }, 1, 10_000_000, "entries"),
 	},
 

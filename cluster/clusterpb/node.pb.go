@@ -573,9 +573,13 @@ type ProbeReply struct {
 	// Absent if the node doesn't gossip.
 	Gossip *GossipState `protobuf:"bytes,107,opt,name=gossip,proto3" json:"gossip,omitempty"`
 	// The node's table of links, by member id. Empty before 0.6.0.
-	Links         map[string]*LinkRow `protobuf:"bytes,108,rep,name=links,proto3" json:"links,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Links map[string]*LinkRow `protobuf:"bytes,108,rep,name=links,proto3" json:"links,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// The bytes that the leader has added to its log since it started. Other nodes send 0.
+	StoredBytes int64 `protobuf:"varint,120,opt,name=stored_bytes,json=storedBytes,proto3" json:"stored_bytes,omitempty"`
+	// The node's raft.heartbeat_timeout, if the probe is thorough.
+	HeartbeatTimeoutMs int64 `protobuf:"varint,121,opt,name=heartbeat_timeout_ms,json=heartbeatTimeoutMs,proto3" json:"heartbeat_timeout_ms,omitempty"`
+	unknownFields      protoimpl.UnknownFields
+	sizeCache          protoimpl.SizeCache
 }
 
 func (x *ProbeReply) Reset() {
@@ -930,6 +934,20 @@ func (x *ProbeReply) GetLinks() map[string]*LinkRow {
 	return nil
 }
 
+func (x *ProbeReply) GetStoredBytes() int64 {
+	if x != nil {
+		return x.StoredBytes
+	}
+	return 0
+}
+
+func (x *ProbeReply) GetHeartbeatTimeoutMs() int64 {
+	if x != nil {
+		return x.HeartbeatTimeoutMs
+	}
+	return 0
+}
+
 // LinkRow says which members one member can call on the node port. A member in neither list is unknown.
 type LinkRow struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -939,8 +957,12 @@ type LinkRow struct {
 	// True if the member has caught up with a leader.
 	Healthy bool `protobuf:"varint,4,opt,name=healthy,proto3" json:"healthy,omitempty"`
 	// How long ago the member wrote the row.
-	AgeMs         int64  `protobuf:"varint,5,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
-	HttpAddress   string `protobuf:"bytes,6,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
+	AgeMs       int64  `protobuf:"varint,5,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
+	HttpAddress string `protobuf:"bytes,6,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
+	// The round trip to each member in reaches, rounded up, or 0 if it is not known yet. Empty before 0.7.0.
+	RoundTripsMs []int64 `protobuf:"varint,7,rep,packed,name=round_trips_ms,json=roundTripsMs,proto3" json:"round_trips_ms,omitempty"`
+	// Absent unless the member is behind.
+	Backlog       *Backlog `protobuf:"bytes,8,opt,name=backlog,proto3" json:"backlog,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1017,6 +1039,90 @@ func (x *LinkRow) GetHttpAddress() string {
 	return ""
 }
 
+func (x *LinkRow) GetRoundTripsMs() []int64 {
+	if x != nil {
+		return x.RoundTripsMs
+	}
+	return nil
+}
+
+func (x *LinkRow) GetBacklog() *Backlog {
+	if x != nil {
+		return x.Backlog
+	}
+	return nil
+}
+
+// Backlog says how far a member's log is behind the leader's.
+type Backlog struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Entries uint64                 `protobuf:"varint,1,opt,name=entries,proto3" json:"entries,omitempty"`
+	// During the last measured_ms, the member has received so many bytes, and the leader's log has grown by so many.
+	MeasuredMs    int64 `protobuf:"varint,2,opt,name=measured_ms,json=measuredMs,proto3" json:"measured_ms,omitempty"`
+	ReceivedBytes int64 `protobuf:"varint,3,opt,name=received_bytes,json=receivedBytes,proto3" json:"received_bytes,omitempty"`
+	WrittenBytes  int64 `protobuf:"varint,4,opt,name=written_bytes,json=writtenBytes,proto3" json:"written_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Backlog) Reset() {
+	*x = Backlog{}
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Backlog) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Backlog) ProtoMessage() {}
+
+func (x *Backlog) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
+func (*Backlog) Descriptor() ([]byte, []int) {
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Backlog) GetEntries() uint64 {
+	if x != nil {
+		return x.Entries
+	}
+	return 0
+}
+
+func (x *Backlog) GetMeasuredMs() int64 {
+	if x != nil {
+		return x.MeasuredMs
+	}
+	return 0
+}
+
+func (x *Backlog) GetReceivedBytes() int64 {
+	if x != nil {
+		return x.ReceivedBytes
+	}
+	return 0
+}
+
+func (x *Backlog) GetWrittenBytes() int64 {
+	if x != nil {
+		return x.WrittenBytes
+	}
+	return 0
+}
+
 // GossipState says where a node gossips, and which members it can't reach that way.
 type GossipState struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -1031,7 +1137,7 @@ type GossipState struct {
 
 func (x *GossipState) Reset() {
 	*x = GossipState{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1043,7 +1149,7 @@ func (x *GossipState) String() string {
 func (*GossipState) ProtoMessage() {}
 
 func (x *GossipState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1056,7 +1162,7 @@ func (x *GossipState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipState.ProtoReflect.Descriptor instead.
 func (*GossipState) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{9}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GossipState) GetAddress() string {
@@ -1098,7 +1204,7 @@ type Safeguards struct {
 
 func (x *Safeguards) Reset() {
 	*x = Safeguards{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1110,7 +1216,7 @@ func (x *Safeguards) String() string {
 func (*Safeguards) ProtoMessage() {}
 
 func (x *Safeguards) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1123,7 +1229,7 @@ func (x *Safeguards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Safeguards.ProtoReflect.Descriptor instead.
 func (*Safeguards) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{10}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Safeguards) GetBackupMs() int64 {
@@ -1202,7 +1308,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1214,7 +1320,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1227,7 +1333,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{11}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Rollback) GetVersion() string {
@@ -1266,7 +1372,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1278,7 +1384,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1291,7 +1397,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{12}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Recovery) GetAtMs() int64 {
@@ -1333,7 +1439,7 @@ type CompareLogsRequest struct {
 
 func (x *CompareLogsRequest) Reset() {
 	*x = CompareLogsRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1345,7 +1451,7 @@ func (x *CompareLogsRequest) String() string {
 func (*CompareLogsRequest) ProtoMessage() {}
 
 func (x *CompareLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1358,7 +1464,7 @@ func (x *CompareLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareLogsRequest.ProtoReflect.Descriptor instead.
 func (*CompareLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{13}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *CompareLogsRequest) GetAdmission() uint64 {
@@ -1399,7 +1505,7 @@ type CompareLogsReply struct {
 
 func (x *CompareLogsReply) Reset() {
 	*x = CompareLogsReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1411,7 +1517,7 @@ func (x *CompareLogsReply) String() string {
 func (*CompareLogsReply) ProtoMessage() {}
 
 func (x *CompareLogsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1424,7 +1530,7 @@ func (x *CompareLogsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareLogsReply.ProtoReflect.Descriptor instead.
 func (*CompareLogsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{14}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CompareLogsReply) GetNode() string {
@@ -1518,7 +1624,7 @@ type PromiseRequest struct {
 
 func (x *PromiseRequest) Reset() {
 	*x = PromiseRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1530,7 +1636,7 @@ func (x *PromiseRequest) String() string {
 func (*PromiseRequest) ProtoMessage() {}
 
 func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1543,7 +1649,7 @@ func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseRequest.ProtoReflect.Descriptor instead.
 func (*PromiseRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{15}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *PromiseRequest) GetCluster() string {
@@ -1584,7 +1690,7 @@ type PromiseReply struct {
 
 func (x *PromiseReply) Reset() {
 	*x = PromiseReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1596,7 +1702,7 @@ func (x *PromiseReply) String() string {
 func (*PromiseReply) ProtoMessage() {}
 
 func (x *PromiseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1609,7 +1715,7 @@ func (x *PromiseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseReply.ProtoReflect.Descriptor instead.
 func (*PromiseReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{16}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PromiseReply) GetPromised() bool {
@@ -1645,7 +1751,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1763,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1776,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{17}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *JoinRequest) GetNode() string {
@@ -1735,7 +1841,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1747,7 +1853,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1760,7 +1866,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{18}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JoinReply) GetFault() *Fault {
@@ -1825,7 +1931,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1837,7 +1943,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1850,7 +1956,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{19}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *RemoveRequest) GetNode() string {
@@ -1883,7 +1989,7 @@ type RemoveReply struct {
 
 func (x *RemoveReply) Reset() {
 	*x = RemoveReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1895,7 +2001,7 @@ func (x *RemoveReply) String() string {
 func (*RemoveReply) ProtoMessage() {}
 
 func (x *RemoveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1908,7 +2014,7 @@ func (x *RemoveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReply.ProtoReflect.Descriptor instead.
 func (*RemoveReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{20}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveReply) GetFault() *Fault {
@@ -1932,7 +2038,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1944,7 +2050,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1957,7 +2063,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{21}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -1990,7 +2096,7 @@ type TransferReply struct {
 
 func (x *TransferReply) Reset() {
 	*x = TransferReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2002,7 +2108,7 @@ func (x *TransferReply) String() string {
 func (*TransferReply) ProtoMessage() {}
 
 func (x *TransferReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2015,7 +2121,7 @@ func (x *TransferReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferReply.ProtoReflect.Descriptor instead.
 func (*TransferReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{22}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TransferReply) GetFault() *Fault {
@@ -2034,7 +2140,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2046,7 +2152,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2059,7 +2165,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{23}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ForwardRequest) GetCommands() []*Forwarded {
@@ -2087,7 +2193,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2099,7 +2205,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2112,7 +2218,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{24}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Forwarded) GetCommand() *fsmpb.Command {
@@ -2166,7 +2272,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2178,7 +2284,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2191,7 +2297,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{25}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Principal) GetKind() string {
@@ -2232,7 +2338,7 @@ type ForwardReply struct {
 
 func (x *ForwardReply) Reset() {
 	*x = ForwardReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2244,7 +2350,7 @@ func (x *ForwardReply) String() string {
 func (*ForwardReply) ProtoMessage() {}
 
 func (x *ForwardReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2257,7 +2363,7 @@ func (x *ForwardReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardReply.ProtoReflect.Descriptor instead.
 func (*ForwardReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{26}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ForwardReply) GetResults() []*ForwardResult {
@@ -2278,7 +2384,7 @@ type ForwardResult struct {
 
 func (x *ForwardResult) Reset() {
 	*x = ForwardResult{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2290,7 +2396,7 @@ func (x *ForwardResult) String() string {
 func (*ForwardResult) ProtoMessage() {}
 
 func (x *ForwardResult) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2303,7 +2409,7 @@ func (x *ForwardResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResult.ProtoReflect.Descriptor instead.
 func (*ForwardResult) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{27}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ForwardResult) GetOutcome() *fsmpb.Outcome {
@@ -2332,7 +2438,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2344,7 +2450,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2357,7 +2463,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{28}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ReadIndexRequest) GetTerm() uint64 {
@@ -2384,7 +2490,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2396,7 +2502,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2409,7 +2515,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{29}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -2436,7 +2542,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2448,7 +2554,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2461,7 +2567,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{30}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *VouchRequest) GetAdmission() uint64 {
@@ -2481,7 +2587,7 @@ type VouchReply struct {
 
 func (x *VouchReply) Reset() {
 	*x = VouchReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2493,7 +2599,7 @@ func (x *VouchReply) String() string {
 func (*VouchReply) ProtoMessage() {}
 
 func (x *VouchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2506,7 +2612,7 @@ func (x *VouchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchReply.ProtoReflect.Descriptor instead.
 func (*VouchReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{31}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *VouchReply) GetTerm() uint64 {
@@ -2532,7 +2638,7 @@ type Keyring struct {
 
 func (x *Keyring) Reset() {
 	*x = Keyring{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2544,7 +2650,7 @@ func (x *Keyring) String() string {
 func (*Keyring) ProtoMessage() {}
 
 func (x *Keyring) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2557,7 +2663,7 @@ func (x *Keyring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keyring.ProtoReflect.Descriptor instead.
 func (*Keyring) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{32}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Keyring) GetGeneration() uint64 {
@@ -2602,7 +2708,7 @@ type KeyringState struct {
 
 func (x *KeyringState) Reset() {
 	*x = KeyringState{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2614,7 +2720,7 @@ func (x *KeyringState) String() string {
 func (*KeyringState) ProtoMessage() {}
 
 func (x *KeyringState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2627,7 +2733,7 @@ func (x *KeyringState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringState.ProtoReflect.Descriptor instead.
 func (*KeyringState) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{33}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *KeyringState) GetGeneration() uint64 {
@@ -2666,7 +2772,7 @@ type GetKeyringRequest struct {
 
 func (x *GetKeyringRequest) Reset() {
 	*x = GetKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2678,7 +2784,7 @@ func (x *GetKeyringRequest) String() string {
 func (*GetKeyringRequest) ProtoMessage() {}
 
 func (x *GetKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2691,7 +2797,7 @@ func (x *GetKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyringRequest.ProtoReflect.Descriptor instead.
 func (*GetKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{34}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{35}
 }
 
 type GetKeyringReply struct {
@@ -2704,7 +2810,7 @@ type GetKeyringReply struct {
 
 func (x *GetKeyringReply) Reset() {
 	*x = GetKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +2822,7 @@ func (x *GetKeyringReply) String() string {
 func (*GetKeyringReply) ProtoMessage() {}
 
 func (x *GetKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +2835,7 @@ func (x *GetKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyringReply.ProtoReflect.Descriptor instead.
 func (*GetKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{35}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *GetKeyringReply) GetFault() *Fault {
@@ -2755,7 +2861,7 @@ type PutKeyringRequest struct {
 
 func (x *PutKeyringRequest) Reset() {
 	*x = PutKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +2873,7 @@ func (x *PutKeyringRequest) String() string {
 func (*PutKeyringRequest) ProtoMessage() {}
 
 func (x *PutKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +2886,7 @@ func (x *PutKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKeyringRequest.ProtoReflect.Descriptor instead.
 func (*PutKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{36}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PutKeyringRequest) GetKeyring() *Keyring {
@@ -2799,7 +2905,7 @@ type PutKeyringReply struct {
 
 func (x *PutKeyringReply) Reset() {
 	*x = PutKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2811,7 +2917,7 @@ func (x *PutKeyringReply) String() string {
 func (*PutKeyringReply) ProtoMessage() {}
 
 func (x *PutKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2824,7 +2930,7 @@ func (x *PutKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKeyringReply.ProtoReflect.Descriptor instead.
 func (*PutKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{37}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PutKeyringReply) GetFault() *Fault {
@@ -2844,7 +2950,7 @@ type RotateKeyringRequest struct {
 
 func (x *RotateKeyringRequest) Reset() {
 	*x = RotateKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2856,7 +2962,7 @@ func (x *RotateKeyringRequest) String() string {
 func (*RotateKeyringRequest) ProtoMessage() {}
 
 func (x *RotateKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2869,7 +2975,7 @@ func (x *RotateKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyringRequest.ProtoReflect.Descriptor instead.
 func (*RotateKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{38}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *RotateKeyringRequest) GetPrincipal() *Principal {
@@ -2893,7 +2999,7 @@ type RotateKeyringReply struct {
 
 func (x *RotateKeyringReply) Reset() {
 	*x = RotateKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2905,7 +3011,7 @@ func (x *RotateKeyringReply) String() string {
 func (*RotateKeyringReply) ProtoMessage() {}
 
 func (x *RotateKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2918,7 +3024,7 @@ func (x *RotateKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyringReply.ProtoReflect.Descriptor instead.
 func (*RotateKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{39}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RotateKeyringReply) GetFault() *Fault {
@@ -2959,7 +3065,7 @@ type MissedNode struct {
 
 func (x *MissedNode) Reset() {
 	*x = MissedNode{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2971,7 +3077,7 @@ func (x *MissedNode) String() string {
 func (*MissedNode) ProtoMessage() {}
 
 func (x *MissedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2984,7 +3090,7 @@ func (x *MissedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedNode.ProtoReflect.Descriptor instead.
 func (*MissedNode) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{40}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *MissedNode) GetNode() string {
@@ -3011,7 +3117,7 @@ type GetSigningKeyRequest struct {
 
 func (x *GetSigningKeyRequest) Reset() {
 	*x = GetSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3023,7 +3129,7 @@ func (x *GetSigningKeyRequest) String() string {
 func (*GetSigningKeyRequest) ProtoMessage() {}
 
 func (x *GetSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3036,7 +3142,7 @@ func (x *GetSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*GetSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{41}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *GetSigningKeyRequest) GetKey() string {
@@ -3057,7 +3163,7 @@ type GetSigningKeyReply struct {
 
 func (x *GetSigningKeyReply) Reset() {
 	*x = GetSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3069,7 +3175,7 @@ func (x *GetSigningKeyReply) String() string {
 func (*GetSigningKeyReply) ProtoMessage() {}
 
 func (x *GetSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3082,7 +3188,7 @@ func (x *GetSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*GetSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{42}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetSigningKeyReply) GetFault() *Fault {
@@ -3109,7 +3215,7 @@ type PutSigningKeyRequest struct {
 
 func (x *PutSigningKeyRequest) Reset() {
 	*x = PutSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3121,7 +3227,7 @@ func (x *PutSigningKeyRequest) String() string {
 func (*PutSigningKeyRequest) ProtoMessage() {}
 
 func (x *PutSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3134,7 +3240,7 @@ func (x *PutSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*PutSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{43}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *PutSigningKeyRequest) GetSigningKey() []byte {
@@ -3153,7 +3259,7 @@ type PutSigningKeyReply struct {
 
 func (x *PutSigningKeyReply) Reset() {
 	*x = PutSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3165,7 +3271,7 @@ func (x *PutSigningKeyReply) String() string {
 func (*PutSigningKeyReply) ProtoMessage() {}
 
 func (x *PutSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3178,7 +3284,7 @@ func (x *PutSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*PutSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{44}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PutSigningKeyReply) GetFault() *Fault {
@@ -3200,7 +3306,7 @@ type RotateSigningKeyRequest struct {
 
 func (x *RotateSigningKeyRequest) Reset() {
 	*x = RotateSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3212,7 +3318,7 @@ func (x *RotateSigningKeyRequest) String() string {
 func (*RotateSigningKeyRequest) ProtoMessage() {}
 
 func (x *RotateSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3225,7 +3331,7 @@ func (x *RotateSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*RotateSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{45}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *RotateSigningKeyRequest) GetPrincipal() *Principal {
@@ -3257,7 +3363,7 @@ type RotateSigningKeyReply struct {
 
 func (x *RotateSigningKeyReply) Reset() {
 	*x = RotateSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3269,7 +3375,7 @@ func (x *RotateSigningKeyReply) String() string {
 func (*RotateSigningKeyReply) ProtoMessage() {}
 
 func (x *RotateSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3282,7 +3388,7 @@ func (x *RotateSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*RotateSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{46}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RotateSigningKeyReply) GetFault() *Fault {
@@ -3324,7 +3430,7 @@ type ReplaceRequest struct {
 
 func (x *ReplaceRequest) Reset() {
 	*x = ReplaceRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3336,7 +3442,7 @@ func (x *ReplaceRequest) String() string {
 func (*ReplaceRequest) ProtoMessage() {}
 
 func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3349,7 +3455,7 @@ func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{47}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *ReplaceRequest) GetNode() string {
@@ -3375,7 +3481,7 @@ type ReplaceReply struct {
 
 func (x *ReplaceReply) Reset() {
 	*x = ReplaceReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3387,7 +3493,7 @@ func (x *ReplaceReply) String() string {
 func (*ReplaceReply) ProtoMessage() {}
 
 func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3400,7 +3506,7 @@ func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceReply.ProtoReflect.Descriptor instead.
 func (*ReplaceReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{48}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReplaceReply) GetFault() *Fault {
@@ -3421,7 +3527,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3433,7 +3539,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3446,7 +3552,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{49}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *Fault) GetCode() string {
@@ -3498,7 +3604,7 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\acluster\x18F \x01(\tR\acluster\x12\x18\n" +
 	"\aaddress\x18G \x01(\tR\aaddress\x12!\n" +
 	"\frecovered_ms\x18H \x01(\x03R\vrecoveredMs\x12\x1a\n" +
-	"\bthorough\x18I \x01(\bR\bthorough\"\x8f\r\n" +
+	"\bthorough\x18I \x01(\bR\bthorough\"\xe4\r\n" +
 	"\n" +
 	"ProbeReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
@@ -3557,19 +3663,29 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\vquorum_lost\x18j \x01(\tR\n" +
 	"quorumLost\x125\n" +
 	"\x06gossip\x18k \x01(\v2\x1d.licet.cluster.v1.GossipStateR\x06gossip\x12=\n" +
-	"\x05links\x18l \x03(\v2'.licet.cluster.v1.ProbeReply.LinksEntryR\x05links\x1aS\n" +
+	"\x05links\x18l \x03(\v2'.licet.cluster.v1.ProbeReply.LinksEntryR\x05links\x12!\n" +
+	"\fstored_bytes\x18x \x01(\x03R\vstoredBytes\x120\n" +
+	"\x14heartbeat_timeout_ms\x18y \x01(\x03R\x12heartbeatTimeoutMs\x1aS\n" +
 	"\n" +
 	"LinksEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x05value\x18\x02 \x01(\v2\x19.licet.cluster.v1.LinkRowR\x05value:\x028\x01B\x11\n" +
-	"\x0f_rules_known_ms\"\xad\x01\n" +
+	"\x0f_rules_known_ms\"\x88\x02\n" +
 	"\aLinkRow\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x18\n" +
 	"\areaches\x18\x02 \x03(\tR\areaches\x12 \n" +
 	"\vunreachable\x18\x03 \x03(\tR\vunreachable\x12\x18\n" +
 	"\ahealthy\x18\x04 \x01(\bR\ahealthy\x12\x15\n" +
 	"\x06age_ms\x18\x05 \x01(\x03R\x05ageMs\x12!\n" +
-	"\fhttp_address\x18\x06 \x01(\tR\vhttpAddress\"U\n" +
+	"\fhttp_address\x18\x06 \x01(\tR\vhttpAddress\x12$\n" +
+	"\x0eround_trips_ms\x18\a \x03(\x03R\froundTripsMs\x123\n" +
+	"\abacklog\x18\b \x01(\v2\x19.licet.cluster.v1.BacklogR\abacklog\"\x90\x01\n" +
+	"\aBacklog\x12\x18\n" +
+	"\aentries\x18\x01 \x01(\x04R\aentries\x12\x1f\n" +
+	"\vmeasured_ms\x18\x02 \x01(\x03R\n" +
+	"measuredMs\x12%\n" +
+	"\x0ereceived_bytes\x18\x03 \x01(\x03R\rreceivedBytes\x12#\n" +
+	"\rwritten_bytes\x18\x04 \x01(\x03R\fwrittenBytes\"U\n" +
 	"\vGossipState\x12\x18\n" +
 	"\aaddress\x18\x01 \x01(\tR\aaddress\x12\x15\n" +
 	"\x06no_tcp\x18\x02 \x03(\tR\x05noTcp\x12\x15\n" +
@@ -3785,7 +3901,7 @@ func file_cluster_clusterpb_node_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_clusterpb_node_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 52)
+var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
 var file_cluster_clusterpb_node_proto_goTypes = []any{
 	(KeyringStep)(0),                // 0: licet.cluster.v1.KeyringStep
 	(*HandOverSeatsRequest)(nil),    // 1: licet.cluster.v1.HandOverSeatsRequest
@@ -3797,140 +3913,142 @@ var file_cluster_clusterpb_node_proto_goTypes = []any{
 	(*ProbeRequest)(nil),            // 7: licet.cluster.v1.ProbeRequest
 	(*ProbeReply)(nil),              // 8: licet.cluster.v1.ProbeReply
 	(*LinkRow)(nil),                 // 9: licet.cluster.v1.LinkRow
-	(*GossipState)(nil),             // 10: licet.cluster.v1.GossipState
-	(*Safeguards)(nil),              // 11: licet.cluster.v1.Safeguards
-	(*Rollback)(nil),                // 12: licet.cluster.v1.Rollback
-	(*Recovery)(nil),                // 13: licet.cluster.v1.Recovery
-	(*CompareLogsRequest)(nil),      // 14: licet.cluster.v1.CompareLogsRequest
-	(*CompareLogsReply)(nil),        // 15: licet.cluster.v1.CompareLogsReply
-	(*PromiseRequest)(nil),          // 16: licet.cluster.v1.PromiseRequest
-	(*PromiseReply)(nil),            // 17: licet.cluster.v1.PromiseReply
-	(*JoinRequest)(nil),             // 18: licet.cluster.v1.JoinRequest
-	(*JoinReply)(nil),               // 19: licet.cluster.v1.JoinReply
-	(*RemoveRequest)(nil),           // 20: licet.cluster.v1.RemoveRequest
-	(*RemoveReply)(nil),             // 21: licet.cluster.v1.RemoveReply
-	(*TransferRequest)(nil),         // 22: licet.cluster.v1.TransferRequest
-	(*TransferReply)(nil),           // 23: licet.cluster.v1.TransferReply
-	(*ForwardRequest)(nil),          // 24: licet.cluster.v1.ForwardRequest
-	(*Forwarded)(nil),               // 25: licet.cluster.v1.Forwarded
-	(*Principal)(nil),               // 26: licet.cluster.v1.Principal
-	(*ForwardReply)(nil),            // 27: licet.cluster.v1.ForwardReply
-	(*ForwardResult)(nil),           // 28: licet.cluster.v1.ForwardResult
-	(*ReadIndexRequest)(nil),        // 29: licet.cluster.v1.ReadIndexRequest
-	(*ReadIndexReply)(nil),          // 30: licet.cluster.v1.ReadIndexReply
-	(*VouchRequest)(nil),            // 31: licet.cluster.v1.VouchRequest
-	(*VouchReply)(nil),              // 32: licet.cluster.v1.VouchReply
-	(*Keyring)(nil),                 // 33: licet.cluster.v1.Keyring
-	(*KeyringState)(nil),            // 34: licet.cluster.v1.KeyringState
-	(*GetKeyringRequest)(nil),       // 35: licet.cluster.v1.GetKeyringRequest
-	(*GetKeyringReply)(nil),         // 36: licet.cluster.v1.GetKeyringReply
-	(*PutKeyringRequest)(nil),       // 37: licet.cluster.v1.PutKeyringRequest
-	(*PutKeyringReply)(nil),         // 38: licet.cluster.v1.PutKeyringReply
-	(*RotateKeyringRequest)(nil),    // 39: licet.cluster.v1.RotateKeyringRequest
-	(*RotateKeyringReply)(nil),      // 40: licet.cluster.v1.RotateKeyringReply
-	(*MissedNode)(nil),              // 41: licet.cluster.v1.MissedNode
-	(*GetSigningKeyRequest)(nil),    // 42: licet.cluster.v1.GetSigningKeyRequest
-	(*GetSigningKeyReply)(nil),      // 43: licet.cluster.v1.GetSigningKeyReply
-	(*PutSigningKeyRequest)(nil),    // 44: licet.cluster.v1.PutSigningKeyRequest
-	(*PutSigningKeyReply)(nil),      // 45: licet.cluster.v1.PutSigningKeyReply
-	(*RotateSigningKeyRequest)(nil), // 46: licet.cluster.v1.RotateSigningKeyRequest
-	(*RotateSigningKeyReply)(nil),   // 47: licet.cluster.v1.RotateSigningKeyReply
-	(*ReplaceRequest)(nil),          // 48: licet.cluster.v1.ReplaceRequest
-	(*ReplaceReply)(nil),            // 49: licet.cluster.v1.ReplaceReply
-	(*Fault)(nil),                   // 50: licet.cluster.v1.Fault
-	nil,                             // 51: licet.cluster.v1.PutSecretsRequest.FilesEntry
-	nil,                             // 52: licet.cluster.v1.ProbeReply.LinksEntry
-	(*fsmpb.Confirmation)(nil),      // 53: licet.fsm.v1.Confirmation
-	(*fsmpb.Command)(nil),           // 54: licet.fsm.v1.Command
-	(*fsmpb.TokenScope)(nil),        // 55: licet.fsm.v1.TokenScope
-	(*fsmpb.Outcome)(nil),           // 56: licet.fsm.v1.Outcome
+	(*Backlog)(nil),                 // 10: licet.cluster.v1.Backlog
+	(*GossipState)(nil),             // 11: licet.cluster.v1.GossipState
+	(*Safeguards)(nil),              // 12: licet.cluster.v1.Safeguards
+	(*Rollback)(nil),                // 13: licet.cluster.v1.Rollback
+	(*Recovery)(nil),                // 14: licet.cluster.v1.Recovery
+	(*CompareLogsRequest)(nil),      // 15: licet.cluster.v1.CompareLogsRequest
+	(*CompareLogsReply)(nil),        // 16: licet.cluster.v1.CompareLogsReply
+	(*PromiseRequest)(nil),          // 17: licet.cluster.v1.PromiseRequest
+	(*PromiseReply)(nil),            // 18: licet.cluster.v1.PromiseReply
+	(*JoinRequest)(nil),             // 19: licet.cluster.v1.JoinRequest
+	(*JoinReply)(nil),               // 20: licet.cluster.v1.JoinReply
+	(*RemoveRequest)(nil),           // 21: licet.cluster.v1.RemoveRequest
+	(*RemoveReply)(nil),             // 22: licet.cluster.v1.RemoveReply
+	(*TransferRequest)(nil),         // 23: licet.cluster.v1.TransferRequest
+	(*TransferReply)(nil),           // 24: licet.cluster.v1.TransferReply
+	(*ForwardRequest)(nil),          // 25: licet.cluster.v1.ForwardRequest
+	(*Forwarded)(nil),               // 26: licet.cluster.v1.Forwarded
+	(*Principal)(nil),               // 27: licet.cluster.v1.Principal
+	(*ForwardReply)(nil),            // 28: licet.cluster.v1.ForwardReply
+	(*ForwardResult)(nil),           // 29: licet.cluster.v1.ForwardResult
+	(*ReadIndexRequest)(nil),        // 30: licet.cluster.v1.ReadIndexRequest
+	(*ReadIndexReply)(nil),          // 31: licet.cluster.v1.ReadIndexReply
+	(*VouchRequest)(nil),            // 32: licet.cluster.v1.VouchRequest
+	(*VouchReply)(nil),              // 33: licet.cluster.v1.VouchReply
+	(*Keyring)(nil),                 // 34: licet.cluster.v1.Keyring
+	(*KeyringState)(nil),            // 35: licet.cluster.v1.KeyringState
+	(*GetKeyringRequest)(nil),       // 36: licet.cluster.v1.GetKeyringRequest
+	(*GetKeyringReply)(nil),         // 37: licet.cluster.v1.GetKeyringReply
+	(*PutKeyringRequest)(nil),       // 38: licet.cluster.v1.PutKeyringRequest
+	(*PutKeyringReply)(nil),         // 39: licet.cluster.v1.PutKeyringReply
+	(*RotateKeyringRequest)(nil),    // 40: licet.cluster.v1.RotateKeyringRequest
+	(*RotateKeyringReply)(nil),      // 41: licet.cluster.v1.RotateKeyringReply
+	(*MissedNode)(nil),              // 42: licet.cluster.v1.MissedNode
+	(*GetSigningKeyRequest)(nil),    // 43: licet.cluster.v1.GetSigningKeyRequest
+	(*GetSigningKeyReply)(nil),      // 44: licet.cluster.v1.GetSigningKeyReply
+	(*PutSigningKeyRequest)(nil),    // 45: licet.cluster.v1.PutSigningKeyRequest
+	(*PutSigningKeyReply)(nil),      // 46: licet.cluster.v1.PutSigningKeyReply
+	(*RotateSigningKeyRequest)(nil), // 47: licet.cluster.v1.RotateSigningKeyRequest
+	(*RotateSigningKeyReply)(nil),   // 48: licet.cluster.v1.RotateSigningKeyReply
+	(*ReplaceRequest)(nil),          // 49: licet.cluster.v1.ReplaceRequest
+	(*ReplaceReply)(nil),            // 50: licet.cluster.v1.ReplaceReply
+	(*Fault)(nil),                   // 51: licet.cluster.v1.Fault
+	nil,                             // 52: licet.cluster.v1.PutSecretsRequest.FilesEntry
+	nil,                             // 53: licet.cluster.v1.ProbeReply.LinksEntry
+	(*fsmpb.Confirmation)(nil),      // 54: licet.fsm.v1.Confirmation
+	(*fsmpb.Command)(nil),           // 55: licet.fsm.v1.Command
+	(*fsmpb.TokenScope)(nil),        // 56: licet.fsm.v1.TokenScope
+	(*fsmpb.Outcome)(nil),           // 57: licet.fsm.v1.Outcome
 }
 var file_cluster_clusterpb_node_proto_depIdxs = []int32{
-	53, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
-	51, // 1: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
-	53, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
-	53, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
-	34, // 4: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	13, // 5: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
-	11, // 6: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
-	12, // 7: licet.cluster.v1.ProbeReply.rollback:type_name -> licet.cluster.v1.Rollback
-	10, // 8: licet.cluster.v1.ProbeReply.gossip:type_name -> licet.cluster.v1.GossipState
-	52, // 9: licet.cluster.v1.ProbeReply.links:type_name -> licet.cluster.v1.ProbeReply.LinksEntry
-	50, // 10: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
-	13, // 11: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
-	26, // 12: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
-	50, // 13: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
-	26, // 14: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
-	50, // 15: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
-	25, // 16: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
-	54, // 17: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
-	26, // 18: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
-	55, // 19: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
-	28, // 20: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
-	56, // 21: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
-	50, // 22: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
-	50, // 23: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
-	0,  // 24: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
-	0,  // 25: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
-	50, // 26: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	33, // 27: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
-	33, // 28: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
-	50, // 29: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	26, // 30: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
-	50, // 31: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	34, // 32: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	41, // 33: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
-	50, // 34: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	50, // 35: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	26, // 36: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
-	50, // 37: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	41, // 38: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
-	26, // 39: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
-	50, // 40: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
-	9,  // 41: licet.cluster.v1.ProbeReply.LinksEntry.value:type_name -> licet.cluster.v1.LinkRow
-	7,  // 42: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
-	16, // 43: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
-	18, // 44: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
-	20, // 45: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
-	22, // 46: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
-	24, // 47: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
-	29, // 48: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
-	31, // 49: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
-	35, // 50: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
-	37, // 51: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
-	39, // 52: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
-	42, // 53: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
-	44, // 54: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
-	46, // 55: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
-	48, // 56: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
-	14, // 57: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
-	5,  // 58: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
-	1,  // 59: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
-	3,  // 60: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
-	8,  // 61: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
-	17, // 62: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
-	19, // 63: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
-	21, // 64: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
-	23, // 65: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
-	27, // 66: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
-	30, // 67: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
-	32, // 68: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
-	36, // 69: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
-	38, // 70: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
-	40, // 71: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
-	43, // 72: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
-	45, // 73: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
-	47, // 74: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
-	49, // 75: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
-	15, // 76: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
-	6,  // 77: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
-	2,  // 78: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
-	4,  // 79: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
-	61, // [61:80] is the sub-list for method output_type
-	42, // [42:61] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	54, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
+	52, // 1: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
+	54, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
+	54, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
+	35, // 4: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	14, // 5: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
+	12, // 6: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
+	13, // 7: licet.cluster.v1.ProbeReply.rollback:type_name -> licet.cluster.v1.Rollback
+	11, // 8: licet.cluster.v1.ProbeReply.gossip:type_name -> licet.cluster.v1.GossipState
+	53, // 9: licet.cluster.v1.ProbeReply.links:type_name -> licet.cluster.v1.ProbeReply.LinksEntry
+	10, // 10: licet.cluster.v1.LinkRow.backlog:type_name -> licet.cluster.v1.Backlog
+	51, // 11: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
+	14, // 12: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
+	27, // 13: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
+	51, // 14: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
+	27, // 15: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
+	51, // 16: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
+	26, // 17: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
+	55, // 18: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
+	27, // 19: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
+	56, // 20: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
+	29, // 21: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
+	57, // 22: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
+	51, // 23: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
+	51, // 24: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
+	0,  // 25: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
+	0,  // 26: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
+	51, // 27: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	34, // 28: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
+	34, // 29: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
+	51, // 30: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	27, // 31: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
+	51, // 32: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	35, // 33: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	42, // 34: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
+	51, // 35: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	51, // 36: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	27, // 37: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
+	51, // 38: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	42, // 39: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
+	27, // 40: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
+	51, // 41: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
+	9,  // 42: licet.cluster.v1.ProbeReply.LinksEntry.value:type_name -> licet.cluster.v1.LinkRow
+	7,  // 43: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
+	17, // 44: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
+	19, // 45: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
+	21, // 46: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
+	23, // 47: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
+	25, // 48: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
+	30, // 49: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
+	32, // 50: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
+	36, // 51: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
+	38, // 52: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
+	40, // 53: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
+	43, // 54: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
+	45, // 55: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
+	47, // 56: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
+	49, // 57: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
+	15, // 58: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
+	5,  // 59: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
+	1,  // 60: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
+	3,  // 61: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
+	8,  // 62: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
+	18, // 63: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
+	20, // 64: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
+	22, // 65: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
+	24, // 66: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
+	28, // 67: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
+	31, // 68: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
+	33, // 69: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
+	37, // 70: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
+	39, // 71: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
+	41, // 72: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
+	44, // 73: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
+	46, // 74: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
+	48, // 75: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
+	50, // 76: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
+	16, // 77: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
+	6,  // 78: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
+	2,  // 79: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
+	4,  // 80: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
+	62, // [62:81] is the sub-list for method output_type
+	43, // [43:62] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_cluster_clusterpb_node_proto_init() }
@@ -3945,7 +4063,7 @@ func file_cluster_clusterpb_node_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_clusterpb_node_proto_rawDesc), len(file_cluster_clusterpb_node_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   52,
+			NumMessages:   53,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

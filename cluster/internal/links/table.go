@@ -1,8 +1,9 @@
-// Package links keeps the table of which members reach which. A node fills in its own row from its probes. The
-// replies carry all the rows that the other node knows, so a row also finds its way around a broken link.
+// Package links keeps the table of which members reach which, how fast, and which are behind. A node fills in its own
+// row from its probes. A reply has all the rows that the other node knows, so a row also gets around a broken link.
 package links
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -17,6 +18,8 @@ const (
 	// rowLifetime is how long a row stays valid. A follower probes every five seconds, so this is enough for a row to
 	// arrive through two other nodes.
 	rowLifetime = 15 * time.Second
+	// A link's round trip is taken from so many probes.
+	minRoundTrips, maxRoundTrips = 2, 5
 )
 
 // Table is one node's copy of the table. It is safe for concurrent use.
@@ -25,15 +28,31 @@ type Table struct {
 	steady           func() time.Time
 
 	mu sync.Mutex
-	// failuresByMember has an entry for each member that was probed. The entry is zero if the last probe succeeded.
-	failuresByMember map[string]failureStreak
-	rows             map[string]datedRow
+	// links has an entry for each member that was probed.
+	links map[string]link
+	rows  map[string]datedRow
+	// comparisons are those since this node last kept up with the leader, oldest first.
+	comparisons []comparison
 }
 
-// failureStreak is an unbroken series of failed probes.
-type failureStreak struct{ first, last time.Time }
+// link is what the probes of one member have shown.
+type link struct {
+	// firstFailure and lastFailure span an unbroken series of failed probes. They are zero after a success.
+	firstFailure, lastFailure time.Time
+	// connectedAt is the time of the first reply. A probe that was sent earlier has waited for the handshakes.
+	connectedAt time.Time
+	roundTrips  []time.Duration
+}
 
-func (f failureStreak) duration() time.Duration { return f.last.Sub(f.first) }
+func (l link) failingFor() time.Duration { return l.lastFailure.Sub(l.firstFailure) }
+
+// roundTripMs returns the shortest recent round trip, because a lost packet or a busy node only adds time.
+func (l link) roundTripMs() int64 {
+	if len(l.roundTrips) < minRoundTrips {
+		return 0
+	}
+	return slices.Min(l.roundTrips).Milliseconds() + 1
+}
 
 // datedRow is a member's row, with the time at which that member wrote it.
 type datedRow struct {
@@ -44,12 +63,12 @@ type datedRow struct {
 // New returns an empty table for the node with this id, site and API URL. steady reads the monotonic clock.
 func New(id, site, url string, steady func() time.Time) *Table {
 	return &Table{
-		ownID:            id,
-		site:             site,
-		url:              url,
-		steady:           steady,
-		failuresByMember: map[string]failureStreak{},
-		rows:             map[string]datedRow{},
+		ownID:  id,
+		site:   site,
+		url:    url,
+		steady: steady,
+		links:  map[string]link{},
+		rows:   map[string]datedRow{},
 	}
 }
 
@@ -70,28 +89,30 @@ func (t *Table) Merge(reply *clusterpb.ProbeReply, sent time.Time) {
 	}
 }
 
-// RecordProbe notes whether a probe has reached a member.
-func (t *Table) RecordProbe(id string, reached bool) {
+// RecordProbe notes whether a probe that has just ended has reached a member.
+func (t *Table) RecordProbe(id string, sent time.Time, reached bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	now := t.steady()
+	l := t.links[id]
 	if reached {
-		t.failuresByMember[id] = failureStreak{}
-		return
+		l.firstFailure, l.lastFailure = time.Time{}, time.Time{}
+		l.connectedAt = cmp.Or(l.connectedAt, now)
+	} else {
+		l.firstFailure, l.lastFailure = cmp.Or(l.firstFailure, now), now
 	}
-	series := t.failuresByMember[id]
-	if series.first.IsZero() {
-		series.first = now
+	if reached && !sent.Before(l.connectedAt) {
+		l.roundTrips = append(l.roundTrips, now.Sub(sent))
+		l.roundTrips = l.roundTrips[max(0, len(l.roundTrips)-maxRoundTrips):]
 	}
-	series.last = now
-	t.failuresByMember[id] = series
+	t.links[id] = l
 }
 
 // KeepOnly forgets all nodes except these.
 func (t *Table) KeepOnly(ids []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	maps.DeleteFunc(t.failuresByMember, func(id string, _ failureStreak) bool { return !slices.Contains(ids, id) })
+	maps.DeleteFunc(t.links, func(id string, _ link) bool { return !slices.Contains(ids, id) })
 	maps.DeleteFunc(t.rows, func(id string, _ datedRow) bool { return !slices.Contains(ids, id) })
 }
 
@@ -99,7 +120,7 @@ func (t *Table) KeepOnly(ids []string) {
 func (t *Table) FailingFor(id string) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.failuresByMember[id].duration()
+	return t.links[id].failingFor()
 }
 
 // Rows returns a copy of the table. It omits the links of a member that may have stopped since it wrote its row.
@@ -111,10 +132,13 @@ func (t *Table) Rows() Rows {
 		age := t.steady().Sub(stored.writtenAt)
 		row := &clusterpb.LinkRow{Site: stored.GetSite(), HttpAddress: stored.GetHttpAddress()}
 		row.AgeMs = age.Milliseconds() + 1 // rounded up, so that a copy never replaces its original
-		if age < rowLifetime && !t.mayHaveStoppedSince(id, stored.writtenAt) {
+		// A row from after the first failure shows that the member is still running behind a broken link.
+		if age < rowLifetime && stored.writtenAt.After(t.links[id].firstFailure) {
 			row.Reaches = stored.GetReaches()
 			row.Unreachable = stored.GetUnreachable()
 			row.Healthy = stored.GetHealthy()
+			row.RoundTripsMs = stored.GetRoundTripsMs()
+			row.Backlog = stored.GetBacklog()
 		}
 		rows[id] = row
 	}
@@ -122,21 +146,15 @@ func (t *Table) Rows() Rows {
 	return rows
 }
 
-// mayHaveStoppedSince reports whether a member's probes are failing, and began to fail after it wrote its row. A row
-// from a later time shows that the member is still running behind a broken link. The caller holds t.mu.
-func (t *Table) mayHaveStoppedSince(id string, writtenAt time.Time) bool {
-	firstFailure := t.failuresByMember[id].first // the zero time if the last probe succeeded
-	return !writtenAt.After(firstFailure)
-}
-
 // rowFromProbes builds this node's own row. The caller holds t.mu.
 func (t *Table) rowFromProbes() *clusterpb.LinkRow {
-	ownRow := &clusterpb.LinkRow{Site: t.site, HttpAddress: t.url}
-	for _, id := range slices.Sorted(maps.Keys(t.failuresByMember)) {
-		switch f := t.failuresByMember[id]; {
-		case f.first.IsZero(): // the last probe succeeded
+	ownRow := &clusterpb.LinkRow{Site: t.site, HttpAddress: t.url, Backlog: t.backlog()}
+	for _, id := range slices.Sorted(maps.Keys(t.links)) {
+		switch f := t.links[id]; {
+		case f.firstFailure.IsZero(): // the last probe succeeded
 			ownRow.Reaches = append(ownRow.Reaches, id)
-		case f.duration() >= BrokenAfter:
+			ownRow.RoundTripsMs = append(ownRow.RoundTripsMs, f.roundTripMs())
+		case f.failingFor() >= BrokenAfter:
 			ownRow.Unreachable = append(ownRow.Unreachable, id)
 		}
 	}

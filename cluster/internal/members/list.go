@@ -41,6 +41,9 @@ type Member struct {
 	CertificateEnds time.Time
 	Safeguards      *core.Safeguards
 	Rollback        *Rollback
+	// HeartbeatTimeout and PreferredSites are the member's settings. The first is 0 before 0.7.0.
+	HeartbeatTimeout time.Duration
+	PreferredSites   []string
 	// Gossip is nil if the member doesn't report it.
 	Gossip *clusterpb.GossipState
 	// Links says which other members this member can reach. It is nil if the member has not reported that recently.
@@ -127,6 +130,8 @@ func (mgr *Manager) fillMemberFromProbe(m *Member, probe peers.ProbeResult) {
 	m.SinceLeaderContact = time.Duration(probe.Reply.ContactMs) * time.Millisecond
 	m.ClockDifference = probe.ClockOffset(mgr.core.Clock)
 	m.WrongCounts = probe.Reply.Miscounted
+	m.HeartbeatTimeout = time.Duration(probe.Reply.HeartbeatTimeoutMs) * time.Millisecond
+	m.PreferredSites = probe.Reply.PreferredSites
 	m.Gossip = probe.Reply.Gossip
 	m.setMaintenanceStatus(probe.Reply)
 }

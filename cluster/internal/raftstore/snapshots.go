@@ -40,6 +40,23 @@ type Snapshots struct {
 	// onPersisted is called for each snapshot once it is on disk.
 	onPersisted   func(index, term uint64) error
 	lastCreatedMs atomic.Int64
+	compactor     compactor
+	// receivedBytes counts the bytes of the leader's snapshots as they arrive.
+	receivedBytes atomic.Int64
+}
+
+// StoredBytes returns a counter of the bytes in new log entries, and in snapshots from the leader.
+func (s *Snapshots) StoredBytes() int64 {
+	_, bytes := s.compactor.position()
+	return bytes + s.receivedBytes.Load()
+}
+
+func (s *Snapshots) measureNewest() error {
+	list, err := s.List()
+	if err != nil || len(list) == 0 {
+		return err
+	}
+	return s.compactor.setSnapshot(list[0])
 }
 
 // OpenSnapshots opens the snapshots of a data directory, and removes files that were left half
@@ -101,6 +118,9 @@ type watchedSink struct {
 
 func (s watchedSink) Write(b []byte) (int, error) {
 	n, err := s.SnapshotSink.Write(b)
+	if lastIndex, _ := s.store.compactor.position(); s.index > lastIndex { // an own snapshot ends within the log
+		s.store.receivedBytes.Add(int64(n))
+	}
 	return n, s.store.failOnError("written", err)
 }
 
@@ -110,7 +130,7 @@ func (s watchedSink) Close() error {
 		return err
 	}
 	// gofail: var afterSnapshotDurable struct{}
-	return s.store.onPersisted(s.index, s.term)
+	return errors.Join(s.store.onPersisted(s.index, s.term), s.store.measureNewest())
 }
 
 // bytesPerSync is how much of a snapshot is written between two syncs.

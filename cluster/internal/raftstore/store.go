@@ -479,14 +479,17 @@ type Storage struct {
 	snapshots *Snapshots
 }
 
-// Prepare puts a cache in front of the log, and keeps the log consistent with the snapshots.
-func Prepare(store Store, snapshots *Snapshots) (*Storage, error) {
-	disk := exitingStore{store, new(atomic.Bool)}
+// Prepare puts a cache in front of the log, and keeps the log consistent with the snapshots. More of the log stays
+// while anyoneBehind reports that a member is catching up.
+func Prepare(store Store, snapshots *Snapshots, anyoneBehind func() bool) (*Storage, error) {
+	snapshots.compactor.anyoneBehind = anyoneBehind
+	disk := exitingStore{store, new(atomic.Bool), &snapshots.compactor}
 	logs, err := raft.NewLogCache(logCacheSize, disk)
 	if err != nil {
 		return nil, err
 	}
-	return &Storage{Logs: logs, disk: disk, snapshots: snapshots}, snapshots.truncateAtSnapshots(logs)
+	err = errors.Join(snapshots.truncateAtSnapshots(logs), snapshots.measureNewest())
+	return &Storage{Logs: logs, disk: disk, snapshots: snapshots}, err
 }
 
 // NewRaft calls raft.NewRaft and turns a panic into an error. Raft panics on a gap in the log,
@@ -499,8 +502,11 @@ func (s *Storage) NewRaft(c *raft.Config, machine raft.FSM, trans raft.Transport
 		}
 	}()
 	r, err = raft.NewRaft(c, machine, s.Logs, s.disk, s.snapshots, trans)
-	s.disk.running.Store(err == nil)
-	return r, err
+	if err != nil {
+		return nil, err
+	}
+	s.disk.running.Store(true)
+	return r, s.disk.compactor.attach(r)
 }
 
 // logCacheSize is how many recent entries are cached for followers that lag a little. It equals the
@@ -515,7 +521,8 @@ type exitingStore struct {
 	Store
 	// running is set once Raft has started. Before that, the caller is the goroutine that starts
 	// Raft, which must not be ended.
-	running *atomic.Bool
+	running   *atomic.Bool
+	compactor *compactor
 }
 
 func (s exitingStore) exitOnError(err error) error {
@@ -526,7 +533,19 @@ func (s exitingStore) exitOnError(err error) error {
 }
 
 func (s exitingStore) GetLog(index uint64, l *raft.Log) error {
-	return s.exitOnError(s.Store.GetLog(index, l))
+	err := s.Store.GetLog(index, l)
+	if err == nil && !s.running.Load() {
+		return s.compactor.add(l) // while Raft starts, it reads all entries after the newest snapshot
+	}
+	return s.exitOnError(err)
+}
+
+// StoreLogs is the only method through which the cache writes entries.
+func (s exitingStore) StoreLogs(entries []*raft.Log) error {
+	if err := s.Store.StoreLogs(entries); err != nil {
+		return err
+	}
+	return s.compactor.add(entries...)
 }
 
 func (s exitingStore) SetUint64(key []byte, value uint64) error {

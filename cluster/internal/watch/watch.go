@@ -344,7 +344,11 @@ func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	if id != "" && id != w.core.Options.ID {
 		// A node without this cluster's data doesn't count as the expected member.
 		reachedMember := sameCluster && result.Reply.HasClusterData()
-		w.core.Links.RecordProbe(id, reachedMember)
+		w.core.Links.RecordProbe(id, result.SentAt, reachedMember)
+		if r := w.core.RunningRaft.Load(); r != nil && reachedMember && result.Reply.IsLeader() {
+			own := links.Position{Index: r.LastIndex(), Bytes: w.core.Snapshots.StoredBytes()}
+			w.core.Links.CompareWithLeader(own, result.Reply)
+		}
 	}
 }
 
