@@ -9183,6 +9183,13 @@ components:
         rollback: {$ref: "#/components/schemas/Rollback"}
         gossip: {$ref: "#/components/schemas/MemberGossip"}
         links: {$ref: "#/components/schemas/MemberLinks"}
+        backlog: {$ref: "#/components/schemas/MemberBacklog"}
+        heartbeat_timeout_ms: {type: integer, format: int64, minimum: 0, description: "The member's `raft.heartbeat_timeout`, in milliseconds.", x-go-type-skip-optional-pointer: true}
+        preferred_sites:
+          type: array
+          items: {type: string}
+          description: The member's `cluster.preferred_sites`.
+          x-go-type-skip-optional-pointer: true
         miscounted: {type: string, description: "The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has rebuilt them.", x-go-type-skip-optional-pointer: true}
     MemberLinks:
       type: object
@@ -9199,6 +9206,21 @@ components:
           items: {type: string}
           description: The ids of the members that have not responded to it for at least four seconds.
           x-go-type-skip-optional-pointer: true
+        round_trips_ms:
+          type: object
+          additionalProperties: {type: integer, format: int64, minimum: 1}
+          description: The shortest of the last five round trips to each member, in milliseconds, by id.
+          x-go-type-skip-optional-pointer: true
+    MemberBacklog:
+      type: object
+      additionalProperties: false
+      description: How far a member is behind the leader. It is gaining if `received_bytes` exceeds `written_bytes`. Omitted unless the member reaches the leader, and has lacked a committed entry for several seconds.
+      required: [entries, measured_ms, received_bytes, written_bytes]
+      properties:
+        entries: {type: integer, format: uint64, minimum: 0, description: The number of log entries that it lacks.}
+        measured_ms: {type: integer, format: int64, minimum: 0, description: "The recent period in which the bytes were counted, in milliseconds."}
+        received_bytes: {type: integer, format: int64, minimum: 0, description: The bytes of log entries and snapshots that the member has received.}
+        written_bytes: {type: integer, format: int64, minimum: 0, description: "The bytes by which the leader's log has grown."}
     MemberGossip:
       type: object
       additionalProperties: false

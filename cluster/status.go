@@ -150,9 +150,15 @@ func Survey(ctx context.Context, certificates *transport.Certificates, addresses
 	var probes sync.WaitGroup
 	for i, address := range addresses {
 		probes.Go(func() {
-			results[i] = pool.ProbeOne(ctx, peers.AnyNodeAt(address), &clusterpb.ProbeRequest{
-				Node: certificates.Identity().Name,
-			})
+			request := &clusterpb.ProbeRequest{Node: certificates.Identity().Name}
+			results[i] = pool.ProbeOne(ctx, peers.AnyNodeAt(address), request)
+			if results[i].Err != nil {
+				return
+			}
+			// On a long link, the first probe's handshakes would look like a difference of the clocks.
+			if again := pool.ProbeOne(ctx, peers.AnyNodeAt(address), request); again.Err == nil {
+				results[i] = again
+			}
 		})
 	}
 	probes.Wait()

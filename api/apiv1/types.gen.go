@@ -3173,6 +3173,9 @@ type Member struct {
 	// Address The address at which other nodes reach the member.
 	Address string `json:"address"`
 
+	// Backlog How far a member is behind the leader. It is gaining if `received_bytes` exceeds `written_bytes`. Omitted unless the member reaches the leader, and has lacked a committed entry for several seconds.
+	Backlog *MemberBacklog `json:"backlog,omitempty"`
+
 	// CertificateEnds When the first of the member's certificates expires.
 	CertificateEnds *time.Time `json:"certificate_ends,omitempty"`
 
@@ -3184,6 +3187,9 @@ type Member struct {
 
 	// Healthy True if the member responds to this node or to another one and keeps up with the leader.
 	Healthy bool `json:"healthy"`
+
+	// HeartbeatTimeoutMs The member's `raft.heartbeat_timeout`, in milliseconds.
+	HeartbeatTimeoutMs int64 `json:"heartbeat_timeout_ms,omitempty"`
 
 	// HTTP The URL at which the member serves the API.
 	HTTP string `json:"http,omitempty"`
@@ -3204,6 +3210,9 @@ type Member struct {
 	// Miscounted The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has rebuilt them.
 	Miscounted string `json:"miscounted,omitempty"`
 
+	// PreferredSites The member's `cluster.preferred_sites`.
+	PreferredSites []string `json:"preferred_sites,omitempty"`
+
 	// Replica True if the member is a replica, which never votes.
 	Replica bool `json:"replica,omitempty"`
 
@@ -3217,6 +3226,21 @@ type Member struct {
 
 	// Voter True if the member votes. A new member doesn't vote until it has caught up.
 	Voter bool `json:"voter"`
+}
+
+// MemberBacklog How far a member is behind the leader. It is gaining if `received_bytes` exceeds `written_bytes`. Omitted unless the member reaches the leader, and has lacked a committed entry for several seconds.
+type MemberBacklog struct {
+	// Entries The number of log entries that it lacks.
+	Entries uint64 `json:"entries"`
+
+	// MeasuredMs The recent period in which the bytes were counted, in milliseconds.
+	MeasuredMs int64 `json:"measured_ms"`
+
+	// ReceivedBytes The bytes of log entries and snapshots that the member has received.
+	ReceivedBytes int64 `json:"received_bytes"`
+
+	// WrittenBytes The bytes by which the leader's log has grown.
+	WrittenBytes int64 `json:"written_bytes"`
 }
 
 // MemberGossip Where a member gossips, and which other members it can't reach that way.
@@ -3253,6 +3277,9 @@ type MemberGossipKey struct {
 type MemberLinks struct {
 	// Reaches The ids of the members that respond to it.
 	Reaches []string `json:"reaches,omitempty"`
+
+	// RoundTripsMs The shortest of the last five round trips to each member, in milliseconds, by id.
+	RoundTripsMs map[string]int64 `json:"round_trips_ms,omitempty"`
 
 	// Unreachable The ids of the members that have not responded to it for at least four seconds.
 	Unreachable []string `json:"unreachable,omitempty"`

@@ -285,6 +285,10 @@ schemas:
       rollback: Rollback
       gossip: MemberGossip
       links: MemberLinks
+      backlog: MemberBacklog
+      heartbeat_timeout_ms: {type: integer, format: int64, minimum: 0,
+        description: "The member's `raft.heartbeat_timeout`, in milliseconds."}
+      preferred_sites: {type: array, items: {type: string}, description: "The member's `cluster.preferred_sites`."}
       miscounted:
         type: string
         description: >-
@@ -299,6 +303,24 @@ schemas:
       reaches: {type: array, items: {type: string}, description: The ids of the members that respond to it.}
       unreachable: {type: array, items: {type: string},
         description: The ids of the members that have not responded to it for at least four seconds.}
+      round_trips_ms:
+        type: object
+        additionalProperties: {type: integer, format: int64, minimum: 1}
+        description: The shortest of the last five round trips to each member, in milliseconds, by id.
+
+  MemberBacklog:
+    description: >-
+      How far a member is behind the leader. It is gaining if `received_bytes` exceeds `written_bytes`. Omitted unless
+      the member reaches the leader, and has lacked a committed entry for several seconds.
+    required: [entries, measured_ms, received_bytes, written_bytes]
+    properties:
+      entries: {type: integer, format: uint64, minimum: 0, description: The number of log entries that it lacks.}
+      measured_ms: {type: integer, format: int64, minimum: 0,
+        description: "The recent period in which the bytes were counted, in milliseconds."}
+      received_bytes: {type: integer, format: int64, minimum: 0,
+        description: The bytes of log entries and snapshots that the member has received.}
+      written_bytes: {type: integer, format: int64, minimum: 0,
+        description: The bytes by which the leader's log has grown.}
 
   MemberGossip:
     description: Where a member gossips, and which other members it can't reach that way.

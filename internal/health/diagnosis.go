@@ -61,7 +61,7 @@ type Diagnosis struct {
 func (s *Snapshot) Diagnose() Diagnosis {
 	var problems Problems
 	for _, node := range s.Nodes {
-		problems.checkNodeResponse(node)
+		problems.checkNodeResponse(s, node)
 	}
 	inconsistent := problems.compareReplicas(s)
 	problems.checkOngoingPartitions(s)
@@ -88,7 +88,7 @@ func (s *Snapshot) Diagnose() Diagnosis {
 }
 
 // checkNodeResponse adds the problems that a node reports about itself, or its failure to respond.
-func (p *Problems) checkNodeResponse(node Node) {
+func (p *Problems) checkNodeResponse(s *Snapshot, node Node) {
 	status := node.Status
 	if status == nil {
 		p.add(cmp.Or(node.Failure.Next, "Start the node, or check its log."), "%s", node.Failure.Detail)
@@ -99,7 +99,7 @@ func (p *Problems) checkNodeResponse(node Node) {
 		p.add("Correct its clock, and check its time service (`chronyc tracking`).",
 			"%s can't process writes: %s", status.ID, status.Clock.Reason)
 	} else {
-		p.checkReadiness(status)
+		p.checkReadiness(s, status)
 	}
 	p.checkResources(status)
 }
@@ -198,6 +198,7 @@ func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot
 			r.OK("members", "not checked, because this token may not list them; an operator's token checks more")
 			return
 		}
+		r.checkLinksWithoutLeader(ctx, c, s)
 		r.Warn("members", "Fix the problem above first.",
 			"licet reached no leader, so it could not check the members, their versions and their clocks")
 		return

@@ -54,6 +54,21 @@ func (r *Report) checkMembers(s *Snapshot) {
 		humanize.Plural(len(members), "member"), formatClockSpread(members))
 }
 
+// checkLinksWithoutLeader reports the links that are too long, which may be why no leader lasts.
+func (r *Report) checkLinksWithoutLeader(ctx context.Context, c *client.Client, s *Snapshot) {
+	i := slices.IndexFunc(s.Nodes, Node.hasStatus)
+	if i < 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	if node, err := c.At(s.Nodes[i].Endpoint); err == nil {
+		if list, err := node.Members(ctx); err == nil {
+			r.addFindings(topology.Cluster(list.Value.Members).LongLinks())
+		}
+	}
+}
+
 // checkPresence reports each member that has lost its data, or doesn't respond to the leader.
 func (p *Problems) checkPresence(s *Snapshot) {
 	for _, m := range s.Members {
@@ -324,16 +339,17 @@ func (p *Problems) compareReplicas(s *Snapshot) (inconsistent bool) {
 		byIndex[node.State.Index] = node
 		p.compareLeaders(first, node)
 	}
-	p.checkLag(replicas)
+	p.checkLag(s, replicas)
 	return inconsistent
 }
 
-// checkLag reports the nodes that are far behind the one with the newest data.
-func (p *Problems) checkLag(replicas []*apiv1.NodeStatus) {
+// checkLag reports the nodes that are far behind the one with the newest data, but don't know it themselves.
+func (p *Problems) checkLag(s *Snapshot, replicas []*apiv1.NodeStatus) {
 	byIndex := func(a, b *apiv1.NodeStatus) int { return cmp.Compare(a.State.Index, b.State.Index) }
 	newest := slices.MaxFunc(replicas, byIndex)
 	for _, node := range replicas {
-		if lag := newest.State.Index - node.State.Index; node.Cluster == newest.Cluster && lag > maxLagEntries {
+		lag := newest.State.Index - node.State.Index
+		if node.Cluster == newest.Cluster && lag > maxLagEntries && !s.hasBacklog(node.ID) {
 			p.add("Wait. If the node does not catch up, check its log and its disk.",
 				"%s is %d entries behind %s", node.ID, lag, newest.ID)
 		}

@@ -36,7 +36,7 @@ func (r *Report) checkNodes(s *Snapshot) {
 			continue
 		}
 		var problems Problems
-		problems.checkReadiness(node.Status)
+		problems.checkReadiness(s, node.Status)
 		problems.checkResources(node.Status)
 		r.warnOrOK("node", problems, "%s", describeHealthyNode(node.Status))
 	}
@@ -54,12 +54,15 @@ func describeHealthyNode(status *apiv1.NodeStatus) string {
 }
 
 // checkReadiness reports why a node is not ready to serve requests.
-func (p *Problems) checkReadiness(status *apiv1.NodeStatus) {
+func (p *Problems) checkReadiness(s *Snapshot, status *apiv1.NodeStatus) {
 	switch {
 	case status.QuorumLost:
 		p.add(RecoverAdvice, "%s is not ready: %s", status.ID, status.NotReady)
 	case status.LostData:
 		p.add(replaceAdvice(status.ID), "%s is not ready: %s", status.ID, status.NotReady)
+	case !status.Ready && s.hasBacklog(status.ID):
+		p.add("Until it has caught up, use the other nodes.",
+			"%s is not ready, because it is behind the leader", status.ID)
 	case !hasJoined(status):
 		p.add(joinAdvice, "%s is not ready: %s", status.ID, status.NotReady)
 	case status.AloneSeconds > 0:
@@ -69,7 +72,7 @@ func (p *Problems) checkReadiness(status *apiv1.NodeStatus) {
 			"%s has been isolated for %s, and grants no new seats except standby seats: %s",
 			status.ID, humanize.FormatElapsed(isolatedFor), status.NotReady)
 	case !status.Ready:
-		p.add("Wait a moment, then check its log.",
+		p.add("Check again in ten seconds, to see whether it is behind and gaining. Otherwise check its log.",
 			"%s is not ready: %s", status.ID, cmp.Or(status.NotReady, "no reason given"))
 	}
 }

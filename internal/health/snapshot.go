@@ -12,13 +12,14 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
-// statusTimeout limits the wait for each node, so that one that is down doesn't hide the others. After the first
-// response, the remaining nodes have stragglerTimeout.
 const (
-	statusTimeout    = 3 * time.Second
-	stragglerTimeout = time.Second
+	// statusTimeout limits the wait for a node, which may itself be waiting for a silent member.
+	statusTimeout = 2 * roundtrip.Connect
+	// stragglerTimeout is how long the other nodes have after the first response.
+	stragglerTimeout = roundtrip.Connect
 )
 
 // Node is the result of asking one endpoint for its status.
@@ -121,6 +122,11 @@ func (s *Snapshot) DetailsWithheld() bool {
 
 func (s *Snapshot) hasResponded(id string) bool {
 	return slices.ContainsFunc(s.Statuses(), func(status *apiv1.NodeStatus) bool { return status.ID == id })
+}
+
+// hasBacklog reports whether a node reaches the leader, but is behind.
+func (s *Snapshot) hasBacklog(id string) bool {
+	return slices.ContainsFunc(s.Members, func(m apiv1.Member) bool { return m.ID == id && m.Backlog != nil })
 }
 
 func readyNodes(nodes []Node) []Node {

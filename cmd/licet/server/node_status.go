@@ -204,6 +204,7 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 			member.LastContactMs = &contact
 			member.ClockOffsetMs = &offset
 		}
+		addLinks(&member, m)
 		addMaintenanceStatus(&member, m)
 		list.Members = append(list.Members, member)
 	}
@@ -221,7 +222,29 @@ func isHealthyMember(m cluster.Member) bool {
 	return m.Reachable && !m.HasDiverged && (m.Leader || recentContact)
 }
 
-// addMaintenanceStatus fills in what a member says about its certificates, backups, links, gossip and last upgrade.
+// addLinks fills in a member's links, its backlog, and the settings by which they are judged.
+func addLinks(member *apiv1.Member, m cluster.Member) {
+	member.HeartbeatTimeoutMs = m.HeartbeatTimeout.Milliseconds()
+	member.PreferredSites = m.PreferredSites
+	row := m.Links
+	if row == nil {
+		return
+	}
+	roundTrips := map[string]int64{}
+	for i, ms := range row.RoundTripsMs {
+		if ms > 0 && i < len(row.Reaches) {
+			roundTrips[row.Reaches[i]] = ms
+		}
+	}
+	member.Links = &apiv1.MemberLinks{Reaches: row.Reaches, Unreachable: row.Unreachable, RoundTripsMs: roundTrips}
+	if b := row.Backlog; b != nil && !m.Leader {
+		member.Backlog = &apiv1.MemberBacklog{
+			Entries: b.Entries, MeasuredMs: b.MeasuredMs, ReceivedBytes: b.ReceivedBytes, WrittenBytes: b.WrittenBytes,
+		}
+	}
+}
+
+// addMaintenanceStatus fills in what a member says about its certificates, backups, gossip and last upgrade.
 func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 	optional := func(t time.Time) *time.Time {
 		if t.IsZero() {
@@ -242,9 +265,6 @@ func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 			RecoveryFileOutdated: s.RecoveryFileOutdated,
 			HasAuthority:         s.HasCAKey,
 		}
-	}
-	if links := m.Links; links != nil {
-		member.Links = &apiv1.MemberLinks{Reaches: links.Reaches, Unreachable: links.Unreachable}
 	}
 	if g := m.Gossip; g != nil {
 		member.Gossip = &apiv1.MemberGossip{Address: g.Address, NoTCP: g.NoTcp, NoUDP: g.NoUdp}

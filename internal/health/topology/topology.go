@@ -1,4 +1,4 @@
-// Package topology works out which failures a cluster survives, from the table of which members reach which.
+// Package topology works out which failures a cluster survives, and how fast its links are, from its members.
 // `licet doctor`, `licet status` and the console all show its findings.
 package topology
 
@@ -152,7 +152,7 @@ func (c Cluster) Findings() []noun.Finding {
 	if running := c.Where(IsRunning); findings == nil && len(running) > 1 {
 		findings = append(findings, noun.Finding{Check: "links", What: running.describeLinks()})
 	}
-	return append(findings, c.siteLossFindings()...)
+	return slices.Concat(findings, c.roundTripFindings(), c.SpeedFindings(), c.siteLossFindings())
 }
 
 // BrokenLinks returns a finding for each pair of running members of which one can't reach the other.

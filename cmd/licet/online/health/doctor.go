@@ -27,6 +27,8 @@ func Doctor() *cli.Command {
 			"  members     warns if a member is missing\n" +
 			"  quorum      warns if one more failure would stop writes, or broken links weaken the quorum\n" +
 			"  links       warns if a running node can't connect to another one\n" +
+			"  latency     shows the round trips between sites; warns near the limit of raft.heartbeat_timeout\n" +
+			"  leader      recommends another site for the leader, if writes would be much faster\n" +
 			"  sites       says what the loss of each site would mean; warns if other sites would be affected\n" +
 			"  clocks      warns if clocks differ by more than a fifth of limits.max_clock_skew\n" +
 			"  versions    warns if nodes run different versions\n" +

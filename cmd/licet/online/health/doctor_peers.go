@@ -19,16 +19,19 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/system/roundtrip"
 	"github.com/licet/licet/transport"
 )
 
 // surveyTimeout limits the wait for responses on the node port.
-const surveyTimeout = 3 * time.Second
+func surveyTimeout(cfg config.Config) time.Duration {
+	return roundtrip.Scale(roundtrip.Connect+roundtrip.Reply, cfg.Raft.HeartbeatTimeout)
+}
 
 // surveyNodes checks this node and those in cluster.peers through the node port. It returns the API addresses of the
 // nodes that respond.
 func (d *doctor) surveyNodes(cfg config.Config, certificates *transport.Certificates) (endpoints []string) {
-	ctx, cancel := context.WithTimeout(d.Ctx(), surveyTimeout)
+	ctx, cancel := context.WithTimeout(d.Ctx(), surveyTimeout(cfg))
 	defer cancel()
 	own := cfg.Node.Advertise.String()
 	peers := slices.DeleteFunc(server.AddressStrings(cfg.Cluster.Peers), func(peer string) bool { return peer == own })

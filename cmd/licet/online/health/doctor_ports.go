@@ -58,7 +58,7 @@ func (d *doctor) checkPorts(cfg config.Config, certificates *transport.Certifica
 
 // respondsLocally reports whether the program that is using the node's port is the node itself.
 func (d *doctor) respondsLocally(cfg config.Config, certificates *transport.Certificates) bool {
-	ctx, cancel := context.WithTimeout(d.Ctx(), surveyTimeout)
+	ctx, cancel := context.WithTimeout(d.Ctx(), surveyTimeout(cfg))
 	defer cancel()
 	// A connection to 0.0.0.0 goes to this machine. The error is only about closing the connection.
 	nodes, _ := cluster.Survey(ctx, certificates, []string{cfg.Node.Listen.String()})

@@ -24,12 +24,13 @@ import (
 	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/health/topology"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // How long the pages wait for the other nodes.
 const (
-	memberListTimeout = 2 * web.CatchUpTimeout
-	healthPageTimeout = 5 * web.CatchUpTimeout
+	memberListTimeout = roundtrip.Connect + roundtrip.Reply
+	healthPageTimeout = 10 * roundtrip.Commit // the checks read one list after another
 	// isolatedHealthPageTimeout is shorter, because an isolated node is unlikely to get any response.
 	isolatedHealthPageTimeout = web.CatchUpTimeout
 )
@@ -49,11 +50,18 @@ func ClusterPage(req *web.Request) (*ui.Page, error) {
 	restore := req.LinksIf(roles.MayAdminister, ui.Link{Text: "Restore a backup", URL: "/cluster/restore"})
 	page.Actions = append([]ui.Link{{Text: "Download a backup", URL: "/cluster/backup"}}, restore...)
 	NoteIsolatedSites(req, page, resp.Value)
-	addSiteTable(req, page)
+	var members []apiv1.Member
+	list, err := req.Client.Members(req.Ctx)
+	if err == nil {
+		members = list.Value.Members
+		addSiteTable(req, page, members)
+	}
 
 	table := page.AddTable("Nodes", "", noun.MemberColumns.Titles()...)
-	members, err := ListMembers(req)
-	table.ShowError(err)
+	if err != nil || req.NodeIsolated {
+		table.ShowError(membersUnknown(req))
+		members = nil
+	}
 	for _, member := range members {
 		row := req.AddRow(table, noun.MemberColumns.Values(member))
 		row.URL = member.HTTP
@@ -99,7 +107,11 @@ func ListMembers(req *web.Request) ([]apiv1.Member, error) {
 			return resp.Value.Members, nil
 		}
 	}
-	return nil, ui.Errorf(http.StatusServiceUnavailable,
+	return nil, membersUnknown(req)
+}
+
+func membersUnknown(req *web.Request) error {
+	return ui.Errorf(http.StatusServiceUnavailable,
 		"Node %s is responding, but it can't get the status of the other sites.", req.Meta.Node)
 }
 
@@ -178,22 +190,17 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 }
 
 // addSiteTable draws the sites and their links. The table below the chart says the same in words.
-func addSiteTable(req *web.Request, page *ui.Page) {
-	resp, err := req.Client.Members(req.Ctx)
-	if err != nil {
-		return // the table of nodes reports the error
-	}
-	cluster := topology.Cluster(resp.Value.Members)
-	sites := noun.Sites(resp.Value.Members)
-	noteBrokenLinks(page, cluster)
+func addSiteTable(req *web.Request, page *ui.Page, cluster topology.Cluster) {
+	sites := noun.Sites(cluster)
+	noteLinks(page, cluster)
 
-	table := page.AddTable("Sites", "", "Site", "Nodes", "Links", "If this site is lost")
+	table := page.AddTable("Sites", "", "Site", "Nodes", "Links and round trips", "If this site is lost")
 	table.Figure = chart.Network(sites, cluster.LinkState)
 	for _, site := range sites {
 		var links []string
 		for _, other := range sites {
 			if other != site {
-				links = append(links, other+": "+cluster.LinkState(site, other))
+				links = append(links, other+": "+cluster.DescribeLink(site, other))
 			}
 		}
 		effect, remedy := cluster.DescribeSiteLoss(site)
@@ -214,9 +221,16 @@ func addSiteTable(req *web.Request, page *ui.Page) {
 	}
 }
 
-func noteBrokenLinks(page *ui.Page, cluster topology.Cluster) {
+func noteLinks(page *ui.Page, cluster topology.Cluster) {
 	for _, finding := range cluster.BrokenLinks() {
 		page.AddProblem("warn", "A link is broken: "+finding.What, finding.Next)
+	}
+	for _, finding := range cluster.SpeedFindings() {
+		if finding.Next == "" {
+			page.AddNote("ok", nil, "%s", ui.Sentence(finding.What))
+		} else {
+			page.AddProblem("warn", finding.What, finding.Next)
+		}
 	}
 }
 
