@@ -67,6 +67,7 @@ type order struct {
 	adminSignInName string
 	// forExistingCustomer is set if the shop says that the customer has ordered before.
 	forExistingCustomer bool
+	wantsLicenseKey     bool
 
 	// contract is the order's revision. previousRevision was in force before this request, and may be nil. Unlike
 	// currentRevision(), it doesn't change as steps are planned.
@@ -132,6 +133,7 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 		},
 		adminSignInName:     names.Person(form.OptionalText("person", request.Normalised(plain.CheckLine))),
 		forExistingCustomer: form.Bool("existing"),
+		wantsLicenseKey:     form.Bool("license_key"),
 	}
 	err := form.Finish()
 	if err != nil {
@@ -540,7 +542,10 @@ func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	if err != nil {
 		return err
 	}
-	if signsInWithSecret := command.Person == ""; signsInWithSecret {
+	if o.wantsLicenseKey && roles.Role(command.Role) == roles.Client {
+		secret = connection.KeySecret(secret)
+	}
+	if command.Person == "" {
 		hash := sha256.Sum256(secret)
 		command.Hash = hash[:]
 	}
@@ -586,9 +591,13 @@ func (o *order) findCreatedToken(command *fsmpb.CreateToken) (out *apiv1.Token, 
 			if err != nil {
 				return nil, err
 			}
+			if sha256.Sum256(secret) != token.Hash {
+				secret = connection.KeySecret(secret)
+			}
 			if sha256.Sum256(secret) == token.Hash {
 				out = new(o.convertToken(token))
 				out.Token = o.call.secretUnlessDryRun(connection.TokenText(token.ID, secret))
+				out.LicenseKey = connection.LicenseKey(out.Token)
 			}
 		}
 	}

@@ -89,6 +89,7 @@ func TestOrderGoesOnAfterEachInterruption(t *testing.T) {
 	for revision, step := range eachOrderStep {
 		for _, days := range []int{0, 9} {
 			f, x := newFixtureWith(t, revision), shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 5)}
+			x.LicenseKey = days == 0
 			f.atStep(step, func() { f.node.fail = codedError{"no_leader", "nobody leads", time.Second} })
 			f.send("POST", "/v1/customers", x).refused(apiv1.CodeOutcomeUnknown)
 			f.node.fail = nil

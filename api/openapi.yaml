@@ -9770,6 +9770,7 @@ components:
         pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The pool that gets the seats, which licet creates if necessary. By default, a further order goes to the pool that the customer already has, and a new pool is named after the contract's id.", x-go-type-skip-optional-pointer: true}
         size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The size of the pool, or the seats that a further contract adds to it. Defaults to all seats that the contract grants.", x-go-type-skip-optional-pointer: true}
         valid_until: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the pool expires. By default, a new pool expires with the contract."}
+        license_key: {type: boolean, description: "If true, a new token `desktops` comes with a license key.", x-go-type-skip-optional-pointer: true}
         fixed: {type: boolean, description: "If true, only operators may change the pool's size and expiry (rule M5).", x-go-type-skip-optional-pointer: true}
         person: {type: string, minLength: 1, maxLength: 254, description: "The company account of the customer's first administrator. They then sign in with that account instead of a secret token.", x-go-type-skip-optional-pointer: true}
       example: {document: licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl, fixed: true}
@@ -12266,6 +12267,7 @@ components:
       properties:
         name: {$ref: "#/components/schemas/Name"}
         role: {$ref: "#/components/schemas/AccessRole"}
+        license_key: {type: boolean, description: "For the `client` role, also return the token as a license key.", x-go-type-skip-optional-pointer: true}
         expires: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the token expires. By default, it never does."}
         site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `site-operator` role, the site that the token is limited to.", x-go-type-skip-optional-pointer: true}
         instance: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "For the `instance` role, the serial number of the instance.", x-go-type-skip-optional-pointer: true}
@@ -12338,6 +12340,7 @@ components:
           enum: [active, expired]
           description: Whether the token is `active` or `expired`. Expired tokens are rejected, and stay in the list until you revoke them.
         token: {type: string, description: The secret. Only returned when the token is created., x-go-type-skip-optional-pointer: true}
+        license_key: {type: string, description: "The secret as a short key that a buyer can type. Returned with `token`, if it was asked for.", x-go-type-skip-optional-pointer: true}
         max_leases: {type: integer, format: uint64, minimum: 1, description: "The maximum number of concurrent leases, including lingering ones. Omitted if there is no limit.", x-go-type-skip-optional-pointer: true}
         max_tickets: {type: integer, format: uint64, minimum: 1, description: "The maximum number of concurrent tickets, including those with an offer. Omitted if there is no limit.", x-go-type-skip-optional-pointer: true}
         leases: {type: integer, format: uint64, minimum: 0, description: The number of current leases that were checked out with the token. Only set for tokens with a limit., x-go-type-skip-optional-pointer: true}

@@ -199,12 +199,12 @@ const defaultBootstrapName = "bootstrap"
 // createToken handles POST /v1/tokens. It creates an API token.
 func (s *service) createToken(c *call) (*response, error) {
 	command := readNewToken(c.form)
-	if callerExpiryMs := c.principal.ExpiryMs; callerExpiryMs != 0 {
-		// A token must not outlive the token that created it (rule R1).
-		neverExpires := command.ExpiryMs == 0
-		if neverExpires || command.ExpiryMs > callerExpiryMs {
-			command.ExpiryMs = callerExpiryMs
-		}
+	asKey := c.form.Bool("license_key")
+	if asKey && roles.Role(command.Role) != roles.Client {
+		c.form.Rejectf("license_key", "license_key: this field doesn't apply to the role %.40q", command.Role)
+	}
+	if limit := c.principal.ExpiryMs; limit != 0 { // a token must not outlive its creator (rule R1)
+		command.ExpiryMs = min(cmp.Or(command.ExpiryMs, limit), limit)
 	}
 	if err := c.completeAndCheckTokenScope(command); err != nil {
 		return nil, err
@@ -215,7 +215,7 @@ func (s *service) createToken(c *call) (*response, error) {
 	if err := s.bindTokenToVendor(c, command); err != nil {
 		return nil, err
 	}
-	return s.commitNewToken(c, command)
+	return s.commitNewToken(c, command, asKey)
 }
 
 // readNewToken reads the fields of a new token. The form collects the faults of invalid fields.
@@ -283,16 +283,19 @@ func (s *service) bootstrapTokens(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.commitNewToken(c, command)
+	return s.commitNewToken(c, command, false)
 }
 
 // commitNewToken gives a validated token its secret, and stores the token. Only the caller learns the secret, and the
 // state keeps its hash. The secret is derived from the caller and the request id, so that a retry through any node
 // returns the same one (rule E1).
-func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken) (*response, error) {
+func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken, asKey bool) (*response, error) {
 	secret, err := s.Node.TokenSecret(c.actor, c.requestID)
 	if err != nil {
 		return nil, err
+	}
+	if asKey {
+		secret = connection.KeySecret(secret)
 	}
 	// A token for a person only assigns a role to their company sign-in, and has no secret.
 	if command.Person == "" {
@@ -309,6 +312,7 @@ func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken) (*response
 	}
 	if token.Person == "" {
 		token.Token = connection.TokenText(token.ID, secret)
+		token.LicenseKey = connection.LicenseKey(token.Token)
 	}
 	c.responseHeader.Set("Location", "/v1/tokens/"+strconv.FormatUint(token.ID, 10))
 	return &response{http.StatusCreated, token}, nil
@@ -330,10 +334,8 @@ func readTokenLimit(f *request.Form, role roles.Role, name string, fallback uint
 }
 
 func checkRole(field, role string) error {
-	for _, r := range roles.Roles() {
-		if role == string(r) {
-			return nil
-		}
+	if slices.Contains(roles.Roles(), roles.Role(role)) {
+		return nil
 	}
 	return errors.New(field + ": it is not one of the roles in /v1/openapi.yaml")
 }

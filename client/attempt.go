@@ -90,6 +90,7 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 	}
 	if failure != nil {
 		c.nameProxy(endpoint, failure.Error)
+		c.explainRejectedKey(failure.Error)
 		return nil, failure
 	}
 	return result, nil
@@ -151,6 +152,9 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 	httpRequest, err := http.NewRequestWithContext(ctx, r.method, r.url(endpoint), body)
 	if err != nil {
 		return nil, err
+	}
+	if c.hasLicenseKey && httpRequest.URL.Scheme != "https" { // At can add an endpoint that New hasn't checked
+		return nil, errKeyNeedsTLS
 	}
 	token := c.token
 	if token == "" && c.currentToken != nil {

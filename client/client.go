@@ -57,6 +57,9 @@ type Options struct {
 	// Token is an API token, or a token from the nodes' configuration. The client sends it to every
 	// endpoint. It may be empty.
 	Token string
+	// LicenseKey is the short key from `licet customer add`, as the buyer has typed it. It replaces Token.
+	// It is sent only over verified TLS, so all endpoints must use https, and HTTPClient must be nil.
+	LicenseKey string
 	// CurrentToken supplies a token that expires and must be refreshed. If Token is empty, the
 	// client calls CurrentToken before each request, possibly from several goroutines at once. It
 	// may be nil.
@@ -116,6 +119,7 @@ type Options struct {
 type Client struct {
 	endpoints      []string
 	token          string
+	hasLicenseKey  bool
 	timeout        time.Duration
 	attemptTimeout time.Duration
 	http           *http.Client
@@ -165,7 +169,8 @@ type Client struct {
 // invalid option.
 func New(options Options) (*Client, error) {
 	endpoints, err := checkEndpoints(options.Endpoints)
-	errs := []error{err, checkToken(options.Token)}
+	keyErr := options.applyLicenseKey()
+	errs := []error{err, keyErr, checkToken(options.Token)}
 	if options.Timeout < 0 || options.Attempt < 0 {
 		errs = append(errs, errors.New("timeout, attempt: must not be negative"))
 	}
@@ -192,6 +197,7 @@ func New(options Options) (*Client, error) {
 	return &Client{
 		endpoints:            endpoints,
 		token:                token,
+		hasLicenseKey:        options.LicenseKey != "",
 		timeout:              timeout,
 		attemptTimeout:       min(cmp.Or(options.Attempt, DefaultAttempt), timeout),
 		http:                 httpClient,
@@ -348,6 +354,7 @@ func newTLSConfig(options Options) (*tls.Config, error) {
 // neither it nor LICET_ENDPOINTS is set, the file is default.licet in one of the standard locations
 // (docs/desktops.md). The other variables override the file. The token comes from LICET_TOKEN, or
 // from the file named by LICET_TOKEN_FILE, which the client reads again before each request.
+// LICET_LICENSE_KEY sets LicenseKey.
 // LICET_CA, LICET_CLIENT_CERT and LICET_CLIENT_KEY name PEM files, and LICET_TIMEOUT is a duration.
 func FromEnvironment() (Options, error) { return ForVendor("") }
 
@@ -366,13 +373,13 @@ func ForVendor(name string) (Options, error) {
 		options.Endpoints = file.Endpoints
 		options.Discover = true
 	}
-	// text.Word trims white space and invisible characters.
 	options.Token = text.Word([]byte(trimmedEnv("LICET_TOKEN")))
 	if options.Token == "" {
 		options.Token = text.Word(env.readFile("LICET_TOKEN_FILE"))
 		options.FollowTokenFile(trimmedEnv("LICET_TOKEN_FILE"))
 	}
 	options.Token = cmp.Or(options.Token, file.Token)
+	options.LicenseKey = trimmedEnv("LICET_LICENSE_KEY")
 	options.Proxy = file.Proxy
 	options.CA = env.readFile("LICET_CA")
 	if options.CA == nil {

@@ -28,6 +28,8 @@ const (
 	// CodeUnproven means that the response had no valid proof for Options.VendorKeys. The client
 	// has tried to release any seats that the response granted.
 	CodeUnproven apiv1.Code = "unproven"
+	// CodeKeyMistyped means that Options.LicenseKey has a typing error. Nothing was sent.
+	CodeKeyMistyped apiv1.Code = "key_mistyped"
 )
 
 // Error describes a failed call. Any Code other than outcome_unknown means that the call changed

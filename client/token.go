@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/text"
 )
 
@@ -49,6 +50,44 @@ func (o *Options) FollowTokenFile(path string) {
 	path, err := filepath.Abs(path)
 	if err == nil && o.Token != "" {
 		o.tokenFile = &tokenFile{path: path, initialToken: o.Token, lastToken: o.Token}
+	}
+}
+
+// CheckLicenseKey returns an error with CodeKeyMistyped if a buyer has mistyped the key for Options.LicenseKey. Case,
+// spaces and hyphens don't matter. It contacts no node, so it can't tell whether the key was revoked.
+func CheckLicenseKey(key string) error {
+	if _, err := connection.ParseLicenseKey(key); err != nil {
+		return &Error{
+			Code:   CodeKeyMistyped,
+			Detail: "The license key has a typing error: " + err.Error() + ".",
+			Next:   "Compare it with the key that you received, and enter it again.",
+		}
+	}
+	return nil
+}
+
+var errKeyNeedsTLS = errors.New("a license key is sent only over verified TLS, so all addresses must use https")
+
+// applyLicenseKey sets Token from LicenseKey, if there is one.
+func (o *Options) applyLicenseKey() error {
+	switch {
+	case o.LicenseKey == "":
+		return nil
+	case o.HTTPClient != nil:
+		return errors.New("a license key can't be combined with a custom HTTP client, which may not verify TLS")
+	case !(connection.File{Endpoints: o.Endpoints}).HasTLS():
+		return errKeyNeedsTLS
+	}
+	o.Token, _ = connection.ParseLicenseKey(o.LicenseKey) // the next line reports the error
+	return CheckLicenseKey(o.LicenseKey)
+}
+
+// explainRejectedKey rewords a rejection for a buyer, who knows neither tokens nor license administrators.
+func (c *Client) explainRejectedKey(e *Error) {
+	if c.hasLicenseKey && e.Code == apiv1.CodeUnauthorized {
+		e.Detail = "The license key was revoked, has expired, or is for another vendor's application."
+		e.Next = "Enter your current key, or ask the application's vendor for a new one."
+		e.Raw = nil
 	}
 }
 

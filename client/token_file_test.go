@@ -68,3 +68,30 @@ func TestTokenFileIsReadAgain(t *testing.T) {
 	o.Token = ""
 	sends(o)("")
 }
+
+func TestLicenseKeyNeedsVerifiedTLS(t *testing.T) {
+	const key = "60RK4C-SM6MV3-EE1SC5-H66S35-CSKPGC-1H68SK-8D9P62-S4Q58J"
+	handler := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { t.Error("the key was sent") })
+	plain, untrusted := httptest.NewServer(handler), httptest.NewTLSServer(handler)
+	defer plain.Close()
+	defer untrusted.Close()
+	for _, options := range []client.Options{
+		{LicenseKey: key, Endpoints: []string{untrusted.URL, plain.URL}},
+		{LicenseKey: key, Endpoints: []string{untrusted.URL}, HTTPClient: untrusted.Client()},
+	} {
+		if _, err := client.New(options); err == nil {
+			t.Errorf("New accepts %+v", options)
+		}
+	}
+	c, err := client.New(client.Options{LicenseKey: key, Endpoints: []string{untrusted.URL}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	for _, endpoint := range []string{plain.URL, untrusted.URL} {
+		node, _ := c.At(endpoint)
+		if _, err := node.Principal(t.Context()); err == nil {
+			t.Errorf("%s has responded", endpoint)
+		}
+	}
+}

@@ -42,6 +42,8 @@ type trial struct {
 	olderChild bool
 	// ownChild: it is only for applications with the licet-seat of their package.
 	ownChild bool
+	// current: it needs today's application and today's licet-seat.
+	current bool
 	// only names the languages that it is for, if not all.
 	only string
 	run  func(a *application)
@@ -50,7 +52,7 @@ type trial struct {
 // suits says whether an application goes through the trial. Those with a ttl take long, and
 // today's libraries go through them with today's applications.
 func (tr trial) suits(l *language) bool {
-	if tr.ownChild && l.olderChild != "" {
+	if tr.ownChild && l.olderChild != "" || tr.current && l.name != l.kind {
 		return false
 	}
 	hasOlderChild := l.olderChild != "" && l.before060
@@ -156,6 +158,10 @@ var trials = []trial{
 	{name: "bad-key", run: func(a *application) {
 		a.key = "YOUR-KEY"
 		a.do("take", "error bad_request")
+	}},
+	{name: "license-key", current: true, run: func(a *application) {
+		a.do("mistype")
+		a.do("take", "error key_mistyped")
 	}},
 	{name: "missing-child", run: func(a *application) {
 		a.seatProgram = a.o.path("nothing")

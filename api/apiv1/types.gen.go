@@ -2072,6 +2072,9 @@ type CustomerOrder struct {
 	// Fixed If true, only operators may change the pool's size and expiry (rule M5).
 	Fixed bool `json:"fixed,omitempty"`
 
+	// LicenseKey If true, a new token `desktops` comes with a license key.
+	LicenseKey bool `json:"license_key,omitempty"`
+
 	// Person The company account of the customer's first administrator. They then sign in with that account instead of a secret token.
 	Person string `json:"person,omitempty"`
 
@@ -5487,6 +5490,9 @@ type Token struct {
 	// Leases The number of current leases that were checked out with the token. Only set for tokens with a limit.
 	Leases uint64 `json:"leases,omitempty"`
 
+	// LicenseKey The secret as a short key that a buyer can type. Returned with `token`, if it was asked for.
+	LicenseKey string `json:"license_key,omitempty"`
+
 	// Made The active tokens that were created with this token, directly or through other tokens. Only set in the response to a revocation.
 	Made []MadeToken `json:"made,omitempty"`
 
@@ -5573,6 +5579,9 @@ type TokenCreation struct {
 
 	// Instance For the `instance` role, the serial number of the instance.
 	Instance uint64 `json:"instance,omitempty"`
+
+	// LicenseKey For the `client` role, also return the token as a license key.
+	LicenseKey bool `json:"license_key,omitempty"`
 
 	// MaxHeadStart For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies even if a pool's own maximum is lower (rule Q8).
 	MaxHeadStart uint32 `json:"max_head_start,omitempty"`

@@ -143,6 +143,7 @@ schemas:
         description: "The size of the pool, or the seats that a further contract adds to it. Defaults to all seats that the contract grants."}
       valid_until: {type: string, format: date-time, minLength: 20, maxLength: 35,
         description: "When the pool expires. By default, a new pool expires with the contract."}
+      license_key: {type: boolean, description: "If true, a new token `desktops` comes with a license key."}
       fixed: {type: boolean, description: "If true, only operators may change the pool's size and expiry (rule M5)."}
       person:
         type: string

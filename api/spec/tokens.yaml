@@ -165,6 +165,7 @@ schemas:
     properties:
       name: Name
       role: AccessRole
+      license_key: {type: boolean, description: "For the `client` role, also return the token as a license key."}
       expires: {type: string, format: date-time, minLength: 20, maxLength: 35,
         description: "When the token expires. By default, it never does."}
       site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
@@ -266,6 +267,8 @@ schemas:
           Whether the token is `active` or `expired`. Expired tokens are rejected, and stay in the list until you revoke
           them.
       token: {type: string, description: The secret. Only returned when the token is created.}
+      license_key: {type: string,
+        description: "The secret as a short key that a buyer can type. Returned with `token`, if it was asked for."}
       max_leases: {type: integer, format: uint64, minimum: 1,
         description: "The maximum number of concurrent leases, including lingering ones. Omitted if there is no limit."}
       max_tickets:

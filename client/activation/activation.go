@@ -176,6 +176,9 @@ func (r Request) prepare() (desktop.Store, desktop.Request, error) {
 			Code: apiv1.CodeBadRequest, Detail: err.Error(), Next: "Correct the request; nothing was sent.",
 		}
 	}
+	if err == nil && r.Options.LicenseKey != "" {
+		err = client.CheckLicenseKey(r.Options.LicenseKey) // a stored seat would hide the error until it expires
+	}
 	request := desktop.Request{
 		Checkout:       checkout,
 		VendorKeys:     keys,

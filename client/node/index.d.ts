@@ -19,6 +19,8 @@ export interface Request {
   vendor?: string;
   /** The path of a connection file, or a connection string. By default, the standard locations are searched. */
   connection?: string;
+  /** The license key that the buyer has typed. It replaces the connection's token. */
+  licenseKey?: string;
   /** The path of licet-seat. By default, it is found in this package or among the application's files. */
   program?: string;
   /** The expected SHA-256 digest of licet-seat, in hex. Separate several digests with spaces. */

@@ -168,7 +168,7 @@ func checkToken(ctx context.Context, c *client.Client) checkResult {
 	principal, err := c.Principal(ctx)
 	if err != nil {
 		result := newCheckResult("token", "", err)
-		if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeUnauthorized {
+		if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(result.Detail, "The license key") {
 			result.Next = "Ask your license administrator for a new connection file."
 		}
 		return result

@@ -37,7 +37,7 @@ type Token struct {
 	Name  string
 	Role  roles.Role
 	Scope roles.Scope
-	// Hash is the SHA-256 of the secret. The secret has 256 random bits, so it needs no slow password hash.
+	// Hash is the SHA-256 of the secret. With at least 144 random bits, the secret needs no slow password hash.
 	Hash [sha256.Size]byte
 	// CreatedMs, ExpiryMs and LastUsedMs are wall clock milliseconds. ExpiryMs is 0 if the token never
 	// expires, and LastUsedMs is 0 until a use is recorded.

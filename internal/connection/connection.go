@@ -3,8 +3,11 @@
 package connection
 
 import (
+	"bytes"
 	"cmp"
+	"crypto/subtle"
 	"crypto/x509"
+	"encoding/base32"
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/hex"
@@ -111,6 +114,11 @@ func New(known []string, members []apiv1.Member, ca []byte, token string) File {
 // The token must not go there.
 func isDowngrade(known []string, endpoint string) bool {
 	return len(known) > 0 && hasTLS(known[0]) && !hasTLS(endpoint)
+}
+
+// HasTLS reports whether all endpoints use TLS, as a license key requires.
+func (f File) HasTLS() bool {
+	return !slices.ContainsFunc(f.Endpoints, func(endpoint string) bool { return !hasTLS(endpoint) })
 }
 
 func hasTLS(endpoint string) bool {
@@ -329,4 +337,61 @@ func ParseToken(text string) (id uint64, secret []byte, ok bool) {
 		return 0, nil, false
 	}
 	return id, secret[:TokenSecretBytes], true
+}
+
+// A license key is a token that a buyer can type. It has the secret, the token's id, and a CRC-32 of both.
+const (
+	keySecretBytes = 18
+	keyBodyBytes   = keySecretBytes + 8
+	keyLength      = 48
+	keyGroup       = 6
+)
+
+// keyEncoding is Crockford's base32, which has no letters that look like digits.
+var keyEncoding = base32.NewEncoding("0123456789ABCDEFGHJKMNPQRSTVWXYZ").WithPadding(base32.NoPadding)
+
+// KeySecret keeps the 144 bits of a token's secret that fit into a license key, and fills the rest with zeros. Nodes
+// of every release can therefore check the token.
+func KeySecret(secret []byte) []byte {
+	return slices.Concat(secret[:keySecretBytes], make([]byte, TokenSecretBytes-keySecretBytes))
+}
+
+// LicenseKey returns a token's text as a license key, or "" if its secret is not from KeySecret.
+func LicenseKey(token string) string {
+	id, secret, ok := ParseToken(token)
+	if !ok || !slices.Equal(secret, KeySecret(secret)) {
+		return ""
+	}
+	body := binary.BigEndian.AppendUint64(secret[:keySecretBytes], id)
+	maskKeyID(body)
+	key := keyEncoding.AppendEncode(nil, binary.BigEndian.AppendUint32(body, crc32.ChecksumIEEE(body)))
+	return string(bytes.Join(slices.Collect(slices.Chunk(key, keyGroup)), []byte("-")))
+}
+
+// maskKeyID masks or unmasks the id, because people would miscount its leading zeros.
+func maskKeyID(body []byte) { subtle.XORBytes(body[keySecretBytes:], body[keySecretBytes:], body) }
+
+// ParseLicenseKey returns the text of the token that a license key stands for. Case, spaces and hyphens don't matter.
+// The error describes the typing error, and never quotes the key.
+func ParseLicenseKey(typed string) (token string, err error) {
+	key := strings.Map(func(r rune) rune {
+		switch {
+		case unicode.Is(unicode.Dash, r), r == '.':
+			return -1
+		case r == 'O':
+			return '0'
+		case r == 'I', r == 'L':
+			return '1'
+		}
+		return r
+	}, strings.ToUpper(cleanPasted(typed)))
+	if n := len([]rune(key)); n != keyLength {
+		return "", fmt.Errorf("it needs %d letters and digits, but has %d", keyLength, n)
+	}
+	raw, err := keyEncoding.DecodeString(key)
+	if err != nil || binary.BigEndian.Uint32(raw[keyBodyBytes:]) != crc32.ChecksumIEEE(raw[:keyBodyBytes]) {
+		return "", errors.New("at least one character is wrong")
+	}
+	maskKeyID(raw[:keyBodyBytes])
+	return TokenText(binary.BigEndian.Uint64(raw[keySecretBytes:]), KeySecret(raw)), nil
 }

@@ -70,3 +70,27 @@ func TestTokenText(t *testing.T) {
 		}
 	})
 }
+
+func TestLicenseKey(t *testing.T) {
+	secret := []byte("0123456789abcdefghijklmnopqrstuv")
+	token := TokenText(7, KeySecret(secret))
+	// Buyers keep their keys, so the format must not change.
+	const key = "60RK4C-SM6MV3-EE1SC5-H66S35-CSKPGC-1H68SK-8D9P62-S4Q58J"
+	if got, long := LicenseKey(token), LicenseKey(TokenText(7, secret)); got != key || long != "" {
+		t.Fatalf("LicenseKey = %q, and %q for a long secret; want %q and none", got, long, key)
+	}
+	sloppy := strings.NewReplacer("-", " – ", "0", "o", "1", "l").Replace(key)
+	for _, typed := range []string{key, strings.ToLower(key), strings.ReplaceAll(key, "-", ""), `"` + sloppy + "\".\n"} {
+		if got, err := ParseLicenseKey(typed); got != token {
+			t.Errorf("ParseLicenseKey(%q) = %q, %v", typed, got, err)
+		}
+	}
+	for i := range key {
+		for _, wrong := range "0123456789ABCDEFGHJKMNPQRSTUVWXYZ-é=" {
+			typed := key[:i] + string(wrong) + key[i+1:]
+			if _, err := ParseLicenseKey(typed); err == nil && typed != key {
+				t.Errorf("the typing error in %q goes unnoticed", typed)
+			}
+		}
+	}
+}

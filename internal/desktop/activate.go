@@ -40,10 +40,8 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 		return s.Take(ctx, c, r)
 	}
 	if _, err := s.Borrow(ctx, c, r.forActivation()); err != nil {
-		if e, ok := errors.AsType[*client.Error](err); ok && deniesWithMovableSeat(e) {
-			// The cluster's advice suggests a command, which would run without the application's user name and
-			// connection. So replace the advice.
-			e.Next = "If you no longer need the seat there, return it, or move it to this computer."
+		if e, ok := errors.AsType[*client.Error](err); ok {
+			explainForApplication(e, r.Checkout.Product)
 		}
 		return nil, AddBorrowProblem(err, storedErr)
 	}
@@ -54,8 +52,20 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 	return seat, err
 }
 
-// deniesWithMovableSeat reports whether a denial says that the user could move their seat here from another machine.
-func deniesWithMovableSeat(e *client.Error) bool { return e.Facts["movable"] != (apiv1.Fact{}) }
+// explainForApplication rewords a denied activation, whose user can neither run a command nor do without a borrow.
+func explainForApplication(e *client.Error, product string) {
+	if e.Code == apiv1.CodeBorrowLowWater {
+		e.Detail = fmt.Sprintf("The license allows no further activation of %s (%s of %s in use).", product,
+			e.Facts["borrowed"], e.Facts["limit"])
+		if machines := e.Facts["machines"]; machines != (apiv1.Fact{}) {
+			e.Detail += " You can move a seat from: " + machines.String() + "."
+		}
+		e.Next = "Deactivate another computer, move its seat to this one, or buy more seats."
+	}
+	if e.Facts["movable"] != (apiv1.Fact{}) {
+		e.Next = "If you no longer need the seat there, return it, or move it to this computer."
+	}
+}
 
 // CodeMoveAmbiguous means that a move names no machine, although the user has seats on several.
 const CodeMoveAmbiguous apiv1.Code = "move_ambiguous"

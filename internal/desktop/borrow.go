@@ -222,6 +222,8 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 		case isClusterTooOld(err): // the cluster's version can't replace leases
 			lease, err = borrowSecondSeat(ctx, c, checkout, old)
 			return lease, Entry{}, err
+		case code == apiv1.CodeForbidden:
+			// The entry may be from another customer's license key, such as that of a trial.
 		case !oldLease.Borrow && r.maySkipLease(code):
 			// This program's lease can't become a borrow, so try the next entry.
 		case oldLease.Borrow && IsSeatShortage(err) && hasProgramWithSeats(entries[i:], checkout.Count):

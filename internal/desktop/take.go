@@ -349,6 +349,9 @@ const CodeNoConnection apiv1.Code = "no_connection"
 
 // NoConnectionError explains to a user why an application has no client.
 func NoConnectionError(cause error) error {
+	if client.CodeOf(cause) == client.CodeKeyMistyped {
+		return cause
+	}
 	return &client.Error{
 		Code: CodeNoConnection,
 		Detail: "The connection to the license server is not set up: " +

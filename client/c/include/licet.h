@@ -95,6 +95,8 @@ typedef struct licet_request {
     const char *seat;
     /* A label for the job that appears in lists, such as the URL of its CI page. */
     const char *job;
+    /* The license key that the buyer has typed. It replaces the connection's token. */
+    const char *license_key;
 } licet_request;
 
 /* A seat that renews itself until it is closed. */

@@ -231,6 +231,7 @@ static void put_request(request_line *line, const call *c, const licet_request *
     put_field(line, "vendor_key", r->vendor_key);
     put_field(line, "vendor", r->vendor);
     put_field(line, "connection", r->connection);
+    put_field(line, "license_key", r->license_key);
     put_field(line, "pool", r->pool);
     put_field(line, "seat", r->seat);
     put_field(line, "job", r->job);

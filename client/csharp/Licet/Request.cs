@@ -39,6 +39,11 @@ namespace Licet
         public string Connection { get; set; }
 
         /// <summary>
+        /// The license key that the buyer has typed. It replaces the connection's token.
+        /// </summary>
+        public string LicenseKey { get; set; }
+
+        /// <summary>
         /// The path of licet-seat. By default, the library looks next to this assembly, next to the
         /// application, and in its macOS bundle.
         /// </summary>
@@ -103,6 +108,7 @@ namespace Licet
             Put(line, "vendor_key", VendorKey);
             Put(line, "vendor", Vendor);
             Put(line, "connection", Connection);
+            Put(line, "license_key", LicenseKey);
             Put(line, "pool", Pool);
             Put(line, "seat", Seat);
             Put(line, "job", Job);

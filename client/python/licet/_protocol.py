@@ -76,6 +76,8 @@ class Request(TypedDict, total=False):
     #: The path of a connection file, or a connection string that the user has pasted. By
     #: default, the standard locations are searched.
     connection: str | os.PathLike[str] | None
+    #: The license key that the buyer has typed. It replaces the connection's token.
+    license_key: str | None
     #: The path of licet-seat. By default, it is found in this package or next to the application.
     program: str | os.PathLike[str] | None
     #: The expected SHA-256 digest of licet-seat, in hex. Separate several digests with spaces.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
@@ -38,10 +39,10 @@ func (s *Session) Connect(onWait func(string, time.Duration)) (*client.Client, e
 	}
 	options.ProvableSeats = s.Bool("proof")
 	c, err := client.New(options)
-	if err != nil {
+	if err != nil && client.CodeOf(err) != client.CodeKeyMistyped {
 		return nil, s.Usagef("%v", err)
 	}
-	return c, nil
+	return c, err
 }
 
 // waitNotifier returns a callback that tells the user, once, why the command is waiting. It returns nil without a
@@ -90,6 +91,7 @@ func (s *Session) ClientOptions() (options client.Options, err error) {
 		options.Discover = saved.Endpoints != nil // learn the other members from the saved nodes
 	}
 	options.Proxy = saved.Proxy
+	options.LicenseKey = strings.TrimSpace(s.Getenv("LICET_LICENSE_KEY"))
 	options.MembersDir = connection.MembersDirectory(s.Getenv)
 	options.ResumeDir = connection.UserDirectory(s.Getenv)
 	options.Timeout, err = s.Timeout()
@@ -141,6 +143,72 @@ func (s *Session) NodeEndpoints(c *client.Client) []string {
 		return nodes
 	}
 	return current
+}
+
+// KeysNeedTLS explains why a cluster can't give buyers short license keys.
+const KeysNeedTLS = "license keys don't work with this cluster, because its addresses don't use https"
+
+// DesktopConnection returns the addresses and the CA with which desktops reach the cluster, without a token.
+func (s *Session) DesktopConnection() (file connection.File, err error) {
+	options, err := s.ClientOptions()
+	if err != nil {
+		return file, err
+	}
+	c, err := s.Client()
+	if err != nil {
+		return file, err
+	}
+	defer c.Close()
+	endpoints, err := s.desktopEndpoints(c)
+	if err == nil && options.Certificate != nil {
+		s.Note("a connection file contains no client certificate. " +
+			"If the nodes require one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
+	}
+	return connection.New(endpoints, nil, options.CA, ""), err
+}
+
+// desktopEndpoints returns the cluster's public address. Without one, it returns the addresses that this command
+// uses, followed by the members' addresses.
+func (s *Session) desktopEndpoints(c *client.Client) ([]string, error) {
+	status, err := c.Status(s.Ctx())
+	if err != nil && client.CodeOf(err) != apiv1.CodeForbidden {
+		return nil, err
+	}
+	if err == nil && status.Value.PublicURL != "" {
+		s.notePublicAddressCA(c, status.Value.PublicURL)
+		return []string{status.Value.PublicURL}, nil
+	}
+	answer, err := c.Members(s.Ctx())
+	endpoints := s.NodeEndpoints(c)
+	if client.CodeOf(err) == apiv1.CodeForbidden {
+		// A customer's administrator creates tokens, but may not see the members. Ask for their addresses only.
+		if more, err := c.MemberEndpoints(s.Ctx()); err == nil {
+			endpoints = append(endpoints, more.Value.Endpoints...)
+		}
+		return endpoints, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	for _, m := range answer.Value.Members {
+		endpoints = append(endpoints, m.HTTP)
+		if m.HTTP == "" {
+			s.Note("member %s is unreachable, so its address may be missing from the file. "+
+				"Add the address, or the desktops at its site can't keep working through a network partition",
+				Sanitise(m.ID))
+		}
+	}
+	return endpoints, nil
+}
+
+// notePublicAddressCA warns that the file's CA may not suit the public address, unless this command uses that address.
+func (s *Session) notePublicAddressCA(c *client.Client, address string) {
+	if !strings.HasPrefix(address, "https://") || slices.Contains(c.Endpoints(), strings.TrimRight(address, "/")) {
+		return
+	}
+	s.Note("the connection file has the public address %s, and the CA that this command trusts. "+
+		"If a proxy terminates TLS there, put the proxy's CA into the file's field `ca`, "+
+		"or create the file through the proxy with --endpoints and --ca", Sanitise(address))
 }
 
 // explicitEndpoints returns the addresses from --endpoints or the environment, or nil.

@@ -92,6 +92,7 @@ func exitCode(e *client.Error) int {
 	case apiv1.CodeBadRequest,
 		apiv1.CodeInvalid,
 		apiv1.CodeUnauthorized,
+		client.CodeKeyMistyped,
 		apiv1.CodeBodyTooLarge,
 		apiv1.CodeUnsupportedMediaType:
 		return ExitUsage

@@ -14,6 +14,7 @@ const environmentHelp = `Environment variables (they override the saved login, a
   LICET_ENDPOINTS    comma-separated addresses of nodes
   LICET_TOKEN        your token
   LICET_TOKEN_FILE   a file with your token
+  LICET_LICENSE_KEY  the short license key of a buyer, instead of a token
   LICET_CA           a file with the certificate authorities of https endpoints
   LICET_CLIENT_CERT  a file with your client certificate
   LICET_CLIENT_KEY   a file with the private key of that certificate

@@ -140,6 +140,9 @@ internal sealed class Trial : IProgress<Place>
                 request.Seat = "rig-b";
                 request.Job = "nightly 7";
                 break;
+            case "mistype":
+                request.LicenseKey = "ABC";
+                break;
             case "three":
                 request.Seat = null;
                 request.Count = 3;

@@ -182,6 +182,8 @@ int main(void) {
             request.count = 2, request.ttl = 77;
         } else if (!strcmp(command, "rig-b")) {
             request.seat = "rig-b", request.job = "nightly 7";
+        } else if (!strcmp(command, "mistype")) {
+            request.license_key = "ABC";
         } else if (!strcmp(command, "three")) {
             request.seat = NULL, request.count = 3;
         } else if (!strcmp(command, "resources")) {

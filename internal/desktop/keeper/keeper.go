@@ -342,24 +342,16 @@ const (
 
 // requestVerbs are the verbs with which a request can begin.
 var requestVerbs = []string{
-	"take",
-	"borrow",
-	"return",
-	"activate",
-	"move",
-	"write_request",
-	"load_response",
-	"write_return",
+	"take", "borrow", "return", "activate", "move", "write_request", "load_response", "write_return",
 }
 
-// request is the parsed first line from the application. The application's license library starts the keeper
-// (licet-seat) as a child process, which gets and holds a seat for it. The line has a verb, such as take, and then the
-// names and values of fields.
+// request is the parsed first line from the application.
 type request struct {
 	desktop.Request
 	verb string
 	// connection is a connection file or string. If it is empty, vendor selects one of the installed connection files.
 	connection, vendor string
+	licenseKey         string
 	// file is the path of a request, response or return file.
 	file string
 }
@@ -368,6 +360,9 @@ type request struct {
 func (r *request) holdsSeat() bool { return r.verb == "take" || r.verb == "activate" }
 
 func badRequest(err error) error {
+	if client.CodeOf(err) == client.CodeKeyMistyped {
+		return err // the mistake is the user's
+	}
 	return &client.Error{
 		Code: apiv1.CodeBadRequest, Detail: "The application's request is invalid: " + err.Error() + ".",
 	}
@@ -385,12 +380,9 @@ func readRequest(text string) (request, error) {
 	if syntaxErr != nil {
 		return r, syntaxErr
 	}
-	// After the verb, names and values alternate.
-	for i := 1; i < len(words); i += 2 {
-		name := words[i]
-		value := words[i+1]
-		if err := r.setField(name, value); err != nil {
-			return r, fmt.Errorf("%.40s: %w", name, err)
+	for field := range slices.Chunk(words[1:], 2) {
+		if err := r.setField(field[0], field[1]); err != nil {
+			return r, fmt.Errorf("%.40s: %w", field[0], err)
 		}
 	}
 	if err := r.checkFields(); err != nil {
@@ -452,6 +444,9 @@ func (r *request) setField(name, value string) (err error) {
 	switch name {
 	case "vendor_key":
 		err = r.addVendorKey(value)
+	case "license_key":
+		r.licenseKey = value
+		err = client.CheckLicenseKey(value) // a stored seat would hide the error until it expires
 	case "group":
 		checkout.Groups = append(checkout.Groups, value)
 	case "count":
@@ -525,6 +520,7 @@ func (r *request) newClient() (*client.Client, error) {
 		return nil, desktop.NoConnectionError(err)
 	}
 	options.VendorKeys = r.VendorKeys
+	options.LicenseKey = cmp.Or(r.licenseKey, options.LicenseKey)
 	c, err := client.New(options)
 	if err != nil {
 		return nil, desktop.NoConnectionError(err)

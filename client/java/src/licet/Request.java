@@ -67,6 +67,11 @@ public final class Request {
     return set("connection", line);
   }
 
+  /** Sets the license key that the buyer has typed. It replaces the connection's token. */
+  public Request licenseKey(String key) {
+    return set("license_key", key);
+  }
+
   /**
    * Sets the path of licet-seat. By default, the library looks next to the jar, next to the host
    * program, and in its macOS bundle.
