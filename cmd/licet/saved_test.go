@@ -35,8 +35,8 @@ var notRead = map[string]bool{
 	"--ldap-ca": true, "--bind-password-file": true,
 	"cluster recovery-file FILE": true, "report renewal FILE": true, "--recovery-file": true,
 	"token create --connection": true, "pool from-flexnet --groups": true,
-	// The contract is read by the function of contract apply.
-	"customer add FILE": true, "customer add --connection": true,
+	// The contract is read by the function of contract apply, and the key by that of vendor sign.
+	"customer add CUSTOMER|FILE": true, "customer add --key": true, "customer add --connection": true,
 	// Package connection reads it, and has tests for how it is saved.
 	"login URL|FILE": true,
 	// All of them have config.Load read it, as has config check.

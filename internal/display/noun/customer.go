@@ -115,7 +115,7 @@ func DescribeSetup(setup apiv1.CustomerSetup, order apiv1.CustomerOrder, now tim
 		lines[0] += " This order was already added, so nothing changes." + ignoredLimitsHint(setup, order)
 	}
 	if setup.State == apiv1.CustomerSuspended {
-		lines = append(lines, "The customer is suspended, and gets no seats until you run `licet customer resume`.")
+		lines = append(lines, StillSuspendedNote)
 	}
 	ordered := orderedContract(order)
 	startsLater := ordered != nil && ordered.Start.After(now)
@@ -130,6 +130,18 @@ func DescribeSetup(setup apiv1.CustomerSetup, order apiv1.CustomerOrder, now tim
 	return appendCredentialLines(lines, setup, orderHasEnded)
 }
 
+// StillSuspendedNote follows an order of a suspended customer.
+const StillSuspendedNote = "The customer is suspended, and gets no seats until you run `licet customer resume`."
+
+// UnboundWarnings warns if a signed contract comes without its binding to a cluster (rule C6).
+func UnboundWarnings(document string) []string {
+	if binding, _ := signed.ReceivedBeside(document, signed.BindingKind); binding != "" {
+		return nil
+	}
+	return []string{"This contract isn't bound to a cluster, so applications with a vendor key will reject it. " +
+		"To bind it, the vendor adds the cluster_key line from `licet cluster keys`, and signs it again."}
+}
+
 // appendCredentialLines says which credentials an order has created, or why it has created none.
 func appendCredentialLines(lines []string, setup apiv1.CustomerSetup, orderHasEnded bool) []string {
 	switch admin := setup.Administrator; {
@@ -142,7 +154,7 @@ func appendCredentialLines(lines []string, setup apiv1.CustomerSetup, orderHasEn
 	default:
 		lines = append(lines, "The customer's administrator signs in as "+admin.Person+tokenExpiryClause(admin))
 	}
-	if setup.Desktops != nil {
+	if setup.Desktops != nil && setup.Desktops.LicenseKey == "" {
 		expiry := tokenExpiryClause(setup.Desktops)
 		lines = append(lines, "The customer's desktops get a connection file for all its pools"+expiry)
 	}

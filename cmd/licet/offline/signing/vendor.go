@@ -1,9 +1,10 @@
-// Package signing has the offline commands for signed documents: `licet vendor`, which creates keys and signs
+// Package signing has the commands for signed documents: `licet vendor`, which creates keys and signs
 // contracts, and `licet verify`.
 package signing
 
 import (
 	"cmp"
+	"context"
 	"crypto"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -20,8 +21,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -35,6 +39,7 @@ func Vendor() *cli.Command {
 				&cli.StringFlag{
 					Name: "dir", Usage: "`DIRECTORY` for vendor.key and vendor.pub (default: the current directory)",
 				},
+				&cli.StringFlag{Name: "name", Usage: "also make your own cluster trust the key, as vendor `NAME`"},
 				&cli.BoolFlag{
 					Name: "password",
 					Usage: "encrypt vendor.key with a password, " +
@@ -42,25 +47,22 @@ func Vendor() *cli.Command {
 				},
 			},
 			About: "Keep vendor.key secret. Send vendor.pub to your customers, who add it to their cluster with\n" +
-				"`licet vendors add`. Existing files are never overwritten.",
+				"`licet vendors add`. Existing keys are never overwritten.\n\n" +
+				"If you host the licenses yourself, log in and add --name. The cluster gets only the public key.\n" +
+				"The command also writes NAME.licet, with the cluster's addresses and CA for your application.\n" +
+				"It uses existing keys, so you can run it again after an error or a change of address.",
 		}.Command(),
 		command.Verb{
 			Name: "sign", Usage: "sign a contract", Args: []string{"CONTRACT.yaml"}, Run: runSign,
-			Flags: signerFlags(&cli.StringFlag{Name: "out", Usage: "write the signed contract to `FILE`"}),
+			Flags: SignerFlags(&cli.StringFlag{Name: "out", Usage: "write the signed contract to `FILE`"}),
 			About: contractFileHelp + "\n\n" + signerHelp,
 		}.Command(),
 		command.Verb{
-			Name:  "verify",
-			Usage: "verify a signed contract and show its contents",
-			Args:  []string{"FILE"},
-			Run:   runVerifyContract,
-			Flags: []cli.Flag{
-				&cli.StringFlag{
-					Name:    "public-key",
-					Aliases: []string{"key"},
-					Usage:   "`FILE` with the vendor's public key",
-				},
-			},
+			Name: "verify", Usage: "verify a signed contract and show its contents", Args: []string{"FILE"},
+			Run: runVerifyContract,
+			Flags: []cli.Flag{&cli.StringFlag{
+				Name: "public-key", Aliases: []string{"key"}, Usage: "`FILE` with the vendor's public key",
+			}},
 			About: "Exits with status 3 if the contract is not genuine.",
 		}.Command(),
 		command.Verb{
@@ -75,7 +77,7 @@ func Vendor() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "renew", Usage: "renew contracts in bulk", Args: []string{"LIST"}, Run: runRenew,
-			Flags: signerFlags(&cli.StringFlag{
+			Flags: SignerFlags(&cli.StringFlag{
 				Name:  "dir",
 				Usage: "`DIRECTORY` with the contracts (default: the current directory)",
 			}),
@@ -85,11 +87,92 @@ func Vendor() *cli.Command {
 	)
 }
 
+// keyFiles is what `licet vendor keygen` prints.
+type keyFiles struct {
+	ID      string `json:"id"`
+	Private string `json:"private_key_file"`
+	Public  string `json:"public_key_file"`
+	// VendorKey and Connection are set with --name.
+	VendorKey  string `json:"vendor_key,omitempty"`
+	Connection string `json:"connection,omitempty"`
+}
+
 func runKeygen(s *command.Session) error {
 	dir := s.String("dir")
-	privateFile := filepath.Join(dir, "vendor.key")
-	publicFile := filepath.Join(dir, "vendor.pub")
-	if err := s.CheckFilesAbsent(privateFile, publicFile); err != nil {
+	files := &keyFiles{Private: filepath.Join(dir, "vendor.key"), Public: filepath.Join(dir, "vendor.pub")}
+	if s.IsSet("name") {
+		return files.setUpVendor(s, s.String("name"))
+	}
+	if err := files.generate(s); err != nil {
+		return err
+	}
+	return s.PrintValue(files, func(p *command.Page) {
+		p.Fields(
+			"key id", files.ID,
+			"private key", files.Private+" (keep it secret, and keep a copy)",
+			"public key", files.Public+" (for your customers)",
+		)
+	})
+}
+
+// setUpVendor generates the keys unless they exist, adds the vendor, and writes a connection without a token.
+func (f *keyFiles) setUpVendor(s *command.Session, name string) error {
+	if err := signed.CheckName("--name", name); err != nil {
+		return s.Usagef("%v", err)
+	}
+	file, err := s.DesktopConnection()
+	if err != nil {
+		return err
+	}
+	if _, err := os.Stat(f.Public); err != nil {
+		if err := f.generate(s); err != nil {
+			return err
+		}
+	} else {
+		s.Note("%s already exists, so no keys were generated or changed", f.Public)
+	}
+	if err := f.addVendor(s, name); err != nil {
+		return err
+	}
+	f.Connection = filepath.Join(s.String("dir"), name+".licet")
+	if old, _ := connection.Read(f.Connection); old.Token != "" {
+		return s.CheckFilesAbsent(f.Connection) // it may be the only copy of somebody's token
+	}
+	if err := s.Save(f.Connection, []byte(file.ConnectionString()+"\n"), command.PublicMode); err != nil {
+		return err
+	}
+	if !file.HasTLS() {
+		s.Note("%s; `licet init` creates a cluster with TLS", command.KeysNeedTLS)
+	}
+	return s.PrintValue(f, func(p *command.Page) {
+		p.Line("The cluster trusts vendor %s. Keep %s secret, and keep a copy.", name, f.Private)
+		p.Line("\nBuild these into your application. Neither is secret.")
+		p.Fields("vendor key", f.VendorKey, "connection", f.Connection+" ("+strings.Join(file.Endpoints, ", ")+")")
+	})
+}
+
+func (f *keyFiles) addVendor(s *command.Session, name string) error {
+	text, err := s.ReadPEM("--dir", f.Public)
+	if err != nil {
+		return err
+	}
+	key, err := signed.ParsePublicKey(text)
+	if err != nil {
+		return s.Usagef("%s: %v", f.Public, err)
+	}
+	f.ID = signed.KeyID(key)
+	f.VendorKey = command.PEMBody(string(text))
+	_, err = command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Vendor], error) {
+		return c.AdmitVendor(ctx, name, text)
+	})
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		e.RequestID = "" // this command has no --request-id, and is safe to repeat
+	}
+	return err
+}
+
+func (f *keyFiles) generate(s *command.Session) error {
+	if err := s.CheckFilesAbsent(f.Private, f.Public); err != nil {
 		return err
 	}
 	publicKey, privateKey, err := ed25519.GenerateKey(rand.Reader)
@@ -113,27 +196,17 @@ func runKeygen(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if err := command.MakePrivateDirectory(dir); err != nil {
+	if err := command.MakePrivateDirectory(s.String("dir")); err != nil {
 		return err
 	}
-	if err := createNewFile(privateFile, privatePEM, 0o600); err != nil {
+	if err := createNewFile(f.Private, privatePEM, 0o600); err != nil {
 		return err
 	}
-	if err := createNewFile(publicFile, publicPEM, 0o644); err != nil {
-		return errors.Join(err, os.Remove(privateFile))
+	if err := createNewFile(f.Public, publicPEM, 0o644); err != nil {
+		return errors.Join(err, os.Remove(f.Private))
 	}
-	result := struct {
-		ID      string `json:"id"`
-		Private string `json:"private_key_file"`
-		Public  string `json:"public_key_file"`
-	}{signed.KeyID(publicKey), privateFile, publicFile}
-	return s.PrintValue(result, func(p *command.Page) {
-		p.Fields(
-			"key id", result.ID,
-			"private key", privateFile+" (keep it secret, and keep a copy)",
-			"public key", publicFile+" (for your customers)",
-		)
-	})
+	f.ID = signed.KeyID(publicKey)
+	return nil
 }
 
 // createNewFile writes a file that must not exist.
@@ -156,22 +229,16 @@ func runSign(s *command.Session) error {
 	if s.String("key") == "" {
 		return s.Usagef("--key is missing")
 	}
-	text, err := s.ReadFile("CONTRACT.yaml", s.Args[0], command.MaxYAMLSize)
+	source, err := readSource(s, "CONTRACT.yaml", s.Args[0])
 	if err != nil {
 		return err
 	}
-	contract, clusterKey, parseErr := parseContract(s.Args[0], text)
-	if parseErr != nil {
-		return &command.Failure{
-			Exit: command.ExitUsage, Code: "usage", Detail: parseErr.Error(),
-			Next: "Fix the contract file; `licet help vendor sign` shows the format.",
-		}
-	}
-	key, err := loadSigner(s)
+	contract, clusterKey := source.contract, source.cluster
+	key, err := LoadSigner(s, "")
 	if err != nil {
 		return err
 	}
-	document, err := signAndBind(contract, clusterKey, key)
+	document, err := SignAndBind(contract, clusterKey, key)
 	if err != nil {
 		return s.Usagef("%v", err)
 	}
@@ -366,7 +433,6 @@ func readSignedFile(name string) (*signed.Contract, string, error) {
 	if err != nil {
 		return nil, "", command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 	}
-	// Received and ReceivedBeside extract a signed document of the given kind from the file's text.
 	document, err := signed.Received(string(saved), signed.ContractKinds()...)
 	if err != nil {
 		return nil, "", nil //nolint:nilerr // It is something else, and may be replaced.
@@ -459,36 +525,38 @@ func filesWithSuffix(s *command.Session, dir, suffix string) ([]string, error) {
 
 // readSources reads all YAML contracts in a directory, by contract id.
 func readSources(s *command.Session, dir string) (map[string]contractSource, error) {
-	if dir == "" {
-		dir = "."
-	}
-	names, err := filesWithSuffix(s, dir, sourceSuffix)
+	names, err := filesWithSuffix(s, cmp.Or(dir, "."), sourceSuffix)
 	if err != nil {
 		return nil, err
 	}
 	sources := map[string]contractSource{}
 	for _, name := range names {
-		text, err := s.ReadFile("--dir", name, command.MaxYAMLSize)
+		source, err := readSource(s, "--dir", name)
 		if err != nil {
 			return nil, err
 		}
-		c, cluster, parseErr := parseContract(name, text)
-		if parseErr != nil {
-			return nil, &command.Failure{
-				Exit: command.ExitUsage, Code: "usage", Detail: parseErr.Error(),
-				Next: "Fix the contract file; `licet help vendor sign` shows the format.",
-			}
+		id := source.contract.ID
+		if other, duplicate := sources[id]; duplicate {
+			return nil, s.Usagef("%s and %s both define contract %s", other.file, name, id)
 		}
-		if other, duplicate := sources[c.ID]; duplicate {
-			return nil, s.Usagef("%s and %s both define contract %s", other.file, name, c.ID)
-		}
-		sources[c.ID] = contractSource{name, text, c, cluster}
+		sources[id] = source
 	}
 	return sources, nil
 }
 
-// signAndBind signs a contract. If a cluster's key is given, a second line has the signed binding to that cluster.
-func signAndBind(c *signed.Contract, cluster ed25519.PublicKey, key crypto.Signer) (string, error) {
+func readSource(s *command.Session, argument, name string) (source contractSource, err error) {
+	source.file = name
+	if source.text, err = s.ReadFile(argument, name, command.MaxYAMLSize); err != nil {
+		return source, err
+	}
+	if source.contract, source.cluster, err = parseContract(name, source.text); err != nil {
+		err = command.Usagef("Fix the contract file; `licet help vendor sign` shows the format.", "%v", err)
+	}
+	return source, err
+}
+
+// SignAndBind signs a contract. If a cluster's key is given, a second line has the signed binding to that cluster.
+func SignAndBind(c *signed.Contract, cluster ed25519.PublicKey, key crypto.Signer) (string, error) {
 	document, err := c.Sign(key)
 	if err != nil || cluster == nil {
 		return document, err

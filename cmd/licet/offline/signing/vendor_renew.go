@@ -32,7 +32,7 @@ be renewed, none is. To turn a trial into a purchase, first remove trial_days fr
 
 // runRenew is `licet vendor renew`. It signs all renewals in memory, and writes files only if all succeed.
 func runRenew(s *command.Session) error {
-	key, err := loadSigner(s)
+	key, err := LoadSigner(s, "")
 	if err != nil {
 		return err
 	}
@@ -157,7 +157,7 @@ func (src contractSource) renew(request renewal, key crypto.Signer) (next contra
 	if err := checkDatesExtended(src.contract, c, extendsExpiry, products); err != nil {
 		return next, "", err
 	}
-	document, err = signAndBind(c, clusterKey, key)
+	document, err = SignAndBind(c, clusterKey, key)
 	return contractSource{src.file, text, c, clusterKey}, document, err
 }
 

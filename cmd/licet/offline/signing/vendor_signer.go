@@ -29,8 +29,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// signerFlags returns the flags that select the vendor's signing key, followed by more.
-func signerFlags(more ...cli.Flag) []cli.Flag {
+// SignerFlags returns the flags that select the vendor's signing key, followed by more.
+func SignerFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
 		&cli.StringFlag{Name: "key", Usage: "`FILE` with the vendor's private key; with --sign-with, the public key"},
 		&cli.StringFlag{
@@ -40,15 +40,15 @@ func signerFlags(more ...cli.Flag) []cli.Flag {
 	}, more...)
 }
 
-// signerHelp explains signerFlags.
+// signerHelp explains SignerFlags.
 const signerHelp = "If the key has a password, licet prompts for it or reads it from " +
 	command.PasswordVariable + ".\n" +
 	"With --sign-with, COMMAND must read the text to sign from standard input, and print the\n" +
 	"64-byte Ed25519 signature, either raw or in base64."
 
-// loadSigner returns the vendor's private key from --key, or a signer that runs the command of --sign-with.
-func loadSigner(s *command.Session) (crypto.Signer, error) {
-	name := s.String("key")
+// LoadSigner returns the vendor's private key from --key or defaultFile, or a signer that runs --sign-with.
+func LoadSigner(s *command.Session, defaultFile string) (crypto.Signer, error) {
+	name := cmp.Or(s.String("key"), defaultFile)
 	if name == "" {
 		return nil, s.Usagef("--key is missing")
 	}
@@ -218,12 +218,8 @@ func encryptKey(key []byte, password string) ([]byte, error) {
 // withPKCS7Padding returns a copy of data that fills whole AES blocks. Each added byte has the padding's length as its
 // value.
 func withPKCS7Padding(data []byte) []byte {
-	padded := append([]byte(nil), data...)
 	length := aes.BlockSize - len(data)%aes.BlockSize
-	for range length {
-		padded = append(padded, byte(length))
-	}
-	return padded
+	return append(bytes.Clone(data), bytes.Repeat([]byte{byte(length)}, length)...)
 }
 
 var (
@@ -279,7 +275,7 @@ func endorseVerb() command.Verb {
 	return command.Verb{
 		Name: "endorse", Usage: "sign a key rotation record that adds, revokes or replaces a vendor key",
 		Run: runEndorse,
-		Flags: signerFlags(
+		Flags: SignerFlags(
 			&cli.StringFlag{Name: "adds", Usage: "`FILE` with the public key to add"},
 			&cli.StringFlag{Name: "name", Usage: "`NAME` of the added key"},
 			&cli.StringFlag{Name: "limits", Usage: "`FILE` that limits what the added key can sign"},
@@ -323,16 +319,13 @@ func readLimits(s *command.Session, name string) (*signed.Limits, error) {
 	// A forgotten value must not lift a limit.
 	limits, err := command.YAMLFormat[signed.Limits]{Description: "a key", RejectBlanks: true}.Read(name, text)
 	if err != nil {
-		return nil, &command.Failure{
-			Exit: command.ExitUsage, Code: "usage", Detail: err.Error(),
-			Next: "Fix the limits file; `licet help vendor endorse` shows the format.",
-		}
+		return nil, command.Usagef("Fix the limits file; `licet help vendor endorse` shows the format.", "%v", err)
 	}
 	return limits, nil
 }
 
 func runEndorse(s *command.Session) error {
-	key, err := loadSigner(s)
+	key, err := LoadSigner(s, "")
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,9 @@ package admin
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"errors"
 	"io"
 	"os"
 	"strings"
@@ -166,8 +168,7 @@ func customerUpdate(s *command.Session) error {
 	})
 }
 
-// eventTimeFlag returns --event-time. A web shop may deliver its events, such as a missed payment, out of order. With
-// their times, the cluster can ignore an event that is older than one it has already applied.
+// eventTimeFlag lets the cluster ignore an event that a web shop has delivered out of order.
 func eventTimeFlag() cli.Flag {
 	return &cli.StringFlag{
 		Name:  "event-time",
@@ -188,8 +189,7 @@ func eventTime(s *command.Session) (*time.Time, error) {
 	return &at, nil
 }
 
-// confirmUnlessIgnored wraps the function that confirms a suspension or resumption. If the cluster has ignored the
-// change, because it has already applied one with a later --event-time, the wrapper says so instead.
+// confirmUnlessIgnored confirms a suspension or resumption, unless a later --event-time has overtaken it.
 func confirmUnlessIgnored(confirm func(*command.Page, apiv1.Customer)) func(*command.Page, apiv1.Customer) {
 	return func(p *command.Page, customer apiv1.Customer) {
 		if !customer.EventIgnored || customer.EventTime == nil {
@@ -261,9 +261,9 @@ func customerRemove(s *command.Session) error {
 
 func customerAddVerb() command.Verb {
 	return command.Verb{
-		Name: "add", Usage: "set up a customer from a contract, or add a further order or a renewal",
-		Args: []string{"FILE"}, Run: customerAdd,
-		Flags: command.WriteFlags(
+		Name: "add", Usage: "sell a license, a trial or a renewal, and set up the customer",
+		Args: []string{"CUSTOMER|FILE"}, Run: customerAdd,
+		Flags: append(saleFlags(), command.WriteFlags(
 			&cli.BoolFlag{
 				Name:  "existing",
 				Usage: "add the contract as another purchase of the existing customer with this name",
@@ -287,15 +287,18 @@ func customerAddVerb() command.Verb {
 				Usage: "write the connection file to `FILE` (default: the contract's id followed by .licet)",
 			},
 			oneLineFlag(),
-			&cli.StringFlag{Name: "out", Usage: "write the administrator's token to `FILE`, which only you can read"}),
-		About: "FILE is a contract or a renewal from `licet vendor sign`; - reads standard input.\n" +
-			"A new customer gets a pool, a sign-in and a connection file. A further order adds its seats to the\n" +
-			"customer's pool. It is safe to run the command again. It completes an interrupted setup, and returns\n" +
-			"the same secrets.",
+			licenseKeyFlag(),
+			&cli.StringFlag{Name: "out", Usage: "write the administrator's token to `FILE`, which only you can read"},
+		)...),
+		About: "With --product, licet writes a contract for CUSTOMER, an e-mail address or a name, signs it with\n" +
+			"vendor.key or --key, and prints a license key. Later, give only the flags that change.\n" +
+			"Otherwise, FILE is a contract from `licet vendor sign` (- reads standard input). A new customer\n" +
+			"gets a pool, a sign-in and a connection file, and a further order adds its seats to that pool.\n" +
+			"It is safe to run the command again: it completes the setup, and returns the same secrets.",
 	}
 }
 
-// readOrder builds the order from the flags and the signed contract in FILE.
+// readOrder builds the order from the flags, without its document.
 func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 	order = apiv1.CustomerOrder{
 		Existing: s.Bool("existing"),
@@ -324,46 +327,97 @@ func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 		}
 		order.ValidUntil = &until
 	}
-	order.Document, err = contracts.ReadSigned(s)
-	return order, err
+	return order, nil
 }
 
-// customerAdd sets up a customer whose licenses the vendor hosts on this cluster. The customer gets a connection file,
-// with the cluster's addresses and a token for their programs, and a sign-in for their administrator. customerAdd opens
-// the output files first, so that a bad path changes nothing.
+// readDocument signs the contract of a sale, or reads the one in FILE. The sale is nil for a file.
+func readDocument(s *command.Session) (document string, sold *sale, err error) {
+	if s.IsSet("product") {
+		sold = &sale{Session: s, product: s.String("product")}
+		document, err = sold.sign()
+		return document, sold, err
+	}
+	for _, flag := range saleFlags() {
+		if name := flag.Names()[0]; s.IsSet(name) {
+			return "", nil, s.Usagef("--%s needs --product", name)
+		}
+	}
+	document, err = contracts.ReadSigned(s)
+	return document, nil, err
+}
+
+// customerFiles are the files of `licet customer add`. Each output is nil if the file isn't wanted.
+type customerFiles struct {
+	connectionFile
+	token *command.OutputFile
+}
+
+// prepare decides between a license key and a connection file, and opens the files, so that a bad path changes nothing.
+func (f *customerFiles) prepare(s *command.Session, order *apiv1.CustomerOrder) (err error) {
+	if s.IsSet("out") {
+		if f.token, err = s.OpenOutput(s.String("out"), command.SecretMode); err != nil {
+			return command.SaveError(s.String("out"), err)
+		}
+	}
+	if f.File, err = s.DesktopConnection(); err != nil {
+		return err
+	}
+	wantsKey := s.Bool("license-key") || s.IsSet("product")
+	order.LicenseKey = wantsKey && f.HasTLS()
+	if wantsKey && !order.LicenseKey {
+		s.Note("%s, so a new customer gets a connection file", command.KeysNeedTLS)
+	}
+	if order.LicenseKey && !s.IsSet("connection") && !s.Bool("one-line") {
+		return nil
+	}
+	return f.open(s, cmp.Or(s.String("connection"), connectionPathForContract(order.Document)))
+}
+
+func (f *customerFiles) discard() {
+	for _, file := range []*command.OutputFile{f.output, f.token} {
+		if file != nil {
+			file.Discard()
+		}
+	}
+}
+
 func customerAdd(s *command.Session) error {
 	order, err := readOrder(s)
 	if err != nil {
 		return err
 	}
-	connectionPath := s.String("connection")
-	if connectionPath == "" {
-		connectionPath = connectionPathForContract(order.Document)
-	}
-	file, err := prepareConnectionFile(s, connectionPath)
-	if err != nil {
+	var sold *sale
+	if order.Document, sold, err = readDocument(s); err != nil {
 		return err
 	}
-	defer file.output.Discard()
-	var tokenFile *command.OutputFile
-	if s.IsSet("out") {
-		if tokenFile, err = s.OpenOutput(s.String("out"), command.SecretMode); err != nil {
-			return command.SaveError(s.String("out"), err)
-		}
-		defer tokenFile.Discard()
+	var files customerFiles
+	defer files.discard()
+	if err := files.prepare(s, &order); err != nil {
+		return err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CustomerSetup], error) {
 		return c.AddCustomer(ctx, order)
 	}
 	answer, err := command.SendChange(s, send)
+	if e, ok := errors.AsType[*client.Error](err); ok && sold != nil {
+		sold.explain(e)
+	}
 	if err != nil {
 		return err
 	}
-	summary := noun.DescribeSetup(answer.Value, order, time.Now())
+	contracts.NoteUnbound(s, order.Document)
+	setup := answer.Value
+	summary := noun.DescribeSetup(setup, order, time.Now())
+	if sold != nil {
+		summary = sold.summary(setup)
+		if files.token == nil {
+			setup.Administrator = nil // most buyers of a desktop program need no console
+		}
+	}
 	if answer.DryRun {
 		return command.PrintAnswer(s, answer, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, summary) })
 	}
-	return saveSetup(s, answer.Value, summary, connectionPath, file, tokenFile)
+	return files.saveAndPrint(s, setup, summary)
 }
 
 // connectionPathForContract names a connection file after the contract in a signed document.
@@ -384,51 +438,44 @@ type customerAddOutput struct {
 	TokenPath      string `json:"file,omitempty"`
 }
 
-// saveSetup writes the connection file and, with --out, the administrator's token. It then prints the summary of the
-// setup, without the secrets that it has saved.
-func saveSetup(
-	s *command.Session, setup apiv1.CustomerSetup, summary []string, connectionPath string, file *connectionFile,
-	tokenFile *command.OutputFile,
-) error {
+// saveAndPrint writes the files, and prints the summary without the secrets that it has saved.
+func (f *customerFiles) saveAndPrint(s *command.Session, setup apiv1.CustomerSetup, summary []string) error {
 	const retryAdvice = "The customer was added. Run the command again to get the files."
 	output := customerAddOutput{CustomerSetup: setup}
-	if setup.Desktops != nil { // the token for the customer's programs
-		if err := writeCustomerConnection(s, setup, connectionPath, file); err != nil {
+	if setup.Desktops != nil && f.output != nil {
+		f.Token = setup.Desktops.Token
+		f.addEndpoints(setup.ConnectionString)
+		replaces := fileDiffers(f.name, f.content(s))
+		if err := f.output.WriteAndCommit(f.name, f.content(s)); err != nil {
 			return command.Failf(command.ExitInternal, retryAdvice, "%v", err)
 		}
-		output.ConnectionPath = connectionPath
+		if replaces {
+			s.Note("replaced the existing file %s, which had different content", f.name)
+		}
+		output.ConnectionPath = f.name
 		output.Desktops.Token = ""
 		output.ConnectionString = "" // it contains the token too
 	}
-	if setup.Administrator != nil && tokenFile != nil {
+	if setup.Administrator != nil && f.token != nil {
 		output.TokenPath = s.String("out")
-		if err := tokenFile.WriteAndCommit(output.TokenPath, []byte(setup.Administrator.Token+"\n")); err != nil {
+		if err := f.token.WriteAndCommit(output.TokenPath, []byte(setup.Administrator.Token+"\n")); err != nil {
 			return command.Failf(command.ExitInternal, retryAdvice, "%v", err)
 		}
 		output.Administrator.Token = ""
 	}
 	return s.PrintValue(output, func(p *command.Page) {
 		showSetup(p, summary)
-		output.showSecrets(p, file.Endpoints)
+		output.showSecrets(p, f.Endpoints)
 	})
-}
-
-// writeCustomerConnection completes the connection file from the cluster's response, and writes it to path.
-func writeCustomerConnection(s *command.Session, setup apiv1.CustomerSetup, path string, file *connectionFile) error {
-	file.Token = setup.Desktops.Token
-	file.addEndpoints(setup.ConnectionString)
-	replacesOtherContent := fileDiffers(path, file.content(s))
-	if err := file.output.WriteAndCommit(path, file.content(s)); err != nil {
-		return err
-	}
-	if replacesOtherContent {
-		s.Note("replaced the existing file %s, which had different content", path)
-	}
-	return nil
 }
 
 // showSecrets says where the secrets were saved, and prints the administrator's token if it wasn't saved.
 func (o customerAddOutput) showSecrets(p *command.Page, endpoints []string) {
+	if o.Desktops != nil && o.Desktops.LicenseKey != "" {
+		showLicenseKey(p, *o.Desktops)
+	} else if o.Desktops != nil && o.ConnectionPath == "" {
+		p.Line("\nThis order was first added without a license key. %s", newKeyAdvice)
+	}
 	if o.ConnectionPath != "" {
 		p.Line("\nThe connection file is %s. It points to %s.", command.Sanitise(o.ConnectionPath),
 			strings.Join(endpoints, ", "))

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -63,6 +64,7 @@ func tokenCreateVerb() command.Verb {
 					"`FILE`, which only you can read",
 			},
 			oneLineFlag(),
+			licenseKeyFlag(),
 			&cli.StringFlag{
 				Name:  "proxy",
 				Usage: "with --connection: make desktops use the proxy at `URL`, or none with \"direct\"",
@@ -85,13 +87,15 @@ func tokenCreate(s *command.Session) error {
 	if err := checkConnectionFlags(s); err != nil {
 		return err
 	}
-	// Open the file first, so that a bad path fails before the token exists.
-	var file *connectionFile
+	var file connectionFile
 	if s.IsSet("connection") {
-		if file, err = prepareConnectionFile(s, s.String("connection")); err != nil {
+		if err := file.open(s, s.String("connection")); err != nil {
 			return err
 		}
 		defer file.output.Discard()
+		if file.File, err = s.DesktopConnection(); err != nil {
+			return err
+		}
 		file.Proxy = s.String("proxy")
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
@@ -105,8 +109,7 @@ func tokenCreate(s *command.Session) error {
 	if request.Customer != "" {
 		noteUnknownCustomer(s, request.Customer)
 	}
-	hasSecret := answer.Value.Token != "" // a dry run returns none
-	if file != nil && hasSecret {
+	if file.output != nil && answer.Value.Token != "" { // a dry run returns no secret
 		return file.saveAndPrint(s, answer.Value)
 	}
 	return printToken(s, answer)
@@ -131,6 +134,11 @@ func tokenBootstrap(s *command.Session) error {
 func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err error) {
 	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
 		return request, s.Usagef("%v", err)
+	}
+	if s.Bool("license-key") {
+		if err := prepareLicenseKey(s); err != nil {
+			return request, err
+		}
 	}
 	// --only limits the token to one task, which implies a role.
 	if !s.IsSet("role") && roles.RoleOfTask(s.String("only")) == "" {
@@ -158,6 +166,7 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 		Groups:   command.SplitItems(s.StringSlice("group")),
 		Person:   s.String("person"),
 	}
+	request.LicenseKey = s.Bool("license-key")
 	if err := checkPerson(s); err != nil {
 		return request, err
 	}
@@ -271,6 +280,11 @@ func printToken(s *command.Session, answer *client.Answer[apiv1.Token]) error {
 		})
 	}
 	return command.PrintAnswer(s, answer, func(p *command.Page, token apiv1.Token) {
+		if token.LicenseKey != "" {
+			p.Line("Created a further key for %s. Their other keys keep working.", command.Sanitise(token.Customer))
+			showLicenseKey(p, token)
+			return
+		}
 		showNewToken(p, token)
 		if token.Token != "" {
 			p.Paragraph("token (shown only once)\n%s", command.Sanitise(token.Token))
@@ -297,10 +311,10 @@ const connectionHelp = `For desktops, copy the connection file to each one as de
 users read it. The directory is C:\ProgramData\licet on Windows, /Library/Application Support/licet
 on macOS, and /etc/licet on Linux. For a named-user application, set LICET_CONNECTION to the file.`
 
-// connectionFile is a connection file that is being written. Such a file gives desktops the cluster's addresses,
-// its CA certificate and a token. The token is filled in last.
+// connectionFile is a connection file that is being written. Its token is filled in last.
 type connectionFile struct {
 	connection.File
+	name   string
 	output *command.OutputFile
 }
 
@@ -343,79 +357,38 @@ func (f *connectionFile) addEndpoints(line string) {
 	}
 }
 
-// prepareConnectionFile opens the file and collects the addresses. It runs before the token is created, so that a
-// failure leaves no unused token behind.
-func prepareConnectionFile(s *command.Session, name string) (*connectionFile, error) {
+// open opens the file before the token is created, so that a bad path leaves no unused token behind.
+func (f *connectionFile) open(s *command.Session, name string) (err error) {
 	if name == "" || name == s.String("out") {
-		return nil, s.Usagef("--connection needs a separate file, such as %s", connection.DefaultName)
+		return s.Usagef("--connection needs a separate file, such as %s", connection.DefaultName)
 	}
-	options, err := s.ClientOptions()
-	if err != nil {
-		return nil, err
+	f.name = name
+	if f.output, err = s.OpenOutput(name, command.SecretMode); err != nil {
+		return command.SaveError(name, err)
 	}
-	c, err := s.Client()
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	output, err := s.OpenOutput(name, command.SecretMode)
-	if err != nil {
-		return nil, command.SaveError(name, err)
-	}
-	endpoints, err := desktopEndpoints(s, c)
-	if err != nil {
-		output.Discard()
-		return nil, err
-	}
-	if options.Certificate != nil {
-		s.Note("a connection file contains no client certificate. " +
-			"If the nodes require one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
-	}
-	return &connectionFile{connection.New(endpoints, nil, options.CA, ""), output}, nil
+	return nil
 }
 
-// desktopEndpoints returns the cluster's public address. Without one, it returns the addresses that this command
-// uses, followed by the members' addresses.
-func desktopEndpoints(s *command.Session, c *client.Client) ([]string, error) {
-	status, err := c.Status(s.Ctx())
-	if err != nil && client.CodeOf(err) != apiv1.CodeForbidden {
-		return nil, err
-	}
-	if err == nil && status.Value.PublicURL != "" {
-		notePublicAddressCA(s, c, status.Value.PublicURL)
-		return []string{status.Value.PublicURL}, nil
-	}
-	answer, err := c.Members(s.Ctx())
-	endpoints := s.NodeEndpoints(c)
-	if client.CodeOf(err) == apiv1.CodeForbidden {
-		// A customer's administrator creates tokens, but may not see the members. Ask for their addresses only.
-		if more, err := c.MemberEndpoints(s.Ctx()); err == nil {
-			endpoints = append(endpoints, more.Value.Endpoints...)
-		}
-		return endpoints, nil
-	}
-	if err != nil {
-		return nil, err
-	}
-	for _, m := range answer.Value.Members {
-		endpoints = append(endpoints, m.HTTP)
-		if m.HTTP == "" {
-			s.Note("member %s is unreachable, so its address may be missing from the file. "+
-				"Add the address, or the desktops at its site can't keep working through a network partition",
-				command.Sanitise(m.ID))
-		}
-	}
-	return endpoints, nil
+func licenseKeyFlag() cli.Flag {
+	return &cli.BoolFlag{Name: "license-key", Usage: "print a short license key, which the customer can type"}
 }
 
-// notePublicAddressCA warns that the file's CA may not suit the public address, unless this command uses that address.
-func notePublicAddressCA(s *command.Session, c *client.Client, address string) {
-	if !strings.HasPrefix(address, "https://") || slices.Contains(c.Endpoints(), strings.TrimRight(address, "/")) {
-		return
+func showLicenseKey(p *command.Page, token apiv1.Token) {
+	p.Line("\nSend the customer this license key:\n\n  %s\n", command.Sanitise(token.LicenseKey))
+	p.Line("You can revoke it with `licet token revoke %d`.", token.ID)
+}
+
+// prepareLicenseKey checks that the customer exists, and gives their new key the access of the key from a sale.
+func prepareLicenseKey(s *command.Session) error {
+	if s.String("customer") == "" || s.IsSet("connection") || s.IsSet("out") {
+		return s.Usagef("--license-key needs --customer, and can't be combined with --connection or --out")
 	}
-	s.Note("the connection file has the public address %s, and the CA that this command trusts. "+
-		"If a proxy terminates TLS there, put the proxy's CA into the file's field `ca`, "+
-		"or create the file through the proxy with --endpoints and --ca", command.Sanitise(address))
+	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*customerAnswer, error) {
+		return c.Customer(s.Ctx(), s.String("customer"), o...)
+	})
+	return cmp.Or(err,
+		s.Set("role", cmp.Or(s.String("role"), string(roles.Client))),
+		s.Set("pools", cmp.Or(s.String("pools"), roles.AllPools)))
 }
 
 // saveAndPrint writes the file, and shows the token without its secret.
@@ -423,12 +396,8 @@ func (f *connectionFile) saveAndPrint(s *command.Session, token apiv1.Token) err
 	name := s.String("connection")
 	f.Token = token.Token
 	token.Token = ""
-	_, err := f.output.Write(f.content(s))
-	if err == nil {
-		err = f.output.Commit()
-	}
-	if err != nil {
-		return tokenNotSavedError(token, command.SaveError(name, err))
+	if err := f.output.WriteAndCommit(name, f.content(s)); err != nil {
+		return tokenNotSavedError(token, err)
 	}
 	if out := s.String("out"); out != "" {
 		if err := s.Save(out, []byte(f.Token+"\n"), command.SecretMode); err != nil {
@@ -441,11 +410,8 @@ func (f *connectionFile) saveAndPrint(s *command.Session, token apiv1.Token) err
 	output := map[string]any{"token": token, "connection": name, "endpoints": f.Endpoints}
 	return s.PrintValue(output, func(p *command.Page) {
 		showNewToken(p, token)
-		p.Paragraph(
-			"The connection file is %s. It points to %s.",
-			command.Sanitise(name),
-			strings.Join(f.Endpoints, ", "),
-		)
+		p.Paragraph("The connection file is %s. It points to %s.", command.Sanitise(name),
+			strings.Join(f.Endpoints, ", "))
 		p.Line("`licet help token create` says where desktops look for it.")
 	})
 }

@@ -34,17 +34,11 @@ func Contract() *cli.Command {
 				"Use --dry-run to see which pools would stop or shrink.",
 		}.Command(),
 		command.Verb{
-			Name:  "list",
-			Usage: "list the contracts",
-			Flags: command.ViewFlags(),
-			Run:   contractList,
+			Name: "list", Usage: "list the contracts", Flags: command.ViewFlags(), Run: contractList,
 		}.Command(),
 		command.Verb{
-			Name:  "show",
-			Usage: "show what a contract grants, and what is in use",
-			Args:  []string{"CONTRACT"},
-			Flags: command.ViewFlags(),
-			Run:   contractShow,
+			Name: "show", Usage: "show what a contract grants, and what is in use", Args: []string{"CONTRACT"},
+			Flags: command.ViewFlags(), Run: contractShow,
 		}.Command(),
 		command.Verb{
 			Name: "totals", Usage: "count the named users of a contract across all instances",
@@ -102,7 +96,18 @@ func contractApply(s *command.Session) error {
 			showShortfalls(s, p, c.ID)
 		}
 	}
-	return command.ChangeAndPrint(s, send, command.BriefOrDetailed(confirm, showContract))
+	err = command.ChangeAndPrint(s, send, command.BriefOrDetailed(confirm, showContract))
+	if err == nil {
+		NoteUnbound(s, document)
+	}
+	return err
+}
+
+// NoteUnbound warns on standard error if a signed contract isn't bound to a cluster.
+func NoteUnbound(s *command.Session, document string) {
+	for _, warning := range noun.UnboundWarnings(document) {
+		s.Note("%s", warning)
+	}
 }
 
 // showShortfalls warns about shortfalls: seats of a contract that people can't use because of a pool's settings.

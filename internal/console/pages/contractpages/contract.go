@@ -213,9 +213,9 @@ func LoadContractForm(req *web.Request) (*ui.Form, error) {
 	}
 	readDocument := form.AddDocument(signed.ContractKinds(), apiv1.CodeRevisionStale,
 		apiv1.CodeRevisionConflict, apiv1.CodeContractElsewhere)
-	put := func(ctx context.Context) (*client.Answer[apiv1.Contract], error) {
-		content, err := readDocument()
-		if err != nil {
+	var content string
+	put := func(ctx context.Context) (_ *client.Answer[apiv1.Contract], err error) {
+		if content, err = readDocument(); err != nil {
 			return nil, err
 		}
 		return req.Client.PutContract(ctx, content)
@@ -233,7 +233,7 @@ func LoadContractForm(req *web.Request) (*ui.Form, error) {
 		heading := "Contract " + resp.Value.ID + ": " + describeTerm(resp.Value)
 		lines := slices.Concat([]string{heading},
 			noun.ReplacedRevisionNotes(resp.Value), compareQuantities(before, resp.Value),
-			noun.DescribeLosses(resp.Value.Losses), noun.UsersToRemove(resp.Value))
+			noun.DescribeLosses(resp.Value.Losses), noun.UsersToRemove(resp.Value), noun.UnboundWarnings(content))
 		for _, line := range noun.ContractTerms(resp.Value) {
 			lines = append(lines, "Terms: "+line+".")
 		}
