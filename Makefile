@@ -199,7 +199,7 @@ site: ## build the manual as a website in site/; needs MkDocs and its Material t
 	mkdocs build --strict
 	@echo 'To read it, run "python3 -m http.server --bind 127.0.0.1 --directory site", and open http://127.0.0.1:8000/.'
 
-runbook: suites ## run the commands of README.md and docs/, or only those of PAGE=quick-start; needs bash, curl and openssl 3
+runbook: suites ## run the commands of README.md and docs/, or only those of PAGE=quick-start; needs bash, curl, python3 and openssl 3
 	cd e2e && $(SUITE) -test.run '^TestPages$$$(if $(PAGE),/^$(PAGE)$$)' $(TESTFLAGS)
 
 openssl: ## verify documents by docs/internals/formats.md alone; needs openssl 3 and bash

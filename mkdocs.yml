@@ -39,6 +39,7 @@ nav:
       - docs/sign-in.md
       - docs/migration.md
   - Sell and integrate:
+      - docs/first-sale.md
       - docs/issue-licenses.md
       - docs/libraries.md
       - docs/shipping.md

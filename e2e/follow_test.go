@@ -49,7 +49,7 @@ type reader struct {
 // TestPages follows README.md and each page of docs/ from top to bottom, and fails where a command does or says something else than the
 // page shows. What it leaves to TestPackageInstalled is what that follows; what no test follows TestPagesAreUnderstood counts.
 func TestPages(t *testing.T) {
-	for _, tool := range []string{"bash", "make", "sed", "grep", "curl", "openssl"} {
+	for _, tool := range []string{"bash", "make", "sed", "grep", "curl", "openssl", "python3"} {
 		if _, err := exec.LookPath(tool); err != nil {
 			t.Fatalf("the pages' commands need %s: install it", tool)
 		}
@@ -321,7 +321,8 @@ func (r *reader) environment() []string {
 	if err := os.WriteFile(authority, []byte(r.inbox.authority), 0o600); err != nil {
 		r.t.Fatal(err)
 	}
-	env = append(env, "SSL_CERT_FILE="+authority)
+	source, _ := filepath.Abs("..")
+	env = append(env, "SSL_CERT_FILE="+authority, "SOURCE="+source)
 	if !r.sourced {
 		env = append(env, "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
 	}

@@ -44,7 +44,7 @@ sign() {
 		customer: ${CUSTOMER:-Acme SA}
 		email: licenses@acme.example
 		start: 2026-01-01
-		expiry: 2035-12-31
+		expiry: ${EXPIRY:-2035-12-31}
 		products: {cad: {model: floating, quantity: $3${4:+, $4}}}
 		users: {primary: 40}
 		$(licet cluster keys | grep -o 'cluster_key: .*')
@@ -111,4 +111,22 @@ two_purchases() {
 	licet pool apply -f - <<-END
 		{name: design, contract: may, more_contracts: [october], size: 4, shared: true, products: {cad: {max_checkout_days: 7}}}
 	END
+}
+
+# init_with_free_ports gives the next command, `licet init`, the ports of the test's stopped cluster.
+init_with_free_ports() {
+	# shellcheck disable=SC2317 # the page calls it
+	licet() {
+		local port=${DEVFLAGS#*=}
+		unset -f licet
+		command licet "$@" --set "http.listen=127.0.0.1:$port" --set "node.listen=127.0.0.1:$((port + 100))" \
+			--set "gossip.listen=127.0.0.1:$((port + 200))"
+	}
+}
+
+# finish_cad_program installs the Python library, and fills in the placeholders of cad.py.
+finish_cad_program() {
+	cp -r "$SOURCE/client/python/licet" .
+	cp "$(command -v licet-seat)" licet/
+	sed -i "s|YOUR-KEY|$(grep ^MC vendor.pub)|; s|YOUR-CONNECTION|$(cat north.licet)|" cad.py
 }
