@@ -153,15 +153,8 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 	if err != nil {
 		return nil, err
 	}
-	if c.hasLicenseKey && httpRequest.URL.Scheme != "https" { // At can add an endpoint that New hasn't checked
-		return nil, errKeyNeedsTLS
-	}
-	token := c.token
-	if token == "" && c.currentToken != nil {
-		token = c.currentToken()
-	}
-	if token != "" {
-		httpRequest.Header.Set("Authorization", "Bearer "+token)
+	if err := c.authorise(httpRequest); err != nil {
+		return nil, err
 	}
 	if r.body != nil || r.uploadFrom != nil {
 		httpRequest.Header.Set("Content-Type", cmp.Or(r.contentType, jsonType))

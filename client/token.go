@@ -3,6 +3,7 @@ package client
 import (
 	"context"
 	"errors"
+	"net/http"
 	"os"
 	"path/filepath"
 	"sync"
@@ -80,6 +81,21 @@ func (o *Options) applyLicenseKey() error {
 	}
 	o.Token, _ = connection.ParseLicenseKey(o.LicenseKey) // the next line reports the error
 	return CheckLicenseKey(o.LicenseKey)
+}
+
+// authorise adds the client's token to a request.
+func (c *Client) authorise(r *http.Request) error {
+	if c.hasLicenseKey && r.URL.Scheme != "https" { // At can add an endpoint that New hasn't checked
+		return errKeyNeedsTLS
+	}
+	token := c.token
+	if token == "" && c.currentToken != nil {
+		token = c.currentToken()
+	}
+	if token != "" {
+		r.Header.Set("Authorization", "Bearer "+token)
+	}
+	return nil
 }
 
 // explainRejectedKey rewords a rejection for a buyer, who knows neither tokens nor license administrators.

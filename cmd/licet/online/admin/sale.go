@@ -282,7 +282,8 @@ func (s *sale) summary(setup apiv1.CustomerSetup) []string {
 func (s *sale) explain(e *client.Error) {
 	switch e.Code {
 	case apiv1.CodeCustomerExists:
-		e.Detail = fmt.Sprintf("%s is already a customer, but has no earlier sale of %s to change.", s.Args[0], s.product)
+		e.Detail = fmt.Sprintf("%s is already a customer, but has no earlier sale of %s to change.",
+			s.Args[0], s.product)
 		e.Next = "Check the product's name. To sell it in addition to what they have, add --existing."
 		e.Raw = nil
 	case apiv1.CodeRevisionConflict, apiv1.CodeRevisionStale:
