@@ -40,7 +40,7 @@ import (
 //	worker              fork a process that checks its seat until that is lost
 //	daemon              go on in a forked process, and end this one
 //	settings            set all other settings, for the next take
-//	mistype             for the next take: a mistyped license key
+//	typo                for the next take: a mistyped license key
 //	rig-b, three        for the next take: name this resource and a job; ask for any three
 //	resources           list the seat's shared resources, each as NUMBER/NAME/ADDRESS;
 //	reopen, inspect     close all descriptors and open others; say whether those are intact

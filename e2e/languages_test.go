@@ -160,7 +160,7 @@ var trials = []trial{
 		a.do("take", "error bad_request")
 	}},
 	{name: "license-key", current: true, run: func(a *application) {
-		a.do("mistype")
+		a.do("typo")
 		a.do("take", "error key_mistyped")
 	}},
 	{name: "missing-child", run: func(a *application) {

@@ -140,7 +140,7 @@ internal sealed class Trial : IProgress<Place>
                 request.Seat = "rig-b";
                 request.Job = "nightly 7";
                 break;
-            case "mistype":
+            case "typo":
                 request.LicenseKey = "ABC";
                 break;
             case "three":

@@ -87,7 +87,7 @@ final class Trial {
           .released(LocalDate.of(2026, 9, 1)).groups("design", "lyon").ttl(Duration.ofSeconds(77));
     } else if (command.equals("rig-b")) {
       request.seat("rig-b").job("nightly 7");
-    } else if (command.equals("mistype")) {
+    } else if (command.equals("typo")) {
       request.licenseKey("ABC");
     } else if (command.equals("three")) {
       request.seat(null).count(3);

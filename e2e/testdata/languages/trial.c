@@ -182,7 +182,7 @@ int main(void) {
             request.count = 2, request.ttl = 77;
         } else if (!strcmp(command, "rig-b")) {
             request.seat = "rig-b", request.job = "nightly 7";
-        } else if (!strcmp(command, "mistype")) {
+        } else if (!strcmp(command, "typo")) {
             request.license_key = "ABC";
         } else if (!strcmp(command, "three")) {
             request.seat = NULL, request.count = 3;

@@ -139,7 +139,7 @@ int main(int argc, char **) {
                 request.groups = groups, request.count = 2, request.ttl = 77;
             } else if (command == "rig-b") {
                 request.seat = "rig-b", request.job = "nightly 7";
-            } else if (command == "mistype") {
+            } else if (command == "typo") {
                 request.license_key = "ABC";
             } else if (command == "three") {
                 request.seat = nullptr, request.count = 3;

@@ -126,7 +126,7 @@ def main() -> None:
                 request.update({"vendor": "acme", "client": "ws-9", "project": "bridge",
                                 "cost_centre": "4711", "released": datetime.date(2026, 9, 1),
                                 "groups": groups, "count": 2, "ttl": 77})
-            elif command == "mistype":
+            elif command == "typo":
                 request["license_key"] = "ABC"
             elif command == "rig-b":
                 request.update({"seat": "rig-b", "job": "nightly 7"})

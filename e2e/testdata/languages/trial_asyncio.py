@@ -59,8 +59,6 @@ async def main() -> None:
             elif command == "close":
                 await stack.aclose()
                 await say("closed")
-            elif command == "mistype":
-                request["license_key"] = "ABC"
             elif command == "borrow":
                 await say(f"borrowed {await licet.aio.borrow('cad', 2, **request)}")
             elif command == "start":
