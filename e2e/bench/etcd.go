@@ -49,27 +49,27 @@ var etcdKinds = []kind{checkout, read, staleRead, arrival, hold}
 const etcdCert, etcdKey = "etcd.pem", "etcd-key.pem"
 
 // serveEtcd runs one node. The benchmark starts a copy of itself for each.
-func serveEtcd(dir string, number int) error {
+func serveEtcd(dir string, number int, hosts []string) error {
 	c := embed.NewConfig()
 	c.Name = etcdNode(number)
 	c.Dir = filepath.Join(dir, c.Name)
 	c.LogLevel = "error"
-	c.ListenClientUrls = []url.URL{etcdURL(etcdPort + number)}
+	c.ListenClientUrls = []url.URL{etcdURL(hosts[number], etcdPort+number)}
 	if _, err := os.Stat(filepath.Join(dir, etcdCert)); err == nil {
 		c.ClientTLSInfo.CertFile = filepath.Join(dir, etcdCert)
 		c.ClientTLSInfo.KeyFile = filepath.Join(dir, etcdKey)
 		c.ListenClientUrls[0].Scheme = "https"
 		// Without a port for HTTP, gRPC over TLS would go through net/http, which costs etcd more.
-		c.ListenClientHttpUrls = []url.URL{etcdURL(etcdHTTPPort + number)}
+		c.ListenClientHttpUrls = []url.URL{etcdURL(hosts[number], etcdHTTPPort+number)}
 		c.ListenClientHttpUrls[0].Scheme = "https"
 	}
 	c.AdvertiseClientUrls = c.ListenClientUrls
-	c.ListenPeerUrls = []url.URL{etcdURL(etcdPeerPort + number)}
+	c.ListenPeerUrls = []url.URL{etcdURL(hosts[number], etcdPeerPort+number)}
 	c.AdvertisePeerUrls = c.ListenPeerUrls
 	c.QuotaBackendBytes = 8 << 30
 	var members []string
 	for i := range nodes {
-		u := etcdURL(etcdPeerPort + i)
+		u := etcdURL(hosts[i], etcdPeerPort+i)
 		members = append(members, etcdNode(i)+"="+u.String())
 	}
 	c.InitialCluster = strings.Join(members, ",")
@@ -82,8 +82,8 @@ func serveEtcd(dir string, number int) error {
 
 func etcdNode(number int) string { return "etcd" + strconv.Itoa(number) }
 
-func etcdURL(port int) url.URL {
-	return url.URL{Scheme: "http", Host: fmt.Sprintf("127.0.0.1:%d", port)}
+func etcdURL(host string, port int) url.URL {
+	return url.URL{Scheme: "http", Host: fmt.Sprintf("%s:%d", host, port)}
 }
 
 // certifyEtcd gives the nodes the same kind of certificate as licet's, and returns the clients' TLS configuration.
@@ -104,7 +104,7 @@ func certifyEtcd(dir string) (*tls.Config, error) {
 	)
 }
 
-func startEtcd(ctx context.Context, dir string, overTLS bool) (system, error) {
+func startEtcd(ctx context.Context, net *lines, dir string, overTLS bool) (system, error) {
 	self, err := os.Executable()
 	if err != nil {
 		return nil, err
@@ -116,19 +116,24 @@ func startEtcd(ctx context.Context, dir string, overTLS bool) (system, error) {
 		}
 	}
 	for i := range nodes {
-		p, err := startProcess(dir, etcdNode(i), self, "-serve-etcd", strconv.Itoa(i), "-dir", dir)
+		argv := net.at(i, self, "-serve-etcd", strconv.Itoa(i), "-dir", dir, net.host(0), net.host(1), net.host(2))
+		p, err := startProcess(dir, etcdNode(i), argv...)
 		if err != nil {
 			e.stop()
 			return nil, err
 		}
 		e.nodes = append(e.nodes, p)
-		u := etcdURL(etcdPort + i)
+		u := etcdURL(net.host(i), etcdPort+i)
 		if overTLS {
 			u.Scheme = "https"
 		}
 		e.endpoints = append(e.endpoints, u.String())
 	}
-	if err := e.connect(ctx); err != nil {
+	err = e.connect(ctx)
+	if err == nil && net != nil {
+		err = e.moveLeaderToFirstNode(ctx)
+	}
+	if err != nil {
 		e.stop()
 		return nil, err
 	}
@@ -164,6 +169,19 @@ func (e *etcd) connect(ctx context.Context) error {
 	return nil
 }
 
+func (e *etcd) moveLeaderToFirstNode(ctx context.Context) error {
+	c, err := e.client(e.leader)
+	if err != nil {
+		return err
+	}
+	e.clients = append(e.clients, c)
+	first, err := c.Status(ctx, e.endpoints[0])
+	if err == nil {
+		_, err = c.MoveLeader(ctx, first.Header.MemberId)
+	}
+	return err
+}
+
 func (e *etcd) client(endpoints ...string) (*clientv3.Client, error) {
 	return clientv3.New(clientv3.Config{Endpoints: endpoints, TLS: e.tls, Logger: zap.NewNop()})
 }
@@ -179,10 +197,7 @@ func (e *etcd) stop() {
 
 // operation returns etcd's equivalent of a load's operation: a checkout creates a key, and a read gets one.
 func (e *etcd) operation(spec loadSpec) (operation, error) {
-	endpoint := e.leader
-	if spec.target == follower {
-		endpoint = e.follower
-	}
+	endpoint := spec.target.choose(e.endpoints, e.leader, e.follower)
 	clients := make([]*clientv3.Client, etcdConnections)
 	for i := range clients {
 		c, err := e.client(endpoint)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -18,6 +19,7 @@ import (
 // every node. It doesn't use `licet dev`, whose nodes spend time on checking for simulated partitions.
 type licet struct {
 	nodes  []*process
+	lines  *lines
 	client *client.Client
 	// dir has the cluster's files, and options connect a client to it.
 	dir     string
@@ -36,14 +38,14 @@ type licet struct {
 const licetPort = 27001
 
 // licetConfig is the format of a node's configuration. Its arguments are the node's number (1), its HTTP, peer and
-// gossip ports (2 to 4), and the peer and gossip addresses of all nodes (5 and 6).
-const licetConfig = `node: {id: node%[1]d, data_dir: node%[1]d, listen: "127.0.0.1:%[3]d"}
-gossip: {listen: "127.0.0.1:%[4]d", key_file: gossip.key}
+// gossip ports (2 to 4), the peer and gossip addresses of all nodes (5 and 6), and its host (7).
+const licetConfig = `node: {id: node%[1]d, data_dir: node%[1]d, listen: "%[7]s:%[3]d"}
+gossip: {listen: "%[7]s:%[4]d", key_file: gossip.key}
 tls: {ca: ca.pem, cert: node%[1]d.pem, key: node%[1]d-key.pem}
 cluster: {expect: 3, peers: [%[5]s], gossip_seeds: [%[6]s], vendor_keys: [vendor.pub]}
 auth: {operator_token_file: token}
 http:
-  listen: 127.0.0.1:%[2]d
+  listen: %[7]s:%[2]d
 `
 
 // licetTLS is appended to licetConfig to serve HTTPS. Its first two lines continue the section "http". It also raises
@@ -53,8 +55,9 @@ const licetTLS = `  cert: node%[1]d.pem
 limits: {connections_each: 8192}
 `
 
-func startLicet(ctx context.Context, program, dir string, overTLS bool) (system, error) {
+func startLicet(ctx context.Context, net *lines, program, dir string, overTLS bool) (system, error) {
 	l := &licet{dir: dir, pools: map[loadSpec]string{}, options: client.Options{Token: rand.Text() + rand.Text()}}
+	l.lines = net
 	setupCommands := [][]string{
 		{"tls", "init", "--nodes", "node0,node1,node2", "--hosts", "127.0.0.1"},
 		{"vendor", "keygen"},
@@ -86,8 +89,9 @@ func (l *licet) startCluster(ctx context.Context, program string, overTLS bool) 
 
 func (l *licet) startNode(program string, number int, overTLS bool) error {
 	const firstPeerPort, firstGossipPort = licetPort + 100, licetPort + 200
+	host := l.lines.host
 	addresses := func(port int) string {
-		return fmt.Sprintf(`"127.0.0.1:%d", "127.0.0.1:%d", "127.0.0.1:%d"`, port, port+1, port+2)
+		return fmt.Sprintf(`"%s:%d", "%s:%d", "%s:%d"`, host(0), port, host(1), port+1, host(2), port+2)
 	}
 	name := fmt.Sprint("node", number)
 	scheme := "http"
@@ -100,16 +104,19 @@ func (l *licet) startNode(program string, number int, overTLS bool) error {
 		firstGossipPort+number,
 		addresses(firstPeerPort),
 		addresses(firstGossipPort),
+		host(number),
 	)
 	if overTLS {
 		config = fmt.Appendf(config, licetTLS, number)
 		scheme = "https"
+	} else {
+		config = append(config, "  insecure: true\n"...)
 	}
-	l.options.Endpoints = append(l.options.Endpoints, fmt.Sprintf("%s://127.0.0.1:%d", scheme, licetPort+number))
+	l.options.Endpoints = append(l.options.Endpoints, fmt.Sprintf("%s://%s:%d", scheme, host(number), licetPort+number))
 	if err := os.WriteFile(filepath.Join(l.dir, name+".yaml"), config, 0o600); err != nil {
 		return err
 	}
-	p, err := startProcess(l.dir, name, program, "server", "--config", name+".yaml")
+	p, err := startProcess(l.dir, name, l.lines.at(number, program, "server", "--config", name+".yaml")...)
 	if err == nil {
 		l.nodes = append(l.nodes, p)
 	}
@@ -151,6 +158,10 @@ func (l *licet) findLeader(ctx context.Context) error {
 	}
 	if l.leader == "" {
 		return errors.New("there is no leader")
+	}
+	if l.lines != nil && l.leader != l.options.Endpoints[0] {
+		_, err := l.client.TransferLeadership(ctx, "node0")
+		return cmp.Or(err, errors.New("the first node doesn't lead yet"))
 	}
 	return nil
 }
@@ -197,10 +208,7 @@ func (l *licet) stop() { killAll(l.nodes) }
 // operation prepares the cluster for a load, and returns the function that the benchmark calls repeatedly. Each load
 // that checks seats out gets a pool of its own.
 func (l *licet) operation(spec loadSpec) (operation, error) {
-	node := l.leader
-	if spec.target == follower {
-		node = l.follower
-	}
+	node := spec.target.choose(l.options.Endpoints, l.leader, l.follower)
 	if l.lastCaller != nil {
 		// Close the previous load's connections, because a node limits the connections from one address.
 		l.lastCaller.http.CloseIdleConnections()

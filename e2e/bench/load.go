@@ -37,6 +37,8 @@ type sample struct {
 	// Processor is the processor time of all nodes, and Written the bytes that they wrote to disk.
 	Processor time.Duration
 	Written   int64
+	// Sent is the traffic between far sites, in bytes.
+	Sent int64
 	// Resident is the peak memory of the largest node. Heap is the growth of the leader's live heap, if measured.
 	Resident, Heap int64
 }

@@ -31,6 +31,9 @@ type settings struct {
 	csv, chart               string
 	// programs has the paths of the licet executables, under the keys licetName and earlierName.
 	programs map[string]string
+	// far puts the nodes at far sites, which lines then connects.
+	far   bool
+	lines *lines
 }
 
 // useQuickMode runs every load briefly, to check that it works and loses nothing. The rates are then meaningless.
@@ -45,6 +48,7 @@ func (s *settings) useQuickMode() {
 
 // defineFlags defines the flags that are stored in the settings.
 func (s *settings) defineFlags() {
+	flag.BoolVar(&s.far, "far", false, "put 20, 160 and 300 ms between the nodes; needs iproute2 and /dev/net/tun")
 	flag.IntVar(&s.rounds, "rounds", 1, "how often each load is measured")
 	flag.DurationVar(
 		&s.duration,
@@ -98,7 +102,7 @@ func main() {
 	var err error
 	if *etcdNumber >= 0 {
 		// The benchmark starts each node of etcd by running this same program with -serve-etcd.
-		err = serveEtcd(s.dir, *etcdNumber)
+		err = serveEtcd(s.dir, *etcdNumber, flag.Args())
 	} else {
 		ctx, cancel := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 		err = s.run(ctx, *program, *earlier)
@@ -137,6 +141,18 @@ func (s settings) run(ctx context.Context, program, earlier string) (err error) 
 	if earlier != "" {
 		s.programs[earlierName], err = findOrBuildProgram(ctx, earlier, filepath.Join(s.dir, earlierName+".bin"))
 		if err != nil {
+			return err
+		}
+	}
+	if s.far && os.Getenv(privateVariable) == "" {
+		return runInPrivateNetwork(ctx, "-program", s.programs[licetName], "-beside", s.programs[earlierName])
+	}
+	return s.runRounds(ctx)
+}
+
+func (s settings) runRounds(ctx context.Context) (err error) {
+	if s.far {
+		if s.lines, err = openLines(ctx); err != nil {
 			return err
 		}
 	}

@@ -90,7 +90,7 @@ func (s series) values(all results) (list []float64) {
 func (r results) printRatios(w io.Writer) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	headingPrinted := false
-	for _, goal := range ratios {
+	for _, goal := range slices.Concat(ratios, farRatios()) {
 		v, rounds := goal.value(r)
 		if rounds == 0 {
 			continue

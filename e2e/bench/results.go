@@ -86,7 +86,7 @@ func bytesWritten(s sample) float64 { return float64(s.Written) }
 func (r results) print(w io.Writer) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', tabwriter.AlignRight)
 	fmt.Fprintln(t, "load\tsystem\tper second\tp50 ms\tp99 ms\tp99.9 ms\t"+
-		"nodes' CPU µs\tbytes written\tnodes' CPU ms a second\ta node's MiB\trounds\t")
+		"nodes' CPU µs\tbytes written\tnodes' CPU ms a second\ta node's MiB\tlines' kbit/s\trounds\t")
 	for _, key := range r.keys() {
 		list := r.samples(key.system, key.load)
 		ms := func(d func(sample) time.Duration) float64 { return median(list, micros(d)) / 1000 }
@@ -96,11 +96,12 @@ func (r results) print(w io.Writer) {
 			}
 			return fmt.Sprintf("%.0f", median(list, perOperation(metric)))
 		}
-		fmt.Fprintf(t, "%s\t%s\t%.0f\t%.2f\t%.2f\t%.2f\t%s\t%s\t%.0f\t%.0f\t%d\t\n",
+		fmt.Fprintf(t, "%s\t%s\t%.0f\t%.2f\t%.2f\t%.2f\t%s\t%s\t%.0f\t%.0f\t%.0f\t%d\t\n",
 			key.load, key.system, median(list, sample.rate),
 			ms(p50), ms(p99), ms(func(s sample) time.Duration { return s.P999 }),
 			formatPerOp(micros(processor)), formatPerOp(bytesWritten), median(list, sample.processorMillis),
-			median(list, func(s sample) float64 { return float64(s.Resident >> 20) }), len(list))
+			median(list, func(s sample) float64 { return float64(s.Resident >> 20) }),
+			median(list, kilobitsPerSecond), len(list))
 	}
 	_ = t.Flush()
 }
@@ -118,7 +119,7 @@ func (r results) writeCSV(path string) (err error) {
 	w := csv.NewWriter(f)
 	lines := [][]string{{
 		"system", "round", "load", "place", "callers", "done", "seconds", "p50_us", "p99_us", "p999_us", "longest_us",
-		"nodes_cpu_us", "written_bytes", "resident_bytes", "heap_bytes",
+		"nodes_cpu_us", "written_bytes", "resident_bytes", "heap_bytes", "sent_bytes",
 	}}
 	for _, entry := range r {
 		s := entry.sample
@@ -139,6 +140,7 @@ func (r results) writeCSV(path string) (err error) {
 			strconv.FormatInt(s.Written, 10),
 			strconv.FormatInt(s.Resident, 10),
 			strconv.FormatInt(s.Heap, 10),
+			strconv.FormatInt(s.Sent, 10),
 		})
 	}
 	return w.WriteAll(lines)

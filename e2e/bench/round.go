@@ -47,6 +47,9 @@ var groups = [][]loadSpec{
 
 // runRound measures each load once.
 func (s settings) runRound(ctx context.Context, round int, into *results) error {
+	if s.far {
+		return s.farRound(ctx, round, into)
+	}
 	for _, group := range groups {
 		for _, name := range systems {
 			loads := s.selectLoads(name, group...)
@@ -80,9 +83,9 @@ func (s settings) withSystem(ctx context.Context, name string, overTLS bool, do 
 	}
 	var sys system
 	if name == etcdName {
-		sys, err = startEtcd(ctx, dir, overTLS)
+		sys, err = startEtcd(ctx, s.lines, dir, overTLS)
 	} else {
-		sys, err = startLicet(ctx, s.programs[name], dir, overTLS)
+		sys, err = startLicet(ctx, s.lines, s.programs[name], dir, overTLS)
 	}
 	if err == nil {
 		err = do(sys)
@@ -95,13 +98,16 @@ func (s settings) withSystem(ctx context.Context, name string, overTLS bool, do 
 	return os.RemoveAll(dir)
 }
 
+// includes reports whether the flags select a system.
+func (s settings) includes(system string) bool {
+	exists := system == etcdName || s.programs[system] != ""
+	return exists && (s.systemFilter == nil || s.systemFilter.MatchString(system))
+}
+
 // selectLoads returns the loads from list that the flags select for a system.
 func (s settings) selectLoads(system string, list ...loadSpec) []loadSpec {
-	if s.systemFilter != nil && !s.systemFilter.MatchString(system) {
+	if !s.includes(system) {
 		return nil
-	}
-	if system == earlierName && s.programs[earlierName] == "" {
-		return nil // the flags name no earlier release
 	}
 	return slices.DeleteFunc(slices.Clone(list), func(spec loadSpec) bool {
 		if s.loadFilter == nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 )
 
 // The names of the systems in the output.
@@ -82,6 +83,17 @@ const (
 	// everywhere spreads the requests over all nodes.
 	everywhere target = "all nodes"
 )
+
+// choose returns the target's endpoint.
+func (t target) choose(endpoints []string, leaderEndpoint, followerEndpoint string) string {
+	if site := slices.Index(farTargets, t); site >= 0 {
+		return endpoints[site]
+	}
+	if t == follower {
+		return followerEndpoint
+	}
+	return leaderEndpoint
+}
 
 // loadSpec identifies a load by its operation, its target and its concurrency.
 type loadSpec struct {
