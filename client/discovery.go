@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/connection/dial"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // discovery keeps a client's list of nodes up to date when the cluster's members change (rule E5). Each request says in
@@ -235,6 +236,10 @@ func newDial(options Options, members *discovery) func(context.Context, string, 
 // healthCheckDelay is how long the client waits for an answer before it checks that the node is alive.
 const healthCheckDelay = 300 * time.Millisecond
 
+// ownCheckLead is how much earlier the client checks its own node than the others. A node at the client's site answers
+// in that time, so a write that is slow because the leader is far opens no connections to other sites.
+const ownCheckLead = 100 * time.Millisecond
+
 // unresponsiveError cancels an attempt at a node that is silent while another node answers.
 type unresponsiveError struct{ responsiveEndpoint string }
 
@@ -247,9 +252,9 @@ func (c *Client) cancelIfUnresponsive(ctx context.Context, endpoint string, r *r
 	if len(c.endpoints) == 1 || r.noRetryInDoubt || r.nodeLocal {
 		return // no other node could take this request over
 	}
-	delay := healthCheckDelay
+	delay := healthCheckDelay - ownCheckLead
 	if r.mayBatch {
-		delay += renewalBatchDelay // a healthy node may hold a renewal back for this long
+		delay += renewalBatchDelay + 2*roundtrip.Default // a healthy node may take this long, and nobody is waiting
 	}
 	go func() {
 		if !sleep(ctx, delay) {
@@ -266,11 +271,11 @@ func (c *Client) cancelIfUnresponsive(ctx context.Context, endpoint string, r *r
 func (c *Client) findResponsiveEndpoint(ctx context.Context, endpoint string) (first string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	start := time.Now()
+	start := time.Now().Add(ownCheckLead)
 	responders := make(chan string, len(c.endpoints))
 	for _, e := range c.endpoints {
 		go func() {
-			if c.isReachable(ctx, e) {
+			if (e == endpoint || sleep(ctx, ownCheckLead)) && c.isReachable(ctx, e) {
 				responders <- e
 			}
 		}()

@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // onlineCheckTimeout is how long to wait for the cluster when there is a permit to fall back on.
@@ -86,7 +87,7 @@ func (inst *Installation) open(ctx context.Context, options InstallationOptions)
 	if inst.hasPermit() {
 		// The application can start with the stored permit, so don't wait long for the cluster.
 		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, onlineCheckTimeout)
+		ctx, cancel = roundtrip.WithBriefTimeout(ctx, onlineCheckTimeout)
 		defer cancel()
 	}
 	if err := inst.fetchLicenseKey(ctx); err != nil && !inst.hasPermit() {

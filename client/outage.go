@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 type outageHandlerKey struct{}
@@ -133,12 +134,14 @@ func (c *Client) excludeUnreachable(ctx context.Context, order *endpointRotation
 		return
 	}
 	timeout := max(isolatedSearchTime-time.Since(history.startedAt), minIsolatedSearchTime)
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
 	var probes sync.WaitGroup
 	for i := range order.endpoints {
 		if node := &order.endpoints[i]; !node.excluded {
-			probes.Go(func() { node.excluded = !c.isReachable(ctx, node.endpoint) })
+			probes.Go(func() {
+				ctx, cancel := roundtrip.WithBriefTimeout(ctx, timeout)
+				defer cancel()
+				node.excluded = !c.isReachable(ctx, node.endpoint)
+			})
 		}
 	}
 	probes.Wait()

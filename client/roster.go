@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // maxUnreportedLogins is the size of the queue of logins to report. If it is full, an account is reported at
@@ -104,7 +105,7 @@ func (r *Roster) decideOffline(p *permit, key string) loginResult {
 // with the current permit, it also schedules a renewal of the permit. A failed request marks the cluster as offline.
 func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error) {
 	p := r.permit.Load()
-	requestCtx, cancel := context.WithTimeout(ctx, onlineCheckTimeout)
+	requestCtx, cancel := roundtrip.WithBriefTimeout(ctx, onlineCheckTimeout)
 	defer cancel()
 	answer, err := r.client.LogIn(requestCtx, r.Serial(), key)
 	switch code := CodeOf(err); {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/desktop/rig"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // This part has the Seat and the methods that a program calls on it. Client.Hold starts a Seat, and the goroutine of
@@ -407,7 +408,9 @@ func errDryHold() error {
 func (c *Client) newSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.Lease) *Seat {
 	seatClient := *c
 	seatClient.wantsHomeNode = true
-	seatClient.attemptTimeout = min(c.attemptTimeout, seconds(lease.TTL)/attemptsPerTTL)
+	// Even with a short TTL, a far site's node needs time to commit, or it would extend the lease as if isolated.
+	ttl := seconds(lease.TTL)
+	seatClient.attemptTimeout = min(c.attemptTimeout, max(ttl/attemptsPerTTL, min(roundtrip.Commit, ttl/4)))
 	// The Seat has its own preferred node, so that the client's other calls don't redirect its renewals.
 	seatClient.preferredEndpoint = new(atomic.Pointer[string])
 	seatClient.preferredEndpoint.Store(c.preferredEndpoint.Load())

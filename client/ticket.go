@@ -9,11 +9,12 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // cleanupTimeout limits the clean-up after a cancelled call. It can be short, because an abandoned
 // ticket or lease expires anyway.
-const cleanupTimeout = 3 * time.Second
+const cleanupTimeout = roundtrip.Connect
 
 // longestPoll limits a poll for an offer, because a node reports that it is isolated only when a poll begins.
 const longestPoll = 15 * time.Second

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -15,10 +14,11 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // nodeTimeout is how long each node has to answer.
-const nodeTimeout = 4 * time.Second
+const nodeTimeout = roundtrip.Request
 
 // checkCommand returns `licet-seat check`, which helps a user to find out why they can't reach the license server.
 func checkCommand() *cli.Command {

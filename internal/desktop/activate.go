@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // Activation gives an application a seat that works offline: it borrows the seat for the longest period that the pool
@@ -98,7 +99,7 @@ const (
 	// response. A short-lived program must get to extend its borrow, but must not be slow to exit without a network.
 	firstResponseTimeout = 500 * time.Millisecond
 	// finishTimeout is how much longer the program waits for the extension, if the cluster has responded.
-	finishTimeout = 3 * time.Second
+	finishTimeout = roundtrip.Connect
 )
 
 // StartExtending extends a seat's borrow in the background, now and from time to time, until stop is called.

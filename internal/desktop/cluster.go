@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // Cluster is the cluster that a client connects to. It decides which stored seats are that cluster's: those with its
@@ -103,7 +104,7 @@ func (k *Cluster) identify() *apiv1.Keys {
 	if k.keys != nil || time.Since(k.lastAsked) < checkoutRetryInterval {
 		return k.keys
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), optionalQueryTimeout)
+	ctx, cancel := roundtrip.WithBriefTimeout(context.Background(), optionalQueryTimeout)
 	defer cancel()
 	response, err := k.client.Identify(ctx)
 	k.lastAsked = time.Now()

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // Return checks the request's borrowed seats in before they expire. The result lists their leases.
@@ -157,7 +158,7 @@ const (
 // ConfirmWithCluster returns the state of the entry's borrow. As a side effect, a cluster that has lost the lease
 // recreates it if the seats are free.
 func (e Entry) ConfirmWithCluster(ctx context.Context, c *client.Client) apiv1.BorrowState {
-	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	briefCtx, cancel := roundtrip.WithBriefTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	// A read is enough for nearly all borrows, and leaves no audit entry. The lease must also end when the token does,
 	// because the same number alone doesn't prove that it is the same borrow.
@@ -282,7 +283,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 		return false, nil // a machine without an id has no locked borrow
 	}
 	s.addFingerprint(&r)
-	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	briefCtx, cancel := roundtrip.WithBriefTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	preview, err := requestBorrowOnce(client.WithDryRun(briefCtx), c, r.Checkout)
 	if isInconclusive(err) {

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/desktop/rig"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // Seat is the seat of a job or an application.
@@ -219,7 +220,7 @@ func (e Entry) filterInService(
 	if c == nil {
 		return resources, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	ctx, cancel := roundtrip.WithBriefTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	switch e.ConfirmWithCluster(ctx, c) {
 	case apiv1.BorrowStateEnded, stateMissing:

@@ -21,6 +21,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // A borrow that is tied to one machine allows only as many programs as its seats would online (rule K12).
@@ -163,7 +164,7 @@ func (e Entry) isPredecessor(caller Entry) bool {
 // run here and have a home node, which may be extending their leases (rule S2).
 func (r Request) currentSharers(ctx context.Context, e Entry) []uint64 {
 	if r.Cluster != nil && !r.NoConnectionFile {
-		ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+		ctx, cancel := roundtrip.WithBriefTimeout(ctx, optionalQueryTimeout)
 		defer cancel()
 		borrow, err := r.Cluster.client.Lease(ctx, e.Lease.ID, client.WithHandle(e.Lease.Handle), client.Stale())
 		if err == nil {

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/desktop/resume"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // A job (a command that `licet run` starts) or an application gets its seat from one of three sources, in turn:
@@ -200,7 +201,7 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 	if !errors.Is(borrowErr, client.ErrClockTurnedBack) && !errors.Is(borrowErr, client.ErrMarkUnreadable) {
 		return false
 	}
-	ctx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	ctx, cancel := roundtrip.WithBriefTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	for _, e := range s.borrows(r) {
 		state := e.ConfirmWithCluster(ctx, c)
@@ -227,7 +228,7 @@ func (s Store) holdStoredBorrow(ctx context.Context, c *client.Client, r Request
 	if r.ForApplication {
 		return s.HoldOffline(ctx, r)
 	}
-	briefCtx, cancel := context.WithTimeout(ctx, optionalQueryTimeout)
+	briefCtx, cancel := roundtrip.WithBriefTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	borrows := slices.DeleteFunc(s.productEntries(r), func(e Entry) bool { return !e.Lease.Borrow })
 	entries, _ := r.filterByVendor(briefCtx, c, borrows) // without a response, all borrows are kept

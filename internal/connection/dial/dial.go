@@ -13,6 +13,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 const (
@@ -20,7 +22,7 @@ const (
 	// it also tries the next.
 	fallbackDelay = 200 * time.Millisecond
 	// dialTimeout limits a dial. A lookup may take longer, because its result serves the next dial.
-	dialTimeout   = 3 * time.Second
+	dialTimeout   = roundtrip.Connect
 	lookupTimeout = 20 * time.Second
 )
 

@@ -3,7 +3,12 @@
 // for TCP to resend a lost packet.
 package roundtrip
 
-import "time"
+import (
+	"context"
+	"net/http/httptrace"
+	"sync"
+	"time"
+)
 
 const (
 	// Default is the longest round trip with the default settings. A satellite link has about this much.
@@ -24,4 +29,18 @@ func Longest(heartbeatTimeout time.Duration) time.Duration { return heartbeatTim
 // Scale lengthens a timeout for a node whose raft.heartbeat_timeout allows a longer round trip than Default.
 func Scale(timeout, heartbeatTimeout time.Duration) time.Duration {
 	return max(timeout, time.Duration(float64(timeout)/float64(Default)*float64(Longest(heartbeatTimeout))))
+}
+
+// WithBriefTimeout limits HTTP requests that must fail quickly without a network, and yet succeed at a far node. If a
+// connection is opened in time, the timeout grows by twice the time that this took, which is four round trips.
+func WithBriefTimeout(ctx context.Context, timeout time.Duration) (context.Context, context.CancelFunc) {
+	began := time.Now()
+	ctx, cancel := context.WithCancelCause(ctx)
+	timer := time.AfterFunc(timeout, func() { cancel(context.DeadlineExceeded) })
+	extend := sync.OnceFunc(func() { timer.Reset(timeout + time.Since(began)) })
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { extend() }}
+	return httptrace.WithClientTrace(ctx, trace), func() {
+		timer.Stop()
+		cancel(nil)
+	}
 }
