@@ -27,7 +27,7 @@ func (s *service) withProof(c *call, resp *response, outcome *fsmpb.Outcome) (*r
 	// Wait for a view that includes this write only for a proof or the vendor's values. The validity may come
 	// from an older view, because every renewal sends it again.
 	v := s.Node.View()
-	if !c.dryRun && (c.wantsProof || outcome.GetLease().GetHasValues()) {
+	if !c.dryRun && (c.wantsProof && !provesRenewal(v, resp, outcome) || outcome.GetLease().GetHasValues()) {
 		var err error
 		if v, err = s.viewAt(c.ctx, outcome.Index); err != nil {
 			return nil, missingProofProblem(outcome, err)
@@ -42,6 +42,16 @@ func (s *service) withProof(c *call, resp *response, outcome *fsmpb.Outcome) (*r
 		return resp, nil
 	}
 	return s.encodeWithProof(c, v, resp, outcome)
+}
+
+// provesRenewal reports whether a response is a renewal that an older view can prove. A node that is catching up over
+// a slow line must not let its site's leases expire.
+func provesRenewal(v *fsm.View, resp *response, outcome *fsmpb.Outcome) bool {
+	if _, isRenewal := resp.body.(apiv1.Renewed); !isRenewal {
+		return false
+	}
+	_, chain := v.BindingAndChain(v.ProvingContract(outcome))
+	return chain != nil
 }
 
 // encodeWithProof encodes a response's body, and puts the proof of exactly those bytes into a header.

@@ -57,9 +57,13 @@ func TestAnswersAreProven(t *testing.T) {
 	a := f.do(checkout.with("Idempotency-Key", "mine")).want(201)
 	proof(a, "mine")
 	x := lease(a)
+	reads := f.node.reads()
 	proof(f.do(request{
 		method: "POST", path: "/v1/leases/2/renew", body: `{"handle":"` + x.Handle + `"}`,
 	}.with("Licet-Prove", "true").with("Idempotency-Key", "next")).want(200), "next")
+	if f.node.reads() != reads {
+		t.Error("the renewal's proof waited for the log, which a node on a slow line may not have for minutes")
+	}
 	unproven(f.do(request{method: "POST", path: "/v1/leases/2/renew", body: `{"handle":"` + x.Handle + `"}`}).want(200))
 	dry := checkout
 	dry.path += "?dry_run=true"
