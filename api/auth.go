@@ -30,6 +30,7 @@ import (
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/oidc"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // This part finds out who the caller is (the principal), from a bearer token or a client certificate. A principal has a
@@ -59,7 +60,7 @@ func NewMetricsToken(name, token string) Token {
 const maxUnseenTokens = 16
 
 // catchUpTimeout limits how long the node tries to catch up for an unseen token.
-const catchUpTimeout = 2 * time.Second
+const catchUpTimeout = roundtrip.Commit
 
 // authenticate identifies the caller. If the principal is limited to one user, it adds all
 // spellings of that user's name (rule N1).
@@ -470,7 +471,7 @@ func (s *service) completeLogin(c *call) (*response, error) {
 }
 
 // accessEntryTimeout is how long a read waits for its audit entry to be written.
-const accessEntryTimeout = 2 * time.Second
+const accessEntryTimeout = roundtrip.Commit
 
 // recordAccess writes an audit entry about a read (rule R2). If that fails, the read goes ahead anyway,
 // because a backup is needed most when nothing can be written. No entry is written until the upgrade

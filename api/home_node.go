@@ -23,6 +23,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // This part keeps leases working through a network partition. A lease's home node (its anchor, in stored data) may
@@ -31,7 +32,7 @@ import (
 
 // homeNodeConfirmTimeout is how long a response waits for the home nodes of a lease to confirm that it has
 // ended. Unless there is a network partition, the caller then finds the seat free.
-const homeNodeConfirmTimeout = time.Second
+const homeNodeConfirmTimeout = roundtrip.Reply
 
 // setHomeNode makes this node the home node of a command's leases, if the caller can keep working through a
 // network partition (rules S1, S6). Older versions can't read these fields, so each is set only once the whole

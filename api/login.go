@@ -3,7 +3,6 @@ package api
 import (
 	"context"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
@@ -16,13 +15,14 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // This file decides whether a named user may log in to an application, and signs the permits for logging in
 // offline. An account is a named user of one instance of the application, and a serial number identifies the instance.
 
-// recordLoginTimeout is how long a login waits for its date to be recorded.
-const recordLoginTimeout = time.Second
+// recordLoginTimeout is how long a login waits for its date to be recorded. A slower write still goes through.
+const recordLoginTimeout = roundtrip.Default
 
 // logIn answers whether a user may log in (rule A8). A denial is a normal response, not an error.
 func (s *service) logIn(c *call) (*response, error) {

@@ -341,6 +341,9 @@ const HoldersLearnOfRestores Change = Revision7
 // SitesKeepStandbySeats adds the pool setting standby, and the commands KeepStandby and ReportOutage (S8 to S10).
 const SitesKeepStandbySeats Change = Revision7
 
+// RecallsReachFarSites gives a node 3 seconds instead of 2 to release a recalled standby seat (S9).
+const RecallsReachFarSites Change = Revision8
+
 // LeaversLoseReservations frees the reservations of a person whose name is erased (R4).
 const LeaversLoseReservations Change = Revision7
 

@@ -195,15 +195,15 @@ func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
 	return n
 }
 
-// recallTimeoutMs is how long commands wait for a node to release a recalled seat.
-const recallTimeoutMs = 2000
-
 // ignoresRecall reports whether a standby lease's node should have released it by now. A node can't release an
 // abandoned lease, because it no longer has the lease's handle.
 func (t *Tables) ignoresRecall(l *Lease) bool {
+	timeoutMs := int64(2000)
+	if t.HasRule(rules.RecallsReachFarSites) {
+		timeoutMs = 3000
+	}
 	standby := l.Standby()
-	wasRecalled := standby.RecalledMs != 0
-	return wasRecalled && !standby.Abandoned && t.Now.LeaseMs() >= standby.RecalledMs+recallTimeoutMs
+	return standby.RecalledMs != 0 && !standby.Abandoned && t.Now.LeaseMs() >= standby.RecalledMs+timeoutMs
 }
 
 // isRecallable reports whether a standby lease's node can be expected to release it.
