@@ -77,6 +77,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	limitMemory(ctx, log)
+	relaxTimers()
 	tokens, err := readTokens(c.Auth)
 	if err != nil {
 		return err
