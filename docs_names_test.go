@@ -33,9 +33,9 @@ var foreignNames = []string{
 	"AppData", "MaxRetentionSec", "SupplementaryGroups", "madvise", "perf", // Windows and Linux
 	"lastconsumed",                          // Slurm
 	"licet_applications",                    // Compose puts the project's name before the network's
-	"FarSites",                              // a pattern that finds BenchmarkFarSites
 	"LoadBalancer", "externalTrafficPolicy", // Kubernetes
 	"UnzipSizeLimit", "UnzipXMLSizeLimit", // excelize
+	"tcp_bbr",    // Linux
 	"HTTP_PROXY", // net/http
 }
 

@@ -147,6 +147,7 @@ func (n *Node) open() error {
 	n.core.Peers = peers.New(o.Certificates, n.core.Refusals, n.core.ResolvePeer, n.core.Clock.Steady)
 	n.core.Peers.OnProbe = n.watch.HandleProbe
 	n.core.Peers.Dial = o.Dial
+	n.core.Peers.HeartbeatTimeout = o.HeartbeatTimeout
 	n.core.Peers.Identity = n.core.Identity
 	if err := n.openRaft(); err != nil {
 		return err
@@ -229,10 +230,10 @@ func (n *Node) createRaftTransport(log hclog.Logger) {
 		ResolveAddress:     func(address string) string { return n.core.ResolvePeer(address).Address },
 	})
 	n.core.Transport = raftnet.New(n.guard.FilteredRaftLayer(), log, raftnet.Options{
-		Repeat:      o.HeartbeatTimeout / 10, // Raft's interval between heartbeats
-		Stopped:     n.core.Stopped,
-		Logs:        n.core.Logs,
-		DialAddress: transport.NodeAddress[raft.ServerID, raft.ServerAddress],
+		HeartbeatTimeout: o.HeartbeatTimeout,
+		Stopped:          n.core.Stopped,
+		Logs:             n.core.Logs,
+		DialAddress:      transport.NodeAddress[raft.ServerID, raft.ServerAddress],
 	})
 }
 
@@ -241,10 +242,10 @@ func newRaftConfig(o Options, log hclog.Logger) *raft.Config {
 	config.LocalID = raft.ServerID(o.ID)
 	config.HeartbeatTimeout = o.HeartbeatTimeout
 	config.ElectionTimeout = o.ElectionTimeout
-	// An isolated leader should step down before the others elect a new one.
-	config.LeaderLeaseTimeout = o.HeartbeatTimeout / 2
+	// Reads don't rely on the lease, so it is as long as Raft allows.
+	config.LeaderLeaseTimeout = o.HeartbeatTimeout
 	// This is how often an idle leader sends its commit index. It grows with a long heartbeat timeout.
-	config.CommitTimeout = max(raftnet.CommitTimeout, o.HeartbeatTimeout/50)
+	config.CommitTimeout = max(raftnet.CommitTimeout, o.HeartbeatTimeout/100)
 	config.SnapshotThreshold = o.SnapshotThreshold
 	config.SnapshotInterval = o.SnapshotInterval
 	config.TrailingLogs = o.TrailingLogs
@@ -256,8 +257,7 @@ func newRaftConfig(o Options, log hclog.Logger) *raft.Config {
 // run starts the node's background goroutines.
 func (n *Node) run() {
 	o := n.core.Options
-	maxWaitForLeader := 3 * (o.HeartbeatTimeout + o.ElectionTimeout)
-	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, maxWaitForLeader, n.core.LogLeaderChange)
+	n.core.Leader = leaderwatch.New(n.core.Ctx, n.core.Raft, n.core.LogLeaderChange)
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
 	n.core.Leader.Links = n.core.Links
 	n.members.CreatePilot() // the pilot promotes and removes members automatically while this node leads
@@ -289,6 +289,8 @@ func (n *Node) startRPCServer() {
 		grpc.Creds(transport.ServerCredentials()),
 		grpc.MaxRecvMsgSize(peers.MaxMessageBytes),
 		grpc.UnaryInterceptor(n.guard.AuthoriseCall),
+		grpc.StaticConnWindowSize(peers.MaxMessageBytes),
+		grpc.StaticStreamWindowSize(peers.MaxMessageBytes),
 		grpc.NumStreamWorkers(rpcWorkers),
 		grpc.KeepaliveEnforcementPolicy(keepalive.EnforcementPolicy{
 			MinTime:             5 * time.Second,
@@ -431,7 +433,9 @@ func (n *Node) close() error {
 	defer n.writer.Stop()
 	defer n.reader.Stop()
 	if n.core.Raft != nil {
-		errs = append(errs, n.core.Raft.Shutdown().Error())
+		stopped := n.core.Raft.Shutdown()
+		// Raft would wait for a slow transfer to end.
+		errs = append(errs, n.core.Transport.Close(), stopped.Error())
 		n.core.Replica.Stop()
 	}
 	if n.archive.Trail != nil {

@@ -27,32 +27,26 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	n := s.node
 	view := n.core.View()
 	cluster, _ := n.core.Identity.Cluster()
-	// The announcement lists what this node's version supports: kinds of commands, features and formats.
-	announcement := n.upgrade.Features.Announcement(n.core.Options.ID)
 	reply := &clusterpb.ProbeReply{
-		Node:            n.core.Options.ID,
-		Site:            n.core.Options.Site,
-		Address:         n.core.Options.Advertise,
-		HttpAddress:     n.core.Options.HTTPAdvertise,
-		Version:         announcement.Version,
-		Cluster:         cluster,
-		Formed:          n.core.HasClusterData(),
-		Expect:          uint32(n.core.Options.ExpectedNodes), //nolint:gosec // G115: the configuration bounds it
-		WallMs:          n.core.Clock.Wall().UnixMilli(),
-		ContactMs:       -1, // no contact with a leader, unless DescribeTime finds one
-		LastTerm:        n.core.Raft.CurrentTerm(),
-		LastIndex:       n.core.Raft.LastIndex(),
-		AppliedIndex:    view.Index(),
-		Digest:          view.Digest().String(),
-		Kinds:           announcement.CommandKinds,
-		Words:           announcement.FeatureHashes,
-		SnapshotVersion: announcement.MaxSnapshotVersion,
-		LeaderAddress:   n.core.Leader.Address(),
-		Keyring:         n.keys.KeyringState(),
-		SigningKeys:     n.core.Identity.SigningKeys().IDs(),
-		Admission:       n.core.Identity.Admission(),
-		Admissions:      announcement.SupportsAdmissionNumbers,
+		Node:          n.core.Options.ID,
+		Site:          n.core.Options.Site,
+		Address:       n.core.Options.Advertise,
+		HttpAddress:   n.core.Options.HTTPAdvertise,
+		Cluster:       cluster,
+		Formed:        n.core.HasClusterData(),
+		Expect:        uint32(n.core.Options.ExpectedNodes), //nolint:gosec // G115: the configuration bounds it
+		WallMs:        n.core.Clock.Wall().UnixMilli(),
+		ContactMs:     -1, // no contact with a leader, unless DescribeTime finds one
+		LastTerm:      n.core.Raft.CurrentTerm(),
+		LastIndex:     n.core.Raft.LastIndex(),
+		AppliedIndex:  view.Index(),
+		Digest:        view.Digest().String(),
+		LeaderAddress: n.core.Leader.Address(),
+		Keyring:       n.keys.KeyringState(),
+		SigningKeys:   n.core.Identity.SigningKeys().IDs(),
+		Admission:     n.core.Identity.Admission(),
 	}
+	n.upgrade.Features.Announcement(reply.Node).AddTo(reply, request)
 	n.timekeeper.DescribeTime(reply, view, request.BeforeTerm)
 	n.guard.DescribeMembership(ctx, request, reply, view)
 	reply.Nonvoter = n.core.Options.Nonvoter

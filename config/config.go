@@ -170,12 +170,6 @@ type Raft struct {
 	TrailingLogs      uint64 // log entries
 }
 
-// LeaderLeaseTimeout is how long a leader that can't reach a quorum keeps its leadership. It is derived,
-// not configured: half of the heartbeat timeout, as in Raft's own defaults, so that an isolated leader
-// usually stops accepting writes before the others elect a new one. (Raft refuses a lease longer than the
-// heartbeat timeout.)
-func (r Raft) LeaderLeaseTimeout() time.Duration { return r.HeartbeatTimeout / 2 }
-
 // Limits bounds the load that one node accepts.
 type Limits struct {
 	Queue          int // proposals waiting

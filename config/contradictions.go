@@ -28,7 +28,24 @@ func (l *loader) checkContradictions() {
 	l.checkBackupCopyDir()
 }
 
+// fitRaftDefaults makes the defaults of Raft's timeouts follow the timeouts that are set. That also keeps those
+// configurations valid that were written for the shorter defaults of releases before 0.7.0.
+func (l *loader) fitRaftDefaults() {
+	raft := &l.config.Raft
+	longest := l.config.Limits.RequestTimeout * 4 / 5
+	if l.isSet("raft.election_timeout") {
+		longest = raft.ElectionTimeout
+	}
+	if !l.isSet("raft.heartbeat_timeout") {
+		raft.HeartbeatTimeout = min(raft.HeartbeatTimeout, longest)
+	}
+	if !l.isSet("raft.election_timeout") {
+		raft.ElectionTimeout = max(raft.HeartbeatTimeout, min(2*raft.HeartbeatTimeout, longest))
+	}
+}
+
 func (l *loader) checkTimeoutsAndSizes() {
+	l.fitRaftDefaults()
 	c := &l.config
 	l.rejectIf(c.Raft.ElectionTimeout < c.Raft.HeartbeatTimeout,
 		[]string{"raft.election_timeout", "raft.heartbeat_timeout"}, "the first must not be shorter than the second")

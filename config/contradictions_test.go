@@ -58,12 +58,13 @@ func TestContradictions(t *testing.T) {
 			want: []string{"--set mail.security: mail.security (none, --set) and mail.user (licet, --set) and mail.server (h:25, --set): a password must not be sent unencrypted to another machine"},
 		},
 		{
-			name: "election below heartbeat", add: "raft:\n  heartbeat_timeout: 1s\n",
-			want: []string{"licet.yaml:11: raft.heartbeat_timeout: raft.election_timeout (500ms, the default) and raft.heartbeat_timeout (1s, licet.yaml:11): the first must not be shorter than the second"},
+			name: "election below heartbeat", add: "raft:\n  heartbeat_timeout: 1s\n  election_timeout: 500ms\n",
+			want: []string{"licet.yaml:12: raft.election_timeout: raft.election_timeout (500ms, licet.yaml:12) and raft.heartbeat_timeout (1s, licet.yaml:11): the first must not be shorter than the second"},
 		},
 		{
-			name: "request within an election", overrides: []string{"limits.request_timeout=500ms"},
-			want: []string{"--set limits.request_timeout: limits.request_timeout (500ms, --set) and raft.election_timeout (500ms, the default): the first must be longer than the second, or every request would time out during an election"},
+			name:      "request within an election",
+			overrides: []string{"limits.request_timeout=500ms", "raft.election_timeout=500ms"},
+			want:      []string{"--set limits.request_timeout: limits.request_timeout (500ms, --set) and raft.election_timeout (500ms, --set): the first must be longer than the second, or every request would time out during an election"},
 		},
 		{
 			name: "body above batch", overrides: []string{"limits.body_bytes=1048577"},
@@ -164,9 +165,12 @@ func TestContradictions(t *testing.T) {
 			want:      []string{`--set node.listen: found "nowhere"; ` + listenText},
 		},
 		{
-			name: "one key in two contradictions", overrides: []string{"raft.election_timeout=400ms", "limits.request_timeout=300ms"},
+			name: "one key in two contradictions",
+			overrides: []string{
+				"raft.election_timeout=400ms", "limits.request_timeout=300ms", "raft.heartbeat_timeout=500ms",
+			},
 			want: []string{
-				"--set raft.election_timeout: raft.election_timeout (400ms, --set) and raft.heartbeat_timeout (500ms, the default): the first must not be shorter than the second",
+				"--set raft.election_timeout: raft.election_timeout (400ms, --set) and raft.heartbeat_timeout (500ms, --set): the first must not be shorter than the second",
 				"--set limits.request_timeout: limits.request_timeout (300ms, --set) and raft.election_timeout (400ms, --set): the first must be longer than the second, or every request would time out during an election",
 			},
 		},

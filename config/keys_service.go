@@ -79,16 +79,17 @@ var serviceKeys = []key{
 	},
 
 	{
-		name: "raft.heartbeat_timeout", defaultText: "500ms",
+		name: "raft.heartbeat_timeout", defaultText: "1s",
 		doc: "How long a follower waits without hearing from the leader before it starts an election. " +
-			"A leader that can't reach a quorum steps down after half this time.",
+			"A leader that can't reach a quorum steps down after this time. " +
+			"The round trip between nodes may be up to 0.6 times this value.",
 		kind: duration(func(c *Config) *time.Duration { return &c.Raft.HeartbeatTimeout },
 			20*time.Millisecond, time.Minute),
 	},
 	{
-		name: "raft.election_timeout", defaultText: "500ms",
+		name: "raft.election_timeout", defaultText: "2s",
 		doc: "How long a candidate waits for votes before it starts another election. " +
-			"It must be at least raft.heartbeat_timeout.",
+			"It must be at least raft.heartbeat_timeout. Unless you set it, it is twice that value.",
 		kind: duration(func(c *Config) *time.Duration { return &c.Raft.ElectionTimeout },
 			20*time.Millisecond, time.Minute),
 	},

@@ -196,7 +196,7 @@ func TestDefaults(t *testing.T) {
 		Autopilot: Autopilot{Stabilisation: 3e9, PreferredAfter: 30e9, MinVoters: 3},
 		OIDC:      OIDC{GroupClaim: "groups", UserClaim: "email"},
 		Raft: Raft{
-			HeartbeatTimeout: 500e6, ElectionTimeout: 500e6, SnapshotThreshold: 8192, SnapshotInterval: 30e9,
+			HeartbeatTimeout: 1e9, ElectionTimeout: 2e9, SnapshotThreshold: 8192, SnapshotInterval: 30e9,
 			TrailingLogs: 10240,
 		},
 		Limits: Limits{

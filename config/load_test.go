@@ -54,6 +54,20 @@ func TestLoadValues(t *testing.T) {
 			change: func(c *Config) { c.Limits.Queue = 7 },
 		},
 		{
+			name: "only a heartbeat timeout", file: valid + "raft:\n  heartbeat_timeout: 3s\n",
+			change: func(c *Config) { c.Raft.HeartbeatTimeout, c.Raft.ElectionTimeout = 3e9, 6e9 },
+		},
+		{
+			name: "an election timeout below the default heartbeat", file: valid + "raft:\n  election_timeout: 700ms\n",
+			change: func(c *Config) { c.Raft.HeartbeatTimeout, c.Raft.ElectionTimeout = 700e6, 700e6 },
+		},
+		{
+			name: "a request timeout below the default election", file: valid + "limits:\n  request_timeout: 1s\n",
+			change: func(c *Config) {
+				c.Limits.RequestTimeout, c.Raft.HeartbeatTimeout, c.Raft.ElectionTimeout = 1e9, 800e6, 800e6
+			},
+		},
+		{
 			name: "file", file: valid + "raft:\n  trailing_logs: 20\n  election_timeout: 1500ms\n",
 			change: func(c *Config) { c.Raft.TrailingLogs, c.Raft.ElectionTimeout = 20, 1500*time.Millisecond },
 		},
@@ -197,16 +211,6 @@ func TestLoadUnreadableFile(t *testing.T) {
 	}
 	if _, err := Load(big, nil, nil); err == nil || err.Error() != big+": the file has more than 65536 bytes" {
 		t.Errorf("big file: got %v", err)
-	}
-}
-
-// The lease must fit Raft's own checks for every heartbeat timeout that is allowed: at least 5 ms.
-func TestLeaderLeaseTimeout(t *testing.T) {
-	for _, heartbeat := range []time.Duration{20 * time.Millisecond, time.Minute} {
-		lease := Raft{HeartbeatTimeout: heartbeat}.LeaderLeaseTimeout()
-		if lease < 5*time.Millisecond || lease > heartbeat {
-			t.Errorf("heartbeat %s: lease %s", heartbeat, lease)
-		}
 	}
 }
 

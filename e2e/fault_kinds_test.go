@@ -71,7 +71,7 @@ var faultTable = []faultKind{
 		return toxic{"latency", map[string]int64{"latency": 5 + r.draw.Int64N(300), "jitter": r.draw.Int64N(100)}}
 	})},
 	{name: "slow-link", proxied: true, do: poisoned(func(r *faultRun) toxic {
-		return toxic{"bandwidth", map[string]int64{"rate": 2 + r.draw.Int64N(60)}}
+		return toxic{"bandwidth", map[string]int64{"rate": 2 + r.draw.Int64N(124)}}
 	})},
 	{name: "reset", proxied: true, do: poisoned(func(r *faultRun) toxic {
 		return toxic{"reset_peer", map[string]int64{"timeout": r.draw.Int64N(300)}}

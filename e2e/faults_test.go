@@ -359,3 +359,31 @@ func endpointsBut(c *Cluster, but *Node) (list []string) {
 	}
 	return list
 }
+
+// With the default timeouts, on the longest and slowest lines, a cluster forms, survives its leader, and takes it back.
+func TestFaultLongAndSlowLines(t *testing.T) {
+	c := newCluster(t, setup{nodes: sites, hosts: newLab(t, len(sites)).hosts, set: defaultTiming})
+	for _, n := range c.nodes {
+		behindProxy(n)
+		long := n.poison(toxic{"latency", map[string]int64{"latency": 300}})
+		slow := n.poison(toxic{"bandwidth", map[string]int64{"rate": 125}})
+		if err := errors.Join(long, slow); err != nil {
+			t.Fatal(err)
+		}
+	}
+	c.releasePorts()
+	for _, n := range c.nodes {
+		c.write(n.id+".yaml", n.config(nil))
+		n.Start()
+	}
+	c.WaitReady()
+	c.openBusy()
+	leader := c.Leader()
+	leader.Kill()
+	load := c.startLoad("load", 6, false)
+	load.waitAcknowledged(30)
+	leader.Start()
+	c.WaitReady()
+	load.check(load.stop())
+	c.Settled()
+}

@@ -91,6 +91,7 @@ func splitNodeAddress(text string) (node, address string) {
 
 // Dial connects to the node at address to speak Raft with it, within timeout,
 // which covers connecting and the handshake (10 seconds if it is not positive).
+// The connection fails if its data is not acknowledged for twice that time.
 // Errors wrap a *CertificateError when the other end is not the node that it
 // should be, ErrProtocol when it does not speak Raft, net.ErrClosed after Close.
 func (l *RaftLayer[Address]) Dial(address Address, timeout time.Duration) (net.Conn, error) {
@@ -112,6 +113,9 @@ func (l *RaftLayer[Address]) Dial(address Address, timeout time.Duration) (net.C
 	}
 	if err != nil {
 		return nil, fmt.Errorf("dial Raft at %s: %w", networkAddress, err)
+	}
+	if tcp, ok := conn.NetConn().(*net.TCPConn); ok {
+		tuneForTransfers(tcp, 2*timeout)
 	}
 	return l.openConns.add(conn)
 }

@@ -391,7 +391,9 @@ type ProbeRequest struct {
 	Address     string `protobuf:"bytes,71,opt,name=address,proto3" json:"address,omitempty"`
 	RecoveredMs int64  `protobuf:"varint,72,opt,name=recovered_ms,json=recoveredMs,proto3" json:"recovered_ms,omitempty"`
 	// Asks for the safeguards and the rollback, for which the node may read its disk.
-	Thorough      bool `protobuf:"varint,73,opt,name=thorough,proto3" json:"thorough,omitempty"`
+	Thorough bool `protobuf:"varint,73,opt,name=thorough,proto3" json:"thorough,omitempty"`
+	// A checksum of the caller's own kinds and words (see ProbeReply), or 0 before 0.7.0.
+	FeaturesSum   uint64 `protobuf:"fixed64,90,opt,name=features_sum,json=featuresSum,proto3" json:"features_sum,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -489,6 +491,13 @@ func (x *ProbeRequest) GetThorough() bool {
 	return false
 }
 
+func (x *ProbeRequest) GetFeaturesSum() uint64 {
+	if x != nil {
+		return x.FeaturesSum
+	}
+	return 0
+}
+
 type ProbeReply struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
 	Node        string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -531,6 +540,8 @@ type ProbeReply struct {
 	SeenIndex uint64 `protobuf:"varint,22,opt,name=seen_index,json=seenIndex,proto3" json:"seen_index,omitempty"`
 	// FNV-1a hashes of the names of the node's features: command fields and revisions of the rules.
 	Words []uint32 `protobuf:"fixed32,60,rep,packed,name=words,proto3" json:"words,omitempty"`
+	// True if kinds and words are left out, because they are the same as the caller's.
+	SameFeatures bool `protobuf:"varint,90,opt,name=same_features,json=sameFeatures,proto3" json:"same_features,omitempty"`
 	// The ids of the private signing keys that the node holds.
 	SigningKeys []string `protobuf:"bytes,63,rep,name=signing_keys,json=signingKeys,proto3" json:"signing_keys,omitempty"`
 	// The node's admission number, or 0 for a founder.
@@ -778,6 +789,13 @@ func (x *ProbeReply) GetWords() []uint32 {
 		return x.Words
 	}
 	return nil
+}
+
+func (x *ProbeReply) GetSameFeatures() bool {
+	if x != nil {
+		return x.SameFeatures
+	}
+	return false
 }
 
 func (x *ProbeReply) GetSigningKeys() []string {
@@ -3593,7 +3611,7 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\x0eConfirmRequest\x120\n" +
 	"\x05asked\x18\x01 \x01(\v2\x1a.licet.fsm.v1.ConfirmationR\x05asked\"H\n" +
 	"\fConfirmReply\x128\n" +
-	"\tconfirmed\x18\x01 \x01(\v2\x1a.licet.fsm.v1.ConfirmationR\tconfirmed\"\x8d\x02\n" +
+	"\tconfirmed\x18\x01 \x01(\v2\x1a.licet.fsm.v1.ConfirmationR\tconfirmed\"\xb0\x02\n" +
 	"\fProbeRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x1f\n" +
 	"\vbefore_term\x18\x02 \x01(\x04R\n" +
@@ -3604,7 +3622,8 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\acluster\x18F \x01(\tR\acluster\x12\x18\n" +
 	"\aaddress\x18G \x01(\tR\aaddress\x12!\n" +
 	"\frecovered_ms\x18H \x01(\x03R\vrecoveredMs\x12\x1a\n" +
-	"\bthorough\x18I \x01(\bR\bthorough\"\xe4\r\n" +
+	"\bthorough\x18I \x01(\bR\bthorough\x12!\n" +
+	"\ffeatures_sum\x18Z \x01(\x06R\vfeaturesSum\"\x89\x0e\n" +
 	"\n" +
 	"ProbeReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
@@ -3634,7 +3653,8 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\x0fpreferred_sites\x18\x15 \x03(\tR\x0epreferredSites\x12\x1d\n" +
 	"\n" +
 	"seen_index\x18\x16 \x01(\x04R\tseenIndex\x12\x14\n" +
-	"\x05words\x18< \x03(\aR\x05words\x12!\n" +
+	"\x05words\x18< \x03(\aR\x05words\x12#\n" +
+	"\rsame_features\x18Z \x01(\bR\fsameFeatures\x12!\n" +
 	"\fsigning_keys\x18? \x03(\tR\vsigningKeys\x12\x1c\n" +
 	"\tadmission\x18@ \x01(\x04R\tadmission\x12)\n" +
 	"\x10caller_admission\x18A \x01(\x04R\x0fcallerAdmission\x12\x18\n" +

@@ -67,8 +67,8 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The leader of {{ $labels.job }} keeps changing"
-          description: "The leader changed {{ $value | printf \"%.0f\" }} times in 15 minutes. Each change delays writes for about a second."
-          next: "A late heartbeat triggers an election, so check the network latency (licet_raft_replication_seconds) and the disk latency (licet_boltdb_store_seconds). If the sites are far apart, raise raft.heartbeat_timeout and raft.election_timeout on all nodes."
+          description: "The leader changed {{ $value | printf \"%.0f\" }} times in 15 minutes. Each change delays writes for a few seconds."
+          next: "A late heartbeat triggers an election, so check the network latency (licet_raft_replication_seconds) and the disk latency (licet_boltdb_store_seconds). If the sites are more than 600 ms apart, raise raft.heartbeat_timeout on all nodes."
       - alert: LicetApplyLag
         expr: licet_apply_lag_entries > 1000
         for: 2m

@@ -89,8 +89,8 @@ tests:
           - exp_labels: {severity: ticket, job: licet}
             exp_annotations:
               summary: "The leader of licet keeps changing"
-              description: "The leader changed 15 times in 15 minutes. Each change delays writes for about a second."
-              next: "A late heartbeat triggers an election, so check the network latency (licet_raft_replication_seconds) and the disk latency (licet_boltdb_store_seconds). If the sites are far apart, raise raft.heartbeat_timeout and raft.election_timeout on all nodes."
+              description: "The leader changed 15 times in 15 minutes. Each change delays writes for a few seconds."
+              next: "A late heartbeat triggers an election, so check the network latency (licet_raft_replication_seconds) and the disk latency (licet_boltdb_store_seconds). If the sites are more than 600 ms apart, raise raft.heartbeat_timeout on all nodes."
   - name: LicetApplyLag
     interval: 1m
     input_series:

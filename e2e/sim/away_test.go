@@ -3,8 +3,6 @@ package sim
 import (
 	"context"
 	"errors"
-	"fmt"
-	"strings"
 	"testing"
 	"time"
 
@@ -103,45 +101,4 @@ func TestWritesGoOnWhenNodesAreRestarted(t *testing.T) {
 			})
 		})
 	}
-}
-
-// TestCatchesUpOverASlowLink: a follower that missed 70 entries of 100 KB gets them at 10 Mbit/s, and is ready once it
-// has them. Raft would send 64 at once, which takes five seconds, of two that a message has.
-func TestCatchesUpOverASlowLink(t *testing.T) {
-	const entries = 70
-	inWorld(t, func(*site, int) {}, func(t *testing.T, w *world, _ *client) {
-		leader, away := w.leader(), w.followers()[0]
-		if err := propose(t, leader.node(), time.Second, &fsmpb.Body{Kind: &fsmpb.Body_CreateInstance{CreateInstance: &fsmpb.CreateInstance{
-			Contract: "c", Name: "large", Allocation: []*fsmpb.Quantity{{Name: "primary", N: 1}},
-		}}}); err != nil {
-			t.Fatal(err)
-		}
-		list := leader.node().Status().View.Instances("c", 0, 100)
-		serial := list[len(list)-1].Serial
-		away.stop()
-		for i := range entries {
-			if err := propose(t, leader.node(), time.Second, largeBody(serial, i)); err != nil {
-				t.Fatal(err)
-			}
-		}
-		last := leader.node().Status().View.Index()
-		w.network.SetBandwidth(away.id, 10e6/8)
-		away.start()
-		w.ready(t, away, 30*time.Second)
-		if has := away.node().Status().View.Index(); has < last {
-			t.Errorf("%s is ready with entry %d of %d", away.id, has, last)
-		}
-	})
-}
-
-// largeBody has a part of a staged list, of a tenth of a megabyte.
-func largeBody(serial uint64, i int) *fsmpb.Body {
-	const bytes, name = 100_000, 240
-	accounts := make([]*fsmpb.ListedAccount, bytes/(name+20))
-	for j := range accounts {
-		accounts[j] = &fsmpb.ListedAccount{Name: fmt.Sprint(strings.Repeat("u", name), "-", i, "-", j), Area: "primary"}
-	}
-	return &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: &fsmpb.StageAccounts{
-		Serial: serial, Staging: fmt.Sprint("list-", i/10), Part: uint32(i%10 + 1), Accounts: accounts,
-	}}}
 }

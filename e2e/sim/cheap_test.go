@@ -239,7 +239,7 @@ func TestFarLeaderKeepsLeading(t *testing.T) {
 		leader := w.leader()
 		term := leader.node().Status().Term
 		for i := range 10 {
-			w.network.SetLatency(leader.id, time.Duration(i+1)*w.load.heartbeat/40)
+			w.network.SetLatency(leader.id, time.Duration(i+1)*w.load.heartbeat/20)
 			w.wait(time.Second)
 		}
 		w.wait(20 * time.Second)

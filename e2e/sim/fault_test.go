@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // fault is something that goes wrong at a time, drawn before the run begins: so a run can be repeated with fewer of them.
@@ -185,10 +186,13 @@ func (w *world) flap(f fault, s *site) {
 	}
 }
 
+// slowNet gives a site a long line, of up to the longest round trip. Every second one is also the slowest supported.
 func (w *world) slowNet(f fault, s *site) {
-	w.network.SetLatency(s.id, time.Duration(f.by*float64(200*time.Millisecond)))
-	w.wait(f.lasts)
+	w.network.SetLatency(s.id, time.Duration(f.by*float64(roundtrip.Default/2)))
+	w.network.SetBandwidth(s.id, f.other%2*slowestLine)
+	w.wait(f.lasts * time.Duration(w.load.apart))
 	w.network.SetLatency(s.id, 0)
+	w.network.SetBandwidth(s.id, 0)
 }
 
 func (w *world) crash(f fault, s *site) {

@@ -103,6 +103,7 @@ func inWorld(t *testing.T, ready func(s *site, i int), story func(*testing.T, *w
 			ready(s, i)
 			s.start()
 		}
+		w.ready(t, w.members()[0], time.Minute)
 		c := newClient(w, "operator")
 		if err := c.prepare(); err != nil {
 			t.Fatal(err)

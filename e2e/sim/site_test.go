@@ -2,6 +2,7 @@ package sim
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"errors"
@@ -94,8 +95,8 @@ func (s *site) options(p *process) cluster.Options {
 		},
 		Clock: s.clock, FreeSpace: s.disk.free, DeliverNotification: s.deliver,
 		VendorKeys:       []ed25519.PublicKey{vendor.Public().(ed25519.PublicKey)},
-		HeartbeatTimeout: w.load.heartbeat, ElectionTimeout: w.load.heartbeat,
-		SnapshotThreshold: snapshotAfter, TrailingLogs: 120, SnapshotInterval: snapshotEvery,
+		HeartbeatTimeout: w.load.heartbeat, ElectionTimeout: cmp.Or(w.electionTimeout, w.load.heartbeat),
+		SnapshotThreshold: snapshotAfter, TrailingLogs: cmp.Or(w.trailingLogs, 120), SnapshotInterval: snapshotEvery,
 		TrailFileBytes: 64 << 10, TrailTotalBytes: 64 << 20,
 		QueueLimit: 256, BatchCommands: 64, BatchBytes: 1 << 20, RequestTimeout: 3 * time.Second, MaxClockSkew: maxSkew,
 		Policy: policy(s.rejoins.Load()),

@@ -37,6 +37,9 @@ type world struct {
 	load  load
 	nodes int
 	dir   string
+	// A story may set these before its nodes start.
+	electionTimeout time.Duration
+	trailingLogs    uint64
 	// journal takes all events and the nodes' logs.
 	journal io.Writer
 	// founders are the addresses of the first nodes, by which all find the cluster.

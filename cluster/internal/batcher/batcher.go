@@ -12,34 +12,31 @@ import (
 	"time"
 )
 
-const (
-	// maxBatchesInFlight limits how many batches of one batcher are in flight.
-	maxBatchesInFlight = 16
-	// highLatencyStreak is how many slow batches in a row mean that the network latency is high. A single
-	// quick batch resets the count, because a busy machine also has some slow ones.
-	highLatencyStreak = 16
-)
+// maxBatchesInFlight limits how many batches of one batcher are in flight.
+const maxBatchesInFlight = 32
+
+// minHold is the shortest time for which a batch in flight holds back the next one.
+const minHold = 5 * time.Millisecond
 
 // Batcher collects items while earlier batches are in flight, and flushes them together as soon as one of those
 // finishes. An item that finds the batcher idle is flushed at once.
 //
-// On a slow network, waiting for an earlier batch would add a whole round trip. So if the latency is high, the next
-// batch starts after slowAfter at the latest.
+// On a long line, waiting for an earlier batch would add a whole round trip. There, a batch holds back the next one
+// only briefly: long enough to spread maxBatchesInFlight evenly over a round trip.
 //
 // It is safe for concurrent use.
 type Batcher[T any] struct {
 	// queue holds the waiting items. TryEnqueue fails when it is full.
 	queue chan T
 	// A batch needs a slot in each of two semaphores to start. softSlots is the normal limit on concurrent batches.
-	// When the latency is high, a batch gives up its soft slot after slowAfter, so that the next one can start.
+	// On a long line, a batch gives up its soft slot early, so that the next one can start.
 	softSlots chan struct{}
 	// hardSlots is the hard limit, maxBatchesInFlight. A batch keeps this slot until flush returns.
 	hardSlots chan struct{}
-	// slowAfter is how long a batch holds back the next one when the latency is high. A batch that
-	// takes longer counts as slow.
-	slowAfter time.Duration
-	// slowStreak counts consecutive slow batches, up to highLatencyStreak.
-	slowStreak atomic.Int32
+	// isFar reports whether batches cross a long line. Otherwise overlapping would only make them smaller.
+	isFar func() bool
+	// lastDuration is how long the last batch took.
+	lastDuration atomic.Int64
 	// maxItems and maxBytes limit the size of a batch. A single item over the limit is flushed alone.
 	maxItems, maxBytes int
 	sizeOf             func(T) int
@@ -54,12 +51,12 @@ type Batcher[T any] struct {
 	running  sync.WaitGroup
 }
 
-// New starts a Batcher that queues up to queueSize items, and runs up to slots batches at a time while they are
-// quick. The fields of Batcher explain the other parameters.
+// New starts a Batcher that queues up to queueSize items, and runs up to slots batches at a time on a local
+// network. The fields of Batcher explain the other parameters.
 func New[T any](
-	queueSize, slots int, slowAfter time.Duration, maxItems, maxBytes int, size func(T) int, flush func([]T),
+	queueSize, slots int, isFar func() bool, maxItems, maxBytes int, size func(T) int, flush func([]T),
 ) *Batcher[T] {
-	b := &Batcher[T]{slowAfter: slowAfter, maxItems: maxItems, maxBytes: maxBytes, sizeOf: size, flush: flush}
+	b := &Batcher[T]{isFar: isFar, maxItems: maxItems, maxBytes: maxBytes, sizeOf: size, flush: flush}
 	return start(b, queueSize, slots)
 }
 
@@ -170,22 +167,17 @@ func (b *Batcher[T]) waitForMoreItems() bool {
 	return true
 }
 
-// flushBatch flushes one batch, tracks whether it was slow, and frees its slots.
+// flushBatch flushes one batch, and frees its slots.
 func (b *Batcher[T]) flushBatch(batch []T) {
 	began := time.Now()
 	releaseSlot := sync.OnceFunc(func() { <-b.softSlots })
-	slowCount := b.slowStreak.Load()
-	latencyIsHigh := slowCount == highLatencyStreak
-	if latencyIsHigh {
-		earlyRelease := time.AfterFunc(b.slowAfter, releaseSlot)
+	if b.linger == 0 && b.isFar() {
+		hold := max(minHold, time.Duration(b.lastDuration.Load())/maxBatchesInFlight)
+		earlyRelease := time.AfterFunc(hold, releaseSlot)
 		defer earlyRelease.Stop()
 	}
 	b.flush(batch)
-	if time.Since(began) < b.slowAfter {
-		b.slowStreak.Store(0)
-	} else if slowCount < highLatencyStreak {
-		b.slowStreak.Store(slowCount + 1)
-	}
+	b.lastDuration.Store(int64(time.Since(began)))
 	releaseSlot()
 	<-b.hardSlots
 }

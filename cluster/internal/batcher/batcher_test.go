@@ -18,6 +18,9 @@ type collector struct {
 	goOn    chan struct{}
 }
 
+func near() bool { return false }
+func far() bool  { return true }
+
 func newCollector() *collector {
 	return &collector{begun: make(chan struct{}, 100), goOn: make(chan struct{}, 100)}
 }
@@ -45,7 +48,7 @@ func TestBatcher(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			defer goleak.VerifyNone(t)
 			got := newCollector()
-			b := New(10, 1, time.Hour, c.most, c.bytes, c.size, got.flush)
+			b := New(10, 1, near, c.most, c.bytes, c.size, got.flush)
 			b.TryEnqueue(0)
 			<-got.begun // An idle batcher flushes the first item at once.
 			for i := 1; i <= 5; i++ {
@@ -69,7 +72,7 @@ func TestBatcher(t *testing.T) {
 func TestBatcherRefusesAtOnceWhatIsBeyondItsQueue(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	got := newCollector()
-	b := New(3, 1, time.Hour, 10, 100, func(int) int { return 1 }, got.flush)
+	b := New(3, 1, near, 10, 100, func(int) int { return 1 }, got.flush)
 	b.TryEnqueue(0)
 	<-got.begun
 	for i := range 3 {
@@ -90,20 +93,12 @@ func TestBatcherRefusesAtOnceWhatIsBeyondItsQueue(t *testing.T) {
 	b.Close()
 }
 
-// When all batches are slow, a new batch doesn't wait for the earlier ones. The number in flight is
+// On a long line, a new batch doesn't wait for the earlier ones. The number in flight is
 // still limited.
 func TestBatcherDoesNotWaitWhereTheWayIsLong(t *testing.T) {
 	defer goleak.VerifyNone(t)
 	got := newCollector()
-	b := New(10, 1, time.Nanosecond, 10, 100, func(int) int { return 1 }, got.flush)
-	for range highLatencyStreak {
-		b.TryEnqueue(0)
-		<-got.begun
-		if len(b.softSlots) != 1 {
-			t.Error("the next one would not wait, although it is not known yet that the way is long")
-		}
-		got.goOn <- struct{}{}
-	}
+	b := New(10, 1, far, 10, 100, func(int) int { return 1 }, got.flush)
 	for range maxBatchesInFlight {
 		b.TryEnqueue(0)
 		<-got.begun // although no batch has finished
@@ -120,18 +115,22 @@ func TestBatcherDoesNotWaitWhereTheWayIsLong(t *testing.T) {
 	b.Close()
 }
 
-// One quick batch shows that the earlier ones were not slow because of latency.
-func TestQuickBatchShowsThatTheWayIsShort(t *testing.T) {
-	defer goleak.VerifyNone(t)
-	done := make(chan struct{})
-	b := New(10, 1, time.Hour, 10, 100, func(int) int { return 1 }, func([]int) { done <- struct{}{} })
-	b.slowStreak.Store(highLatencyStreak)
-	b.TryEnqueue(0)
-	<-done
-	b.Close()
-	if n := b.slowStreak.Load(); n != 0 {
-		t.Errorf("%d slow batches are remembered", n)
-	}
+// On a long line, no item waits for more than a small part of the round trip.
+func TestBatchesAreSpreadOverTheRoundTrip(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const roundTrip = 640 * time.Millisecond
+		settled := time.Now().Add(3 * roundTrip)
+		b := New(1000, 1, far, 1000, 1000, func(time.Time) int { return 1 }, func(batch []time.Time) {
+			if waited := time.Since(batch[0]); batch[0].After(settled) && waited > roundTrip/20 {
+				t.Errorf("an item waited for %s", waited)
+			}
+			<-time.After(roundTrip)
+		})
+		defer b.Close()
+		for range 5000 {
+			b.TryEnqueue(<-time.After(time.Millisecond))
+		}
+	})
 }
 
 // A lingering batcher sends a batch when its first item has waited, or when it is full. Batches in

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"iter"
+	"maps"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -23,6 +25,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
@@ -36,6 +39,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/system/roundtrip"
 	"github.com/licet/licet/transport"
 )
 
@@ -110,11 +114,10 @@ func New(o Options) *Core {
 	return c
 }
 
-// SlowBatchAfter is the time after which a batch of reads or writes counts as slow. It is a little longer than a batch
-// takes on a fast network. There, it is best to let requests collect while earlier batches are in flight. If all
-// batches are slow, the nodes are far apart. More batches then overlap, so that a request needn't wait for another's
-// round trip.
-const SlowBatchAfter = 5 * time.Millisecond
+// Timeout scales one of the timeouts of package roundtrip to this node's settings.
+func (c *Core) Timeout(d time.Duration) time.Duration {
+	return roundtrip.Scale(d, c.Options.HeartbeatTimeout)
+}
 
 // WithRequestTimeout limits ctx to the node's request timeout. It returns ctx itself if that has an earlier
 // deadline.
@@ -343,6 +346,7 @@ func (c *Core) NewProbeRequest() *clusterpb.ProbeRequest {
 		AppliedIndex: c.View().Index(),
 		Admission:    c.Identity.Admission(),
 		Term:         c.Raft.CurrentTerm(),
+		FeaturesSum:  feature.OwnSum(),
 	}
 	if c.HasClusterData() {
 		request.Cluster, _ = c.Identity.Cluster()
@@ -354,30 +358,23 @@ func (c *Core) NewProbeRequest() *clusterpb.ProbeRequest {
 
 // ProbeMembers probes all other members, and returns the replies by address.
 func (c *Core) ProbeMembers(ctx context.Context) map[string]peers.ProbeResult {
-	return c.ProbeMembersForTerm(ctx, 0)
+	return maps.Collect(c.MemberReplies(ctx, c.NewProbeRequest()))
 }
 
-// ProbeMembersForTerm is like ProbeMembers. If beforeTerm is not 0, the members report their last contact with a leader
-// of an earlier term.
-func (c *Core) ProbeMembersForTerm(ctx context.Context, beforeTerm uint64) map[string]peers.ProbeResult {
-	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
-	defer cancel()
+// MemberReplies is like ProbeMembers, but yields each reply as soon as it arrives.
+func (c *Core) MemberReplies(ctx context.Context, r *clusterpb.ProbeRequest) iter.Seq2[string, peers.ProbeResult] {
 	var addresses []string
 	for _, m := range c.Members() {
 		if string(m.ID) != c.Options.ID {
 			addresses = append(addresses, string(m.Address))
 		}
 	}
-	request := c.NewProbeRequest()
-	request.BeforeTerm = beforeTerm
-	return c.Peers.Probe(ctx, addresses, request)
+	return c.Peers.Replies(ctx, c.ResolvePeer, addresses, r)
 }
 
 // ProbeAddress probes one address. It returns nil if there is no answer in time.
 func (c *Core) ProbeAddress(address string) *clusterpb.ProbeReply {
-	ctx, cancel := context.WithTimeout(c.Ctx, peers.ProbeTimeout)
-	defer cancel()
-	return c.Peers.Probe(ctx, []string{address}, c.NewProbeRequest())[address].Reply
+	return c.Peers.Probe(c.Ctx, []string{address}, c.NewProbeRequest())[address].Reply
 }
 
 // IsNodeAt reports whether the node with this id answers at the address.

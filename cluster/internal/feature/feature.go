@@ -9,6 +9,8 @@
 package feature
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -248,18 +250,43 @@ type Announcement struct {
 	SupportsAdmissionNumbers bool `json:"admissions,omitempty"`
 	// missingFeatures holds the features of this build that the node doesn't support.
 	missingFeatures map[string]bool
+	// sum is a checksum of CommandKinds and FeatureHashes.
+	sum uint64
 }
 
 // AnnouncementOf extracts a member's announcement from its probe reply.
 func AnnouncementOf(r *clusterpb.ProbeReply) Announcement {
-	return Announcement{
+	a := Announcement{
 		Version:                  r.Version,
 		CommandKinds:             r.Kinds,
 		FeatureHashes:            r.Words,
 		MaxSnapshotVersion:       r.SnapshotVersion,
 		SupportsAdmissionNumbers: r.SupportsAdmissionNumbers(),
 	}
+	if r.SameFeatures {
+		a.CommandKinds = thisBuild().CommandKinds
+		a.FeatureHashes = thisBuild().FeatureHashes
+	}
+	return a
 }
+
+// AddTo puts the announcement into the reply to a probe. Its lists would be most of the reply, so they are left out if
+// the caller has the same.
+func (a Announcement) AddTo(reply *clusterpb.ProbeReply, request *clusterpb.ProbeRequest) {
+	reply.Version = a.Version
+	reply.SnapshotVersion = a.MaxSnapshotVersion
+	reply.Admissions = a.SupportsAdmissionNumbers
+	reply.SameFeatures = request.FeaturesSum == a.sum
+	if !reply.SameFeatures {
+		reply.Kinds = a.CommandKinds
+		reply.Words = a.FeatureHashes
+	}
+}
+
+var thisBuild = sync.OnceValue(func() Announcement { return OwnAnnouncement("").withDerivedFields() })
+
+// OwnSum returns the checksum of this build's kinds of commands and features.
+func OwnSum() uint64 { return thisBuild().sum }
 
 func (a Announcement) equal(b Announcement) bool {
 	return a.Version == b.Version && a.MaxSnapshotVersion == b.MaxSnapshotVersion &&
@@ -284,10 +311,12 @@ func OwnAnnouncement(version string) Announcement {
 // baselineAnnouncement is the announcement assumed for a member that has never sent one.
 var baselineAnnouncement = sync.OnceValue(func() Announcement {
 	a := Announcement{Version: "unknown", CommandKinds: baselineKinds, MaxSnapshotVersion: BaselineSnapshotVersion}
-	return a.withMissingFeatures()
+	return a.withDerivedFields()
 })
 
-func (a Announcement) withMissingFeatures() Announcement {
+func (a Announcement) withDerivedFields() Announcement {
+	sum := sha256.Sum256(fmt.Append(nil, a.CommandKinds, a.FeatureHashes))
+	a.sum = binary.BigEndian.Uint64(sum[:])
 	a.missingFeatures = map[string]bool{}
 	for _, f := range ownFeatures() {
 		if !a.supportsFeature(f) {
@@ -332,7 +361,7 @@ func Open(dir, node, version string) (*Members, error) {
 	m.announcements.Store(&members) // nobody else has m yet, so the map may still change below
 	m.loadPreviousVersion()
 	for _, id := range slices.Sorted(maps.Keys(members)) {
-		members[id] = members[id].withMissingFeatures()
+		members[id] = members[id].withDerivedFields()
 		// The first announcement that lacks one of this build's features is saved as that of the previous version.
 		if err := m.saveIfPreviousVersion(members[id]); err != nil {
 			return nil, err
@@ -361,7 +390,7 @@ func readAnnouncements(path string) (map[string]Announcement, error) {
 
 // SetOwnAnnouncement replaces what this node announces. Tests use it to simulate an older build.
 func (m *Members) SetOwnAnnouncement(own Announcement) {
-	own = own.withMissingFeatures()
+	own = own.withDerivedFields()
 	m.own.Store(&own)
 }
 
@@ -386,7 +415,7 @@ func (m *Members) Record(id string, a Announcement, isMember func(string) bool) 
 	defer m.saveMu.Unlock()
 	members := maps.Clone(*m.announcements.Load())
 	maps.DeleteFunc(members, func(id string, _ Announcement) bool { return id != m.ownID && !isMember(id) })
-	members[id] = a.withMissingFeatures()
+	members[id] = a.withDerivedFields()
 	m.announcements.Store(&members)
 	return errors.Join(m.saveIfPreviousVersion(members[id]), saveJSON(m.path, members))
 }
@@ -465,7 +494,7 @@ func (m *Members) loadPreviousVersion() {
 	if err := json.Unmarshal(text, &previous); err != nil || previous.UpgradedTo != m.own.Load().Version {
 		return
 	}
-	previous.Announcement = previous.withMissingFeatures()
+	previous.Announcement = previous.withDerivedFields()
 	m.previous.Store(&previous)
 }
 

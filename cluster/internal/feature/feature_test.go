@@ -38,7 +38,7 @@ func TestOwnFeatures(t *testing.T) {
 			t.Errorf("%s is no feature of commands", name)
 		}
 	}
-	mute := Announcement{CommandKinds: []int32{2, 3, 4}}.withMissingFeatures()
+	mute := Announcement{CommandKinds: []int32{2, 3, 4}}.withDerivedFields()
 	if !mute.missingFeatures["licet.fsm.v1.Body.initialise"] || mute.missingFeatures["licet.fsm.v1.Body.expire"] ||
 		mute.missingFeatures["licet.fsm.v1.Settings.usage_limit"] {
 		t.Errorf("of a build that knows kinds 2 to 4, and tells no fields: %v", mute.missingFeatures)
@@ -113,7 +113,7 @@ func TestGateChecksTheRevision(t *testing.T) {
 			older.FeatureHashes = append(older.FeatureHashes, f.hash)
 		}
 	}
-	g := Gate{"lyon": older.withMissingFeatures()}
+	g := Gate{"lyon": older.withDerivedFields()}
 	for rules, refused := range map[uint32]bool{0: false, rules.Newest - 1: false, rules.Newest: true} {
 		for _, body := range []*fsmpb.Body{
 			{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Rules: rules}}},

@@ -27,6 +27,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/logfilter"
 	"github.com/licet/licet/internal/system/lazy"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // Options say how nodes learn each other's addresses. Gossip is only a hint: it never adds,
@@ -75,7 +76,10 @@ func Start(self Self, o Options, keys *Keyring, log hclog.Logger) (*Gossip, erro
 	if err != nil {
 		return nil, err
 	}
-	config := memberlist.DefaultLANConfig()
+	config := memberlist.DefaultWANConfig()
+	config.ProbeTimeout = roundtrip.Reply
+	// A node that has moved is accepted once it is known to have been down, which should take less than a minute.
+	config.SuspicionMult = 2
 	config.Name = self.ID
 	if config.BindAddr, config.BindPort, err = splitAddress(o.Listen); err != nil {
 		return nil, fmt.Errorf("gossip.listen: %w", err)

@@ -96,14 +96,14 @@ func (s *limitedStream) Close() error {
 
 const (
 	// routeCheckInterval is how often a route that works is checked.
-	routeCheckInterval = 5 * time.Second
+	routeCheckInterval = 20 * time.Second
 	// failuresUntilBlocked is how many checks in a row must fail. A single one can coincide with a restart or a
 	// partition.
 	failuresUntilBlocked = 2
 	// routeLifetime is how long a route is kept after its member last responded on the node port.
 	routeLifetime = time.Minute
 	// maxPings is how many UDP packets a check sends before it gives up.
-	maxPings = 3
+	maxPings = 2
 )
 
 // route tracks whether this node can reach another member's gossip port. Memberlist's own list can't tell, because
@@ -133,9 +133,8 @@ func (g *Gossip) AddMember(id, address string) {
 		r = &route{address: to}
 		g.routes[id] = r
 	}
-	// After a first failure, check again at once to confirm it.
-	failedOnce := r.tcpFailures == 1 || r.udpFailures == 1
-	isDue := failedOnce || time.Since(r.checkedAt) >= routeCheckInterval
+	// After a failure, check again at once, to confirm it or to notice the repair.
+	isDue := r.tcpFailures+r.udpFailures > 0 || time.Since(r.checkedAt) >= routeCheckInterval
 	if r.checking || !isDue {
 		return
 	}

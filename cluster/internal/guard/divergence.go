@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
-	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm/rules"
 )
 
@@ -183,10 +182,8 @@ func (g *Guard) FindDivergence() (anyDiffers bool, successor string) {
 // CompareWithLeader probes the leader, so that a node notices a different state before it reports
 // ready.
 func (g *Guard) CompareWithLeader(leaderCtx context.Context) {
-	ctx, cancel := context.WithTimeout(leaderCtx, peers.ProbeTimeout)
-	defer cancel()
 	if address := g.core.Leader.Address(); address != g.core.Options.Advertise {
 		// The result is not needed here, because the replies to all probes are passed to compareState.
-		g.core.Peers.Probe(ctx, []string{address}, g.core.NewProbeRequest())
+		g.core.Peers.Probe(leaderCtx, []string{address}, g.core.NewProbeRequest())
 	}
 }

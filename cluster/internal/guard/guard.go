@@ -284,16 +284,13 @@ func (g *Guard) recordCaller(caller string, request *clusterpb.ProbeRequest) {
 	}
 }
 
-// ProbeOutsiders probes the known addresses that belong to no member, and returns the replies. Each reply is also
-// passed to HandleProbeReply.
-func (g *Guard) ProbeOutsiders() map[string]peers.ProbeResult {
+// ProbeOutsiders probes the known addresses that belong to no member. Each reply is passed to HandleProbeReply.
+func (g *Guard) ProbeOutsiders() {
 	members := g.core.MemberPeers()
 	addresses := slices.DeleteFunc(g.KnownAddresses(), func(a string) bool { return members[g.core.ResolvePeer(a)] })
-	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
-	defer cancel()
 	// A caller may use a member's address, so always call it back.
 	addresses = append(addresses, g.TakeCallerAddresses()...)
-	return g.core.Peers.ProbeWithResolver(ctx, peers.AnyNodeAt, addresses, g.core.NewProbeRequest())
+	_ = maps.Collect(g.core.Peers.Replies(g.core.Ctx, peers.AnyNodeAt, addresses, g.core.NewProbeRequest()))
 }
 
 // TakeCallerAddresses returns the callers' addresses and forgets them. That is safe, because a cluster

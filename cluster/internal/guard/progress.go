@@ -18,7 +18,6 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/identity"
-	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
@@ -169,10 +168,8 @@ func (g *Guard) CheckDataIsCurrent() error {
 // checkDataWithPeers asks the nodes at the addresses about this node. It returns an error if the cluster has continued
 // without this node, has given its id to another, or has seen it beyond lastIndex or term.
 func (g *Guard) checkDataWithPeers(addresses []string, lastIndex, term uint64) error {
-	ctx, cancel := context.WithTimeout(g.core.Ctx, peers.ProbeTimeout)
-	defer cancel()
 	request := &clusterpb.ProbeRequest{Node: g.core.Options.ID, Admission: g.core.Identity.Admission()}
-	for _, probe := range g.core.Peers.Probe(ctx, addresses, request) {
+	for _, probe := range g.core.Peers.Probe(g.core.Ctx, addresses, request) {
 		if err := g.retireIfSuperseded(probe.Reply); err != nil {
 			return err
 		}

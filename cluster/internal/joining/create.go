@@ -13,9 +13,9 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
-	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/system/roundtrip"
 	"github.com/licet/licet/transport"
 )
 
@@ -145,7 +145,7 @@ func (j *Joiner) requestPromise(
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, j.core.Timeout(roundtrip.Connect))
 	defer cancel()
 	reply, err := client.Promise(ctx, &clusterpb.PromiseRequest{
 		Cluster:    cluster,
@@ -173,7 +173,7 @@ func (j *Joiner) releasePromises(ctx context.Context, others []*clusterpb.ProbeR
 		if err != nil {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+		ctx, cancel := context.WithTimeout(ctx, j.core.Timeout(roundtrip.Connect))
 		release := &clusterpb.PromiseRequest{Cluster: cluster, Founder: j.core.Options.ID, Release: true}
 		if _, err := client.Promise(ctx, release); err != nil {
 			j.core.Log.Debug("failed to tell a node that the attempt to create a cluster was cancelled",

@@ -80,9 +80,7 @@ func (j *Joiner) tryToJoin(ctx context.Context) (emptyNodes []*clusterpb.ProbeRe
 		j.core.Gossip.JoinSeeds()
 	}
 	addresses := j.guard.KnownAddresses()
-	probeCtx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
-	answers := j.core.Peers.Probe(probeCtx, addresses, j.core.NewProbeRequest())
-	cancel()
+	answers := j.core.Peers.Probe(ctx, addresses, j.core.NewProbeRequest())
 	unreachable := unansweredAddresses(addresses, answers)
 	j.dropUnrelatedCallers(answers)
 	emptyNodes, clusterNode, conflict := j.classifyPeers(answers)
@@ -312,9 +310,7 @@ func (j *Joiner) JoinAgain() {
 	if cluster, _ := j.core.Identity.Cluster(); cluster != "" {
 		return
 	}
-	ctx, cancel := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
-	answers := j.core.Peers.Probe(ctx, j.guard.KnownAddresses(), j.core.NewProbeRequest())
-	cancel()
+	answers := j.core.Peers.Probe(j.core.Ctx, j.guard.KnownAddresses(), j.core.NewProbeRequest())
 	if _, clusterNode, conflict := j.classifyPeers(answers); clusterNode != nil && conflict == "" {
 		j.core.Log.Info("joining again, because the leader that added this node did not respond",
 			"state", j.join(j.core.Ctx, *clusterNode))

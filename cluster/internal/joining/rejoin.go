@@ -24,6 +24,7 @@ import (
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // A data directory is a "copy" if it was copied or moved from where the node last ran, and the "original" otherwise. An
@@ -85,6 +86,7 @@ func (j *Joiner) resumeOrLeave(
 	own *identity.Identity, log *inspection.Inspection,
 ) (resumed *guard.Resumption, err error) {
 	others := peers.New(j.core.Options.Certificates, j.core.Refusals, peers.AnyNodeAt, j.core.Clock.Steady)
+	others.HeartbeatTimeout = j.core.Options.HeartbeatTimeout
 	others.Dial = j.core.Options.Dial
 	defer func() { err = errors.Join(err, others.Close()) }()
 	addresses := j.addressesForRejoin(log)
@@ -108,7 +110,7 @@ func (j *Joiner) resumeOrLeave(
 			return nil, err
 		}
 		if mayResume {
-			compareCtx, done := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
+			compareCtx, done := context.WithTimeout(j.core.Ctx, j.core.Timeout(roundtrip.Reply))
 			answers := waiting.compareWithOthers(compareCtx, others, addresses)
 			resumed, missing = waiting.decideResumption(answers)
 			done()
@@ -157,12 +159,10 @@ func noLeaderError(missing []string) error {
 func (j *Joiner) findLeader(
 	others *peers.Pool, own *identity.Identity, addresses *[]string,
 ) (leader *clusterpb.ProbeReply, err error) {
-	ctx, cancel := context.WithTimeout(j.core.Ctx, peers.ProbeTimeout)
-	defer cancel()
 	cluster, _ := own.Cluster()
 	latestRecoveryMs := own.Recovery().AtMs
 	request := &clusterpb.ProbeRequest{Node: j.core.Options.ID, Admission: own.Admission()}
-	for _, probe := range others.Probe(ctx, *addresses, request) {
+	for _, probe := range others.Probe(j.core.Ctx, *addresses, request) {
 		switch r := probe.Reply; {
 		case r.Cluster != cluster:
 			// Ignore a node of another cluster.

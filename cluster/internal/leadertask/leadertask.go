@@ -110,8 +110,8 @@ func timeUntilNextCheck(leader Leader) time.Duration {
 const (
 	// confirmInterval is how often the leader looks for ended leases that need a confirmation.
 	confirmInterval = 100 * time.Millisecond
-	// confirmTimeout is how long a home node may take to reply. After a failure, the leader waits half as long.
-	confirmTimeout = time.Second
+	// confirmRetryDelay is the pause after a home node has confirmed nothing.
+	confirmRetryDelay = 500 * time.Millisecond
 )
 
 // HomeNodes holds the callbacks that ConfirmWhenDue needs besides the leader.
@@ -145,7 +145,7 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 				request := &fsmpb.Confirmation{Node: node, EndedMs: now, Index: view.Index()}
 				committed := confirmEndedLeases(ctx, leader, homeNodes, request)
 				if !committed {
-					pace.Sleep(ctx, confirmTimeout/2)
+					pace.Sleep(ctx, confirmRetryDelay)
 				}
 			})
 		}
@@ -154,8 +154,6 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 
 // confirmEndedLeases asks one home node, and reports whether a confirmation with any effect was committed.
 func confirmEndedLeases(ctx context.Context, leader Leader, homeNodes HomeNodes, request *fsmpb.Confirmation) bool {
-	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
-	defer cancel()
 	confirmed, err := homeNodes.RequestConfirmation(ctx, request)
 	if err != nil {
 		leader.Log.Debug("a home node has not confirmed that its leases have expired",

@@ -23,7 +23,9 @@ type Watch struct {
 	Site string
 	// Links shows whether the node can call its leader. Set it before Run.
 	Links *links.Table
-	// maxWait is how long requests wait after the leader was lost. It is longer than an election,
+	// maxNotice is the longest time that Raft takes to notice a silent leader.
+	maxNotice time.Duration
+	// maxWait is how long requests wait after the last contact with a leader. It is longer than an election,
 	// but short enough that an isolated node fails quickly.
 	maxWait time.Duration
 	// onChange is called on each change of leader, with the time spent without one. id is empty if
@@ -34,6 +36,7 @@ type Watch struct {
 	address             string        // the leader's address, or ""
 	id                  string        // the leader's id, or ""
 	outageStart         time.Time     // start of the current outage, or zero
+	silentBefore        time.Duration // how long the leader had been silent by then
 	previousOutageStart time.Time     // start of the last outage that has ended
 	changedAt           time.Time     // when the leader last changed
 	caughtUp            bool          // the node has caught up with the current leader
@@ -44,8 +47,11 @@ type Watch struct {
 }
 
 // New returns a watch whose leader contexts are derived from ctx.
-func New(ctx context.Context, r *raft.Raft, maxWait time.Duration, onChange func(string, time.Duration)) *Watch {
-	w := &Watch{raft: r, maxWait: maxWait, onChange: onChange, outageStart: time.Now(), nextChange: make(chan struct{})}
+func New(ctx context.Context, r *raft.Raft, onChange func(string, time.Duration)) *Watch {
+	w := &Watch{raft: r, onChange: onChange, outageStart: time.Now(), nextChange: make(chan struct{})}
+	config := r.ReloadableConfig()
+	w.maxNotice = 3 * config.HeartbeatTimeout
+	w.maxWait = max(w.maxNotice+config.ElectionTimeout, IsolatedAfter/2)
 	w.leaderCtx, w.cancelLeaderCtx = context.WithCancel(ctx)
 	return w
 }
@@ -110,6 +116,10 @@ func (w *Watch) trackOutageLocked() {
 	w.outageStart = time.Time{}
 	if w.address == "" {
 		w.outageStart = time.Now()
+		w.silentBefore = time.Since(w.raft.LastContact())
+		if w.silentBefore > w.maxNotice {
+			w.silentBefore = 0 // this node was the leader, or its process was suspended
+		}
 	}
 }
 
@@ -118,7 +128,7 @@ func (w *Watch) leaderlessFor() time.Duration {
 	if w.outageStart.IsZero() {
 		return 0
 	}
-	return time.Since(w.outageStart)
+	return w.silentBefore + time.Since(w.outageStart)
 }
 
 // UnreachableFor returns how long there has been no leader that this node can call. A known leader doesn't count if the

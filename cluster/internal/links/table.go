@@ -15,6 +15,8 @@ import (
 const (
 	// BrokenAfter is how long all probes must fail before a link counts as broken. Until then, its state is unknown.
 	BrokenAfter = 4 * time.Second
+	// LongAfter is the round trip from which a link counts as long. A commit takes about that long on a local network.
+	LongAfter = 5 * time.Millisecond
 	// rowLifetime is how long a row stays valid. A follower probes every five seconds, so this is enough for a row to
 	// arrive through two other nodes.
 	rowLifetime = 15 * time.Second
@@ -42,6 +44,8 @@ type link struct {
 	// connectedAt is the time of the first reply. A probe that was sent earlier has waited for the handshakes.
 	connectedAt time.Time
 	roundTrips  []time.Duration
+	// floor follows a shorter round trip at once, and a longer one so slowly that a busy minute hardly raises it.
+	floor time.Duration
 }
 
 func (l link) failingFor() time.Duration { return l.lastFailure.Sub(l.firstFailure) }
@@ -101,6 +105,9 @@ func (t *Table) RecordProbe(id string, sent time.Time, reached bool) {
 	} else {
 		l.firstFailure, l.lastFailure = cmp.Or(l.firstFailure, now), now
 	}
+	if took := now.Sub(sent); reached {
+		l.floor = min(took, cmp.Or(l.floor, took)+(took-l.floor)/100)
+	}
 	if reached && !sent.Before(l.connectedAt) {
 		l.roundTrips = append(l.roundTrips, now.Sub(sent))
 		l.roundTrips = l.roundTrips[max(0, len(l.roundTrips)-maxRoundTrips):]
@@ -114,6 +121,18 @@ func (t *Table) KeepOnly(ids []string) {
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.links, func(id string, _ link) bool { return !slices.Contains(ids, id) })
 	maps.DeleteFunc(t.rows, func(id string, _ datedRow) bool { return !slices.Contains(ids, id) })
+}
+
+// AnyLong reports whether a link is so long that requests should not wait for each other's round trips.
+func (t *Table) AnyLong() bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for _, l := range t.links {
+		if l.floor > LongAfter {
+			return true
+		}
+	}
+	return false
 }
 
 // FailingFor returns for how long all probes of a member have failed.

@@ -145,14 +145,14 @@ func (mgr *Manager) removeMember(m raft.Server, actor string) *failure.Error {
 // quorum. Neither the removal nor any later write could be committed then. It retries briefly, because voters may
 // not know the leader yet just after an election.
 func (mgr *Manager) checkQuorumWithout(id string) *failure.Error {
-	const maxAttempts = 10
-	for attempt := 1; ; attempt++ {
+	patience := mgr.core.Options.HeartbeatTimeout
+	for began := time.Now(); ; {
 		voters, healthy := mgr.countVotersExcept(id)
 		quorum := voters/2 + 1
 		if healthy >= quorum {
 			return nil
 		}
-		if attempt == maxAttempts || !pace.Sleep(mgr.core.Ctx, mgr.core.Options.HeartbeatTimeout/maxAttempts) {
+		if time.Since(began) > patience || !pace.Sleep(mgr.core.Ctx, patience/10) {
 			return failure.Errorf(failure.MemberRefused,
 				"Removing %s would lose the quorum: of the %d remaining voting nodes, %d are healthy and %d are "+
 					"needed. Bring another node up first.", id, voters, healthy, quorum)
@@ -250,10 +250,8 @@ func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
 	if !taken || previousOwner.ID == request.Node {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(mgr.core.Ctx, peers.ProbeTimeout)
-	defer cancel()
 	moved := peers.Peer{Address: request.Address, ID: request.Node}
-	probe := mgr.core.Peers.ProbeOne(ctx, moved, mgr.core.NewProbeRequest())
+	probe := mgr.core.Peers.ProbeOne(mgr.core.Ctx, moved, mgr.core.NewProbeRequest())
 	if probe.Err != nil {
 		// The node doesn't answer at the address that it claims, so refuse to take the address from its owner.
 		return mgr.checkAddressIsFree(request)
@@ -411,8 +409,8 @@ func (mgr *Manager) CreatePilot() {
 		Remove: func(id string) error {
 			return failure.AsError(mgr.removeAsLeader(id, pilot.Actor))
 		},
-		TransferLeadership: func(id raft.ServerID, address raft.ServerAddress) error {
-			err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransferToServer(id, address))
+		TransferLeadership: func(id raft.ServerID) error {
+			err := mgr.transferTo(id)
 			if err == nil {
 				mgr.logHandover(string(id), Handover{pilot.Actor, "its site is preferred"})
 			}

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // TransferLeadership hands leadership to a voter. If id is empty, it picks the most up-to-date voter at the
@@ -61,7 +62,7 @@ func (mgr *Manager) TransferAsLeader(id string, handover Handover) *failure.Erro
 		if fault != nil {
 			return fault
 		}
-		err = mgr.AwaitTransfer(mgr.startTransfer(target.ID))
+		err = mgr.transferTo(target.ID)
 	}
 	if err != nil {
 		return failure.Errorf(failure.MemberRefused, "Failed to transfer leadership: %v.", err)
@@ -85,7 +86,7 @@ func NodeActor(id string) string { return "node " + id }
 // may pick a node that is down.
 func (mgr *Manager) transferToBest() (to string, err error) {
 	if s, ok := mgr.Pilot.Successor(); ok {
-		if err := mgr.AwaitTransfer(mgr.startTransfer(s.ID)); err == nil {
+		if err := mgr.transferTo(s.ID); err == nil {
 			return string(s.ID), nil
 		}
 	}
@@ -100,20 +101,18 @@ func (mgr *Manager) AwaitTransfer(change raft.Future) error {
 	return mgr.core.AwaitFuture(change)
 }
 
-// resolvedFuture is a Raft future whose result is already known.
-type resolvedFuture struct{ err error }
-
-func (f resolvedFuture) Error() error { return f.err }
-
-func (resolvedFuture) Index() uint64 { return 0 }
-
-func (mgr *Manager) startTransfer(node raft.ServerID) raft.Future {
+// transferTo transfers leadership to a voter, and waits until that is done.
+func (mgr *Manager) transferTo(node raft.ServerID) error {
 	for _, m := range mgr.core.RaftServers() {
-		if m.ID == node {
-			return mgr.core.Raft.LeadershipTransferToServer(m.ID, m.Address)
+		if m.ID != node {
+			continue
 		}
+		if err := mgr.core.Transport.OpenSpareConnection(mgr.core.Options.ID, m); err != nil {
+			return err
+		}
+		return mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransferToServer(m.ID, m.Address))
 	}
-	return resolvedFuture{errors.New("it is no longer a member")}
+	return errors.New("it is no longer a member")
 }
 
 // A leader steps down if its clock or its state disagrees with the other nodes'.
@@ -124,7 +123,7 @@ func (mgr *Manager) VerifyClockOrStepDown(answers map[string]peers.ProbeResult) 
 	differences := make(map[string]time.Duration, len(answers))
 	for _, probe := range answers {
 		// Skip slow replies, because it is unclear when their clock was read.
-		if probe.RepliedAt.Sub(probe.SentAt) <= peers.ProbeTimeout {
+		if probe.RepliedAt.Sub(probe.SentAt) <= mgr.core.Timeout(roundtrip.Reply) {
 			differences[probe.Reply.Node] = probe.ClockOffset(mgr.core.Clock)
 		}
 	}

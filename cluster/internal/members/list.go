@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // Member describes one node of the cluster, as this node sees it.
@@ -89,7 +90,8 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 	for i, m := range servers {
 		addresses[i] = string(m.Address)
 	}
-	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
+	// A person is waiting, and the connections to running members are open.
+	ctx, cancel := context.WithTimeout(ctx, max(roundtrip.Reply, mgr.core.Options.HeartbeatTimeout))
 	defer cancel()
 	request := mgr.core.NewProbeRequest()
 	request.Thorough = true

@@ -17,12 +17,12 @@ import (
 	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/cluster/internal/homenode"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
-	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/system/roundtrip"
 	"github.com/licet/licet/transport"
 )
 
@@ -148,6 +148,8 @@ func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmati
 
 // RequestConfirmation asks the home node in the request to confirm that its leases have ended.
 func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
+	ctx, cancel := context.WithTimeout(ctx, e.core.Timeout(roundtrip.Reply))
+	defer cancel()
 	_, id, _ := seats.SplitHomeNodeName(request.Node)
 	if id == e.core.Options.ID {
 		return e.confirmLocally(ctx, request)
@@ -167,8 +169,6 @@ func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confi
 // IsReachable reports whether a home node responds to this node or to another one. It sends an empty request, which
 // confirms nothing.
 func (e *Extender) IsReachable(ctx context.Context, name string) bool {
-	ctx, cancel := context.WithTimeout(ctx, peers.ProbeTimeout)
-	defer cancel()
 	_, err := e.RequestConfirmation(ctx, &fsmpb.Confirmation{Node: name})
 	if err == nil {
 		return true
@@ -188,9 +188,6 @@ func (e *Extender) IsolatedFor() time.Duration {
 	}
 	return 0
 }
-
-// handOverTimeout limits the call to each member.
-const handOverTimeout = 2 * time.Second
 
 // HandOverSeats runs when a node stops after leaving its cluster, and does nothing on a member. The leader frees a
 // lease's seat only after its home node confirms that it no longer extends the lease (rule S3). Nobody can ask this
@@ -225,7 +222,7 @@ func (e *Extender) sendToAnyMember(ctx context.Context, confirmation *fsmpb.Conf
 		if client, err = e.core.Peers.ClientAt(string(m.Address)); err != nil {
 			continue
 		}
-		ctx, cancel := context.WithTimeout(ctx, handOverTimeout)
+		ctx, cancel := context.WithTimeout(ctx, e.core.Timeout(roundtrip.Request))
 		_, err = client.HandOverSeats(ctx, &clusterpb.HandOverSeatsRequest{Confirmed: confirmation})
 		cancel()
 		if err == nil {

@@ -5,6 +5,8 @@ package peers
 import (
 	"context"
 	"errors"
+	"iter"
+	"maps"
 	"net"
 	"sync"
 	"time"
@@ -18,11 +20,14 @@ import (
 	grpcpeer "google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 
+	"google.golang.org/grpc/connectivity"
+
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/logfilter"
+	"github.com/licet/licet/internal/system/roundtrip"
 	"github.com/licet/licet/transport"
 )
 
@@ -50,8 +55,16 @@ type Pool struct {
 	// first call.
 	Identity *identity.Identity
 
+	// HeartbeatTimeout is the node's setting, with which the timeouts grow. It may be 0.
+	HeartbeatTimeout time.Duration
+
 	mu    sync.Mutex
-	conns map[Peer]*grpc.ClientConn
+	conns map[Peer]*pooledConn
+}
+
+type pooledConn struct {
+	*grpc.ClientConn
+	usedAt time.Time
 }
 
 // Peer is an address to dial, and the id of the node expected there, if known.
@@ -70,30 +83,32 @@ func New(
 		refusals:     refusals,
 		resolve:      resolve,
 		steady:       steady,
-		conns:        map[Peer]*grpc.ClientConn{},
+		conns:        map[Peer]*pooledConn{},
 	}
 }
 
 // ClientAt returns a client for the node that is expected at an address.
 func (p *Pool) ClientAt(address string) (clusterpb.NodeClient, error) {
-	return p.clientFor(p.resolve(address))
+	conn, err := p.connTo(p.resolve(address))
+	return clusterpb.NewNodeClient(conn), err
 }
 
-func (p *Pool) clientFor(key Peer) (clusterpb.NodeClient, error) {
+func (p *Pool) connTo(peer Peer) (*grpc.ClientConn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	conn := p.conns[key]
-	if conn == nil {
-		var err error
-		if conn, err = p.newConn(key); err != nil {
+	if p.conns[peer] == nil {
+		conn, err := p.newConn(peer)
+		if err != nil {
 			return nil, err
 		}
-		p.conns[key] = conn
+		p.conns[peer] = &pooledConn{ClientConn: conn}
 	}
-	return clusterpb.NewNodeClient(conn), nil
+	p.conns[peer].usedAt = time.Now()
+	return p.conns[peer].ClientConn, nil
 }
 
 func (p *Pool) newConn(peer Peer) (*grpc.ClientConn, error) {
+	timeout := roundtrip.Scale(roundtrip.Connect, p.HeartbeatTimeout)
 	options := []grpc.DialOption{
 		grpc.WithTransportCredentials(p.certificates.ClientCredentials(peer.ID, p.refusals.LogOutgoing)),
 		grpc.WithConnectParams(grpc.ConnectParams{
@@ -103,9 +118,12 @@ func (p *Pool) newConn(peer Peer) (*grpc.ClientConn, error) {
 				Jitter:     0.2,
 				MaxDelay:   time.Second,
 			},
-			MinConnectTimeout: 2 * time.Second,
+			MinConnectTimeout: timeout,
 		}),
-		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: 2 * time.Second}),
+		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: 10 * time.Second, Timeout: timeout}),
+		// With its own windows, gRPC would measure the line by a ping after each call, and stall large calls at first.
+		grpc.WithStaticConnWindowSize(MaxMessageBytes),
+		grpc.WithStaticStreamWindowSize(MaxMessageBytes),
 		grpc.WithDefaultCallOptions(
 			grpc.MaxCallRecvMsgSize(MaxMessageBytes),
 			grpc.MaxCallSendMsgSize(MaxMessageBytes),
@@ -133,40 +151,39 @@ func (p *Pool) addClusterHeader(
 	return invoke(ctx, method, request, reply, conn, options...)
 }
 
-// CloseAllExcept closes all connections except those to members.
-func (p *Pool) CloseAllExcept(members map[Peer]bool) error {
-	var errs []error
-	for _, conn := range p.removeAllExcept(members) {
-		// Close can block for seconds on a broken link, so it runs outside the lock.
-		errs = append(errs, conn.Close())
-	}
-	return errors.Join(errs...)
-}
-
-func (p *Pool) removeAllExcept(members map[Peer]bool) (dropped []*grpc.ClientConn) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	for key, conn := range p.conns {
-		if !members[key] {
-			dropped = append(dropped, conn)
-			delete(p.conns, key)
-		}
-	}
-	return dropped
-}
+// CloseUnused closes the connections that have not been used for a while. Members are probed more often than that.
+// Keeping the connection to a silent node lets later calls to it fail at once.
+func (p *Pool) CloseUnused() error { return p.closeUnusedFor(time.Minute) }
 
 // Close closes all connections.
-func (p *Pool) Close() error { return p.CloseAllExcept(nil) }
+func (p *Pool) Close() error { return p.closeUnusedFor(0) }
+
+func (p *Pool) closeUnusedFor(d time.Duration) (err error) {
+	var unused []*pooledConn
+	p.mu.Lock()
+	for peer, conn := range p.conns {
+		if time.Since(conn.usedAt) >= d {
+			unused = append(unused, conn)
+			delete(p.conns, peer)
+		}
+	}
+	p.mu.Unlock()
+	// Close can block for seconds on a broken link, so it runs outside the lock.
+	for _, conn := range unused {
+		err = errors.Join(err, conn.Close())
+	}
+	return err
+}
 
 // Probe probes all addresses in parallel, and returns the replies that arrive in time.
 func (p *Pool) Probe(ctx context.Context, addresses []string, request *clusterpb.ProbeRequest) map[string]ProbeResult {
-	return p.ProbeWithResolver(ctx, p.resolve, addresses, request)
+	return maps.Collect(p.Replies(ctx, p.resolve, addresses, request))
 }
 
-// ProbeWithResolver is like Probe, but resolve says whom to dial for each address.
-func (p *Pool) ProbeWithResolver(
+// Replies is like Probe, but yields each address as soon as it has replied. resolve says whom to dial for it.
+func (p *Pool) Replies(
 	ctx context.Context, resolve func(string) Peer, addresses []string, request *clusterpb.ProbeRequest,
-) map[string]ProbeResult {
+) iter.Seq2[string, ProbeResult] {
 	results := make(chan ProbeResult, len(addresses))
 	for _, address := range addresses {
 		go func() {
@@ -175,13 +192,13 @@ func (p *Pool) ProbeWithResolver(
 			results <- r
 		}()
 	}
-	answers := make(map[string]ProbeResult, len(addresses))
-	for range addresses {
-		if r := <-results; r.Err == nil {
-			answers[r.Address] = r
+	return func(yield func(string, ProbeResult) bool) {
+		for range addresses {
+			if r := <-results; r.Err == nil && !yield(r.Address, r) {
+				return
+			}
 		}
 	}
-	return answers
 }
 
 // ProbeResult is the reply or error from one probe, with its timing.
@@ -197,13 +214,19 @@ type ProbeResult struct {
 // ProbeOne probes one peer. A reply that doesn't match the peer's certificate counts as an error.
 func (p *Pool) ProbeOne(ctx context.Context, peer Peer, request *clusterpb.ProbeRequest) ProbeResult {
 	result := ProbeResult{Address: peer.Address, DialledAddress: peer.Address, SentAt: p.steady()}
-	client, err := p.clientFor(peer)
+	conn, err := p.connTo(peer)
 	if err != nil {
 		result.Err = err
 		return result
 	}
+	timeout := roundtrip.Connect
+	if conn.GetState() == connectivity.Ready {
+		timeout = roundtrip.Reply
+	}
+	ctx, cancel := context.WithTimeout(ctx, roundtrip.Scale(timeout, p.HeartbeatTimeout))
+	defer cancel()
 	var remote grpcpeer.Peer
-	result.Reply, result.Err = client.Probe(ctx, request, grpc.Peer(&remote))
+	result.Reply, result.Err = clusterpb.NewNodeClient(conn).Probe(ctx, request, grpc.Peer(&remote))
 	result.RepliedAt = p.steady()
 	if result.Err == nil {
 		result.Err = transport.CheckPeer(&remote, result.Reply.Node, result.Reply.Site)
@@ -228,18 +251,15 @@ func (r ProbeResult) ClockOffset(own clock.Source) time.Duration {
 	return time.UnixMilli(r.Reply.WallMs).Sub(wallHalfway)
 }
 
-// ProbeTimeout limits how long a probe of the members may take.
-const ProbeTimeout = 500 * time.Millisecond
-
 // CallLeader makes one call to the leader. The error is OutcomeUnknown if the leader doesn't answer.
 func CallLeader(ctx context.Context, p *Pool, leader Peer,
 	call func(context.Context, clusterpb.NodeClient) (*clusterpb.Fault, error),
 ) *failure.Error {
-	client, err := p.clientFor(leader)
+	conn, err := p.connTo(leader)
 	if err != nil {
 		return failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
-	fault, err := call(ctx, client)
+	fault, err := call(ctx, clusterpb.NewNodeClient(conn))
 	if status.Code(err) == codes.Unimplemented {
 		return failure.Errorf(failure.Unsupported, "The leader runs a version that can't do this yet.")
 	}

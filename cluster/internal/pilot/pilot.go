@@ -22,6 +22,7 @@ import (
 	autopilot "github.com/hashicorp/raft-autopilot"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // Autopilot promotes a non-voter once it has been healthy for a while, and moves leadership to a
@@ -71,7 +72,7 @@ type Node struct {
 	// Remove removes a member, unless the cluster would lose its quorum.
 	Remove func(id string) error
 	// TransferLeadership gives leadership to a voter, and waits until that is done.
-	TransferLeadership func(raft.ServerID, raft.ServerAddress) error
+	TransferLeadership func(raft.ServerID) error
 }
 
 // Pilot runs HashiCorp's autopilot library on the leader. The library calls the Pilot's methods to learn the members'
@@ -79,11 +80,15 @@ type Node struct {
 type Pilot struct {
 	node      Node
 	autopilot *autopilot.Autopilot
+	// termCtx ends with the node's leadership.
+	termCtx context.Context
 
 	mu sync.Mutex
 	// leaderSince is when the node became leader, on the steady clock.
 	leaderSince time.Time
 	lastReplies map[raft.ServerID]TimedReply
+	// lastRound has the replies to the last round of probes.
+	lastRound []TimedReply
 }
 
 var _ autopilot.ApplicationIntegration = (*Pilot)(nil)
@@ -99,21 +104,25 @@ func New(n Node) *Pilot {
 	return p
 }
 
-// Start discards the replies from earlier terms, and manages the members until Stop.
-func (p *Pilot) Start(ctx context.Context) {
+// Start discards the replies from earlier terms, and manages the members until ctx ends.
+func (p *Pilot) Start(ctx context.Context, running *sync.WaitGroup) {
 	p.mu.Lock()
+	p.termCtx = ctx
+	p.lastRound = nil
 	p.leaderSince = p.node.Steady()
 	p.lastReplies = map[raft.ServerID]TimedReply{}
 	p.mu.Unlock()
-	p.autopilot.Start(ctx)
+	running.Go(func() {
+		p.autopilot.Start(ctx) // waits for the first round of probes
+		<-ctx.Done()
+		<-p.autopilot.Stop()
+	})
 }
-
-// Stop returns when the pilot has stopped.
-func (p *Pilot) Stop() { <-p.autopilot.Stop() }
 
 func (p *Pilot) recordReplies(answers []TimedReply) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.lastRound = answers
 	for _, a := range answers {
 		p.lastReplies[raft.ServerID(a.Reply.Node)] = a
 	}
@@ -142,7 +151,7 @@ func (p *Pilot) AutopilotConfig() *autopilot.Config {
 	return &autopilot.Config{
 		CleanupDeadServers:      policy.RemoveDeadAfter > 0,
 		MinQuorum:               policy.MinVoters,
-		LastContactThreshold:    max(time.Second, p.node.HeartbeatTimeout),
+		LastContactThreshold:    roundtrip.Scale(roundtrip.Reply, p.node.HeartbeatTimeout),
 		MaxTrailingLogs:         maxTrailingEntries,
 		ServerStabilizationTime: policy.Stabilisation,
 	}
@@ -184,13 +193,13 @@ func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 // FetchServerStats implements autopilot.ApplicationIntegration. Members that
 // don't answer have no stats, which makes them unhealthy.
 func (p *Pilot) FetchServerStats(
-	ctx context.Context, servers map[raft.ServerID]*autopilot.Server,
+	_ context.Context, servers map[raft.ServerID]*autopilot.Server,
 ) map[raft.ServerID]*autopilot.ServerStats {
 	n := p.node
 	stats := map[raft.ServerID]*autopilot.ServerStats{
 		raft.ServerID(n.ID): {LastTerm: n.Raft.CurrentTerm(), LastIndex: n.Raft.LastIndex()},
 	}
-	answers := n.Probe(ctx)
+	answers := n.Probe(p.termCtx) // autopilot's own deadline of half a second is too short for a far member
 	p.recordReplies(answers)
 	for _, answer := range answers {
 		id := raft.ServerID(answer.Reply.Node)
@@ -258,8 +267,8 @@ func (g guardedRaft) AddVoter(
 }
 
 // LeadershipTransferToServer implements autopilot.Raft.
-func (g guardedRaft) LeadershipTransferToServer(id raft.ServerID, address raft.ServerAddress) raft.Future {
-	return resolvedFuture{g.node.TransferLeadership(id, address)}
+func (g guardedRaft) LeadershipTransferToServer(id raft.ServerID, _ raft.ServerAddress) raft.Future {
+	return resolvedFuture{g.node.TransferLeadership(id)}
 }
 
 // resolvedFuture is a Raft future whose result is already known.
@@ -353,8 +362,12 @@ func (p *promoter) preferredLeader(s *autopilot.State) raft.ServerID {
 	return bestID
 }
 
-// maxSuccessorSilence is how long a voter counts as reachable after its last reply: three rounds of probes.
-const maxSuccessorSilence = 3 * autopilotEvery
+// repliedLastRound reports whether a member has replied to the last round of probes.
+func (p *Pilot) repliedLastRound(id raft.ServerID) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.ContainsFunc(p.lastRound, func(r TimedReply) bool { return r.Reply.Node == string(id) })
+}
 
 // Successor picks the next leader from the reachable voters with a correct clock. It prefers the
 // best site, and then the longest log.
@@ -364,8 +377,8 @@ func (p *Pilot) Successor() (best raft.Server, found bool) {
 	var bestRank int
 	var bestIndex uint64
 	for _, m := range n.Members() {
-		reply, silence := p.LastReply(m.ID)
-		reachable := reply != nil && silence <= maxSuccessorSilence
+		reply, _ := p.LastReply(m.ID)
+		reachable := reply != nil && p.repliedLastRound(m.ID)
 		if m.Suffrage != raft.Voter || string(m.ID) == n.ID || !reachable || !n.ClockAgrees(string(m.ID)) {
 			continue
 		}

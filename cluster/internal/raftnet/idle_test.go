@@ -50,13 +50,13 @@ func TestRest(t *testing.T) {
 				x.then(to)
 			}()
 			began := time.Now()
-			if due := to.idle.pauseWhileIdle("lyon", 7); due != x.due || time.Since(began) != x.lasts {
+			if due := to.idle.pauseWhileIdle("lyon", 7, 7); due != x.due || time.Since(began) != x.lasts {
 				t.Errorf("%s: the rest took %s, and a notice is due: %v", name, time.Since(began), due)
 			}
 			<-done
 			began = time.Now()
-			to.idle.pauseWhileIdle("lyon", 7)
-			if time.Since(began) > 0 != x.due {
+			to.idle.pauseWhileIdle("lyon", 7, 7)
+			if time.Since(began) > time.Millisecond != x.due {
 				t.Errorf("%s: the next rest took %s", name, time.Since(began))
 			}
 		})

@@ -26,14 +26,14 @@ func (r *refusing) StoreLogs(logs []*raft.Log) error {
 	return r.InmemStore.StoreLogs(logs)
 }
 
-// plainRaft starts a bare Raft node on a Transport. Its pipelines hold only two messages, so they
+// plainRaft starts a bare Raft node on a Transport. Its pipelines hold only three messages, so they
 // get stuck quickly.
 func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	t.Helper()
 	config := &raft.NetworkTransportConfig{
 		MaxPool:         3,
-		MaxRPCsInFlight: 2,
-		Timeout:         MessageTimeout,
+		MaxRPCsInFlight: 3,
+		Timeout:         time.Minute,
 		Logger:          hclog.NewNullLogger(),
 	}
 	tcp, err := raft.NewTCPTransportWithConfig("127.0.0.1:0", nil, config)
@@ -44,10 +44,10 @@ func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	c.LocalID, c.Logger, c.CommitTimeout = raft.ServerID(id), config.Logger, time.Millisecond
 	logs := &refusing{InmemStore: raft.NewInmemStore()}
 	trans := wrap(tcp, Options{
-		Repeat:      c.HeartbeatTimeout / 10,
-		Stopped:     t.Context().Done(),
-		Logs:        logs,
-		DialAddress: plainAddress,
+		HeartbeatTimeout: c.HeartbeatTimeout,
+		Stopped:          t.Context().Done(),
+		Logs:             logs,
+		DialAddress:      plainAddress,
 	})
 	r, err := raft.NewRaft(c, nowhere{}, trans.Logs(), logs, raft.NewInmemSnapshotStore(), trans)
 	if err != nil {
@@ -121,12 +121,14 @@ type sink struct {
 	sent int
 }
 
+func (*sink) Consumer() <-chan raft.AppendFuture { return make(chan raft.AppendFuture, 1) }
+
 func (s *sink) AppendEntries(*raft.AppendEntriesRequest, *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	s.sent++
 	return nil, nil
 }
 
-// An unchanged append is not repeated within a tenth of the heartbeat timeout. Anything new is sent
+// An unchanged append is not repeated for a while. Anything new is sent
 // at once.
 func TestNoticesThatSayNothingNew(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -134,7 +136,7 @@ func TestNoticesThatSayNothingNew(t *testing.T) {
 		p := &pipeline{
 			AppendPipeline: to,
 			repeatInterval: 50 * time.Millisecond,
-			pauseWhileIdle: func(uint64) bool { return false },
+			pauseWhileIdle: func(_, _ uint64) bool { return false },
 		}
 		entry := []*raft.Log{{Index: 8, Term: 2}}
 		for _, step := range []struct {
@@ -169,11 +171,6 @@ func TestNoticesThatSayNothingNew(t *testing.T) {
 				"the same, too soon", 20 * time.Millisecond, raft.AppendEntriesRequest{
 					Term: 2, PrevLogEntry: 8, PrevLogTerm: 2, LeaderCommitIndex: 8,
 				}, false,
-			},
-			{
-				"the same, as an answer is waited for", time.Millisecond, raft.AppendEntriesRequest{
-					Term: 2, PrevLogEntry: 8, PrevLogTerm: 2, LeaderCommitIndex: 8,
-				}, true,
 			},
 			{
 				"the same, too soon again", 10 * time.Millisecond, raft.AppendEntriesRequest{

@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/links"
 	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/system/pace"
@@ -51,7 +52,7 @@ func (rd *Reader) Start() {
 	maxBytes := queueSize
 	oneByte := func(*waitingRead) int { return 1 }
 	rd.queue = batcher.New(
-		queueSize, maxChecksInFlight, core.SlowBatchAfter, maxReads, maxBytes, oneByte, rd.serveBatch)
+		queueSize, maxChecksInFlight, rd.core.Links.AnyLong, maxReads, maxBytes, oneByte, rd.serveBatch)
 }
 
 // Stop closes the queue, if it was opened.
@@ -375,7 +376,7 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, caller str
 	// or fail.
 	firstRoundSize := min(missing, len(voterAddresses))
 	askOthers := sync.OnceFunc(func() { requestTerms(voterAddresses[firstRoundSize:]) })
-	slowTimer := time.AfterFunc(core.SlowBatchAfter, askOthers)
+	slowTimer := time.AfterFunc(links.LongAfter, askOthers)
 	defer slowTimer.Stop()
 	requestTerms(voterAddresses[:firstRoundSize])
 	fault := failure.Errorf(failure.NotLeader,

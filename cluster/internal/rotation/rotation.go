@@ -14,7 +14,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
@@ -27,10 +26,11 @@ import (
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // stepTimeout limits one rotation step on one node, including its write to disk.
-const stepTimeout = 2 * time.Second
+const stepTimeout = roundtrip.Connect
 
 // Leader runs key rotations on the leading node. Its methods must not run concurrently.
 type Leader struct {

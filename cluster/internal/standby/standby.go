@@ -12,6 +12,7 @@ package standby
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -32,15 +33,15 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 const (
 	// recallCheckEvery is how often the keeper checks whether the cluster wants a seat back.
 	recallCheckEvery = 100 * time.Millisecond
 	// planEvery is how often the keeper compares its seats with the pools' settings.
-	planEvery     = 500 * time.Millisecond
-	renewEvery    = seats.StandbyTTLMs * time.Millisecond / 3
-	commitTimeout = 2 * time.Second
+	planEvery  = 500 * time.Millisecond
+	renewEvery = seats.StandbyTTLMs * time.Millisecond / 3
 	// handleLength is the length of a handle, which is the same as for ordinary leases.
 	handleLength = 32
 )
@@ -63,8 +64,9 @@ type Keeper struct {
 	plannedAt, renewedAt time.Time
 	// lastCommandIndex is the log index of the keeper's last command. The next plan needs a view that includes it.
 	lastCommandIndex uint64
-	// sawFreeSeats is true if the last plan found free seats to check out. closed is set by Close.
-	sawFreeSeats, closed bool
+	// freeSince is since when all plans have found free seats to check out, or zero.
+	freeSince time.Time
+	closed    bool
 	// hashesToRelease has the hashes of destroyed handles, until the cluster has released their leases.
 	hashesToRelease [][]byte
 	// pendingReport is the command that tells the cluster of the oldest requests in unreported. It is kept until it
@@ -121,7 +123,7 @@ func (k *Keeper) update(closing bool) {
 	if !reachesLeader {
 		return
 	}
-	ctx, cancel := context.WithTimeout(k.core.Ctx, commitTimeout)
+	ctx, cancel := context.WithTimeout(k.core.Ctx, k.core.Timeout(roundtrip.Commit))
 	defer cancel()
 	err := k.reportOutage(ctx)
 	if err == nil {
@@ -178,10 +180,10 @@ func (k *Keeper) hasRecalledSeat(view *fsm.View) bool {
 	})
 }
 
-// mayCheckOutMore reports whether the keeper may check out free seats now. The previous plan must have seen free seats
-// too: a seat that has only just come free may have been recalled for a request, which needs time to get it.
+// mayCheckOutMore reports whether the keeper may check out free seats now. A seat that has only just come free may
+// have been recalled for a request at another site, which needs time to get it.
 func (k *Keeper) mayCheckOutMore() bool {
-	stayedFree := k.sawFreeSeats && time.Since(k.plannedAt) >= planEvery
+	stayedFree := !k.freeSince.IsZero() && time.Since(k.freeSince) >= roundtrip.Reply
 	return stayedFree && !k.closed && len(k.hashesToRelease) == 0
 }
 
@@ -194,7 +196,10 @@ func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 		newSeats = freeSeats
 	}
 	k.plannedAt = time.Now()
-	k.sawFreeSeats = len(freeSeats) > 0
+	k.freeSince = cmp.Or(k.freeSince, k.plannedAt)
+	if len(freeSeats) == len(newSeats) {
+		k.freeSince = time.Time{}
+	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	k.destroySurplusHandles(keptLeases)

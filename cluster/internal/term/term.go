@@ -94,9 +94,8 @@ func (ld *Leader) runLeaderTasks(ctx context.Context, term uint64) {
 	case <-ld.members.ProbeRounds(): // drop answers from an earlier term
 	default:
 	}
-	ld.members.Pilot.Start(ctx) // autopilot probes the members, and promotes and removes them
-	defer ld.members.Pilot.Stop()
 	var running sync.WaitGroup
+	ld.members.Pilot.Start(ctx, &running)
 	running.Go(func() { ld.handleProbeRounds(ctx, term) })
 	running.Go(func() { ld.deliverNotifications(ctx, term) })
 	running.Go(func() {
@@ -121,7 +120,7 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
 	}
-	probeReplies := ld.core.ProbeMembersForTerm(ctx, term)
+	probeReplies := ld.probeQuorum(ctx, term)
 	clockTrusted := ld.members.VerifyClockOrStepDown(probeReplies)
 	if !clockTrusted {
 		return false
@@ -148,6 +147,26 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 	ld.core.LeaderTerm.Store(term)
 	ld.core.Leader.WakeWaiters()
 	return true
+}
+
+// probeQuorum probes the members for a new term. The previous leader is often silent, so it waits only until most
+// clocks agree with this node's, and a quorum has told how long that leader lasted.
+func (ld *Leader) probeQuorum(ctx context.Context, term uint64) map[string]peers.ProbeResult {
+	request := ld.core.NewProbeRequest()
+	request.BeforeTerm = term
+	replies := map[string]peers.ProbeResult{}
+	missing := len(ld.core.Members()) / 2
+	for address, probe := range ld.core.MemberReplies(ctx, request) {
+		replies[address] = probe
+		if !probe.Reply.Nonvoter && probe.ClockOffset(ld.core.Clock).Abs() <= ld.core.Clock.Status().MaxSkew {
+			missing--
+		}
+		// A new cluster starts with the newest rules only if all members have announced them.
+		if missing == 0 && ld.core.View().ClusterID() != "" {
+			break
+		}
+	}
+	return replies
 }
 
 // initialise gives a new cluster its id, signing key and vendor keys (rule C2).

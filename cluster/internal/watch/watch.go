@@ -7,9 +7,9 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -55,13 +55,14 @@ const compareClocksEvery = 5 * time.Second
 // tells the leader if its address has changed, and checks its clock.
 func (w *Watcher) WatchMembership() {
 	var clocksComparedAt time.Time
-	var outsiders map[string]peers.ProbeResult // the last replies of nodes that are not members
 	warnedOfVoterSetting := false
 	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
 		if w.core.Gossip != nil {
 			w.core.Gossip.JoinSeeds() // contacts the configured addresses that gossip has not found yet
 		}
-		w.closeUnusedConnections(outsiders)
+		if err := w.core.Peers.CloseUnused(); err != nil {
+			w.core.Log.Debug("closing connections", "reason", err)
+		}
 		// A node that has left at its operator's request has no membership to check.
 		if w.core.Removed.Load() {
 			continue
@@ -75,7 +76,7 @@ func (w *Watcher) WatchMembership() {
 			w.joining.JoinAgain()
 			// An outsider, such as a node with an empty disk, may know no current member. A probe tells it where the
 			// cluster is.
-			outsiders = w.guard.ProbeOutsiders()
+			w.guard.ProbeOutsiders()
 			// If the members' replicated states differ, find the wrong one. A leader with a wrong state hands over.
 			w.members.ResolveDivergence()
 		} else {
@@ -104,18 +105,6 @@ func (w *Watcher) WatchMembership() {
 // only if Raft has made this node the leader.
 func (w *Watcher) compareClockWithMembers() {
 	w.members.VerifyClockOrStepDown(w.core.ProbeMembers(w.core.Ctx))
-}
-
-// closeUnusedConnections keeps only the connections to members, and to the outsiders that have replied. An outsider
-// that was silent is then dialled afresh, which avoids gRPC's backoff.
-func (w *Watcher) closeUnusedConnections(outsiders map[string]peers.ProbeResult) {
-	peersToKeep := w.core.MemberPeers()
-	for address := range outsiders {
-		peersToKeep[peers.AnyNodeAt(address)] = true
-	}
-	if err := w.core.Peers.CloseAllExcept(peersToKeep); err != nil {
-		w.core.Log.Debug("closing connections", "reason", err)
-	}
 }
 
 // isVoterDespiteSetting reports whether this node is a voter although it is configured as a non-voter.
@@ -185,10 +174,7 @@ type clusterProbes struct {
 // leaders that the replies name.
 func (w *Watcher) probeAndCollect(addresses []string, search *clusterProbes) (unprobedLeaders []string) {
 	addresses = w.core.WithoutOwnAddress(addresses)
-	ctx, cancel := context.WithTimeout(w.core.Ctx, peers.ProbeTimeout)
-	probes := w.probeAnyNode(ctx, addresses)
-	cancel()
-	for _, probe := range probes {
+	for _, probe := range w.probeAnyNode(w.core.Ctx, addresses) {
 		reply := probe.Reply
 		switch {
 		case !reply.HasClusterData() && reply.Cluster == "":
@@ -206,15 +192,10 @@ func (w *Watcher) probeAndCollect(addresses []string, search *clusterProbes) (un
 // probeAnyNode probes each address twice: once for the expected member, and once for any node.
 // Members may have swapped addresses.
 func (w *Watcher) probeAnyNode(ctx context.Context, addresses []string) []peers.ProbeResult {
-	var fromAnyNode map[string]peers.ProbeResult
-	var probing sync.WaitGroup
-	probing.Go(func() {
-		fromAnyNode = w.core.Peers.ProbeWithResolver(ctx, peers.AnyNodeAt, addresses, w.core.NewProbeRequest())
-	})
+	fromAnyNode := w.core.Peers.Replies(ctx, peers.AnyNodeAt, addresses, w.core.NewProbeRequest())
 	fromMembers := w.core.Peers.Probe(ctx, addresses, w.core.NewProbeRequest())
-	probing.Wait()
 	var list []peers.ProbeResult
-	for _, answers := range []map[string]peers.ProbeResult{fromMembers, fromAnyNode} {
+	for _, answers := range []map[string]peers.ProbeResult{fromMembers, maps.Collect(fromAnyNode)} {
 		for _, address := range addresses {
 			probe, ok := answers[address]
 			isDuplicate := func(other peers.ProbeResult) bool { return other.DialledAddress == probe.DialledAddress }
@@ -352,15 +333,13 @@ func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	}
 }
 
-// WatchLinks probes the members while one of them is new or has missed a probe. It waits longer than other probes
-// do, so that a slow link doesn't count as broken.
+// WatchLinks probes the members while one of them is new or has missed a probe.
 func (w *Watcher) WatchLinks() {
 	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
-		var ids, addresses []string
+		var ids []string
 		for _, m := range w.core.Members() {
 			if string(m.ID) != w.core.Options.ID {
 				ids = append(ids, string(m.ID))
-				addresses = append(addresses, string(m.Address))
 			}
 		}
 		hasLeader := w.core.Leader.ID() != ""
@@ -369,9 +348,7 @@ func (w *Watcher) WatchLinks() {
 		}
 		reached := w.core.Links.Rows()[w.core.Options.ID].Reaches
 		if len(reached) < len(ids) {
-			ctx, cancel := context.WithTimeout(w.core.Ctx, links.BrokenAfter/2)
-			w.core.Peers.Probe(ctx, addresses, w.core.NewProbeRequest()) // the results go to HandleProbe
-			cancel()
+			w.core.ProbeMembers(w.core.Ctx) // the results go to HandleProbe
 		}
 	}
 }

@@ -23,6 +23,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // Writer is the part of a node that gets commands into the log. It is safe for concurrent use.
@@ -70,10 +71,11 @@ const (
 func (w *Writer) Start() {
 	o := w.core.Options
 	size := (*proposal).size
+	far := w.core.Links.AnyLong
 	w.commitQueue = batcher.New(
-		o.QueueLimit, maxEntriesInFlight, core.SlowBatchAfter, o.BatchCommands, o.BatchBytes, size, w.proposeBatch)
+		o.QueueLimit, maxEntriesInFlight, far, o.BatchCommands, o.BatchBytes, size, w.proposeBatch)
 	w.forwardQueue = batcher.New(
-		o.QueueLimit, maxForwardsInFlight, core.SlowBatchAfter, o.BatchCommands, o.BatchBytes, size, w.forwardBatch)
+		o.QueueLimit, maxForwardsInFlight, far, o.BatchCommands, o.BatchBytes, size, w.forwardBatch)
 	maxRenewals := min(o.BatchCommands, maxRenewalsPerBatch)
 	w.renewalCommitQueue = batcher.NewLingering(
 		o.QueueLimit, renewalDelayAtLeader, maxRenewals, o.BatchBytes, size, w.proposeRenewals)
@@ -388,7 +390,7 @@ const (
 	// maxRenewalsPerBatch keeps the entry small, so that a checkout behind it is not held up.
 	maxRenewalsPerBatch = 256
 	// A renewal waits only if its request and its lease have this much time left.
-	minRequestTimeLeft = 2 * time.Second
+	minRequestTimeLeft = roundtrip.Commit
 	minLeaseTimeLeft   = 5 * time.Second
 )
 

@@ -54,13 +54,15 @@ func (n *Network) delay(l Link) time.Duration {
 	const (
 		minDelay       = 200 * time.Microsecond
 		maxJitter      = 2 * time.Millisecond
-		packetsPerLoss = 200
+		packetsPerLoss = 100
 	)
 	d := minDelay + time.Duration(n.rng.Int64N(int64(maxJitter)))
+	oneWay := n.latency[l.From] + n.latency[l.To]
 	if n.rng.IntN(packetsPerLoss) == 0 && !n.lossless {
-		d += time.Duration(n.rng.Int64N(int64(maxResendDelay))) // it was lost, and is sent again
+		// The sender notices the loss after a round trip at the earliest, and sends the packet again.
+		d += 2*oneWay + time.Duration(n.rng.Int64N(int64(maxResendDelay)))
 	}
-	return d + n.latency[l.From] + n.latency[l.To]
+	return d + oneWay
 }
 
 // SetBlocked blocks or unblocks links. Packets that were sent on a blocked link arrive after it is unblocked.

@@ -360,19 +360,21 @@ var mutations = []mutation{
 			"\tconfig.NoLegacyTelemetry, config.PreVoteDisabled = true, true\n",
 		},
 	}, test: "./e2e/sim TestComebackUnseatsNobody"},
-	{name: "a message has as many entries as raft likes", edits: []edit{
-		{
-			"cluster/internal/raftnet/transport.go",
-			"\ttrimToSizeLimit(args)\n\treturn t.replicate(",
-			"\treturn t.replicate(",
-		},
+	{name: "a transfer has a fixed timeout", edits: []edit{
+		{"cluster/internal/raftnet/transport.go", "patientLayer{stream},", "stream,"},
 	}, test: "./e2e/sim TestCatchesUpOverASlowLink"},
 	{name: "messages do not wait for a follower that is away", edits: []edit{
 		{"cluster/internal/raftnet/transport.go", "; back != nil {", "; false {"},
 	}, test: "./e2e/sim TestWritesGoOnWhenNodesAreRestarted"},
 	{name: "replication rests although heartbeats are late", edits: []edit{
-		{"cluster/internal/raftnet/transport.go", "heartbeatDeadline: 2 * o.Repeat,", "heartbeatDeadline: maxPause,"},
+		{"cluster/internal/raftnet/transport.go", "o.HeartbeatTimeout / 4,", "maxPause,"},
 	}, test: "./e2e/sim TestFarLeaderKeepsLeading"},
+	{name: "a follower gets 64 entries for each round trip", edits: []edit{
+		{"cluster/internal/raftnet/transport.go", "\tt.fillToSizeLimit(args)\n", ""},
+	}, test: "./e2e/sim TestCatchesUpOverASlowLink"},
+	{name: "a new leader waits for its silent predecessor", edits: []edit{
+		{"cluster/internal/term/term.go", "if missing == 0 &&", "if missing == -9 &&"},
+	}, test: "./e2e/sim TestFailoverTime"},
 	{name: "a renewal waits in its lease's last second", edits: []edit{
 		{
 			"cluster/internal/writer/proposer.go",
@@ -607,16 +609,16 @@ var mutations = []mutation{
 	// Raft and its store.
 	{name: "heartbeats overtake votes", edits: []edit{
 		{
-			"cluster/internal/raftnet/transport.go",
+			"cluster/internal/raftnet/receive.go",
 			"(func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(t.handleHeartbeat)",
 			"(own func(raft.RPC)) {\n\tt.NetworkTransport.SetHeartbeatHandler(own)",
 		},
 	}, test: "./cluster/internal/raftnet TestHeartbeatsOvertakeNoVote"},
 	{name: "a follower refuses what it has applied and not in its log", edits: []edit{
-		{"cluster/internal/raftnet/transport.go", "\t\t\t\tt.skipApplied(args)\n", ""},
+		{"cluster/internal/raftnet/receive.go", "\t\t\t\tt.skipApplied(args)\n", ""},
 	}, test: "./cluster/internal/raftnet TestAppendAfterASnapshotCanBeRepeated"},
 	{name: "a follower goes back to a late snapshot", edits: []edit{
-		{"cluster/internal/raftnet/transport.go", "t.skipAppliedSnapshot(message, args)", "args.Term == 0"},
+		{"cluster/internal/raftnet/receive.go", "if args.Term != t.currentTerm() ||", "if args.Term != 0 ||"},
 	}, test: "./cluster/internal/raftnet TestLateSnapshotTakesNobodyBack"},
 	{name: "votes are not written to disk", edits: []edit{
 		{
