@@ -189,7 +189,7 @@ func (x *mixedStep) serving(p *seats.Pool, ask *fsmpb.Checkout) []string {
 	first := slices.IndexFunc(p.Contracts(), func(id string) bool { return x.covers(id, &fsmpb.Checkout{Product: ask.Product}) })
 	list := slices.DeleteFunc(p.Contracts(), func(id string) bool {
 		return !x.covers(id, ask) ||
-			!seats.SameSeatDefinition(x.contract(id), x.contract(p.Contracts()[first]), ask.Product)
+			!contracts.SameSeatDefinition(x.contract(id), x.contract(p.Contracts()[first]), ask.Product)
 	})
 	bound := slices.DeleteFunc(slices.Clone(list), func(id string) bool {
 		return x.contract(id).Binding == ""
@@ -432,7 +432,8 @@ func (x *mixedStep) losses() string {
 		if id == old.Key() && old.EndsMs() < from.StartMs() {
 			continue // One late Expire has both ended the contract and, after a gap, begun its renewal.
 		}
-		if seats.SameSeatDefinition(x.contract(id), from, l.Product) && x.hasRoom(x.after, p, id, x.asks[l.ID], true) {
+		if contracts.SameSeatDefinition(x.contract(id), from, l.Product) &&
+			x.hasRoom(x.after, p, id, x.asks[l.ID], true) {
 			return fmt.Sprintf("lease %d has ended, and %s has room", l.ID, id)
 		}
 	}

@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -144,50 +143,10 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	}
 	pool := cmp.Or(lease.GetPool(), project.GetPool())
 	charge := cmp.Or(lease.GetCharge(), project.GetCharge())
-	if c := t.provingContractOf(t.findContractsOfCharge(pool, charge)); c != nil {
+	if c := t.ProvingContractOf(t.findContractsOfCharge(pool, charge)); c != nil {
 		return c.Key()
 	}
 	return ""
-}
-
-// provingContractOf chooses the contract for the one proof of seats that are charged to several. A contract qualifies
-// if all the others are bound, and the key that signed it vouches for them too. Otherwise one genuine seat would prove
-// any number that the vendor never sold. The result is the qualifying contract that ends first, or nil.
-func (t *Tables) provingContractOf(list []*contracts.Contract) (chosen *contracts.Contract) {
-	for _, c := range list {
-		unproven := func(other *contracts.Contract) bool {
-			return other != c && (t.ProofChain(other) == nil || !t.keyVouchesFor(c.Signer, other))
-		}
-		endsFirst := chosen == nil || c.EndsMs() < chosen.EndsMs()
-		if endsFirst && !slices.ContainsFunc(list, unproven) {
-			chosen = c
-		}
-	}
-	return chosen
-}
-
-// keyVouchesFor reports whether a key has signed a contract, or key rotation records lead from it to the key that has.
-func (t *Tables) keyVouchesFor(key string, c *contracts.Contract) bool {
-	signedByKey := func(record string) bool { return signed.SignerOf(record) == key }
-	return c.Signer == key || slices.ContainsFunc(t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, false), signedByKey)
-}
-
-// provesFor reports whether a request needs a proof, and a contract can give one that the program accepts.
-func (t *Tables) provesFor(c *contracts.Contract, ask *fsmpb.Checkout) bool {
-	if !ask.Proof || t.ProofChain(c) == nil {
-		return false
-	}
-	vouches := func(key string) bool { return t.keyVouchesFor(key, c) }
-	return len(ask.TrustedKeys) == 0 || slices.ContainsFunc(ask.TrustedKeys, vouches)
-}
-
-func (t *Tables) knownVendorKeys(ids []string) (list []string) {
-	for _, id := range ids {
-		if _, known := t.VendorOfKey(id); known && len(list) < base.MaxVendorKeys {
-			lists.AddOnce(&list, strings.Clone(id))
-		}
-	}
-	return list
 }
 
 // occupant is what has seats: a lease, a holding or an offer. Exactly one of the last three fields is set.

@@ -119,7 +119,8 @@ func (s *State) tryMoveAtOldCost(p *Pool, occ occupant, mustLeave func(*contract
 	}
 	var to sources
 	for _, c := range s.ContractsOfPool(p) {
-		if !mustLeave(c) && s.fitness(c, ask) == servesRequest && canTakeOver(c, from, occ.product, old.GetUnits()) {
+		if !mustLeave(c) && s.Fitness(c, ask) == contracts.ServesRequest &&
+			contracts.CanTakeOver(c, from, occ.product, old.GetUnits()) {
 			to = append(to, s.newSource(p, c, occ.product, old.GetCost()))
 		}
 	}

@@ -209,7 +209,7 @@ func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Con
 
 func mayTake(to source, from *contracts.Contract, occ occupant) bool {
 	return to.Contract != from && to.cost == occ.held.Charge.GetCost() &&
-		canTakeOver(to.Contract, from, occ.product, occ.held.Charge.GetUnits())
+		contracts.CanTakeOver(to.Contract, from, occ.product, occ.held.Charge.GetUnits())
 }
 
 // shift returns a lease's seats with one of them charged to another contract, or nil if that isn't allowed.

@@ -90,7 +90,7 @@ func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts
 	targets := s.withoutOccupant(p, occ).sourcesFor(p, ask)
 	for i, src := range targets {
 		if mustLeave(src.Contract) || !occ.endsBy(src.usableUntilMs()) ||
-			!canTakeOver(src.Contract, charged[firstToLeave], occ.product, occ.held.Charge.GetUnits()) {
+			!contracts.CanTakeOver(src.Contract, charged[firstToLeave], occ.product, occ.held.Charge.GetUnits()) {
 			targets[i].free = [tierCount]uint64{}
 		}
 	}
@@ -110,14 +110,6 @@ func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts
 		}
 	}
 	return false
-}
-
-// canTakeOver reports whether seats can move from the contract from to the contract c. Both must price the product in
-// the same units, if any, and define a seat in the same way, such as one per host. The definitions are not compared if
-// from no longer has the product.
-func canTakeOver(c, from *contracts.Contract, product, units string) bool {
-	_, stillGranted := from.Doc.Products[product]
-	return c.Doc.Terms[product].Uses == units && (!stillGranted || SameSeatDefinition(c, from, product))
 }
 
 // recallSessions ends a key's newest sessions, until the others fit into the holdings whose contracts continue.
@@ -241,7 +233,7 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 		if overdrawn := s.UseOfLine(c.Key(), line).Used > bought.Quantity; overdrawn {
 			return true
 		}
-		wouldDeny := s.HasRule(rules.SeatsMoveAsRequests) && s.fitness(c, ask) != servesRequest
+		wouldDeny := s.HasRule(rules.SeatsMoveAsRequests) && s.Fitness(c, ask) != contracts.ServesRequest
 		return wouldDeny || s.yieldsToPurchases(c) // a trial is used only while no purchased seat is free
 	}
 	if s.tryMoveOccupant(p, occ, mustLeave, boughtTier) {

@@ -378,5 +378,5 @@ func (p *Pool) allottedByLine(contract string) (allotted base.Quantities) {
 // countsDifferently reports whether c grants a product, but defines a seat unlike the pool's defining contract.
 func (t *Tables) countsDifferently(p *Pool, c *contracts.Contract, product string) bool {
 	_, granted := c.Doc.Products[product]
-	return granted && !c.HasEnded(t.Now) && !SameSeatDefinition(c, t.definingContract(p, product), product)
+	return granted && !c.HasEnded(t.Now) && !contracts.SameSeatDefinition(c, t.definingContract(p, product), product)
 }

@@ -140,9 +140,9 @@ func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.R
 			"used", used)
 	}
 	for _, holder := range t.occupants(p, func(*contracts.Contract) bool { return true }) {
-		granted := t.wouldGrant(to, to, t.requestOf(holder))
+		granted := t.WouldGrant(to, to, t.requestOf(holder))
 		// A borrow works offline and can't be stopped, so it must not outlast the new contract.
-		if !granted || !holder.endsBy(to.EndsMs()) || !canTakeOver(to, from, holder.product, "") {
+		if !granted || !holder.endsBy(to.EndsMs()) || !contracts.CanTakeOver(to, from, holder.product, "") {
 			return inUse(holder.product)
 		}
 	}

@@ -163,9 +163,9 @@ func (t *Tables) demands(p *Pool) (list []*demand) {
 		d := list[i]
 		d.wanted = min(p.Size, d.wanted+cmp.Or(product.Cap, p.Size))
 		ask := &fsmpb.Checkout{Product: product.Name}
-		for _, required := range []fitness{servesRequest, hasNotBegun} {
+		for _, required := range []contracts.Fitness{contracts.ServesRequest, contracts.HasNotBegun} {
 			for _, c := range t.ContractsOfPool(p) {
-				if t.fitness(c, ask) == required && SameSeatDefinition(c, defining, product.Name) {
+				if t.Fitness(c, ask) == required && contracts.SameSeatDefinition(c, defining, product.Name) {
 					lists.AddOnce(&d.contracts, c)
 				}
 			}

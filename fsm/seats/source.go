@@ -94,56 +94,6 @@ func (t *Tables) capSourceAtProductSeats(src *source, product string) {
 	src.capacity = min(src.capacity, inUnits(withOverdraft))
 }
 
-// fitness says how well a contract suits a request. A higher value is better.
-type fitness int
-
-const (
-	lacksProduct fitness = iota
-	hasEnded
-	hasNotBegun
-	lacksRelease
-	lacksBorrowing
-	// A contract with lacksProof serves only if no contract of the pool does better.
-	lacksProof
-	servesRequest
-)
-
-// fitness rates a contract by the first requirement of a request that it fails.
-func (t *Tables) fitness(c *contracts.Contract, ask *fsmpb.Checkout) fitness {
-	_, granted := c.Doc.Products[ask.Product]
-	updatesEnd, hasUpdatesEnd := c.Doc.Updates[ask.Product]
-	switch {
-	case !granted:
-		return lacksProduct
-	case c.HasEnded(t.Now):
-		return hasEnded
-	case t.Now.WallMs < c.StartMs():
-		return hasNotBegun
-	case hasUpdatesEnd && ask.ReleasedMs >= updatesEnd.UnixMilli():
-		return lacksRelease
-	case c.BorrowRefusal(ask) != nil:
-		return lacksBorrowing
-	case ask.Proof && !t.provesFor(c, ask):
-		return lacksProof
-	}
-	return servesRequest
-}
-
-// isCloser breaks a tie between two contracts that both have fitness f. It reports whether a misses the request by
-// less than b: it ended later, has updates for longer, or allows longer borrows.
-func (f fitness) isCloser(a, b *contracts.Contract, product string) bool {
-	switch f {
-	case hasEnded:
-		return a.EndsMs() > b.EndsMs()
-	case lacksRelease:
-		return b.Doc.Updates[product].Before(a.Doc.Updates[product])
-	case lacksBorrowing:
-		return a.Doc.Terms[product].Borrow.Days > b.Doc.Terms[product].Borrow.Days
-	default:
-		return false
-	}
-}
-
 // leadContract returns the first of a pool's contracts that serves a request. If none does, it returns the one that
 // comes closest, so that the denial names what is missing (rule U1). If Ann starts release 2025:
 //
@@ -162,12 +112,12 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 	if hasRequirements && t.HasRule(rules.SessionsFitTheirSeats) {
 		defining = t.definingContract(p, ask.Product)
 	}
-	best := lacksProduct
+	best := contracts.LacksProduct
 	for _, c := range t.ContractsOfPool(p) {
-		if defining != nil && !SameSeatDefinition(c, defining, ask.Product) {
+		if defining != nil && !contracts.SameSeatDefinition(c, defining, ask.Product) {
 			continue
 		}
-		if f := t.fitness(c, ask); f > best || f == best && f.isCloser(c, lead, ask.Product) {
+		if f := t.Fitness(c, ask); f > best || f == best && f.IsCloser(c, lead, ask.Product) {
 			lead = c
 			best = f
 		}
@@ -184,26 +134,13 @@ func (t *Tables) definingContract(p *Pool, product string) *contracts.Contract {
 	return t.leadContract(p, &fsmpb.Checkout{Product: product})
 }
 
-// SameSeatDefinition reports whether a seat of a product means the same in two contracts. Only such seats add up.
-func SameSeatDefinition(a, b *contracts.Contract, product string) bool {
-	x, y := a.Doc.Terms[product], b.Doc.Terms[product]
-	return a.Doc.Products[product].Model == b.Doc.Products[product].Model &&
-		x.Seat == y.Seat && x.Sessions == y.Sessions && x.Uses == y.Uses
-}
-
-// wouldGrant reports whether contract c would grant a request, given the request's lead contract in the pool. This is
-// the one rule for charging: it holds at a checkout, when seats move, and when a session joins them.
-func (t *Tables) wouldGrant(c, lead *contracts.Contract, ask *fsmpb.Checkout) bool {
-	return t.fitness(c, ask) >= max(t.fitness(lead, ask), lacksProof) && SameSeatDefinition(c, lead, ask.Product)
-}
-
 // describeGrantingContracts names the contracts of a pool that would grant a request, or returns "" if all would.
 func (t *Tables) describeGrantingContracts(p *Pool, ask *fsmpb.Checkout) string {
 	if len(p.MoreContracts) == 0 {
 		return ""
 	}
 	lead := t.leadContract(p, ask)
-	denies := func(key string) bool { return !t.wouldGrant(t.ContractNamed(key), lead, ask) }
+	denies := func(key string) bool { return !t.WouldGrant(t.ContractNamed(key), lead, ask) }
 	keys := slices.DeleteFunc(p.Contracts(), denies)
 	if len(keys) > len(p.MoreContracts) {
 		return ""
@@ -219,36 +156,8 @@ func (t *Tables) chargeAllows(p *Pool, held SeatCount, ask *fsmpb.Checkout) bool
 	}
 	lead := t.leadContract(p, ask)
 	list := t.contractsOfCharge(p, held.Charge)
-	denies := func(c *contracts.Contract) bool { return !t.wouldGrant(c, lead, ask) }
-	return !slices.ContainsFunc(list, denies) && (!t.provesFor(lead, ask) || t.provingContractOf(list) != nil)
-}
-
-// capability says what a contract allows with a seat. In each element, a higher number allows more.
-type capability [5]int64
-
-func (t *Tables) capabilityOf(c *contracts.Contract, product string) capability {
-	rank := func(allowed bool) int64 { return int64(compareFlags(allowed, false)) }
-	releasesUntilMs, days := int64(math.MaxInt64), int64(math.MaxInt64)
-	if until, limited := c.Doc.Updates[product]; limited {
-		releasesUntilMs = until.UnixMilli()
-	}
-	if terms := c.Doc.Terms[product].Borrow; terms != nil {
-		days = int64(terms.Days)
-	}
-	if days == 0 {
-		return capability{releasesUntilMs, rank(c.Binding != "")}
-	}
-	returns := int64(contracts.ReturnsNever - c.ReturnPolicy(product))
-	return capability{releasesUntilMs, rank(c.Binding != ""), days, returns, rank(!c.RequiresMachineLock(product))}
-}
-
-func (a capability) isBelow(b capability) bool {
-	for i := range a {
-		if a[i] > b[i] {
-			return false
-		}
-	}
-	return a != b
+	denies := func(c *contracts.Contract) bool { return !t.WouldGrant(c, lead, ask) }
+	return !slices.ContainsFunc(list, denies) && (!t.ProvesFor(lead, ask) || t.ProvingContractOf(list) != nil)
 }
 
 // leastCapableFirst returns a pool's contracts in the order in which a request takes their seats (rule U4). That is the
@@ -258,10 +167,12 @@ func (t *Tables) leastCapableFirst(p *Pool, product string) []*contracts.Contrac
 	if len(list) == 1 || !t.HasRule(rules.LeasesMakeRoom) {
 		return list
 	}
-	capabilities := lists.Map(list, func(c *contracts.Contract) capability { return t.capabilityOf(c, product) })
+	capabilities := lists.Map(list, func(c *contracts.Contract) contracts.Capability {
+		return t.CapabilityOf(c, product)
+	})
 	for i, c := range list {
 		own := capabilities[i]
-		if at := slices.IndexFunc(capabilities[:i], own.isBelow); at >= 0 && !t.yieldsToPurchases(c) {
+		if at := slices.IndexFunc(capabilities[:i], own.IsBelow); at >= 0 && !t.yieldsToPurchases(c) {
 			copy(list[at+1:], list[at:i])
 			copy(capabilities[at+1:], capabilities[at:i])
 			list[at], capabilities[at] = c, own
@@ -284,7 +195,7 @@ func (t *Tables) sourcesUnder(p *Pool, lead *contracts.Contract, ask *fsmpb.Chec
 		return sources{t.newSource(p, lead, ask.Product, 0)}
 	}
 	for _, c := range t.leastCapableFirst(p, ask.Product) {
-		if !t.wouldGrant(c, lead, ask) {
+		if !t.WouldGrant(c, lead, ask) {
 			continue
 		}
 		src := t.newSource(p, c, ask.Product, c.Doc.Terms[ask.Product].Cost)
@@ -295,7 +206,7 @@ func (t *Tables) sourcesUnder(p *Pool, lead *contracts.Contract, ask *fsmpb.Chec
 		}
 		// A response has only one proof, which must cover all contracts of the group.
 		needsOtherProof := func(other source) bool {
-			return t.provesFor(lead, ask) && t.provingContractOf([]*contracts.Contract{c, other.Contract}) == nil
+			return t.ProvesFor(lead, ask) && t.ProvingContractOf([]*contracts.Contract{c, other.Contract}) == nil
 		}
 		list = list.insertInGroup(src, needsOtherProof)
 	}

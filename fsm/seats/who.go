@@ -116,7 +116,7 @@ func (s *State) AddObservedOrigin(ask *fsmpb.Checkout) {
 	c := s.Command
 	if s.HasRule(rules.ProofsGetBoundSeats) {
 		// A caller who asks for a proof, or names the vendor keys that they trust, gets only seats with one (rule C6).
-		ask.TrustedKeys = s.knownVendorKeys(slices.Concat(ask.Choice.GetVendorKeys(), c.GetTrustedKeys()))
+		ask.TrustedKeys = s.KnownVendorKeys(slices.Concat(ask.Choice.GetVendorKeys(), c.GetTrustedKeys()))
 		ask.Proof = c.GetProof() || len(ask.TrustedKeys) > 0
 	}
 	const longestIP = len("ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff")

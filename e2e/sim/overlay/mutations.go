@@ -499,7 +499,7 @@ var mutations = []mutation{
 		{"fsm/seats/pool_status.go", "decide(count).Refusal() == nil }", "decide(count).shortage == nil }"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "one key proves what another has signed", edits: []edit{
-		{"fsm/seats/charge.go", "return c.Signer == key ||", "return c != nil ||"},
+		{"fsm/contracts/fitness.go", "return c.Signer == key ||", "return c != nil ||"},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a seat moves at its old cost", edits: []edit{
 		{

@@ -1,0 +1,162 @@
+package contracts
+
+import (
+	"math"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// This file says whether a contract's terms suit a request for seats, however many of its seats are free (rule U1).
+
+// Fitness says how well a contract suits a request. A higher value is better.
+type Fitness int
+
+// The levels of Fitness, each named after the first requirement that a contract fails.
+const (
+	LacksProduct Fitness = iota
+	hasEnded
+	HasNotBegun
+	lacksRelease
+	lacksBorrowing
+	// A contract with lacksProof serves only if no contract of the pool does better.
+	lacksProof
+	ServesRequest
+)
+
+// Fitness rates a contract by the first requirement of a request that it fails.
+func (t *Tables) Fitness(c *Contract, ask *fsmpb.Checkout) Fitness {
+	_, granted := c.Doc.Products[ask.Product]
+	updatesEnd, hasUpdatesEnd := c.Doc.Updates[ask.Product]
+	switch {
+	case !granted:
+		return LacksProduct
+	case c.HasEnded(t.Now):
+		return hasEnded
+	case t.Now.WallMs < c.StartMs():
+		return HasNotBegun
+	case hasUpdatesEnd && ask.ReleasedMs >= updatesEnd.UnixMilli():
+		return lacksRelease
+	case c.BorrowRefusal(ask) != nil:
+		return lacksBorrowing
+	case ask.Proof && !t.ProvesFor(c, ask):
+		return lacksProof
+	}
+	return ServesRequest
+}
+
+// IsCloser breaks a tie between two contracts that both have fitness f. It reports whether a misses the request by
+// less than b: it ended later, has updates for longer, or allows longer borrows.
+func (f Fitness) IsCloser(a, b *Contract, product string) bool {
+	switch f {
+	case hasEnded:
+		return a.EndsMs() > b.EndsMs()
+	case lacksRelease:
+		return b.Doc.Updates[product].Before(a.Doc.Updates[product])
+	case lacksBorrowing:
+		return a.Doc.Terms[product].Borrow.Days > b.Doc.Terms[product].Borrow.Days
+	default:
+		return false
+	}
+}
+
+// SameSeatDefinition reports whether a seat of a product means the same in two contracts. Only such seats add up.
+func SameSeatDefinition(a, b *Contract, product string) bool {
+	x, y := a.Doc.Terms[product], b.Doc.Terms[product]
+	return a.Doc.Products[product].Model == b.Doc.Products[product].Model &&
+		x.Seat == y.Seat && x.Sessions == y.Sessions && x.Uses == y.Uses
+}
+
+// WouldGrant reports whether contract c would grant a request, given the request's lead contract in the pool. This is
+// the one rule for charging: it holds at a checkout, when seats move, and when a session joins them.
+func (t *Tables) WouldGrant(c, lead *Contract, ask *fsmpb.Checkout) bool {
+	return t.Fitness(c, ask) >= max(t.Fitness(lead, ask), lacksProof) && SameSeatDefinition(c, lead, ask.Product)
+}
+
+// CanTakeOver reports whether seats can move from the contract from to the contract c. Both must price the product in
+// the same units, if any, and define a seat in the same way, such as one per host. The definitions are not compared if
+// from no longer has the product.
+func CanTakeOver(c, from *Contract, product, units string) bool {
+	_, stillGranted := from.Doc.Products[product]
+	return c.Doc.Terms[product].Uses == units && (!stillGranted || SameSeatDefinition(c, from, product))
+}
+
+// Capability says what a contract allows with a seat. In each element, a higher number allows more.
+type Capability [5]int64
+
+// CapabilityOf returns what a contract allows with a seat of a product (rule U4).
+func (t *Tables) CapabilityOf(c *Contract, product string) Capability {
+	rank := func(allowed bool) int64 {
+		if allowed {
+			return 1
+		}
+		return 0
+	}
+	releasesUntilMs, days := int64(math.MaxInt64), int64(math.MaxInt64)
+	if until, limited := c.Doc.Updates[product]; limited {
+		releasesUntilMs = until.UnixMilli()
+	}
+	if terms := c.Doc.Terms[product].Borrow; terms != nil {
+		days = int64(terms.Days)
+	}
+	if days == 0 {
+		return Capability{releasesUntilMs, rank(c.Binding != "")}
+	}
+	returns := int64(ReturnsNever - c.ReturnPolicy(product))
+	return Capability{releasesUntilMs, rank(c.Binding != ""), days, returns, rank(!c.RequiresMachineLock(product))}
+}
+
+// IsBelow reports whether b allows more than a in some respect, and less in none.
+func (a Capability) IsBelow(b Capability) bool {
+	for i := range a {
+		if a[i] > b[i] {
+			return false
+		}
+	}
+	return a != b
+}
+
+// ProvingContractOf chooses the contract for the one proof of seats that are charged to several. A contract qualifies
+// if all the others are bound, and the key that signed it vouches for them too. Otherwise one genuine seat would prove
+// any number that the vendor never sold. The result is the qualifying contract that ends first, or nil.
+func (t *Tables) ProvingContractOf(list []*Contract) (chosen *Contract) {
+	for _, c := range list {
+		unproven := func(other *Contract) bool {
+			return other != c && (t.ProofChain(other) == nil || !t.keyVouchesFor(c.Signer, other))
+		}
+		endsFirst := chosen == nil || c.EndsMs() < chosen.EndsMs()
+		if endsFirst && !slices.ContainsFunc(list, unproven) {
+			chosen = c
+		}
+	}
+	return chosen
+}
+
+// keyVouchesFor reports whether a key has signed a contract, or key rotation records lead from it to the key that has.
+func (t *Tables) keyVouchesFor(key string, c *Contract) bool {
+	signedByKey := func(record string) bool { return signed.SignerOf(record) == key }
+	return c.Signer == key || slices.ContainsFunc(t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, false), signedByKey)
+}
+
+// ProvesFor reports whether a request needs a proof, and a contract can give one that the program accepts.
+func (t *Tables) ProvesFor(c *Contract, ask *fsmpb.Checkout) bool {
+	if !ask.Proof || t.ProofChain(c) == nil {
+		return false
+	}
+	vouches := func(key string) bool { return t.keyVouchesFor(key, c) }
+	return len(ask.TrustedKeys) == 0 || slices.ContainsFunc(ask.TrustedKeys, vouches)
+}
+
+// KnownVendorKeys returns those of some key ids that belong to a vendor of the cluster.
+func (t *Tables) KnownVendorKeys(ids []string) (list []string) {
+	for _, id := range ids {
+		if _, known := t.VendorOfKey(id); known && len(list) < base.MaxVendorKeys {
+			lists.AddOnce(&list, strings.Clone(id))
+		}
+	}
+	return list
+}
