@@ -2,6 +2,8 @@ package api
 
 import (
 	"fmt"
+	"math"
+	"slices"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
@@ -47,6 +49,9 @@ func (s *service) listContracts(c *call) (*response, error) {
 	toAPI := func(x accounts.ContractStatus) apiv1.Contract {
 		out := convert.Contract(v, x, withoutSignedDocument)
 		out.Shortfalls = shortfalls[x.Key()]
+		if shortfalls != nil && x.UserGrant != nil && v.GroupOf(x.Key()).Leading(v.Now) == x.Contract {
+			out.UserWarnings = userWarnings(v, x.Contract, false)
+		}
 		return out
 	}
 	var page apiv1.ContractList
@@ -129,6 +134,9 @@ func (s *service) putContract(c *call) (*response, error) {
 	out.Dropped = result.Dropped          // the revisions that this one has cancelled
 	out.Losses = s.previewLosses(c, body) // the seats that pools would lose
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, status.Contract)
+	if hasRight(c.principal, roles.MayList) {
+		out.UserWarnings = userWarnings(v, status.Contract, true)
+	}
 	if c.dryRun && hasRight(c.principal, roles.MayList) {
 		out.MustRemove = unlicensedUsers(v, status.Contract) // how many active users would be left without a license
 	}
@@ -398,6 +406,23 @@ func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractS
 		}
 	}
 	return byContract
+}
+
+// userWarnings returns the problems of a contract's named users. A company may keep licenses in reserve, so those need
+// a warning only for a hosted customer, if an instance has run out, or if a new purchase has several to choose from.
+func userWarnings(v *fsm.View, c *contracts.Contract, justLoaded bool) []apiv1.UserWarning {
+	return slices.DeleteFunc(convert.UserWarnings(v, c), func(w apiv1.UserWarning) bool {
+		if w.Unallocated == 0 || v.IsHosted(c.Customer()) {
+			return false
+		}
+		instances := v.InstancesOf(v.GroupOf(c.Key()), math.MaxInt)
+		isFull := func(i *accounts.Instance) bool {
+			counts, _ := v.AccountCounts.Get(i.Serial)
+			return counts.Active.Get(w.Area) >= max(i.Allocation.Get(w.Area), 1)
+		}
+		needsChoice := justLoaded && len(instances) > 1
+		return !needsChoice && !slices.ContainsFunc(instances, isFull)
+	})
 }
 
 // unlicensedUsers returns how many of today's active users have no license once a loaded revision starts (rule C4).

@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -275,14 +276,14 @@ func countOpenRequests(v *fsm.View) (n uint64) {
 
 // addSeatTotals adds up the purchased and used seats and named users of the contracts that are in force.
 func addSeatTotals(v *fsm.View, out *apiv1.Customer) {
+	out.Seats = pooling.SoldSeats(&v.Tables, out.ID)
 	for _, contract := range v.Contracts("", math.MaxInt) {
-		if contract.Ended || contract.NotStarted || v.IsSupersededTrial(contract.Contract) {
+		if !pooling.IsCounted(&v.Tables, contract.Contract) {
 			continue
 		}
 		for _, product := range v.Products(contract.Contract) {
 			// A product that uses the units of another product has no seats of its own.
 			if contract.Doc.Terms[product.Name].Uses == "" {
-				out.Seats += product.Quantity
 				out.Used += product.Used
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -13,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -37,6 +39,7 @@ func (o *order) warnings() []string {
 	}
 	return slices.Concat(
 		o.revisionWarnings(), o.poolWarnings(), o.seatWarnings(), o.userWarnings(), o.waitingUserWarnings(),
+		noun.Sentences(noun.UserWarnings(convert.UserWarnings(o.plannedState, o.contract), o.Node.Wall())),
 	)
 }
 
@@ -163,7 +166,7 @@ func (o *order) userWarnings() (warnings []string) {
 	// binding ends before the ordered contract does.
 	for _, other := range group {
 		end := bindingEnd(other)
-		bindingEndsEarlier := other.Binding != "" && end.Before(contract.Ends())
+		bindingEndsEarlier := other.Binding != "" && end.Before(contract.Term().Ends())
 		if !bindingEndsEarlier || !o.contractHasInstance(other) {
 			continue
 		}
@@ -187,10 +190,10 @@ func (o *order) contractHasInstance(c *contracts.Contract) bool {
 // bindingEnd returns until when a contract's binding is valid. A trial's binding has the signed expiry, which can be
 // after the trial's last day.
 func bindingEnd(c *contracts.Contract) time.Time {
-	if doc, err := signed.ReadContract(c.Document); err == nil && doc.Ends().After(c.Ends()) {
+	if doc, err := signed.ReadContract(c.Document); err == nil && doc.Ends().After(c.Term().Ends()) {
 		return doc.Ends()
 	}
-	return c.Ends()
+	return c.Term().Ends()
 }
 
 // waitingUserWarnings names the instances in which users from a directory sync wait although licenses are free. licet

@@ -2,9 +2,11 @@ package api
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/spelling"
@@ -15,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
@@ -122,7 +125,8 @@ func (s *service) getPermit(c *call) (*response, error) {
 	}
 	permit, orderedNames := s.buildPermit(c, v, instance, names)
 	out.Accounts = orderedNames
-	out.Messages = permit.Messages(permit.Issued)
+	out.Warnings = noun.ShrinkingAreas(convert.InstanceWithShortages(v, instance), permit.Issued)
+	out.Messages = slices.Concat(out.Warnings, permit.Messages(permit.Issued))
 	document, err := s.signPermit(c, v, permit)
 	if err != nil {
 		return nil, err

@@ -8472,6 +8472,11 @@ components:
           type: array
           items: {type: string}
           description: Messages to show to the application's administrator.
+        warnings:
+          type: array
+          items: {type: string}
+          description: Those of the messages that don't follow from the signed permit, such as a coming loss of licenses.
+          x-go-type-skip-optional-pointer: true
       example:
         permit: {document: licet-permit-v1.9f86d081884c7d65.e30.c2lnbmF0dXJl}
         accounts: [ann]
@@ -9582,6 +9587,15 @@ components:
         quantity: {$ref: "#/components/schemas/Count"}
         start: {type: string, format: date-time}
         expiry: {type: string, format: date-time}
+    UserWarning:
+      type: object
+      additionalProperties: false
+      description: A problem with the named users of an area.
+      required: [area]
+      properties:
+        area: {$ref: "#/components/schemas/Name"}
+        shrinks: {$ref: "#/components/schemas/AreaShrinking"}
+        unallocated: {type: integer, format: uint64, minimum: 1, description: The purchased licenses that an administrator has yet to allocate to an instance., x-go-type-skip-optional-pointer: true}
     Shortfall:
       type: object
       additionalProperties: false
@@ -9622,7 +9636,13 @@ components:
           items: {$ref: "#/components/schemas/ContractName"}
           description: The other contracts whose named users add up with this one's, for the same instances (rule I8).
           x-go-type-skip-optional-pointer: true
-        replaced: {type: boolean, description: "True if the contract needs no renewal, because other contracts take over all its named users, or because it is a hosted customer's trial that a purchase has followed.", x-go-type-skip-optional-pointer: true}
+        replaced: {type: boolean, description: "True if the contract needs no renewal, because other contracts take over all that it grants, or because it is a hosted customer's trial that a purchase has followed.", x-go-type-skip-optional-pointer: true}
+        renewal_due: {type: string, format: date-time, description: "The expiry after the pending revisions that follow without a gap, except refunds (rule C11)."}
+        user_warnings:
+          type: array
+          items: {$ref: "#/components/schemas/UserWarning"}
+          description: Named users who will soon lose their licenses, and purchased licenses that no instance has. Only in lists, where one of the contracts that add up has them, and in the response to loading a contract.
+          x-go-type-skip-optional-pointer: true
         customer_differs_from:
           type: array
           items: {$ref: "#/components/schemas/ContractName"}
@@ -10207,6 +10227,17 @@ components:
         waiting: {type: integer, format: uint64, minimum: 0, description: The number of blocked users who are waiting for a license (rule A3). Omitted in responses to writes., x-go-type-skip-optional-pointer: true}
         short_since: {type: string, format: date-time, description: "When the current shortage began, which is the first time that the full area denied a user (rule A6). Omitted in responses to writes."}
         must_remove: {type: integer, format: uint64, minimum: 0, description: The number of active users who must be removed or blocked to fit the allocation or `limit` (rule I5).}
+        shrinks: {$ref: "#/components/schemas/AreaShrinking"}
+    AreaShrinking:
+      type: object
+      additionalProperties: false
+      description: The next time that an area's contracts have fewer licenses than it has active users now, while its instances keep working (rule C11). The numbers cover all instances of those contracts. Omitted in responses to writes.
+      required: [at, to, active]
+      properties:
+        at: {type: string, format: date-time}
+        to: {type: integer, format: uint64, minimum: 0, description: "The licenses afterwards, with any overdraft."}
+        active: {type: integer, format: uint64, minimum: 1, description: The active users now.}
+        trial: {type: boolean, description: True if a trial ends then., x-go-type-skip-optional-pointer: true}
     SenderReport:
       type: object
       additionalProperties: false
@@ -11691,6 +11722,7 @@ components:
         expiry: {type: string, format: date-time, description: "The expiry date of the contract with which the pool expires. The grace period follows it, until `ends` at the latest. Omitted in responses to writes."}
         units: {type: string, description: "The product whose units the pool counts. If this is set, the pool's size, caps, reservations and usage are in units (rule U2).", x-go-type-skip-optional-pointer: true}
         supply: {$ref: "#/components/schemas/PoolSupply"}
+        shrinks: {$ref: "#/components/schemas/PoolShrinking"}
         watch: {$ref: "#/components/schemas/Watch"}
         use: {$ref: "#/components/schemas/PoolUse"}
       example:
@@ -11749,13 +11781,13 @@ components:
     PoolShrinking:
       type: object
       additionalProperties: false
-      description: The next time that a pool loses seats or units because one of its contracts expires.
+      description: The next time that a pool loses seats or units, because one of its contracts expires without a renewal, or because its contracts then grant less than is in use now (rule C11).
       required: [contract, product, at, from, to]
       properties:
         contract: {type: string}
         product: {$ref: "#/components/schemas/Name"}
         at: {type: string, format: date-time}
-        from: {type: integer, format: uint64, minimum: 1, description: The seats or units before the contract expires.}
+        from: {type: integer, format: uint64, minimum: 1, description: The seats or units until then.}
         to: {type: integer, format: uint64, minimum: 0, description: The seats or units afterwards.}
     PoolList:
       type: object

@@ -428,7 +428,7 @@ func (inst *Installation) fetchPermit(ctx context.Context, key string) (p *permi
 		return nil, false, err
 	}
 	received := savedPermit{
-		SignedPermit: answer.Value.Permit, Accounts: answer.Value.Accounts,
+		SignedPermit: answer.Value.Permit, Accounts: answer.Value.Accounts, Warnings: answer.Value.Warnings,
 		GivenLicenseKey: inst.givenLicenseKey, NewestLicenseKey: key,
 	}
 	if p, err = inst.verifyNewPermit(received); err != nil {
@@ -532,6 +532,9 @@ func (inst *Installation) Status() InstallationStatus {
 	if s.Problem != nil && s.Denial == "" {
 		until := s.Until.Format("2006-01-02 15:04 UTC")
 		s.Text = []string{"The license could not be renewed. Logins work until " + until + "."}
+	}
+	if s.Denial == "" {
+		s.Text = append(s.Text, p.saved.Warnings...)
 	}
 	s.Text = append(s.Text, s.Messages(inst.verifier.Now())...)
 	return s

@@ -243,6 +243,8 @@ func (r *Roster) swapReported(key string, reported bool) (before bool) {
 type savedPermit struct {
 	apiv1.SignedPermit
 	Accounts []string `json:"accounts,omitempty"`
+	// Warnings are only shown, so they need no signature.
+	Warnings []string `json:"warnings,omitempty"`
 	// GivenLicenseKey came from the application. The cluster may have replaced it with NewestLicenseKey.
 	GivenLicenseKey  string `json:"given"`
 	NewestLicenseKey string `json:"key"`

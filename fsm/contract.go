@@ -270,6 +270,7 @@ func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
 	s.contracts().RememberHighestRevision(old, next) // so that an outdated document can't be loaded again
 	s.rememberFormerRevision(old, next)              // so that setting the clock back can undo a renewal
 	s.contracts().NoteReductions(old, next)          // to tell which seats were borrowed before a reduction
+	s.contracts().NoteUnchangedValues(old, next)     // so that a renewal doesn't undo another contract's upgrade
 	s.seats().FreezePastOverdrafts(old, next)        // a past use of 12 seats stays 2 too many, although next has 15
 	next.Backlog = old.Backlog                       // tracks lower revisions that have yet to arrive
 	next.DateChanges = old.DateChanges
@@ -481,6 +482,7 @@ func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refu
 	if o.Refusal != nil {
 		return o.Refusal
 	}
+	pooling.ResumeSales(s.seats(), next.Key())
 	pooling.MarkOrder(s.seats(), old, next, cmd.Order)
 	return pooling.Settle(s.seats())
 }

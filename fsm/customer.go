@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -247,24 +248,33 @@ func (t *tables) hasLapsed(r Renewal) bool {
 }
 
 // contractRenewals returns a contract's renewals. Each pool has one, because a contract for seats is of no use once all
-// its pools have ended. A trial that was followed by a purchase has none.
+// its pools have ended. If other contracts replace this one, only the pools that end before it are left.
 func (t *tables) contractRenewals(c *contracts.Contract) (list []Renewal) {
-	if t.IsSupersededTrial(c) {
-		return nil
+	term := c.Term()
+	whole := Renewal{Contract: c, Due: term.Expiry(), Ended: c.HasEnded(t.Now)}
+	if c.IsRefunded() && !whole.Ended {
+		whole.Due, whole.Ended = c.Doc.Start, true
 	}
-	contractRenewal := Renewal{Contract: c, Due: c.Expires(), Ended: c.HasEnded(t.Now)}
-	for _, p := range t.ContractPools(c.Key()) {
-		r := contractRenewal
-		if p.ValidUntilMs != 0 && p.ValidUntilMs < r.Due.UnixMilli() {
-			r.Pool = p.Name
-			r.Due = time.UnixMilli(p.ValidUntilMs).UTC()
+	add := func(pool string, untilMs int64, ended bool) {
+		r := whole
+		if untilMs != 0 && untilMs < r.Due.UnixMilli() {
+			r.Pool, r.Due = pool, time.UnixMilli(untilMs).UTC()
 		}
-		r.Ended = r.Ended || t.PoolHasEnded(p)
+		r.Ended = r.Ended || ended
 		list = append(list, r)
+	}
+	for _, p := range t.ContractPools(c.Key()) {
+		add(p.Name, p.ValidUntilMs, t.PoolHasEnded(p))
+	}
+	for _, sale := range c.Sales {
+		add("", sale.ValidUntilMs, true)
 	}
 	// Named-user licenses need no pool, so they last as long as the contract itself.
 	if len(list) == 0 || len(c.Users) > 0 {
-		list = append(list, contractRenewal)
+		list = append(list, whole)
+	}
+	if pooling.IsReplaced(&t.Tables, c) {
+		return slices.DeleteFunc(list, func(r Renewal) bool { return r.Pool == "" || term.IsTrial() })
 	}
 	return list
 }

@@ -3,6 +3,7 @@ package fsm
 import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
@@ -182,7 +183,7 @@ func (v *View) NextDue() (ms int64, ok bool) { return v.nextExpireMs() }
 // For a contract revision that starts later, it compares the pools just before and at that start, assuming that the
 // same seats are in use as now. If the command itself makes a pool smaller, that counts as a loss only if more seats
 // are in use than the new definition allows.
-func (v *View) PreviewLosses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []seats.Loss {
+func (v *View) PreviewLosses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []pooling.Loss {
 	before := v.copyForForecast(nowMs)
 	after := v.copyForForecast(nowMs)
 	outcome := after.Step(c, body)
@@ -219,8 +220,8 @@ func (v *View) copyForForecast(nowMs int64) *State {
 
 // poolLossesBetween compares the pools of some contracts in two states. redefined has the names of the pools that the
 // command itself has changed. Other pools count only if they are in service.
-func poolLossesBetween(before, after *State, contractKeys []string, redefined map[string]bool) (losses []seats.Loss) {
-	for _, name := range after.seats().PoolsOfContracts(contractKeys) {
+func poolLossesBetween(before, after *State, keys []string, redefined map[string]bool) (losses []pooling.Loss) {
+	for _, name := range after.seats().PoolsOfContracts(keys) {
 		old, _ := before.PoolTable.Get(name)
 		p, _ := after.PoolTable.Get(name)
 		if old == nil {
@@ -229,7 +230,7 @@ func poolLossesBetween(before, after *State, contractKeys []string, redefined ma
 		if !redefined[name] && !isInService(p) {
 			continue
 		}
-		losses = append(losses, seats.LossesOf(before.PoolStatus(old), after.PoolStatus(p), redefined[name])...)
+		losses = append(losses, pooling.LossesOf(before.PoolStatus(old), after.PoolStatus(p), redefined[name])...)
 	}
 	return losses
 }

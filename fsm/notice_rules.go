@@ -1,12 +1,15 @@
 package fsm
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -48,15 +51,16 @@ type noticeCheck struct {
 func (check noticeCheck) hasWork() bool { return check.notice != nil || check.previousObsolete }
 
 // checkContractGrace checks whether a contract's grace period has begun or ended, depending on kind. The grace period
-// lasts from Expires until Ends. Each notification goes out once for each end date.
+// lasts from the term's expiry until its end. Each notification goes out once for each end date.
 func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCheck {
 	c, ok := t.ContractTable.Get(id)
 	if !ok || t.Meta.Rules < rules.Revision2 {
 		return noticeCheck{}
 	}
-	endMs := c.Ends().UnixMilli()
+	term := t.TermOf(c)
+	endMs := term.UntilMs
 	// The notification is due from fromMs until untilMs.
-	fromMs, untilMs := c.Expires().UnixMilli(), endMs
+	fromMs, untilMs := term.Expiry().UnixMilli(), endMs
 	if kind == notices.ContractOver {
 		fromMs, untilMs = endMs, endMs+recentEndMs
 	}
@@ -64,7 +68,7 @@ func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCh
 	check := noticeCheck{previous: sent, previousObsolete: wasSent && sent.EndMs != endMs}
 	isDue := fromMs <= t.Now.WallMs && t.Now.WallMs < untilMs
 	alreadyAnnounced := sent.EndMs == endMs
-	if isDue && !alreadyAnnounced {
+	if isDue && !alreadyAnnounced && !t.needsNoReminder(c) {
 		check.notice = &notices.Notice{Kind: kind, Contract: id, Address: t.ContractContact(id), EndMs: endMs}
 		check.newRecord = &sentNotice{Kind: kind, Name: id, EndMs: endMs}
 	}
@@ -169,6 +173,7 @@ func (t *tables) checkReminder(subject *sentNotice, endMs int64, notice notices.
 			Kind:   subject.Kind,
 			Name:   subject.Name,
 			Serial: subject.Serial,
+			Area:   subject.Area,
 			EndMs:  endMs,
 			Step:   step,
 		}
@@ -199,10 +204,17 @@ func (t *tables) checkContractExpiry(id string) noticeCheck {
 	subject := &sentNotice{Kind: notices.ContractExpires, Name: id}
 	var endMs int64
 	if c, ok := t.ContractTable.Get(id); ok {
-		endMs = c.Expires().UnixMilli()
+		endMs = t.TermOf(c).Expiry().UnixMilli()
+		if reminderStep(t.Now.WallMs, endMs) != 0 && t.needsNoReminder(c) {
+			endMs = 0
+		}
 	}
 	notice := notices.Notice{Kind: notices.ContractExpires, Contract: id, Address: t.ContractContact(id)}
 	return t.checkReminder(subject, endMs, notice)
+}
+
+func (t *tables) needsNoReminder(c *contracts.Contract) bool {
+	return t.HasRule(rules.EndsFollowTheTimeline) && (c.IsRefunded() || pooling.IsReplaced(&t.Tables, c))
 }
 
 // checkPoolExpiry checks for a reminder about an active pool that ends before its contract (rule P3).
@@ -214,7 +226,7 @@ func (t *tables) checkPoolExpiry(name string) noticeCheck {
 	}
 	endMs := p.ValidUntilMs
 	// An inactive pool needs no reminder, and the contract's own reminder covers a pool that lasts as long.
-	if !p.Active || endMs >= t.LastContract(p).Expires().UnixMilli() {
+	if !p.Active || endMs >= t.PoolTerm(p).Expiry().UnixMilli() {
 		endMs = 0
 	}
 	return t.checkReminder(subject, endMs, notices.Notice{
@@ -225,23 +237,54 @@ func (t *tables) checkPoolExpiry(name string) noticeCheck {
 	})
 }
 
-// checkPoolShrinking checks for a reminder that an active pool loses seats with one of its contracts.
+// checkPoolShrinking checks for a reminder that an active pool loses seats.
 func (t *tables) checkPoolShrinking(name string) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolShrinks, Name: name}
-	if p, ok := t.PoolTable.Get(name); ok && p.Active {
-		if shrinking := t.NextShrinking(p); shrinking != nil {
-			return t.checkReminder(subject, shrinking.AtMs, notices.Notice{
-				Kind:       notices.PoolShrinks,
-				Contract:   shrinking.Contract,
-				Address:    t.ContractContact(shrinking.Contract),
-				Pool:       name,
-				Product:    shrinking.Line,
-				Size:       shrinking.From, // the seats before
-				Allocation: shrinking.To,   // the seats afterwards
-			})
-		}
+	p, ok := t.PoolTable.Get(name)
+	if !ok || !p.Active {
+		return t.noReminderDue(subject)
 	}
-	return t.noReminderDue(subject)
+	shrinking := cmp.Or(pooling.ShrinkingToAnnounce(&t.Tables, p), new(seats.Shrinking))
+	return t.checkDrop(subject, shrinking.AtMs, notices.Notice{
+		Kind:       notices.PoolShrinks,
+		Contract:   shrinking.Contract,
+		Pool:       name,
+		Product:    shrinking.Line,
+		Size:       shrinking.From,
+		Allocation: shrinking.To,
+	})
+}
+
+// checkAreaShrinking checks for a reminder that an instance has users in an area whose licenses will be too few.
+func (t *tables) checkAreaShrinking(serial uint64, area string) noticeCheck {
+	subject := &sentNotice{Kind: notices.AreaShrinks, Serial: serial, Area: area}
+	i, ok := t.InstanceTable.Get(serial)
+	if !ok || !i.Allocation.Has(area) || !t.HasRule(rules.EndsFollowTheTimeline) {
+		return t.noReminderDue(subject)
+	}
+	drop := t.NextUserDrop(i.Contract, area)
+	if counts, _ := t.AccountCounts.Get(serial); drop == nil || counts.Active.Get(area) == 0 {
+		return t.checkDrop(subject, 0, notices.Notice{})
+	}
+	return t.checkDrop(subject, drop.UntilMs, notices.Notice{
+		Kind: notices.AreaShrinks, Contract: drop.Revision.Key(), Serial: serial, Instance: i.Name, Area: area,
+		Size: drop.From, Allocation: drop.Limit, Active: drop.Active,
+	})
+}
+
+// checkDrop is checkReminder for a date that comes and goes with the use. So that nobody is flooded, it remembers a
+// reminder until its date, and waits for a day before it announces another date.
+func (t *tables) checkDrop(subject *sentNotice, atMs int64, notice notices.Notice) noticeCheck {
+	check := t.checkReminder(subject, atMs, notice)
+	sent := check.previous
+	otherDateStands := sent.EndMs != atMs && t.Now.WallMs < sent.EndMs && t.HasRule(rules.EndsFollowTheTimeline)
+	if otherDateStands && (check.notice == nil || t.Now.WallMs < sent.SentMs+usageWarningIntervalMs) {
+		return noticeCheck{}
+	}
+	if check.notice != nil {
+		check.notice.Address = t.ContractContact(notice.Contract)
+	}
+	return check
 }
 
 // checkCertificateExpiry checks for a reminder to the operators that a node's certificate expires.

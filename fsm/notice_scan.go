@@ -106,7 +106,8 @@ func (t *tables) collectPool(found *fsmpb.PostNotices, name string, p *seats.Poo
 // collectAreas adds to found each area (class of named users) of an instance for which a check has work.
 func (t *tables) collectAreas(found *fsmpb.PostNotices, serial uint64, i *accounts.Instance) {
 	for _, area := range i.Allocation {
-		if t.checkAreaUsage(serial, area.Name).hasWork() || t.checkAreaExcess(serial, area.Name).hasWork() {
+		if t.checkAreaUsage(serial, area.Name).hasWork() || t.checkAreaExcess(serial, area.Name).hasWork() ||
+			t.checkAreaShrinking(serial, area.Name).hasWork() {
 			found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: serial, Area: area.Name})
 		}
 	}
@@ -155,7 +156,7 @@ func (t *tables) collectDeletedSubject(found *fsmpb.PostNotices, sent *sentNotic
 		if _, ok := t.TicketTable.Get(sent.Serial); !ok {
 			found.Tickets = append(found.Tickets, sent.Serial)
 		}
-	case notices.AreaFilling, notices.AreaOver:
+	case notices.AreaFilling, notices.AreaOver, notices.AreaShrinks:
 		if i, ok := t.InstanceTable.Get(sent.Serial); !ok || !i.Allocation.Has(sent.Area) {
 			found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: sent.Serial, Area: sent.Area})
 		}
@@ -272,6 +273,7 @@ func (s *State) createDueNotices(cmd *fsmpb.PostNotices) {
 	for _, x := range cmd.Areas {
 		s.applyNoticeCheck(s.checkAreaExcess(x.Serial, x.Area))
 		s.applyNoticeCheck(s.checkAreaUsage(x.Serial, x.Area))
+		s.applyNoticeCheck(s.checkAreaShrinking(x.Serial, x.Area))
 	}
 	for _, id := range cmd.Requests {
 		s.notifyRequest(id)

@@ -180,6 +180,9 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 		backupRow = 0
 	}
 	s.continueTrail(present)
+	if keepsPurchases {
+		pooling.KeepSales(s.seats(), &present.Tables)
+	}
 	s.resizeFollowingPools() // automatically sized pools grow by Wednesday's purchase
 	if keepsPurchases {
 		pooling.CarryOverSales(s.seats(), &present.Tables) // the month that a hosted customer has paid for (rule M5)
@@ -365,6 +368,9 @@ func (s *State) repeatIrreversibleChanges(present, backup *View, backupRow uint6
 		// This follows the erasures, which would end the lease of somebody who has returned since theirs.
 		s.seats().KeepSeatsOf(present.Fork().seats(), &backup.Tables)
 		s.seats().KeepDenialsOf(&present.Tables)
+	}
+	if !otherCluster && s.HasRule(rules.RestoresKeepInstances) {
+		s.accounts().KeepLaterInstances(present.Fork().accounts().Tables, backup.Counters.LastSerial)
 	}
 	s.enforceBlocks()
 	allInstances := present.Instances("", 0, present.InstanceTable.Len())

@@ -42,8 +42,8 @@ func TestTrialsBeginWhenTheyAreLoaded(t *testing.T) {
 	ends := func(want time.Time) {
 		t.Helper()
 		for _, s := range []*fsm.State{r.State, MustRestore(t, SnapshotBytes(t, r.State.View()))} {
-			if c, _ := s.View().Contract("acme"); !c.Ends().Equal(want) {
-				t.Errorf("it ends at %s instead of %s", c.Ends(), want)
+			if c, _ := s.View().Contract("acme"); !c.Term().Ends().Equal(want) {
+				t.Errorf("it ends at %s instead of %s", c.Term().Ends(), want)
 			}
 		}
 	}

@@ -1273,6 +1273,19 @@ type Addition struct {
 	Area Name `json:"area"`
 }
 
+// AreaShrinking The next time that an area's contracts have fewer licenses than it has active users now, while its instances keep working (rule C11). The numbers cover all instances of those contracts. Omitted in responses to writes.
+type AreaShrinking struct {
+	// Active The active users now.
+	Active uint64    `json:"active"`
+	At     time.Time `json:"at"`
+
+	// To The licenses afterwards, with any overdraft.
+	To uint64 `json:"to"`
+
+	// Trial True if a trial ends then.
+	Trial bool `json:"trial,omitempty"`
+}
+
 // AreaTotals The number of named users in one area.
 type AreaTotals struct {
 	Active  uint64 `json:"active"`
@@ -1838,7 +1851,10 @@ type Contract struct {
 	// Products The contract's products, by product name.
 	Products map[string]Product `json:"products"`
 
-	// Replaced True if the contract needs no renewal, because other contracts take over all its named users, or because it is a hosted customer's trial that a purchase has followed.
+	// RenewalDue The expiry after the pending revisions that follow without a gap, except refunds (rule C11).
+	RenewalDue *time.Time `json:"renewal_due,omitempty"`
+
+	// Replaced True if the contract needs no renewal, because other contracts take over all that it grants, or because it is a hosted customer's trial that a purchase has followed.
 	Replaced bool   `json:"replaced,omitempty"`
 	Revision uint64 `json:"revision"`
 
@@ -1854,6 +1870,9 @@ type Contract struct {
 
 	// Unproven True if the cluster can't prove that it holds `cluster_key` or one of its successors. Programs that require a proof then reject the contract's seats.
 	Unproven bool `json:"unproven,omitempty"`
+
+	// UserWarnings Named users who will soon lose their licenses, and purchased licenses that no instance has. Only in lists, where one of the contracts that add up has them, and in the response to loading a contract.
+	UserWarnings []UserWarning `json:"user_warnings,omitempty"`
 
 	// Values Custom values, which that application receives with its offline permit (rule I11).
 	Values map[string]string `json:"values,omitempty"`
@@ -2687,6 +2706,9 @@ type InstanceArea struct {
 
 	// ShortSince When the current shortage began, which is the first time that the full area denied a user (rule A6). Omitted in responses to writes.
 	ShortSince *time.Time `json:"short_since,omitempty"`
+
+	// Shrinks The next time that an area's contracts have fewer licenses than it has active users now, while its instances keep working (rule C11). The numbers cover all instances of those contracts. Omitted in responses to writes.
+	Shrinks *AreaShrinking `json:"shrinks,omitempty"`
 
 	// Waiting The number of blocked users who are waiting for a license (rule A3). Omitted in responses to writes.
 	Waiting uint64 `json:"waiting,omitempty"`
@@ -3734,6 +3756,9 @@ type Permit struct {
 
 	// Permit A signed offline permit, with the documents that are needed to verify it. docs/internals/formats.md describes the documents.
 	Permit SignedPermit `json:"permit"`
+
+	// Warnings Those of the messages that don't follow from the signed permit, such as a coming loss of licenses.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // PersonAccount defines model for PersonAccount.
@@ -3939,6 +3964,9 @@ type Pool struct {
 
 	// Revision The pool's revision, for `If-Match` (rule E4). It is the number of the audit entry that last changed the definition, or 0 if that change was made by a version of licet without revisions.
 	Revision uint64 `json:"revision"`
+
+	// Shrinks The next time that a pool loses seats or units, because one of its contracts expires without a renewal, or because its contracts then grant less than is in use now (rule C11).
+	Shrinks *PoolShrinking `json:"shrinks,omitempty"`
 
 	// State The state of a pool. An `active` pool grants seats. An `inactive` pool grants none until you activate it (rule P6). An `ended` pool has expired, and grants none until you extend `valid_until` or the contract. A `deleting` pool disappears once its leases and tickets have ended.
 	State PoolState `json:"state"`
@@ -4238,12 +4266,12 @@ type PoolProduct struct {
 // Example: {"contract":"acme-2026","name":"design","products":{"cad":{"cap":3,"max_checkout_days":7},"viewer":{}},"queue_limit":100,"size":10}
 type PoolRequest = PoolDefinition
 
-// PoolShrinking The next time that a pool loses seats or units because one of its contracts expires.
+// PoolShrinking The next time that a pool loses seats or units, because one of its contracts expires without a renewal, or because its contracts then grant less than is in use now (rule C11).
 type PoolShrinking struct {
 	At       time.Time `json:"at"`
 	Contract string    `json:"contract"`
 
-	// From The seats or units before the contract expires.
+	// From The seats or units until then.
 	From uint64 `json:"from"`
 
 	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
@@ -4264,7 +4292,7 @@ type PoolSupply struct {
 	// Now The seats or units that the contracts currently provide, up to the pool's size.
 	Now uint64 `json:"now"`
 
-	// Shrinks The next time that a pool loses seats or units because one of its contracts expires.
+	// Shrinks The next time that a pool loses seats or units, because one of its contracts expires without a renewal, or because its contracts then grant less than is in use now (rule C11).
 	Shrinks *PoolShrinking `json:"shrinks,omitempty"`
 }
 
@@ -5687,6 +5715,18 @@ type UsageHour struct {
 
 // User The user who gets the seats. Differences in case and similar variations of the name don't matter (rule N1). Use an e-mail address if the pool's restrictions or reservations list domains or addresses.
 type User = string
+
+// UserWarning A problem with the named users of an area.
+type UserWarning struct {
+	// Area The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Area Name `json:"area"`
+
+	// Shrinks The next time that an area's contracts have fewer licenses than it has active users now, while its instances keep working (rule C11). The numbers cover all instances of those contracts. Omitted in responses to writes.
+	Shrinks *AreaShrinking `json:"shrinks,omitempty"`
+
+	// Unallocated The purchased licenses that an administrator has yet to allocate to an instance.
+	Unallocated uint64 `json:"unallocated,omitempty"`
+}
 
 // Validity How long the contract behind the seats is valid (rule C10). Only returned by a single checkout, claim or renewal. Unless you send `Licet-Prove`, a node that is lagging may omit it.
 type Validity struct {

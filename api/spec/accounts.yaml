@@ -395,6 +395,8 @@ schemas:
         description: "True if the instance hasn't been activated with its current license key yet, or should report its counts again (rule I13)."}
       messages: {type: array, items: {type: string},
         description: "Messages to show to the application's administrator."}
+      warnings: {type: array, items: {type: string},
+        description: "Those of the messages that don't follow from the signed permit, such as a coming loss of licenses."}
     example: {permit: {document: licet-permit-v1.9f86d081884c7d65.e30.c2lnbmF0dXJl}, accounts: [ann], activate: false, messages: ["primary: 29 of 30 left."]}
 
   AccountName:

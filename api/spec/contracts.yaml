@@ -241,6 +241,15 @@ schemas:
       start: {type: string, format: date-time}
       expiry: {type: string, format: date-time}
 
+  UserWarning:
+    description: A problem with the named users of an area.
+    required: [area]
+    properties:
+      area: Name
+      shrinks: AreaShrinking
+      unallocated: {type: integer, format: uint64, minimum: 1,
+        description: The purchased licenses that an administrator has yet to allocate to an instance.}
+
   Shortfall:
     description: A product of which a customer has bought more than all their pools together can grant.
     required: [product, bought, usable, cause]
@@ -285,8 +294,19 @@ schemas:
       replaced:
         type: boolean
         description: >-
-          True if the contract needs no renewal, because other contracts take over all its named users, or because it is
+          True if the contract needs no renewal, because other contracts take over all that it grants, or because it is
           a hosted customer's trial that a purchase has followed.
+      renewal_due:
+        type: string
+        format: date-time
+        description: The expiry after the pending revisions that follow without a gap, except refunds (rule C11).
+        pointer: true
+      user_warnings:
+        type: array
+        items: UserWarning
+        description: >-
+          Named users who will soon lose their licenses, and purchased licenses that no instance has. Only in lists,
+          where one of the contracts that add up has them, and in the response to loading a contract.
       customer_differs_from:
         type: array
         items: ContractName

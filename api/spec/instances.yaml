@@ -173,6 +173,18 @@ schemas:
           in responses to writes.
       must_remove: {type: integer, format: uint64, minimum: 0,
         description: The number of active users who must be removed or blocked to fit the allocation or `limit` (rule I5).}
+      shrinks: AreaShrinking
+
+  AreaShrinking:
+    description: >-
+      The next time that an area's contracts have fewer licenses than it has active users now, while its instances keep
+      working (rule C11). The numbers cover all instances of those contracts. Omitted in responses to writes.
+    required: [at, to, active]
+    properties:
+      at: {type: string, format: date-time}
+      to: {type: integer, format: uint64, minimum: 0, description: "The licenses afterwards, with any overdraft."}
+      active: {type: integer, format: uint64, minimum: 1, description: The active users now.}
+      trial: {type: boolean, description: True if a trial ends then.}
 
   SenderReport:
     description: The user counts that one copy of an application has last reported (rule I13).

@@ -1118,6 +1118,7 @@ schemas:
           The product whose units the pool counts. If this is set, the pool's size, caps, reservations and usage are in
           units (rule U2).
       supply: PoolSupply
+      shrinks: PoolShrinking
       watch: Watch
       use: PoolUse
     example:
@@ -1164,13 +1165,15 @@ schemas:
           The products for which this contract adds no seats, because a revision has changed what counts as a seat.
 
   PoolShrinking:
-    description: The next time that a pool loses seats or units because one of its contracts expires.
+    description: >-
+      The next time that a pool loses seats or units, because one of its contracts expires without a renewal, or because
+      its contracts then grant less than is in use now (rule C11).
     required: [contract, product, at, from, to]
     properties:
       contract: {type: string}
       product: Name
       at: {type: string, format: date-time}
-      from: {type: integer, format: uint64, minimum: 1, description: The seats or units before the contract expires.}
+      from: {type: integer, format: uint64, minimum: 1, description: The seats or units until then.}
       to: {type: integer, format: uint64, minimum: 0, description: The seats or units afterwards.}
 
   PoolList:

@@ -69,7 +69,7 @@ func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 	s.rememberActiveAccounts(group[0].Key())
 	total := group.Users(s.Now)
 	// The license keys get the expiry and the grace period of the contract that ends last.
-	lastToEnd := group.LastToEnd(s.Now).Doc
+	lastToEnd := s.LastToEnd(group).Doc
 	s.applyGroupTotal(group, total, lastToEnd)
 	current := group.Current(s.Now)
 	for _, c := range group {
@@ -231,7 +231,7 @@ func (s *State) moveIntoGroup(c *contracts.Contract) string {
 	// order a contract that names none. It then permanently joins the best match among the customer's other such
 	// contracts (the partners), or starts its own group.
 	orderedByHostedCustomer := c.Order != nil
-	if orderedByHostedCustomer && c.ChosenGroup == "" && c.Doc.Application == "" {
+	if orderedByHostedCustomer && c.ChosenGroup == "" && s.firstWithUsers(c).Doc.Application == "" {
 		c = s.chooseGroup(c, s.partnerCandidates(c))
 	}
 	name := c.GroupName()
@@ -295,9 +295,17 @@ func areaNames(areas base.Quantities) []string {
 	return lists.Map(areas, func(x base.Quantity) string { return x.Name })
 }
 
-// needsGroup reports whether a contract has, or has had, named users or instances.
+// needsGroup reports whether a contract has, has had or will have named users or instances.
 func (t *Tables) needsGroup(c *contracts.Contract) bool {
-	return c.UserGrant != nil || len(c.Users) > 0 || t.hasInstances(contracts.Group{c})
+	return c.UserGrant != nil || len(t.firstWithUsers(c).Users) > 0 || t.hasInstances(contracts.Group{c})
+}
+
+// firstWithUsers returns the first revision of a contract that lists named users, or else the last.
+func (t *Tables) firstWithUsers(c *contracts.Contract) *contracts.Contract {
+	for len(c.Users) == 0 && c.Next != nil && t.HasRule(rules.EndsFollowTheTimeline) {
+		c = c.Next
+	}
+	return c
 }
 
 func (t *Tables) hasInstances(g contracts.Group) bool {
@@ -320,7 +328,7 @@ func (s *State) chooseGroup(c *contracts.Contract, partners []*contracts.Contrac
 	}
 	best := slices.MaxFunc(partners, func(a, b *contracts.Contract) int {
 		byScore := cmp.Compare(s.partnerScore(c, a), s.partnerScore(c, b))
-		return cmp.Or(byScore, a.Ends().Compare(b.Ends()))
+		return cmp.Or(byScore, cmp.Compare(a.EndsMs(), b.EndsMs()))
 	})
 	// If the partner has not joined a group yet, the new group is named after the partner.
 	group := cmp.Or(best.ChosenGroup, best.Key())
@@ -331,6 +339,7 @@ func (s *State) chooseGroup(c *contracts.Contract, partners []*contracts.Contrac
 // partnerScore rates how well a partner's group suits c. A higher score is better.
 func (s *State) partnerScore(c, partner *contracts.Contract) (score int) {
 	const commonAreaScore, instanceScore = 2, 1
+	c = s.firstWithUsers(c)
 	instances := s.InstancesOf(s.GroupOf(partner.Key()), math.MaxInt)
 	// Check the instances too, because they keep their areas even while their contracts grant no users.
 	hasArea := func(i *Instance) bool { return slices.ContainsFunc(areaNames(c.Users), i.Allocation.Has) }

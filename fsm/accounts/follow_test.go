@@ -285,7 +285,7 @@ func TestUsageAndRemindersOfContractsThatAddUp(t *testing.T) {
 	}
 	var ends []string
 	for _, n := range w.State.Notices(0, 100) {
-		if n.EndMs != 0 {
+		if n.EndMs != 0 && n.Kind != notices.AreaShrinks {
 			ends = append(ends, fmt.Sprint(n.Contract, " leaves ", n.Size))
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -414,9 +415,10 @@ func (t *Tables) UsersAfterEndOf(contract string) (users uint64, replaced bool) 
 		return 0, false // there is no other contract
 	}
 	c := t.ContractNamed(contract)
-	remaining := group.UsersAt(max(c.EndsMs(), t.Now.WallMs))
+	term := t.TermOf(c)
+	remaining := group.UsersAt(max(term.UntilMs, t.Now.WallMs))
 	// The customer needs as many users as they had just before the expiry or, after a trial, as many as are active.
-	needed := group.UsersAt(c.Expires().UnixMilli() - 1)
+	needed := group.UsersAt(term.Expiry().UnixMilli() - 1)
 	if c.Doc.TrialDays > 0 {
 		needed = t.groupCounts(group).Active
 	}
@@ -442,4 +444,42 @@ func (t *Tables) concernsOperators(notice *notices.Notice) bool {
 	}
 	activeUsers := t.groupCounts(group).Active.Get(notice.Area)
 	return activeUsers > group.MaxUsers(notice.Area, t.Now)
+}
+
+// UserDrop is a time from which a group of contracts has too few licenses for an area's users (rule C11).
+type UserDrop struct {
+	contracts.Drop
+	// Active counts the present users of all the group's instances.
+	Active uint64
+}
+
+// NextUserDrop returns the next UserDrop of a contract's group, or nil. The end of all its contracts is none.
+func (t *Tables) NextUserDrop(contract, area string) *UserDrop {
+	group := t.GroupOf(contract)
+	if len(group) == 1 && group[0].Next == nil {
+		return nil
+	}
+	active := t.groupCounts(group).Active.Get(area)
+	drop := group.Timeline(area).DropBelow(active, t.Now.WallMs)
+	if drop.Revision == nil || drop.UntilMs >= group.Term(t.Now).UntilMs {
+		return nil
+	}
+	return &UserDrop{drop, active}
+}
+
+// UndeliveredUsers returns the purchased licenses that none of a group's instances will have at a wall time, unless an
+// administrator allocates them (rule I9). It is empty if the group has no instance yet.
+func (t *Tables) UndeliveredUsers(contract string, ms int64) base.Quantities {
+	group := t.GroupOf(contract)
+	allocated := t.groupAllocation(group)
+	switch instances := t.InstancesOf(group, 2); {
+	case len(instances) == 0:
+		return nil
+	case len(instances) == 1 && ms > t.Now.WallMs:
+		allocated = t.soleInstanceAllocation(instances[0], group.Users(t.Now), group.UsersAt(ms))
+	}
+	bought := lists.Map(group.UsersAt(ms), func(area base.Quantity) base.Quantity {
+		return base.Quantity{Name: area.Name, N: group.Timeline(area.Name).BoughtAt(ms)}
+	})
+	return base.Quantities(bought).ExcessOver(allocated)
 }

@@ -143,19 +143,22 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 // is the end of offline work.
 func (t *Tables) Permit(instance InstanceStatus, accounts []string, nowMs int64) *signed.Permit {
 	clock := t.clockAdvancedTo(nowMs)
-	// The instance stops when lastContract ends, because no renewal follows it without a gap.
-	lastContract := t.GroupOf(instance.Contract).LastWithoutGap(clock)
 	now := clock.Wall().UTC().Truncate(time.Second)
+	term := t.GroupOf(instance.Contract).Term(clock)
+	denial := t.instanceDenial(instance.Serial, nowMs)
+	if denial == signed.DeniedEnded && now.Before(term.Ends()) {
+		term.UntilMs = min(term.FromMs, now.UnixMilli()) // a refund has begun
+	}
 	offline := time.Duration(t.Meta.Settings.OfflineHours) * time.Hour //nolint:gosec // G115: the setting is bounded
 	permit := &signed.Permit{
 		Cluster:  t.Meta.ClusterID,
 		Serial:   instance.Serial,
 		Contract: contracts.ContractID(instance.Contract),
 		Issued:   now,
-		Expiry:   lastContract.Expires(),
-		Ends:     lastContract.Ends(),
+		Expiry:   term.Expiry(),
+		Ends:     term.Ends(),
 		Until:    now.Add(offline),
-		Denial:   t.instanceDenial(instance.Serial, nowMs),
+		Denial:   denial,
 		Reports:  instance.KeepsOwnAccounts,
 		Areas:    map[string]signed.PermitArea{},
 		Accounts: signed.AccountsSum(accounts),

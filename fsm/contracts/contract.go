@@ -1,7 +1,6 @@
 package contracts
 
 import (
-	"cmp"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
@@ -79,6 +78,10 @@ type Contract struct {
 	UsedByPool bool
 	// Order is the latest order of a hosted customer that brought a revision, or nil (rule M11).
 	Order *fsmpb.Order
+	// Sales holds what the vendor has sold of the contract with fixed pools that have been deleted (rule M5).
+	Sales []*fsmpb.Sale
+	// valuesSince maps each custom value that this revision only repeats to the start of the one that set it.
+	valuesSince base.Quantities
 	store.Hashed
 }
 
@@ -119,25 +122,14 @@ func ContractID(contract string) string {
 // StartMs returns the start of this revision, in Unix milliseconds.
 func (c *Contract) StartMs() int64 { return c.Doc.Start.UnixMilli() }
 
-// EndsMs returns Ends in Unix milliseconds.
-func (c *Contract) EndsMs() int64 { return c.Ends().UnixMilli() }
-
-// Ends returns when all grants of the contract stop (rule C5). If the next revision follows without
-// a gap, it returns that revision's end.
-func (c *Contract) Ends() time.Time {
+// EndsMs returns the deadline at which the state closes the contract, and ends its leases (rule C5). Any pending
+// revision that follows without a gap postpones that, even a refund. Term says how long the customer can rely on it.
+func (c *Contract) EndsMs() int64 {
 	end := c.Doc.Ends()
 	if c.continuesAfter(end) {
-		return c.Next.Ends()
+		return c.Next.EndsMs()
 	}
-	return end
-}
-
-// Expires returns the date by which the contract must be renewed.
-func (c *Contract) Expires() time.Time {
-	if c.continuesAfter(c.Doc.Ends()) {
-		return c.Next.Expires()
-	}
-	return c.Doc.Expiry
+	return end.UnixMilli()
 }
 
 // continuesAfter reports whether a pending revision starts at or before end.
@@ -217,7 +209,8 @@ func (s *State) StartedContract(key string) (*Contract, *fsmpb.Refusal) {
 
 // EndedRefusal returns the refusal that says when the contract ended.
 func (c *Contract) EndedRefusal() *fsmpb.Refusal {
-	return refusals.New(refusals.ContractEnded, "contract", c.Key(), "end", c.Ends().Format(time.RFC3339))
+	end := time.UnixMilli(c.EndsMs()).UTC()
+	return refusals.New(refusals.ContractEnded, "contract", c.Key(), "end", end.Format(time.RFC3339))
 }
 
 // SetContract stores a contract and updates the indexes. It also lists the contract in ChangedContracts, so that the
@@ -273,54 +266,6 @@ func (c *Contract) InheritTrial(old *Contract, ms int64) {
 	default:
 		c.BeginTrial(max(ms, c.StartMs()))
 	}
-}
-
-// ProjectedEnd follows a contract through the pending revisions that leave no gap. It returns whether the
-// last of them is a trial, and when it ends (rule C10). Unlike Ends, it counts the days of a trial that has
-// yet to begin.
-func (c *Contract) ProjectedEnd() (trial bool, endsMs int64) {
-	for c.continuesAfter(c.Doc.Ends()) {
-		next := store.Edit(c.Next)
-		trialStartMs := cmp.Or(c.TrialStartMs, next.StartMs()) // a new revision doesn't restart a trial
-		next.BeginTrial(trialStartMs)
-		c = next
-	}
-	// The days of a trial may have run out before its last revision starts. That revision then ends at its start.
-	endsMs = max(c.Doc.Ends().UnixMilli(), c.StartMs())
-	return c.Doc.TrialDays > 0, endsMs
-}
-
-// Purchase returns the terms that an application learns from the group's current contracts: its name, whether it
-// runs as a trial, and the vendor's custom values (rule I11). Trials count only if there is no purchase. Each value
-// comes from the latest contract that sets it, so an order for more users needn't repeat it.
-func (g Group) Purchase(now base.Clock) signed.Purchase {
-	current := g.Current(now).filterOrAll(func(c *Contract) bool { return c.Doc.TrialDays == 0 })
-	first := current[0].Doc
-	purchase := signed.Purchase{Application: first.Application, Trial: first.TrialDays > 0, Values: map[string]string{}}
-	for _, c := range slices.SortedStableFunc(slices.Values(g), byStartAndArrival) {
-		// A contract that has never had named users is an upgrade: it only sets custom values.
-		upgrade := c.UserGrant.GetValuesOnly() && c.InForce(now) && c.Doc.TrialDays == 0
-		if upgrade || slices.Contains(current, c) {
-			maps.Copy(purchase.Values, c.Doc.Values)
-		}
-	}
-	return purchase
-}
-
-func byStartAndArrival(a, b *Contract) int {
-	return cmp.Or(a.Doc.Start.Compare(b.Doc.Start), cmp.Compare(a.UserGrant.GetPosition(), b.UserGrant.GetPosition()))
-}
-
-// AreaEnds returns when the last contract that grants users in an area ends, unless further contracts are loaded.
-// AreaHasEnded is true from then on.
-func (g Group) AreaEnds(area string, now base.Clock) time.Time {
-	anyRevisionHasArea := func(c *Contract) bool {
-		for c != nil && c.Users.Get(area) == 0 {
-			c = c.Next
-		}
-		return c != nil
-	}
-	return g.filterOrAll(anyRevisionHasArea).LastWithoutGap(now).Ends()
 }
 
 // ResourceContractKey returns the key of the contract behind a pool of shared resources, such as test rigs (rule V4).

@@ -369,6 +369,7 @@ func (s *State) AssignCustomer(old, next *Contract) {
 	if old != nil {
 		formerID = old.Customer()
 		next.Order = cmp.Or(next.Order, old.Order)
+		next.Sales = old.Sales
 	}
 	id := s.CustomerID(next.Doc.Customer)
 	if s.IsHosted(formerID) {
@@ -542,40 +543,3 @@ func (t *Tables) VendorContact(x *Customer) string {
 
 // isPurchased reports whether the contract was bought, as opposed to being a trial.
 func (c *Contract) isPurchased() bool { return c.Doc.TrialDays == 0 }
-
-// IsSupersededTrial reports whether a contract is a trial that a purchase takes over from without a gap (rule U3). The
-// purchase starts no later than the trial's end, and lasts beyond it.
-func (t *Tables) IsSupersededTrial(c *Contract) bool {
-	if c.isPurchased() || !t.IsHosted(c.Customer()) {
-		return false
-	}
-	return slices.ContainsFunc(t.CustomerContracts(c.Customer()), func(other *Contract) bool {
-		followsWithoutGap := other.StartMs() <= c.EndsMs() && other.EndsMs() > c.EndsMs()
-		return other.isPurchased() && followsWithoutGap && grantsOverlap(other, c)
-	})
-}
-
-// IsConvertedTrial reports whether a contract is a trial that has led to a purchase, with or without a gap. Either the
-// trial is superseded, or it has ended and a matching purchase is in force now.
-func (t *Tables) IsConvertedTrial(c *Contract) bool {
-	if c.isPurchased() || !t.IsHosted(c.Customer()) {
-		return false
-	}
-	if t.IsSupersededTrial(c) {
-		return true
-	}
-	replacesTrial := func(x *Contract) bool { return x.isPurchased() && x.InForce(t.Now) && grantsOverlap(x, c) }
-	return c.HasEnded(t.Now) && slices.ContainsFunc(t.CustomerContracts(c.Customer()), replacesTrial)
-}
-
-// grantsOverlap reports whether two contracts are from the same vendor, and either have a product in common
-// or both have named users for the same instances.
-func grantsOverlap(a, b *Contract) bool {
-	inB := func(product string) bool {
-		_, granted := b.Doc.Products[product]
-		return granted
-	}
-	sameProduct := slices.ContainsFunc(slices.Sorted(maps.Keys(a.Doc.Products)), inB)
-	sameUsers := len(a.Users) > 0 && len(b.Users) > 0 && a.UserGrant.GetGroup() == b.UserGrant.GetGroup()
-	return a.Vendor == b.Vendor && (sameProduct || sameUsers)
-}

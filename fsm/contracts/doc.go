@@ -6,6 +6,7 @@
 //   - A [Contract] is a verified contract document, which grants seats and named users (contract.go). The table
 //     holds the revision in force, and later revisions wait behind it in the list Contract.Next (revision.go).
 //     A binding ties a contract to one cluster, so that programs can verify their seats (vendor_key.go).
+//   - A [Timeline] is derived from contracts, and says how much they grant at each time (timeline.go).
 //   - A [SiteQuota] is one site's quota of a contract (site_quota.go).
 //   - A [Customer] is a hosted customer, which the cluster isolates from the others and
 //     limits with quotas (customer.go).

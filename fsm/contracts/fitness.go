@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"maps"
 	"math"
 	"slices"
 	"strings"
@@ -31,7 +32,6 @@ const (
 // Fitness rates a contract by the first requirement of a request that it fails.
 func (t *Tables) Fitness(c *Contract, ask *fsmpb.Checkout) Fitness {
 	_, granted := c.Doc.Products[ask.Product]
-	updatesEnd, hasUpdatesEnd := c.Doc.Updates[ask.Product]
 	switch {
 	case !granted:
 		return LacksProduct
@@ -39,6 +39,13 @@ func (t *Tables) Fitness(c *Contract, ask *fsmpb.Checkout) Fitness {
 		return hasEnded
 	case t.Now.WallMs < c.StartMs():
 		return HasNotBegun
+	}
+	return t.fitnessOfTerms(c, ask)
+}
+
+func (t *Tables) fitnessOfTerms(c *Contract, ask *fsmpb.Checkout) Fitness {
+	updatesEnd, hasUpdatesEnd := c.Doc.Updates[ask.Product]
+	switch {
 	case hasUpdatesEnd && ask.ReleasedMs >= updatesEnd.UnixMilli():
 		return lacksRelease
 	case c.BorrowRefusal(ask) != nil:
@@ -47,6 +54,27 @@ func (t *Tables) Fitness(c *Contract, ask *fsmpb.Checkout) Fitness {
 		return lacksProof
 	}
 	return ServesRequest
+}
+
+// WillGrant reports whether the revision c will grant, while it is in force, a request that has seats of from.
+func (t *Tables) WillGrant(c, from *Contract, ask *fsmpb.Checkout) bool {
+	return t.fitnessOfTerms(c, ask) >= max(t.fitnessOfTerms(from, ask), lacksProof) &&
+		SameSeatDefinition(c, from, ask.Product)
+}
+
+// CanContinueBorrow reports whether one token can cover a borrow under the contract from, and then under c (rule C5).
+// The token has one proof and one set of custom values, which are c's. Only a trial gives up its own values for that.
+func (t *Tables) CanContinueBorrow(c, from *Contract, ask *fsmpb.Checkout) bool {
+	old, next := from.Doc.Terms[ask.Product], c.Doc.Terms[ask.Product]
+	keepsProof := t.ProofChain(from) == nil || t.ProofChain(c) != nil && t.keyVouchesFor(from.Signer, c)
+	return t.WillGrant(c, from, ask) && old.Cost == next.Cost && (keepsProof || t.provesByName(c, ask)) &&
+		(!from.isPurchased() || maps.Equal(old.Values, next.Values))
+}
+
+// provesByName reports whether a request names a key that vouches for a contract. A trial may have been signed with
+// another key than the purchase.
+func (t *Tables) provesByName(c *Contract, ask *fsmpb.Checkout) bool {
+	return len(ask.TrustedKeys) > 0 && t.ProvesFor(c, ask)
 }
 
 // IsCloser breaks a tie between two contracts that both have fitness f. It reports whether a misses the request by
@@ -159,4 +187,23 @@ func (t *Tables) KnownVendorKeys(ids []string) (list []string) {
 		}
 	}
 	return list
+}
+
+// CommonGrant returns the earliest date up to which some contracts cover a product's releases, and the custom values
+// that they share (rules C7, C8). The values of a borrow's successors, which end the list, replace the others.
+func CommonGrant(product string, list []*Contract, successors []string) *signed.Grant {
+	grant := new(signed.Grant)
+	for i, c := range list {
+		until, limited := c.Doc.Updates[product]
+		if limited && (grant.UpdatesUntil == nil || until.Before(*grant.UpdatesUntil)) {
+			grant.UpdatesUntil = &until
+		}
+		values := c.Doc.Terms[product].Values
+		if i == 0 || slices.Contains(successors, c.Key()) && c.Grants(product) {
+			grant.Values = maps.Clone(values)
+		}
+		// Keep only the values on which all contracts so far agree.
+		maps.DeleteFunc(grant.Values, func(name, value string) bool { return values[name] != value })
+	}
+	return grant
 }

@@ -8,7 +8,6 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -45,33 +44,6 @@ func (c *Contract) nextExtraChange() (earliestMs int64, found bool) {
 		}
 	}
 	return earliestMs, found
-}
-
-// ReductionTimes returns the wall times at which a contract may begin to grant less, in order: when a pending revision
-// starts, and when extra seats expire. A time can be in the past, if no Expire command has applied it yet.
-func (c *Contract) ReductionTimes() (times []int64) {
-	for revision := c; revision != nil; revision = revision.Next {
-		if isPending := revision != c; isPending {
-			times = append(times, revision.StartMs())
-		}
-		for _, extra := range revision.Doc.Extra {
-			if ms := extra.Expiry.UnixMilli(); ms > c.ExtrasAppliedMs {
-				times = append(times, ms)
-			}
-		}
-	}
-	return lists.SortedSet(times)
-}
-
-// LimitAt returns how many seats of a product the contract will allow at wall time ms, including the overdraft and
-// extra seats. limited is false if the product is limited only by the units that it uses.
-func (c *Contract) LimitAt(product string, ms int64) (limit uint64, limited bool) {
-	revision := c.RevisionAt(ms)
-	line := revision.Doc.Products[product]
-	extra := revision.Doc.ExtraAt(time.UnixMilli(ms))[product]
-	limit = line.Quantity + line.Overdraft + extra
-	onlyUnitsLimit := limit == 0 && revision.pricesInUnits(product)
-	return limit, !onlyUnitsLimit
 }
 
 // pricesInUnits reports whether a product's seats cost units of another line.

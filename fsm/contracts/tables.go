@@ -88,6 +88,8 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		Customer:     c.customerID,
 		Pooled:       c.UsedByPool,
 		Order:        c.Order,
+		Sales:        c.Sales,
+		ValuesSince:  c.valuesSince.Proto(),
 		ReducedAfter: c.ReducedAfterLease.Proto(),
 		Joined:       c.ChosenGroup,
 		UserGrant:    c.UserGrant,
@@ -145,6 +147,8 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	c.customerID = r.Customer
 	c.UsedByPool = r.Pooled
 	c.Order = r.Order
+	c.Sales = r.Sales
+	c.valuesSince = base.QuantitiesFromProto(r.ValuesSince)
 	c.ApplyExtraSeats(r.LinesMs)
 	if r.TrialMs != 0 {
 		c.BeginTrial(r.TrialMs)

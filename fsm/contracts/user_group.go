@@ -2,10 +2,12 @@ package contracts
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -15,7 +17,7 @@ import (
 // (installations of the application). A contract's Next is its pending revision, which waits for its start date.
 //
 // For example, contract A runs from January to June, B from March to September, and C from September to December. In
-// April, Current returns A and B, Leading returns B, and LastWithoutGap and LastToEnd return C. If C were instead a
+// April, Current returns A and B, Leading returns B, and Term and LastToEnd return C. If C were instead a
 // pending revision of B, LastToEnd would return B, because it looks only at the revisions that are not pending.
 type Group []*Contract
 
@@ -57,7 +59,7 @@ func (g Group) Current(now base.Clock) Group {
 	return g.filterOrAll(func(c *Contract) bool { return c.StartMs() <= atMs })
 }
 
-func byEnd(a, b *Contract) int { return a.Ends().Compare(b.Ends()) }
+func byEnd(a, b *Contract) int { return cmp.Compare(a.EndsMs(), b.EndsMs()) }
 
 // Leading returns the current contract that ends last. The group's instances work while it is in force.
 func (g Group) Leading(now base.Clock) *Contract { return slices.MaxFunc(g.Current(now), byEnd) }
@@ -97,38 +99,14 @@ func (g Group) UsersAt(ms int64) (sum base.Quantities) {
 	return sum
 }
 
-// LastWithoutGap returns the contract or pending revision at whose end the group's instances stop, because no other
-// follows without a gap.
-func (g Group) LastWithoutGap(now base.Clock) *Contract {
-	last := g.Leading(now)
-	for {
-		later := g.continuationOf(last)
-		if later == last {
-			return last
-		}
-		last = later
-	}
-}
-
-// continuationOf returns a contract or pending revision up to which named users continue without a gap after the end
-// of last. It returns last itself if there is none.
-func (g Group) continuationOf(last *Contract) *Contract {
-	for _, c := range g {
-		for revision := c; revision != nil; revision = revision.Next {
-			continues := revision.hasUsers() && revision.StartMs() <= last.EndsMs() && last.EndsMs() < revision.EndsMs()
-			if continues {
-				last = revision
-			}
-		}
-	}
-	return last
-}
-
 // LastToEnd returns the contract whose present revision ends last. It ignores contracts that start only after a gap.
 // The license keys of the group's instances have the expiry and grace period of this contract.
-func (g Group) LastToEnd(now base.Clock) *Contract {
-	endMs := g.LastWithoutGap(now).EndsMs()
-	g = g.filterOrAll(func(c *Contract) bool { return c.hasUsers() && c.StartMs() <= endMs })
+func (t *Tables) LastToEnd(g Group) *Contract {
+	endMs := t.groupEndsMs(g)
+	g = g.filterOrAll(func(c *Contract) bool {
+		refunded := t.HasRule(rules.EndsFollowTheTimeline) && !c.AtStart().hasUsers()
+		return c.hasUsers() && c.StartMs() <= endMs && !refunded
+	})
 	return slices.MaxFunc(g, func(a, b *Contract) int { return a.Doc.Ends().Compare(b.Doc.Ends()) })
 }
 
@@ -150,7 +128,7 @@ func (g Group) AreaHasEnded(area string, now base.Clock) bool {
 // licensed this cluster. It is the longest-lasting contract that is bound to the cluster (rule C6).
 func (t *Tables) InstanceProofContract(contract string) string {
 	bound := t.GroupOf(contract).filterOrAll(func(c *Contract) bool { return t.ProofChain(c) != nil })
-	return bound.LastToEnd(t.Now).Key()
+	return t.LastToEnd(bound).Key()
 }
 
 // The named users of the contracts in a Group add up, but usage is reported for each contract. This file divides a
@@ -287,5 +265,75 @@ func InheritGroup(old, next *Contract) {
 	if old != nil {
 		next.UserGrant = old.UserGrant
 		next.ChosenGroup = cmp.Or(next.ChosenGroup, old.ChosenGroup)
+	}
+}
+
+// Purchase returns the terms that an application learns from the group's current contracts: its name, whether it
+// runs as a trial, and the vendor's custom values (rule I11). Trials count only if there is no purchase.
+func (g Group) Purchase(now base.Clock) signed.Purchase {
+	current := g.Current(now).filterOrAll((*Contract).isPurchased)
+	first := current[0].Doc
+	purchase := signed.Purchase{Application: first.Application, Trial: first.TrialDays > 0, Values: map[string]string{}}
+	setters := map[string][]*Contract{}
+	for _, c := range g {
+		if c.isUpgrade() && c.InForce(now) && c.isPurchased() || slices.Contains(current, c) {
+			for _, name := range slices.Sorted(maps.Keys(c.Doc.Values)) {
+				setters[name] = append(setters[name], c)
+			}
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(setters)) {
+		purchase.Values[name] = g.latestValue(name, setters[name])
+	}
+	return purchase
+}
+
+// isUpgrade reports whether a contract has never had named users, and so only sets custom values.
+func (c *Contract) isUpgrade() bool { return c.UserGrant.GetValuesOnly() }
+
+// latestValue returns a custom value from the contract that set it last. If A sells the basic edition and B upgrades it
+// to pro, neither a renewal of A nor a contract that succeeds A brings basic back while B is in force.
+func (g Group) latestValue(name string, setters []*Contract) string {
+	byAge := func(a, b *Contract) int {
+		return cmp.Or(
+			cmp.Compare(a.valueSinceMs(name), b.valueSinceMs(name)),
+			cmp.Compare(a.UserGrant.GetPosition(), b.UserGrant.GetPosition()))
+	}
+	slices.SortStableFunc(setters, byAge)
+	latest := setters[0]
+	for _, c := range setters[1:] {
+		onlyRenews := func(old *Contract) bool {
+			overridden := byAge(old, latest) < 0 && (latest.isUpgrade() || latest.valueSinceMs(name) < old.EndsMs())
+			return overridden && old.Doc.Values[name] == c.Doc.Values[name] && c.succeeds(old)
+		}
+		if !slices.ContainsFunc(g, onlyRenews) {
+			latest = c
+		}
+	}
+	return latest.Doc.Values[name]
+}
+
+// maxRenewalOverlapDays is how long before a purchase expires a contract may start, and still count as its renewal.
+const maxRenewalOverlapDays = 31
+
+func (c *Contract) succeeds(old *Contract) bool {
+	return old.isPurchased() && old.isUpgrade() == c.isUpgrade() && old.Doc.Expiry.Before(c.Doc.Expiry) &&
+		old.Doc.Expiry.UnixMilli() <= c.StartMs()+maxRenewalOverlapDays*base.DayMs
+}
+
+func (c *Contract) valueSinceMs(name string) int64 {
+	return cmp.Or(int64(c.valuesSince.Get(name)), c.StartMs()) //nolint:gosec // G115: it is a date
+}
+
+// NoteUnchangedValues runs when the revision next is about to replace old, and dates the custom values that it repeats.
+func (s *State) NoteUnchangedValues(old, next *Contract) {
+	datedBeforeRestore := len(next.valuesSince) > 0
+	if !s.HasRule(rules.RenewalsKeepUpgrades) || !old.isPurchased() || datedBeforeRestore {
+		return
+	}
+	for _, name := range slices.Sorted(maps.Keys(next.Doc.Values)) {
+		if ms := old.valueSinceMs(name); old.Doc.Values[name] == next.Doc.Values[name] && ms < next.StartMs() {
+			next.valuesSince = append(next.valuesSince, base.Quantity{Name: name, N: uint64(max(ms, 1))})
+		}
 	}
 }

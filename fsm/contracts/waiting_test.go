@@ -108,5 +108,5 @@ func TestWaitingRevisionsAreBounded(t *testing.T) {
 		Revision: contracts.MaxWaiting + 2, Start: contracts.MaxWaiting + 1, Expiry: contracts.MaxWaiting + 2,
 	}.Body(t))
 	c, _ := CheckRestored(t, r.State).ContractTable.Get("acme")
-	Equal(t, "end", c.Ends(), Epoch.AddDate(0, 0, contracts.MaxWaiting+1))
+	Equal(t, "end", c.Term().Ends(), Epoch.AddDate(0, 0, contracts.MaxWaiting+1))
 }

@@ -381,6 +381,77 @@ func (x *Order) GetRevision() uint64 {
 	return 0
 }
 
+// Sale is the part of a contract that a vendor has sold with a fixed pool (rule M5).
+type Sale struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Pool  string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	// The seats or units of all lines together, or 0 for all that the contracts grant.
+	Size         uint64 `protobuf:"varint,2,opt,name=size,proto3" json:"size,omitempty"`
+	ValidUntilMs int64  `protobuf:"varint,3,opt,name=valid_until_ms,json=validUntilMs,proto3" json:"valid_until_ms,omitempty"`
+	// The pool's products, and the units in which they are priced.
+	Lines         []string `protobuf:"bytes,4,rep,name=lines,proto3" json:"lines,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Sale) Reset() {
+	*x = Sale{}
+	mi := &file_fsm_fsmpb_customer_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Sale) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Sale) ProtoMessage() {}
+
+func (x *Sale) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_customer_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Sale.ProtoReflect.Descriptor instead.
+func (*Sale) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_customer_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Sale) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *Sale) GetSize() uint64 {
+	if x != nil {
+		return x.Size
+	}
+	return 0
+}
+
+func (x *Sale) GetValidUntilMs() int64 {
+	if x != nil {
+		return x.ValidUntilMs
+	}
+	return 0
+}
+
+func (x *Sale) GetLines() []string {
+	if x != nil {
+		return x.Lines
+	}
+	return nil
+}
+
 var File_fsm_fsmpb_customer_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_customer_proto_rawDesc = "" +
@@ -418,7 +489,12 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +
 	"\x0evalid_until_ms\x18\x03 \x01(\x03R\fvalidUntilMs\x12\x14\n" +
 	"\x05fixed\x18\x04 \x01(\bR\x05fixed\x12\x1a\n" +
-	"\brevision\x18\x05 \x01(\x04R\brevision*\x84\x01\n" +
+	"\brevision\x18\x05 \x01(\x04R\brevision\"j\n" +
+	"\x04Sale\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
+	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +
+	"\x0evalid_until_ms\x18\x03 \x01(\x03R\fvalidUntilMs\x12\x14\n" +
+	"\x05lines\x18\x04 \x03(\tR\x05lines*\x84\x01\n" +
 	"\rCustomerState\x12\x1e\n" +
 	"\x1aCUSTOMER_STATE_UNSPECIFIED\x10\x00\x12\x19\n" +
 	"\x15CUSTOMER_STATE_ACTIVE\x10\x01\x12\x1c\n" +
@@ -438,12 +514,13 @@ func file_fsm_fsmpb_customer_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_fsmpb_customer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsm_fsmpb_customer_proto_msgTypes = make([]protoimpl.MessageInfo, 3)
+var file_fsm_fsmpb_customer_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
 var file_fsm_fsmpb_customer_proto_goTypes = []any{
 	(CustomerState)(0),     // 0: licet.fsm.v1.CustomerState
 	(*ChangeCustomer)(nil), // 1: licet.fsm.v1.ChangeCustomer
 	(*CustomerRecord)(nil), // 2: licet.fsm.v1.CustomerRecord
 	(*Order)(nil),          // 3: licet.fsm.v1.Order
+	(*Sale)(nil),           // 4: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_customer_proto_depIdxs = []int32{
 	0, // 0: licet.fsm.v1.CustomerRecord.state:type_name -> licet.fsm.v1.CustomerState
@@ -466,7 +543,7 @@ func file_fsm_fsmpb_customer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_customer_proto_rawDesc), len(file_fsm_fsmpb_customer_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   3,
+			NumMessages:   4,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -5351,7 +5351,11 @@ type ContractRecord struct {
 	// True once a pool has drawn on the contract.
 	Pooled bool `protobuf:"varint,191,opt,name=pooled,proto3" json:"pooled,omitempty"`
 	// The latest order of the contract, if it arrived as one.
-	Order         *Order `protobuf:"bytes,192,opt,name=order,proto3" json:"order,omitempty"`
+	Order *Order `protobuf:"bytes,192,opt,name=order,proto3" json:"order,omitempty"`
+	// The sales whose pools have been deleted (rule M5).
+	Sales []*Sale `protobuf:"bytes,193,rep,name=sales,proto3" json:"sales,omitempty"`
+	// For each custom value that a renewal has left unchanged, the start of the revision that set it (rule I11).
+	ValuesSince   []*Quantity `protobuf:"bytes,194,rep,name=values_since,json=valuesSince,proto3" json:"values_since,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5529,6 +5533,20 @@ func (x *ContractRecord) GetPooled() bool {
 func (x *ContractRecord) GetOrder() *Order {
 	if x != nil {
 		return x.Order
+	}
+	return nil
+}
+
+func (x *ContractRecord) GetSales() []*Sale {
+	if x != nil {
+		return x.Sales
+	}
+	return nil
+}
+
+func (x *ContractRecord) GetValuesSince() []*Quantity {
+	if x != nil {
+		return x.ValuesSince
 	}
 	return nil
 }
@@ -6934,7 +6952,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"lastPosted\x12\x1d\n" +
 	"\n" +
 	"usage_from\x18\x0e \x01(\x03R\tusageFrom\x12*\n" +
-	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\x91\x06\n" +
+	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\xf8\x06\n" +
 	"\x0eContractRecord\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x14\n" +
 	"\x05terms\x18\x02 \x01(\x04R\x05terms\x12\x14\n" +
@@ -6957,7 +6975,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\rreduced_after\x18# \x03(\v2\x16.licet.fsm.v1.QuantityR\freducedAfter\x12\x1b\n" +
 	"\bcustomer\x18\xbe\x01 \x01(\tR\bcustomer\x12\x17\n" +
 	"\x06pooled\x18\xbf\x01 \x01(\bR\x06pooled\x12*\n" +
-	"\x05order\x18\xc0\x01 \x01(\v2\x13.licet.fsm.v1.OrderR\x05order\"\xc0\x01\n" +
+	"\x05order\x18\xc0\x01 \x01(\v2\x13.licet.fsm.v1.OrderR\x05order\x12)\n" +
+	"\x05sales\x18\xc1\x01 \x03(\v2\x12.licet.fsm.v1.SaleR\x05sales\x12:\n" +
+	"\fvalues_since\x18\xc2\x01 \x03(\v2\x16.licet.fsm.v1.QuantityR\vvaluesSince\"\xc0\x01\n" +
 	"\aBacklog\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x04R\x05floor\x120\n" +
 	"\x04base\x18\x02 \x03(\v2\x1c.licet.fsm.v1.LoadedRevisionR\x04base\x12\x19\n" +
@@ -7242,6 +7262,7 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Erasure)(nil),               // 164: licet.fsm.v1.Erasure
 	(*ClockSetback)(nil),          // 165: licet.fsm.v1.ClockSetback
 	(*OwnSeats)(nil),              // 166: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 167: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -7446,21 +7467,23 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	35,  // 199: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
 	108, // 200: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
 	107, // 201: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	36,  // 202: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	36,  // 203: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	108, // 204: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	108, // 205: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	108, // 206: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	108, // 207: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	108, // 208: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	39,  // 209: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	108, // 210: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	23,  // 211: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	212, // [212:212] is the sub-list for method output_type
-	212, // [212:212] is the sub-list for method input_type
-	212, // [212:212] is the sub-list for extension type_name
-	212, // [212:212] is the sub-list for extension extendee
-	0,   // [0:212] is the sub-list for field type_name
+	167, // 202: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	108, // 203: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	36,  // 204: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	36,  // 205: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	108, // 206: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	108, // 207: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	108, // 208: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	108, // 209: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	108, // 210: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	39,  // 211: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	108, // 212: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	23,  // 213: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	214, // [214:214] is the sub-list for method output_type
+	214, // [214:214] is the sub-list for method input_type
+	214, // [214:214] is the sub-list for extension type_name
+	214, // [214:214] is the sub-list for extension extendee
+	0,   // [0:214] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }

@@ -7761,6 +7761,34 @@ func (m *ContractRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.ValuesSince) > 0 {
+		for iNdEx := len(m.ValuesSince) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.ValuesSince[iNdEx].MarshalToSizedBufferVTStrict(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0xc
+			i--
+			dAtA[i] = 0x92
+		}
+	}
+	if len(m.Sales) > 0 {
+		for iNdEx := len(m.Sales) - 1; iNdEx >= 0; iNdEx-- {
+			size, err := m.Sales[iNdEx].MarshalToSizedBufferVTStrict(dAtA[:i])
+			if err != nil {
+				return 0, err
+			}
+			i -= size
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(size))
+			i--
+			dAtA[i] = 0xc
+			i--
+			dAtA[i] = 0x8a
+		}
+	}
 	if m.Order != nil {
 		size, err := m.Order.MarshalToSizedBufferVTStrict(dAtA[:i])
 		if err != nil {
@@ -12096,6 +12124,18 @@ func (m *ContractRecord) SizeVT() (n int) {
 	if m.Order != nil {
 		l = m.Order.SizeVT()
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.Sales) > 0 {
+		for _, e := range m.Sales {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
+	if len(m.ValuesSince) > 0 {
+		for _, e := range m.ValuesSince {
+			l = e.SizeVT()
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -25777,6 +25817,74 @@ func (m *ContractRecord) UnmarshalVT(dAtA []byte) error {
 				m.Order = &Order{}
 			}
 			if err := m.Order.UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
+		case 193:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Sales", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.Sales = append(m.Sales, &Sale{})
+			if err := m.Sales[len(m.Sales)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
+				return err
+			}
+			iNdEx = postIndex
+		case 194:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ValuesSince", wireType)
+			}
+			var msglen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				msglen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if msglen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + msglen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.ValuesSince = append(m.ValuesSince, &Quantity{})
+			if err := m.ValuesSince[len(m.ValuesSince)-1].UnmarshalVT(dAtA[iNdEx:postIndex]); err != nil {
 				return err
 			}
 			iNdEx = postIndex

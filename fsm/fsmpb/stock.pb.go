@@ -171,7 +171,9 @@ type Charge struct {
 	// As in the checkout. From revision 5 of the rules on, the leases keep this.
 	ReleasedMs int64 `protobuf:"varint,4,opt,name=released_ms,json=releasedMs,proto3" json:"released_ms,omitempty"`
 	// Other contracts bore the seats before, so renewals bring the vendor's values (rule U1).
-	Moved         bool `protobuf:"varint,5,opt,name=moved,proto3" json:"moved,omitempty"`
+	Moved bool `protobuf:"varint,5,opt,name=moved,proto3" json:"moved,omitempty"`
+	// The contracts that take a borrow over when they start, in order. Each counts all its seats already (rule C5).
+	Successors    []string `protobuf:"bytes,6,rep,name=successors,proto3" json:"successors,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -241,6 +243,13 @@ func (x *Charge) GetMoved() bool {
 	return false
 }
 
+func (x *Charge) GetSuccessors() []string {
+	if x != nil {
+		return x.Successors
+	}
+	return nil
+}
+
 var File_fsm_fsmpb_stock_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_stock_proto_rawDesc = "" +
@@ -256,14 +265,17 @@ const file_fsm_fsmpb_stock_proto_rawDesc = "" +
 	"\tAllotment\x12\x1a\n" +
 	"\bcontract\x18\x01 \x01(\tR\bcontract\x12\x12\n" +
 	"\x04line\x18\x02 \x01(\tR\x04line\x12\f\n" +
-	"\x01n\x18\x03 \x01(\x04R\x01n\"\x9f\x01\n" +
+	"\x01n\x18\x03 \x01(\x04R\x01n\"\xbf\x01\n" +
 	"\x06Charge\x124\n" +
 	"\tcontracts\x18\x01 \x03(\v2\x16.licet.fsm.v1.QuantityR\tcontracts\x12\x14\n" +
 	"\x05units\x18\x02 \x01(\tR\x05units\x12\x12\n" +
 	"\x04cost\x18\x03 \x01(\x04R\x04cost\x12\x1f\n" +
 	"\vreleased_ms\x18\x04 \x01(\x03R\n" +
 	"releasedMs\x12\x14\n" +
-	"\x05moved\x18\x05 \x01(\bR\x05movedB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\x05moved\x18\x05 \x01(\bR\x05moved\x12\x1e\n" +
+	"\n" +
+	"successors\x18\x06 \x03(\tR\n" +
+	"successorsB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_stock_proto_rawDescOnce sync.Once

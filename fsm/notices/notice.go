@@ -221,8 +221,7 @@ func (t *Tables) CustomerOfNotice(n *Notice) string {
 const trialReminderDays = 7
 
 // IsNoticeIrrelevant reports whether a notification is of no use to a hosted customer. A removed customer
-// needs none. A reminder of a contract's end is also useless for a trial that a purchase has superseded, or that has
-// more than trialReminderDays left.
+// needs none. A reminder of a contract's end is also useless for a trial with more than trialReminderDays left.
 func (t *Tables) IsNoticeIrrelevant(n *Notice) bool {
 	customer, hosted := t.CustomerTable.Get(t.CustomerOfNotice(n))
 	if !hosted {
@@ -231,11 +230,11 @@ func (t *Tables) IsNoticeIrrelevant(n *Notice) bool {
 	if customer.State == contracts.Removed {
 		return true
 	}
-	if !slices.Contains([]NoticeKind{ContractExpires, GraceBegun, ContractOver, PoolShrinks}, n.Kind) {
+	if !slices.Contains([]NoticeKind{ContractExpires, GraceBegun, ContractOver, PoolShrinks, AreaShrinks}, n.Kind) {
 		return false
 	}
 	c := t.ContractNamed(n.Contract)
-	if t.IsSupersededTrial(c) {
+	if t.SilencedByEarlierRules(c) {
 		return true
 	}
 	return c.Doc.TrialDays > 0 && n.Days > trialReminderDays
@@ -263,6 +262,9 @@ const (
 	// PoolShrinks warns some days before one of a pool's contracts ends. The pool's seats of Product then
 	// drop from Size to Allocation (rule U1).
 	PoolShrinks NoticeKind = "pool_shrinks"
+	// AreaShrinks warns some days before the licenses of an area drop from Size to Allocation, which is less than the
+	// Active users of all instances that share them (rule C11).
+	AreaShrinks NoticeKind = "area_shrinks"
 	// GraceBegun means that a contract has expired. ContractOver means that its grace has ended too (rule C5).
 	GraceBegun   NoticeKind = "contract_in_grace"
 	ContractOver NoticeKind = "contract_ended"
@@ -297,7 +299,7 @@ func NoticeKinds() []NoticeKind {
 		SeatsDenied,
 		AreaLimit, AreaOver, AreaFilling, PoolFilling, ContractExpires, PoolExpires, PoolShrinks, RequestDone, NodeLost,
 		SeatsOffered, GraceBegun, ContractOver, TokenExpires, AccountsDormant, CertificateExpires, ServerDown,
-		LicensesExpire, RequestOpened, SendersDisagree,
+		LicensesExpire, RequestOpened, SendersDisagree, AreaShrinks,
 	}
 }
 
@@ -306,6 +308,7 @@ var occasions = map[NoticeKind]string{
 	SeatsDenied:        "People are denied a seat because none is free",
 	AreaLimit:          "A named user is denied because an area is full",
 	AreaOver:           "An area has too many users",
+	AreaShrinks:        "An area will soon have too many users",
 	AreaFilling:        "An area is nearly full",
 	PoolFilling:        "A pool is nearly full",
 	ContractExpires:    "A contract expires soon",

@@ -122,6 +122,9 @@ func checkKinds(kinds []NoticeKind) error {
 // RulesForWebhook returns the oldest revision of the state machine's rules that sends all the kinds of notification to
 // which the webhook subscribes, or 0 if any revision will do.
 func RulesForWebhook(cmd *fsmpb.PutWebhook) uint32 {
+	if slices.Contains(cmd.GetKinds(), string(AreaShrinks)) {
+		return uint32(rules.EndsFollowTheTimeline)
+	}
 	if slices.Contains(cmd.GetKinds(), string(SeatsDenied)) {
 		return uint32(rules.DenialsAreListed)
 	}

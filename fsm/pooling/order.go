@@ -6,7 +6,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -450,7 +449,7 @@ func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall)
 			continue
 		}
 		for _, product := range Products(c.Doc) {
-			if boughtAt(c, product, ms) > 0 {
+			if boughtAt(c, product, ms) > 0 && !c.HasSaleOf(product) {
 				key := c.Vendor + " " + product
 				purchases[key] = append(purchases[key], c)
 			}
@@ -465,18 +464,8 @@ func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall)
 	return list
 }
 
-// boughtAt returns how many purchased seats of a product, or units, a contract grants at wall time ms.
 func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
-	for c.Next != nil && c.Next.StartMs() <= ms {
-		c = c.Next // this pending revision will be in force by then
-	}
-	if isTrial(c) || ms < c.StartMs() || ms >= c.Doc.Expiry.UnixMilli() {
-		return 0
-	}
-	// If the product is priced in units, count the product that provides them.
-	line := cmp.Or(c.Doc.Terms[product].Uses, product)
-	temporarySeats := c.Doc.ExtraAt(time.UnixMilli(ms))[line]
-	return c.Doc.Products[line].Quantity + temporarySeats
+	return contracts.SeatTimeline(product, c).BoughtAt(ms)
 }
 
 // shortfallOf compares the bought and the usable seats of a product. Contracts and pools can overlap in any way, so it

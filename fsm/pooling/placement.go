@@ -40,6 +40,9 @@ type placement struct {
 // monthly subscription expires with the other products. If there are several such pools, the last one counts.
 func (u *poolUpdate) newPlacement(c *contracts.Contract) *placement {
 	pl := &placement{poolUpdate: u, contract: c, order: new(fsmpb.Order)}
+	for _, sale := range c.Sales {
+		pl.order = &fsmpb.Order{ValidUntilMs: sale.ValidUntilMs, Fixed: true}
+	}
 	for _, p := range u.ContractPools(c.Key()) {
 		expiresByOrder := p.ValidUntilMs != 0 && c.Order.GetValidUntilMs() != 0
 		if p.GetFixed() || expiresByOrder {
@@ -57,7 +60,7 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 		return
 	}
 	for _, c := range u.CustomerContracts(customer) {
-		if !u.needsPools(c) {
+		if !u.needsPools(c) || u.hasLostSale(c) {
 			continue
 		}
 		pl := u.newPlacement(c)
@@ -160,9 +163,9 @@ func (pl *placement) compareCandidates(a, b *seats.Pool) int {
 	)
 }
 
-// isPooled reports whether any pool takes seats of a product from contract c.
+// isPooled reports whether any pool takes seats of a product from contract c, or a sale keeps them from all.
 func (pl *placement) isPooled(c *contracts.Contract, product string) bool {
-	return slices.ContainsFunc(
+	return c.HasSaleOf(product) || slices.ContainsFunc(
 		pl.ContractPools(c.Key()),
 		func(p *seats.Pool) bool { return pl.TakesProductFrom(p, c, product) },
 	)
@@ -241,7 +244,7 @@ func (pl *placement) mayJoinAsSuccessor(p *seats.Pool) bool {
 		return true // the pool has only trials and contracts that have ended
 	}
 	startMs := max(pl.contract.StartMs(), pl.Now.WallMs)
-	overlaps := func(c *contracts.Contract) bool { return c.Expires().UnixMilli() > startMs }
+	overlaps := func(c *contracts.Contract) bool { return pl.TermOf(c).Expiry().UnixMilli() > startMs }
 	keepsSizeAndExpiry := pl.order.Size == 0 && pl.order.ValidUntilMs == p.ValidUntilMs
 	// A size that the customer chose can stay. A size that the vendor set says what was sold with the old contracts, so
 	// it doesn't apply to the new one.
@@ -338,7 +341,7 @@ func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 		}
 		hasUnusableSeats := contractShortfall.Usable < contractShortfall.Bought
 		// One fixed pool keeps the customer from enlarging any pool of the contract (rule M5).
-		fixed := slices.ContainsFunc(t.ContractPools(key), (*seats.Pool).GetFixed)
+		fixed := len(t.SalesOf(key)) > 0
 		for _, p := range contractShortfall.Pools {
 			found := Obstacle{Cause: causeIn(t, p, shortfall.Product, fixed), Contract: key, Pool: p}
 			candidates = append(candidates, found)
@@ -419,11 +422,12 @@ func Products(doc *signed.Contract) []string {
 	return slices.DeleteFunc(names, isCurrency)
 }
 
-// UnpooledProducts returns the products of a contract that no pool takes from it.
+// UnpooledProducts returns the products of a contract that no pool takes from it, and that no sale limits.
 func UnpooledProducts(t *seats.Tables, c *contracts.Contract) []string {
 	pools := t.ContractPools(c.Key())
 	hasPool := func(product string) bool {
-		return slices.ContainsFunc(pools, func(p *seats.Pool) bool { return t.TakesProductFrom(p, c, product) })
+		return c.HasSaleOf(product) ||
+			slices.ContainsFunc(pools, func(p *seats.Pool) bool { return t.TakesProductFrom(p, c, product) })
 	}
 	return slices.DeleteFunc(Products(c.Doc), hasPool)
 }

@@ -293,6 +293,10 @@ func (def definition) forBorrow(r *fsmpb.Refusal) definition {
 		// The request's field move_from matches no borrow.
 		def.Detail = "You have no borrowed seat of {product} on the machine that you named."
 		def.Next = "Check the host name. If that machine's seat has expired or was revoked, borrow without a move."
+	case carriesFact(r, "borrowed_until"):
+		def.Detail = "Your borrowed seat of {product} can't be extended, because pool {pool} now has fewer seats " +
+			"({used} taken by others, with room for {limit}). It works until {borrowed_until}."
+		def.Next = "Ask your license administrator to buy more seats or to free one, and then borrow it again."
 	case carriesFact(r, "movable"):
 		// Here and in the next case, the user was denied a seat but has borrowed one on another machine ("there").
 		def.Next = "If you no longer need it there, move it: `licet-seat borrow {product} --days longest --move`."

@@ -393,3 +393,18 @@ const MovesCrossLogins Change = Revision8
 // UpcomingSeatsCoverUse applies to a pool that follows contracts which have yet to start. The seats that are still in
 // use count within what those contracts will grant, and not on top of it (P11).
 const UpcomingSeatsCoverUse Change = Revision8
+
+// These changes make what a customer will have later follow from the timeline of all their contracts.
+const (
+	// BorrowsContinue lets a borrow last into contracts of its pool that have yet to start (C5). A denied extension
+	// says until when the borrow works (C4).
+	BorrowsContinue Change = Revision8
+	// EndsFollowTheTimeline takes reminders and the dates of license keys from the timeline (C11).
+	EndsFollowTheTimeline Change = Revision8
+	// RenewalsKeepUpgrades records since when a contract has had each custom value (I11).
+	RenewalsKeepUpgrades Change = Revision8
+	// SalesOutlastPools leaves the size and expiry of a deleted fixed pool with its contracts (M5).
+	SalesOutlastPools Change = Revision8
+	// RestoresKeepInstances keeps the instances that hosted customers have created since a backup (M12).
+	RestoresKeepInstances Change = Revision8
+)

@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"cmp"
 	"iter"
 	"slices"
 
@@ -17,23 +18,95 @@ import (
 // Nobody can take a borrow back, so it must end before its contract is known to have no room for it (rule K10). If a
 // contract shrinks from 10 seats to 5 on 1 June, only 5 borrowed seats may last beyond that date.
 
-// borrowEndsMs returns when a borrow of some seats would end: after the requested days, or else with the pool, a
-// contract or a trial that has yet to begin, or when a contract shrinks too far (rules C5, K10).
-func (t *Tables) borrowEndsMs(c *Claim, held SeatCount) int64 {
-	ends := t.requestedEndMs(c.Ask)
-	if c.extendsBorrow() {
-		ends = max(ends, c.replaced[0].EndsMs) // a user who has 10 days left and asks for 3 keeps the 10
+// placeBorrow sets when a borrow of the chosen seats ends: after the requested days, or else with the pool, or when the
+// contracts have no more room for it (rules C5, K10).
+func (d *Decision) placeBorrow(t *Tables) {
+	wantedMs := t.requestedEndMs(d.Ask)
+	if d.lostBorrow != nil && t.HasRule(rules.BorrowsContinue) {
+		wantedMs = d.lostBorrow.endsMs
 	}
-	ends = min(ends, t.heldUntilMs(c.pool, held.Charge))
+	if d.extendsBorrow() {
+		wantedMs = max(wantedMs, d.replaced[0].EndsMs) // a user who has 10 days left and asks for 3 keeps the 10
+	}
+	wantedMs = min(wantedMs, cmp.Or(d.pool.ValidUntilMs, wantedMs))
+	d.endsMs = min(wantedMs, t.heldUntilMs(d.pool, d.seats.Charge))
 	if !t.HasRule(rules.BorrowsLastAsAllowed) {
-		return ends
+		return
 	}
-	for _, part := range c.pool.ChargedTo(held.Charge, held.Count) {
-		contract := t.ContractNamed(part.Name)
-		_, contractEnds := contract.ProjectedEnd()
-		ends = t.roomUntilMs(contract, contractLinesOf(c.Ask.Product, held.Charge, part.N), min(ends, contractEnds))
+	for _, part := range d.pool.ChargedTo(d.seats.Charge, d.seats.Count) {
+		c := t.ContractNamed(part.Name)
+		d.endsMs = t.roomUntilMs(c, contractLinesOf(d.Ask.Product, d.seats.Charge, part.N), min(d.endsMs, c.LastMs()))
 	}
-	return ends
+	if t.HasRule(rules.BorrowsContinue) {
+		d.continueBorrow(t, wantedMs)
+	}
+}
+
+// continueBorrow prolongs a borrow towards wantedMs, through contracts that have yet to start. Each of these successors
+// counts the seats from now on, so that nobody else can take them before handOver has run.
+func (d *Decision) continueBorrow(t *Tables, wantedMs int64) {
+	for d.endsMs < wantedMs {
+		next, untilMs := d.bestSuccessor(t, wantedMs)
+		if next == nil {
+			break
+		}
+		d.seats.Charge.Successors = append(d.seats.Charge.Successors, next.Key())
+		d.endsMs = untilMs
+	}
+	old := d.reusedLease()
+	if d.onlyExtends(old) && d.endsMs < old.EndsMs && len(old.Held.Charge.GetSuccessors()) > 0 {
+		d.placement = placement{seats: old.Held, endsMs: old.EndsMs} // its token works, even after a refund
+	}
+}
+
+// bestSuccessor returns the contract that can continue a borrow for longest, or nil. Of equal ones it takes the last to
+// start, because other borrows may need the earlier ones.
+func (d *Decision) bestSuccessor(t *Tables, wantedMs int64) (best *contracts.Contract, untilMs int64) {
+	charge := d.seats.Charge
+	untilMs = d.endsMs
+	for _, c := range lists.Map(d.pool.Contracts(), t.successor) {
+		breaksOff := func(from *contracts.Contract) bool { return from == c || !t.CanContinueBorrow(c, from, d.Ask) }
+		if c.StartMs() <= t.Now.WallMs || c.StartMs() > d.endsMs ||
+			slices.ContainsFunc(t.countingContracts(d.pool, charge), breaksOff) ||
+			t.newSource(d.pool, c, d.Ask.Product, charge.GetCost()).free[boughtTier] < d.seats.Count {
+			continue
+		}
+		ms := t.roomUntilMs(c, contractLinesOf(d.Ask.Product, charge, d.seats.Count), min(wantedMs, c.LastMs()))
+		if ms > untilMs || ms == untilMs && best != nil && c.StartMs() > best.StartMs() {
+			best, untilMs = c, ms
+		}
+	}
+	return best, untilMs
+}
+
+// chargeAt returns a borrow's charge once the successors that have seats at a wall time have taken it over.
+func (t *Tables) chargeAt(l *Lease, ms int64) *fsmpb.Charge {
+	for i, key := range slices.Backward(l.Held.Charge.GetSuccessors()) {
+		if n, _ := contracts.SeatTimeline(l.Product, t.ContractNamed(key)).At(ms); n > 0 {
+			next := store.Clone(l.Held.Charge)
+			next.Contracts = []*fsmpb.Quantity{{Name: key, N: l.Held.Count}}
+			next.Successors = next.Successors[i+1:]
+			return next
+		}
+	}
+	return l.Held.Charge
+}
+
+// handOver charges a pool's borrows to their successors that have started. It returns false if some are left over.
+func (s *State) handOver(p *Pool, done *fsmpb.Expired) (finished bool) {
+	for _, l := range slices.Collect(s.borrowsAfter(p, s.Now.WallMs)) {
+		held := l.Held
+		held.Charge = s.chargeAt(l, s.Now.WallMs)
+		if held.Charge == l.Held.Charge {
+			continue
+		}
+		if done.Moved >= base.ExpireLimit {
+			return false
+		}
+		s.tryRecharge(p, s.occupantOf(l), held) // it can't fail, because the cost is the same
+		done.Moved++
+	}
+	return true
 }
 
 // isLiveBorrow reports whether a lease is a borrow whose token has not expired (rule K10).
@@ -46,7 +119,7 @@ func (t *Tables) isLiveBorrow(l *Lease) bool {
 
 // meterSeats adds an event, such as an early return, to this month's usage of each contract of some seats.
 func (s *State) meterSeats(l *Lease, held SeatCount, update func(row *Meter, seats uint64)) {
-	for _, part := range s.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count) {
+	for _, part := range s.PoolByID(l.PoolID).CountedIn(held.Charge, held.Count) {
 		s.editMeter(part.Name, l.Product, func(row *Meter) { update(row, seatsIn(held.Charge, part.N)) })
 	}
 }
@@ -64,7 +137,7 @@ func (t *Tables) borrowsAfter(p *Pool, ms int64) iter.Seq[*Lease] {
 func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, include func(*Lease) bool) (n uint64) {
 	for _, p := range t.ContractPools(c.Key()) {
 		for l := range t.borrowsAfter(p, ms) {
-			for _, part := range p.ChargedTo(l.Held.Charge, l.Held.Count) {
+			for _, part := range p.CountedIn(t.chargeAt(l, ms), l.Held.Count) {
 				if part.Name == c.Key() && (include == nil || include(l)) {
 					n += contractLinesOf(l.Product, l.Held.Charge, part.N).Get(line)
 				}
@@ -168,8 +241,7 @@ func (c *Claim) extensionAfterReduction() (_ placement, ok bool) {
 	overdrawn := false
 	for _, part := range c.pool.ChargedTo(held.Charge, held.Count) {
 		contract := t.ContractNamed(part.Name)
-		_, contractEnds := contract.ProjectedEnd()
-		endsMs = min(endsMs, contractEnds)
+		endsMs = min(endsMs, contract.LastMs())
 		for _, line := range contractLinesOf(old.Product, held.Charge, part.N) {
 			allowed, limited := contract.LimitAt(line.Name, t.Now.WallMs)
 			overdrawn = overdrawn || limited && t.UseOfLine(part.Name, line.Name).Used > allowed
@@ -266,7 +338,7 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 
 // returnPolicyOf returns the strictest rule on early returns among the contracts of a borrow.
 func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
-	charged := t.contractsOfCharge(t.PoolByID(l.PoolID), l.Held.Charge)
+	charged := t.countingContracts(t.PoolByID(l.PoolID), l.Held.Charge)
 	policyOf := func(c *contracts.Contract) contracts.ReturnPolicy { return c.ReturnPolicy(l.Product) }
 	return slices.Max(lists.Map(charged, policyOf)) // a higher value is stricter
 }
@@ -280,8 +352,10 @@ func (t *Tables) earlyEndRefusal(l *Lease, wholePool bool) *fsmpb.Refusal {
 	if !t.isLiveBorrow(l) {
 		return nil
 	}
-	for _, part := range t.PoolByID(l.PoolID).ChargedTo(l.Held.Charge, l.Held.Count) {
-		if refusal := t.returnTermsRefusal(l, t.ContractNamed(part.Name), part.N, wholePool); refusal != nil {
+	p := t.PoolByID(l.PoolID)
+	parts := p.CountedIn(l.Held.Charge, l.Held.Count)
+	for i, c := range t.countingContracts(p, l.Held.Charge) {
+		if refusal := t.returnTermsRefusal(l, c, parts[i].N, wholePool); refusal != nil {
 			return refusal
 		}
 	}

@@ -133,7 +133,7 @@ func (d *Decision) leaseLock() (fingerprint string, locked bool) {
 		return d.Ask.Fingerprint, d.Ask.Fingerprint != ""
 	}
 	demandsLock := func(c *contracts.Contract) bool { return c.RequiresMachineLock(d.Ask.Product) }
-	return d.Ask.Fingerprint, slices.ContainsFunc(d.tables.contractsOfCharge(d.pool, d.seats.Charge), demandsLock)
+	return d.Ask.Fingerprint, slices.ContainsFunc(d.tables.countingContracts(d.pool, d.seats.Charge), demandsLock)
 }
 
 // BorrowLock returns the content of the document that locks a borrow to its machine, or nil if the borrow is not

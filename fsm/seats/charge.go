@@ -43,7 +43,7 @@ func (x SeatCount) first(n uint64) SeatCount {
 	}
 	parts := x.Charge.Contracts
 	x.Charge = store.Clone(x.Charge)
-	x.Charge.Contracts = nil
+	x.Charge.Contracts, x.Charge.Successors = nil, nil
 	for left := x.Count; left > 0; parts = parts[1:] {
 		part := &fsmpb.Quantity{Name: parts[0].Name, N: min(left, parts[0].N)}
 		x.Charge.Contracts = append(x.Charge.Contracts, part)
@@ -62,6 +62,21 @@ func (p *Pool) ChargedTo(charge *fsmpb.Charge, n uint64) []*fsmpb.Quantity {
 	}
 	return charge.Contracts
 }
+
+// CountedIn is ChargedTo, followed by the contracts that will take a borrow over (rule C5).
+func (p *Pool) CountedIn(charge *fsmpb.Charge, n uint64) []*fsmpb.Quantity {
+	parts := p.ChargedTo(charge, n)
+	for _, key := range charge.GetSuccessors() {
+		parts = append(slices.Clip(parts), &fsmpb.Quantity{Name: key, N: n})
+	}
+	return parts
+}
+
+func (t *Tables) countingContracts(p *Pool, charge *fsmpb.Charge) []*contracts.Contract {
+	return append(t.contractsOfCharge(p, charge), lists.Map(charge.GetSuccessors(), t.successor)...)
+}
+
+func (t *Tables) successor(key string) *contracts.Contract { return t.ContractNamed(key).AtStart() }
 
 // seatsIn converts n, one contract's part of a charge, to seats. It rounds up, so a seat whose units come from two
 // contracts counts as a seat in both.
@@ -86,14 +101,14 @@ func (t *Tables) contractsOfCharge(p *Pool, charge *fsmpb.Charge) []*contracts.C
 	return lists.Map(p.ChargedTo(charge, 0), contractOf)
 }
 
-// findContractsOfCharge is like contractsOfCharge, for a charge from the outcome of an earlier command. It returns nil
+// findContractsOfCharge is like countingContracts, for a charge from the outcome of an earlier command. It returns nil
 // if the pool or one of the contracts no longer exists.
 func (t *Tables) findContractsOfCharge(pool string, charge *fsmpb.Charge) []*contracts.Contract {
 	p, refusal := t.findPool(pool)
-	if refusal != nil || slices.Contains(t.contractsOfCharge(p, charge), nil) {
+	if refusal != nil || slices.Contains(t.countingContracts(p, charge), nil) {
 		return nil
 	}
-	return t.contractsOfCharge(p, charge)
+	return t.countingContracts(p, charge)
 }
 
 func (t *Tables) chargeOf(p *Pool, l *Lease) *fsmpb.Charge {
@@ -112,6 +127,11 @@ func (t *Tables) heldUntilMs(p *Pool, charge *fsmpb.Charge) int64 {
 	ends := int64(math.MaxInt64)
 	for _, c := range t.contractsOfCharge(p, charge) {
 		ends = min(ends, p.endsMs(c))
+	}
+	for _, key := range charge.Successors {
+		if c := t.successor(key); c.StartMs() <= ends && !c.IsEmpty() {
+			ends = max(ends, p.endsMs(c))
+		}
 	}
 	return ends
 }
@@ -143,10 +163,18 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	}
 	pool := cmp.Or(lease.GetPool(), project.GetPool())
 	charge := cmp.Or(lease.GetCharge(), project.GetCharge())
-	if c := t.ProvingContractOf(t.findContractsOfCharge(pool, charge)); c != nil {
-		return c.Key()
+	list := t.findContractsOfCharge(pool, charge)
+	firstSuccessor := max(len(list)-len(charge.GetSuccessors()), 0)
+	chosen := t.ProvingContractOf(list[:firstSuccessor])
+	if chosen == nil {
+		return ""
 	}
-	return ""
+	for _, c := range list[firstSuccessor:] {
+		if t.ProofChain(chosen) != nil && c.EndsMs() > chosen.EndsMs() {
+			chosen = c // a proof ends with its contract
+		}
+	}
+	return chosen.Key()
 }
 
 // occupant is what has seats: a lease, a holding or an offer. Exactly one of the last three fields is set.
@@ -198,7 +226,7 @@ func (t *Tables) leasesWithSharers(occ occupant) []*Lease {
 // leases, then offers. It reads all leases of the pool, which is too slow for a checkout or a renewal.
 func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (list []occupant) {
 	add := func(occ occupant) {
-		if occ.held.Count > 0 && slices.ContainsFunc(t.contractsOfCharge(p, occ.held.Charge), matches) {
+		if occ.held.Count > 0 && slices.ContainsFunc(t.countingContracts(p, occ.held.Charge), matches) {
 			list = append(list, occ)
 		}
 	}

@@ -68,6 +68,8 @@ type PoolUse struct {
 	Products []*productUse
 	// chargedByLine counts the seats and units that have a charge, by contract and product (lineKey).
 	chargedByLine base.Quantities
+	// inSuccessors is the part of chargedByLine that counts borrows in the contracts that will take them over.
+	inSuccessors base.Quantities
 }
 
 // Equal ignores the order of the products, which is that of their first use.
@@ -78,7 +80,7 @@ func (u *PoolUse) Equal(other *PoolUse) bool {
 		return !counts.Equal(theirs.use) || counts.usedWithCharge != theirs.usedWithCharge || !sameReservations
 	}
 	return u.Pool.RowHash() == other.Pool.RowHash() && u.use.Equal(other.use) &&
-		slices.Equal(u.chargedByLine, other.chargedByLine) &&
+		slices.Equal(u.chargedByLine, other.chargedByLine) && slices.Equal(u.inSuccessors, other.inSuccessors) &&
 		len(u.Products) == len(other.Products) && !slices.ContainsFunc(u.Products, differs)
 }
 
@@ -243,7 +245,7 @@ func (x useDelta) negative() useDelta {
 type LineUse struct {
 	// promised counts the seats that are promised to unshared pools, and Used those in use in all pools.
 	promised, Used uint64
-	// standby is the part of Used that standby seats have. It is not usage.
+	// standby is the part of Used that is no usage: standby seats, and borrows that the contract will take over.
 	standby uint64
 	// sharedUse plus excessUse is what pools use beyond their promises. excessUse is for unshared pools without a
 	// stock, such as one that has shrunk to 4 with 6 in use.
@@ -376,9 +378,15 @@ func plusSignedQuantity(q base.Quantities, name string, change int64) base.Quant
 func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta useDelta) {
 	sign := int64(cmp.Compare(delta.used, 0)) // 1 if seats are taken, and -1 if they are freed
 	line := cmp.Or(delta.charge.GetUnits(), product)
-	amount := uint64(delta.used * sign) //nolint:gosec // G115: it is not negative
-	for _, part := range p.ChargedTo(delta.charge, amount) {
+	amount := uint64(delta.used * sign)        //nolint:gosec // G115: it is not negative
+	parts := p.ChargedTo(delta.charge, amount) // unlike CountedIn, it doesn't allocate
+	firstSuccessor := len(parts)
+	if len(delta.charge.GetSuccessors()) > 0 {
+		parts = p.CountedIn(delta.charge, amount)
+	}
+	for i, part := range parts {
 		contract := part.Name
+		isUnused := delta.isStandby || i >= firstSuccessor
 		change := sign * int64(part.N) //nolint:gosec // G115: seats are far below 2^63
 		promised := p.PromiseIn(contract, line)
 		before := poolUse.usedOfLine(contract, line)
@@ -386,7 +394,7 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		store.AddSigned(&after, change)
 
 		lineUse := store.Edit(t.UseOfLine(contract, line))
-		lineUse.add(change, delta.isStandby)
+		lineUse.add(change, isUnused)
 		beyondPromise := lineUse.beyondPromiseCounter(p)
 		*beyondPromise -= contracts.Excess(before, promised)
 		*beyondPromise += contracts.Excess(after, promised)
@@ -394,13 +402,16 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		if delta.charge != nil {
 			poolUse.chargedByLine = plusSignedQuantity(poolUse.chargedByLine, lineKey(contract, line), change)
 		}
+		if i >= firstSuccessor {
+			poolUse.inSuccessors = plusSignedQuantity(poolUse.inSuccessors, lineKey(contract, line), change)
+		}
 		if line != product {
 			productLineUse := store.Edit(t.UseOfLine(contract, product))
-			if !delta.isStandby {
+			if !isUnused {
 				store.AddSigned(&productLineUse.unitsInUse, change)
 			}
 			seatChange := sign * int64(seatsIn(delta.charge, part.N)) //nolint:gosec // G115: as above
-			productLineUse.add(seatChange, delta.isStandby)
+			productLineUse.add(seatChange, isUnused)
 			t.setLineUse(contract, product, productLineUse)
 		}
 	}

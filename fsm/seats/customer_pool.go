@@ -96,13 +96,35 @@ func (s *State) resolveFixed(old, next *Pool) *fsmpb.Refusal {
 	if s.Command.GetCustomer() != "" && (old == nil || hasMoreThan(next, old)) {
 		// A customer whose pool is fixed at 10 seats must not put the rest of the contract's seats into a second pool.
 		for _, key := range next.Contracts() {
-			pools := s.ContractPools(key)
-			if i := slices.IndexFunc(pools, (*Pool).GetFixed); i >= 0 {
-				return refusals.New(refusals.PoolFixed, "pool", pools[i].Name)
+			if sales := s.SalesOf(key); len(sales) > 0 {
+				return refusals.New(refusals.PoolFixed, "pool", sales[0].Pool)
 			}
 		}
 	}
 	return nil
+}
+
+// SalesOf returns the parts of a contract that were sold with fixed pools, whether or not those exist (rule M5).
+func (t *Tables) SalesOf(contract string) (sales []*fsmpb.Sale) {
+	for _, p := range t.ContractPools(contract) {
+		if p.GetFixed() {
+			sales = append(sales, p.sale())
+		}
+	}
+	if c := t.ContractNamed(contract); c != nil {
+		sales = append(sales, c.Sales...)
+	}
+	return sales
+}
+
+func (p *Pool) sale() *fsmpb.Sale {
+	lines := lists.Map(p.Products, (*fsmpb.PoolProduct).GetName)
+	lists.AddOnce(&lines, cmp.Or(p.Stock.GetUnits(), lines[0]))
+	sale := &fsmpb.Sale{Pool: p.Name, ValidUntilMs: p.ValidUntilMs, Lines: lines}
+	if !p.GetFollow() {
+		sale.Size = p.Size
+	}
+	return sale
 }
 
 // hasMoreThan reports whether pool a has seats, time or a contract that b lacks.
@@ -130,12 +152,17 @@ func (x *formerPool) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindFormerPool, x.FormerPoolRecord
 }
 
-// retirePoolName keeps the name of a deleted pool for its customer. At MaxFormerPools, it frees their oldest name.
-func (s *State) retirePoolName(p *Pool) {
+// retirePool keeps a deleted pool's name and sale for its customer. At MaxFormerPools, it frees their oldest name.
+func (s *State) retirePool(p *Pool) {
 	if !s.HasRule(rules.CustomersAreApart) {
 		return
 	}
 	customer := s.CustomerOf(p.Contract)
+	if p.GetFixed() && s.IsHosted(customer) && s.HasRule(rules.SalesOutlastPools) {
+		for _, key := range p.Contracts() {
+			s.contracts().ReplaceSales(key, func(x *fsmpb.Sale) bool { return x.Pool == p.Name }, p.sale())
+		}
+	}
 	s.freePoolName(p.Name)
 	if names := store.NamesOwnedBy(s.formerPoolsOf, customer); len(names) >= MaxFormerPools {
 		deletedAtRow := func(name string) uint64 {
@@ -318,7 +345,7 @@ func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
 		current = upcoming
 	}
 	if old != nil {
-		excess = t.UseOf(old).usedByLine().ExcessOver(current).Sum()
+		excess = t.UseOf(old).usedByLine().ExcessOver(current.Plus(t.UseOf(old).inSuccessors)).Sum()
 	}
 	return granted, excess
 }
@@ -455,7 +482,7 @@ func (s *State) RedefinePool(old, next *Pool) {
 		next.Stock = stock
 	}
 	s.ReplacePool(old, next)
-	s.noteContractsHavePool(next)
+	s.noteContractsHavePool(old, next)
 }
 
 // DropImpossibleTicketsAround is DropImpossibleTickets for a changed pool and the pools that compete with it.

@@ -306,7 +306,7 @@ func (s *State) removeDrainedPool(p *Pool) {
 	s.MarkContractsChanged(p.Contracts()...)
 	s.indexPool(store.Remove, p)
 	s.markPoolsForResize(p)
-	s.retirePoolName(p)
+	s.retirePool(p)
 	s.PoolTable.Delete(&s.Checksum, p.Name)
 	s.PoolUses.Delete(p.ID)
 	s.PaceTable.Delete(&s.Checksum, p.ID)

@@ -307,6 +307,9 @@ func (d *Decision) chooseSeats() *fsmpb.Refusal {
 		d.placement = extension
 		return nil
 	}
+	if old := d.reusedLease(); d.tables.HasRule(rules.BorrowsContinue) && LacksSeats(refusal) && d.onlyExtends(old) {
+		addFacts(refusal, "borrowed_until", timeText(old.EndsMs))
+	}
 	return refusal
 }
 
@@ -320,7 +323,7 @@ func (d *Decision) place(earmarks earmarks, maxWeight uint64) (shortage *Shortag
 	}
 	d.placement, shortage = t.findSeats(d.Claim, earmarks, maxWeight)
 	if shortage == nil && d.Ask.BorrowDays > 0 {
-		d.endsMs = t.borrowEndsMs(d.Claim, d.seats)
+		d.placeBorrow(t)
 	}
 	return shortage
 }

@@ -26,6 +26,8 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 		}
 		occ.holding = holding
 		occ.held = holding.Held
+	} else if !slices.ContainsFunc(s.contractsOfCharge(p, occ.held.Charge), ended) {
+		return // only a borrow's successor has ended
 	}
 	move := func() bool { return s.tryMoveOccupant(p, occ, ended, overdraftTier) }
 	if s.isMovable(occ) && (move() || s.makeRoomForOccupant(p, occ) && move()) {
@@ -78,7 +80,7 @@ func (t *Tables) withoutOccupant(p *Pool, occ occupant) *Tables {
 // tryMoveOccupant moves an occupant's seats off the contracts for which mustLeave returns true. It asks for the seats
 // as a new request would, up to lastTier. It returns false, and changes nothing, if there is no room.
 func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
-	charged := s.contractsOfCharge(p, occ.held.Charge)
+	charged := s.countingContracts(p, occ.held.Charge)
 	firstToLeave := slices.IndexFunc(charged, mustLeave)
 	if firstToLeave < 0 {
 		return false
@@ -185,6 +187,10 @@ func (t *Tables) isMovable(occ occupant) bool {
 //	0                   nothing more can move, and nothing is planned
 func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 	p = s.Restock(s.setStockDue(p, 0))
+	if !s.handOver(p, done) {
+		s.setStockDue(p, s.Now.WallMs+1)
+		return
+	}
 	if s.usesEndedContract(p) {
 		ended := func(c *contracts.Contract) bool { return c.HasEnded(s.Now) }
 		for _, occ := range s.occupants(p, ended) {

@@ -81,7 +81,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	s.recordRisksOfExpiry(old, next.ValidUntilMs)
 	s.ReplacePool(old, next)
 	_ = s.leaveDroppedContracts(old, next) // droppedContractsRefusal has tried it on a copy of the state
-	s.noteContractsHavePool(next)
+	s.noteContractsHavePool(old, next)
 	if exists {
 		s.markPoolsForResize(old)
 	}
@@ -112,12 +112,17 @@ func (s *State) applyExpiry(old, next *Pool, changed *fsmpb.PoolChanged) {
 
 // noteContractsHavePool sets UsedByPool in the pool's contracts. A vendor's shop may send the same order twice, and the
 // flag keeps the second one from recreating a pool that has been deleted meanwhile.
-func (s *State) noteContractsHavePool(p *Pool) {
+func (s *State) noteContractsHavePool(old, p *Pool) {
 	for _, c := range s.ContractsOfPool(p) {
 		if !c.UsedByPool && c.SharedResources == nil && s.HasRule(rules.CustomersHaveRecords) {
 			next := store.Edit(c)
 			next.UsedByPool = true
 			s.contracts().SetContract(next)
+		}
+		if old == nil || !old.DrawsOn(c.Key()) { // the pool takes the place of a deleted one
+			listed := func(product string) bool { return p.Product(product) != nil }
+			replaced := func(x *fsmpb.Sale) bool { return slices.ContainsFunc(x.Lines, listed) }
+			s.contracts().ReplaceSales(c.Key(), replaced)
 		}
 	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // A pool may have fewer seats than its definition says, because its contracts supply fewer, or other pools draw on them
-// too. This file computes how many it really has, now and later, and what a change would take away.
+// too. This file computes how many it really has, now and later.
 
 // Capacity is how much can be in use in a pool at once, while other pools keep what they have (rule
 // P9). It counts units if the pool does. An inactive pool has what it would have if it were active.
@@ -30,7 +30,7 @@ type Capacity struct {
 // Products that share a line can't have more together than it supplies. If "solver" and "mesher" share 30 credits, and
 // solver is limited to 4 seats at 3 credits each, their capacities are 12 and 30, but the pool's is 30, not 42.
 func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
-	t, p, free := x.tables, x.Pool, x.Free
+	t, p, free := x.Tables, x.Pool, x.Free
 	var wanted base.Quantities // by line, like supplied
 	supplied := map[string]uint64{}
 	hasCurrentProducts := slices.ContainsFunc(free, func(x Free) bool { return !x.Dropped })
@@ -93,70 +93,6 @@ func (t *Tables) overuseAllowance(p *Pool, products []Capacity) uint64 {
 		return 0
 	}
 	return excess
-}
-
-// Loss says that a change leaves a pool with less of a product, or with none to give.
-type Loss struct {
-	Pool, Product string
-	// AtMs is when the loss takes effect, or 0 if it does so at once. PreviewLosses fills it in.
-	AtMs int64
-	// From and To are the product's capacity before and after, and Used is what is in use now. If
-	// Product is empty, they are those of the whole pool.
-	From, To, Used uint64
-	// Stops is true if nobody gets a seat afterwards, unless seats are returned.
-	Stops bool
-	// Why is normally what limits the new capacity. If something else blocks checkouts, it is that reason.
-	Why refusals.NoneFree
-	// Units is true if the numbers count units instead of seats.
-	Units bool
-}
-
-// LossesOf compares a pool before and after a change, for View.PreviewLosses. redefined is true if the pool's own
-// definition changed. All side effects are reported, but an edit of the pool itself only if it leaves fewer seats than
-// are in use. With a capacity of 10, and 6 seats in use:
-//
-//	change                              redefined  result
-//	the contract shrinks to 8           false      a loss from 10 to 8
-//	a seat now costs 12 units           false      a loss that stops checkouts, although the capacity stays
-//	the administrator sets the size 8   true       no loss: it is intended, and the seats in use still fit
-//	the administrator sets the size 4   true       a loss from 10 to 4, for all products together
-func LossesOf(before, after PoolStatus, redefined bool) (list []Loss) {
-	units := after.Stock.GetUnits() != ""
-	from, oldCapacities := before.Capacities()
-	to, newCapacities := after.Capacities()
-	if redefined && to.N < min(from.N, after.Use.Used) {
-		return []Loss{{
-			Pool: after.Name, From: from.N, To: to.N, Used: after.Use.Used,
-			Stops: true, Why: to.LimitedBy, Units: units,
-		}}
-	}
-	for newIndex, product := range after.Products {
-		oldIndex := slices.Index(before.Products, before.Product(product.Name))
-		if oldIndex < 0 {
-			continue
-		}
-		loss := Loss{
-			Pool: after.Name, Product: product.Name, From: oldCapacities[oldIndex].N, To: newCapacities[newIndex].N,
-			Used: before.Use.Products[oldIndex].Used, Why: newCapacities[newIndex].LimitedBy, Units: units,
-		}
-		whyNoneFree := after.Free[newIndex].Why // empty if a seat is free
-		loss.Stops = whyNoneFree != "" && whyNoneFree != refusals.NoneQueue
-		newlyBlocked := !redefined && after.Free[newIndex].isNewlyBlocked(before.Free[oldIndex])
-		// Standby seats are no loss, but explain why none is free.
-		if newlyBlocked || whyNoneFree == refusals.NoneStandby {
-			loss.Why = whyNoneFree // a capacity's LimitedBy never gives these reasons
-		}
-		losesSeats := loss.To < loss.From && (!redefined || loss.To < loss.Used)
-		if newlyBlocked || losesSeats {
-			list = append(list, loss)
-		}
-	}
-	return list
-}
-
-// isNewlyBlocked reports whether a change stops a product's checkouts in a way that its capacity may not show.
-func (f Free) isNewlyBlocked(before Free) bool {
-	return (f.Why == refusals.NoneOverdrawn || f.Why == refusals.NoneTooSmall) && f.Why != before.Why
 }
 
 // PoolsOfContracts returns the names of the pools that draw on any of the contracts, sorted.
@@ -277,18 +213,12 @@ func (t *Tables) supplyAt(p *Pool, d *demand, atMs int64) (sum uint64) {
 			continue
 		}
 		purchased, _ := revision.ProductLine(d.line)
-		unpromised := contracts.Excess(purchased.Quantity, t.UseOfLine(c.Key(), d.line).promised)
-		// A revision may have reduced the quantity to less than was promised.
-		supply := min(p.PromiseIn(c.Key(), d.line)+unpromised, purchased.Quantity)
-		if t.HasSiteQuota(c.Key(), p.Site) {
-			supply = min(supply, p.allotted(c.Key(), d.line)) // the unpromised seats may be beyond the site's quota
-		}
-		sum += supply
+		sum += t.partOf(p, c.Key(), d.line, purchased.Quantity)
 	}
 	return min(sum, d.wanted)
 }
 
-// Shrinking says that a pool loses seats or units when one of its contracts ends (rule U1).
+// Shrinking says that a pool loses seats or units when one of its contracts ends or shrinks (rule C11).
 type Shrinking struct {
 	Contract, Line string
 	AtMs           int64
@@ -296,32 +226,28 @@ type Shrinking struct {
 	From, To uint64
 }
 
-// NextShrinking returns the next time that a pool loses seats because a contract ends before the pool does, or nil.
-func (t *Tables) NextShrinking(p *Pool) *Shrinking {
-	return t.nextShrinkingWithout(p, func(*contracts.Contract) bool { return false })
-}
-
-// nextShrinkingWithout is like NextShrinking, but doesn't report the end of an ignored contract.
-func (t *Tables) nextShrinkingWithout(p *Pool, ignored func(*contracts.Contract) bool) (first *Shrinking) {
-	if len(p.MoreContracts) == 0 {
-		return nil
-	}
-	poolEndsMs := p.endsMs(t.LastContract(p))
-	for _, lineDemand := range t.demands(p) {
-		for _, c := range lineDemand.contracts {
-			endsMs := c.EndsMs()
-			foundEarlier := first != nil && first.AtMs <= endsMs
-			if endsMs >= poolEndsMs || foundEarlier || ignored(c) {
-				continue
-			}
-			before := t.supplyAt(p, lineDemand, endsMs-1)
-			after := t.supplyAt(p, lineDemand, endsMs)
-			if after < before {
-				first = &Shrinking{Contract: c.Key(), Line: lineDemand.line, AtMs: endsMs, From: before, To: after}
-			}
+// PoolTimeline returns what a pool's contracts supply of a product, whatever the pool's own size and expiry, and how
+// much of that is in use now.
+func (t *Tables) PoolTimeline(p *Pool, product string) (_ contracts.Timeline, used uint64) {
+	differs := func(c *contracts.Contract) bool { return t.countsDifferently(p, c, product) }
+	timeline := contracts.SeatTimeline(product, slices.DeleteFunc(t.ContractsOfPool(p), differs)...)
+	line := t.lineOf(p, product)
+	for i, x := range timeline {
+		if !x.Extra {
+			timeline[i].N = t.partOf(p, x.Revision.Key(), line, x.N)
 		}
 	}
-	return first
+	return timeline, t.usedOfLine(p, product, line) - t.UseOf(p).ofProduct(product).standby
+}
+
+// partOf returns how much a pool can have of a contract's line, while that has the given quantity.
+func (t *Tables) partOf(p *Pool, contract, line string, quantity uint64) uint64 {
+	unpromised := contracts.Excess(quantity, t.UseOfLine(contract, line).promised)
+	part := min(p.PromiseIn(contract, line)+unpromised, quantity) // a revision may have less than was promised
+	if t.HasSiteQuota(contract, p.Site) {
+		return min(part, p.allotted(contract, line))
+	}
+	return part
 }
 
 // Supply describes the seats that one contract gives a pool.
@@ -348,10 +274,11 @@ func (t *Tables) CurrentSupply(p *Pool) uint64 {
 func (t *Tables) supplies(p *Pool) (list []Supply) {
 	for _, c := range t.ContractsOfPool(p) {
 		supply := Supply{
-			Contract: c.Key(), StartMs: c.StartMs(), EndsMs: c.EndsMs(), Expiry: c.Expires(),
+			Contract: c.Key(), StartMs: c.StartMs(), EndsMs: c.Term().UntilMs, Expiry: c.Term().Expiry(),
 			Proven: t.ProofChain(c) != nil, Allotted: p.allottedByLine(c.Key()),
 		}
 		t.UseOf(p).eachUsedLine(func(contract, line string, taken uint64) {
+			taken -= t.UseOf(p).inSuccessors.Get(lineKey(contract, line))
 			if inUse := taken - t.standbyChargedTo(p, contract, line); contract == c.Key() && inUse > 0 {
 				supply.Used = append(supply.Used, base.Quantity{Name: line, N: inUse})
 			}

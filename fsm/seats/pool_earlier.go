@@ -86,3 +86,26 @@ func (t *Tables) uncountedEvictionsEnd() int64 {
 	}
 	return 0
 }
+
+// EarlierShrinking is pooling.NextShrinking before rules.EndsFollowTheTimeline. It sees only the ends of contracts.
+func (t *Tables) EarlierShrinking(p *Pool) (first *Shrinking) {
+	if len(p.MoreContracts) == 0 {
+		return nil
+	}
+	poolEndsMs := p.endsMs(t.LastContract(p))
+	for _, lineDemand := range t.demands(p) {
+		for _, c := range lineDemand.contracts {
+			endsMs := c.EndsMs()
+			foundEarlier := first != nil && first.AtMs <= endsMs
+			if endsMs >= poolEndsMs || foundEarlier {
+				continue
+			}
+			before := t.supplyAt(p, lineDemand, endsMs-1)
+			after := t.supplyAt(p, lineDemand, endsMs)
+			if after < before {
+				first = &Shrinking{Contract: c.Key(), Line: lineDemand.line, AtMs: endsMs, From: before, To: after}
+			}
+		}
+	}
+	return first
+}

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -26,29 +27,27 @@ type PoolStatus struct {
 	// Ends is the latest time at which the pool's leases end.
 	Ends     time.Time
 	HasEnded bool
-	// Supplies says what each contract gives to the pool. Like the next two fields, it is set only for a pool with
+	// Supplies says what each contract gives to the pool. Like the next field, it is set only for a pool with
 	// several contracts (rules U1, U3).
 	Supplies []Supply
 	// SuppliedSeats is the number of seats that the contracts supply now.
 	SuppliedSeats uint64
-	// NextShrinking is the next loss of seats at the end of a contract, or nil. The end of a trial that was converted
-	// to a purchase doesn't count.
-	NextShrinking *Shrinking
 	// ObservedAt is when the other license server behind a monitored pool was last observed.
 	ObservedAt time.Time
-	tables     *Tables
+	// Tables is the state that the status describes.
+	Tables *Tables
 }
 
 // PoolStatus works out a pool's current use and free seats.
 func (t *Tables) PoolStatus(p *Pool) PoolStatus {
-	last := t.LastContract(p)
+	last := t.PoolTerm(p)
 	status := PoolStatus{
 		Pool:     p,
 		Use:      t.poolUseProto(p),
-		Expiry:   last.Expires(),
-		Ends:     time.UnixMilli(p.endsMs(last)).UTC(),
+		Expiry:   last.Expiry(),
+		Ends:     time.UnixMilli(min(cmp.Or(p.ValidUntilMs, last.UntilMs), last.UntilMs)).UTC(),
 		HasEnded: t.PoolHasEnded(p),
-		tables:   t,
+		Tables:   t,
 	}
 	for _, product := range p.Products {
 		free := t.countFree(p, product.Name)
@@ -62,9 +61,16 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	if len(p.MoreContracts) > 0 {
 		status.Supplies = t.supplies(p)
 		status.SuppliedSeats = t.CurrentSupply(p)
-		status.NextShrinking = t.nextShrinkingWithout(p, t.IsConvertedTrial)
 	}
 	return status
+}
+
+// PoolTerm returns the term of a pool's contracts that ends last, apart from refunded ones.
+func (t *Tables) PoolTerm(p *Pool) contracts.Period {
+	counts := func(x contracts.Period) bool { return !t.HasRule(rules.EndsFollowTheTimeline) || !x.Revision.IsEmpty() }
+	return slices.MaxFunc(lists.Map(t.ContractsOfPool(p), t.TermOf), func(a, b contracts.Period) int {
+		return cmp.Or(compareFlags(counts(a), counts(b)), cmp.Compare(a.UntilMs, b.UntilMs))
+	})
 }
 
 // contractsDroppedProduct reports whether a running pool follows contracts that no longer grant a product or its units.

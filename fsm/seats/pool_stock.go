@@ -495,7 +495,7 @@ func (s *State) leaveDroppedContracts(old, next *Pool) *fsmpb.Refusal {
 			}
 		}
 		if !s.tryMoveOccupant(next, occ, dropped, overdraftTier) {
-			from := s.contractsOfCharge(next, occ.held.Charge)
+			from := s.countingContracts(next, occ.held.Charge)
 			key := from[slices.IndexFunc(from, dropped)].Key()
 			line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
 			return refusals.New(refusals.ContractInUse, "pool", next.Name, "contract", key, "line", line,

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -37,7 +38,7 @@ func TestShrinkingWithSeveralPendingRenewals(t *testing.T) {
 		}, true))
 
 		pool, _ := r.State.PoolTable.Get("design")
-		got := r.State.NextShrinking(pool)
+		got := pooling.ShrinkingToAnnounce(&r.State.Tables, pool)
 		if got == nil || got.Contract != "extra" || got.From != want[0] || got.To != want[1] {
 			t.Errorf("rules %d: shrinking = %+v, want from %d to %d when extra ends", revision, got, want[0], want[1])
 		}

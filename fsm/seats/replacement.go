@@ -157,9 +157,9 @@ func (d *Decision) onlyChangesPool() bool {
 
 func (d *Decision) keepsContracts(l *Lease) bool {
 	held := d.tables.occupantOf(l).held
-	oldCharge := d.tables.PoolByID(l.PoolID).ChargedTo(held.Charge, held.Count)
+	oldCharge := d.tables.PoolByID(l.PoolID).CountedIn(held.Charge, held.Count)
 	same := func(a, b *fsmpb.Quantity) bool { return a.Name == b.Name && a.N == b.N }
-	return slices.EqualFunc(oldCharge, d.pool.ChargedTo(d.seats.Charge, d.seats.Count), same)
+	return slices.EqualFunc(oldCharge, d.pool.CountedIn(d.seats.Charge, d.seats.Count), same)
 }
 
 // coverReplacedBorrow makes sure that a new borrow accounts for all that the replaced borrow's token still allows, so

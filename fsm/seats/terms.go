@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -162,36 +163,22 @@ func checkIdleSetting(field string, seconds uint32) error {
 	return plain.CheckRange(field, uint64(seconds), MinIdle, MaxIdle)
 }
 
-// Grant returns the contract terms that a program gets with its lease: the date up to which releases are covered, and
-// the vendor's custom values (rules C7, C8). If the seats are charged to several contracts, it returns the earliest
-// date and the values that all of them share. The field SHA256, which ties the result to a borrow token, stays empty.
+// Grant returns the contract terms that a program gets with its lease. The field SHA256, which ties the result to a
+// borrow token, stays empty.
 func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
-	grant := new(signed.Grant)
-	for i, c := range t.findContractsOfCharge(l.GetPool(), l.GetCharge()) {
-		until, limited := c.Doc.Updates[l.Product]
-		if limited && (grant.UpdatesUntil == nil || until.Before(*grant.UpdatesUntil)) {
-			grant.UpdatesUntil = &until
-		}
-		values := c.Doc.Terms[l.Product].Values
-		if i == 0 {
-			grant.Values = maps.Clone(values)
-		}
-		// Keep only the values on which all contracts so far agree.
-		maps.DeleteFunc(grant.Values, func(name, value string) bool { return values[name] != value })
-	}
-	return grant
+	list := t.findContractsOfCharge(l.GetPool(), l.GetCharge())
+	return contracts.CommonGrant(l.GetProduct(), list, l.GetCharge().GetSuccessors())
 }
 
-// Validity tells a program whether any of its lease's seats come from a trial, and when its license ends (rule C10).
-// That end is the earliest among the lease's pool and contracts, and stays unset if none of them ever ends. Validity
-// returns nil if the pool or a contract no longer exists. As in Grant, SHA256 stays empty.
+// Validity tells a program when the license for its lease ends, and whether it is a trial until then (rule C10). The
+// end stays unset if there is none. Validity returns nil if the pool or a contract no longer exists. As in Grant,
+// SHA256 stays empty.
 func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
-	pool := l.GetPool()
-	charge := l.GetCharge()
-	if stored, ok := t.LeaseTable.Get(l.GetId()); ok && pool == "" {
-		// The outcome of a renewal omits the pool and the contracts, so take them from the stored lease.
-		pool = stored.Pool
-		charge = t.chargeOf(t.PoolByID(stored.PoolID), stored)
+	pool, product, charge := l.GetPool(), l.GetProduct(), l.GetCharge()
+	stored, isStored := t.LeaseTable.Get(l.GetId())
+	if isStored && pool == "" {
+		// The outcome of a renewal omits these.
+		pool, product, charge = stored.Pool, stored.Product, t.chargeOf(t.PoolByID(stored.PoolID), stored)
 	}
 	charged := t.findContractsOfCharge(pool, charge)
 	if charged == nil {
@@ -200,15 +187,38 @@ func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 	p, _ := t.PoolTable.Get(pool)
 	validity := new(signed.Validity)
 	endsMs := cmp.Or(p.ValidUntilMs, signed.Never.UnixMilli())
-	for _, c := range charged {
-		trial, ms := c.ProjectedEnd() // includes the renewals that follow without a gap
-		validity.Trial = validity.Trial || trial
-		endsMs = min(endsMs, ms)
+	firstSuccessor := len(charged) - len(charge.GetSuccessors())
+	for _, c := range charged[:firstSuccessor] {
+		term := c.TermWhile(func(revision *contracts.Contract) bool { return revision.Grants(product) })
+		if len(p.MoreContracts) > 0 {
+			term = contracts.SeatTimeline(product, charged[firstSuccessor:]...).Extend(term, 1)
+			term = t.extendInPool(p, term, occupant{product: product, lease: stored})
+		}
+		validity.Trial = validity.Trial || term.IsTrial()
+		endsMs = min(endsMs, term.UntilMs)
 	}
 	if endsMs < signed.Never.UnixMilli() {
 		validity.Ends = new(time.Unix(endsMs/1000, 0).UTC()) // in whole seconds
 	}
 	return validity
+}
+
+// extendInPool extends a lease's term for as long as the contracts that would grant it have room for all present use.
+func (t *Tables) extendInPool(p *Pool, term contracts.Period, occ occupant) contracts.Period {
+	if term.UntilMs >= t.LastContract(p).EndsMs() {
+		return term
+	}
+	ask, line := t.requestOf(occ), t.lineOf(p, occ.product)
+	denies := func(x contracts.Period) bool { return !t.WillGrant(x.Revision, term.Revision, ask) }
+	timeline, used := t.PoolTimeline(p, occ.product)
+	inPool := timeline.Without(denies).Extend(term, max(used, 1))
+	// Other pools may count on the same seats.
+	used = lists.Sum(p.Contracts(), func(key string) uint64 { return t.UseOfLine(key, line).inUse() })
+	inAll := contracts.SeatTimeline(occ.product, t.ContractsOfPool(p)...).Without(denies).Extend(term, max(used, 1))
+	if inAll.UntilMs < inPool.UntilMs {
+		return inAll
+	}
+	return inPool
 }
 
 // moveChangesCustomValues reports whether moving a pool to another contract would change the vendor's values for a

@@ -122,6 +122,9 @@ func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
 			r.Warn("contracts", next,
 				"contract %s is signed by vendor key %s, which was revoked", contract.ID, contract.VendorKey)
 		}
+		for _, warning := range noun.UserWarnings(contract.UserWarnings, time.Now()) {
+			r.Warn("contracts", warning.Next, "contract %s of %s: %s", contract.ID, contract.Customer, warning.What)
+		}
 		if contract.Unproven && !contract.Ended {
 			r.Warn("contracts",
 				"Send the vendor this cluster's key (`licet cluster keys` shows it), and ask them to sign the "+

@@ -6,6 +6,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
@@ -227,9 +228,9 @@ func (e emitter) emitContracts(v *fsm.View) {
 		if i >= maxContracts {
 			continue
 		}
-		// The end of a trial that was converted to a purchase needs no alert.
-		if !v.IsConvertedTrial(c.Contract) {
-			e.gauge("licet_contract_end_timestamp_seconds", float64(c.Ends().Unix()), c.Key())
+		// The end of a contract that others replace needs no alert.
+		if !pooling.IsReplaced(&v.Tables, c.Contract) {
+			e.gauge("licet_contract_end_timestamp_seconds", float64(c.Term().Ends().Unix()), c.Key())
 		}
 		for _, p := range v.Products(c.Contract) {
 			e.gauge("licet_contract_seats", float64(p.Quantity), c.Key(), p.Name)

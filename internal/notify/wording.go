@@ -33,6 +33,8 @@ func Compose(n *notices.Notice) Wording {
 		return areaFillingText(n)
 	case notices.AreaOver:
 		return areaOverText(n)
+	case notices.AreaShrinks:
+		return areaShrinksText(n)
 	case notices.AreaLimit:
 		return areaLimitText(n)
 	case notices.PoolFilling:
@@ -209,6 +211,17 @@ func areaFillingText(n *notices.Notice) Wording {
 	}
 }
 
+func areaShrinksText(n *notices.Notice) Wording {
+	return Wording{
+		fmt.Sprintf("Instance %s will have too few licenses in %s (%s)", n.Instance, formatDays(n.Days), n.Area),
+		fmt.Sprintf("Licenses of contract %s end on %s. The contracts for %s will then have %s for %s.",
+			n.Contract, formatTime(n.EndMs), describeArea(n),
+			humanize.Plural(n.Allocation, "license"), humanize.Plural(n.Active, "active user")),
+		"Ask the vendor for more, or block or delete users who no longer need access. " +
+			"After a trial, the newest users otherwise lose their licenses.",
+	}
+}
+
 // areaOverText is about an area that has, or needs, more active users than it has licenses.
 func areaOverText(n *notices.Notice) Wording {
 	where := describeArea(n)
@@ -343,8 +356,8 @@ func shrinkText(n *notices.Notice) Wording {
 	capacityAfter := n.Allocation
 	return Wording{
 		fmt.Sprintf("Pool %s will shrink in %s", n.Pool, formatDays(n.Days)),
-		fmt.Sprintf("Contract %s ends on %s. The capacity of pool %s for %s will then drop from %d to %d, "+
-			"and any programs over that limit will lose their seats.",
+		fmt.Sprintf("Seats of contract %s end on %s. The capacity of pool %s for %s will then drop from %d to %d, "+
+			"and any programs over that limit can lose their seats.",
 			n.Contract, formatTime(n.EndMs), n.Pool, n.Product, capacityNow, capacityAfter),
 		"Ask the vendor to renew the contract, or ask your license administrator to add another one to the pool.",
 	}

@@ -102,7 +102,7 @@ func (s Source) grantedAt(key, line string, at time.Time) (granted uint64, certa
 			c = &contracts.Contract{Doc: former}
 		}
 	}
-	if !at.Before(c.Doc.Start) && at.Before(c.Ends()) {
+	if !at.Before(c.Doc.Start) && at.Before(c.Term().Ends()) {
 		granted, _ = c.LimitAt(line, at.UnixMilli())
 	}
 	return granted, certain

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -50,10 +51,8 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 			out.AddsUpWith = append(out.AddsUpWith, key)
 		}
 	}
-	// A contract counts as replaced if other contracts cover its named users, or if it is a trial that led to a
-	// purchase.
-	_, usersReplaced := v.UsersAfterEndOf(out.ID)
-	out.Replaced = usersReplaced || v.IsConvertedTrial(contract.Contract)
+	out.Replaced = pooling.IsReplaced(&v.Tables, contract.Contract)
+	out.RenewalDue = new(contract.Term().Expiry())
 	if v.IsHosted(contract.Customer()) {
 		out.CustomerID = contract.Customer()
 	}
@@ -431,16 +430,42 @@ func instanceAreas(instance accounts.InstanceStatus, excess base.Quantities) map
 	return areas
 }
 
-// InstanceWithShortages is like Instance, and adds how many users wait for a license in each area.
+// InstanceWithShortages is like Instance, and adds how many users wait for a license in each area, or will lose one.
 func InstanceWithShortages(v *fsm.View, instance accounts.InstanceStatus) apiv1.Instance {
 	out := Instance(instance)
 	for name, area := range out.Areas {
 		shortage := v.Shortage(instance.Serial, name)
 		area.Waiting = shortage.Waiting
+		area.Shrinks = areaShrinking(v, instance.Contract, name)
 		area.ShortSince = OptionalTime(shortage.SinceMs)
 		out.Areas[name] = area
 	}
 	return out
+}
+
+func areaShrinking(v *fsm.View, contract, area string) *apiv1.AreaShrinking {
+	drop := v.NextUserDrop(contract, area)
+	if drop == nil {
+		return nil
+	}
+	return &apiv1.AreaShrinking{At: drop.Ends(), To: drop.Limit, Active: drop.Active, Trial: drop.IsTrial()}
+}
+
+// UserWarnings returns the problems of the named users in a revision's group of contracts, from its start on.
+func UserWarnings(v *fsm.View, revision *contracts.Contract) (list []apiv1.UserWarning) {
+	group := v.GroupOf(revision.Key())
+	if len(group) == 0 {
+		return nil
+	}
+	for _, area := range group.Users(v.Now) {
+		if shrinks := areaShrinking(v, revision.Key(), area.Name); shrinks != nil {
+			list = append(list, apiv1.UserWarning{Area: area.Name, Shrinks: shrinks})
+		}
+	}
+	for _, area := range v.UndeliveredUsers(revision.Key(), max(revision.StartMs(), v.Now.WallMs)) {
+		list = append(list, apiv1.UserWarning{Area: area.Name, Unallocated: area.N})
+	}
+	return list
 }
 
 // LicenseRequest converts a customer's request for more seats or named users.

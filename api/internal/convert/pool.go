@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
 )
@@ -35,7 +36,16 @@ func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 	}
 	out.Ends = &status.Ends
 	out.Expiry = &status.Expiry
-	out.Supply = supplyOf(status)
+	if reduction := pooling.NextShrinking(status.Tables, status.Pool); reduction != nil {
+		out.Shrinks = &apiv1.PoolShrinking{
+			Contract: reduction.Contract,
+			Product:  reduction.Line,
+			At:       time.UnixMilli(reduction.AtMs).UTC(),
+			From:     reduction.From,
+			To:       reduction.To,
+		}
+	}
+	out.Supply = supplyOf(status, out.Shrinks)
 	addCapacityAndFreeSeats(&out.Use, status)
 	return out
 }
@@ -113,11 +123,11 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 
 // supplyOf converts what each contract supplies to a pool. It returns nil for a pool with only one
 // contract.
-func supplyOf(status seats.PoolStatus) *apiv1.PoolSupply {
+func supplyOf(status seats.PoolStatus, shrinks *apiv1.PoolShrinking) *apiv1.PoolSupply {
 	if len(status.Supplies) == 0 {
 		return nil
 	}
-	out := &apiv1.PoolSupply{Now: status.SuppliedSeats}
+	out := &apiv1.PoolSupply{Now: status.SuppliedSeats, Shrinks: shrinks}
 	for _, supply := range status.Supplies {
 		out.Contracts = append(out.Contracts, apiv1.PoolContract{
 			Contract: supply.Contract,
@@ -130,15 +140,6 @@ func supplyOf(status seats.PoolStatus) *apiv1.PoolSupply {
 			// products whose seats this contract defines differently, and so doesn't supply
 			Unlike: supply.IncompatibleProducts,
 		})
-	}
-	if reduction := status.NextShrinking; reduction != nil {
-		out.Shrinks = &apiv1.PoolShrinking{
-			Contract: reduction.Contract,
-			Product:  reduction.Line,
-			At:       time.UnixMilli(reduction.AtMs).UTC(),
-			From:     reduction.From,
-			To:       reduction.To,
-		}
 	}
 	return out
 }

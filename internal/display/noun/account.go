@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/humanize"
@@ -180,6 +181,50 @@ func InstanceWarnings(x apiv1.Instance) (lines []string) {
 			"and the highest counts. "+SeparateCopiesHint)
 	}
 	return lines
+}
+
+// UserWarnings describes the problems with named users that are due within WarnAhead (rules C11, I9).
+func UserWarnings(problems []apiv1.UserWarning, now time.Time) (list []Warning) {
+	for _, x := range problems {
+		if x.Unallocated > 0 {
+			list = append(list, Warning{
+				fmt.Sprintf("no instance can use %s in area %s",
+					humanize.Plural(x.Unallocated, "purchased named-user license"), x.Area),
+				"Once the purchase has started, raise an instance's allocation in the console, " +
+					"or with `licet instance update INSTANCE --allocate " + x.Area + "=TOTAL`.",
+			})
+		}
+		if drop := x.Shrinks; drop != nil && drop.At.Sub(now) <= WarnAhead {
+			when, next := "on ", "Ask the vendor for more, or block or delete %s by then."
+			if drop.Trial {
+				when = "when the trial ends on "
+				next += " Otherwise the newest users lose their licenses."
+			}
+			list = append(list, Warning{
+				fmt.Sprintf("area %s has %s, but will have %s %s", x.Area, humanize.Plural(drop.Active, "active user"),
+					humanize.Plural(drop.To, "license"), when+drop.At.UTC().Format("2006-01-02 15:04 UTC")),
+				fmt.Sprintf(next, humanize.Plural(drop.Active-drop.To, "user")),
+			})
+		}
+	}
+	return list
+}
+
+// ShrinkingAreas says which areas of an instance will soon have too few licenses.
+func ShrinkingAreas(x apiv1.Instance, now time.Time) []string {
+	var problems []apiv1.UserWarning
+	for _, area := range AreasOf(x) {
+		problems = append(problems, apiv1.UserWarning{Area: area.Name, Shrinks: area.Shrinks})
+	}
+	return Sentences(UserWarnings(problems, now))
+}
+
+// Sentences joins each warning with its next step.
+func Sentences(warnings []Warning) (list []string) {
+	for _, w := range warnings {
+		list = append(list, strings.ToUpper(w.What[:1])+w.What[1:]+". "+w.Next)
+	}
+	return list
 }
 
 // instanceAllocations lists the allocated and the active users of each area, as in "primary 10 (12)".

@@ -1,6 +1,7 @@
 package noun
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -177,6 +178,23 @@ func FutureRevisions(c contract) []apiv1.NextRevision {
 	return append([]apiv1.NextRevision{*c.Next}, c.Later...)
 }
 
+// IsRenewed reports whether other contracts or a pending revision continue a contract without a gap (rule C11).
+func IsRenewed(c apiv1.Contract) bool {
+	if c.RenewalDue == nil { // the node runs an earlier release
+		return c.Replaced || c.Next != nil && !c.Next.Start.After(c.Ends)
+	}
+	return c.Replaced || c.RenewalDue.After(c.Expiry)
+}
+
+// DescribeRenewalDue gives the last day before a contract needs a renewal.
+func DescribeRenewalDue(c apiv1.Contract) string {
+	day := humanize.LastDay(*cmp.Or(c.RenewalDue, &c.Expiry))
+	if c.Replaced {
+		return day + " (already renewed)"
+	}
+	return day
+}
+
 // DescribeGrants says how many seats and named users a contract has.
 func DescribeGrants(c contract) (list []string) {
 	for _, x := range ContractProductsOf(c) {
@@ -224,7 +242,7 @@ func SharedUserNotes(c apiv1.Contract) (lines []string) {
 			"isn't spelt %q. If they should, ask the vendor for revisions that name the same customer.",
 			humanize.AbbreviateList(c.CustomerDiffersFrom), c.Customer))
 	}
-	return lines
+	return append(lines, Sentences(UserWarnings(c.UserWarnings, time.Now()))...)
 }
 
 // UsersToRemove says how many active users a revision leaves without a license (rule C4).

@@ -254,28 +254,26 @@ func unitWarnings(x apiv1.Pool) []Warning {
 
 // supplyWarnings reports contracts that end soon, or that don't match the pool's other contracts.
 func supplyWarnings(x apiv1.Pool, now time.Time) []Warning {
-	if x.Supply == nil {
-		return nil
-	}
+	x.Supply = cmp.Or(x.Supply, &apiv1.PoolSupply{Shrinks: x.Shrinks})
 	return append(poolShrinkWarnings(x, now), contractMismatchWarnings(x, now)...)
 }
 
-// poolShrinkWarnings has a warning if the pool will soon lose seats because a contract ends.
-func poolShrinkWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
-	name := x.Definition.Name
-	if shrink := x.Supply.Shrinks; shrink != nil && shrink.At.Sub(now) <= WarnAhead {
-		until := humanize.LastDay(shrink.At)
-		isEnding := func(c apiv1.PoolContract) bool { return c.Contract == shrink.Contract }
-		if i := slices.IndexFunc(x.Supply.Contracts, isEnding); i >= 0 {
-			until = contractTerm(x.Supply.Contracts[i])
-		}
-		list = append(list, Warning{
-			fmt.Sprintf("pool %s will shrink from %d to %s of %s after the end of contract %s, which is valid until %s",
-				name, shrink.From, humanize.Plural(shrink.To, UnitName(x)), shrink.Product, shrink.Contract, until),
-			"Ask the vendor to renew the contract, or add another contract to the pool.",
-		})
+// poolShrinkWarnings has a warning if the pool will soon lose seats, because a contract ends or grants fewer.
+func poolShrinkWarnings(x apiv1.Pool, now time.Time) []Warning {
+	shrink := x.Supply.Shrinks
+	if shrink == nil || shrink.At.Sub(now) > WarnAhead {
+		return nil
 	}
-	return list
+	when := humanize.LastDay(shrink.At) + ", because contract " + shrink.Contract + " then grants fewer"
+	next := "Ask the vendor for more seats, or add another contract to the pool."
+	isEnding := func(c apiv1.PoolContract) bool { return c.Contract == shrink.Contract && !c.Ends.After(shrink.At) }
+	if i := slices.IndexFunc(x.Supply.Contracts, isEnding); i >= 0 {
+		term := contractTerm(x.Supply.Contracts[i])
+		when = "the end of contract " + shrink.Contract + ", which is valid until " + term
+		next = "Ask the vendor to renew the contract, or add another contract to the pool."
+	}
+	return []Warning{{fmt.Sprintf("pool %s will shrink from %d to %s of %s after %s",
+		x.Definition.Name, shrink.From, humanize.Plural(shrink.To, UnitName(x)), shrink.Product, when), next}}
 }
 
 // contractMismatchWarnings reports the contracts whose seats differ from the pool's other seats.

@@ -255,6 +255,8 @@ func restoreBackup(s *command.Session) error {
 		s.Note("the programs that lose their seats check out again. " +
 			"If they use pools that the backup lacks, create those right after the restore")
 	}
+	s.Note("installations whose instances are newer than the backup stop working until you create those again. " +
+		"Only hosted customers keep theirs, if the backup is this cluster's own")
 	s.Note("named users who were blocked or deleted after the backup can log in again. Block these leavers again, " +
 		"and restart provisioning at your identity provider or repeat your last sync")
 	return command.PrintAnswer(s, answer, func(p *command.Page, r apiv1.Restored) {

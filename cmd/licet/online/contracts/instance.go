@@ -8,6 +8,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -344,7 +345,7 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 		p.Line("")
 		command.PrintList(p, noun.SenderColumns, instance.Senders)
 	}
-	for _, line := range noun.InstanceWarnings(instance) {
+	for _, line := range append(noun.InstanceWarnings(instance), noun.ShrinkingAreas(instance, time.Now())...) {
 		p.Line("%s", line)
 	}
 }

@@ -49,9 +49,8 @@ func ContractsPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-// renewsWithoutGap reports whether the contract's next revision starts by the end of its grace period.
-func renewsWithoutGap(contract apiv1.Contract) bool {
-	return contract.Next != nil && !contract.Next.Start.After(contract.Ends)
+func renewsAfterGap(contract apiv1.Contract) bool {
+	return contract.Next != nil && contract.Next.Start.After(contract.Ends)
 }
 
 // needsNewCopy reports whether the vendor must sign the contract again, because the signing key was revoked, or
@@ -64,7 +63,7 @@ func needsNewCopy(contract apiv1.Contract) bool {
 func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 	state := "active"
 	timeLeft := contract.Expiry.Sub(req.Now)
-	renewed := contract.Replaced || renewsWithoutGap(contract)
+	renewed := noun.IsRenewed(contract)
 	switch {
 	case contract.Ended:
 		state = "expired"
@@ -311,7 +310,7 @@ func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract)
 	var expiring []apiv1.Contract
 	for _, contract := range contracts {
 		timeLeft := contract.Expiry.Sub(req.Now)
-		hasSuccessor := contract.Replaced || contract.Next != nil
+		hasSuccessor := noun.IsRenewed(contract) || renewsAfterGap(contract)
 		expiresSoon := timeLeft >= 0 && timeLeft < web.ExpiryWarningPeriod
 		if !contract.Ended && !hasSuccessor && expiresSoon {
 			expiring = append(expiring, contract)
@@ -366,9 +365,9 @@ func noteLapsedTerm(req *web.Request, page *ui.Page, contract apiv1.Contract) {
 		// Another contract has taken over, so the expiry doesn't matter.
 	case contract.Ended:
 		NoteExpired(req, page, "fail", contract)
-	case renewsWithoutGap(contract), timeLeft >= web.ExpiryWarningPeriod:
+	case noun.IsRenewed(contract), timeLeft >= web.ExpiryWarningPeriod:
 		// Nothing is due yet.
-	case contract.Next != nil:
+	case renewsAfterGap(contract):
 		page.AddNote("warn", req.LoadContractLink(), "Contract %s runs until %s%s. Its renewal doesn't start until %s.",
 			contract.ID, humanize.LastDay(contract.Expiry), gracePeriodClause(contract),
 			humanize.FirstDay(contract.Next.Start))

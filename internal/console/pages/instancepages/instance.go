@@ -85,6 +85,9 @@ func InstancePage(req *web.Request) (*ui.Page, error) {
 		instance.Serial, describeContracts(req, instance), noun.InstanceState(instance).Words,
 		humanize.LastDayWithGrace(instance.Expiry, instance.Ends)), instance.Note)
 	page.Badges = ui.Cell{Text: noun.InstanceState(instance).Words}.AsBadge().Badges
+	for _, text := range noun.ShrinkingAreas(instance, req.Now) {
+		page.AddNote("warn", nil, "%s", text)
+	}
 	for _, text := range DescribeExcessUsers(instance) {
 		page.AddNote("fail", nil, "%s", text)
 	}

@@ -318,6 +318,10 @@ func (b *builder) noteFailedDelivery() error {
 func (b *builder) noteShortfalls(list apiv1.ContractList) {
 	var notes ui.Page
 	for _, contract := range list.Contracts {
+		for _, warning := range noun.UserWarnings(contract.UserWarnings, b.Now) {
+			link := ui.Link{Text: "View instances", URL: "/instances", Subject: contract.ID}
+			notes.AddNote("warn", []ui.Link{link}, "Contract %s: %s.", contract.ID, warning.What)
+		}
 		for _, shortfall := range contract.Shortfalls {
 			if noun.IsDeliberateShortfall(shortfall) {
 				continue

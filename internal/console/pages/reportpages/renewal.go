@@ -307,7 +307,7 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 // describeRenewalExpiries says when the product's contracts, and its licenses on monitored servers, expire.
 func (p *productInfo) describeRenewalExpiries() (expiries []string) {
 	for _, contract := range p.contracts {
-		expiries = append(expiries, contract.ID+": "+humanize.LastDay(contract.Expiry))
+		expiries = append(expiries, contract.ID+": "+noun.DescribeRenewalDue(contract))
 	}
 	for _, pool := range p.pools {
 		// Only a monitored pool has a Watch. An empty one has no expiries.
@@ -372,7 +372,7 @@ func namedUserRows(req *web.Request, selection RenewalSelection) (rows [][]any, 
 		if err := cmp.Or(totalsErr, peaksErr); err != nil {
 			return nil, err
 		}
-		expiry := humanize.LastDay(contract.Expiry)
+		expiry := noun.DescribeRenewalDue(contract)
 		for _, area := range ui.SortedKeys(contract.Areas) {
 			owned := contract.Areas[area].Max
 			active := totals.Value.Areas[area].Active

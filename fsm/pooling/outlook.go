@@ -1,0 +1,180 @@
+package pooling
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+)
+
+// This file reads the timelines of a customer's contracts, to decide which ends must be announced (rule C11).
+
+// IsReplaced reports whether a contract needs no renewal. Either other contracts take over all that it grants, or it is
+// a hosted customer's trial, and they have bought something of it (rule U3).
+func IsReplaced(t *seats.Tables, c *contracts.Contract) bool {
+	if c.SharedResources != nil || t.ContractNamed(c.Key()) == nil {
+		return false
+	}
+	if _, replaced := t.UsersAfterEndOf(c.Key()); replaced {
+		return true
+	}
+	term := c.Term()
+	anyContinues, allContinue := false, true
+	for _, timeline := range timelinesAround(t, t.ContractNamed(c.Key()), term.Revision) {
+		bought := timeline.Without(func(p contracts.Period) bool { return p.IsTrial() || p.Extra })
+		after, _ := bought.At(max(term.UntilMs, t.Now.WallMs))
+		anyContinues = anyContinues || after > 0
+		allContinue = allContinue && after >= max(bought.BoughtAt(term.Expiry().UnixMilli()-1), 1)
+	}
+	if term.IsTrial() {
+		return anyContinues && t.IsHosted(t.CustomerOf(c.Key()))
+	}
+	return anyContinues && allContinue
+}
+
+// timelinesAround returns a timeline for each product and area of a revision of c, from all contracts that count
+// together with c. Unless the customer is hosted, the seats of others reach c's users only through c's own pools.
+func timelinesAround(t *seats.Tables, c, revision *contracts.Contract) (list []contracts.Timeline) {
+	for _, area := range revision.Users {
+		if area.N > 0 {
+			list = append(list, t.GroupOf(c.Key()).Timeline(area.Name))
+		}
+	}
+	pools := t.ContractPools(c.Key())
+	var candidates []*contracts.Contract
+	if t.IsHosted(c.Customer()) || len(pools) == 0 && c.UsedByPool {
+		candidates, pools = t.CustomerContracts(c.Customer()), nil
+	} else if len(pools) > 0 {
+		candidates = t.ContractsOfPool(pools[0])
+	}
+	candidates = slices.DeleteFunc(candidates, func(other *contracts.Contract) bool {
+		lacksIt := func(p *seats.Pool) bool { return !p.DrawsOn(other.Key()) }
+		unusable := other != c && !isTrial(revision) && !isUsableAfter(t, other, c)
+		return other.Vendor != c.Vendor || unusable || slices.ContainsFunc(pools, lacksIt)
+	})
+	for _, product := range Products(revision.Doc) {
+		if revision.Grants(product) {
+			list = append(list, contracts.SeatTimeline(product, candidates...))
+		}
+	}
+	return list
+}
+
+// isUsableAfter reports whether a contract's seats are in a pool, and no sale limits them unless it limits c's too.
+func isUsableAfter(t *seats.Tables, other, c *contracts.Contract) bool {
+	return other.UsedByPool && !slices.ContainsFunc(t.SalesOf(other.Key()), func(sale *fsmpb.Sale) bool {
+		p := t.PoolDefinition(sale.Pool)
+		return p == nil || (sale.Size != 0 || sale.ValidUntilMs != 0) && !p.DrawsOn(c.Key())
+	})
+}
+
+// NextShrinking returns a pool's next loss of seats, or nil. That is any drop below the present use, and the end of any
+// contract that needs a renewal. The end of the whole pool has reminders of its own.
+func NextShrinking(t *seats.Tables, p *seats.Pool) (first *seats.Shrinking) {
+	if c := t.ContractNamed(p.Contract); len(p.MoreContracts) == 0 && c.Next == nil && len(c.Doc.Extra) == 0 &&
+		!t.IsHosted(c.Customer()) {
+		return nil // the usual pool, which only ends
+	}
+	beforeMs := min(cmp.Or(p.ValidUntilMs, math.MaxInt64), t.PoolTerm(p).UntilMs+1)
+	for _, product := range p.Products {
+		if x := shrinkingOf(t, p, product); x != nil && x.AtMs < beforeMs {
+			first, beforeMs = x, x.AtMs
+		}
+	}
+	return first
+}
+
+func shrinkingOf(t *seats.Tables, p *seats.Pool, product *fsmpb.PoolProduct) *seats.Shrinking {
+	const isFuture = true
+	room := capacityOf(p, product.Name, isFuture)
+	timeline, used := t.PoolTimeline(p, product.Name)
+	for drop := range timeline.Drops(t.Now.WallMs) {
+		c := t.ContractNamed(drop.Revision.Key())
+		matters := drop.Limit < used
+		if drop.UntilMs == c.Term().UntilMs && !IsReplaced(t, c) {
+			matters = drop.UntilMs < t.PoolTerm(p).UntilMs
+		}
+		if from := min(drop.From, room); matters && drop.To < from {
+			line := cmp.Or(p.Stock.GetUnits(), product.Name)
+			return &seats.Shrinking{Contract: c.Key(), Line: line, AtMs: drop.UntilMs, From: from, To: drop.To}
+		}
+	}
+	return nil
+}
+
+// ShrinkingToAnnounce is NextShrinking for commands, whose results depend on the rules.
+func ShrinkingToAnnounce(t *seats.Tables, p *seats.Pool) *seats.Shrinking {
+	if !t.HasRule(rules.EndsFollowTheTimeline) {
+		return t.EarlierShrinking(p)
+	}
+	return NextShrinking(t, p)
+}
+
+// Loss says that a change leaves a pool with less of a product, or with none to give.
+type Loss struct {
+	Pool, Product string
+	// AtMs is when the loss takes effect, or 0 if it does so at once. PreviewLosses fills it in.
+	AtMs int64
+	// From and To are the product's capacity before and after, and Used is what is in use now. If
+	// Product is empty, they are those of the whole pool.
+	From, To, Used uint64
+	// Stops is true if nobody gets a seat afterwards, unless seats are returned.
+	Stops bool
+	// Why is normally what limits the new capacity. If something else blocks checkouts, it is that reason.
+	Why refusals.NoneFree
+	// Units is true if the numbers count units instead of seats.
+	Units bool
+}
+
+// LossesOf compares a pool before and after a change, for View.PreviewLosses. redefined is true if the pool's own
+// definition changed. All side effects are reported, but an edit of the pool itself only if it leaves fewer seats than
+// are in use. With a capacity of 10, and 6 seats in use:
+//
+//	change                              redefined  result
+//	the contract shrinks to 8           false      a loss from 10 to 8
+//	a seat now costs 12 units           false      a loss that stops checkouts, although the capacity stays
+//	the administrator sets the size 8   true       no loss: it is intended, and the seats in use still fit
+//	the administrator sets the size 4   true       a loss from 10 to 4, for all products together
+func LossesOf(before, after seats.PoolStatus, redefined bool) (list []Loss) {
+	units := after.Stock.GetUnits() != ""
+	from, oldCapacities := before.Capacities()
+	to, newCapacities := after.Capacities()
+	if redefined && to.N < min(from.N, after.Use.Used) {
+		return []Loss{{
+			Pool: after.Name, From: from.N, To: to.N, Used: after.Use.Used,
+			Stops: true, Why: to.LimitedBy, Units: units,
+		}}
+	}
+	for newIndex, product := range after.Products {
+		oldIndex := slices.Index(before.Products, before.Product(product.Name))
+		if oldIndex < 0 {
+			continue
+		}
+		loss := Loss{
+			Pool: after.Name, Product: product.Name, From: oldCapacities[oldIndex].N, To: newCapacities[newIndex].N,
+			Used: before.Use.Products[oldIndex].Used, Why: newCapacities[newIndex].LimitedBy, Units: units,
+		}
+		whyNoneFree := after.Free[newIndex].Why // empty if a seat is free
+		loss.Stops = whyNoneFree != "" && whyNoneFree != refusals.NoneQueue
+		newlyBlocked := !redefined && isNewlyBlocked(before.Free[oldIndex], after.Free[newIndex])
+		// Standby seats are no loss, but explain why none is free.
+		if newlyBlocked || whyNoneFree == refusals.NoneStandby {
+			loss.Why = whyNoneFree // a capacity's LimitedBy never gives these reasons
+		}
+		losesSeats := loss.To < loss.From && (!redefined || loss.To < loss.Used)
+		if newlyBlocked || losesSeats {
+			list = append(list, loss)
+		}
+	}
+	return list
+}
+
+// isNewlyBlocked reports whether a change stops a product's checkouts in a way that its capacity may not show.
+func isNewlyBlocked(before, after seats.Free) bool {
+	return (after.Why == refusals.NoneOverdrawn || after.Why == refusals.NoneTooSmall) && after.Why != before.Why
+}
