@@ -32,6 +32,7 @@ var customers = flag.Int("customers", 3, "how many histories TestYearsOfOrders d
 const salesDates = 18
 
 // C3, C4, M11: however a hosted customer's orders arrive, they can use exactly what their contracts grant.
+// C5, C11: what licet announces, and how long it lets a laptop borrow, follow from the same documents.
 func TestYearsOfOrders(t *testing.T) {
 	for i := range *customers {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
@@ -151,7 +152,9 @@ func (h *hosting) play() {
 			restoreDate = min(restoreDate, date+h.random.IntN(3))
 		}
 		h.useEverything(due)
+		h.checkSeatOutlook()
 		h.releaseSeats()
+		h.checkLaptops()
 		if date == restoreDate {
 			h.restore(backup.Bytes())
 			h.users = usersInBackup
@@ -203,14 +206,18 @@ func (h *hosting) newPerson() string {
 	return fmt.Sprint("person-", h.people)
 }
 
+func (h *hosting) notePools() {
+	for _, p := range h.leader().node.Status().View.PoolDefinitions() {
+		h.note("pool %v", p.Pool)
+	}
+}
+
 func (h *hosting) wantUsable(line string, got, least, most int, denial error) {
 	h.t.Helper()
 	if got >= least && got <= most {
 		return
 	}
-	for _, p := range h.leader().node.Status().View.PoolDefinitions() {
-		h.note("pool %v", p.Pool)
-	}
+	h.notePools()
 	if got < least {
 		h.fatalf("too few: %d of %s can be used, want %d: %v", got, line, least, denial)
 	}
@@ -320,6 +327,9 @@ func (h *hosting) addUsers(orders int) {
 	}
 	active, _ = h.logIn(serial)
 	h.wantUsable(namedUsers, len(active), want, want, denial)
+	if afterMidnight := h.clock.now().UTC().Hour() == 0; afterMidnight && granted > 0 {
+		h.checkUserOutlook(serial, len(active))
+	}
 	h.removeUsers(serial, active[max(0, granted-h.random.IntN(2)):])
 }
 
