@@ -229,7 +229,7 @@ func (n *Node) createRaftTransport(log hclog.Logger) {
 		Dial:               o.Dial,
 		ResolveAddress:     func(address string) string { return n.core.ResolvePeer(address).Address },
 	})
-	n.core.Transport = raftnet.New(n.guard.FilteredRaftLayer(), log, raftnet.Options{
+	n.core.Transport = raftnet.New(n.core.Links.CountReceived(n.guard.FilteredRaftLayer()), log, raftnet.Options{
 		HeartbeatTimeout: o.HeartbeatTimeout,
 		Stopped:          n.core.Stopped,
 		Logs:             n.core.Logs,

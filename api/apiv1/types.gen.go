@@ -3198,7 +3198,7 @@ type Member struct {
 	// Address The address at which other nodes reach the member.
 	Address string `json:"address"`
 
-	// Backlog How far a member is behind the leader. It is gaining if `received_bytes` exceeds `written_bytes`. Omitted unless the member reaches the leader, and has lacked a committed entry for several seconds.
+	// Backlog How far a member is behind the leader. Omitted unless the member reaches the leader, and has lacked a committed entry for several seconds.
 	Backlog *MemberBacklog `json:"backlog,omitempty"`
 
 	// CertificateEnds When the first of the member's certificates expires.
@@ -3253,7 +3253,7 @@ type Member struct {
 	Voter bool `json:"voter"`
 }
 
-// MemberBacklog How far a member is behind the leader. It is gaining if `received_bytes` exceeds `written_bytes`. Omitted unless the member reaches the leader, and has lacked a committed entry for several seconds.
+// MemberBacklog How far a member is behind the leader. Omitted unless the member reaches the leader, and has lacked a committed entry for several seconds.
 type MemberBacklog struct {
 	// Entries The number of log entries that it lacks.
 	Entries uint64 `json:"entries"`
@@ -3261,7 +3261,7 @@ type MemberBacklog struct {
 	// MeasuredMs The recent period in which the bytes were counted, in milliseconds.
 	MeasuredMs int64 `json:"measured_ms"`
 
-	// ReceivedBytes The bytes of log entries and snapshots that the member has received.
+	// ReceivedBytes The bytes of log entries, snapshots and heartbeats that the member has received.
 	ReceivedBytes int64 `json:"received_bytes"`
 
 	// WrittenBytes The bytes by which the leader's log has grown.

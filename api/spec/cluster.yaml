@@ -310,15 +310,15 @@ schemas:
 
   MemberBacklog:
     description: >-
-      How far a member is behind the leader. It is gaining if `received_bytes` exceeds `written_bytes`. Omitted unless
-      the member reaches the leader, and has lacked a committed entry for several seconds.
+      How far a member is behind the leader. Omitted unless the member reaches the leader, and has lacked a committed
+      entry for several seconds.
     required: [entries, measured_ms, received_bytes, written_bytes]
     properties:
       entries: {type: integer, format: uint64, minimum: 0, description: The number of log entries that it lacks.}
       measured_ms: {type: integer, format: int64, minimum: 0,
         description: "The recent period in which the bytes were counted, in milliseconds."}
       received_bytes: {type: integer, format: int64, minimum: 0,
-        description: The bytes of log entries and snapshots that the member has received.}
+        description: "The bytes of log entries, snapshots and heartbeats that the member has received."}
       written_bytes: {type: integer, format: int64, minimum: 0,
         description: The bytes by which the leader's log has grown.}
 

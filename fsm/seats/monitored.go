@@ -23,12 +23,6 @@ import (
 // feature's size, so that counts, queues and reports work as in any pool. An observer regularly sends an observation:
 // the server's status, which has a status line for each checkout, the new events in its log, and a cursor that says how
 // far it has read. Package monitoring applies them. In protobuf, an observation is a Sighting, and monitoring is Watch.
-//
-// The pool has two kinds of lease (rules O2, O4):
-//
-//   - A job is a program that checks out from licet first, and then from the server. It has an ordinary lease, to which
-//     licet attaches the matching status lines.
-//   - An external lease stands for status lines that belong to no job.
 
 // UnnamedUser is the user of the seats that a server counts as in use, but lists no status line for.
 // It also stands for the unknown user of a standby seat.

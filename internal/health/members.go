@@ -302,8 +302,7 @@ func IsLoopback(host string) bool { return host == "localhost" || net.ParseIP(ho
 func (r *Report) checkReplicas(s *Snapshot) {
 	var problems Problems
 	result := Warning
-	inconsistent := problems.compareReplicas(s)
-	if inconsistent {
+	if inconsistent := problems.compareReplicas(s); inconsistent {
 		result = Failed
 	}
 	r.addProblems(result, "replicas", problems)

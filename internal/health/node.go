@@ -318,7 +318,8 @@ func (s *Snapshot) PublicURL() (address string) {
 func (r *Report) checkIndirectNodes(s *Snapshot) {
 	const detail = "the node at %s is healthy, but this command can't query it to check its disk"
 	for _, endpoint := range s.IndirectEndpoints {
-		if s.PublicURL() != "" {
+		hasFullLink := func(m apiv1.Member) bool { return m.HTTP == endpoint && m.Backlog != nil }
+		if s.PublicURL() != "" || slices.ContainsFunc(s.Members, hasFullLink) { // the backlog has its own warning
 			r.OK("node", detail, endpoint)
 			continue
 		}

@@ -81,8 +81,7 @@ func (s *Snapshot) unqueriedEndpoints() (endpoints []string) {
 			continue
 		}
 		address := strings.TrimRight(member.HTTP, "/")
-		alreadyTried := slices.ContainsFunc(s.Nodes, func(node Node) bool { return node.Endpoint == address })
-		if !alreadyTried {
+		if !slices.ContainsFunc(s.Nodes, func(node Node) bool { return node.Endpoint == address }) {
 			endpoints = append(endpoints, member.HTTP)
 		}
 	}
@@ -187,8 +186,7 @@ func queryAnyNode[T any](
 	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
 	defer cancel()
 	// A node that is not ready may be unable to reach the others, and knows less.
-	ready := readyNodes(nodes)
-	if len(ready) > 0 {
+	if ready := readyNodes(nodes); len(ready) > 0 {
 		nodes = ready
 	}
 	for _, node := range nodes {

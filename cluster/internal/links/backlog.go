@@ -1,7 +1,11 @@
 package links
 
 import (
+	"net"
+	"sync/atomic"
 	"time"
+
+	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
 )
@@ -14,28 +18,29 @@ const (
 	backlogWindow = time.Minute
 )
 
-// Position is the end of a node's log, and the bytes that the node has stored since it started.
-type Position struct {
-	Index uint64
-	Bytes int64
+// position is the end of a node's log, and the bytes that a follower has received or a leader has written.
+type position struct {
+	index uint64
+	bytes int64
 }
 
 // comparison has the positions of this node and the leader at one moment.
 type comparison struct {
 	at          time.Time
 	term        uint64
-	own, leader Position
+	own, leader position
 }
 
 // CompareWithLeader updates this node's backlog from the leader's reply to a probe.
-func (t *Table) CompareWithLeader(own Position, reply *clusterpb.ProbeReply) {
+func (t *Table) CompareWithLeader(lastIndex uint64, reply *clusterpb.ProbeReply) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	now := comparison{t.steady(), reply.LastTerm, own, Position{reply.AppliedIndex, reply.StoredBytes}}
+	own := position{lastIndex, t.receivedBytes.Load()}
+	now := comparison{t.steady(), reply.LastTerm, own, position{reply.AppliedIndex, reply.StoredBytes}}
 	if len(t.comparisons) > 0 {
 		last := t.comparisons[len(t.comparisons)-1]
 		switch age := now.at.Sub(last.at); {
-		case own.Index >= last.leader.Index, now.term != last.term, age > rowLifetime:
+		case own.index >= last.leader.index, now.term != last.term, age > rowLifetime:
 			t.comparisons = nil
 		case age < behindAfter:
 			return
@@ -60,10 +65,10 @@ func (t *Table) backlog() *clusterpb.Backlog {
 		return nil
 	}
 	return &clusterpb.Backlog{
-		Entries:       last.leader.Index - last.own.Index,
+		Entries:       last.leader.index - last.own.index,
 		MeasuredMs:    last.at.Sub(first.at).Milliseconds(),
-		ReceivedBytes: last.own.Bytes - first.own.Bytes,
-		WrittenBytes:  last.leader.Bytes - first.leader.Bytes,
+		ReceivedBytes: last.own.bytes - first.own.bytes,
+		WrittenBytes:  last.leader.bytes - first.leader.bytes,
 	}
 }
 
@@ -78,4 +83,34 @@ func (t *Table) AnyoneBehind() bool {
 		}
 	}
 	return false
+}
+
+// CountReceived makes a layer count what the leader sends. The store would show nothing until a whole message or
+// snapshot has arrived, which can take minutes.
+func (t *Table) CountReceived(layer raft.StreamLayer) raft.StreamLayer {
+	return countingLayer{layer, &t.receivedBytes}
+}
+
+type countingLayer struct {
+	raft.StreamLayer
+	bytes *atomic.Int64
+}
+
+func (l countingLayer) Accept() (net.Conn, error) {
+	conn, err := l.StreamLayer.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return countingConn{conn, l.bytes}, nil
+}
+
+type countingConn struct {
+	net.Conn
+	bytes *atomic.Int64
+}
+
+func (c countingConn) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	c.bytes.Add(int64(n))
+	return n, err
 }

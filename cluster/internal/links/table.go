@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/licet/licet/cluster/clusterpb"
@@ -28,6 +29,7 @@ const (
 type Table struct {
 	ownID, site, url string
 	steady           func() time.Time
+	receivedBytes    atomic.Int64
 
 	mu sync.Mutex
 	// links has an entry for each member that was probed.

@@ -75,7 +75,8 @@ func TestBacklog(t *testing.T) {
 	} {
 		now = now.Add(time.Duration(step.seconds) * time.Second)
 		reply := &clusterpb.ProbeReply{AppliedIndex: uint64(step.leader), StoredBytes: step.leader}
-		a.CompareWithLeader(Position{uint64(step.own), step.own}, reply)
+		a.receivedBytes.Store(step.own)
+		a.CompareWithLeader(uint64(step.own), reply)
 		leader.Merge(&clusterpb.ProbeReply{Node: "a", Links: a.Rows()}, now)
 		b := leader.Rows()["a"].Backlog
 		got := [4]int64{int64(b.GetEntries()), b.GetMeasuredMs(), b.GetReceivedBytes(), b.GetWrittenBytes()}

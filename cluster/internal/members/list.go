@@ -100,13 +100,8 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 	links := mgr.core.Links.Rows()
 	list := make([]Member, len(servers))
 	for i, m := range servers {
-		list[i] = Member{
-			ID:      string(m.ID),
-			Address: string(m.Address),
-			Voter:   m.Suffrage == raft.Voter,
-			Leader:  string(m.ID) == leader,
-		}
 		id := string(m.ID)
+		list[i] = Member{ID: id, Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: id == leader}
 		list[i].Site = links[id].GetSite()
 		list[i].HealthyElsewhere = links.IsBroken(mgr.core.Options.ID, id) && links[id].GetHealthy()
 		if links.HasReported(id) {

@@ -13,6 +13,8 @@ const (
 	markBytes = 1 << 20
 	// minBudget is the budget of a small state, in that unit.
 	minBudget = 64
+	// entryOverhead is about what Raft's encoding adds to an entry, on disk and between nodes.
+	entryOverhead = 75
 )
 
 // compactor adjusts Raft's limits, which count entries, to the log's bytes. It is safe for concurrent use.
@@ -55,7 +57,7 @@ func (c *compactor) add(entries ...*raft.Log) error {
 		}
 		c.lastIndex = l.Index
 		before := c.bytes
-		c.bytes += int64(len(l.Data))
+		c.bytes += int64(len(l.Data)) + entryOverhead
 		for range c.bytes/markBytes - before/markBytes {
 			c.marks = append(c.marks, l.Index)
 			marked = true
@@ -98,10 +100,4 @@ func (c *compactor) entriesWithin(budget int) uint64 {
 		return math.MaxUint64
 	}
 	return c.lastIndex - c.marks[len(c.marks)-budget] + 1
-}
-
-func (c *compactor) position() (lastIndex uint64, bytes int64) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.lastIndex, c.bytes
 }

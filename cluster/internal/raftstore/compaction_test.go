@@ -60,7 +60,7 @@ func TestLogIsCompactedByItsBytes(t *testing.T) {
 		}
 		r := start()
 		defer func() { check(r.Shutdown().Error()) }()
-		entry := make([]byte, 1<<20)
+		entry := make([]byte, markBytes-entryOverhead)
 		write := func(what string, entries int, wantKept uint64) {
 			t.Helper()
 			for range entries {

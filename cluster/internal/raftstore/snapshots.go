@@ -41,14 +41,13 @@ type Snapshots struct {
 	onPersisted   func(index, term uint64) error
 	lastCreatedMs atomic.Int64
 	compactor     compactor
-	// receivedBytes counts the bytes of the leader's snapshots as they arrive.
-	receivedBytes atomic.Int64
 }
 
-// StoredBytes returns a counter of the bytes in new log entries, and in snapshots from the leader.
+// StoredBytes returns a counter of the bytes that were added to the log.
 func (s *Snapshots) StoredBytes() int64 {
-	_, bytes := s.compactor.position()
-	return bytes + s.receivedBytes.Load()
+	s.compactor.mu.Lock()
+	defer s.compactor.mu.Unlock()
+	return s.compactor.bytes
 }
 
 func (s *Snapshots) measureNewest() error {
@@ -118,9 +117,6 @@ type watchedSink struct {
 
 func (s watchedSink) Write(b []byte) (int, error) {
 	n, err := s.SnapshotSink.Write(b)
-	if lastIndex, _ := s.store.compactor.position(); s.index > lastIndex { // an own snapshot ends within the log
-		s.store.receivedBytes.Add(int64(n))
-	}
 	return n, s.store.failOnError("written", err)
 }
 

@@ -246,9 +246,6 @@ func (s Store) GetUint64(key []byte) (value uint64, err error) {
 	return value, err
 }
 
-// This part detects two kinds of damage to Raft's database that bbolt itself misses: a truncated file, and an altered
-// log entry.
-
 // checkNotTruncated rejects a truncated database. bbolt maps the file into memory, and reading beyond its
 // end would kill the process without a useful message.
 func checkNotTruncated(path string) error {

@@ -21,7 +21,6 @@ import (
 	"github.com/licet/licet/cluster/internal/guard"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/joining"
-	"github.com/licet/licet/cluster/internal/links"
 	"github.com/licet/licet/cluster/internal/members"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/internal/system/pace"
@@ -327,8 +326,7 @@ func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 		reachedMember := sameCluster && result.Reply.HasClusterData()
 		w.core.Links.RecordProbe(id, result.SentAt, reachedMember)
 		if r := w.core.RunningRaft.Load(); r != nil && reachedMember && result.Reply.IsLeader() {
-			own := links.Position{Index: r.LastIndex(), Bytes: w.core.Snapshots.StoredBytes()}
-			w.core.Links.CompareWithLeader(own, result.Reply)
+			w.core.Links.CompareWithLeader(r.LastIndex(), result.Reply)
 		}
 	}
 }

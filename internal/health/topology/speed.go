@@ -20,6 +20,8 @@ const (
 	minSaving = 50 * time.Millisecond
 	// slowKbits is half of the slowest supported link, which also carries other traffic.
 	slowKbits = 500
+	// heartbeatKbits is more than a member receives without making any progress.
+	heartbeatKbits = 32
 	// settledMs is how long a backlog is measured before the link is blamed. Replication takes a while to resume.
 	settledMs = 30_000
 )
@@ -109,7 +111,7 @@ func describeBacklog(id string, b *apiv1.MemberBacklog) noun.Finding {
 	trend := "gaining"
 	next := "Check the bandwidth and packet loss of its link to the leader, and then its disk and its log. " +
 		"The link needs at least 1 Mbit/s, and more than the leader writes."
-	switch gaining := b.ReceivedBytes > b.WrittenBytes; {
+	switch gaining := kbits(b.ReceivedBytes-b.WrittenBytes) > heartbeatKbits; {
 	case !gaining && b.MeasuredMs < settledMs:
 		trend, next = "not gaining yet", "Check again in 30 seconds: a transfer takes a while to start."
 	case !gaining:

@@ -47,7 +47,7 @@ func TestSpeedFindings(t *testing.T) {
 		"beyond the limit": {triangle(20, 1100, 1100), "to 3s on all nodes"},
 		"a short timeout":  {strict, "(500ms on c) allows at most 300 ms"},
 		"gaining":          {behind(40, 900, 12), "is gaining: in the last 40 s, it received 900 kbit/s"},
-		"starting":         {behind(5, 0, 0), "45 entries behind the leader, and is not gaining yet"},
+		"starting":         {behind(5, 10, 0), "45 entries behind the leader, and is not gaining yet"},
 		"a slow link":      {behind(40, 200, 12), "gaining slowly"},
 		"too many writes":  {behind(40, 900, 1200), "not gaining:"},
 	} {

@@ -31,3 +31,25 @@ func TestBrokenLinkThroughOneAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestDoctorExplainsLongAndSlowLinks(t *testing.T) {
+	for leader, wants := range map[string][]string{
+		"":     {"between lyon and nice is 700 ms"},
+		"lyon": {"lyon to nice 700 ms", "to 2s on all nodes", "because it is behind", "45 entries behind"},
+	} {
+		status := statusOf("nice", "follower", leader, 5000, "a")
+		status.Ready = false
+		f := commandtest.NewFake(t, 200, "")
+		f.Config.Handler = commandtest.JSONHandler(map[string]string{
+			"/v1/status": encoded(t, status),
+			"/v1/cluster/members": `{"members":[{"id":"lyon","voter":true,"heartbeat_timeout_ms":1000},
+				{"id":"nice","voter":true,"links":{"round_trips_ms":{"lyon":700}},"backlog":{"entries":45}}]}`,
+		})
+		got := run(t, commandtest.EnvironFor(f.Server), "doctor")
+		for _, want := range wants {
+			if !strings.Contains(got.Out, want) {
+				t.Errorf("with the leader %q: want %q, got %s", leader, want, got.Out)
+			}
+		}
+	}
+}
