@@ -147,7 +147,7 @@ func (c Cluster) recommendLeader() []noun.Finding {
 		return nil
 	}
 	what := fmt.Sprintf("with the leader at %s instead of %s, a write would take %s instead of %s, averaged over the "+
-		"sites; to move it there, set `cluster.preferred_sites: [%[1]s]` on all nodes, and reload them",
+		"sites; to move it there, set cluster.preferred_sites to [%[1]s] on all nodes, and reload them",
 		best.Site, leaders[0].Site, humanize.FormatDuration(then), humanize.FormatDuration(now))
 	return []noun.Finding{{Check: "leader", What: what}}
 }
