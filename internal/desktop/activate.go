@@ -55,6 +55,9 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 
 // explainForApplication rewords a denied activation, whose user can neither run a command nor do without a borrow.
 func explainForApplication(e *client.Error, product string) {
+	if e.Raw == nil {
+		return // the client has chosen the words, as it does for a buyer with a license key
+	}
 	if e.Code == apiv1.CodeBorrowLowWater {
 		e.Detail = fmt.Sprintf("The license allows no further activation of %s (%s of %s in use).", product,
 			e.Facts["borrowed"], e.Facts["limit"])
