@@ -3,10 +3,12 @@ package e2e
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -29,6 +31,7 @@ func newSmallVendor(t *testing.T) *smallVendor {
 		" --set node.listen="+loopback(port+1)+" --set gossip.listen="+loopback(port+2))
 	v.start()
 	t.Cleanup(v.stop)
+	v.run(2, "vendor keygen", "customer add ann@example.com --product cad --expires never")
 	v.run(0, "trusts vendor north", "vendor keygen --name north")
 	return v
 }
@@ -76,8 +79,7 @@ func (v *smallVendor) key(line string) string {
 	return printed.LicenseKey + printed.Desktops.LicenseKey
 }
 
-// activate starts the buyer's program, and returns its lease.
-func (v *smallVendor) activate(key string, want apiv1.Code) apiv1.Lease {
+func (v *smallVendor) request(key string) activation.Request {
 	v.t.Helper()
 	options, fileErr := client.FromFile("north.licet")
 	vendorKey, keyErr := os.ReadFile("vendor.pub")
@@ -85,8 +87,34 @@ func (v *smallVendor) activate(key string, want apiv1.Code) apiv1.Lease {
 		v.t.Fatalf("the application has the token %q, want none: %v", options.Token, err)
 	}
 	options.LicenseKey, options.VendorKeys = key, vendorKey
-	request := activation.Request{Options: options, Checkout: apiv1.Checkout{Product: "cad"}}
-	seat, err := activation.Activate(v.t.Context(), request)
+	return activation.Request{Options: options, Checkout: apiv1.Checkout{Product: "cad"}}
+}
+
+// onHost activates a product on another computer, or moves a seat to it, and checks what the buyer reads.
+func (v *smallVendor) onHost(key, product, host, from, want string) {
+	v.t.Helper()
+	c, err := client.New(v.request(key).Options)
+	if err != nil {
+		v.t.Fatal(err)
+	}
+	defer c.Close()
+	_, err = c.Checkout(v.t.Context(), apiv1.Checkout{
+		Product: product, User: "cy", Client: host, Fingerprint: client.Fingerprint(host, product),
+		BorrowDays: client.Longest, Move: from != "", MoveFrom: from,
+	})
+	got := "granted"
+	if err != nil {
+		got = err.Error()
+	}
+	if !strings.Contains(got, want) {
+		v.t.Errorf("%s on host %s: got %q, want %q", product, host, got, want)
+	}
+}
+
+// activate starts the buyer's program, and returns its lease.
+func (v *smallVendor) activate(key string, want apiv1.Code) apiv1.Lease {
+	v.t.Helper()
+	seat, err := activation.Activate(v.t.Context(), v.request(key))
 	if client.CodeOf(err) != want {
 		v.t.Fatalf("activating fails with %v, want the code %q", err, want)
 	}
@@ -119,6 +147,7 @@ func TestSale(t *testing.T) {
 	if again := v.key("customer add Ann@Example.com --product cad --trial-days 14"); again != key {
 		t.Fatalf("a repeat prints the key %s, want %s", again, key)
 	}
+	v.run(0, "offline for up to 14 days", ann)
 	if !v.activate(strings.ToLower(key), "").Validity.Trial {
 		t.Error("the seat is not a trial")
 	}
@@ -141,6 +170,8 @@ func TestSale(t *testing.T) {
 	v.run(0, "Ann has 2 seats", "customer add Ann --product cad --seats 2 --reduce")
 
 	v.run(0, "desktops", "token revoke 2")
+	v.run(0, "revoked or has expired. For a new one, run `licet token create", ann)
+	v.run(0, "issues a new one", ann+"--moves 5")
 	reinstall()
 	v.activate(key, apiv1.CodeUnauthorized)
 	key = v.key("token create key --license-key --customer Ann")
@@ -150,4 +181,29 @@ func TestSale(t *testing.T) {
 	reinstall()
 	v.activate(v.key("customer add bob@example.com --product cad --trial-days 60"), "")
 	v.awaitPurchase(key)
+
+	const cy = "customer add cy@example.com --product cad "
+	key = v.key(cy + "--expires never --seats 2 --moves 1")
+	v.onHost(key, "cam", "a", "", "not valid for cam")
+	v.onHost(key, "cad", "a", "", "granted")
+	v.onHost(key, "cad", "b", "", "granted")
+	v.onHost(key, "cad", "c", "a", "granted")
+	v.onHost(key, "cad", "d", "c", "no further move")
+	v.run(0, "5 moves", cy+"--moves 5")
+	v.run(0, "2 computers are activated", cy+"--seats 1 --reduce")
+	v.onHost(key, "cad", "d", "", "left for this computer. You can move a seat from: ")
+	v.onHost(key, "cad", "d", "c", "no seat of cad left")
+	var export apiv1.LeaseList
+	if err := json.Unmarshal([]byte(v.run(0, `"client"`, "customer export cy@example.com")), &export); err != nil {
+		t.Fatal(err)
+	}
+	v.run(0, "", fmt.Sprint("lease revoke ", export.Leases[0].ID))
+	v.onHost(key, "cad", "d", export.Leases[1].Client, "granted")
+	yesterday := time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
+	if out := v.run(0, "has ended", cy+"--reduce --expires "+yesterday); strings.Contains(out, "1 seat") {
+		t.Errorf("a refund describes the seats: %s", out)
+	}
+	v.onHost(key, "cad", "e", "", "The license has ended.")
+	v.run(0, "key stays the same", "customer add cy@example.com --product cam --expires never --existing")
+	v.onHost(key, "cam", "a", "", "granted")
 }

@@ -130,3 +130,10 @@ finish_cad_program() {
 	cp "$(command -v licet-seat)" licet/
 	sed -i "s|YOUR-KEY|$(grep ^MC vendor.pub)|; s|YOUR-CONNECTION|$(cat north.licet)|" cad.py
 }
+
+# sold_key prints Ann's license key. It fails if there is none, or if cad.py starts without one.
+sold_key() {
+	! python3 cad.py '' >/dev/null 2>&1 &&
+		licet customer add ann@example.com --product cad -o json |
+		python3 -c 'import json, sys; print(json.load(sys.stdin)["desktops"]["license_key"])'
+}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math"
 	"net/http"
+	"os"
 	"reflect"
 	"slices"
 	"strings"
@@ -19,6 +20,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/signing"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
@@ -59,7 +61,12 @@ func (s *sale) sign() (string, error) {
 	if err := signed.CheckName("--product", s.product); err != nil {
 		return "", s.Usagef("%v", err)
 	}
-	key, err := signing.LoadSigner(s.Session, "vendor.key")
+	const defaultKey = "vendor.key"
+	if _, err := os.Stat(defaultKey); s.String("key") == "" && errors.Is(err, os.ErrNotExist) {
+		return "", command.Usagef("Pass your key with --key. If you have none, run `licet vendor keygen --name NAME`.",
+			"there is no %s in this directory", defaultKey)
+	}
+	key, err := signing.LoadSigner(s.Session, defaultKey)
 	if err != nil {
 		return "", err
 	}
@@ -260,11 +267,18 @@ func (s *sale) summary(setup apiv1.CustomerSetup) []string {
 	if setup.State == apiv1.CustomerRemoved {
 		return []string{setup.Name + " was removed, so nothing changes. To bring them back, change --expires."}
 	}
+	if !s.contract.Expiry.After(time.Now()) {
+		return []string{
+			fmt.Sprintf("The license of %s for %s has ended.", setup.Name, s.product),
+			"An activated computer can keep working until its offline days are over.",
+		}
+	}
 	borrow := s.contract.Terms[s.product].Borrow
+	offlineDays := min(borrow.Days, cmp.Or(s.contract.TrialDays, borrow.Days))
 	lines := []string{
 		setup.Name + " has " + s.describe(s.contract) + ".",
 		fmt.Sprintf("A computer works offline for up to %s. The license allows %s to another computer a year.",
-			humanize.Plural(borrow.Days, "day"), humanize.Plural(*borrow.Moves, "move")),
+			humanize.Plural(offlineDays, "day"), humanize.Plural(*borrow.Moves, "move")),
 	}
 	if setup.Repeated {
 		lines[0] += " They had this already, so nothing changes."
@@ -272,10 +286,45 @@ func (s *sale) summary(setup apiv1.CustomerSetup) []string {
 	if setup.State == apiv1.CustomerSuspended {
 		lines = append(lines, noun.StillSuspendedNote)
 	}
-	if setup.Desktops == nil && s.contract.Expiry.After(time.Now()) {
-		lines = append(lines, "The customer's license key stays the same. "+newKeyAdvice)
+	return slices.Concat(lines, s.excessNote(setup), s.keyNote(setup), setup.Warnings)
+}
+
+// excessNote says what happens if a reduction leaves more activated computers than seats.
+func (s *sale) excessNote(setup apiv1.CustomerSetup) []string {
+	var used uint64
+	for _, pool := range setup.Pools {
+		used += pool.Use.Products[s.product].Used
 	}
-	return append(lines, setup.Warnings...)
+	seats := s.contract.Products[s.product].Quantity
+	if used <= seats || !s.Bool("reduce") {
+		return nil
+	}
+	return []string{
+		fmt.Sprintf("%d computers are activated, and can keep working until their offline days are over.", used),
+		fmt.Sprintf("No seat can move until you revoke %d of them, or their days are over.", used-seats),
+		"See `licet lease list " + setup.Pools[0].Definition.Name + "`, and run `licet lease revoke NUMBER`.",
+	}
+}
+
+// keyNote says what has become of an existing customer's license key.
+func (s *sale) keyNote(setup apiv1.CustomerSetup) []string {
+	if setup.Desktops != nil {
+		if setup.Repeated || s.previous == nil && !s.Bool("existing") {
+			return nil
+		}
+		return []string{"The customer had no valid license key, so this change issues a new one."}
+	}
+	s.Context.Context = client.WithCustomer(s.Ctx(), setup.Customer)
+	isKey := func(t apiv1.Token) bool {
+		return roles.Role(t.Role) == roles.Client && (t.Expires == nil || t.Expires.After(time.Now()))
+	}
+	note := "The customer's license key stays the same. "
+	if tokens, err := readAllTokens(s.Session); err != nil { // a shop may sell, but not list tokens
+		note = "This sale issues no license key. "
+	} else if !slices.ContainsFunc(tokens.Value.Tokens, isKey) {
+		note = "The customer's license key was revoked or has expired. "
+	}
+	return []string{note + newKeyAdvice}
 }
 
 // explain replaces the cluster's advice, which is for vendors who sign contract files.
