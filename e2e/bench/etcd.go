@@ -23,6 +23,7 @@ import (
 // etcd is the three-node etcd cluster with which the benchmark compares licet. Each node is a separate process, with
 // etcd's default settings.
 type etcd struct {
+	*lines
 	nodes   []*process
 	clients []*clientv3.Client
 	// leader and follower are client endpoints.
@@ -109,7 +110,7 @@ func startEtcd(ctx context.Context, net *lines, dir string, overTLS bool) (syste
 	if err != nil {
 		return nil, err
 	}
-	e := &etcd{}
+	e := &etcd{lines: net}
 	if overTLS {
 		if e.tls, err = certifyEtcd(dir); err != nil {
 			return nil, err

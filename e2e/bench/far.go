@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"sync"
 	"syscall"
@@ -52,7 +53,7 @@ func (s settings) farRound(ctx context.Context, round int, into *results) error 
 		loads = slices.DeleteFunc(loads, func(spec loadSpec) bool { return !s.loadFilter.MatchString(spec.String()) })
 	}
 	for _, name := range systems {
-		if !s.includes(name) {
+		if !s.includes(name) || len(loads) == 0 {
 			continue
 		}
 		err := s.withSystem(ctx, name, false, func(sys system) error {
@@ -69,10 +70,18 @@ func (s settings) farRound(ctx context.Context, round int, into *results) error 
 			return err
 		}
 	}
-	return nil
+	if round > 1 || !s.includes(licetName) {
+		return nil
+	}
+	// The desktops show the bandwidth that licet needs, which hardly varies between rounds.
+	s.systemFilter = regexp.MustCompile(licetName)
+	return s.desktopsRound(ctx, round, into)
 }
 
-func (s settings) measureFar(ctx context.Context, sys system, spec loadSpec) (got sample, err error) {
+func (s settings) measureFar(ctx context.Context, sys system, spec loadSpec) (sample, error) {
+	if spec == idleLines {
+		return measureIdle(ctx, sys, 2*s.duration)
+	}
 	if spec == farFailover {
 		return measureFailover(ctx, sys)
 	}
@@ -83,14 +92,7 @@ func (s settings) measureFar(ctx context.Context, sys system, spec loadSpec) (go
 			return sample{}, err
 		}
 	}
-	before := s.lines.sent.Load()
-	if spec == idleLines {
-		got, err = measureIdle(ctx, sys, 2*s.duration)
-	} else {
-		got, err = measure(ctx, sys, spec, s.loadFor(spec))
-	}
-	got.Sent = s.lines.sent.Load() - before
-	return got, err
+	return measure(ctx, sys, spec, s.loadFor(spec))
 }
 
 // measureFailover freezes the leader, which is then as silent as after a power cut, and times the next checkout. It

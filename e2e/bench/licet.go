@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
@@ -18,8 +19,8 @@ import (
 // licet is a cluster of three nodes with the default configuration: mutual TLS between nodes, and the audit trail on
 // every node. It doesn't use `licet dev`, whose nodes spend time on checking for simulated partitions.
 type licet struct {
+	*lines
 	nodes  []*process
-	lines  *lines
 	client *client.Client
 	// dir has the cluster's files, and options connect a client to it.
 	dir     string
@@ -58,8 +59,9 @@ limits: {connections_each: 8192}
 func startLicet(ctx context.Context, net *lines, program, dir string, overTLS bool) (system, error) {
 	l := &licet{dir: dir, pools: map[loadSpec]string{}, options: client.Options{Token: rand.Text() + rand.Text()}}
 	l.lines = net
+	hosts := []string{net.host(0), net.host(1), net.host(2)}
 	setupCommands := [][]string{
-		{"tls", "init", "--nodes", "node0,node1,node2", "--hosts", "127.0.0.1"},
+		{"tls", "init", "--nodes", "node0,node1,node2", "--hosts", strings.Join(slices.Compact(hosts), ",")},
 		{"vendor", "keygen"},
 	}
 	for _, args := range setupCommands {
@@ -89,7 +91,7 @@ func (l *licet) startCluster(ctx context.Context, program string, overTLS bool) 
 
 func (l *licet) startNode(program string, number int, overTLS bool) error {
 	const firstPeerPort, firstGossipPort = licetPort + 100, licetPort + 200
-	host := l.lines.host
+	host := l.host
 	addresses := func(port int) string {
 		return fmt.Sprintf(`"%s:%d", "%s:%d", "%s:%d"`, host(0), port, host(1), port+1, host(2), port+2)
 	}
@@ -116,7 +118,7 @@ func (l *licet) startNode(program string, number int, overTLS bool) error {
 	if err := os.WriteFile(filepath.Join(l.dir, name+".yaml"), config, 0o600); err != nil {
 		return err
 	}
-	p, err := startProcess(l.dir, name, l.lines.at(number, program, "server", "--config", name+".yaml")...)
+	p, err := startProcess(l.dir, name, l.at(number, program, "server", "--config", name+".yaml")...)
 	if err == nil {
 		l.nodes = append(l.nodes, p)
 	}

@@ -34,6 +34,14 @@ func (l *lines) host(node int) string {
 	return fmt.Sprintf("10.77.%d.2", node)
 }
 
+// traffic returns the bytes that have crossed the lines.
+func (l *lines) traffic() int64 {
+	if l == nil {
+		return 0
+	}
+	return l.sent.Load()
+}
+
 // at returns a command line that runs at a node's site.
 func (l *lines) at(node int, argv ...string) []string {
 	if l == nil {

@@ -113,6 +113,8 @@ func TestLoadPaysForWhatWasPutOff(t *testing.T) {
 // noNodes is a system that uses nothing.
 type noNodes struct{ system }
 
+func (noNodes) traffic() int64 { return 0 }
+
 func (noNodes) pids() []int { return nil }
 
 // An operation with the number of an earlier one would be answered as a repeat, which costs less.

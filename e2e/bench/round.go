@@ -100,7 +100,7 @@ func (s settings) withSystem(ctx context.Context, name string, overTLS bool, do 
 
 // includes reports whether the flags select a system.
 func (s settings) includes(system string) bool {
-	exists := system == etcdName || s.programs[system] != ""
+	exists := system != earlierName || s.programs[system] != ""
 	return exists && (s.systemFilter == nil || s.systemFilter.MatchString(system))
 }
 

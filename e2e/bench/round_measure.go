@@ -129,16 +129,18 @@ func measureIdle(ctx context.Context, sys system, length time.Duration) (sample,
 	})
 }
 
-// withUsage takes a sample, and adds the nodes' processor time, disk writes and memory.
+// withUsage takes a sample, and adds the nodes' processor time, disk writes, traffic and memory.
 func withUsage(sys system, takeSample func() (sample, error)) (sample, error) {
 	before, err := usageOf(sys.pids())
 	if err != nil {
 		return sample{}, err
 	}
+	sentBefore := sys.traffic()
 	got, err := takeSample()
 	if err != nil {
 		return sample{}, err
 	}
+	got.Sent = sys.traffic() - sentBefore
 	after, err := usageOf(sys.pids())
 	got.Processor = after.processor - before.processor
 	got.Written = after.written - before.written

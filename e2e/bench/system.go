@@ -31,6 +31,8 @@ type system interface {
 	count(ctx context.Context, spec loadSpec) (int, error)
 	// pids are the processes whose processor time and writes count.
 	pids() []int
+	// traffic returns the bytes that far nodes have sent each other.
+	traffic() int64
 	stop()
 }
 
