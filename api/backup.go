@@ -148,6 +148,10 @@ func (s *deadlineStream) Read(b []byte) (int, error) {
 	}
 	n, err := s.reader.Read(b)
 	s.bytesRead += int64(n)
+	if errors.Is(err, io.EOF) {
+		// The server goes on reading to notice a lost caller, and the deadline would cancel a restore over a slow line.
+		_ = s.connection.SetReadDeadline(time.Time{})
+	}
 	if err != nil && !errors.Is(err, io.EOF) {
 		s.readFailed = true
 	}
