@@ -106,7 +106,7 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 			return result, nil
 		}
 		history.add(node.endpoint, failure)
-		r.recordFailure(failure)
+		r.recordFailure(node.endpoint, failure)
 		if !failure.retryable {
 			return history.finalResult(r)
 		}
@@ -125,7 +125,10 @@ func (r *request) mayTry(node *endpointState) bool {
 
 // recordFailure notes a failed attempt. CodeUnproven means that the client has rejected a response because it lacks a
 // valid proof of the vendor's license. The cluster may have applied the write all the same.
-func (r *request) recordFailure(f *attemptFailure) {
+func (r *request) recordFailure(endpoint string, f *attemptFailure) {
+	if f.Raw != nil {
+		r.declinedBy = endpoint
+	}
 	r.mayBatch = false // only a first attempt may wait to be batched with other renewals
 	r.inDoubt = r.inDoubt || f.inDoubt || f.Code == CodeUnproven
 }

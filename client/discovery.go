@@ -256,11 +256,12 @@ func (c *Client) cancelIfUnresponsive(ctx context.Context, endpoint string, r *r
 	if r.mayBatch {
 		delay += renewalBatchDelay + 2*roundtrip.Default // a healthy node may take this long, and nobody is waiting
 	}
+	declined := r.declinedBy
 	go func() {
 		if !sleep(ctx, delay) {
 			return
 		}
-		if other := c.findResponsiveEndpoint(ctx, endpoint); other != "" {
+		if other := c.findResponsiveEndpoint(ctx, endpoint, declined); other != "" {
 			abort(unresponsiveError{other})
 		}
 	}()
@@ -268,14 +269,21 @@ func (c *Client) cancelIfUnresponsive(ctx context.Context, endpoint string, r *r
 
 // findResponsiveEndpoint sends a health check to all endpoints. If endpoint stays silent for clearly longer than
 // another one, it returns the first that responded. Otherwise it returns "".
-func (c *Client) findResponsiveEndpoint(ctx context.Context, endpoint string) (first string) {
+func (c *Client) findResponsiveEndpoint(ctx context.Context, endpoint, declinedBy string) (first string) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	start := time.Now().Add(ownCheckLead)
 	responders := make(chan string, len(c.endpoints))
 	for _, e := range c.endpoints {
 		go func() {
-			if (e == endpoint || sleep(ctx, ownCheckLead)) && c.isReachable(ctx, e) {
+			delay := ownCheckLead
+			switch e {
+			case endpoint:
+				delay = 0
+			case declinedBy:
+				delay += roundtrip.Reply / 2 // counts twice below, and lets a far node finish its handshakes
+			}
+			if sleep(ctx, delay) && c.isReachable(ctx, e) {
 				responders <- e
 			}
 		}()

@@ -254,3 +254,29 @@ func TestDiscovery(t *testing.T) {
 		})
 	}
 }
+
+// A near node that can't serve the request must not keep the client from waiting for a far one.
+func TestFarNodeServesWhatTheNearOneDeclines(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		far := func(w http.ResponseWriter, r *http.Request) {
+			<-time.After(1800 * time.Millisecond) // three round trips, also for a health check
+			fine(`{}`)(w, r)
+		}
+		n := newNetwork(t, map[string][]step{"near:1": {problem(504, "index_timeout")}, "far:1": {far}})
+		_, err := n.client(t, client.Options{}, "near:1", "far:1").Pool(t.Context(), "desk")
+		if asked := n.hosts(); err != nil || len(asked) != 2 {
+			t.Errorf("asked %v, and got the error %v", asked, err)
+		}
+	})
+}
+
+// A write that is slow because the leader is far sends nothing to other sites.
+func TestSlowWriteStaysAtItsSite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		far := func(http.ResponseWriter, *http.Request) { t.Error("the far node got a request") }
+		n := newNetwork(t, map[string][]step{"near:1": {after(time.Second, fine(`{}`))}, "far:1": {far}})
+		if _, err := n.client(t, client.Options{}, "near:1", "far:1").ActivatePool(t.Context(), "desk"); err != nil {
+			t.Error(err)
+		}
+	})
+}

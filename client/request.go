@@ -72,6 +72,8 @@ type request struct {
 	inDoubt bool
 	// isolatedEndpoints collects the endpoints that have rejected a failIfIsolated request for lack of a quorum.
 	isolatedEndpoints []string
+	// declinedBy is the last endpoint that has responded with an error. Going back to it is unlikely to help.
+	declinedBy string
 }
 
 const (
