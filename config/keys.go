@@ -45,8 +45,8 @@ var sections = []struct{ name, doc string }{
 	},
 	{
 		"raft",
-		"Raft, the consensus protocol that replicates writes. The defaults suit sites up to 50 ms apart. " +
-			"For longer distances, raise both timeouts.",
+		"Raft, the consensus protocol that replicates writes. The defaults suit sites up to 600 ms apart. " +
+			"For longer distances, raise the heartbeat timeout.",
 	},
 	{
 		"limits",

@@ -194,3 +194,30 @@ func TestFarWritesDoNotWaitForEachOther(t *testing.T) {
 		writes.Wait()
 	})
 }
+
+// Heartbeats get stuck behind a transfer. A leader that needs this follower keeps its term, unless the silence lasts.
+func TestTransferCostsNoLeader(t *testing.T) {
+	inWorld(t, apart(300*time.Millisecond), func(t *testing.T, w *world, _ *client) {
+		leader, followers := w.leader(), w.followers()
+		slow := followers[0]
+		slow.stop()
+		w.network.SetLossless()
+		stageAccounts(t, leader.node(), 50, 100_000)
+		w.network.SetBandwidth(slow.id, slowestLine)
+		slow.start()
+		w.wait(5 * time.Second)
+		for _, s := range followers[1 : 1+w.nodes/2] {
+			s.crash(false)
+		}
+		links := between([]*site{slow}, w.members(), true, true)
+		for _, silence := range []time.Duration{4 * time.Second, 9 * time.Second} {
+			w.network.SetBlocked(true, links...)
+			w.wait(silence)
+			if leads := w.leader() == leader; leads != (silence < 5*time.Second) {
+				t.Errorf("after %s of silence, the leader still leads: %t", silence, leads)
+			}
+			w.network.SetBlocked(false, links...)
+			w.wait(2 * time.Second)
+		}
+	})
+}

@@ -217,7 +217,7 @@ func (ks *Keys) RotateGossipKeyAsLeader(
 	ks.rotationMu.Lock()
 	defer ks.rotationMu.Unlock()
 	// A deposed leader that hasn't noticed yet must not create a key.
-	if err := ks.core.Raft.VerifyLeader().Error(); err != nil {
+	if err := ks.core.AwaitFuture(ks.core.Raft.Barrier(ks.core.Options.RequestTimeout)); err != nil {
 		return nil, failure.FromRaft(err)
 	}
 	reply, fault := ks.rotator().RotateGossipKey(ctx, principal.Actor())
@@ -363,7 +363,7 @@ func (ks *Keys) RotateSigningKeyAsLeader(
 		return nil, failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ks.core.Options.ID)
 	}
 	// A deposed leader that hasn't noticed yet must not distribute keys.
-	if err := ks.core.Raft.VerifyLeader().Error(); err != nil {
+	if err := ks.core.AwaitFuture(ks.core.Raft.Barrier(ks.core.Options.RequestTimeout)); err != nil {
 		return nil, failure.FromRaft(err)
 	}
 	_, key, err := ed25519.GenerateKey(rand.Reader)

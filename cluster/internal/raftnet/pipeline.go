@@ -15,7 +15,12 @@ func (t Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAdd
 		return nil, err
 	}
 	pauseWhileIdle := func(sent, committed uint64) bool { return t.idle.pauseWhileIdle(id, sent, committed) }
-	return &pipeline{AppendPipeline: p, repeatInterval: t.idle.heartbeatDeadline, pauseWhileIdle: pauseWhileIdle}, nil
+	return &pipeline{
+		AppendPipeline: p,
+		line:           t.lineTo(id),
+		repeatInterval: t.idle.heartbeatDeadline,
+		pauseWhileIdle: pauseWhileIdle,
+	}, nil
 }
 
 // commitUpdate is the content of an append without entries: the end of the follower's log, and the commit
@@ -28,6 +33,7 @@ var errPipelineFull = errors.New("the follower's answers are not being read")
 // pipeline wraps Raft's pipeline to one follower, and skips redundant commit updates. Raft calls it from one goroutine.
 type pipeline struct {
 	raft.AppendPipeline
+	line *line
 	// repeatInterval is the minimum time between two identical commit updates.
 	repeatInterval time.Duration
 	// pauseWhileIdle is idleState.pauseWhileIdle for this follower.
@@ -53,7 +59,7 @@ func (p *pipeline) AppendEntries(
 	if answers := p.Consumer(); len(answers) == cap(answers) {
 		return nil, errPipelineFull
 	}
-	trimToSizeLimit(args)
+	p.line.addTransfer(trimToSizeLimit(args))
 	return p.AppendPipeline.AppendEntries(args, resp)
 }
 

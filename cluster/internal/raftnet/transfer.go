@@ -14,18 +14,18 @@ import (
 // maxMessageBytes roughly bounds the entries of one message. Raft would send 64 at a time, of up to a megabyte each.
 const maxMessageBytes = 1 << 20
 
-// trimToSizeLimit drops the entries of a message that exceed maxMessageBytes, but always keeps the first. Raft's next
-// message continues after the last entry that was sent.
-func trimToSizeLimit(args *raft.AppendEntriesRequest) {
-	size := 0
+// trimToSizeLimit drops the entries of a message that exceed maxMessageBytes, but always keeps the first. It returns
+// the bytes that remain. Raft's next message continues after the last entry that was sent.
+func trimToSizeLimit(args *raft.AppendEntriesRequest) (size int) {
 	for i, e := range args.Entries {
-		size += len(e.Data)
-		if size > maxMessageBytes && i > 0 {
+		if size+len(e.Data) > maxMessageBytes && i > 0 {
 			clear(args.Entries[i:]) // frees their memory, in case the message has to wait for an absent follower
 			args.Entries = args.Entries[:i]
-			return
+			break
 		}
+		size += len(e.Data)
 	}
+	return size
 }
 
 // fillToSizeLimit adds committed entries to a message for a follower that is catching up. Raft waits a round trip

@@ -1,9 +1,11 @@
 // Package raftnet carries the messages of hashicorp/raft v1.7.3 and works around its faults.
 //
 // Transport wraps Raft's network transport. When it sends, it fits messages and their timeouts to slow lines
-// (transfer.go), pauses while the log is idle (pipeline.go), and holds messages back for a follower that is away. When
-// it receives (receive.go), it keeps heartbeats from overtaking votes, accepts entries and snapshots that the node has
-// already applied, and lets the node vote in cases that Raft needlessly refuses.
+// (transfer.go), pauses while the log is idle (pipeline.go), waits longer for heartbeats on a full line
+// (heartbeat.go), and holds messages back for a follower that is away.
+//
+// When it receives (receive.go), it keeps heartbeats from overtaking votes, accepts entries and snapshots that the node
+// has already applied, and lets the node vote in cases that Raft needlessly refuses.
 //
 // NewLogger filters Raft's log, which otherwise reports every retry as an error.
 //
@@ -46,6 +48,8 @@ type Transport struct {
 	attachedRaft *atomic.Pointer[raft.Raft]
 	absences     *absences
 	idle         *idleState
+	// lines maps each follower's id to its *line.
+	lines *sync.Map
 	// received passes incoming messages to Raft. lastAppend describes the latest append.
 	received   chan raft.RPC
 	lastAppend *atomic.Pointer[AppendSummary]
@@ -89,6 +93,7 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 		options:          o,
 		attachedRaft:     new(atomic.Pointer[raft.Raft]),
 		absences:         new(absences),
+		lines:            new(sync.Map),
 		received:         make(chan raft.RPC),
 		lastAppend:       new(atomic.Pointer[AppendSummary]),
 		heartbeats:       make(chan raft.RPC, 1),
@@ -131,34 +136,14 @@ func (t Transport) Close() error {
 func (t Transport) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
-	send := func() error {
-		return t.NetworkTransport.AppendEntries(id, t.options.DialAddress(id, target), args, resp)
-	}
-	isHeartbeat := args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0
-	if isHeartbeat {
-		return t.sendAndRecordHeartbeat(id, target, args.Term, send)
+	if isHeartbeat := args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0; isHeartbeat {
+		return t.heartbeat(id, target, args, resp)
 	}
 	t.fillToSizeLimit(args)
-	trimToSizeLimit(args)
-	return t.replicate(id, target, args.Term, send)
-}
-
-// sendAndRecordHeartbeat sends a heartbeat, and updates the follower's pause and absence. Each heartbeat extends the
-// pause of an idle follower as it is sent, and ends the pause if it then fails. A successful heartbeat shows
-// that an absent follower is back.
-func (t Transport) sendAndRecordHeartbeat(
-	id raft.ServerID, target raft.ServerAddress, term uint64, send func() error,
-) error {
-	// Raft keeps sending heartbeats while replication is paused, even after this node has lost leadership. Such a
-	// heartbeat must end the pause instead of extending it.
-	stillReplicating := t.isReplicatingTo(id, target, term)
-	t.idle.recordHeartbeat(id, stillReplicating)
-	if err := send(); err != nil {
-		t.idle.recordHeartbeat(id, false) // ends the pause
-		return err
-	}
-	t.absences.markReturned(t.options.DialAddress(id, target))
-	return nil
+	t.lineTo(id).addTransfer(trimToSizeLimit(args))
+	return t.replicate(id, target, args.Term, func() error {
+		return t.NetworkTransport.AppendEntries(id, t.options.DialAddress(id, target), args, resp)
+	})
 }
 
 // RequestVote implements raft.Transport.
@@ -220,6 +205,7 @@ func (t Transport) InstallSnapshot(
 	resp *raft.InstallSnapshotResponse,
 	data io.Reader,
 ) error {
+	t.lineTo(id).addTransfer(int(args.Size))
 	return t.replicate(id, target, args.Term, func() error {
 		return t.NetworkTransport.InstallSnapshot(id, t.options.DialAddress(id, target), args, resp, data)
 	})

@@ -135,6 +135,7 @@ func TestNoticesThatSayNothingNew(t *testing.T) {
 		to := &sink{}
 		p := &pipeline{
 			AppendPipeline: to,
+			line:           new(line),
 			repeatInterval: 50 * time.Millisecond,
 			pauseWhileIdle: func(_, _ uint64) bool { return false },
 		}

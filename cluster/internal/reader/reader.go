@@ -384,12 +384,6 @@ func (rd *Reader) ConfirmLeadership(ctx context.Context, term uint64, caller str
 	for range voterAddresses {
 		reply := <-answers
 		switch {
-		case status.Code(reply.err) == codes.Unimplemented:
-			// The voter runs an older version without Vouch, so fall back to Raft's check.
-			if err := rd.core.Raft.VerifyLeader().Error(); err != nil {
-				return failure.Errorf(failure.NotLeader, "This node is no longer the leader: %v.", err)
-			}
-			return nil
 		case reply.err != nil:
 			askOthers()
 			fault = failure.Errorf(failure.NotLeader,

@@ -369,6 +369,9 @@ var mutations = []mutation{
 	{name: "replication rests although heartbeats are late", edits: []edit{
 		{"cluster/internal/raftnet/transport.go", "o.HeartbeatTimeout / 4,", "maxPause,"},
 	}, test: "./e2e/sim TestFarLeaderKeepsLeading"},
+	{name: "a leader steps down behind its own transfer", edits: []edit{
+		{"cluster/internal/raftnet/heartbeat.go", "time.Since(l.heardAt) < limit", "limit < 0"},
+	}, test: "./e2e/sim TestTransferCostsNoLeader"},
 	{name: "a follower gets 64 entries for each round trip", edits: []edit{
 		{"cluster/internal/raftnet/transport.go", "\tt.fillToSizeLimit(args)\n", ""},
 	}, test: "./e2e/sim TestCatchesUpOverASlowLink"},
