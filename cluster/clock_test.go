@@ -302,7 +302,7 @@ func TestD4ExpiryIsTheOnlyWriteOfAnIdleCluster(t *testing.T) {
 				if status.View.Index() != o.Index+1 {
 					t.Fatalf("%d writes since the contract came, instead of one", status.View.Index()-o.Index)
 				}
-				if late := status.View.Clock().Wall().Sub(c.Term().Ends()); late < 0 || late > time.Second {
+				if late := status.View.Clock().Wall().Sub(c.Ends()); late < 0 || late > time.Second {
 					t.Fatalf("it ended %s after its time", late)
 				}
 				return nil
