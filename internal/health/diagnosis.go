@@ -211,6 +211,12 @@ func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot
 	r.checkCounts(s.Members)
 	r.addFindings(noun.CheckSafeguards(s.Members, time.Now()))
 	r.addFindings(noun.MissingSafeguards(s.Members))
+	// Each read at a node that is catching up would wait for its timeout.
+	if ready := readyNodes(s.Nodes); len(ready) > 0 && len(ready) < len(s.Statuses()) {
+		if node, err := c.At(ready[0].Endpoint); err == nil {
+			c = node
+		}
+	}
 	r.checkContracts(ctx, c)
 	r.checkTokens(ctx, c)
 	r.checkRollback(s)

@@ -74,17 +74,22 @@ func (p *Problems) checkPresence(s *Snapshot) {
 	for _, m := range s.Members {
 		responded := s.hasResponded(m.ID)
 		switch {
+		case m.Backlog != nil: // the topology's findings report this
+		case LostData(m) && !m.Voter && !m.Replica:
+			p.add("On a slow link, that takes minutes. Otherwise check its log.",
+				"new member %s has not received the cluster's data yet", m.ID)
 		case LostData(m) && !responded:
 			p.add(replaceAdvice(m.ID), "member %s has lost its data", m.ID)
 		case LostData(m): // checkReadiness reports this
-		case !responded && !m.Healthy && topology.IsRunning(m):
+		case m.Healthy:
+		case !responded && topology.IsRunning(m):
 			p.add("Check the network between the nodes, and the member's log.",
 				"member %s is running, but is not responding to the leader", m.ID)
-		case !responded && !m.Healthy:
+		case !responded:
 			p.add("Start the node, or remove it with `licet cluster remove "+m.ID+"` if it is permanently gone.",
 				"member %s is not responding to the leader", m.ID)
-		case responded && !m.Healthy:
-			p.add("Check the network between the nodes, and the member's log.",
+		default:
+			p.add("If it has just started, check again in ten seconds. Otherwise check the network, and its log.",
 				"member %s responds to this command, but not to the leader", m.ID)
 		}
 	}

@@ -101,8 +101,8 @@ func (c Cluster) LongLinks() []noun.Finding {
 		What: fmt.Sprintf("the round trip between %s is %s, and raft.heartbeat_timeout (%s on %s) allows at most %s",
 			ends, humanize.FormatDuration(longest), timeout, strictest.ID,
 			humanize.FormatDuration(roundtrip.Longest(timeout))),
-		Next: fmt.Sprintf("Unless the link is only overloaded, set raft.heartbeat_timeout and raft.election_timeout "+
-			"to %ds on all nodes, and restart them one at a time.", longest/threshold(time.Second)+1),
+		Next: fmt.Sprintf("Unless the link is only overloaded, set raft.heartbeat_timeout to %ds on all nodes, "+
+			"remove any raft.election_timeout, and restart them one at a time.", longest/threshold(time.Second)+1),
 	}}
 }
 
