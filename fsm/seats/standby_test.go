@@ -189,7 +189,7 @@ func TestIsolatedSiteKeepsItsStandbySeats(t *testing.T) {
 	r := standbyReplica(t)
 	wantStandby(r, AtParis, 1)
 	Equal(t, "the first recall", fmt.Sprint(doWithRecall(r, seatsBody(2)).GetStandbyRecalled().GetLeases()), "[1]")
-	advance(r, 2*time.Second)
+	advance(r, 3*time.Second)
 	Equal(t, "the second recall", fmt.Sprint(doWithRecall(r, seatsBody(2)).GetStandbyRecalled().GetLeases()), "[4]")
 	Equal(t, "a request for Lyon's seats", doWithRecall(r, seatsBody(3)).Refusal.GetCode(), string(refusals.PoolFull))
 	advance(r, 59*time.Minute)
