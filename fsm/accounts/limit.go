@@ -428,7 +428,8 @@ func (t *Tables) UsersAfterEndOf(contract string) (users uint64, replaced bool) 
 	missing := needed.ExcessOver(remaining)
 	// The group replaces only named users. Any seats of products end with the contract.
 	losesProducts := len(c.Doc.Products) > 0
-	return remaining.Sum(), len(missing) == 0 && !losesProducts
+	losesUpgrade := t.HasRule(rules.EndsFollowTheTimeline) && group.LosesUpgrade(c)
+	return remaining.Sum(), len(missing) == 0 && !losesProducts && !losesUpgrade
 }
 
 // concernsOperators reports whether the cluster's operators also get a notification about too many users. They do if

@@ -72,6 +72,13 @@ func TestTrialUsersBeyondPurchaseAreAnnounced(t *testing.T) {
 	WantNotices(t, "with three", r.PostNotices(), "area_shrinks it@example.com tmain 0 5")
 }
 
+// C11
+func TestEndOfUpgradeIsAnnounced(t *testing.T) {
+	basic, upgrade := wiki{"a", 3, 0, 300, "basic"}, wiki{"up", 0, 0, 5, "pro"}
+	Equal(t, "reminders", len(wikiReplica(t, basic, upgrade).PostNotices()), 1)
+	WantNotices(t, "once it is renewed", wikiReplica(t, basic, upgrade, wiki{"next", 0, 5, 300, "pro"}).PostNotices())
+}
+
 // M12: since the backup, the customer has replaced one instance, and taken licenses from the other.
 func TestRestoreKeepsLaterInstance(t *testing.T) {
 	r := wikiReplica(t, wiki{"a", 6, 0, 300, "basic"})

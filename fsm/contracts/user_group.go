@@ -291,6 +291,18 @@ func (g Group) Purchase(now base.Clock) signed.Purchase {
 // isUpgrade reports whether a contract has never had named users, and so only sets custom values.
 func (c *Contract) isUpgrade() bool { return c.UserGrant.GetValuesOnly() }
 
+// LosesUpgrade reports whether c is an upgrade with a value that no other contract has when c ends.
+func (g Group) LosesUpgrade(c *Contract) bool {
+	term := c.Term()
+	values := term.Revision.Doc.Values
+	return c.isUpgrade() && slices.ContainsFunc(slices.Sorted(maps.Keys(values)), func(name string) bool {
+		hasIt := func(p Period) bool { return p.Covers(term.UntilMs) && p.Revision.Doc.Values[name] == values[name] }
+		return !slices.ContainsFunc(g, func(other *Contract) bool {
+			return slices.ContainsFunc(slices.Collect(other.periods), hasIt)
+		})
+	})
+}
+
 // latestValue returns a custom value from the contract that set it last. If A sells the basic edition and B upgrades it
 // to pro, neither a renewal of A nor a contract that succeeds A brings basic back while B is in force.
 func (g Group) latestValue(name string, setters []*Contract) string {
