@@ -145,6 +145,21 @@ func TestBorrowAfterRefundOfSuccessor(t *testing.T) {
 	m.borrowsUntil("ann", 10)
 }
 
+// C5: a renewal is refunded, and bought again under another id.
+func TestBorrowMovesToReplacementOfSuccessor(t *testing.T) {
+	m := newRenewals(t)
+	m.sell("a", 1, 0, 2, Unchanged)
+	m.sell("b", 1, 2, 90, Unchanged)
+	m.open("a", "b")
+	m.borrowsUntil("ann", 7)
+	m.sell("b", 1, -2, -1, Unchanged)
+	m.sell("c", 1, 2, 90, Unchanged)
+	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.MoreContracts = []string{"b", "c"} }))
+	m.Advance(3 * 24 * time.Hour)
+	Equal(t, "bob's seat", m.Checkout("bob", nil).GetLease(), nil)
+	m.borrowsUntil("ann", 10)
+}
+
 // C10, C11: a renewal for one seat is enough until a second program starts.
 func TestOnlineSeatsLearnOfRenewal(t *testing.T) {
 	m := newRenewals(t)

@@ -175,7 +175,8 @@ func (t *Tables) isMovable(occ occupant) bool {
 		running := slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool { return !l.Withdrawn() })
 		return running && occ.holding.Borrow == 0
 	}
-	return occ.lease == nil || !occ.lease.Borrow && !occ.lease.Lingering && !occ.lease.Withdrawn()
+	l, hadSuccessor := occ.lease, len(occ.held.Charge.GetSuccessors()) > 0 // which was refunded
+	return l == nil || (!l.Borrow || hadSuccessor) && !l.Lingering && !l.Withdrawn()
 }
 
 // SettleStock brings a pool up to date after one of its contracts has begun or ended. Seats of an ended contract move
