@@ -417,8 +417,8 @@ func userWarnings(v *fsm.View, c *contracts.Contract, justLoaded bool) []apiv1.U
 		}
 		instances := v.InstancesOf(v.GroupOf(c.Key()), math.MaxInt)
 		isFull := func(i *accounts.Instance) bool {
-			counts, _ := v.AccountCounts.Get(i.Serial)
-			return counts.Active.Get(w.Area) >= max(i.Allocation.Get(w.Area), 1)
+			status, _ := v.Instance(i.Serial)
+			return status.Active.Get(w.Area) >= max(i.Allocation.Get(w.Area), 1)
 		}
 		needsChoice := justLoaded && len(instances) > 1
 		return !needsChoice && !slices.ContainsFunc(instances, isFull)

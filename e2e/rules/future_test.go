@@ -149,7 +149,7 @@ func (h *hosting) checkUserOutlook(serial uint64, active int) {
 	end := h.bought.runsOut(namedUsers, now)
 	a, err := h.api.Permit(h.t.Context(), serial)
 	check(h.t, err)
-	permit, _, err := signed.VerifyPermit(a.Value.Permit.Document, h.leader().node.Status().View.Meta.SigningKeys)
+	permit, _, err := signed.VerifyPermit(a.Value.Permit.Document, h.leader().node.Status().View.SigningKeys())
 	check(h.t, err)
 	h.wantDay("the end of the license", permit.Ends, end)
 

@@ -26,8 +26,6 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 		}
 		occ.holding = holding
 		occ.held = holding.Held
-	} else if !slices.ContainsFunc(s.contractsOfCharge(p, occ.held.Charge), ended) {
-		return // only a borrow's successor has ended
 	}
 	move := func() bool { return s.tryMoveOccupant(p, occ, ended, overdraftTier) }
 	if s.isMovable(occ) && (move() || s.makeRoomForOccupant(p, occ) && move()) {
@@ -200,7 +198,9 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 				s.setStockDue(p, s.Now.WallMs+1) // the next Expire continues
 				return
 			}
-			s.leaveEndedContracts(p, occ, ended, done)
+			if slices.ContainsFunc(s.contractsOfCharge(p, occ.held.Charge), ended) { // and not only a successor
+				s.leaveEndedContracts(p, occ, ended, done)
+			}
 		}
 		// Restock set DueMs to now, because seats of the ended contract were still in use.
 		p = s.Restock(s.setStockDue(p, 0))

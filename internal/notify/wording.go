@@ -51,8 +51,6 @@ func Compose(n *notices.Notice) Wording {
 		return contractEndText(n)
 	case notices.AccountsDormant:
 		return dormantUsersText(n)
-	case notices.SendersDisagree:
-		return copiesDisagreeText(n)
 	case notices.RequestDone:
 		return requestClosedText(n)
 	case notices.RequestOpened:
@@ -62,8 +60,8 @@ func Compose(n *notices.Notice) Wording {
 	}
 }
 
-// infrastructureText is about API tokens, nodes and monitored servers. It also covers test notifications, and the
-// kinds that this build doesn't know.
+// infrastructureText is about API tokens, nodes, copies of applications and monitored servers. It also covers test
+// notifications, and the kinds that this build doesn't know.
 func infrastructureText(n *notices.Notice) Wording {
 	switch n.Kind {
 	case notices.TokenExpires:
@@ -90,6 +88,8 @@ func infrastructureText(n *notices.Notice) Wording {
 			"Run `licet doctor --config /etc/licet/licet.yaml` on that machine to see which file is affected, " +
 				"and replace the certificate.",
 		}
+	case notices.SendersDisagree:
+		return copiesDisagreeText(n)
 	case notices.ServerDown:
 		return serverDownText(n)
 	case notices.LicensesExpire:
