@@ -120,10 +120,22 @@ func soldAt(c *contracts.Contract, line string, at time.Time) uint64 {
 	return doc.Products[line].Quantity + doc.Products[line].Overdraft + doc.ExtraAt(at)[line]
 }
 
+// seatsAt returns what a laptop's seats are charged to at a time, when a successor may have taken them over (C5).
+func (x *mixedStep) seatsAt(l *laptop, at time.Time) []seatsOfRow {
+	row := l.seats[0]
+	for _, key := range slices.Backward(row.leases[0].Held.Charge.GetSuccessors()) {
+		if c := x.contract(key); !at.Before(c.Doc.Start) && at.UnixMilli() < c.EndsMs() {
+			row.contract, row.n = key, row.all
+			return []seatsOfRow{row}
+		}
+	}
+	return l.seats
+}
+
 func (x *mixedStep) offlineAt(contract, line string, at time.Time) (n uint64) {
 	for _, l := range x.laptops {
 		if l.worksAt(at) > 0 {
-			n += sumOf(l.seats, "", contract, line)
+			n += sumOf(x.seatsAt(l, at), "", contract, line)
 		}
 	}
 	return n
@@ -161,7 +173,7 @@ func (x *mixedStep) runningOutAt(row seatsOfRow, at time.Time) (n uint64) {
 	for _, l := range x.laptops {
 		isOld := l.reduced[[2]string{row.contract, row.line}] || l.reduced[[2]string{row.contract, row.product}]
 		if isOld && l.worksAt(at) > 0 {
-			n += sumOf(l.seats, "", row.contract, row.line)
+			n += sumOf(x.seatsAt(l, at), "", row.contract, row.line)
 		}
 	}
 	return n
@@ -206,7 +218,8 @@ func (x *mixedStep) offline() string {
 // outlasts checks a new token against what is known to be sold until it expires.
 func (x *mixedStep) outlasts(l *laptop) string {
 	now, earlier := x.now.Now.Wall(), &laptop{tokens: l.tokens[:len(l.tokens)-1]}
-	for _, row := range l.seats {
+	lastMoment := l.tokens[len(l.tokens)-1].Expiry.Add(-time.Second)
+	for _, row := range slices.Concat(l.seats, x.seatsAt(l, lastMoment)) {
 		c := x.contract(row.contract)
 		times := []time.Time{now}
 		for _, b := range earlier.tokens {
@@ -225,7 +238,8 @@ func (x *mixedStep) outlasts(l *laptop) string {
 				x.reached("extended after a reduction", used > sold)
 				used -= x.runningOutAt(row, at)
 			}
-			if !at.Before(now) && l.worksAt(at) > earlier.worksAt(at) && used > sold {
+			charged := sumOf(x.seatsAt(l, at), "", row.contract, row.line) > 0
+			if charged && !at.Before(now) && l.worksAt(at) > earlier.worksAt(at) && used > sold {
 				return fmt.Sprintf("at %v, %d of %s work offline; %s sells %d", at, used, row.line, row.contract, sold)
 			}
 		}
