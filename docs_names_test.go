@@ -28,7 +28,7 @@ var (
 
 // foreignNames are rightly in the docs, although the repository doesn't have them.
 var foreignNames = []string{
-	"MonotonicLogStore",                                  // hashicorp/raft
+	"MonotonicLogStore", "VerifyLeader", // hashicorp/raft
 	"SendAsApp", "ServicePrincipal", "MailboxPermission", // Exchange Online
 	"AppData", "MaxRetentionSec", "SupplementaryGroups", "madvise", "perf", // Windows and Linux
 	"lastconsumed",                          // Slurm

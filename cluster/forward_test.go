@@ -24,16 +24,18 @@ func TestForwardedWriteOutlivesALeaderThatHangs(t *testing.T) {
 	}
 	t.Cleanup(old.node.Hold())
 	before := old.node.Status().LastIndex
-	propose := func() { _, _ = proposeInstance(context.Background(), old, ulid.Make().String()) }
-	go propose()
-	eventually(t, "the first write takes the leader's only slot", func() error {
-		if old.node.Status().LastIndex == before {
-			return fmt.Errorf("the log ends at %d", before)
-		}
-		return nil
-	})
-	go propose()
-	waiting(t, old, 1)
+	// A write goes into the log, or waits for the one before it, depending on the measured round trips.
+	hasReceived := func(writes int) {
+		eventually(t, "the leader has received the write", func() error {
+			status := old.node.Status()
+			if got := int(status.LastIndex-before) + status.QueuedWrites; got < writes {
+				return fmt.Errorf("it has %d of %d", got, writes)
+			}
+			return nil
+		})
+	}
+	go func() { _, _ = proposeInstance(context.Background(), old, ulid.Make().String()) }()
+	hasReceived(1)
 	answered := make(chan error, 1)
 	go func() {
 		o, err := proposeInstance(context.Background(), follower, "lyon")
@@ -42,7 +44,7 @@ func TestForwardedWriteOutlivesALeaderThatHangs(t *testing.T) {
 		}
 		answered <- err
 	}()
-	waiting(t, old, 2)
+	hasReceived(2)
 	if err := old.node.TransferLeadership(t.Context(), follower.options.ID, byOperator); err != nil {
 		t.Fatal(err)
 	}
