@@ -9194,7 +9194,6 @@ components:
           type: array
           items: {type: string}
           description: The member's `cluster.preferred_sites`.
-          x-go-type-skip-optional-pointer: true
         miscounted: {type: string, description: "The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has rebuilt them.", x-go-type-skip-optional-pointer: true}
     MemberLinks:
       type: object

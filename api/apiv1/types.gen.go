@@ -3236,7 +3236,7 @@ type Member struct {
 	Miscounted string `json:"miscounted,omitempty"`
 
 	// PreferredSites The member's `cluster.preferred_sites`.
-	PreferredSites []string `json:"preferred_sites,omitempty"`
+	PreferredSites *[]string `json:"preferred_sites,omitempty"`
 
 	// Replica True if the member is a replica, which never votes.
 	Replica bool `json:"replica,omitempty"`

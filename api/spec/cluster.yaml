@@ -288,7 +288,8 @@ schemas:
       backlog: MemberBacklog
       heartbeat_timeout_ms: {type: integer, format: int64, minimum: 0,
         description: "The member's `raft.heartbeat_timeout`, in milliseconds."}
-      preferred_sites: {type: array, items: {type: string}, description: "The member's `cluster.preferred_sites`."}
+      preferred_sites: {type: array, items: {type: string}, pointer: true,
+        description: "The member's `cluster.preferred_sites`."}
       miscounted:
         type: string
         description: >-

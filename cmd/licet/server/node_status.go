@@ -225,7 +225,9 @@ func isHealthyMember(m cluster.Member) bool {
 // addLinks fills in a member's links, its backlog, and the settings by which they are judged.
 func addLinks(member *apiv1.Member, m cluster.Member) {
 	member.HeartbeatTimeoutMs = m.HeartbeatTimeout.Milliseconds()
-	member.PreferredSites = m.PreferredSites
+	if len(m.PreferredSites) > 0 {
+		member.PreferredSites = &m.PreferredSites
+	}
 	row := m.Links
 	if row == nil {
 		return

@@ -131,7 +131,7 @@ func describeBacklog(id string, b *apiv1.MemberBacklog) noun.Finding {
 // recommendLeader names a site at which the leader would make writes much faster. That is no warning, and it yields to
 // an operator's choice, because licet doesn't know here which sites send the most requests.
 func (c Cluster) recommendLeader() []noun.Finding {
-	leaders := c.Voters().Where(func(m apiv1.Member) bool { return m.Leader && len(m.PreferredSites) == 0 })
+	leaders := c.Voters().Where(func(m apiv1.Member) bool { return m.Leader && m.PreferredSites == nil })
 	isUnsettled := func(a apiv1.Member) bool {
 		isUnmeasured := func(b apiv1.Member) bool { return a.ID != b.ID && roundTrip(a, b) == 0 }
 		return !a.Healthy || a.Backlog != nil || slices.ContainsFunc(c, isUnmeasured)

@@ -30,7 +30,7 @@ func TestSpeedFindings(t *testing.T) {
 		return c
 	}
 	chosen, strict, older := triangle(300, 160, 20), triangle(300, 300, 300), triangle(300, 300, 300)
-	chosen[0].PreferredSites = []string{"a"}
+	chosen[0].PreferredSites = &[]string{"a"}
 	strict[2].HeartbeatTimeoutMs = 500
 	older[2].HeartbeatTimeoutMs = 0
 	for name, test := range map[string]struct {
