@@ -143,7 +143,8 @@ func TestCatchesUpOverASlowLink(t *testing.T) {
 				const handshakes = 5 * time.Second
 				w.ready(t, away, 2*needed+handshakes)
 				after := away.node().Status()
-				if after.View.Index() < before.View.Index() || after.Term != before.Term || time.Since(began) < needed/2 {
+				if after.View.Index() < before.View.Index() || after.Term != before.Term ||
+					time.Since(began) < needed/2 {
 					t.Errorf("after %s, the node is ready with entry %d of %d, in term %d after %d",
 						time.Since(began), after.View.Index(), before.View.Index(), after.Term, before.Term)
 				}
@@ -155,8 +156,11 @@ func TestCatchesUpOverASlowLink(t *testing.T) {
 // stageAccounts writes entries of about so many bytes. The last 120 also stay in the state.
 func stageAccounts(t *testing.T, n *cluster.Node, entries, bytes int) {
 	t.Helper()
-	create := &fsmpb.CreateInstance{Contract: "c", Name: "large", Allocation: []*fsmpb.Quantity{{Name: "primary", N: 1}}}
-	if err := propose(t, n, time.Second, &fsmpb.Body{Kind: &fsmpb.Body_CreateInstance{CreateInstance: create}}); err != nil {
+	create := &fsmpb.CreateInstance{
+		Contract: "c", Name: "large", Allocation: []*fsmpb.Quantity{{Name: "primary", N: 1}},
+	}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_CreateInstance{CreateInstance: create}}
+	if err := propose(t, n, time.Second, body); err != nil {
 		t.Fatal(err)
 	}
 	list := n.View().Instances("c", 0, 100)

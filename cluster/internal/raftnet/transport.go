@@ -23,7 +23,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-
 	"golang.org/x/sync/errgroup"
 
 	"github.com/licet/licet/internal/system/roundtrip"
