@@ -164,9 +164,10 @@ func TestYearOfACustomer(t *testing.T) {
 
 	shop.wantPool(shop.order(sold{id: "order-90", revision: 1, customer: "Bolt", expiry: "2095-12-31", seats: 2}, true), 7)
 	c.fails(3, append(administrator, "checkout", "cad", "--user", "intern", "--client", "ws")...)
-	bought.revision, bought.expiry = 2, "2091-12-31"
+	app.await("held", "contract_ends=2096-01-01") // the second purchase has room for the only program
+	bought.revision, bought.expiry = 2, "2096-12-31"
 	shop.wantPool(shop.order(bought, true), 7)
-	app.await("held", "contract_ends=2092-01-01")
+	app.await("held", "contract_ends=2097-01-01")
 	if i := slices.IndexFunc(app.heard, func(line string) bool { return !strings.HasPrefix(line, "held") }); i >= 0 {
 		t.Errorf("the paying customer's program has heard: %s", app.heard[i])
 	}
@@ -182,9 +183,9 @@ func TestYearOfACustomer(t *testing.T) {
 	if said := c.fails(0, "customer", "update", "Bolt", "--name", "Bolt Group"); !strings.Contains(said, "Bolt -> Bolt Group") {
 		t.Errorf("customer update printed %q, want the old and the new name", said)
 	}
-	bought.revision, bought.customer, bought.expiry = 3, "Bolt Group", "2092-12-31"
+	bought.revision, bought.customer, bought.expiry = 3, "Bolt Group", "2097-12-31"
 	shop.wantPool(shop.order(bought, true), 7)
-	app.await("held", "contract_ends=2093-01-01")
+	app.await("held", "contract_ends=2098-01-01")
 
 	leave(c, "Bolt Group")
 	app.await("lost")
