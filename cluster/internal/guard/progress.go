@@ -17,8 +17,10 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/homenode"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/system/roundtrip"
 	"github.com/licet/licet/transport"
 )
 
@@ -169,7 +171,13 @@ func (g *Guard) CheckDataIsCurrent() error {
 // without this node, has given its id to another, or has seen it beyond lastIndex or term.
 func (g *Guard) checkDataWithPeers(addresses []string, lastIndex, term uint64) error {
 	request := &clusterpb.ProbeRequest{Node: g.core.Options.ID, Admission: g.core.Identity.Admission()}
-	for _, probe := range g.core.Peers.Probe(g.core.Ctx, addresses, request) {
+	timeout := g.core.Timeout(roundtrip.Connect)
+	if homenode.WasExtending(g.core.Options.DataDir) {
+		timeout = roundtrip.Default / 2 // the node is probably still isolated, and its site's leases are running out
+	}
+	ctx, cancel := context.WithTimeout(g.core.Ctx, timeout)
+	defer cancel()
+	for _, probe := range g.core.Peers.Probe(ctx, addresses, request) {
 		if err := g.retireIfSuperseded(probe.Reply); err != nil {
 			return err
 		}

@@ -149,6 +149,13 @@ func Open(dir string, options Options) (*HomeNode, error) {
 	return h, nil
 }
 
+// WasExtending reports whether the node in a directory was extending leases when it stopped.
+func WasExtending(dir string) bool {
+	var h HomeNode
+	text, err := os.ReadFile(filepath.Join(dir, File))
+	return err == nil && json.Unmarshal(text, &h.current) == nil && h.current.LongestExtension > 0
+}
+
 // CommittedEntries returns two entries that are known to be committed: the Applied of the previous process, and the
 // latest LastCommit. A node that restarts during a partition can apply its log up to them without a leader.
 func (h *HomeNode) CommittedEntries() [2]Entry { return h.clock.committedEntries() }
