@@ -46,8 +46,7 @@ const headerSize = 8
 // maxIndexSize bounds what a damaged header can make a reader allocate.
 const maxIndexSize = varint.MaxDataSize / 8
 
-// indexGroups is the number of groups into which a file's index is divided, by a hash of the pool's name. A reader can
-// skip the groups that have none of its pools. Each group has one bit in a GroupMask.
+// indexGroups is the number of groups in a file's index. Each has one bit in a GroupMask.
 const indexGroups = 64
 
 func groupOf(pool string) uint32 { return crc32.ChecksumIEEE([]byte(pool)) % indexGroups }
@@ -68,8 +67,7 @@ type Record struct {
 	Date time.Time
 	// StartsAfterSeq is the number of an audit entry before the day's first one.
 	StartsAfterSeq uint64
-	// HasRemarks marks a day whose history has a flaw, such as a restored backup. Reports explain each flaw in a
-	// remark. The record doesn't store remarks, so a report reads such a day's audit entries instead.
+	// HasRemarks marks a day with a core.Remark, which the record doesn't store. Reports read its audit entries.
 	HasRemarks bool
 	Pages      map[PageKey]Page
 	// file stays open, so that the offsets remain valid even if the file is replaced to erase a name.
@@ -85,8 +83,7 @@ type PageKey struct {
 
 // Page has one pool's events of one kind, either in memory or at an offset in the record's file.
 type Page struct {
-	// Products lists the products of the events, with a space before and after each name, as in " cad cam ".
-	// A search for " cad " then matches only the whole name.
+	// Products has a space before and after each name, as in " cad cam ", so that a search can match whole names.
 	Products string
 	// HasDenials is true if a request got no seat at once.
 	HasDenials   bool
@@ -127,7 +124,7 @@ func (r *Record) Write(path string) error {
 		pages = append(pages, page.Compressed...)
 	}
 	for _, group := range &groups {
-		index = varint.AppendText(index, group) // with its length, so that a reader can skip the group
+		index = varint.AppendText(index, group)
 	}
 	head := binary.BigEndian.AppendUint32(nil, uint32(len(index))) //nolint:gosec // G115: far below 4 GiB
 	head = binary.BigEndian.AppendUint32(head, crc32.ChecksumIEEE(index))
@@ -151,18 +148,16 @@ func Open(
 	return record, nil
 }
 
-// readIndex verifies the file's index, and fills the record from it. The arguments are those of Open.
 func (r *Record) readIndex(buffer *[]byte, groupMask uint64, wanted func(pool, products []byte, kind int) bool) error {
 	head := make([]byte, headerSize)
 	if _, err := r.file.ReadAt(head, 0); err != nil {
 		return varint.ErrDamaged
 	}
 	size := int(min(binary.BigEndian.Uint32(head[:4]), maxIndexSize))
-	checksum := binary.BigEndian.Uint32(head[4:])
 	*buffer = slices.Grow((*buffer)[:0], size)[:size]
 	index := *buffer
 	_, err := r.file.ReadAt(index, headerSize)
-	if err != nil || size == 0 || crc32.ChecksumIEEE(index) != checksum {
+	if err != nil || size == 0 || crc32.ChecksumIEEE(index) != binary.BigEndian.Uint32(head[4:]) {
 		return varint.ErrDamaged
 	}
 	pagesStart := int64(headerSize + len(index))
@@ -226,7 +221,16 @@ func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 	case events.SeatTimeUsed, events.SeatsReserved, events.ReservationUsed:
 		message, _ = event.Checkout.MarshalVTStrict()
 	case events.Granted:
-		leaseMessage = marshalSeatSharing(event)
+		lease := event.LeaseRecord
+		// A lease on an unnamed host never shares its seat. Neither does a borrow, so both are stored as Borrow.
+		unshared := lease.Borrow || lease.Seat == "" && names.Machine(event.Host) == "localhost"
+		sharing := &fsmpb.LeaseRecord{
+			Seat:        lease.Seat,
+			Sessions:    lease.Sessions,
+			SeatNumbers: lease.SeatNumbers,
+			Borrow:      unshared,
+		}
+		leaseMessage, _ = sharing.MarshalVTStrict()
 		fallthrough
 	case events.Denied, events.Queued, events.ServerQueued, events.ServerDequeued:
 		message, _ = events.EssentialFields(event.Checkout).MarshalVTStrict()
@@ -242,22 +246,6 @@ func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 	details = varint.AppendText(details, message)
 	details = varint.AppendText(details, leaseMessage)
 	return varint.AppendText(b, details)
-}
-
-// marshalSeatSharing encodes the fields of a granted lease that say which seats it has, and how it shares them.
-func marshalSeatSharing(event *events.Event) []byte {
-	lease := event.LeaseRecord
-	// A lease on an unnamed host ("localhost") never shares its seat. Neither does a borrow, so both are stored as
-	// Borrow.
-	unshared := lease.Borrow || lease.Seat == "" && names.Machine(event.Host) == "localhost"
-	record := &fsmpb.LeaseRecord{
-		Seat:        lease.Seat,
-		Sessions:    lease.Sessions,
-		SeatNumbers: lease.SeatNumbers,
-		Borrow:      unshared,
-	}
-	message, _ := record.MarshalVTStrict()
-	return message
 }
 
 // Decoder decodes one pool's events. It caches them by their details, so that it unmarshals equal details only once.

@@ -31,8 +31,7 @@ type inferenceState struct {
 	entriesListChanges bool
 	// Each user's oldest lease comes first.
 	lingeringByUser map[UserKey][]*Lease
-	// poolsDueForOffers are the pools that have waiting tickets and have changed, so that inferOffers must look at
-	// them.
+	// poolsDueForOffers are the pools with waiting tickets that have changed since inferOffers ran.
 	poolsDueForOffers map[*poolState]bool
 	// ticketsExamined counts the tickets that were considered for an offer. A test uses it to bound the work.
 	ticketsExamined uint64
@@ -58,10 +57,8 @@ func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 			return
 		}
 	case outcome.GetProject().GetProject() != nil:
-		// The project has moved to another product.
-		project := outcome.GetProject().Project
-		const seatsPerProject = 1
-		l.convertProject(SharedKey{project.Pool, project.Project}, project.Product, seatsPerProject)
+		project := outcome.GetProject().Project // it has moved to another product, and takes one seat
+		l.convertProject(SharedKey{project.Pool, project.Project}, project.Product, 1)
 	case outcome.GetExpired() != nil:
 		l.inferExpiry(outcome.GetExpired())
 	case outcome.GetPool().GetPool().GetPool() != nil:
@@ -72,14 +69,11 @@ func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	l.inferOffers()
 }
 
-// kindOfItem returns kindCheckout or kindOtherBulkItem for an item of a bulk command.
 func kindOfItem(item *fsmpb.Body, outcome *fsmpb.Outcome) uint32 {
-	if item.GetCheckout() != nil {
-		return kindCheckout
-	}
 	// The refusal of a renewal or a check-in names its lease, so any other refusal is that of a checkout.
-	bodyOmitted := item.GetKind() == nil
-	if bodyOmitted && outcome.GetRefusal() != nil && refusals.Fact(outcome.Refusal, "lease") == nil {
+	deniedWithoutBody := item.GetKind() == nil && outcome.GetRefusal() != nil &&
+		refusals.Fact(outcome.Refusal, "lease") == nil
+	if item.GetCheckout() != nil || deniedWithoutBody {
 		return kindCheckout
 	}
 	return kindOtherBulkItem
@@ -114,8 +108,7 @@ func (l *Ledger) inferGrant(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 			l.endLease(list[i].ID)
 		}
 	}
-	projectHasSeat := l.sharedHoldings[SharedKey{record.Pool, record.Project}] != nil
-	if projectHasSeat {
+	if l.sharedHoldings[SharedKey{record.Pool, record.Project}] != nil {
 		// The user may have been waiting for the project that they have now joined.
 		forSameProject := func(queued *ticket) bool {
 			wanted := queued.checkout
@@ -135,7 +128,6 @@ func (l *Ledger) hasJustExpired(end time.Time) bool {
 	return !l.Now.Before(end) && l.Now.Sub(end) <= maxExpiryDelay
 }
 
-// inferTicket adds, updates or removes a ticket, according to the status that a command returned.
 func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
 	record := status.Ticket
 	if status.Gone || record.Ask == nil {
@@ -151,7 +143,6 @@ func (l *Ledger) inferTicket(status *fsmpb.TicketStatus) {
 			}
 		}
 	}
-	// Add the ticket, or update it if the ledger knows it.
 	l.restoreTicket(status)
 }
 
@@ -191,7 +182,6 @@ func (l *Ledger) inferExpiry(expired *fsmpb.Expired) {
 	}
 }
 
-// inferPool applies a pool's new definition, and ends the leases and tickets that the change ended.
 func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
 	for _, id := range changed.Leases {
 		l.endLease(id)
@@ -218,7 +208,6 @@ func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
 	}
 }
 
-// noteLingering adds a lease to its user's lingering leases, which are sorted by id.
 func (s *inferenceState) noteLingering(lease *Lease) {
 	key := lease.UserKey()
 	i, _ := slices.BinarySearchFunc(s.lingeringByUser[key], lease.ID, func(l *Lease, id uint64) int {
@@ -239,13 +228,9 @@ func (s *inferenceState) forgetLingering(lease *Lease) {
 // but one must have been made, because no request waits while seats are free. That inference doesn't hold for shared
 // pools or pools with reservations, so their offers count only from the first audit entry that mentions them.
 func (l *Ledger) inferOffers() {
-	hasReservations := func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }
 	for pool := range l.poolsDueForOffers {
 		delete(l.poolsDueForOffers, pool)
-		if !pool.Active || pool.Deleting {
-			continue
-		}
-		if pool.Pool.Shared || slices.ContainsFunc(pool.Pool.Products, hasReservations) {
+		if !pool.Active || pool.Deleting || pool.Pool.Shared || pool.hasReservations() {
 			continue
 		}
 		for l.inferNextOffer(pool) {
@@ -263,8 +248,7 @@ func (l *Ledger) inferNextOffer(pool *poolState) bool {
 		product := queued.checkout.Product
 		switch {
 		case len(cappedProducts) == len(pool.waitingByProduct):
-			// All products with waiting tickets have reached their caps.
-			return false
+			return false // all products with waiting tickets have reached their caps
 		case queued.hasOffer() || slices.Contains(cappedProducts, product):
 			continue
 		case uint64(max(pool.seatsInUse+wanted, 0)) > pool.Pool.Size || l.hasJustExpired(queued.expiresAt):

@@ -183,11 +183,10 @@ var notDenials = []refusals.Code{
 	refusals.TicketGone, refusals.TicketNotFound, refusals.NotTicketHolder, refusals.NotOffered,
 }
 
-// emitDenial emits a Denied event for a failed checkout, unless its error is one of notDenials.
 func (l *Ledger) emitDenial(checkout *fsmpb.Checkout, body *fsmpb.Body, refusal *fsmpb.Refusal) {
-	if !slices.Contains(notDenials, refusals.Code(refusal.Code)) {
+	if code := refusals.Code(refusal.Code); !slices.Contains(notDenials, code) {
 		l.emitRequest(Denied, checkout, &Event{
-			Reason:       refusals.Code(refusal.Code),
+			Reason:       code,
 			TicketID:     body.GetClaimOffer().GetTicket(),
 			Repeats:      l.repeatedDenials,
 			UnitsPerSeat: uint64(max(refusals.Fact(refusal, "cost").GetNumber(), 0)),
@@ -230,12 +229,8 @@ func (l *Ledger) CanSwitchToTotals(view *fsm.View) bool {
 // audit entry.
 func (l *Ledger) SwitchToTotals(view *fsm.View) {
 	l.totalsOnly = true
-	addToTotals := func(h *holding) { l.findOrAddTotal(h.pool, h.product).seats += h.seats }
-	for _, lease := range l.Leases {
-		addToTotals(&lease.ownHolding)
-	}
-	for _, shared := range l.sharedHoldings {
-		addToTotals(&shared.holding)
+	for _, held := range l.leaseHoldings() {
+		l.findOrAddTotal(held.pool, held.product).seats += held.seats
 	}
 	l.Leases = map[uint64]*Lease{}
 	l.sharedHoldings = map[SharedKey]*sharedHolding{}
@@ -252,7 +247,6 @@ func (l *Ledger) SwitchToTotals(view *fsm.View) {
 	}
 }
 
-// findOrAddTotal finds or adds the total of a product in a pool.
 func (l *Ledger) findOrAddTotal(pool, product string) *holding {
 	state := l.findOrAddPool(pool)
 	if state.totalsByProduct[product] == nil {
@@ -294,8 +288,7 @@ func (l *Ledger) addToTotal(change *fsmpb.SeatChange, outcome *fsmpb.Outcome) bo
 		return false
 	}
 	isOfLease := change.Lease != 0 || change.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN
-	isOfProject := change.Event == fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED
-	if !isOfLease && !isOfProject {
+	if !isOfLease && change.Event != fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED {
 		return false
 	}
 	names := seats.NamesOf(change, outcome)

@@ -76,24 +76,32 @@ func (l *Ledger) setSeats(held *holding, seats int64) {
 		return
 	}
 	pool := l.findOrAddPool(held.pool)
-	l.markOfferDue(pool) // the change may free seats for the pool's queue
+	l.markOfferDue(pool)
 	held.seats = seats
 	pool.seatsInUse += delta
 	pool.seatsInUseByProduct[held.product] += delta
-	l.emit(l.usageEvent(held, delta))
+	l.emitUsage(held, delta, 0)
 }
 
-// usageEvent returns the event for a change in a holding's seats. seats is negative if they were freed.
-func (l *Ledger) usageEvent(held *holding, seats int64) *Event {
+func (l *Ledger) emitUsage(held *holding, seats int64, partitionSeatMs uint64) {
 	if l.findOrAddPool(held.pool).Watch.GetStale() {
-		// The pool mirrors another license server, and its data is out of date. The usage is unknown, so nobody is
-		// charged (rule O7).
-		seats = 0
+		seats = 0 // the monitored server's usage is unknown, so nobody is charged (rule O7)
 	}
-	return &Event{
+	l.emit(&Event{
 		Kind: UsageChanged, At: l.Now, Pool: held.pool, Product: held.product,
-		Payers: held.payers, Seats: seats,
+		Payers: held.payers, Seats: seats, PartitionSeatMs: partitionSeatMs,
+	})
+}
+
+// leaseHoldings returns the holdings of all pools' leases.
+func (l *Ledger) leaseHoldings() (list []*holding) {
+	for _, lease := range l.Leases {
+		list = append(list, &lease.ownHolding)
 	}
+	for _, shared := range l.sharedHoldings {
+		list = append(list, &shared.holding)
+	}
+	return list
 }
 
 // holdings returns the holdings of a pool that have seats.
@@ -101,13 +109,7 @@ func (l *Ledger) holdings(pool *poolState) []*holding {
 	if pool.seatsInUse == 0 {
 		return nil
 	}
-	list := slices.Collect(maps.Values(pool.totalsByProduct))
-	for _, lease := range l.Leases {
-		list = append(list, &lease.ownHolding)
-	}
-	for _, shared := range l.sharedHoldings {
-		list = append(list, &shared.holding)
-	}
+	list := append(slices.Collect(maps.Values(pool.totalsByProduct)), l.leaseHoldings()...)
 	for _, queued := range pool.queue {
 		list = append(list, &queued.offer)
 	}
@@ -144,7 +146,7 @@ func (l *Ledger) beginLease(
 	status *fsmpb.LeaseStatus, addedSeats int64, checkout *fsmpb.Checkout, ticket uint64,
 ) *Lease {
 	record := status.Lease
-	since := l.clampTime(status.Lease.SinceMs)
+	since := l.clampTime(record.SinceMs)
 	lease := &Lease{
 		ID:                record.Id,
 		Pool:              record.Pool,
@@ -171,13 +173,13 @@ func (l *Ledger) beginLease(
 	l.endLease(record.Id) // if the ledger already has a lease with this id, the new one replaces it
 	l.Leases[record.Id] = lease
 	if lease.sharesSeats() {
-		key := lease.SharedKey
-		if l.sharedHoldings[key] == nil {
-			l.sharedHoldings[key] = &sharedHolding{holding: lease.ownHolding, leasesByPayer: map[Payer]int{}}
+		shared := l.sharedHoldings[lease.SharedKey]
+		if shared == nil {
+			shared = &sharedHolding{holding: lease.ownHolding, leasesByPayer: map[Payer]int{}}
+			l.sharedHoldings[lease.SharedKey] = shared
 		}
 		l.countSharer(lease, 1)
-		//nolint:gosec // G115: a quantity is far below 2^63
-		l.sharedHoldings[key].seatsPerSession = int64(seats.Weight(record))
+		shared.seatsPerSession = int64(seats.Weight(record)) //nolint:gosec // G115: a quantity is far below 2^63
 	}
 	held := l.holdingOf(lease)
 	l.setSeats(held, held.seats+addedSeats)
@@ -202,7 +204,6 @@ func (l *Ledger) lingersUntil(lease *Lease) time.Time {
 	return l.Now.Add(time.Duration(l.findOrAddPool(lease.Pool).Pool.Linger) * time.Second)
 }
 
-// startLinger marks a lease as checked in, while its seats stay reserved for its user.
 func (l *Ledger) startLinger(lease *Lease, until time.Time) {
 	lease.Lingering = true
 	lease.ExpiresAt = until
@@ -276,9 +277,8 @@ func (l *Ledger) SortedLeases() []*Lease {
 // ticket is a request in a pool's queue. When its turn comes, it gets an offer: seats that are held for it until it
 // claims them.
 type ticket struct {
-	id       uint64
-	checkout *fsmpb.Checkout
-	// offer has the seats that are held for the ticket.
+	id         uint64
+	checkout   *fsmpb.Checkout
 	offer      holding
 	expiresAt  time.Time
 	waitReason refusals.Code
@@ -307,7 +307,6 @@ func (l *Ledger) enqueue(status *fsmpb.TicketStatus, reason refusals.Code) {
 	l.joinQueue(queued, Queued, &Event{At: l.clampTime(record.SinceMs)})
 }
 
-// joinQueue puts a ticket into the queue of its checkout's pool, and completes and emits the event.
 func (l *Ledger) joinQueue(queued *ticket, kind Kind, event *Event) {
 	pool := l.findOrAddPool(queued.checkout.Pool)
 	queued.offer.pool = queued.checkout.Pool
@@ -329,16 +328,20 @@ func (p *poolState) guessQueueReason(queued *ticket) refusals.Code {
 	poolFull := p.seatsInUse > calc.SignedDiff(p.Pool.Size, needed)
 	capReached := p.seatsInUseByProduct[product] > calc.SignedDiff(seats.UsableSeats(p.Pool, product), needed)
 	switch {
-	case p.Watch.GetStale(): // the pool mirrors a monitored server, whose status is out of date
+	case p.Watch.GetStale():
 		return refusals.PoolStale
 	case poolFull || capReached:
 		return refusals.PoolFull
 	case len(p.Pool.Limits) > 0:
 		return refusals.LimitReached
-	case slices.ContainsFunc(p.Pool.Products, func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 }):
+	case p.hasReservations():
 		return refusals.SeatsReserved
 	}
 	return refusals.PoolFull
+}
+
+func (p *poolState) hasReservations() bool {
+	return slices.ContainsFunc(p.Pool.Products, func(p *fsmpb.PoolProduct) bool { return len(p.Reservations) > 0 })
 }
 
 func (l *Ledger) findTicket(id uint64) *ticket {
@@ -358,8 +361,7 @@ func (p *poolState) queueIndex(id uint64) int {
 // setOffer sets how many seats are held for a ticket. With 0 it has no offer.
 func (l *Ledger) setOffer(queued *ticket, seats int64) {
 	pool := l.poolByTicket[queued.id]
-	hasOffer := seats > 0
-	if hasOffer != queued.hasOffer() {
+	if hasOffer := seats > 0; hasOffer != queued.hasOffer() {
 		queued.expiresAt = l.Now.Add(time.Duration(pool.Pool.OfferTtl) * time.Second)
 		// Only a ticket without an offer counts as waiting.
 		if hasOffer {
@@ -371,19 +373,19 @@ func (l *Ledger) setOffer(queued *ticket, seats int64) {
 	l.setSeats(&queued.offer, seats)
 }
 
-// removeTicket takes a ticket out of the queue.
 func (l *Ledger) removeTicket(id uint64) { l.dequeue(id, "") }
 
 // dequeue is removeTicket with a reason for the Dequeued event. It ignores an unknown ticket.
 func (l *Ledger) dequeue(id uint64, reason refusals.Code) {
-	queued := l.findTicket(id)
 	pool := l.poolByTicket[id]
-	if queued == nil {
+	if pool == nil {
 		return
 	}
+	i := pool.queueIndex(id)
+	queued := pool.queue[i]
 	l.setOffer(queued, 0) // releases any offered seats, so that the ticket counts as waiting
 	delete(l.poolByTicket, id)
-	pool.queue = slices.Delete(pool.queue, pool.queueIndex(id), pool.queueIndex(id)+1)
+	pool.queue = slices.Delete(pool.queue, i, i+1)
 	l.adjustWaitingCount(pool, queued, -1)
 	l.emitRequest(Dequeued, queued.checkout, &Event{TicketID: id, Reason: reason})
 }

@@ -32,8 +32,7 @@ type Ledger struct {
 	sharedHoldings map[SharedKey]*sharedHolding
 	poolByTicket   map[uint64]*poolState
 	inferenceState
-	// totalsOnly is true if the ledger counts only the seats of each pool and product, and not who has them. It then
-	// adds up simultaneous changes in pending, until FlushPendingChange emits them as one event.
+	// totalsOnly is true if the ledger counts only the seats of each pool and product; see SwitchToTotals.
 	totalsOnly bool
 	pending    pendingChange
 	// OutcomeCache may be nil.
@@ -43,9 +42,8 @@ type Ledger struct {
 	LastSeq uint64
 	Now     time.Time
 	// lastGapEnd is the time of the first entry after the latest gap. It is zero if there was no gap, or a snapshot has
-	// been loaded since. lastOverdueSweep is when endOverdueLeases last ran.
-	lastGapEnd       time.Time
-	lastOverdueSweep time.Time
+	// been loaded since.
+	lastGapEnd, lastOverdueSweep time.Time
 	// LastEntryOmitsChanges is true if the last audit entry changed more seats than it lists.
 	LastEntryOmitsChanges bool
 	// repeatedDenials counts the denials that were compacted into the current entry.
@@ -141,7 +139,6 @@ func (l *Ledger) checkoutOf(body *fsmpb.Body, outcome *fsmpb.Outcome) *fsmpb.Che
 	return seats.AskOf(body, outcome)
 }
 
-// emitRequest completes an event from its checkout, and emits it.
 func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) {
 	event.Kind = kind
 	event.Pool = checkout.Pool
@@ -165,8 +162,12 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 		changes = seats.SeatChanges(outcome) // the same changes, with their names filled in
 		checkout = l.checkoutOf(body, outcome)
 	}
-	const newPools, changedPools = true, false
-	l.applyMonitoredPools(outcome, newPools)
+	// A monitored server's new pools come before its seats, which need them.
+	for _, record := range outcome.Watched {
+		if record.Pool != nil && record.Id != 0 {
+			l.definePool(record, false)
+		}
+	}
 	l.applyContractDrivenPools(outcome)
 	for _, change := range changes {
 		// Emit the pending sum before any change that is not part of it, so that the events stay in order.
@@ -174,9 +175,14 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 			l.FlushPendingChange()
 			l.applyChange(change, checkout, outcome)
 		}
-		l.emitPartitionUsage(change)
+		if change.EarlierSeatMs > 0 {
+			// An isolated node granted the seat during a network partition, so its usage is known only now.
+			payer := payerOf(&fsmpb.Checkout{User: change.User, Client: change.Client, CostCentre: change.CostCentre})
+			held := &holding{pool: change.Pool, product: change.Product, payers: []Payer{payer}}
+			l.emitUsage(held, 0, change.EarlierSeatMs)
+		}
 	}
-	l.applyMonitoredPools(outcome, changedPools)
+	l.updateMonitoredPools(outcome)
 	l.LastEntryOmitsChanges = l.LastEntryOmitsChanges || outcome.SeatChangesOmitted > 0
 	// The command itself may have created, changed or deleted a pool.
 	if changed := outcome.GetPool(); changed.GetPool().GetPool() != nil {
@@ -187,20 +193,7 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	}
 }
 
-// emitPartitionUsage emits usage that the cluster learns of only afterwards: the time for which a seat was in use after
-// an isolated node granted it during a network partition.
-func (l *Ledger) emitPartitionUsage(change *fsmpb.SeatChange) {
-	if change.EarlierSeatMs > 0 {
-		payer := payerOf(&fsmpb.Checkout{User: change.User, Client: change.Client, CostCentre: change.CostCentre})
-		held := &holding{pool: change.Pool, product: change.Product, payers: []Payer{payer}}
-		event := l.usageEvent(held, 0)
-		event.PartitionSeatMs = change.EarlierSeatMs
-		l.emit(event)
-	}
-}
-
-// applyChange applies one of the changes that an outcome lists. It ignores leases and tickets that the ledger doesn't
-// know.
+// applyChange ignores leases and tickets that the ledger doesn't know.
 func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout, outcome *fsmpb.Outcome) {
 	lease := l.Leases[change.Lease]
 	if lease != nil {
@@ -212,8 +205,8 @@ func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout,
 			l.beginLease(status, change.Seats, checkout, change.Ticket)
 		}
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, seats.StandbyGranted:
-		l.beginExternalLease(change) // granted by a monitored server or an isolated node
-	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS: // checked in, but its seats stay taken for a while
+		l.beginExternalLease(change)
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS:
 		if lease != nil {
 			lease.RenewedAt = l.Now
 			l.startLinger(lease, l.lingersUntil(lease))
@@ -222,12 +215,15 @@ func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout,
 		l.endLeaseAt(change.Lease, l.endTimeOf(lease, change))
 	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN,
 		fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN, fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
-		l.emitExternalRequest(change)
+		// The request was made at a monitored server or an isolated node.
+		kind := KindBySeatEvent[change.Event]
+		request := externalCheckout(change, change.Asked)
+		request.Queue = kind != Denied
+		l.emitRequest(kind, request, &Event{At: l.clampTime(change.SinceMs), Reason: refusals.Code(change.Lacks)})
 	case fsmpb.SeatEvent_SEAT_EVENT_TICKET_BEGAN:
 		l.enqueue(outcome.GetTicket(), refusals.Code(change.Lacks))
 	case fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED:
-		// An open project has switched products. One change frees the old seats, and another takes the new ones.
-		// convertProject does both, so the first change is skipped.
+		// One change frees the project's old seats, and another takes the new ones. convertProject does both.
 		if change.Seats > 0 {
 			l.convertProject(SharedKey{change.Pool, change.Project}, change.Product, change.Seats)
 		}
@@ -265,7 +261,6 @@ func (l *Ledger) applyTicketChange(change *fsmpb.SeatChange) {
 	}
 }
 
-// advanceTo moves the ledger to an audit entry's number and time, and notes any gap before the entry.
 func (l *Ledger) advanceTo(entry *trail.Write) {
 	if entry.WallMs != l.Now.UnixMilli() {
 		l.FlushPendingChange()
@@ -351,8 +346,7 @@ func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
 	}
 }
 
-// restoreLease adds a lease of a seat snapshot. A product can cost several of a pool's units for each seat, and the
-// ledger counts the units: 2 seats at a cost of 5 count as 10.
+// restoreLease adds a lease of a seat snapshot. In a pool of units, 2 seats at a cost of 5 count as 10.
 func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkout) {
 	record := status.Lease
 	added := l.addedSeats(record) * int64(max(record.Charge.GetCost(), 1)) //nolint:gosec // G115: far below 2^63
@@ -372,8 +366,7 @@ func (l *Ledger) restoreLease(status *fsmpb.LeaseStatus, checkout *fsmpb.Checkou
 	}
 }
 
-// addedSeats returns how many seats a new lease adds to those in use. Leases can share seats: those of one person or
-// host if the vendor allows it, and those of one project if the product is licensed per open project.
+// addedSeats returns how many seats a new lease adds to those in use, which is none if it joins a shared seat.
 func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 	shared := l.sharedHoldings[sharedKeyOf(record)]
 	// Sessions is how many leases can share a seat, or 0 for any number.
@@ -388,9 +381,7 @@ func (l *Ledger) addedSeats(record *fsmpb.LeaseRecord) int64 {
 
 // restoreTicket adds or updates a ticket whose whole record is known.
 func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
-	if l.poolByTicket[status.Ticket.Id] == nil {
-		l.enqueue(status, "")
-	}
+	l.enqueue(status, "") // ignores a known ticket
 	queued := l.findTicket(status.Ticket.Id)
 	if pool := status.Ticket.GetAsk().GetPool(); pool != "" && pool != queued.checkout.Pool {
 		l.moveTicket(queued, pool, l.clampTime(status.Ticket.SinceMs))
@@ -403,15 +394,14 @@ func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
 	}
 	l.setOffer(queued, offeredSeats)
 	queued.expiresAt = calc.TimeFromMs(status.EndsMs)
-	l.markOfferDue(l.poolByTicket[queued.id]) // the change may free seats for other tickets
+	l.markOfferDue(l.poolByTicket[queued.id])
 }
 
 // removeAbsent ends the leases, tickets and pools that a seat snapshot lacks. If reading stops early, it also ends
 // those that it has not reached, so the ledger is incomplete after an error.
 //
-// As an exception, it ends a lease that the snapshot shows as lingering (checked in, but still kept for its user). The
-// ledger may have missed that check-in, and AddSnapshotItem never updates a known lease. Once ended, the lease is added
-// again as lingering.
+// It also ends a lease that the snapshot shows as lingering, so that it is added again as such. The ledger may have
+// missed that check-in, and AddSnapshotItem never updates a known lease.
 func (l *Ledger) removeAbsent(snapshot audit.SeatSnapshot, pauseOrStop func() error) error {
 	if len(l.Pools) == 0 {
 		return nil

@@ -7,30 +7,27 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// poolState is a pool's latest definition, with its seats in use and its queue.
 type poolState struct {
 	*fsmpb.PoolRecord
 	Deleted             bool
 	seatsInUse          int64
 	seatsInUseByProduct map[string]int64
 	queue               []*ticket
-	// waitingByProduct counts the tickets without an offer, by product.
+	// waitingByProduct counts the tickets without an offer.
 	waitingByProduct map[string]int
 	// totalsByProduct has the seats of all leases and projects by product, if the ledger keeps only totals.
 	totalsByProduct map[string]*holding
 }
 
-// definePool applies a pool's new definition, and emits a PoolDefined event.
 func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 	l.FlushPendingChange()
 	pool := l.findOrAddPool(record.Pool.Name)
-	// Usage is counted differently if the pool's site changes, or if the data from its monitored server (Watch) becomes
-	// stale or fresh. So free the seats in use under the old definition, and take them again under the new one.
+	// Usage is counted differently if the pool's site changes, or if its monitored server's data becomes stale or
+	// fresh. So free the seats in use under the old definition, and take them again under the new one.
 	moved := map[*holding]int64{}
 	if pool.Pool.Site != record.Pool.Site || pool.Watch.GetStale() != record.Watch.GetStale() {
 		for _, held := range l.holdings(pool) {
@@ -40,7 +37,7 @@ func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 	}
 	pool.PoolRecord = record
 	pool.Deleted = deleted || record.Deleting || record.Watch.GetIgnored()
-	l.markOfferDue(pool) // the new definition may free seats for the queue
+	l.markOfferDue(pool)
 	l.emit(&Event{
 		Kind:        PoolDefined,
 		At:          l.Now,
@@ -90,7 +87,6 @@ func (l *Ledger) applyContractDrivenPools(outcome *fsmpb.Outcome) {
 			next.Pool.ValidUntilMs = record.Pool.ValidUntilMs
 			next.Pool.Contract = record.Pool.Contract
 			next.Pool.MoreContracts = record.Pool.MoreContracts
-			// Add the products that the pool lacks so far.
 			for _, product := range record.Pool.Products {
 				if (&seats.Pool{Pool: next.Pool}).Product(product.Name) == nil {
 					next.Pool.Products = append(next.Pool.Products, product)
@@ -101,19 +97,11 @@ func (l *Ledger) applyContractDrivenPools(outcome *fsmpb.Outcome) {
 	}
 }
 
-// applyMonitoredPools applies either the new pools (wantNew) or the changed pools in an observation of a monitored
-// server. The ledger applies new pools before the observation's seats, which need them. It applies changed pools after
-// the seats, so that a pool isn't marked as up to date while it still has outdated holders.
-func (l *Ledger) applyMonitoredPools(outcome *fsmpb.Outcome, wantNew bool) {
+// updateMonitoredPools applies the changed pools of a monitored server, whose records have no ID. They come after the
+// server's seats, so that a pool isn't marked as up to date while it still has outdated holders.
+func (l *Ledger) updateMonitoredPools(outcome *fsmpb.Outcome) {
 	for _, record := range outcome.Watched {
-		isNew := record.Id != 0 // the record of a changed pool has no ID
-		if record.Pool == nil || isNew != wantNew {
-			continue
-		}
-		if isNew {
-			l.definePool(record, false)
-		} else {
-			// Only the size and the monitoring state change.
+		if record.Pool != nil && record.Id == 0 {
 			pool := l.findOrAddPool(record.Pool.Name)
 			next := proto.CloneOf(pool.PoolRecord)
 			next.Pool.Size = record.Pool.Size
@@ -138,19 +126,15 @@ func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
 		CostCentre: change.CostCentre,
 	}}
 	if !atMonitoredServer {
-		// An isolated node granted one of the seats that are set aside for a partition. The change doesn't say when
-		// that lease ends.
+		// An isolated node granted a standby seat. The change doesn't say when that lease ends.
 		status.EndsMs = l.Now.UnixMilli()
 		status.Lease.Count = 1
 	}
-	checkout := &fsmpb.Checkout{
-		Pool:    change.Pool,
-		Product: change.Product,
-		User:    change.User,
-		Client:  change.Client,
-		Count:   status.Lease.Count,
-	}
-	l.beginLease(status, change.Seats, checkout, 0)
+	l.beginLease(status, change.Seats, externalCheckout(change, status.Lease.Count), 0)
+}
+
+func externalCheckout(c *fsmpb.SeatChange, count uint64) *fsmpb.Checkout {
+	return &fsmpb.Checkout{Pool: c.Pool, Product: c.Product, User: c.User, Client: c.Client, Count: count}
 }
 
 // endTimeOf returns when a lease ended. A monitored server's log may give an earlier time than the audit entry.
@@ -167,19 +151,4 @@ var KindBySeatEvent = map[fsmpb.SeatEvent]Kind{
 	fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:   Denied,
 	fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN:   ServerQueued,
 	fsmpb.SeatEvent_SEAT_EVENT_DEQUEUEING_SEEN: ServerDequeued,
-}
-
-// emitExternalRequest emits a denial or a change of the queue that happened at a monitored server or an isolated
-// node.
-func (l *Ledger) emitExternalRequest(change *fsmpb.SeatChange) {
-	kind := KindBySeatEvent[change.Event]
-	checkout := &fsmpb.Checkout{
-		Pool:    change.Pool,
-		Product: change.Product,
-		User:    change.User,
-		Client:  change.Client,
-		Count:   change.Asked,
-		Queue:   kind != Denied,
-	}
-	l.emitRequest(kind, checkout, &Event{At: l.clampTime(change.SinceMs), Reason: refusals.Code(change.Lacks)})
 }

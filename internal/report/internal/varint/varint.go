@@ -25,8 +25,7 @@ type Reader struct {
 func (r *Reader) Uint64() uint64 {
 	n, size := binary.Uvarint(r.Data)
 	if size <= 0 {
-		r.Data = nil
-		r.Damaged = true
+		*r = Reader{Damaged: true}
 		return 0
 	}
 	r.Data = r.Data[size:]
@@ -37,14 +36,13 @@ func (r *Reader) Uint64() uint64 {
 func (r *Reader) Int48() int64 { return int64(r.Uint64() & calc.Mask48) }
 
 // Bytes reads a string that is prefixed with its length. The result points into the data.
-func (r *Reader) Bytes() (b []byte) {
+func (r *Reader) Bytes() []byte {
 	n := r.Uint64()
 	if n > uint64(len(r.Data)) {
-		r.Data = nil
-		r.Damaged = true
+		*r = Reader{Damaged: true}
 		return nil
 	}
-	b = r.Data[:n]
+	b := r.Data[:n]
 	r.Data = r.Data[n:]
 	return b
 }
