@@ -43,9 +43,9 @@ func ChangeOf(event *events.Event) (c Change, ok bool) {
 	case events.Queued:
 		c.ticketDelta = 1
 		c.queuedForShortage = events.IsShortage(event.Reason)
-	case events.ServerQueued: // the request waits in another license server's queue, so it has no ticket
+	case events.ServerQueued:
 		c.queuedForShortage = true
-	case events.TicketMoved: // the ticket comes from another pool's queue, so it is not a new request
+	case events.TicketMoved: // not a new request
 		c.ticketDelta = 1
 	case events.Dequeued:
 		c.ticketDelta = -1
@@ -212,7 +212,6 @@ func (a *Aggregator) openHour(at int64) {
 	}
 }
 
-// hourCounter counts the current hour of one Label.
 type hourCounter struct {
 	Hour
 	// Hour's SeatMs and WaitMs include the current seats and queue up to countedUntilMs.
@@ -245,16 +244,13 @@ func (a *Aggregator) adjustUsage(c *hourCounter, seats, tickets int64) {
 func (c *hourCounter) addElapsedTime(until int64) {
 	c.SeatMs += uint64(max(c.seatsInUse*(until-c.countedUntilMs), 0))
 	c.WaitMs += uint64(max(c.queueLength*(until-c.countedUntilMs), 0))
-	if c.countMonitoredPools() > 0 {
-		c.addMonitoredTime(uint64(max(until-c.countedUntilMs, 0)))
+	if monitoredPools := c.liveCount - c.liveByOrigin[OriginLicet]; monitoredPools > 0 {
+		c.addMonitoredTime(uint64(max(until-c.countedUntilMs, 0)), monitoredPools)
 	}
 	c.countedUntilMs = until
 }
 
-func (c *hourCounter) countMonitoredPools() int { return c.liveCount - c.liveByOrigin[OriginLicet] }
-
-// addMonitoredTime adds a length of time in which at least one of the counter's pools was monitored.
-func (c *hourCounter) addMonitoredTime(ms uint64) {
+func (c *hourCounter) addMonitoredTime(ms uint64, monitoredPools int) {
 	// One stale pool marks the whole hour as stale, but StaleMs counts only the time in which all pools were stale.
 	stalePools := c.liveByOrigin[OriginStale]
 	if stalePools > 0 && ms > 0 {
@@ -266,18 +262,14 @@ func (c *hourCounter) addMonitoredTime(ms uint64) {
 		c.StaleMs += ms
 		return
 	}
-	if c.liveWithLog == c.countMonitoredPools() {
+	if c.liveWithLog == monitoredPools {
 		c.LoggedMs += ms
 	}
-	if !c.isSum() && c.isMonitoredPoolFull() {
+	// A pool is also full if its free seats are reserved, or too few for any request.
+	allTaken := c.seatsInUse > 0 && uint64(c.seatsInUse)+c.monitoring.GetReserved() >= c.Size
+	if !c.isSum() && (allTaken || c.monitoring.GetNoRoom()) {
 		c.FullMs += ms
 	}
-}
-
-// isMonitoredPoolFull reports whether all seats are in use or reserved, or the free ones are too few for any request.
-func (c *hourCounter) isMonitoredPoolFull() bool {
-	allTaken := c.seatsInUse > 0 && uint64(c.seatsInUse)+c.monitoring.GetReserved() >= c.Size
-	return allTaken || c.monitoring.GetNoRoom()
 }
 
 func (c *hourCounter) adjustLiveCounts(part *contribution, delta int) {
@@ -290,7 +282,6 @@ func (c *hourCounter) adjustLiveCounts(part *contribution, delta int) {
 
 // trackedPool is what the aggregator knows about a pool. An excluded pool feeds no counter.
 type trackedPool struct {
-	// definition has only a name if no audit entry has defined the pool.
 	definition        *fsmpb.PoolRecord
 	deleted, excluded bool
 	// contributions are by product, with one more under wholePool.
@@ -302,16 +293,12 @@ func (p *trackedPool) isUndefined() bool { return p.definition.Pool.Contract == 
 
 // hasProduct reports whether the pool's definition lists a product. An undefined pool may have any product.
 func (p *trackedPool) hasProduct(product string) bool {
-	if product == wholePool || p.isUndefined() {
-		return true
-	}
-	return (&seats.Pool{Pool: p.definition.Pool}).Product(product) != nil
+	return product == wholePool || p.isUndefined() || (&seats.Pool{Pool: p.definition.Pool}).Product(product) != nil
 }
 
 func (p *trackedPool) capacityFor(product string) uint64 {
 	if p.definition.Watch != nil {
-		// The product's cap doesn't apply to the users of a monitored server.
-		return p.definition.Pool.Size
+		return p.definition.Pool.Size // the product's cap doesn't apply to the users of a monitored server
 	}
 	return seats.UsableSeats(p.definition.Pool, product)
 }
@@ -338,16 +325,13 @@ func (a *Aggregator) findOrAddPool(name string, knownToExist bool, atMs int64) *
 	return a.pools[name]
 }
 
-// definePool moves a pool's seats to the counters of its new definition.
 func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, deleted bool, ms int64) {
 	if a.pools == nil {
-		a.pools = map[string]*trackedPool{}
 		a.counters = map[Label]*hourCounter{}
 	}
-	pool := a.pools[name]
-	if pool == nil {
-		pool = &trackedPool{contributions: map[string]*contribution{wholePool: {}}}
-		a.pools[name] = pool
+	pool := calc.Entry(&a.pools, name)
+	if pool.contributions == nil {
+		pool.contributions = map[string]*contribution{wholePool: {}}
 	}
 	for _, part := range pool.contributions {
 		a.detachContribution(part)
@@ -363,7 +347,6 @@ func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, delet
 	}
 }
 
-// attachContribution updates a contribution from the pool's definition, and adds it to its counters.
 func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 	part := pool.contributions[product]
 	poolHasProduct := pool.hasProduct(product)
@@ -415,7 +398,7 @@ func (a *Aggregator) detachContribution(part *contribution) {
 	part.counters = nil
 }
 
-// labelsOf returns the labels under which a product of a pool counts, or the whole pool if product is empty.
+// labelsOf returns the labels under which a product of a pool counts.
 func labelsOf(record *fsmpb.PoolRecord, product string) []Label {
 	site := record.Pool.Site
 	own := Label{
@@ -435,10 +418,9 @@ func labelsOf(record *fsmpb.PoolRecord, product string) []Label {
 
 // forgetDeleted forgets deleted pools and products once their last seat is free.
 func (a *Aggregator) forgetDeleted() {
-	isUnusedOrHasDeleted := func(c *hourCounter) bool {
-		return c.contributionCount == 0 || c.liveCount < c.contributionCount
-	}
-	if !slices.ContainsFunc(a.orderedCounters, isUnusedOrHasDeleted) {
+	isUnused := func(c *hourCounter) bool { return c.contributionCount == 0 }
+	hasDeleted := func(c *hourCounter) bool { return isUnused(c) || c.liveCount < c.contributionCount }
+	if !slices.ContainsFunc(a.orderedCounters, hasDeleted) {
 		return
 	}
 	for name, pool := range a.pools {
@@ -455,8 +437,6 @@ func (a *Aggregator) forgetDeleted() {
 			delete(a.pools, name)
 		}
 	}
-	maps.DeleteFunc(a.counters, func(_ Label, c *hourCounter) bool { return c.contributionCount == 0 })
-	a.orderedCounters = slices.DeleteFunc(a.orderedCounters, func(c *hourCounter) bool {
-		return c.contributionCount == 0
-	})
+	maps.DeleteFunc(a.counters, func(_ Label, c *hourCounter) bool { return isUnused(c) })
+	a.orderedCounters = slices.DeleteFunc(a.orderedCounters, isUnused)
 }

@@ -73,31 +73,22 @@ func StoredDays(dir string) (list []time.Time) {
 	return list
 }
 
-// hourFields are the numbers of an Hour as they are stored.
-type hourFields [fieldCount]uint64
+// storedHour is an Hour with the numbers that a file has in place of its Deleted, From and To. skippedHours counts the
+// hours that are missing before it.
+type storedHour struct {
+	Hour
+	deleted, skippedHours, lateStartMs, earlyEndMs uint64
+}
 
-// The positions of an hour's numbers in the file.
-const (
-	fieldPeak = iota
-	fieldSeatMs
-	fieldDenials
-	fieldShortageDenials
-	fieldQueued
-	fieldWaitMs
-	fieldSize
-	fieldDeleted
-	// The hours skipped before this one, and the milliseconds by which it starts late and ends early.
-	fieldSkippedHours
-	fieldLateStartMs
-	fieldEarlyEndMs
-	// The rest are only for pools that monitor another license server. Otherwise they stay 0 and are never written,
-	// so older versions can still read the file.
-	fieldStaleMs
-	fieldFullMs
-	fieldOrigin
-	fieldLoggedMs
-	fieldCount
-)
+// fields lists the numbers in the order of the file.
+func (h *storedHour) fields() [15]*uint64 {
+	return [...]*uint64{
+		&h.Peak, &h.SeatMs, &h.Denials, &h.ShortageDenials, &h.Queued, &h.WaitMs, &h.Size,
+		&h.deleted, &h.skippedHours, &h.lateStartMs, &h.earlyEndMs,
+		// These stay 0 unless a pool is monitored, and are then never written, so older versions can read the file.
+		&h.StaleMs, &h.FullMs, (*uint64)(&h.Origin), &h.LoggedMs,
+	}
+}
 
 // Series has the encoded hours of one Label in one day.
 type Series struct {
@@ -108,7 +99,7 @@ type Series struct {
 // openSeries is a Series that is being written.
 type openSeries struct {
 	Series
-	previousHour hourFields
+	previousHour storedHour
 	// nextHour is the hour of the day that follows the last one written.
 	nextHour int64
 }
@@ -117,17 +108,15 @@ type openSeries struct {
 type DayWriter struct {
 	DayHeader
 	series []*openSeries
-	// newestSeries has the newest series of each pool, product or sum. A pool that changes its site or contract starts
-	// a new series, so that its hours stay in order.
+	// newestSeries is by pool, product or sum.
 	newestSeries map[Label]*openSeries
 }
 
-// seriesFor returns the series that an hour continues. It starts a new one if there is none, if the label has changed,
-// or if the series is already past that hour of the day.
+// seriesFor returns the series that an hour continues. A pool that changes its site or contract starts a new series,
+// even if it had that label before, so that its hours stay in order.
 func (w *DayWriter) seriesFor(label Label, hourOfDay int64) *openSeries {
 	key := label
 	if label.Level&SumLevels == 0 {
-		// A pool keeps its key when its site or contract changes.
 		key = Label{Level: label.Level, Pool: label.Pool, Product: label.Product}
 	}
 	series := w.newestSeries[key]
@@ -148,33 +137,24 @@ func (w *DayWriter) Add(hour *Hour) {
 	start := hour.From.Truncate(time.Hour)
 	hourOfDay := int64(start.Hour())
 	series := w.seriesFor(hour.Label, hourOfDay)
-	values := hourFields{
-		fieldPeak:            hour.Peak,
-		fieldSeatMs:          hour.SeatMs,
-		fieldDenials:         hour.Denials,
-		fieldShortageDenials: hour.ShortageDenials,
-		fieldQueued:          hour.Queued,
-		fieldWaitMs:          hour.WaitMs,
-		fieldSize:            hour.Size,
-		fieldDeleted:         calc.OneIf(hour.Deleted),
-		fieldSkippedHours:    uint64(max(hourOfDay-series.nextHour, 0)),
-		fieldLateStartMs:     uint64(max(hour.From.Sub(start).Milliseconds(), 0)),
-		fieldEarlyEndMs:      uint64(max(calc.HourMs-hour.To.Sub(start).Milliseconds(), 0)),
-		fieldStaleMs:         hour.StaleMs,
-		fieldFullMs:          hour.FullMs,
-		fieldOrigin:          uint64(hour.Origin),
-		fieldLoggedMs:        hour.LoggedMs,
+	stored := storedHour{
+		Hour:         *hour,
+		deleted:      calc.OneIf(hour.Deleted),
+		skippedHours: uint64(max(hourOfDay-series.nextHour, 0)),
+		lateStartMs:  uint64(max(hour.From.Sub(start).Milliseconds(), 0)),
+		earlyEndMs:   uint64(max(calc.HourMs-hour.To.Sub(start).Milliseconds(), 0)),
 	}
 	var mask uint64
 	var changed []byte
-	for i, n := range values {
-		if n != series.previousHour[i] {
+	previous := series.previousHour.fields()
+	for i, field := range stored.fields() {
+		if *field != *previous[i] {
 			mask |= 1 << i
-			changed = binary.AppendUvarint(changed, n)
+			changed = binary.AppendUvarint(changed, *field)
 		}
 	}
 	series.encodedHours = append(binary.AppendUvarint(series.encodedHours, mask), changed...)
-	series.previousHour = values
+	series.previousHour = stored
 	series.encodedSteps = varint.AppendText(series.encodedSteps, hour.Steps)
 	series.nextHour = hourOfDay + 1
 }
@@ -183,16 +163,16 @@ func (w *DayWriter) Add(hour *Hour) {
 func (w *DayWriter) Write(trailDir string) error {
 	var packed bytes.Buffer
 	archive := zip.NewWriter(&packed)
-	put := func(name string, data []byte) error {
-		file, err := archive.Create(name)
-		if err == nil {
-			_, err = file.Write(data)
-		}
-		return err
-	}
 	w.Format = dayFormat
 	header, err := json.Marshal(w.DayHeader)
-	err = errors.Join(err, put(headerMember, header))
+	put := func(name string, data []byte) {
+		file, putErr := archive.Create(name)
+		if putErr == nil {
+			_, putErr = file.Write(data)
+		}
+		err = errors.Join(err, putErr)
+	}
+	put(headerMember, header)
 	for level := range AllLevels.All {
 		var encoded, steps []byte
 		for _, series := range w.series {
@@ -206,13 +186,12 @@ func (w *DayWriter) Write(trailDir string) error {
 			encoded = varint.AppendText(encoded, series.encodedHours)
 			steps = varint.AppendText(steps, series.encodedSteps)
 		}
-		err = errors.Join(err, put(levelMembers[level], encoded))
+		put(levelMembers[level], encoded)
 		if level&SumLevels == 0 {
-			err = errors.Join(err, put(levelMembers[level]+stepsSuffix, steps))
+			put(levelMembers[level]+stepsSuffix, steps)
 		}
 	}
-	dir := filepath.Join(trailDir, Directory)
-	if err := errors.Join(err, archive.Close(), os.MkdirAll(dir, 0o700)); err != nil {
+	if err := errors.Join(err, archive.Close(), os.MkdirAll(filepath.Join(trailDir, Directory), 0o700)); err != nil {
 		return err
 	}
 	return atomicfile.Write(DayPath(trailDir, w.From), packed.Bytes())
@@ -262,7 +241,7 @@ func ReadLevel(dir string, date time.Time, level Level, withSteps bool) (*Stored
 	return stored, stored.decodeLevel(level, data, steps)
 }
 
-// decodeLevel splits a level's members into their series, and sorts them by pool. Their hours stay encoded.
+// decodeLevel splits a level's members into their series, whose hours stay encoded.
 func (d *StoredDay) decodeLevel(level Level, data, encodedSteps []byte) error {
 	in := varint.Reader{Data: data}
 	steps := varint.Reader{Data: encodedSteps}
@@ -303,44 +282,32 @@ func readMember(archive *zip.ReadCloser, name string) ([]byte, error) {
 }
 
 // VisitHours decodes and visits the hours that begin at or after from and before to. The Hour is valid only during
-// the call.
+// the call, which must not change it.
 func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 	midnight := d.From.Truncate(calc.Day).UnixMilli()
 	first := from.UnixMilli()
 	end := to.UnixMilli()
-	var hour Hour
+	var hour storedHour
+	fields := hour.fields()
 	for _, series := range d.Series {
-		var values hourFields
+		hour = storedHour{Hour: Hour{Label: series.Label}}
 		in := varint.Reader{Data: series.encodedHours}
 		steps := varint.Reader{Data: series.encodedSteps}
 		for start := midnight; len(in.Data) > 0; start += calc.HourMs {
 			mask := in.Uint64()
-			for i := 0; mask != 0 && i < len(values); i++ {
+			for i := 0; mask != 0 && i < len(fields); i++ {
 				if mask&1 != 0 {
-					values[i] = in.Uint64()
+					*fields[i] = in.Uint64()
 				}
 				mask >>= 1
 			}
 			hour.Steps = steps.Bytes()
-			start += int64(values[fieldSkippedHours]&31) * calc.HourMs // masked, so that a damaged file can't overflow
-			fromMs := start + int64(values[fieldLateStartMs]&calc.Mask48)
-			if first <= fromMs && fromMs < end {
-				hour.Label = series.Label
+			start += int64(hour.skippedHours&31) * calc.HourMs // masked, so that a damaged file can't overflow
+			if fromMs := start + int64(hour.lateStartMs&calc.Mask48); first <= fromMs && fromMs < end {
 				hour.From = calc.TimeFromMs(fromMs)
-				hour.To = calc.TimeFromMs(start + calc.HourMs - int64(values[fieldEarlyEndMs]&calc.Mask48))
-				hour.Peak = values[fieldPeak]
-				hour.SeatMs = values[fieldSeatMs]
-				hour.Denials = values[fieldDenials]
-				hour.ShortageDenials = values[fieldShortageDenials]
-				hour.Queued = values[fieldQueued]
-				hour.WaitMs = values[fieldWaitMs]
-				hour.Size = values[fieldSize]
-				hour.Deleted = values[fieldDeleted] != 0
-				hour.StaleMs = values[fieldStaleMs]
-				hour.FullMs = values[fieldFullMs]
-				hour.Origin = Origin(values[fieldOrigin])
-				hour.LoggedMs = values[fieldLoggedMs]
-				visit(&hour)
+				hour.To = calc.TimeFromMs(start + calc.HourMs - int64(hour.earlyEndMs&calc.Mask48))
+				hour.Deleted = hour.deleted != 0
+				visit(&hour.Hour)
 			}
 		}
 	}

@@ -27,13 +27,11 @@ type Outlook string
 const (
 	// Unknown: there are too few days to tell.
 	Unknown Outlook = "unknown"
-	// Full: all seats were in use within the last four weeks. Usage can't grow further, so a trend would be
-	// meaningless.
+	// Full: all seats were in use within the last four weeks. Usage can't grow further, so there is no trend.
 	Full Outlook = "full"
 	// Grows: the seats will be used up.
 	Grows Outlook = "grows"
-	// Enough: usage isn't growing, or grows too slowly to predict from the available days when seats will
-	// run out.
+	// Enough: usage isn't growing, or grows too slowly to predict when seats will run out.
 	Enough Outlook = "enough"
 )
 
@@ -78,7 +76,6 @@ func Forecasts(days []Point) []Forecast {
 	return list
 }
 
-// forecastSeries makes the forecast for the days of one pool or product.
 func forecastSeries(days []Point) Forecast {
 	last := days[len(days)-1]
 	forecast := Forecast{
@@ -167,12 +164,10 @@ func weeklyPeakDeviation(peaks []float64, trend Trend) float64 {
 	}
 	slices.Sort(jumps)
 	// The upper quartile ignores unusual weeks, and errs on the side of no trend.
-	upperQuartile := jumps[3*len(jumps)/4]
 	const deviationPerQuartile = 0.85
-	deviation := deviationPerQuartile * upperQuartile
+	deviation := deviationPerQuartile * jumps[3*len(jumps)/4]
 	// A few weeks can be alike by chance, but the peaks of independent users vary by at least this much.
-	minDeviation := max(math.Sqrt(trend.EndPeak)/4, 1)
-	return max(deviation, minDeviation)
+	return max(deviation, math.Sqrt(trend.EndPeak)/4, 1)
 }
 
 // Plus returns the trend of two pools together, which must cover the same weeks.

@@ -70,8 +70,7 @@ type Hour struct {
 	Steps []byte
 	// Size is the pool's size or the product's cap at the end. For several pools it is their sum.
 	Size uint64
-	// SeatMs is the time for which seats were in use, and WaitMs the time that tickets spent in the
-	// queue.
+	// SeatMs is the time for which seats were in use, and WaitMs the time that tickets spent in the queue.
 	SeatMs, WaitMs uint64
 	// Denials counts the denied checkouts, and ShortageDenials those that more seats would have prevented.
 	// Queued counts the checkouts that got a ticket because no seat was free.
@@ -143,8 +142,7 @@ type RecentChanges struct {
 	From, LastEntryAt time.Time
 	// CoversAllHistory is true if nothing happened before From.
 	CoversAllHistory bool
-	// Remarks describe flaws in the history, such as gaps.
-	Remarks []core.Remark
+	Remarks          []core.Remark
 	// lastNumber is the number of the newest change. uncollapsedCount is how many changes are still stored singly.
 	lastNumber, uncollapsedCount int
 }

@@ -24,7 +24,6 @@ type turns struct {
 	falling bool
 }
 
-// record adds a change of a pool's seats in use to its steps.
 func (t *turns) record(steps []step, before, after int64) []step {
 	if after < before && !t.falling {
 		t.number++

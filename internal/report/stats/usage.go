@@ -78,14 +78,11 @@ type pointSeries struct {
 	// lastHourEnd.
 	existsSince, lastHourEnd time.Time
 	deleted                  bool
-	// pointStart and pointEnd are the period of the last point.
-	pointStart, pointEnd time.Time
-	// seatMs is the seat time of the last point, and coveredTime the time for which it has statistics.
-	seatMs      uint64
-	coveredTime time.Duration
-	// staleTime is the time within the last point for which a monitored license server supplied no current data.
-	staleTime   time.Duration
-	lastFullDay time.Time
+	// The rest is about the last point. coveredTime is the time for which it has statistics, and staleTime the part of
+	// that without current data from a monitored server.
+	pointStart, pointEnd, lastFullDay time.Time
+	seatMs                            uint64
+	coveredTime, staleTime            time.Duration
 }
 
 // Add adds an hour to its series, and starts a new point if necessary. The hours of a series must come in order.
@@ -145,8 +142,7 @@ func (u *Usage) findOrAddSeries(hour *Hour) *pointSeries {
 // SpansGaps reports whether a point is long enough to be shown although some of its time is missing.
 func (u *Usage) SpansGaps() bool { return u.SinglePoint || u.Step == Month }
 
-// finishPoint computes the average of the last point of a series: its seat time, divided by the time for which there
-// was current data. It drops a point that had only stale data.
+// finishPoint computes the last point's average over the time for which there was current data.
 func (u *Usage) finishPoint(series *pointSeries, end time.Time) {
 	if len(series.points) == 0 {
 		return
