@@ -50,8 +50,6 @@ func (d *Demand) AllowsFastReplay() bool {
 	})
 }
 
-// checkOut grants, queues or denies a request. It returns why the request got no seats, or "", and whether it was
-// queued.
 func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (refusals.Code, bool) {
 	if len(a.queue) == 0 && a.seatsInUse+request.seatsWanted <= a.pool.Size {
 		a.seatsInUse += request.seatsWanted
@@ -65,7 +63,6 @@ func (a *fastAllocator) checkOut(request *Request, checkout *fsmpb.Checkout) (re
 	return refusals.PoolFull, true
 }
 
-// release frees a request's seats, or takes it out of the queue if it has none. A nil request has no effect.
 func (a *fastAllocator) release(request *Request) {
 	if request != nil && request.replayGrantedMs != 0 {
 		a.seatsInUse -= request.seatsWanted
@@ -74,14 +71,13 @@ func (a *fastAllocator) release(request *Request) {
 	}
 }
 
-// serveNext grants seats to the first request in the queue. It returns nil if there is none, or if too few seats are
-// free.
-func (a *fastAllocator) serveNext() (request *Request) {
-	if len(a.queue) > 0 && a.seatsInUse+a.queue[0].seatsWanted <= a.pool.Size {
-		request = a.queue[0]
-		a.queue = a.queue[1:]
-		a.seatsInUse += request.seatsWanted
+func (a *fastAllocator) serveNext() *Request {
+	if len(a.queue) == 0 || a.seatsInUse+a.queue[0].seatsWanted > a.pool.Size {
+		return nil
 	}
+	request := a.queue[0]
+	a.queue = a.queue[1:]
+	a.seatsInUse += request.seatsWanted
 	return request
 }
 
@@ -99,8 +95,7 @@ type stateAllocator struct {
 	logIndex uint64
 	// handle is the secret that proves ownership of a lease or ticket. All requests use the same one.
 	handle []byte
-	// distinct tracks seats that are requested by name, such as test rigs. It is nil if the seats are interchangeable,
-	// and its methods accept that.
+	// distinct is nil if the seats are interchangeable, and its methods accept that.
 	distinct                          *distinctSeats
 	requestsByLease, requestsByTicket map[uint64]*Request
 	lastRenewalMs                     int64
@@ -124,7 +119,7 @@ func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
 	return a.applyAt(a.run.nowMs, body)
 }
 
-// applyAt applies a command as the next log entry, at a time in Unix milliseconds. It returns nil after an error.
+// applyAt applies a command as the next log entry. It returns nil after an error.
 func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	a.logIndex++
 	command, err := fsm.NewCommand(replayName, strconv.FormatUint(a.logIndex, 10), body)
@@ -147,8 +142,6 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	return outcomes[0]
 }
 
-// checkOut sends a recorded checkout to the state machine. It returns why the request got no seats, or "", and whether
-// it was queued.
 func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (refusals.Code, bool) {
 	checkout := events.EssentialFields(recorded)
 	checkout.Pool = a.run.Pool
@@ -162,8 +155,7 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 	}
 	outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	for _, change := range outcome.GetSeatChanges() {
-		// Lacks is set if the checkout was queued, and gives the reason.
-		if change.Lacks != "" {
+		if change.Lacks != "" { // the checkout was queued
 			request.leaseOrTicketID = outcome.GetTicket().GetTicket().GetId()
 			a.requestsByTicket[request.leaseOrTicketID] = request
 			return refusals.Code(change.Lacks), true
@@ -179,7 +171,6 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 	return refusals.PoolFull, false
 }
 
-// recordLease reports whether an outcome grants a lease, and links that lease to its request.
 func (a *stateAllocator) recordLease(request *Request, outcome *fsmpb.Outcome) bool {
 	lease := outcome.GetLease().GetLease()
 	if lease != nil {
@@ -189,7 +180,6 @@ func (a *stateAllocator) recordLease(request *Request, outcome *fsmpb.Outcome) b
 	return lease != nil
 }
 
-// release checks in a request's seats, or gives up its ticket. With nil, it frees the seats whose linger time is over.
 func (a *stateAllocator) release(request *Request) {
 	switch {
 	case request == nil:
@@ -211,8 +201,6 @@ func (a *stateAllocator) release(request *Request) {
 	}
 }
 
-// serveNext claims the seats that are offered to a queued request, and returns that request, or nil if there is no
-// offer.
 func (a *stateAllocator) serveNext() *Request {
 	if !a.mayHaveOffers {
 		return nil
@@ -284,8 +272,7 @@ func adaptPoolForReplay(pool *fsmpb.Pool) {
 	pool.TtlDefault = base.MaxTTL
 	overrideSettings(pool)
 	// An unset TrustCallerGroups means true in a stored pool, but false in a new one, so set it explicitly.
-	stored := &seats.Pool{Pool: pool}
-	pool.TrustCallerGroups = new(stored.TrustsCaller())
+	pool.TrustCallerGroups = new((&seats.Pool{Pool: pool}).TrustsCaller())
 	for _, product := range pool.Products {
 		// Seat and Sessions say which sessions share a seat. replayContract supplies the values that were in effect.
 		product.Seat = ""

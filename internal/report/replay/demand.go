@@ -20,18 +20,10 @@ const MaxRequests = 1_000_000
 // maxRepeats bounds an event's Repeats. The audit trail merges identical denials into one entry, and counts them.
 const maxRepeats = 1 << 32
 
-// maxJustEnded bounds Demand.justEndedLeases.
 const maxJustEnded = 100
 
 // Demand is the history of one pool's requests: who wanted seats, when and for how long. Feed it the pool's events
 // with Add. Then count its denials, or replay it with another number of seats.
-//
-// A request consists of one or more attempts to check out. A request has a ticket while it is in the queue, and a lease
-// while it has its seats.
-//
-// A denied request stays open while its user keeps trying or waiting. For example, if Ann is denied at 9:00 and gets a
-// seat at 9:02, that is one request with two attempts. If she queues at 9:00 and queues again at 9:02, those are two
-// requests. She waits only once, so only the first counts in the results. It is the second one's primary request.
 type Demand struct {
 	core.Span
 	// AllowedWait is how soon a request must get a seat to count as served.
@@ -55,16 +47,13 @@ type Demand struct {
 	// requesters has each user's open request and recent attempts.
 	requesters                        map[requesterKey]*requester
 	requestsByLease, requestsByTicket map[uint64]*Request
-	// serverQueue is for a pool that monitors another license server. It has each user's requests in that server's
-	// queue, the oldest first.
+	// serverQueue has each user's requests in a monitored server's queue, the oldest first.
 	serverQueue map[requesterKey][]*Request
 	// justEndedLeases has the leases that ended in the latest millisecond. A checkout can name a lease whose place it
 	// takes (rule K9). That appears as a release and a grant at the same time, but continues one request.
 	justEndedLeases []endedLease
-	// queueHosts has the hosts from which each user has queued, to recognise compute farms.
-	queueHosts map[string]*queueHosts
-	// termsByProduct has what the events have shown about each product's cost and license model.
-	termsByProduct map[string]*productTerms
+	queueHosts      map[string]*queueHosts
+	termsByProduct  map[string]*productTerms
 	// contractsExhaustedMs is the time of the last denial because the pool's contracts had no seat left, or 0 if the
 	// pool's size or contracts have changed since. Such a denial shows that the pool has fewer seats than its size
 	// says. If a pool of size 20 then peaks at 15, contractLimit is 15, and counts as its real size. 0 means no limit.
@@ -114,7 +103,8 @@ func (d *Demand) Add(event *events.Event) {
 	case events.Denied:
 		d.addDenial(event)
 	case events.ServerQueued:
-		d.joinServerQueue(event)
+		request := d.addQueuedAttempt(event)
+		d.serverQueue[requesterKeyOf(event)] = append(d.stillInServerQueue(event), request)
 	case events.ServerDequeued:
 		d.leaveServerQueue(event)
 	default:
@@ -133,23 +123,21 @@ func (d *Demand) setDefinition(next *fsmpb.PoolRecord) {
 	d.Definition = next
 }
 
-// addTicket records that a request has joined the queue.
 func (d *Demand) addTicket(event *events.Event) {
-	known := d.requestsByTicket[event.TicketID]
-	alreadyQueued := known != nil && known.dequeuedMs == 0
-	if alreadyQueued {
-		return
+	if known := d.requestsByTicket[event.TicketID]; known == nil || known.dequeuedMs != 0 {
+		d.requestsByTicket[event.TicketID] = d.addQueuedAttempt(event)
 	}
-	request := d.addAttempt(event)
-	request.queuedMs = request.lastAttempt().AtMs
-	d.requestsByTicket[event.TicketID] = request
 }
 
-// addLease records that a request got its seats, either at once or from a queue.
+func (d *Demand) addQueuedAttempt(event *events.Event) *Request {
+	request := d.addAttempt(event)
+	request.queuedMs = request.lastAttempt().AtMs
+	return request
+}
+
 func (d *Demand) addLease(event *events.Event) {
 	// A lease from an earlier day matters only to a replay.
-	irrelevant := event.CarriedOver && d.OnlyDenied
-	if d.requestsByLease[event.LeaseID] != nil || irrelevant {
+	if d.requestsByLease[event.LeaseID] != nil || event.CarriedOver && d.OnlyDenied {
 		return
 	}
 	// Learn from the lease how the product's seats are counted, for example one for all programs of a user. A borrowed
@@ -177,15 +165,17 @@ func (d *Demand) addLease(event *events.Event) {
 	seats := request.lastAttempt().checkout.Count
 	d.seatsInUse += seats
 	d.MaxSeatsPerLease = max(d.MaxSeatsPerLease, seats)
-	// The user's wait ends with the first seat that any of their requests gets.
-	primary := cmp.Or(request.primary, request)
-	if primary.servedMs == 0 {
-		primary.servedMs = request.grantedMs
+	request.noteServed(request.grantedMs)
+}
+
+// noteServed ends the user's wait, unless another of their requests has already got a seat.
+func (r *Request) noteServed(atMs int64) {
+	if primary := cmp.Or(r.primary, r); primary.servedMs == 0 {
+		primary.servedMs = atMs
 	}
 }
 
-// findOrAddGrantedRequest returns the request that a new lease serves. If none was queued, the checkout counts as a new
-// attempt. The result is nil if OnlyDenied leaves the request out.
+// findOrAddGrantedRequest returns the request that a new lease serves, or nil if OnlyDenied leaves it out.
 func (d *Demand) findOrAddGrantedRequest(event *events.Event) *Request {
 	if queued := d.requestsByTicket[event.TicketID]; queued != nil {
 		return queued
@@ -236,10 +226,7 @@ func (d *Demand) includesAttempt(attempted *attempt) bool {
 	return inPeriod && !d.Gaps.Overlap(at, at) && d.includesProduct(attempted.checkout.Product)
 }
 
-// finalise works out what can only be known after the last event.
-//
-// Add has merged only the attempts of an open request. If Ann gives up and comes back later, she starts a new request,
-// which she might not have made had she got a seat. Whether it is such a retry is judged from her whole history.
+// finalise works out what can only be known after the last event, such as whether a request is a retry.
 func (d *Demand) finalise() error {
 	if d.AttemptCount > MaxRequests {
 		return core.Faultf(core.TooLong, "pool %s has more than %d requests in this period", d.Pool, MaxRequests)
@@ -249,14 +236,17 @@ func (d *Demand) finalise() error {
 	}
 	d.Requests = slices.DeleteFunc(d.Requests, func(r *Request) bool { return r.movedToOtherPool })
 	slices.SortStableFunc(d.Requests, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
-	d.markJobs() // unlike people, batch jobs are meant to wait
+	for _, request := range d.Requests {
+		// A batch job asks to queue, and either has a name or comes from a compute farm.
+		if checkout := request.lastAttempt().checkout; checkout.Queue {
+			request.isJob = checkout.Job != "" || d.queueHosts[checkout.User].isFarm()
+		}
+	}
 	d.LinkRetries()
 	if !d.OnlyDenied {
 		// Only a replay needs the rest. A scheduler may restart a denied job on another host, so link those retries
 		// too, if the history shows that pattern.
 		d.RetriesAcrossHosts = d.retriesChangeHosts() && d.LinkRetriesAcrossHosts()
-		// With another number of seats, other requests are denied. So estimate how long denied users would have kept
-		// their seats, and whether served users would have retried.
 		d.FillInAssumptions()
 		d.contractLimit = d.findContractLimit()
 	}
@@ -267,8 +257,8 @@ func (d *Demand) finalise() error {
 // DefaultAllowedWait is the default for Demand.AllowedWait.
 const DefaultAllowedWait = 10 * time.Minute
 
-// This part groups a pool's checkouts (attempts) into requests, so that a user who keeps trying counts only once. A
-// request that gets no seat becomes its user's openRequest, for as long as they keep trying or waiting:
+// addAttempt adds a checkout to its user's open request, or else starts a new request, and returns that request. A
+// request that gets no seat stays open for as long as its user keeps trying or waiting:
 //
 //	   Ann at 9:00  Ann at 9:02   the checkout at 9:02 is                       with OnlyDenied, its request is
 //	1  is denied    gets a seat   another attempt of the open request           already stored
@@ -276,14 +266,7 @@ const DefaultAllowedWait = 10 * time.Minute
 //	3  queues       gets a seat   a new request, whose primary is the open one  returned, but not stored
 //	4  -            gets a seat   a new request                                 nil
 //
-// Ann waits only once, so only the primary request counts in the results. Her wait ends when either request gets a
-// seat.
-//
-// Normally all requests are stored, to be replayed with another number of seats. A caller that only counts denials sets
-// Demand.OnlyDenied to save memory. It still needs the request of case 3, to end the wait of the primary.
-
-// addAttempt adds a checkout to its user's open request, or else starts a new request. It returns that request, as in
-// the table above.
+// OnlyDenied still needs the request of case 3, to end the wait of the primary.
 func (d *Demand) addAttempt(event *events.Event) *Request {
 	current := attempt{
 		checkout:   event.Checkout,
@@ -292,7 +275,7 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 		denialCode: event.Reason,
 		wasQueued:  event.Kind == events.Queued || event.Kind == events.ServerQueued,
 	}
-	d.learnFromCheckout(event) // notes the product's cost and license model
+	d.learnFromCheckout(event)
 	if current.AtMs < d.StartMs {
 		// The lease or ticket was already active when the events began, so treat it as requested at that moment.
 		atStart := attempt{checkout: event.Checkout, AtMs: d.StartMs, wasQueued: current.wasQueued}
@@ -310,7 +293,7 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 		}
 		return d.appendRequest(&Request{attempt: atStart, predatesStart: true})
 	}
-	d.noteQueueHost(event) // a user who queues from many hosts is a compute farm
+	d.noteQueueHost(event)
 	user := d.requesters[requesterKeyOf(event)]
 	if user == nil {
 		if len(d.requesters) > 2*len(d.Requests)+spareRequesters {
@@ -325,8 +308,7 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 	if request := user.openRequest; request != nil && request.queuedMs == 0 {
 		// The open request was denied and never queued, so this checkout is a retry of it. If the event stands for
 		// several checkouts, assume that they were evenly spaced.
-		sinceLastMs := max(0, current.AtMs-request.lastAttempt().AtMs)
-		current.intervalMs = sinceLastMs / (1 + current.repeats)
+		current.intervalMs = max(0, current.AtMs-request.lastAttempt().AtMs) / (1 + current.repeats)
 		request.laterAttempts = append(request.laterAttempts, current)
 		d.AttemptCount++
 		user.lastAttemptMs = current.AtMs
@@ -335,17 +317,13 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 	return d.startRequest(event, user, current)
 }
 
-// startRequest creates a request with its first attempt (cases 2 to 4). The result, even nil, becomes the user's
-// latestRequest.
+// startRequest creates a request with its first attempt (cases 2 to 4).
 func (d *Demand) startRequest(event *events.Event, user *requester, first attempt) *Request {
 	denied := first.denialCode != "" // a queued attempt has a code too
-	// If Ann gives up and comes back an hour later, her new request may still be a retry. LinkRetries decides that at
-	// the end. It needs her latestRequest so far, if that got no seat (previousDenied), and the pause since then.
 	previousDenied, pause := user.notePause(event)
 	user.lastAttemptMs = first.AtMs
 	// While the user has an open request, even a successful checkout matters, because it ends their wait.
-	affectsDenials := denied || user.openRequest != nil
-	if d.OnlyDenied && !affectsDenials {
+	if d.OnlyDenied && !denied && user.openRequest == nil {
 		user.latestRequest = nil
 		return nil
 	}
@@ -364,8 +342,7 @@ func (d *Demand) startRequest(event *events.Event, user *requester, first attemp
 	return d.appendRequest(user.latestRequest)
 }
 
-// appendRequest stores a request, unless OnlyDenied is set and the request got a seat at once. It returns the request
-// either way (case 3).
+// appendRequest stores a request, except in case 3, and returns it.
 func (d *Demand) appendRequest(request *Request) *Request {
 	if !request.gotSeatAtOnce() || !d.OnlyDenied {
 		d.Requests = append(d.Requests, request)
@@ -374,7 +351,6 @@ func (d *Demand) appendRequest(request *Request) *Request {
 	return request
 }
 
-// requesterKeyOf returns who made an event's request.
 func requesterKeyOf(event *events.Event) requesterKey {
 	key := requesterKey{event.Product, event.User, event.Checkout.Project, event.Checkout.Seat, event.Checkout.Job}
 	if key.job == "" {
@@ -383,10 +359,6 @@ func requesterKeyOf(event *events.Event) requesterKey {
 	return key
 }
 
-// Replaying a pool's requests needs facts that its events don't state, such as how a product is licensed, and whether a
-// user is really a compute farm. This file infers them from the checkouts.
-
-// productTerms is what a product's events have shown about its license terms.
 type productTerms struct {
 	model signed.Model
 	terms signed.Terms
@@ -394,9 +366,8 @@ type productTerms struct {
 	unitsPerSeat uint64
 }
 
-// learnFromCheckout records what an event's checkout shows about the pool (usesNamedSeatsOrPriority and
-// contractsExhaustedMs), and about its product's cost and license model. It returns what is now known about the
-// product.
+// learnFromCheckout infers facts that a replay needs and that no event states, such as the product's license model. It
+// returns what is now known about the product.
 func (d *Demand) learnFromCheckout(event *events.Event) *productTerms {
 	product := d.termsByProduct[event.Product]
 	if product == nil {
@@ -419,6 +390,9 @@ func (d *Demand) learnFromCheckout(event *events.Event) *productTerms {
 	return product
 }
 
+// minFarmHosts is the number of hosts from which a user must queue on one day to count as a compute farm.
+const minFarmHosts = 5
+
 // queueHosts has the hosts from which one user has asked to queue on one day.
 type queueHosts struct {
 	day   int64
@@ -428,7 +402,6 @@ type queueHosts struct {
 // isFarm reports whether the user queues from so many hosts that they are probably a compute farm. q may be nil.
 func (q *queueHosts) isFarm() bool { return q != nil && len(q.hosts) >= minFarmHosts }
 
-// noteQueueHost counts the hosts from which a user queues on one day, to recognise compute farms.
 func (d *Demand) noteQueueHost(event *events.Event) {
 	if !event.Checkout.Queue || event.Checkout.Job != "" || d.queueHosts[event.Checkout.User].isFarm() {
 		return

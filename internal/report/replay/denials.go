@@ -15,14 +15,11 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// This part counts denials for the denials report. A request is one user's wish for seats, and consists of one or more
-// attempts to check them out. A denial is a true denial if the user got no seat within Demand.AllowedWait of the first
-// attempt.
-
 // Queueing is the reason shown for a request that was not denied, but had to wait in the queue.
 const Queueing refusals.Code = "queued"
 
-// DenialCount is one row of the denials report: the denied or queued attempts of one group, for one reason.
+// DenialCount is one row of the denials report: the denied or queued attempts of one group, for one reason. A denial is
+// a true denial if the user got no seat within Demand.AllowedWait of the first attempt.
 type DenialCount struct {
 	// Group is a user, a pool, a product, a site, an hour or a day. It is empty if the report isn't grouped.
 	Group  string        `json:"of,omitempty"`
@@ -50,8 +47,7 @@ type DenialCount struct {
 	people map[events.Person]bool
 }
 
-// DenialCounter counts the requests that got no seat at once, by group and reason, and whether they were served
-// later.
+// DenialCounter counts the requests that got no seat at once, and whether they were served later.
 type DenialCounter struct {
 	// GroupOf says which group a request belongs to; nil puts all into one.
 	GroupOf func(*events.Event) string
@@ -59,7 +55,6 @@ type DenialCounter struct {
 	counts map[denialKey]*DenialCount
 }
 
-// denialKey identifies a DenialCount.
 type denialKey struct {
 	group, setting string
 	reason         refusals.Code
@@ -72,18 +67,14 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 		return err
 	}
 	for _, request := range demand.Requests {
-		attempts := 1 + len(request.laterAttempts)
-		for i := range attempts {
+		for i := range len(request.laterAttempts) + 1 {
 			attempt := request.attemptAt(i)
 			if attempt.denialCode == "" || !demand.includesAttempt(attempt) {
 				continue
 			}
 			count := c.countAttempt(demand, request, attempt)
 			switch outcome := demand.outcomeOf(request, request.servedMs, until.UnixMilli()); {
-			case i > 0:
-				// A request's outcome is counted only once, under its first attempt.
-			case !demand.ShouldCount(request):
-				// The request only retries an earlier one, or is outside the report's period.
+			case i > 0 || !demand.ShouldCount(request): // an outcome counts only once, under the first attempt
 			case request.isJob:
 				count.Jobs++
 			case outcome == served:
@@ -98,7 +89,6 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 	return nil
 }
 
-// countAttempt adds an attempt to the count for its group and reason, and returns that count.
 func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *attempt) *DenialCount {
 	key := denialKey{
 		reason:     attempt.denialCode,
@@ -129,7 +119,6 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 		}
 	}
 	count.people[person] = true
-	// The audit trail compacts identical denials into one entry, which has the number of repeats.
 	count.Attempts += 1 + uint64(max(attempt.repeats, 0))
 	count.Users = len(count.people)
 	return count
@@ -150,9 +139,8 @@ func (c *DenialCounter) Counts() []*DenialCount {
 	return list
 }
 
-// distinctSeats adapts a pool of shared resources, such as test rigs, for a replay, which simulates the pool's recorded
-// requests with another number of seats. Such seats are not interchangeable: some are requested by name, or are out of
-// service (rules V6, V7).
+// distinctSeats adapts a pool of shared resources, such as test rigs, for a replay. Such seats are not interchangeable:
+// some are requested by name, or are out of service (rules V6, V7).
 //
 // The replay uses the seats' numbers instead of their names. Otherwise repeating a recorded rename could fail, because
 // a seat can't be renamed while it is in use, and the replay uses the seats at other times than the real pool did.

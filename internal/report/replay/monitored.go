@@ -24,26 +24,11 @@ const grantedWithinMs = 2000
 func (d *Demand) addDenial(event *events.Event) {
 	if event.Reason != monitoring.Substituted {
 		d.addAttempt(event)
-		return
-	}
-	if !d.OnlyDenied {
-		return
-	}
-	request := d.addAttempt(event)
-	// If the user is waiting with several requests, only the first, the primary one, counts in the results.
-	if primary := cmp.Or(request.primary, request); primary.servedMs == 0 {
-		primary.servedMs = event.At.UnixMilli()
+	} else if d.OnlyDenied {
+		d.addAttempt(event).noteServed(event.At.UnixMilli())
 	}
 }
 
-// joinServerQueue records that a request has joined the monitored server's queue.
-func (d *Demand) joinServerQueue(event *events.Event) {
-	request := d.addAttempt(event)
-	request.queuedMs = request.lastAttempt().AtMs
-	d.serverQueue[requesterKeyOf(event)] = append(d.stillInServerQueue(event), request)
-}
-
-// leaveServerQueue records that the user's oldest queued request has left the monitored server's queue.
 func (d *Demand) leaveServerQueue(event *events.Event) {
 	for _, request := range d.serverQueue[requesterKeyOf(event)] {
 		if request.dequeuedMs == 0 {
@@ -86,11 +71,9 @@ func (d *Demand) takeFromServerQueue(event *events.Event) *Request {
 // requests in order, and keeps track of the free seats and of the sizes of recent checkouts.
 func (d *Demand) assumeDeniedSizes() {
 	var allSizes recentSizes
-	// held has the active leases by the time at which they end, and used counts their seats.
-	var held schedule
+	var held schedule // the active leases, by the time at which they end
 	var used uint64
-	// Take the highest use ever seen for the server's number of seats.
-	capacity := d.peakSince(0)
+	capacity := d.peakSince(0) // the highest use ever seen stands for the server's number of seats
 	sizesByUser := map[string]recentSizes{}
 	for _, request := range d.Requests {
 		for len(held) > 0 && held.nextTime() <= request.AtMs {

@@ -25,12 +25,13 @@ import (
 //	promptly tries again                     another attempt of the same Request
 //	gives up, but comes back later           a retry: a new Request, whose retryOf is the denied one
 //	asks again while she waits in the queue  a new Request, whose primary is the waiting one
+//
+// A request has a ticket while it is in the queue, and a lease while it has its seats.
 
 // Request is one user's wish for seats. Times are Unix milliseconds, and 0 for what has not happened.
 type Request struct {
 	// attempt is the first attempt.
 	attempt
-	// laterAttempts are the attempts after the first.
 	laterAttempts []attempt
 	// grantedMs and releasedMs are the times of its lease. queuedMs and dequeuedMs are the times of its ticket.
 	grantedMs, releasedMs, queuedMs, dequeuedMs int64
@@ -76,7 +77,7 @@ type attempt struct {
 	wasQueued  bool
 }
 
-// requesterKey is the key that distinguishes the requests that a user can have open at the same time.
+// requesterKey distinguishes the requests that a user can have open at the same time.
 type requesterKey struct{ product, user, project, seat, job string }
 
 func (r *Request) attemptAt(i int) *attempt {
@@ -123,22 +124,7 @@ func (r *Request) isContinuedBy(event *events.Event, maxPause time.Duration) boo
 	if r.isStillQueued() {
 		return true
 	}
-	lastSeen := calc.TimeFromMs(max(r.lastAttempt().AtMs, r.dequeuedMs))
-	pause := event.PauseSince(lastSeen)
-	return pause <= maxPause
-}
-
-// minFarmHosts is the number of hosts from which a user must queue on one day to count as a compute farm.
-const minFarmHosts = 5
-
-// markJobs finds the requests of batch jobs, which are meant to wait: they ask to queue, and either name a job or
-// come from a compute farm.
-func (d *Demand) markJobs() {
-	for _, request := range d.Requests {
-		if checkout := request.lastAttempt().checkout; checkout.Queue {
-			request.isJob = checkout.Job != "" || d.queueHosts[checkout.User].isFarm()
-		}
-	}
+	return event.PauseSince(calc.TimeFromMs(max(r.lastAttempt().AtMs, r.dequeuedMs))) <= maxPause
 }
 
 // ShouldCount reports whether a request counts in the results. Retries, and requests outside the report's period,
@@ -174,10 +160,8 @@ func (d *Demand) outcomeOf(request *Request, servedMs, endMs int64) outcome {
 
 // IsTrueDenial reports whether a person's recorded request went unserved for lack of seats.
 func (d *Demand) IsTrueDenial(request *Request, until time.Time) bool {
-	if !request.CountsInResults || request.isJob || !events.IsShortage(request.denialCode) {
-		return false
-	}
-	return d.outcomeOf(request, request.servedMs, until.UnixMilli()) == unserved
+	return request.CountsInResults && !request.isJob && events.IsShortage(request.denialCode) &&
+		d.outcomeOf(request, request.servedMs, until.UnixMilli()) == unserved
 }
 
 // schedule is a min-heap of requests by time. A recommendation schedules millions, for which container/heap allocates
@@ -238,10 +222,8 @@ func (s *schedule) pop() scheduled {
 // A replay assumes that a denied user who retries does so each minute or at their own slower pace, for half an hour
 // but at least once.
 const (
-	// minRetryPauseMs is the shortest pause between the retries that a replay assumes.
 	minRetryPauseMs = 60_000
-	// patienceMs is how long a user is assumed to keep retrying.
-	patienceMs = calc.HourMs / 2
+	patienceMs      = calc.HourMs / 2
 )
 
 // anyHour is the index in requestsByHour that has the requests of all hours.
@@ -280,7 +262,6 @@ func (d *Demand) FillInAssumptions() {
 		}
 	}
 	if isMonitored {
-		// The log of another license server may not say how many seats a denied request asked for.
 		d.assumeDeniedSizes()
 	}
 	d.RefineHoldTimes()
@@ -357,10 +338,8 @@ func sampleHoldTime(finished []*Request, request *Request) int64 {
 		return 0
 	}
 	i, _ := slices.BinarySearchFunc(finished, request, func(a, b *Request) int { return cmp.Compare(a.AtMs, b.AtMs) })
-	firstCandidate := max(0, i-candidates)
 	// The request's time serves as a random number that is the same in every report.
-	choice := int(request.AtMs % int64(candidates))
-	sample := finished[firstCandidate+choice]
+	sample := finished[max(0, i-candidates)+int(request.AtMs%int64(candidates))]
 	return sample.releasedMs - sample.grantedMs
 }
 

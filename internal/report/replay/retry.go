@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// A user who is denied three times and then gets a seat wanted one seat, not four. So before a pool's recorded requests
-// (its Demand) are replayed, this file tells retries from new work, in two steps.
+// A user who is denied three times and then gets a seat wanted one seat, not four. This file tells retries from new
+// work, in two steps.
 //
 // While the events are read, notePause counts each user's pauses between requests by class: up to 10 minutes (class 0),
 // 10 to 20 minutes, and so on up to 8 hours (pauseLimits). Most prompt retries are merged into the denied Request at
@@ -52,8 +52,7 @@ func (d *Demand) LinkRetries() {
 			continue
 		}
 		// The requester's own history decides. If that is unclear, everybody's history does, and then the default.
-		retryByDefault := request.pauseAfterDenial <= likelyRetryWindow
-		othersRetry := overall[class].showsRetries(retryByDefault)
+		othersRetry := overall[class].showsRetries(request.pauseAfterDenial <= likelyRetryWindow)
 		isPrompt := class == 0
 		if isPrompt || request.requester.retryEvidence(class).showsRetries(othersRetry) {
 			request.markAsRetryOf(request.previousDenied)
@@ -79,9 +78,7 @@ func (r *Request) mayBeRetryOf(earlier *Request) bool {
 	return r.gotSeatAtOnce() || events.IsShortage(r.denialCode) == events.IsShortage(earlier.denialCode)
 }
 
-func (r *Request) gotSeatAtOnce() bool {
-	return r.denialCode == ""
-}
+func (r *Request) gotSeatAtOnce() bool { return r.denialCode == "" }
 
 // requester records how long one user of a product pauses after denials and after checkouts.
 type requester struct {
@@ -90,7 +87,6 @@ type requester struct {
 	openRequest, latestRequest             *Request
 	lastAttemptMs                          int64
 	pausesAfterDenial, pausesAfterCheckout pauseCounts
-	// These two counts show whether the user runs several programs at once. LinkRetries doesn't use them.
 	// overlappingRequests counts the requests made while the previous one still had its seats, and parallelStarts those
 	// of them that came within promptRetryWindow.
 	overlappingRequests, parallelStarts int32
@@ -117,19 +113,10 @@ func (r *requester) notePause(event *events.Event) (denied *Request, pause time.
 	return nil, 0
 }
 
-// isFrequent reports whether overlappingRequests or parallelStarts, passed as times, exceeds a fifth of the requester's
-// checkouts.
-func (r *requester) isFrequent(times int32) bool {
-	checkouts := r.pausesAfterCheckout[0] // element i counts the pauses of class i or above, so this is the total
-	return 5*times > checkouts
-}
+// isFrequent reports whether overlappingRequests or parallelStarts exceeds a fifth of the requester's checkouts.
+func (r *requester) isFrequent(times int32) bool { return 5*times > r.pausesAfterCheckout[0] }
 
-// This part has the statistical test that tells retries from new work, by the pause between a user's attempts to get a
-// seat. New work comes as often after a successful checkout as after a denial. So if pauses of some length are much
-// more common after denials, the attempts that follow them are mostly retries.
-
-// pauseLimits divides the pauses between attempts into classes: class 0 is up to 10 minutes, class 1 from there up to
-// 20, and so on. An attempt after a pause above the last limit is never a retry.
+// pauseLimits are the upper ends of the classes of pauses. An attempt after a longer pause is never a retry.
 var pauseLimits = [...]time.Duration{
 	promptRetryWindow, 20 * time.Minute, 40 * time.Minute, likelyRetryWindow,
 	2 * time.Hour, 3 * time.Hour, 5 * time.Hour, 8 * time.Hour,
@@ -184,9 +171,6 @@ func (e retryEvidence) showsRetries(assumed bool) bool {
 	}
 	return observed > threshold
 }
-
-// A replay of a pool's recorded requests (its Demand) must not count a retry as new work. LinkRetries finds the retries
-// of each requester. This file finds those that look like another requester's, because they come from another host.
 
 // LinkRetriesAcrossHosts treats a request as a retry if its user has just given up on another host, as happens when a
 // scheduler restarts a job. It reports whether it found any.

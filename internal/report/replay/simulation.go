@@ -67,8 +67,7 @@ type simulation struct {
 	*Demand
 	Scenario
 	allocator allocator
-	// releases schedules everything that can free seats, and retries schedules the denied requests that will try
-	// again.
+	// releases has everything that can free seats, and retries has the denied requests that will try again.
 	releases, retries schedule
 	nowMs, untilMs    int64
 	seatsHeld         uint64
@@ -91,15 +90,13 @@ type replayState struct {
 
 // progress is how far a request has come in the current replay. Each time is 0 until the event has happened.
 type progress struct {
-	// attemptIndex is the current attempt, and checkoutsSent is how many of its checkouts are done.
+	// attemptIndex is the current attempt, and checkoutsSent is how many of its checkouts were denied or skipped.
 	attemptIndex, checkoutsSent int64
 	// firstDenial is why it got no seat at first.
 	firstDenial refusals.Code
-	// A request ends when it gives up or checks in.
-	replayQueuedMs, replayGrantedMs, replayEndedMs int64
-	// If a user waits with several requests at once, the earliest is the primary request. Its replayServedMs is when
-	// any of them first got seats.
-	replayServedMs int64
+	// A request ends when it gives up or checks in. replayServedMs is when its user got a seat: through this request, a
+	// retry, or another request that has this one as its primary.
+	replayQueuedMs, replayGrantedMs, replayServedMs, replayEndedMs int64
 	// seatsWanted is how many seats or units its latest checkout takes.
 	leaseOrTicketID, seatsWanted uint64
 }
@@ -108,8 +105,8 @@ type progress struct {
 type allocator interface {
 	// checkOut returns why a request gets no seats at once, or "" if it does, and whether it was queued instead.
 	checkOut(request *Request, checkout *fsmpb.Checkout) (reason refusals.Code, queued bool)
-	// release checks in a request's seats, or gives up its ticket. Seats may then linger: the pool keeps them for the
-	// same user for a while. With nil, release frees the seats whose linger time is over.
+	// release checks in a request's seats, or gives up its ticket. With nil, it frees the seats whose linger time is
+	// over.
 	release(request *Request)
 	// serveNext gives seats to the next ticket that can have them. It returns nil if there is none.
 	serveNext() *Request
@@ -122,7 +119,6 @@ func dependsOnUsage(code refusals.Code) bool {
 		code == refusals.LimitReached || code == refusals.SeatInUse || code == refusals.SeatOutOfService
 }
 
-// replayRequests starts each request at its recorded time, and then runs on to the end of the replay.
 func (s *simulation) replayRequests() {
 	for i, request := range s.Requests {
 		s.advanceTo(request.AtMs)
@@ -182,20 +178,17 @@ func (s *simulation) serveQueue() {
 	}
 }
 
-// startLease notes that a request has got its seats, and schedules their release.
 func (s *simulation) startLease(request *Request) {
 	s.seatsHeld += request.seatsWanted
 	s.PeakSeats = max(s.PeakSeats, s.seatsHeld)
 	request.replayGrantedMs = s.nowMs
-	primary := cmp.Or(request.primary, request) // a request without a primary is its own
-	if primary.replayServedMs == 0 {
+	if primary := cmp.Or(request.primary, request); primary.replayServedMs == 0 {
 		primary.replayServedMs = s.nowMs
 	}
 	s.releases.push(s.nowMs+request.holdMs, request)
 }
 
-// tryCheckout sends one checkout of a request's current attempt. nextAttempt only looks that attempt up; after a
-// denial, scheduleRetry moves on.
+// tryCheckout sends one checkout of a request's current attempt.
 func (s *simulation) tryCheckout(request *Request) {
 	attempt, _ := request.nextAttempt()
 	// The recorded result stands, unless the number of seats could have changed it.
@@ -223,21 +216,12 @@ func (s *simulation) tryCheckout(request *Request) {
 	s.serveQueue()
 }
 
-// A request has these times, or 0 for what never happened:
+// sumResults fills in the Scenario. Say that Ann is denied at 9:00, and her retry joins the queue at 9:05 and gets a
+// seat at 9:20. Only her first request has CountsInResults. She has waited for 20 minutes (PeopleWaitSeconds), 15 of
+// them in the queue (AverageWaitSeconds).
 //
-//	AtMs             its first attempt
-//	replayQueuedMs   it joined the queue
-//	replayGrantedMs  this very request got a seat
-//	replayServedMs   its user got a seat, through this request, a retry, or another one that waited alongside it
-//	replayEndedMs    it ended; without a seat, this is when it gave up
-//
-// For example, Ann is denied at 9:00. Her retry joins the queue at 9:05, and gets a seat at 9:20. She needed only one
-// seat, so only her first request has CountsInResults, and it is served at 9:20. She has waited for 20 minutes
-// (PeopleWaitSeconds), 15 of them in the queue (AverageWaitSeconds). Requests outside the report's period don't count.
-
-// sumResults fills in the Scenario. It goes from the newest request to the oldest, for two reasons. A retry can then
-// pass its result to the earlier request that it repeats, before that one is counted. And the totals for the recent
-// weeks are simply the running totals at the oldest request of those weeks.
+// It goes from the newest request to the oldest, so that a retry can pass its result to the request that it repeats
+// before that one is counted. The totals for the recent weeks are then simply the running totals.
 func (s *simulation) sumResults() {
 	userDays := make([]uint8, s.userDayCount+1)
 	byOutcome := [dayUnserved + 1]uint64{dayExcluded: uint64(len(userDays))}
@@ -323,18 +307,14 @@ var dayByRule = map[refusals.Code]uint8{
 	refusals.LimitReached: dayLimited, refusals.LimitTooSmall: dayLimited, refusals.CountAboveLimit: dayLimited,
 }
 
-// A Request consists of attempts. An attempt is a series of 1+repeats identical checkouts, intervalMs apart, and its
-// AtMs is the time of the last one. Suppose that a program asked each minute from 9:00 to 9:05, so repeats is 5. The
-// replay has just denied the first checkout, and the next seat will be released at 9:03:30:
+// Suppose that a program asked each minute from 9:00 to 9:05, which is one attempt with 5 repeats. The replay has just
+// denied the first checkout, and the next seat will be released at 9:03:30:
 //
 //	9:00              just denied
 //	9:01, 9:02, 9:03  bound to be denied too, and skipped to save time
 //	9:04, 9:05        may succeed, so countToSend is 2
 //
-// scheduleRetry counts four denials, and schedules the checkout at 9:04. Two fields hold the request's position:
-//
-//	attemptIndex   the attempt that it has reached, which nextAttempt returns without advancing
-//	checkoutsSent  how many checkouts of that attempt are dealt with, whether denied or skipped: 0 before, 4 after
+// scheduleRetry counts four denials, sets checkoutsSent to 4, and schedules the checkout at 9:04.
 
 // scheduleRetry schedules a denied request's next checkout that may succeed, or lets the request give up if there is
 // none. needsRelease is true if the denial was due to the seats in use.
@@ -346,8 +326,7 @@ func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
 		// Without a release before the replay ends at untilMs, the next chance lies just beyond that end.
 		nextChanceMs = min(s.releases.nextTime(), s.untilMs+1)
 		// Of the 1+repeats checkouts, checkoutsSent were done earlier, and one has just been denied.
-		repeatsLeft := current.repeats - request.checkoutsSent
-		countToSend = current.checkoutsFrom(nextChanceMs, repeatsLeft)
+		countToSend = current.checkoutsFrom(nextChanceMs, current.repeats-request.checkoutsSent)
 	}
 	s.skipCheckouts(request, current, recorded, countToSend)
 
@@ -369,8 +348,7 @@ func (s *simulation) scheduleRetry(request *Request, needsRelease bool) {
 		s.skipCheckouts(request, current, recorded, countToSend)
 	}
 	// The checkouts to send are the last ones of the attempt, so count back from its end.
-	nextCheckoutMs := current.AtMs - (countToSend-1)*current.intervalMs
-	s.retries.push(nextCheckoutMs, request)
+	s.retries.push(current.AtMs-(countToSend-1)*current.intervalMs, request)
 }
 
 // nextAttempt returns the attempt that a request has reached in the replay, or nil if its user gives up. recorded is
@@ -422,13 +400,6 @@ func (a *attempt) checkoutsFrom(fromMs, n int64) int64 {
 //
 // With 20 denials before a typical grant, however, the jobs probably poll for a seat. Each grant is then one job, which
 // may have been waiting since the denials began.
-//
-// A checkout that promptly follows a denial is one of the same request's laterAttempts. After a longer pause it is a
-// new request, a retry, whose retryOf points to the denied one. So a request that lacked seats can end in these ways:
-//
-//	grantedMs != 0  it got a seat in the end
-//	wasRetried      it got none, but a retry continues it
-//	gaveUp()        it got none, and no retry followed
 
 const (
 	// pollingDenials is the average number of denials per grant above which jobs are assumed to poll for a seat.
@@ -455,8 +426,7 @@ func (d *Demand) AsParallelJobs() *Demand {
 	}
 	parallel := *d
 	parallel.Requests = nil
-	// addJob adds a job that makes the request's last checkout once, at the given time. The job keeps its seats for as
-	// long as the request would (replayState), and counts in the results if the request is in the report's scope.
+	// addJob adds a job that makes the request's last checkout once, and keeps its seats as long as the request would.
 	addJob := func(request *Request, at int64) {
 		job := &Request{attempt: *request.lastAttempt(), replayState: request.replayState, isJob: request.isJob}
 		job.AtMs = at
@@ -489,14 +459,11 @@ func (d *Demand) AsParallelJobs() *Demand {
 	return &parallel
 }
 
-// findJobSubmitters finds the requesters who were denied repeatedly, and who often start several programs at once.
 func (d *Demand) findJobSubmitters() map[*requester]*jobSubmitter {
 	submitters := map[*requester]*jobSubmitter{}
 	for _, request := range d.Requests {
 		who := request.requester
 		isRepeated := len(request.laterAttempts) > 0 || request.retryOf != nil
-		// parallelStarts counts the programs that were started just after another, which still had its seats. They are
-		// frequent if that happens after more than a fifth of the grants.
 		if !isRepeated || !who.isFrequent(who.parallelStarts) {
 			continue
 		}
@@ -525,7 +492,6 @@ func (s *jobSubmitter) trackShortage(request *Request) int64 {
 	return s.shortageStartMs
 }
 
-// pollsForSeats reports whether the jobs are denied so often before each grant that they seem to retry in a loop.
 func (s *jobSubmitter) pollsForSeats() bool {
 	return s.servedRequests > 0 && s.denials > pollingDenials*s.servedRequests
 }

@@ -13,9 +13,8 @@ import (
 	"github.com/licet/licet/internal/report/internal/calc"
 )
 
-// resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool. Some pools
-// count units, of which each product's seat costs a certain number. All products share these units, so only a product
-// with a cap can be resized by itself.
+// resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool. In a pool of
+// units, all products share them, so only a product with a cap can be resized by itself.
 func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
 	countsSeats := d.Definition.Stock.GetUnits() == ""
 	for _, product := range d.Definition.Pool.Products {
@@ -31,16 +30,13 @@ func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
 func (d *Demand) CurrentSeats() uint64 {
 	// A cap or a limit of 0 means that there is none.
 	productCap := cmp.Or(d.resizedProduct().GetCap(), math.MaxUint64)
-	contractLimit := cmp.Or(d.contractLimit, math.MaxUint64)
-	return min(d.Definition.Pool.Size, productCap, contractLimit)
+	return min(d.Definition.Pool.Size, productCap, cmp.Or(d.contractLimit, math.MaxUint64))
 }
 
-// resizedPool returns the pool's definition with another number of seats. If the pool stands for another license server
-// that licet monitors (Watch), the seats that this server reserves are subtracted.
+// resizedPool returns the pool's definition with another number of seats, less those that a monitored server reserves.
 func (d *Demand) resizedPool(size uint64) *fsmpb.Pool {
 	current := d.Definition.Pool
-	reserved := min(d.Definition.Watch.GetReserved(), size-1) // leave at least one seat
-	size -= reserved
+	size -= min(d.Definition.Watch.GetReserved(), size-1) // leave at least one seat
 	if d.resizedProduct() != nil {
 		const inUnits = false
 		return seats.Resized(current, d.Product, d.CurrentSeats(), size, inUnits)
@@ -89,8 +85,7 @@ func (d *Demand) MinimumSeats() (seats uint64) {
 	seats = d.ReservedSeats()
 	namedSeats := map[uint32]bool{} // by seat number
 	for _, request := range d.Requests {
-		gotNamedSeat := request.checkout.Seat != "" && len(request.seatNumbers) > 0
-		if gotNamedSeat {
+		if request.checkout.Seat != "" && len(request.seatNumbers) > 0 {
 			namedSeats[request.seatNumbers[0]] = true
 		}
 		if request.grantedMs != 0 && request.CountsInResults {
@@ -111,8 +106,7 @@ func (d *Demand) KeepLatestRequests(limit int) {
 	start := d.From.Add(-calc.Day).UnixMilli()
 	d.Requests = slices.DeleteFunc(d.Requests, func(request *Request) bool {
 		endedEarlier := request.releasedMs != 0 && request.releasedMs < start
-		holdsNoSeats := request.grantedMs == 0 || endedEarlier
-		return request.AtMs < start && holdsNoSeats
+		return request.AtMs < start && (request.grantedMs == 0 || endedEarlier)
 	})
 	d.finalised = false
 }
