@@ -32,7 +32,8 @@ type loggedFeature struct {
 	// seatsOverridden is true if the number of seats comes from the user or the server's status, and not the license
 	// files.
 	seatsOverridden bool
-	hasServerStatus bool
+	// hasServerStatus is true if the server's status lists the feature, and statusShowsCheckout if it is in use there.
+	hasServerStatus, statusShowsCheckout bool
 	// prerequisite is a feature that is often denied, and that most users of this one check out first.
 	prerequisite *loggedFeature
 	analyseOnce  func() error
@@ -42,9 +43,8 @@ type loggedFeature struct {
 	// sharingRule says which sessions share one seat, for example those of the same user on the same host.
 	sharingRule serverlog.Sharing
 	// exceedsSeats is true if, under every sharing rule that licet has tried, more seats are in use than exist.
-	exceedsSeats        bool
-	statusShowsCheckout bool
-	unmatchedCheckIns   int
+	exceedsSeats      bool
+	unmatchedCheckIns int
 	// stuckCheckouts counts the checkouts that lasted for weeks and never ended.
 	stuckCheckouts uint64
 	// until is the exclusive end of the analysed period.
@@ -73,8 +73,7 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 	defer func() { f.usage.DailyUsage = recommend.DailyUsage{} }() // frees the days
 	f.History = func() ([]stats.Point, []stats.WeekHour, error) { return f.history(from, zone) }
 	// If the log also fits another sharing rule, the recommendation says how many seats that rule would need.
-	otherRule := f.chooseSharing()
-	if otherRule != nil && f.Package == "" {
+	if otherRule := f.chooseSharing(); otherRule != nil && f.Package == "" {
 		if err := f.addSharingAlternative(ctx, *otherRule); err != nil {
 			return err
 		}
@@ -91,7 +90,6 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 	return ctx.Err()
 }
 
-// recommendOrExplain gives the feature a recommendation, or a sentence that says why the log doesn't allow one.
 func (f *loggedFeature) recommendOrExplain(ctx context.Context) {
 	f.Advice, f.Sentence = f.whyNoRecommendation()
 	if f.Sentence != "" || f.Package != "" {
@@ -144,8 +142,7 @@ func (f *loggedFeature) whyNoRecommendation() (recommend.Advice, string) {
 	return "", ""
 }
 
-// collectDemand collects the year's requests for a replay, which simulates them with other numbers of seats. If there
-// are too many, it collects only the latest.
+// collectDemand collects the year's requests for a replay, or only the latest if there are too many.
 func (p *logPlayer) collectDemand(ctx context.Context) *replay.Demand {
 	demand := &replay.Demand{Span: p.lastYear, AllowedWait: replay.DefaultAllowedWait, PauseOrStop: ctx.Err}
 	const maxRequests = replay.MaxRequests * 3 / 4 // stay well below the number at which a replay fails
@@ -194,8 +191,7 @@ func flushOpenGrants(demand *replay.Demand, pending map[uint64]events.Event) {
 	clear(pending)
 }
 
-// computeStatistics counts the feature's lines in the log, its use of seats, and its true denials: the requests that
-// got no seat soon afterwards either.
+// computeStatistics counts the feature's lines in the log, its use of seats, and its true denials.
 func (f *loggedFeature) computeStatistics(from time.Time) error {
 	aggregator := newAggregator(from, func(hour *stats.Hour) {
 		f.Peak = max(f.Peak, hour.Peak)
@@ -251,7 +247,6 @@ func newAggregator(from time.Time, visit func(*stats.Hour)) *stats.Aggregator {
 	return &stats.Aggregator{Span: core.Span{From: from}, Levels: stats.PerPoolProduct, VisitHour: visit}
 }
 
-// history returns the feature's usage over time, and in a typical week.
 func (f *loggedFeature) history(from time.Time, zone *time.Location) ([]stats.Point, []stats.WeekHour, error) {
 	timeline := &stats.Usage{Step: calc.Day}
 	if f.until.Sub(from) <= 3*calc.Day {

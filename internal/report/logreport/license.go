@@ -68,7 +68,7 @@ func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 			parent := slices.MaxFunc(feature.packages, func(a, b *loggedFeature) int {
 				return len(a.entryIndexes) - len(b.entryIndexes)
 			})
-			// Sharing says which sessions count as one seat. A component without such a rule uses its package's.
+			// A component without a sharing rule uses its package's.
 			feature.license.Sharing = cmp.Or(feature.license.Sharing, parent.license.Sharing)
 			if parent.license.IsSuite {
 				feature.joinSuite(parent, entriesForSuite)
@@ -82,7 +82,6 @@ func applyLicenses(features []*loggedFeature, licenses []*serverlog.License) {
 	}
 }
 
-// linkLicensedFeatures sets each feature's license, packages and components.
 func linkLicensedFeatures(features []*loggedFeature, licenses []*serverlog.License) {
 	byName := map[serverlog.Feature]*loggedFeature{}
 	for _, feature := range features {
@@ -135,8 +134,7 @@ func (f *loggedFeature) joinSuite(suite *loggedFeature, entriesForSuite map[*log
 	}
 }
 
-// inheritSeats gives a component the seats of a package, which the user may have overridden. If the user has given
-// the seats of the component itself (seatsOverridden), they stay as they are.
+// inheritSeats gives a component the seats of a package, unless the user has given those of the component itself.
 func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
 	if f.seatsOverridden {
 		return
@@ -221,7 +219,6 @@ func (f *loggedFeature) licensesNeeded(component *loggedFeature) uint64 {
 	return f.licensesFor(component, *component.SeatsNeeded)
 }
 
-// usageInLicenses converts the busiest component's usage and recommendation to licenses of the package f.
 func (f *loggedFeature) usageInLicenses(busiest *loggedFeature) FeatureUsage {
 	result := busiest.FeatureUsage
 	result.Feature = f.Feature

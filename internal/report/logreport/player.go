@@ -25,8 +25,7 @@ type logPlayer struct {
 	// visitEntry, if set, is called after an entry's events, with the seats in use.
 	visitEntry func(e serverlog.Entry, used uint64)
 
-	// holdings has the current checkouts of each holder. A holder is a user on a host, given as an index into
-	// log.Holders. The oldest checkout comes first.
+	// holdings has each holder's current checkouts, the oldest first. Its keys are indexes into log.Holders.
 	holdings          map[uint32][]heldSeats
 	sessions          serverlog.Sessions
 	seatsInUse        uint64
@@ -221,7 +220,6 @@ func (p *logPlayer) releaseAll(at int64) {
 	clear(p.sessions)
 }
 
-// updateMaxStuck counts the checkouts that have lasted longer than stuckAfter, and keeps the highest count.
 func (p *logPlayer) updateMaxStuck(at int64) {
 	if at < p.lastYear.From.Unix() {
 		return // only the year on which the recommendation is based matters

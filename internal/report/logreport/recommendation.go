@@ -73,7 +73,6 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context) {
 	}
 }
 
-// renewalSentence gives the recommendation in the words of a renewal.
 func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string {
 	needed := humanize.Plural(*f.SeatsNeeded, "seat")
 	switch {
@@ -92,13 +91,11 @@ func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string 
 // explainMissingLines lowers the certainty if check-ins may be missing, or if many denials were left out.
 func (f *loggedFeature) explainMissingLines() {
 	if f.stuckCheckouts > 0 {
-		// Stuck checkouts never ended. The more of the peak they explain, the lower the certainty.
-		peakWithoutStuck := calc.SubOrZero(f.usage.Peak, f.stuckCheckouts)
-		f.usage.AddReasonf(recommend.CertaintyBetween(f.usage.Peak, peakWithoutStuck),
+		// The more of the peak the stuck checkouts explain, the lower the certainty.
+		f.usage.AddReasonf(recommend.CertaintyBetween(f.usage.Peak, calc.SubOrZero(f.usage.Peak, f.stuckCheckouts)),
 			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
 			humanize.Plural(f.stuckCheckouts, "checkout"))
 	}
-	// Substituted counts the denials after which the program used another feature or server instead.
 	if 100*f.Substituted > f.Checkouts {
 		f.usage.AddReasonf(recommend.MediumCertainty,
 			"licet has left out %s after which the program went on to another feature or server. "+
@@ -224,7 +221,6 @@ func (f *loggedFeature) assumeReservations() (reservedInLog uint64) {
 	return reservedInLog
 }
 
-// explainReservations says how reserved seats affect the recommended number.
 func (f *loggedFeature) explainReservations(reservedInLog uint64) {
 	usage := f.usage
 	if usage.Peak == 0 {

@@ -129,7 +129,6 @@ func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report,
 	features, daemons := groupByFeature(log, report.Until)
 	licenses := log.Licenses(report.Until)
 	owned := append(featuresLicensedBy(licenses), options.Owned...)
-	// Add the numbers of seats. absent names the owned features that have no lines here, but may in another log.
 	features, absent := mergeOwnedFeatures(features, daemons, owned)
 	applyLicenses(features, licenses)
 	// The analysis of one feature may need that of another, even of an unwanted one, so prepare all before selecting.
@@ -162,7 +161,6 @@ func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report,
 	return report, nil
 }
 
-// addAnalysedFeatures completes the features' results, and lists those that have lines or seats in order of urgency.
 func (r *Report) addAnalysedFeatures(features []*loggedFeature) {
 	// A package can take its recommendation from one of its components.
 	for _, feature := range features {
@@ -189,8 +187,7 @@ func compareFeatures(a, b *FeatureUsage) int {
 	)
 }
 
-// recommendationForSorting returns what recommend.ByUrgency compares: the kind of recommendation, and the number of
-// seats to buy or drop.
+// recommendationForSorting returns what recommend.ByUrgency compares.
 func (f *FeatureUsage) recommendationForSorting() *recommend.Recommendation {
 	result := &recommend.Recommendation{Advice: cmp.Or(f.Advice, recommend.Keep)}
 	switch {
@@ -206,8 +203,7 @@ func (f *FeatureUsage) recommendationForSorting() *recommend.Recommendation {
 	return result
 }
 
-// logNotes says what the report had to leave out, and what it can't know. absent lists the features that the company
-// owns, but that the log never names.
+// logNotes says what the report had to leave out, and what it can't know. absent comes from mergeOwnedFeatures.
 func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (notes []string) {
 	noteAbout := func(names []string, format string) {
 		if len(names) > 0 {
@@ -263,8 +259,7 @@ type loggedDaemon struct {
 	hasLicensedSeats bool
 }
 
-// groupByFeature assigns a log's entries to their features, and counts them for each daemon. It returns the features
-// that have entries other than daemon starts and reservations, and all daemons.
+// groupByFeature returns the features that have entries other than daemon starts and reservations, and all daemons.
 func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature, daemons []*loggedDaemon) {
 	byName := map[string]*loggedDaemon{}
 	features := make([]*loggedFeature, len(log.Features))
@@ -297,13 +292,12 @@ func groupByFeature(log *serverlog.Log, until time.Time) (list []*loggedFeature,
 	for _, feature := range features {
 		feature.findParallelUsers()
 	}
-	findPrerequisites(log, features, until) // such as the main program that a toolbox needs
+	findPrerequisites(log, features, until)
 	return slices.DeleteFunc(features, func(f *loggedFeature) bool { return len(f.entryIndexes) == 0 }), daemons
 }
 
-// mergeOwnedFeatures merges the features that the company owns into the list of features from the log. It sets their
-// seats and display names, and adds the owned features that nobody used. absent names the owned features whose usage is
-// unknown, because this log doesn't mention them and their daemon may write to another log.
+// mergeOwnedFeatures sets the features' seats and display names, and adds the owned features that nobody used. absent
+// names the owned features that this log doesn't mention, and whose daemon may write to another log.
 func mergeOwnedFeatures(
 	list []*loggedFeature, daemons []*loggedDaemon, owned []OwnedFeature,
 ) (_ []*loggedFeature, absent []string) {
@@ -348,7 +342,6 @@ func mergeOwnedFeatures(
 	return list, absent
 }
 
-// isServedBy reports whether a daemon may serve the feature. If the feature names no daemons, any of them may.
 func (o OwnedFeature) isServedBy(daemon *loggedDaemon) bool {
 	same := func(name string) bool { return strings.EqualFold(name, daemon.name) }
 	return len(o.Daemons) == 0 || slices.ContainsFunc(o.Daemons, same)

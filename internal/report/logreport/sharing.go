@@ -28,9 +28,8 @@ import (
 // sharingByUserAndHost is the rule that licet tries if it knows of none.
 var sharingByUserAndHost = serverlog.Sharing{Shared: true, SameUser: true, SameHost: true}
 
-// chooseSharing sets f.sharingRule to the likeliest rule; the default is no sharing. If the log also fits a second
-// rule, chooseSharing returns that alternative, and otherwise nil. It sets f.exceedsSeats if the rule that it has
-// inferred needs more seats than exist.
+// chooseSharing sets f.sharingRule to the likeliest rule, by default no sharing, and f.exceedsSeats. If the log also
+// fits a second rule, it returns that alternative.
 func (f *loggedFeature) chooseSharing() (alternative *serverlog.Sharing) {
 	var noSharing serverlog.Sharing
 	rule := f.license.Sharing

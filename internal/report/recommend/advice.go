@@ -41,9 +41,7 @@ type builder struct {
 	until time.Time
 	// ownedElsewhere counts the needed seats that the company owns, but that no move can supply.
 	seatsMoved, ownedElsewhere uint64
-	certainty                  int
-	reasons                    []string
-	mainCaveat                 string
+	reasons
 }
 
 // Recommend returns the recommendation for a product whose pools have been simulated. initial has the target and the
@@ -69,12 +67,11 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	}
 	b.explainMonitored()
 	b.Certainty = certaintyLevelNames[b.certainty]
-	b.Why = strings.Join(b.reasons, " ")
+	b.Why = strings.Join(b.sentences, " ")
 	b.Reason = b.mainReason()
 	return b.Recommendation
 }
 
-// addPoolResults settles each pool's spare seats, and adds the pools and their totals to the recommendation.
 func (b *builder) addPoolResults() {
 	var fullDates []time.Time
 	for _, pool := range b.PoolUsages {
@@ -98,13 +95,21 @@ func (b *builder) addPoolResults() {
 	}
 }
 
-// addReasonf adds a sentence to Why, and lowers the certainty to atBest unless it is lower already.
-func (b *builder) addReasonf(atBest int, format string, args ...any) {
-	reason := fmt.Sprintf(format, args...)
-	b.certainty = max(b.certainty, atBest)
-	b.reasons = append(b.reasons, reason)
+// reasons collects the sentences of Recommendation.Why, and the certainty that they leave.
+type reasons struct {
+	sentences []string
+	certainty int
+	// mainCaveat is the first sentence that leaves only low certainty.
+	mainCaveat string
+}
+
+// AddReasonf adds a sentence, and lowers the certainty to atBest unless it is lower already.
+func (r *reasons) AddReasonf(atBest int, format string, args ...any) {
+	sentence := fmt.Sprintf(format, args...)
+	r.sentences = append(r.sentences, sentence)
+	r.certainty = max(r.certainty, atBest)
 	if atBest == LowCertainty {
-		b.mainCaveat = cmp.Or(b.mainCaveat, reason)
+		r.mainCaveat = cmp.Or(r.mainCaveat, sentence)
 	}
 }
 

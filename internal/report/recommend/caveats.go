@@ -37,16 +37,8 @@ type alternative struct {
 	why, topic string
 }
 
-// poolReason is a sentence for Recommendation.Why, with the highest certainty that it allows.
-type poolReason struct {
-	certaintyAtBest int
-	sentence        string
-}
-
-// AddReasonf adds a sentence to the recommendation's reasons, and limits its certainty to a level.
-func (p *PoolUsage) AddReasonf(certaintyAtBest int, format string, args ...any) {
-	p.reasons = append(p.reasons, poolReason{certaintyAtBest, fmt.Sprintf(format, args...)})
-}
+// seatCounter returns the seats that a variant of a pool's demand needs.
+type seatCounter func(*replay.Demand) uint64
 
 // AddAlternative notes how many seats the pool needs if an assumption is wrong.
 func (p *PoolUsage) AddAlternative(why, topic string, seats ...uint64) {
@@ -55,10 +47,9 @@ func (p *PoolUsage) AddAlternative(why, topic string, seats ...uint64) {
 	}
 }
 
-// addRetryAlternatives replays the other ways to interpret the denials: several denials of one user may be retries of
-// one job, or separate jobs. It adds an alternative for each interpretation that needs a different number of seats,
-// according to seatsFor. It modifies demand, and doesn't restore it.
-func (p *PoolUsage) addRetryAlternatives(demand *replay.Demand, seatsFor func(*replay.Demand) uint64) {
+// addRetryAlternatives replays the other ways to read several denials of one user: as retries of one job, or as
+// separate jobs. It modifies demand, and doesn't restore it.
+func (p *PoolUsage) addRetryAlternatives(demand *replay.Demand, seatsFor seatCounter) {
 	if p.ShortageDenials == 0 {
 		return
 	}
@@ -81,9 +72,7 @@ func (p *PoolUsage) addRetryAlternatives(demand *replay.Demand, seatsFor func(*r
 		demand.LinkRetries() // links only the denials on the same host
 		demand.FillInAssumptions()
 		try(demand, "If a user's denials on several hosts were separate jobs")
-		return
-	}
-	if demand.LinkRetriesAcrossHosts() {
+	} else if demand.LinkRetriesAcrossHosts() {
 		demand.RefineHoldTimes()
 		try(demand, "If a user's denials on several hosts were retries")
 	}
@@ -115,14 +104,13 @@ func CertaintyBetween(a, b uint64) int {
 	return LowCertainty
 }
 
-// addCaveats adds the pools' reasons and busy days to the recommendation. It also gives the recommendation a range if
-// the pools' alternatives differ enough from the recommended numbers.
+// addCaveats adds the pools' reasons and busy days, and a range if their alternatives differ enough.
 func (b *builder) addCaveats() {
 	bounds := Range{Lowest: b.SeatsNeeded(), Highest: b.SeatsNeeded()}
 	for _, pool := range b.PoolUsages {
-		for _, reason := range pool.reasons {
-			b.addReasonf(reason.certaintyAtBest, "%s", reason.sentence)
-		}
+		b.sentences = append(b.sentences, pool.sentences...)
+		b.certainty = max(b.certainty, pool.certainty)
+		b.mainCaveat = cmp.Or(b.mainCaveat, pool.mainCaveat)
 		if pool.busyDays != nil {
 			b.BusyDays = append(b.BusyDays, *pool.busyDays)
 		}
@@ -131,8 +119,7 @@ func (b *builder) addCaveats() {
 	}
 	if bounds.Lowest < bounds.Highest {
 		b.Range = &bounds
-		// A recommendation with a range has medium certainty at best.
-		b.addReasonf(max(MediumCertainty, CertaintyBetween(bounds.Lowest, bounds.Highest)), "%s", bounds.Why)
+		b.AddReasonf(max(MediumCertainty, CertaintyBetween(bounds.Lowest, bounds.Highest)), "%s", bounds.Why)
 		b.mainCaveat = cmp.Or(b.mainCaveat, bounds.Why)
 		b.Sentence += fmt.Sprintf(" This is uncertain: you may need from %s %ss in all.", b.Range, b.SeatOrUnit)
 	}
@@ -178,9 +165,8 @@ type BusyDays struct {
 	SeatsForOtherDays uint64   `json:"enough"`
 }
 
-// warnOfBusyDays adds a warning about exceptional days to the recommendation. Either the recommended seats are needed
-// only on those days, or they are too few for those days. seatsFor returns the seats that a demand needs.
-func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, wanted uint64, seatsFor func(*replay.Demand) uint64) {
+// warnOfBusyDays warns if the recommended seats are needed only on exceptional days, or are too few for those days.
+func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, wanted uint64, seatsFor seatCounter) {
 	// The first days of use have no ordinary days to be compared with.
 	first := slices.IndexFunc(p.dailyDemand(), func(day stats.Point) bool { return day.Peak > 0 })
 	if first >= stats.MinTrendDays && len(p.days)-first < stats.MinTrendDays {
@@ -237,8 +223,7 @@ func daysInUse(days []stats.Point) []stats.Point {
 func isFarAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 
 // exceptionalDays returns the few days whose demand was far above the rest, and the seats that cover the peak of all
-// other days. minSeats is the fewest seats that the pool may have, and wanted is the number that would be recommended
-// if all days counted.
+// other days.
 func (p *PoolUsage) exceptionalDays(demand *replay.Demand, minSeats, wanted uint64) (dates []time.Time, peak uint64) {
 	days := daysInUse(p.dailyDemand())
 	slices.SortStableFunc(days, func(a, b stats.Point) int { return cmp.Compare(b.Peak, a.Peak) })
@@ -247,12 +232,9 @@ func (p *PoolUsage) exceptionalDays(demand *replay.Demand, minSeats, wanted uint
 	maxCount := min(max(minShortageDays, len(days)/10), maxBusyDays, len(days))
 	// An empty day at the end keeps days[n] valid even if all days are left out.
 	days = append(days, stats.Point{})
-	// seatsWithout returns the seats for the highest peak that remains without the n busiest days. Reserved seats come
-	// on top, because not every request can use them.
-	seatsWithout := func(n int) uint64 {
-		reserved := demand.ReservedSeats() + demand.Definition.Watch.GetReserved() // by licet or a monitored server
-		return max(days[n].Peak+reserved, minSeats)
-	}
+	// Reserved seats come on top of a peak, because not every request can use them.
+	reserved := demand.ReservedSeats() + demand.Definition.Watch.GetReserved()
+	seatsWithout := func(n int) uint64 { return max(days[n].Peak+reserved, minSeats) }
 	count := countExceptionalDays(seatsWithout, maxCount, wanted)
 	for _, point := range days[:count] {
 		// A day that only equals the busiest ordinary day is not exceptional.
@@ -274,7 +256,7 @@ func (p *PoolUsage) exceptionalDays(demand *replay.Demand, minSeats, wanted uint
 //	40 38 20 19   20      2  the days hardly raise wanted, but the user should know of the drop
 //	22 21 20 19   20      0  no day stands out
 func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted uint64) int {
-	// First choose the result for the case that no drop is steep: normally 0, as in the last example.
+	// The result if no drop is steep is normally 0, as in the last example.
 	count := 0
 	countedUpTo := seatsWithout(0)
 	if isFarAbove(min(countedUpTo, wanted), seatsWithout(maxCount)) {
@@ -299,7 +281,7 @@ func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted 
 }
 
 // seatsIgnoring returns the seats that a demand needs if the requests at some times don't count towards the target.
-func seatsIgnoring(demand *replay.Demand, seatsFor func(*replay.Demand) uint64, ignored func(time.Time) bool) uint64 {
+func seatsIgnoring(demand *replay.Demand, seatsFor seatCounter, ignored func(time.Time) bool) uint64 {
 	var changed []*replay.Request
 	for _, request := range demand.Requests {
 		if request.CountsInResults && ignored(calc.TimeFromMs(request.AtMs)) {
@@ -317,7 +299,7 @@ func seatsIgnoring(demand *replay.Demand, seatsFor func(*replay.Demand) uint64, 
 // warnOfFallenDemand offers the seats that recent use needs, if they are clearly fewer than wanted, which meet the
 // target over the whole period. A quiet season looks like a team that has left, so no seats are dropped for that
 // reason. But none are bought for a shortage that ended half a year ago.
-func (p *PoolUsage) warnOfFallenDemand(demand *replay.Demand, wanted uint64, seatsFor func(*replay.Demand) uint64) {
+func (p *PoolUsage) warnOfFallenDemand(demand *replay.Demand, wanted uint64, seatsFor seatCounter) {
 	weeks := min(core.RecentWeeks, len(p.days)/calc.DaysPerWeek/3)
 	if weeks*calc.DaysPerWeek < stats.MinTrendDays || p.deniesAllLately() {
 		return
@@ -329,8 +311,7 @@ func (p *PoolUsage) warnOfFallenDemand(demand *replay.Demand, wanted uint64, sea
 	why := fmt.Sprintf("In the last %d weeks, %s needed only %d.", weeks, p.displayName(), recent)
 	if p.Peak > 0 && calc.Later(p.lastUsed, p.lastDenied).Before(startOfLast(weeks)) {
 		recent = 0 // a replay has at least one seat
-		why = poolsWithVerb([]*PoolUsage{p}, "has", "") + " been unused since " +
-			p.lastUsed.Format(DateLayout) + "."
+		why = poolsWithVerb([]*PoolUsage{p}, "has", "") + " been unused since " + p.lastUsed.Format(DateLayout) + "."
 	}
 	if p.busyDays != nil {
 		wanted = p.busyDays.SeatsForOtherDays // those days have their own warning
@@ -350,7 +331,7 @@ func (p *PoolUsage) warnOfFallenDemand(demand *replay.Demand, wanted uint64, sea
 }
 
 // countIdleSeats finds out how many of the wanted seats an idle timeout could save.
-func (p *PoolUsage) countIdleSeats(demand *replay.Demand, wanted uint64, seatsFor func(*replay.Demand) uint64) {
+func (p *PoolUsage) countIdleSeats(demand *replay.Demand, wanted uint64, seatsFor seatCounter) {
 	if p.VendorForbidsFewerSeats {
 		return
 	}

@@ -16,12 +16,8 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// The simulation may say that 8 of 10 seats are enough, although users had true denials on 4 recent days. The pool then
-// keeps all 10. A denial in a server's log may lack its number of seats, so the user is assumed to have wanted as many
-// as the largest lease had.
-
-// keepSeatsIfDenied prevents dropping seats while users are really being denied for lack of them, whatever the
-// simulation says.
+// keepSeatsIfDenied prevents dropping seats while users are really being denied for lack of them. The simulation may
+// say that 8 of 10 seats are enough, although users had true denials on 4 recent days. The pool then keeps all 10.
 func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	denied := p.currentDenials(demand, until)
 	var times []time.Time
@@ -50,10 +46,10 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 }
 
 // warnOfUnusableSeats adds a range if users were typically denied while seats were free, as reservations would cause.
+// A logged denial may lack its number of seats, so the user is assumed to have wanted as many as the largest lease had.
 func (p *PoolUsage) warnOfUnusableSeats(demand *replay.Demand, denied []*replay.Request, size, simulated uint64) {
 	var counts []uint64
 	for _, request := range denied {
-		// GetReserved counts the unused seats that the other server is known to keep for somebody.
 		taken := request.SeatsInUseBefore + demand.Definition.Watch.GetReserved()
 		// If a request for 1 seat was denied with 7 of 10 taken, seats 8 to 10 were unusable: 10+1-(7+1) = 3.
 		counts = append(counts, calc.SubOrZero(size+1, taken+max(demand.MaxSeatsPerLease, request.Quantity)))
@@ -123,7 +119,6 @@ type logCoverage struct {
 	currentBreak time.Duration
 }
 
-// addHour extends either the coverage or the current break by an hour of statistics.
 func (c *logCoverage) addHour(hour *stats.Hour) {
 	if hour.LoggedMs == 0 {
 		c.currentBreak += hour.CoveredTime()
@@ -139,14 +134,12 @@ func (c *logCoverage) addHour(hour *stats.Hour) {
 	c.currentBreak = 0
 }
 
-// IsOnlyPolled reports whether the pool counts as polled: it is monitored, and licet has read its server's log for too
-// short a time or not at all. A pool in a report on a log file never counts as polled.
+// IsOnlyPolled reports whether the pool counts as polled. A pool in a report on a log file never does.
 func (p *PoolUsage) IsOnlyPolled() bool {
 	return p.Monitored && !p.FromLogFile && p.logCoverage.length < stats.MinTrendDays*calc.Day
 }
 
-// MonitoredPoolDefinition returns a pool definition for replaying a monitored server's requests. The definition has no
-// limits or other rules, because that server doesn't apply licet's rules.
+// MonitoredPoolDefinition returns a pool without rules, for replaying a monitored server's requests.
 func MonitoredPoolDefinition(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.PoolRecord {
 	return &fsmpb.PoolRecord{Active: true, Watch: watch, Pool: &fsmpb.Pool{
 		Name: name, Contract: contracts.ResourceContractKey(name), Size: size, QueueLimit: seats.MaxQueue,
@@ -169,28 +162,25 @@ func (p *PoolUsage) isPolledAndOftenFull(until time.Time) bool {
 		until.Sub(p.fullDates[p.FullDays-minShortageDays]) <= recentlyFullPeriod
 }
 
-// explainMonitored says what the recommendation for monitored pools is based on.
 func (b *builder) explainMonitored() {
 	for _, pool := range b.poolsWhere(func(p *PoolUsage) bool { return p.Monitored }) {
 		switch {
-		case !pool.IsOnlyPolled() || b.Advice == TooEarly:
-		// Either the log is sufficient, or there is no recommendation to explain.
+		case !pool.IsOnlyPolled() || b.Advice == TooEarly: // there is nothing to explain
 		case pool.logCoverage.length > 0:
-			b.addReasonf(LowCertainty, "licet has read the log of pool %s for only %d of the %d days that it needs.",
+			b.AddReasonf(LowCertainty, "licet has read the log of pool %s for only %d of the %d days that it needs.",
 				pool.Pool, pool.logCoverage.length/calc.Day, stats.MinTrendDays)
 		default:
-			b.addReasonf(LowCertainty, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
+			b.AddReasonf(LowCertainty, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
 				"or run `licet report logs` on the server's debug log.", pool.Pool,
 				humanize.Plural(int(math.Round(pool.FullHours)), "hour"))
 		}
 		if pool.staleTime >= max(time.Hour, pool.CoveredTime/staleTimeDivisor) {
-			b.addReasonf(MediumCertainty, "The usage of %s is unknown for %s.",
+			b.AddReasonf(MediumCertainty, "The usage of %s is unknown for %s.",
 				pool.displayName(), humanize.Plural(int(pool.staleTime/time.Hour), "hour"))
 		}
 	}
 }
 
-// adviseOftenFull chooses the advice for a product whose polled pools were often full.
 func (b *builder) adviseOftenFull(pools []*PoolUsage) {
 	hours := 0
 	var days []time.Time

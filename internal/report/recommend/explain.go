@@ -16,92 +16,88 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// explainHistory says how much history the recommendation is based on.
 func (b *builder) explainHistory() {
 	switch {
 	case b.Days < stats.MinTrendDays:
-		b.addReasonf(LowCertainty, "Run the report again in %s.", humanize.Plural(stats.MinTrendDays-b.Days, "day"))
+		b.AddReasonf(LowCertainty, "Run the report again in %s.", humanize.Plural(stats.MinTrendDays-b.Days, "day"))
 	case b.PoolUsages[0].FromLogFile: // such a report states its period once, for all features
 		if b.Days < HighCertaintyDays {
 			b.certainty = MediumCertainty
 		}
 	case b.Days < HighCertaintyDays:
-		b.addReasonf(MediumCertainty,
+		b.AddReasonf(MediumCertainty,
 			"The recommendation is based on only %d days of data, and other months may differ.", b.Days)
 	default:
-		b.addReasonf(HighCertainty, "The recommendation is based on %d days of data.", b.Days)
+		b.AddReasonf(HighCertainty, "The recommendation is based on %d days of data.", b.Days)
 	}
 	if b.HasGaps {
-		b.addReasonf(MediumCertainty, "Part of the history is missing.")
+		b.AddReasonf(MediumCertainty, "Part of the history is missing.")
 	}
 }
 
-// explain describes the effect of the recommendation in each pool, and lists the reasons to doubt it.
 func (b *builder) explain() {
 	for i, pool := range b.PoolUsages {
 		if pool.wasSimulated() {
 			b.Pools[i].Why = b.compareScenarios(pool)
 			b.explainSimulation(pool)
 		} else if !pool.IsOnlyPolled() { // explainMonitored covers those
-			b.addReasonf(MediumCertainty, "Pool %s could not be simulated, because %s.",
+			b.AddReasonf(MediumCertainty, "Pool %s could not be simulated, because %s.",
 				pool.Pool, pool.whyNotSimulated)
 		}
 		if !pool.wasSimulated() && pool.hasUnexplainedDenials() {
 			b.certainty = LowCertainty
 		}
 		for _, setting := range slices.Sorted(maps.Keys(pool.BlockedBySetting)) {
-			b.addReasonf(MediumCertainty,
+			b.AddReasonf(MediumCertainty,
 				"The setting %q of pool %s blocked %s, for which the recommendation includes no seats.",
 				setting, pool.Pool, humanize.Plural(pool.BlockedBySetting[setting], "request"))
 		}
 	}
 	if b.UnusedSeats > 0 && b.Price > 0 {
-		b.addReasonf(HighCertainty, "You pay %s a year for %s that nobody used.",
+		b.AddReasonf(HighCertainty, "You pay %s a year for %s that nobody used.",
 			Money(b.UnusedCost, b.Currency), humanize.Plural(b.UnusedSeats, b.SeatOrUnit))
 	}
 	if b.Advice == HardlyUsed && b.Days < 52*calc.DaysPerWeek {
-		b.addReasonf(MediumCertainty, "Check that nobody needs it in the rest of the year.")
+		b.AddReasonf(MediumCertainty, "Check that nobody needs it in the rest of the year.")
 	}
 	b.explainTrend()
 	b.explainOwned()
 	if b.IdleSeats > 0 {
-		b.addReasonf(HighCertainty, "An idle timeout could save up to %s left open overnight. Set it with "+
+		b.AddReasonf(HighCertainty, "An idle timeout could save up to %s left open overnight. Set it with "+
 			"--idle-after for a pool, or with TIMEOUT in a server's options file.",
 			humanize.Plural(b.IdleSeats, b.SeatOrUnit))
 	}
 }
 
-// explainOwned adds the reasons that concern deleted pools and unallocated seats.
 func (b *builder) explainOwned() {
 	if b.DeletedPoolsPeak > 0 {
-		b.addReasonf(MediumCertainty,
+		b.AddReasonf(MediumCertainty,
 			"Pools that no longer exist had up to %s in use, so the others keep room for their users.",
 			humanize.Plural(b.DeletedPoolsPeak, b.SeatOrUnit))
 	}
 	if b.ownedElsewhere > 0 {
-		b.addReasonf(MediumCertainty, "To use the seats that you already own, enlarge the pool, "+
+		b.AddReasonf(MediumCertainty, "To use the seats that you already own, enlarge the pool, "+
 			"and add the contract that has them if its terms are compatible.")
 	}
 	if b.SeatsToDrop > 0 && b.OwnedSeats > b.Seats {
-		b.addReasonf(HighCertainty, "You own %s, and have allocated only %d to pools.",
+		b.AddReasonf(HighCertainty, "You own %s, and have allocated only %d to pools.",
 			humanize.Plural(b.OwnedSeats, b.SeatOrUnit), b.Seats)
 	}
 	if b.SeatsToBuy > 0 && b.UnallocatedByContract == nil {
-		b.addReasonf(MediumCertainty, "Before you buy, check for spare seats that are not allocated to a pool, "+
+		b.AddReasonf(MediumCertainty, "Before you buy, check for spare seats that are not allocated to a pool, "+
 			"or are in pools that this report doesn't cover.")
 	}
 }
 
-// explainSimulation adds the reasons to doubt a pool's simulation, and hints at other ways to fix its shortage.
 func (b *builder) explainSimulation(pool *PoolUsage) {
 	if pool.isPartialReplay {
-		b.addReasonf(MediumCertainty, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
+		b.AddReasonf(MediumCertainty, "The simulation of %s only starts on %s, so it keeps enough seats for its peak.",
 			pool.displayName(), pool.Simulation.From.Format(time.DateOnly))
 	}
 	today := pool.Simulation.ScenarioFor(0)
 	// Count the simulation's unserved requests only as far as real denials confirm them.
 	if 5*min(today.Unserved, pool.ShortageDenials) > today.RequestCount {
-		b.addReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.",
+		b.AddReasonf(MediumCertainty, "So many requests for %s went unserved that some users may have stopped trying.",
 			pool.displayName())
 	}
 	const minSignificantUnserved = 10
@@ -109,20 +105,20 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 	productsShareSeats := len(definition.Products) > 1 && b.SeatOrUnit == "seat"
 	switch {
 	case pool.sizeThatAvoidsBuying > 0:
-		b.addReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
+		b.AddReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
 			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", pool.Pool,
 			pool.sizeThatAvoidsBuying)
 	case pool.CoveredTime < HighCertaintyDays*calc.Day && b.Days >= HighCertaintyDays:
-		b.addReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.CoveredTime/calc.Day)
+		b.AddReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.CoveredTime/calc.Day)
 	case pool.Shortfall == 0: // the other cases are ways to do without buying
 	case definition.Linger > 0:
-		b.addReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.",
+		b.AddReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.",
 			pool.Pool)
 	case definition.Shared || productsShareSeats:
-		b.addReasonf(MediumCertainty, "Pool %s shares its seats with other pools or products, "+
+		b.AddReasonf(MediumCertainty, "Pool %s shares its seats with other pools or products, "+
 			"so more seats for them may also help.", pool.Pool)
 	case pool.Simulation.Unserved < minSignificantUnserved && today.Jobs == 0:
-		b.addReasonf(MediumCertainty, "So few requests for %s went unserved that this may be chance.",
+		b.AddReasonf(MediumCertainty, "So few requests for %s went unserved that this may be chance.",
 			pool.displayName())
 	}
 }
@@ -154,7 +150,6 @@ func (b *builder) compareScenarios(pool *PoolUsage) string {
 	return strings.Join(sentences, " ")
 }
 
-// describeWaiting gives a scenario's seats, and says how users and jobs would wait with them.
 func (b *builder) describeWaiting(pool *PoolUsage, scenario replay.Scenario) string {
 	var parts []string
 	if scenario.RequestCount > scenario.Jobs {
@@ -187,8 +182,7 @@ func unservedShare(s replay.Service) string {
 	}
 }
 
-// mainReason returns what a reader of the order should know: a serious doubt, or else why the number is right. A way
-// to save seats may follow.
+// mainReason returns what a reader of the order should know: a serious doubt, or else why the number is right.
 func (b *builder) mainReason() string {
 	var today replay.Service
 	for _, pool := range b.poolsWhere(func(p *PoolUsage) bool { return p.Shortfall > 0 }) {

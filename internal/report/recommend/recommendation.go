@@ -163,9 +163,8 @@ func (p *PoolUsage) ContractIDs() []string {
 // isShared reports whether the pool has no seats of its own, and draws on its contracts' unallocated seats instead.
 func (p *PoolUsage) isShared() bool { return p.Definition.GetPool().GetShared() }
 
-// LoadBoughtSeats sets p.boughtSeats to the product's seats in all of the customer's current contracts, including
-// contracts that no pool uses yet. It sets p.overdraftSeats to the extra seats that those contracts tolerate. A
-// vendor's cluster can host many customers, and if the pools belong to several of them, both numbers stay 0.
+// LoadBoughtSeats adds up the product's seats and overdraft in all of the customer's current contracts, including those
+// that no pool uses yet. If the pools belong to several hosted customers, both numbers stay 0.
 func (p *ProductUsage) LoadBoughtSeats(view *fsm.View) {
 	customers := map[string]bool{}
 	for contract := range p.UnallocatedByContract {
@@ -275,13 +274,12 @@ func (b *builder) sumPoolNeeds() (needed, dedicatedNeed, usedOrNeeded uint64) {
 }
 
 // reconcileWithContracts replaces the draft's SeatsToBuy and SeatsToDrop, by comparing what the pools need with all the
-// seats that were bought. If the contracts are unknown, the draft stands. b.OwnedSeats equals b.boughtSeats, except
-// that it then falls back to the seats that the report has found.
+// seats that were bought. If the contracts are unknown, the draft stands.
 func (b *builder) reconcileWithContracts() {
 	needed, dedicated, usedOrNeeded := b.sumPoolNeeds()
 	b.UnusedSeats = calc.SubOrZero(b.OwnedSeats, max(usedOrNeeded, needed))
 	if b.boughtSeats == 0 {
-		return // LoadBoughtSeats has found no contracts to compare with
+		return
 	}
 	// Buy only what the contracts lack too: 2 instead of 5 in the example. The other 3 are ownedElsewhere. No move can
 	// supply them, because pool A doesn't draw on their contract.
@@ -309,7 +307,7 @@ func (b *builder) adjustDropForSpecialCases() {
 		b.SeatsToDrop = b.OwnedSeats
 		b.UnusedSeats = b.OwnedSeats
 	case b.SeatsToDrop > 0 && slices.ContainsFunc(b.PoolUsages, mayHideDemand):
-		b.addReasonf(MediumCertainty,
+		b.AddReasonf(MediumCertainty,
 			"At the recorded usage you could drop %s, but the users who were denied may need more.",
 			humanize.Plural(b.SeatsToDrop, b.SeatOrUnit))
 		b.SeatsToDrop = 0

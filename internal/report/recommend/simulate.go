@@ -28,8 +28,7 @@ const (
 	maxCurvePoints = 100
 	// fastBudget and stateMachineBudget bound the requests that all points replay together, for each kind of replay.
 	fastBudget, stateMachineBudget = 250_000, 40_000
-	// maxStateMachineRequests is how many of the latest requests are replayed if the pool needs the slow state
-	// machine.
+	// maxStateMachineRequests is how many of the latest requests the slow state machine replays.
 	maxStateMachineRequests = 15_000
 )
 
@@ -126,7 +125,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	return search.err
 }
 
-// readRecordedDemand notes what is known without a replay: the pool's definition, and the denials that really happened.
+// readRecordedDemand notes what is known without a replay.
 func (p *PoolUsage) readRecordedDemand(demand *replay.Demand, until time.Time) error {
 	var recorded replay.DenialCounter
 	if err := recorded.Add(demand, until); err != nil {
@@ -138,8 +137,6 @@ func (p *PoolUsage) readRecordedDemand(demand *replay.Demand, until time.Time) e
 	p.Definition = demand.Definition
 	p.Size = min(p.Size, demand.CurrentSeats()) // a cap or the contracts may allow fewer seats than the pool's size
 	p.allowedWait = demand.AllowedWait
-	// Count the requests that each of the pool's settings has denied: those of people who got no seat in time
-	// (TrueDenials), and those of batch jobs.
 	for _, count := range recorded.Counts() {
 		if count.Setting != "" && count.TrueDenials+count.Jobs > 0 {
 			p.BlockedBySetting[count.Setting] += count.TrueDenials + count.Jobs
@@ -180,8 +177,7 @@ func WithAvoidedDenials(list []replay.Scenario) []replay.Scenario {
 }
 
 // chooseChange decides what to recommend: more seats (p.Shortfall), other rules (p.blockedByRules), fewer seats
-// (p.SpareSeats), or nothing. today is the result of a replay with today's seats. bestChange is the change of seats
-// that meets the target, such as +3 or -2. replayed is the length of the replayed period.
+// (p.SpareSeats), or nothing. bestChange meets the target, and replayed is the length of the replayed period.
 func (p *PoolUsage) chooseChange(
 	today replay.Scenario, bestChange int64, target replay.Target, replayed time.Duration,
 ) {
@@ -230,9 +226,8 @@ func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, un
 	}
 }
 
-// seatSearch replays a demand with different numbers of seats, each at most once. Each number is given as a change
-// from today's seats: -2 means two seats fewer. The search stops replaying after its first error, which it keeps in err
-// for the caller to check.
+// seatSearch replays a demand with different changes of seats, each at most once. It stops replaying after its first
+// error, which it keeps in err for the caller to check.
 type seatSearch struct {
 	*replay.Demand
 	until           time.Time
@@ -242,13 +237,11 @@ type seatSearch struct {
 	err             error
 }
 
-// newSeatSearch returns a search that uses fast replays, and keeps the demand's minimum of seats.
 func newSeatSearch(demand *replay.Demand, until time.Time) *seatSearch {
 	minChange := calc.SignedDiff(demand.MinimumSeats(), demand.CurrentSeats())
 	return &seatSearch{Demand: demand, until: until, minChange: minChange, scenarios: map[int64]replay.Scenario{}}
 }
 
-// scenario replays the demand with a change of seats, or returns the cached result.
 func (s *seatSearch) scenario(change int64) replay.Scenario {
 	if _, known := s.scenarios[change]; !known && s.err == nil {
 		s.scenarios[change], s.err = s.Simulate(change, s.until, !s.useStateMachine)
@@ -261,8 +254,8 @@ var errTargetUnreachable = errors.New("no number of seats meets the target")
 // smallestChange returns the smallest change that meets a condition. It widens an interval around a guess until high
 // meets the condition and low doesn't, and then bisects it.
 func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int64) int64 {
-	low := max(guess, s.minChange) - 1
 	high := max(guess, s.minChange)
+	low := high - 1
 	// If the guess is too small, move up in growing steps.
 	for step := int64(1); !meets(s.scenario(high)) && s.err == nil; step *= 2 {
 		low = high

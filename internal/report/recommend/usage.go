@@ -19,7 +19,7 @@ type DailyUsage struct {
 	latestSize uint64
 	// CoveredTime is the total time with statistics.
 	CoveredTime time.Duration
-	// staleTime is the total time in which pools that monitor another license server had no current data from it.
+	// staleTime is the total time without current data from a monitored server.
 	staleTime time.Duration
 }
 
@@ -30,8 +30,7 @@ type ProductKey struct{ Name, VendorID string }
 // of it.
 type ProductUsage struct {
 	ProductKey
-	// SeatOrUnit is the word for what is counted: "seat", or "unit" if the product is a stock of units with which the
-	// seats of other products are paid for.
+	// SeatOrUnit is the word for what is counted: "seat" or "unit".
 	SeatOrUnit string
 	PoolUsages []*PoolUsage
 	DailyUsage
@@ -76,31 +75,25 @@ type PoolUsage struct {
 	shortageHours []time.Time
 	// lastUsed and lastDenied are the latest hours with a seat in use, and with a denial of any kind.
 	lastUsed, lastDenied time.Time
-	// logCoverage says for how long licet has read a monitored server's log.
-	logCoverage logCoverage
+	logCoverage          logCoverage
 
-	// allowedWait is how long a request may wait before it counts as unserved.
 	allowedWait     time.Duration
 	whyNotSimulated string
 	// isPartialReplay is true if the statistics go further back than the replayed requests.
 	isPartialReplay bool
 	idleSeats       uint64
-	// changeToMeetTarget is how many seats must be added to just meet the target. It is negative if fewer seats would
-	// do.
+	// changeToMeetTarget is the smallest change of seats that meets the target.
 	changeToMeetTarget int64
-	// hiddenDemand says by how much each day's peak would have been higher without denials. Its keys are midnights in
-	// Unix milliseconds.
+	// hiddenDemand is the result of replay.Demand.HiddenDemand.
 	hiddenDemand map[int64]uint64
 	// busyDays is set if the pool needed far more seats on a few days than on all others.
 	busyDays *BusyDays
 	// blockedByRules is true if the pool misses the target because of its settings.
 	blockedByRules bool
-	// sizeThatAvoidsBuying is set if the pool can meet the target by only raising its size, without more seats of any
-	// product.
+	// sizeThatAvoidsBuying is set by tryLargerPool.
 	sizeThatAvoidsBuying uint64
-	// alternatives are the numbers of seats that the pool needs if an assumption is wrong.
-	alternatives []alternative
-	reasons      []poolReason
+	alternatives         []alternative
+	reasons
 }
 
 func (p *PoolUsage) displayName() string {
@@ -212,7 +205,6 @@ func nthHighestPeak(days []stats.Point, n int) uint64 {
 // Demand that has changed by these factors, in either direction, lowers the certainty to medium and to low.
 const moderateChangeFactor, largeChangeFactor = 1.1, 1.5
 
-// explainTrend says how demand has changed, and what that means for the recommended seats.
 func (b *builder) explainTrend() {
 	trend, days := b.measureDemandTrend()
 	if !trend.IsSignificant() {
@@ -227,31 +219,29 @@ func (b *builder) explainTrend() {
 	}
 	when := "in the last " + humanize.Plural(trend.WeeksPerPeak, "week") + " than at first"
 	if trend.GrowthPerWeek < 0 {
-		b.addReasonf(certainty, "Demand is falling: its daily peak was %.0f %% lower %s. "+
+		b.AddReasonf(certainty, "Demand is falling: its daily peak was %.0f %% lower %s. "+
 			"If that lasts, you will need fewer seats.", -trend.GrowthPercent(), when)
 		return
 	}
-	b.addReasonf(certainty, "Demand is growing: its daily peak was %.0f %% higher %s.", trend.GrowthPercent(), when)
+	b.AddReasonf(certainty, "Demand is growing: its daily peak was %.0f %% higher %s.", trend.GrowthPercent(), when)
 	// Extrapolating needs a longer history than detecting a trend does.
 	if days < 2*stats.MinTrendDays {
 		return
 	}
-	const maxWeeksAhead = 52
-	weeksAhead := min(maxWeeksAhead, stats.HorizonFactor*days/calc.DaysPerWeek)
+	weeksAhead := min(52, stats.HorizonFactor*days/calc.DaysPerWeek)
 	// Where requests can wait, the seats cover only a part of the peak.
 	coveredShare := min(1, float64(b.SeatsNeeded())/trend.EndPeak)
 	extraSeats := uint64(math.Ceil(coveredShare * trend.GrowthPerWeek * float64(weeksAhead)))
-	b.addReasonf(certainty,
+	b.AddReasonf(certainty,
 		"At that rate you will need about %s in %d weeks, which the recommendation doesn't include.",
 		humanize.Plural(extraSeats, "more "+b.SeatOrUnit), weeksAhead)
 	if b.SeatsToDrop > 0 && extraSeats >= b.SeatsToDrop && !b.PoolUsages[0].SizeUnknown {
-		b.addReasonf(MediumCertainty, "So drop %ss only if you can buy them back.", b.SeatOrUnit)
+		b.AddReasonf(MediumCertainty, "So drop %ss only if you can buy them back.", b.SeatOrUnit)
 	}
 }
 
 // measureDemandTrend returns the trend of all pools together, over the whole days for which every pool's demand is
-// known. If a pool has lately denied all requests, measureDemandTrend leaves out that time, and adds a reason that says
-// so.
+// known. If a pool has lately denied all requests, it leaves out that time, and adds a reason that says so.
 func (b *builder) measureDemandTrend() (sum stats.Trend, days int) {
 	var pools [][]stats.Point
 	days = b.Days
@@ -260,7 +250,7 @@ func (b *builder) measureDemandTrend() (sum stats.Trend, days int) {
 		until := b.until
 		if pool.deniesAllLately() {
 			until = pool.lastUsed
-			b.addReasonf(MediumCertainty, "All requests for %s after %s were denied.",
+			b.AddReasonf(MediumCertainty, "All requests for %s after %s were denied.",
 				pool.displayName(), until.Format(time.DateOnly))
 		}
 		if pool.wasSimulated() && pool.ShortageDenials > 0 {
