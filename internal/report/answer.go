@@ -107,7 +107,6 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	return &run.Answer, cmp.Or(run.stopErr, err)
 }
 
-// nameAt returns the name or the pseudonym to show; see DisplayName.
 func (s Source) nameAt(what, name string, at time.Time) string {
 	if s.DisplayName == nil || name == seats.UnnamedUser {
 		return name
@@ -143,7 +142,6 @@ func (r *reportRun) answerWhatIf() error {
 	}); err != nil {
 		return err
 	}
-	// A change of 0 is always simulated too, because it shows how accurate the simulation is.
 	for _, change := range sortedWithZero(demand.WithWholeSeats(r.question.SeatChanges)) {
 		scenario, err := demand.WhatIf(change, r.Until)
 		switch {
@@ -151,9 +149,8 @@ func (r *reportRun) answerWhatIf() error {
 			return core.Faultf(core.NoPool, "the audit trail has no record of pool %s", r.question.Pool)
 		case err != nil:
 			return core.Faultf(core.NoReplay, "licet could not simulate the demand: %v", err)
-		default:
-			r.Scenarios = append(r.Scenarios, scenario)
 		}
+		r.Scenarios = append(r.Scenarios, scenario)
 	}
 	recommend.WithAvoidedDenials(r.Scenarios)
 	if demand.Definition.Watch != nil {
@@ -163,18 +160,14 @@ func (r *reportRun) answerWhatIf() error {
 	return nil
 }
 
-// answerHolders lists the leases at the end of the period and says which seem idle.
 func (r *reportRun) answerHolders() error {
-	// Read only the last stretch of the audit trail. A seat that was checked out earlier has been held for longer than
-	// question.IdleAfter, and so counts as idle whatever else happened.
-	start := r.endTime(r.source.Now).Add(-r.question.IdleAfter)
-	if err := r.seek(start); err != nil {
+	// A seat that was checked out before the last IdleAfter counts as idle whatever else happened, so start there.
+	if err := r.seek(r.endTime(r.source.Now).Add(-r.question.IdleAfter)); err != nil {
 		return err
 	}
 	holders := &HolderList{Span: r.question.Span, IdleAfter: r.question.IdleAfter}
 	read := r.readEvents
 	if r.askedByCustomer() && !r.isPastEnd(r.source.Now) {
-		// Read a hosted customer's present seats from the state, because the audit entries cover all customers.
 		read = r.readCustomerSeats
 	}
 	err := read(func(event *events.Event) {
@@ -199,20 +192,16 @@ func (r *reportRun) answerHolders() error {
 	return nil
 }
 
-// reportRun is one report while it is being made: the question, the position in the audit trail, and the answer so
-// far.
+// reportRun is one report while it is being made: the question, the position in the audit trail, and the answer so far.
 type reportRun struct {
 	Answer
 	source   Source
 	question Question
-	// ledger tracks the pools, leases and queued requests while the audit entries are read.
-	ledger *events.Ledger
-	// snapshots lists the seat snapshots beside the audit trail. A snapshot has all pools, leases and tickets as of
-	// one audit entry, so that reading can start there.
+	ledger   *events.Ledger
+	// snapshots each have all pools, leases and tickets as of one audit entry, so that reading can start there.
 	snapshots         []audit.SeatSnapshot
 	seesOnlySomePools bool
-	// unitsProduct is the product that the user asked about, if it grants units. question.Product is empty in that
-	// case.
+	// unitsProduct is the product that the user asked about, if it grants units. question.Product is then empty.
 	unitsProduct string
 	// unitPools has the pools that count units, according to the state, the audit entries or the statistics.
 	unitPools map[string]*fsmpb.Stock
@@ -221,8 +210,7 @@ type reportRun struct {
 	pendingSnapshot *audit.SeatSnapshot
 	startAfterSeq   uint64
 	percentDone     int
-	// remarks describe flaws in the history, such as a restored backup, and become the answer's first notes. gaps are
-	// the periods that the report leaves out because of such flaws.
+	// remarks become the answer's first notes. gaps are the periods that they make the report leave out.
 	remarks []core.Remark
 	gaps    core.Gaps
 	// poolFound is true if the question's pool existed. lastCompactedAt is the time of the last audit entry that
@@ -245,8 +233,7 @@ func (r *reportRun) isPastEnd(at time.Time) bool {
 	return !r.question.To.IsZero() && !at.Before(r.question.To)
 }
 
-// reportProgress reports the progress, and lets other work run. Once it has returned an error, it keeps returning that
-// error.
+// reportProgress reports the progress, and lets other work run. It keeps returning its first error.
 func (r *reportRun) reportProgress() error {
 	if r.stopErr == nil {
 		r.stopErr = r.source.OnProgress(r.percentDone)
@@ -271,7 +258,6 @@ func (r *reportRun) addGapf(from, to time.Time, format string, args ...any) {
 	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...), IsGap: true})
 }
 
-// addRemarks adds the remarks that apply to a period.
 func (r *reportRun) addRemarks(list []core.Remark, from, to time.Time) {
 	for _, remark := range list {
 		if remark.Overlaps(from, to) {

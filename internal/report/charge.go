@@ -56,8 +56,7 @@ func (r *reportRun) answerSeatHours() error {
 		// The hourly statistics know each pool's site, and are kept longer than the audit entries.
 		err = b.visitHours(stats.PerPoolProduct, func(hour *stats.Hour) {
 			if hour.SeatMs > 0 {
-				key := chargeKey{payer: hour.Site, pool: hour.Pool, product: hour.Product}
-				b.seatMs[key] += float64(hour.SeatMs)
+				b.seatMs[chargeKey{payer: hour.Site, pool: hour.Pool, product: hour.Product}] += float64(hour.SeatMs)
 			}
 		})
 	} else {
@@ -119,7 +118,6 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 	})
 }
 
-// payersOf returns who pays for an entry of a seat time page.
 func (b *bill) payersOf(checkout *fsmpb.Checkout, trustsCaller bool) []string {
 	names := []string{checkout.CostCentre}
 	switch b.question.GroupBy {
@@ -225,13 +223,11 @@ func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
 		}
 		const hoursPerYear = 365 * 24
 		centsPerSeatYear := r.source.Prices.Get(base.ProductKey(contracts.VendorOf(total.contract), key.Product))
-		periodCents := float64(centsPerSeatYear) * total.ownedSeatHours / hoursPerYear
-		rates[key] = periodCents / max(total.usedSeatMs, 1)
+		rates[key] = float64(centsPerSeatYear) * total.ownedSeatHours / hoursPerYear / max(total.usedSeatMs, 1)
 	}
 	return rates, err
 }
 
-// poolCost has the totals from which the cost of a pool's product is computed.
 type poolCost struct {
 	hours, ownedSeatHours, usedSeatMs float64
 	peak                              uint64
@@ -254,8 +250,7 @@ func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
 		if (hour.Level == stats.PerPool) != (r.unitPools[hour.Pool] != nil) {
 			return
 		}
-		key := r.billedAs(hour.Pool, hour.Product)
-		total := calc.Entry(&costs, key)
+		total := calc.Entry(&costs, r.billedAs(hour.Pool, hour.Product))
 		hours := hour.CoveredTime().Hours()
 		total.contract = cmp.Or(total.contract, hour.Contract)
 		total.hours += hours

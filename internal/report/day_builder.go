@@ -70,7 +70,6 @@ func (b *dayBuilder) readNewEntries() error {
 	return cmp.Or(err, b.err)
 }
 
-// addEvent updates the state of an event's pool, and adds the event to the current day.
 func (b *dayBuilder) addEvent(event *events.Event) {
 	if event.Kind == events.GroupChanged {
 		b.advance(b.ledger.Now)
@@ -81,7 +80,7 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 		return
 	}
 	b.advance(b.ledger.Now)
-	b.seqBeforeLastEvent = max(b.ledger.LastSeq, 1) - 1 // the entry before it, or 0
+	b.seqBeforeLastEvent = calc.SubOrZero(b.ledger.LastSeq, 1)
 	pool := b.findOrAddPool(event.Pool)
 	switch event.Kind {
 	case events.UsageChanged:
@@ -132,7 +131,7 @@ func (p *poolDay) appendToPages(date time.Time, event *events.Event) {
 	p.hasDenials = p.hasDenials || event.Reason != "" // only a request that got no seat has a Reason
 	if event.Kind == events.PoolDefined {
 		p.pages[dayrecord.SeatTimePage] = dayrecord.AppendEvent(p.pages[dayrecord.SeatTimePage], date, event)
-		// If the pool's seats are paid for in units of another product, such as "credits", list that product too.
+		// A pool of units is also found under the product that grants them, such as "credits".
 		p.products[event.Definition.Stock.GetUnits()] = true
 		for _, product := range event.Definition.Pool.Products {
 			p.products[product.Name] = true
@@ -192,9 +191,9 @@ func (b *dayBuilder) buildRecord(until time.Time, reader *dayReader) *dayrecord.
 	record := &dayrecord.Record{
 		Date:           b.date,
 		StartsAfterSeq: b.dayStartsAfterSeq,
+		HasRemarks:     slices.ContainsFunc(b.remarks, func(r core.Remark) bool { return r.Overlaps(b.date, until) }),
 		Pages:          map[dayrecord.PageKey]dayrecord.Page{},
 	}
-	record.HasRemarks = slices.ContainsFunc(b.remarks, func(r core.Remark) bool { return r.Overlaps(b.date, until) })
 	var customerPools core.CustomerPools // nil means all pools
 	if reader != nil {
 		customerPools = reader.source.customerPools
@@ -205,9 +204,8 @@ func (b *dayBuilder) buildRecord(until time.Time, reader *dayReader) *dayrecord.
 		}
 		pages := pool.pages
 		pages[dayrecord.SeatTimePage] = b.encodeSeatTime(pool, until)
+		products := " " + strings.Join(slices.Sorted(maps.Keys(pool.products)), " ") + " "
 		for kind, encoded := range pages {
-			// Each name has a space on both sides, so that a search can match whole names.
-			products := " " + strings.Join(slices.Sorted(maps.Keys(pool.products)), " ") + " "
 			record.Pages[dayrecord.PageKey{Pool: name, Kind: kind}] = dayrecord.Page{
 				Products:   products,
 				HasDenials: pool.hasDenials,

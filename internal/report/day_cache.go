@@ -25,10 +25,8 @@ const (
 	maxCachedSpan = 2 * calc.Day
 	// maxCachedPeriods bounds HourlyStats.periodCache.
 	maxCachedPeriods = 16
-	// lockAttempts is how often a hosted customer's report tries to lock currentDays.
-	lockAttempts = 300
-	// lockWait is how long each attempt waits.
-	lockWait = 100 * time.Millisecond
+	// A hosted customer's report tries lockAttempts times to lock currentDays, and waits for lockWait each time.
+	lockAttempts, lockWait = 300, 100 * time.Millisecond
 )
 
 // ClearCaches empties the caches that reports share. Erasing a person requires that, because day records have names.
@@ -96,12 +94,11 @@ func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 	source.Stats = h
 	source.State = view.ForCustomer(noSuchCustomer)
 	source.MaySeePool = func(*fsmpb.Pool, time.Time) bool { return false }
-	questions := []Question{
+	for _, q := range []Question{
 		{Kind: "usage", SplitBy: stats.ByPool},
 		{Kind: "usage", SplitBy: stats.ByPoolProduct},
 		{Kind: "denials"},
-	}
-	for _, q := range questions {
+	} {
 		q.From = core.YearBefore(source.Now)
 		_, _ = source.Answer(q) // a customer's report will return the same error
 	}
@@ -162,10 +159,8 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 // canUseCurrentDays reports whether the records from a time until now can be cached. The time must be recent, and be
 // midnight. For a hosted customer, it can also be the time at which the cluster was created.
 func (r *dayReader) canUseCurrentDays(from time.Time) bool {
-	if from.After(r.source.Now) || r.source.Now.Sub(from) > maxCachedSpan {
-		return false
-	}
-	return from.Equal(from.Truncate(calc.Day)) || (r.askedByCustomer() && from.Equal(r.clusterCreated))
+	isRecent := !from.After(r.source.Now) && r.source.Now.Sub(from) <= maxCachedSpan
+	return isRecent && (from.Equal(from.Truncate(calc.Day)) || r.askedByCustomer() && from.Equal(r.clusterCreated))
 }
 
 // UpdateToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to
@@ -177,21 +172,16 @@ func (h *HourlyStats) UpdateToday(source Source) {
 	if current == nil {
 		return // ClearCaches has run in between
 	}
-	if current.setbackCount != len(source.ClockSetbacks) || source.Now.Sub(current.from) > maxCachedSpan {
-		return // the next report replaces the cache
-	}
-	if !current.tryLock(0, nil) {
+	// The next report replaces an outdated cache.
+	isOutdated := current.setbackCount != len(source.ClockSetbacks) || source.Now.Sub(current.from) > maxCachedSpan
+	if isOutdated || !current.tryLock(0, nil) {
 		return
 	}
 	defer current.unlock()
 	isBehind := current.builder == nil || current.builder.ledger.LastSeq < source.LastSeq
 	// After a failure, the next report tries again and reports the error.
-	if current.lastUpdateFailed || !isBehind {
-		return
-	}
-	if current.update(source) {
-		// Rows tells a report how many entries were read for it, and these were read for no report.
-		current.builder.Rows = 0
+	if isBehind && !current.lastUpdateFailed && current.update(source) {
+		current.builder.Rows = 0 // these entries were read for no report
 	}
 }
 
@@ -206,8 +196,7 @@ func (c *currentDays) update(source Source) bool {
 		source.OnProgress = func(int) error { return nil }
 	}
 	c.builder.source = source
-	err := c.builder.readNewEntries()
-	c.lastUpdateFailed = err != nil || len(c.builder.remarks) > 0 // each remark describes a flaw
+	c.lastUpdateFailed = c.builder.readNewEntries() != nil || len(c.builder.remarks) > 0
 	if c.lastUpdateFailed {
 		c.builder = nil
 	}
@@ -301,7 +290,6 @@ func dayRecordFiles(dir string) (paths []string) {
 	return paths
 }
 
-// writeMissingDayRecords reads the audit entries, and writes a record for each day in [from, today) that has none.
 func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]bool) error {
 	firstMissing := from
 	for stored[s.dayRecordPath(firstMissing)] {
@@ -313,10 +301,9 @@ func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]
 	if err := os.MkdirAll(filepath.Join(s.Path, dayRecordDir), 0o700); err != nil {
 		return err
 	}
-	run := s.runFor(core.Span{From: firstMissing})
-	builder := &dayBuilder{reportRun: run}
+	builder := &dayBuilder{reportRun: s.runFor(core.Span{From: firstMissing})}
 	builder.onDayFinished = func(record *dayrecord.Record) error {
-		isWholeDay := !record.Date.Before(run.From) && record.Date.Before(today)
+		isWholeDay := !record.Date.Before(builder.From) && record.Date.Before(today)
 		if !isWholeDay || stored[s.dayRecordPath(record.Date)] {
 			return nil
 		}

@@ -60,14 +60,13 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 	return read(reader)
 }
 
-// wantsPage reports whether the report needs a page, given the page's entry in a record's index.
 func (r *dayReader) wantsPage(pool, products []byte, kind int) bool {
 	switch {
 	case kind != r.pageKind:
 		return false
 	case r.question.Pool != "":
 		return string(pool) == r.question.Pool
-	case !r.source.customerPools.Contains(pool): // a hosted customer's report reads only their own pools
+	case !r.source.customerPools.Contains(pool):
 		return false
 	}
 	return r.question.Product == "" || bytes.Contains(products, r.productPattern)
@@ -142,7 +141,6 @@ func (r *dayReader) loadPage(i int, key dayrecord.PageKey) (err error) {
 	return err
 }
 
-// readDemand collects the requests of a pool.
 func (r *dayReader) readDemand(pool, product string) (*replay.Demand, error) {
 	demand := &replay.Demand{
 		Span:        core.Span{Pool: pool, Product: product, From: r.From, To: r.question.To},
@@ -160,7 +158,6 @@ func (r *dayReader) readDemand(pool, product string) (*replay.Demand, error) {
 func (r *dayReader) openRecords() error {
 	coveredUntil := r.readFrom // r.records has the records up to this time
 	end := r.endTime(r.source.Now)
-	// A record's index is divided into groups of pools. A hosted customer needs only the groups with their own pools.
 	groups := dayrecord.GroupMask(r.source.customerPools)
 	for _, date := range r.source.daysWithRecord() {
 		if date.Before(coveredUntil) || date.Add(calc.Day).After(end) {
@@ -170,9 +167,7 @@ func (r *dayReader) openRecords() error {
 		if err != nil {
 			continue // the day is built from the audit entries instead
 		}
-		// Remarks warn of flaws in the history, such as a restored backup. The report gets their text only by
-		// rebuilding the day from the audit entries.
-		if record.HasRemarks {
+		if record.HasRemarks { // their texts are only in the audit entries
 			record.Close()
 			continue
 		}

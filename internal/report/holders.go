@@ -73,8 +73,8 @@ func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 	for _, lease := range leases {
 		newest[lease.UserKey()] = lease
 	}
-	// A session is a lease that shares its seats with others. If three sessions share one seat, the list shows 1 for
-	// the first and 0 for the other two, so that it adds up to the seats in use.
+	// If three sessions share one seat, the list shows 1 for the first and 0 for the other two, so that it adds up to
+	// the seats in use.
 	seatsShown := map[events.SharedKey]int64{}
 	for _, lease := range leases {
 		if !h.Matches(lease.Pool, lease.Product) {
@@ -126,9 +126,8 @@ func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at
 	}
 }
 
-// readCustomerSeats fills the ledger for one of the customers that a vendor hosts on its cluster. It avoids the audit
-// trail, which covers all customers. Instead, it takes the active leases from the state, and passes the recent
-// checkouts to visit from the day records, which are stored by pool.
+// readCustomerSeats fills the ledger for a hosted customer without the audit trail, which covers all customers. It
+// takes the active leases from the state, and the recent checkouts from the day records, which are stored by pool.
 func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 	r.Until = calc.Later(r.source.Now, r.source.State.Clock().Wall()).UTC()
 	r.ledger = events.NewLedger(visit)
@@ -147,16 +146,14 @@ func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 	})
 }
 
-// seesLedgerPool reports whether the user may see a pool as the ledger has it now.
 func (r *reportRun) seesLedgerPool(name string) bool {
 	pool := r.ledger.Pools[name]
 	return pool != nil && r.source.maySee(pool.Pool, r.ledger.Now)
 }
 
-// updateRenewals corrects the leases' times of renewal. Compaction drops renewals from the audit trail, so the ledger's
-// times may be too early. The state has the latest renewal of each active lease. If the lease has ended, or was renewed
-// again after the report's period, the right time is unknown and the report gets a note. It also marks the leases
-// whose program has reported that it is unused, which the state calls Overdue.
+// updateRenewals takes the leases' latest renewals from the state, because compaction drops renewals from the audit
+// trail. If a lease has ended, or was renewed after the report's period, the right time is unknown and the report gets
+// a note. It also sets ReportedIdle, which the state calls Overdue.
 func (r *reportRun) updateRenewals() {
 	for _, lease := range r.ledger.Leases {
 		var status *fsmpb.LeaseStatus

@@ -2,6 +2,7 @@ package report
 
 import (
 	"cmp"
+	"slices"
 	"sync"
 	"time"
 
@@ -32,7 +33,7 @@ type hourReader struct {
 	sums stats.Sums
 	// recent has the latest changes, which a running node keeps in memory. It may be nil.
 	recent *stats.RecentChanges
-	// visitedUntil is the reader's position. It begins at the report's start (Monday 9:30), and only moves forward.
+	// visitedUntil is the reader's position, which only moves forward.
 	visitedUntil time.Time
 	// entriesFrom is the time from which the audit entries show who had seats. It is computed only if it is needed.
 	entriesFrom func() time.Time
@@ -40,9 +41,9 @@ type hourReader struct {
 	checkedForUnits map[poolProduct]bool
 }
 
-// visitHours visits the hourly statistics of the question's period, except hours that overlap a gap. Each
-// series is visited in order of time. The Hour is valid only during the call. The stats.SumLevels include all pools,
-// so a report on only some of them needs visitSums.
+// visitHours visits the hourly statistics of the question's period, except hours that overlap a gap. Each series comes
+// in order of time, and an Hour is valid only during the call. The stats.SumLevels include all pools, so a report on
+// only some of them needs visitSums.
 func (r *reportRun) visitHours(levels stats.Level, visit func(*stats.Hour)) error {
 	return (&hourReader{reportRun: r, levels: levels, visit: visit}).read()
 }
@@ -93,18 +94,15 @@ func (r *hourReader) read() error {
 	return r.computeHoursUntil(r.question.To)
 }
 
-func (r *hourReader) usableDays() (list []time.Time) {
+func (r *hourReader) usableDays() []time.Time {
 	// Normally, a period that the recent changes cover is short, and needs no files. But if they go back to the
 	// cluster's creation, Covers is true for any period, and says nothing about its length. Use the files then.
 	if r.recent.Covers(r.visitedUntil) && !r.recent.CoversAllHistory {
 		return nil
 	}
-	for _, date := range stats.StoredDays(r.source.Path) {
-		if date.Add(calc.Day).After(r.visitedUntil) && !r.isPastEnd(date) {
-			list = append(list, date)
-		}
-	}
-	return list
+	return slices.DeleteFunc(stats.StoredDays(r.source.Path), func(date time.Time) bool {
+		return !date.Add(calc.Day).After(r.visitedUntil) || r.isPastEnd(date)
+	})
 }
 
 // visitDay visits the hours of a stored day. It skips a file that it can't use, and that day is then computed from
@@ -147,8 +145,7 @@ func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) 
 	widenedNote := "the audit entries of %s were deleted, so the report counts that whole hour"
 	canComputePartHour := r.canCompute
 	if r.askedByCustomer() && r.source.State.HostsSeveralCustomers() {
-		// A vendor runs this cluster for several customers, and one of them asks. Use only the recent changes, because
-		// computing from the audit trail would mean reading the entries of all customers.
+		// Computing from the audit trail would mean reading the entries of all customers.
 		widenedNote = "the report counts the whole hour of %s"
 		canComputePartHour = r.recent.Covers
 	}
@@ -176,15 +173,11 @@ func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) 
 
 // fillUpTo computes the hours between visitedUntil and the next stored hour, or else notes a gap.
 func (r *hourReader) fillUpTo(to time.Time) error {
-	if !r.visitedUntil.Before(to) {
-		return nil
-	}
-	// It is enough that the end of the period can be computed, because computeFromEntries reports a missing beginning.
-	if r.canCompute(to.Add(-time.Millisecond)) {
+	switch {
+	case !r.visitedUntil.Before(to):
+	case r.canCompute(to.Add(-time.Millisecond)): // computeFromEntries reports a missing beginning
 		return r.computeHoursUntil(to)
-	}
-	// The time before the report's first data is not a gap.
-	if r.hasFoundData() {
+	case r.hasFoundData(): // the time before the report's first data is not a gap
 		r.addGapUpTo(to)
 	}
 	return nil
@@ -198,8 +191,8 @@ func (r *hourReader) addGapUpTo(to time.Time) {
 
 func (r *hourReader) hasFoundData() bool { return !r.From.IsZero() }
 
-// computeHoursUntil computes and emits the hours from the cursor up to a time, and advances the cursor. to is either
-// r.question.To, which may be zero, or the end of a hole in the stored files.
+// computeHoursUntil computes and emits the hours from visitedUntil up to a time, which is either r.question.To, which
+// may be zero, or the end of a hole in the stored files.
 func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	part := r.partFor(r.question.Span)
 	part.question.From = r.visitedUntil

@@ -97,8 +97,7 @@ const (
 	maxSilence = 35 * calc.Day
 	// MaxDays is how many days of statistics a node keeps: five years with two leap days, and room for one such jump.
 	MaxDays = 5*365 + 2 + int(maxSilence/calc.Day)
-	// maxEntriesBehind is how many audit entries a cache may be behind for a report to update and use it. A report does
-	// without a cache that is further behind.
+	// maxEntriesBehind is how many audit entries a cache may be behind for a report to update and use it.
 	maxEntriesBehind = 20_000
 )
 
@@ -124,8 +123,7 @@ type HourlyStats struct {
 	// run reads the audit trail. It is nil before the first update and after an error.
 	run        *reportRun
 	aggregator *stats.Aggregator
-	// recent has the latest changes of seats one by one, for reports that need more detail than whole hours.
-	recent *stats.RecentChanges
+	recent     *stats.RecentChanges
 	// today is the day that is being counted.
 	today        *stats.DayWriter
 	todayUnsaved bool
@@ -218,7 +216,6 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 	return h.saveToday()
 }
 
-// advance moves the statistics forward to a time, which completes the hours before it.
 func (h *HourlyStats) advance(to time.Time) {
 	h.aggregator.SkipSilence(to, maxSilence)
 	h.aggregator.AdvanceTo(to.UnixMilli())
@@ -259,7 +256,6 @@ func (h *HourlyStats) switchDay(hour time.Time) {
 	}
 }
 
-// finishHour extends the current day to the end of an hour that is now complete.
 func (h *HourlyStats) finishHour(end time.Time) error {
 	h.switchDay(end.Add(-time.Hour)) // addHour may have had nothing to add
 	h.today.To = end
@@ -294,8 +290,7 @@ func (h *HourlyStats) saveToday() error {
 	return err
 }
 
-// loadNewestDay loads the newest day's file into h.today. If the cluster's clock was set back, it discards the hours
-// after the corrected time.
+// loadNewestDay loads the newest day's file into h.today, without the hours that a setback of the clock has undone.
 func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 	h.today = new(stats.DayWriter)
 	// Remove the temporary files of a crash. It does no harm if they can't be listed.

@@ -220,21 +220,17 @@ func (r *reportRun) vendorID(name string) string {
 
 // vendorName is the reverse of vendorID.
 func (r *reportRun) vendorName(id string) string {
-	if id != "" {
-		return id
+	if id == "" && r.source.State != nil {
+		id = r.source.State.VendorName(id)
 	}
-	if r.source.State == nil {
-		return contracts.FirstVendor
-	}
-	return cmp.Or(r.source.State.VendorName(id), contracts.FirstVendor)
+	return cmp.Or(id, contracts.FirstVendor)
 }
 
 func (s Source) maySee(pool *fsmpb.Pool, at time.Time) bool {
 	return s.MaySeePool == nil || s.MaySeePool(pool, at)
 }
 
-// stateOfAllCustomers returns the state of all customers. Shared caches need it, because they must not depend on who
-// asked first.
+// stateOfAllCustomers is for the shared caches, which must not depend on who asked first.
 func (s Source) stateOfAllCustomers() *fsm.View {
 	if s.State == nil {
 		return nil
@@ -245,8 +241,7 @@ func (s Source) stateOfAllCustomers() *fsm.View {
 // askedByCustomer reports whether a hosted customer has asked, who must learn nothing about the others (rule M1).
 func (r *reportRun) askedByCustomer() bool { return r.source.customerPools != nil }
 
-// hideFromCustomer returns text, or "" for a hosted customer. Use it for details that may reveal the node's files or
-// other pools.
+// hideFromCustomer is for details that may reveal the node's files or other pools.
 func (r *reportRun) hideFromCustomer(text string) string {
 	if r.askedByCustomer() {
 		return ""

@@ -95,8 +95,7 @@ func (r *reportRun) target() replay.Target {
 	}
 }
 
-// countOwnedSeats finds out how many seats a product's contracts grant, and how many of them are not allocated to a
-// pool.
+// countOwnedSeats finds out how many seats a product's contracts grant, and how many of them are in no pool.
 func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 	if r.source.UnallocatedSeats == nil {
 		return
@@ -115,11 +114,9 @@ func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 	}
 }
 
-// simulateDemand replays the demand of each pool, and finds the seats that meet the target.
 func (r *reportRun) simulateDemand(products []*recommend.ProductUsage) error {
 	span := core.Span{Product: r.question.Product, From: r.From, To: r.question.To}
-	const donePercent = 100
-	err := r.runSubreport(span, donePercent, func(part *reportRun) error {
+	err := r.runSubreport(span, 100, func(part *reportRun) error {
 		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
 			return reader.simulatePools(products)
 		})
@@ -216,8 +213,7 @@ func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]
 	span := core.Span{Product: only, From: r.question.From, To: r.question.To}
 	err := r.runSubreport(span, statisticsPercent, func(part *reportRun) error {
 		err := part.visitSums(levels, func(sum *stats.Hour) {
-			key := recommend.ProductKey{Name: sum.Product, VendorID: sum.Contract}
-			calc.Entry(&products, key).AddHour(sum)
+			calc.Entry(&products, recommend.ProductKey{Name: sum.Product, VendorID: sum.Contract}).AddHour(sum)
 		}, addPool)
 		r.From = part.From
 		r.Until = part.Until
@@ -281,7 +277,6 @@ func (m *monitoredSummary) add(hour *stats.Hour) {
 	}
 }
 
-// noteMonitored adds notes on which of the report's pools are monitored, and on what licet therefore doesn't know.
 func (r *reportRun) noteMonitored() {
 	lastUpdates := r.monitoredServers()
 	hasMonitoredPools := len(lastUpdates) > 0
@@ -290,8 +285,7 @@ func (r *reportRun) noteMonitored() {
 			hasMonitoredPools = true
 		}
 	}
-	hasReadTheirHours := r.monitored.worstOrigin != stats.OriginLicet
-	if hasMonitoredPools && !hasReadTheirHours {
+	if hasMonitoredPools && r.monitored.worstOrigin == stats.OriginLicet { // the report has read none of their hours
 		// The hourly statistics say when a pool was stale. The report is valid without them, so a failure is a note.
 		// visitHours itself adds each hour to the summary.
 		scan := r.partFor(r.question.Span)
@@ -382,16 +376,13 @@ func (r *reportRun) loadPools() {
 	r.source.sizesAddUp = true
 	for _, pool := range r.source.State.PoolDefinitions() {
 		r.source.pools[pool.Name] = pool.Proto()
-		if pool.Shared {
-			r.source.sizesAddUp = false
-		}
+		r.source.sizesAddUp = r.source.sizesAddUp && !pool.Shared
 		if pool.Stock.GetUnits() != "" {
 			r.unitPools[pool.Name] = pool.Stock
 		}
 	}
 }
 
-// noteUnits says which rows of the answer count units.
 func (r *reportRun) noteUnits() {
 	if r.question.Kind == "denials" || r.question.Kind == "holders" {
 		return

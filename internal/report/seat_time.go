@@ -18,7 +18,6 @@ import (
 // sharesPerSeat is the unit in which the people on a shared seat split it. It is divisible by all numbers up to 16.
 const sharesPerSeat = 720_720 << 10
 
-// consumer is a payer who uses a product.
 type consumer struct {
 	product string
 	events.Payer

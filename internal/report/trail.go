@@ -104,8 +104,7 @@ func (s Source) endsBefore(seq uint64) bool { return !s.isOfflineReport() && seq
 func (r *reportRun) skipBreakBefore(entry *trail.Write) {
 	if missing := r.ledger.MissingBefore(entry); missing > 0 {
 		why := fmt.Sprintf("%d rows are missing", missing)
-		lastMissing := entry.FirstSeq() - 1
-		r.skipToSnapshot(lastMissing, calc.TimeFromMs(entry.WallMs), why, ". Another node may have them")
+		r.skipToSnapshot(entry.FirstSeq()-1, calc.TimeFromMs(entry.WallMs), why, ". Another node may have them")
 	} else if r.ledger.LastEntryOmitsChanges {
 		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", r.ledger.LastSeq)
 		r.skipToSnapshot(r.ledger.LastSeq, r.ledger.Now, why, "")
@@ -126,8 +125,7 @@ func (r *reportRun) neededSnapshotSeq(entry *trail.Write) uint64 {
 	return 0
 }
 
-// noteRestoreOrSetback adds a remark if the entry that was just applied restored a backup or set the clock back. After
-// a restore, it also selects the snapshot from which the ledger learns the restored seats.
+// noteRestoreOrSetback adds a remark if the entry that was just applied restored a backup or set the clock back.
 func (r *reportRun) noteRestoreOrSetback(entry *trail.Write) {
 	now := r.ledger.Now
 	if entry.Kind == events.KindRestore {
@@ -143,12 +141,10 @@ func (r *reportRun) noteRestoreOrSetback(entry *trail.Write) {
 	}
 }
 
-// skipToSnapshot selects the first snapshot at or after the entry seq, and marks the time until then as a gap in the
-// report. If there is no such snapshot, the gap ends at defaultEnd. why begins the remark about the gap, and advice
-// ends it.
-func (r *reportRun) skipToSnapshot(seq uint64, defaultEnd time.Time, why, advice string) {
+// skipToSnapshot selects the first snapshot at or after the entry seq, and marks the time until then as a gap, or until
+// gapEnd if there is no such snapshot. why begins the remark about the gap, and advice ends it.
+func (r *reportRun) skipToSnapshot(seq uint64, gapEnd time.Time, why, advice string) {
 	gapStart := r.ledger.Now
-	gapEnd := defaultEnd
 	r.pendingSnapshot = r.firstSnapshotFrom(seq)
 	if r.pendingSnapshot != nil {
 		gapEnd = calc.TimeFromMs(r.pendingSnapshot.WallMs)
@@ -170,11 +166,8 @@ func (r *reportRun) effectOfBreak(at time.Time) (until time.Time, caveat string)
 	return calc.TimeFromMs(calc.EndOfTimeMs), ", and seats that were out then may not be counted"
 }
 
-// seek prepares to read the events since neededFrom. It sets r.startAfterSeq so that reading starts at the last
-// snapshot before that time, or else at the first audit entry.
-//
-// It also sets r.From, the start of the reported period. That is the time that the user asked for, or later if the
-// audit trail doesn't reach back that far.
+// seek sets r.startAfterSeq so that reading starts at the last snapshot before neededFrom, or else at the first audit
+// entry. It sets r.From to the time that the user asked for, or later if the audit trail doesn't reach back that far.
 func (r *reportRun) seek(neededFrom time.Time) error {
 	first, err := r.source.firstEntry()
 	if err != nil {
@@ -214,8 +207,7 @@ func (r *reportRun) seek(neededFrom time.Time) error {
 	return nil
 }
 
-// seekInTrimmedTrail handles an audit trail whose first entries were deleted. Only a snapshot can say who had seats
-// then.
+// seekInTrimmedTrail is for an audit trail whose first entries were deleted. Only a snapshot can say who had seats.
 func (r *reportRun) seekInTrimmedTrail(first *trail.Write, neededFrom time.Time) {
 	r.pendingSnapshot = r.firstSnapshotFrom(r.startAfterSeq)
 	if r.pendingSnapshot == nil {
@@ -238,14 +230,12 @@ func (r *reportRun) seekInTrimmedTrail(first *trail.Write, neededFrom time.Time)
 // firstEntry returns the oldest audit entry, or nil if there is none.
 func (s Source) firstEntry() (*trail.Write, error) {
 	if s.Stats == nil {
-		// The hourly statistics own the shared cache. Without them, read through an empty one.
 		return new(auditdir.FirstEntryCache).Entry(s.Path)
 	}
 	return s.Stats.firstEntryCache.Entry(s.Path)
 }
 
-// trailStart returns the earliest time that the audit entries before to cover.
-// whole is true if no entry has been deleted.
+// trailStart returns the earliest time that the audit entries before to cover, and whether none has been deleted.
 func (s Source) trailStart(to time.Time) (start time.Time, whole bool, err error) {
 	run := s.runFor(core.Span{To: to})
 	err = run.seek(time.Time{})
