@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
-	"io"
 	"net/url"
 	"strconv"
 	"strings"
@@ -12,33 +11,11 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// The API calls a named user an account. Accounts belong to an instance, which is one installation of an
-// application and is identified by its serial number. A list that is too long for one request is first staged:
-// uploaded in parts, and then referred to by name. Each account is in an area, a category of users for which the
-// contract has a separate number of licenses.
-
 // The size limits for one part of a staged list. They are well below what a node accepts.
 const (
 	maxPartAccounts = 5000
 	maxPartBytes    = 256 << 10
 )
-
-// AccountPage selects one page of named users, in name order.
-type AccountPage struct {
-	// After is the name after which the page starts. Leave it empty for the first page.
-	After string
-	// Limit is the page size, from 1 to 1000. 0 means the node's default.
-	Limit int
-}
-
-// Accounts lists one page of an instance's named users.
-func (c *Client) Accounts(
-	ctx context.Context, serial uint64, page AccountPage, options ...ReadOption,
-) (*Answer[apiv1.AccountList], error) {
-	r := routeListAccounts.list(page.Limit, options, serial)
-	r.set("after", page.After)
-	return call[apiv1.AccountList](ctx, c, r)
-}
 
 // WaitingIn makes Accounts list only the users who are waiting for a seat in an area, longest wait
 // first (rule A3). The list has a single page. Pass these users to SyncAccounts to activate as many
@@ -47,9 +24,7 @@ func WaitingIn(area string) ReadOption { return func(q url.Values) { q.Set("wait
 
 // ExportAccounts returns all named users of an instance and their states, as CSV (rule A5).
 func (c *Client) ExportAccounts(ctx context.Context, serial uint64, options ...ReadOption) (*Answer[[]byte], error) {
-	r := routeExportAccounts.read(options, serial)
-	r.accept = csvType
-	return call[[]byte](ctx, c, r)
+	return c.fetch(ctx, routeExportAccounts.read(options, serial), csvType)
 }
 
 // ImportAccounts creates the named users in a CSV file. It creates either all of them or none
@@ -75,13 +50,7 @@ type SyncOption func(*request)
 // BlockMissing makes a sync block the active users who are missing from its list. It applies only
 // to areas that appear in the list. If more users are missing than the given limit, the whole sync
 // fails with apiv1.CodeTooManyMissing. With a limit of 0, missing users stay unchanged.
-func BlockMissing(limit uint32) SyncOption {
-	return func(r *request) {
-		if limit != 0 {
-			r.query.Set("block_missing", strconv.FormatUint(uint64(limit), 10))
-		}
-	}
-}
+func BlockMissing(limit uint32) SyncOption { return func(r *request) { r.set("block_missing", limit) } }
 
 // EmptiedAreas extends BlockMissing to areas in which the list has no users.
 func EmptiedAreas(areas ...string) SyncOption {
@@ -106,14 +75,6 @@ func (c *Client) SyncStaged(
 	return c.sendSync(ctx, routeSyncStaged.write(ctx, serial).with(list), options)
 }
 
-// StageAccounts uploads one part of a list for a later import or sync. Parts are numbered from 1.
-func (c *Client) StageAccounts(
-	ctx context.Context, serial uint64, staging string, part int, list []apiv1.StagedAccount,
-) (*Answer[apiv1.Staged], error) {
-	r := routeStageAccounts.write(ctx, serial, staging, part).with(apiv1.AccountPart{Accounts: list})
-	return call[apiv1.Staged](ctx, c, r)
-}
-
 // Stage uploads a long list in parts, and returns a reference for ImportStaged or SyncStaged. The
 // list is named after its checksum, so staging it twice is harmless. Staging changes no users, so
 // Stage ignores WithDryRun. Each part gets its own request id. After each part, Stage calls the
@@ -122,8 +83,7 @@ func (c *Client) Stage(
 	ctx context.Context, serial uint64, list []apiv1.StagedAccount, progress ...func(accounts int),
 ) (apiv1.StagedList, error) {
 	sum := accountChecksum(list)
-	const digitsInName = 32
-	staged := apiv1.StagedList{Staging: "list-" + sum[:digitsInName], Sha256: sum}
+	staged := apiv1.StagedList{Staging: "list-" + sum[:32], Sha256: sum}
 	ctx = withoutWriteOptions(ctx)
 	for len(list) > 0 {
 		n := partLength(list)
@@ -174,32 +134,9 @@ func accountChecksum(list []apiv1.StagedAccount) string {
 		if a.State != nil && *a.State == apiv1.AccountStateBlocked {
 			active = "No"
 		}
-		// Writing to a hash never fails.
-		_, _ = io.WriteString(hash, a.Name+"\t"+a.Area+"\t"+active+"\n")
+		hash.Write([]byte(a.Name + "\t" + a.Area + "\t" + active + "\n"))
 	}
 	return hex.EncodeToString(hash.Sum(nil))
-}
-
-// NumberPage selects one page of a list that is sorted by id.
-type NumberPage struct {
-	// After is the id after which the page starts. Use 0 for the first page.
-	After uint64
-	// Limit is the page size, from 1 to 1000. 0 means the node's default.
-	Limit int
-}
-
-func (p NumberPage) request(rt route, options []ReadOption) *request {
-	r := rt.list(p.Limit, options)
-	r.setNumber("after", p.After)
-	return r
-}
-
-// LicenseRequests lists one page of a contract's license requests, with which administrators ask the
-// vendor for more licenses. An empty contract selects all contracts.
-func (c *Client) LicenseRequests(
-	ctx context.Context, contract string, page NumberPage, options ...ReadOption,
-) (*Answer[apiv1.LicenseRequestList], error) {
-	return call[apiv1.LicenseRequestList](ctx, c, page.request(routeListRequests, options).ofContract(contract))
 }
 
 // DormantFor makes Accounts and AllAccounts list only the active users who have not logged in for

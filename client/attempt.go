@@ -160,11 +160,14 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 		httpRequest.Header.Set("Content-Type", cmp.Or(r.contentType, jsonType))
 	}
 	for _, header := range []struct{ name, value string }{
-		{"Idempotency-Key", r.id}, {"If-Match", r.ifMatch}, {"Licet-Handle", r.handle}, {"Licet-Sender", r.sender},
+		{"Idempotency-Key", r.id}, {"Licet-Handle", r.handle}, {"Licet-Sender", r.sender},
 	} {
 		if header.value != "" {
 			httpRequest.Header.Set(header.name, header.value)
 		}
+	}
+	if r.revision != 0 {
+		httpRequest.Header.Set("If-Match", fmt.Sprintf(`"%d"`, r.revision))
 	}
 	c.setClusterHeader(httpRequest.Header, endpoint, r)
 	c.setProofHeaders(httpRequest.Header, r)
@@ -321,7 +324,7 @@ func badResponse(r *request, response *http.Response, meta Meta, description str
 	failure := &attemptFailure{Error: &Error{
 		Code: CodeBadAnswer, Status: response.StatusCode, RequestID: r.id, Meta: meta,
 		Detail: fmt.Sprintf("%s responded with status %d and %s.", meta.Endpoint, response.StatusCode, description),
-		Next:   "Check that the endpoint is a licet node, and that no proxy modifies its responses.",
+		Next:   checkEndpointAdvice,
 	}}
 	if response.StatusCode >= http.StatusBadGateway {
 		failure.Next += " A load balancer also responds like this if it reaches no node that is ready."

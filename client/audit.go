@@ -46,27 +46,23 @@ type AuditPage struct {
 func (c *Client) Audit(ctx context.Context, page AuditPage, options ...ReadOption) (*Answer[apiv1.AuditList], error) {
 	r := routeListAudit.list(page.Limit, options)
 	if page.After != nil {
-		r.query.Set("after", strconv.FormatUint(*page.After, 10))
+		r.query.Set("after", fmt.Sprint(*page.After))
 	}
-	r.setNumber("before", page.Before)
+	r.set("before", page.Before)
 	r.set("actor", page.Actor)
 	r.set("kind", page.Kind)
 	r.set("outcome", page.Outcome)
 	r.set("request_id", page.RequestID)
 	r.set("pool", page.Pool)
 	r.set("user", page.User)
-	r.setNumber("lease", page.Lease)
+	r.set("lease", page.Lease)
 	if page.WithoutRenewals {
 		r.query.Set("renewals", "false")
 	}
 	r.setTime("from", page.From)
 	r.set("without", page.Without)
-	if page.Results {
-		r.query.Set("results", "true")
-	}
-	if page.Whole {
-		r.query.Set("row", "true")
-	}
+	r.set("results", page.Results)
+	r.set("row", page.Whole)
 	return call[apiv1.AuditList](ctx, c, r)
 }
 
@@ -79,10 +75,7 @@ func (c *Client) SearchAudit(
 	const defaultLimit = 100
 	want := cmp.Or(page.Limit, defaultLimit)
 	forward := page.After != nil || !page.From.IsZero()
-	for err == nil && len(answer.Value.Rows) < want {
-		if hasMore := page.advance(&answer.Value, forward); !hasMore {
-			break
-		}
+	for err == nil && len(answer.Value.Rows) < want && page.advance(&answer.Value, forward) {
 		page.Limit = want - len(answer.Value.Rows)
 		var more *Answer[apiv1.AuditList]
 		if more, err = c.Audit(ctx, page, options...); err != nil {
@@ -98,7 +91,7 @@ func (c *Client) SearchAudit(
 	return answer, err
 }
 
-// joinAuditPages combines two adjacent pages into one. The API calls the entries of a page rows.
+// joinAuditPages combines two adjacent pages into one.
 func joinAuditPages(older, newer apiv1.AuditList) apiv1.AuditList {
 	newer.Rows = append(older.Rows, newer.Rows...)
 	newer.Missing = append(older.Missing, newer.Missing...)
@@ -109,20 +102,22 @@ func joinAuditPages(older, newer apiv1.AuditList) apiv1.AuditList {
 
 // advance moves p to the page after list, or before it if forward is false. It reports whether that
 // page exists.
-func (p *AuditPage) advance(list *apiv1.AuditList, forward bool) (more bool) {
+func (p *AuditPage) advance(list *apiv1.AuditList, forward bool) bool {
 	if forward {
-		var start uint64
-		if p.After != nil {
-			start = *p.After
-		}
-		more = list.Next > start
+		start := p.start()
 		p.After = new(list.Next)
-	} else {
-		movesBack := p.Before == 0 || list.Previous < p.Before
-		more = list.Previous != 0 && movesBack
-		p.Before = list.Previous
+		return list.Next > start
 	}
-	return more
+	movesBack := p.Before == 0 || list.Previous < p.Before
+	p.Before = list.Previous
+	return list.Previous != 0 && movesBack
+}
+
+func (p *AuditPage) start() uint64 {
+	if p.After == nil {
+		return 0
+	}
+	return *p.After
 }
 
 // ReportQuestion holds the parameters of GET /v1/reports/{report}. Empty fields take their
@@ -156,8 +151,6 @@ func (c *Client) Report(
 	ctx context.Context, question ReportQuestion, w io.Writer, options ...ReadOption,
 ) (*Answer[struct{}], error) {
 	r := routeGetReport.read(options, question.Kind)
-	r.accept = "application/x-ndjson"
-	r.downloadTo = w
 	r.setTime("from", question.From)
 	r.setTime("to", question.To)
 	// Turn "[10 20 30]" into "10,20,30".
@@ -175,8 +168,6 @@ func (c *Client) Report(
 			r.query.Set(name, strconv.Itoa(int(math.Ceil(d.Seconds()))))
 		}
 	}
-	if question.Names {
-		r.query.Set("names", "true")
-	}
-	return call[struct{}](ctx, c, r)
+	r.set("names", question.Names)
+	return c.download(ctx, r, "application/x-ndjson", w)
 }

@@ -23,8 +23,12 @@ const (
 // applies only until the response starts. After an error, w may hold a partial backup. Backup does
 // not verify what it writes.
 func (c *Client) Backup(ctx context.Context, w io.Writer, options ...ReadOption) (*Answer[struct{}], error) {
-	r := routeGetBackup.read(options)
-	r.accept = backupType
+	return c.download(ctx, routeGetBackup.read(options), backupType, w)
+}
+
+// download is like call, but streams a response of a media type to w.
+func (c *Client) download(ctx context.Context, r *request, accept string, w io.Writer) (*Answer[struct{}], error) {
+	r.accept = accept
 	r.downloadTo = w
 	return call[struct{}](ctx, c, r)
 }
@@ -53,19 +57,16 @@ func (c *Client) Restore(ctx context.Context, options RestoreOf) (*Answer[apiv1.
 			len(c.endpoints)))
 	}
 	r := routeRestoreBackup.write(ctx)
-	r.ifMatch = ""          // a restore has no revision
-	r.noRetryInDoubt = true // don't repeat an attempt that may have been carried out
+	r.revision = 0 // a restore has none
+	r.noRetryInDoubt = true
 	r.nodeLocal = true
 	r.query.Set("into", options.Into)
 	r.set("from", options.From)
-	if options.AcceptOverlap {
-		r.query.Set("accept_overlap", "true")
-	}
+	r.set("accept_overlap", options.AcceptOverlap)
 	r.contentType = backupType
 	r.uploadFrom = options.Backup
 	r.uploadBytes = options.Bytes
-	leaderOnly := c.withEndpoints(c.endpoints) // this copy of the client doesn't discover other nodes
-	return call[apiv1.Restored](ctx, leaderOnly, r)
+	return call[apiv1.Restored](ctx, c.withEndpoints(c.endpoints), r) // the copy discovers no other nodes
 }
 
 func (r *request) isStreamed() bool { return r.downloadTo != nil || r.uploadFrom != nil }

@@ -28,6 +28,12 @@ func call[T any](ctx context.Context, c *Client, r *request) (_ *Answer[T], err 
 	return a, nil
 }
 
+// fetch is like call, for a response of another media type than JSON.
+func (c *Client) fetch(ctx context.Context, r *request, accept string) (*Answer[[]byte], error) {
+	r.accept = accept
+	return call[[]byte](ctx, c, r)
+}
+
 // callInto does the work of call. It is not generic, so that the compiler doesn't copy it for each response
 // type.
 func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any) (raw []byte, _ error) {

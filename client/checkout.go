@@ -183,25 +183,6 @@ func (c *Client) markBulkLeasesAsEnded(items []apiv1.BulkItem) {
 	}
 }
 
-// LeasePage selects one page of leases, in id order. An empty filter matches every lease.
-type LeasePage struct {
-	Pool, User, Project string
-	// After is the id after which the page starts. Use 0 for the first page.
-	After uint64
-	// Limit is the page size, from 1 to 1000. 0 means the node's default.
-	Limit int
-}
-
-// Leases lists one page of leases, without their handles.
-func (c *Client) Leases(ctx context.Context, page LeasePage, options ...ReadOption) (*Answer[apiv1.LeaseList], error) {
-	r := routeListLeases.list(page.Limit, options)
-	r.set("pool", page.Pool)
-	r.set("user", page.User)
-	r.set("project", page.Project)
-	r.setNumber("after", page.After)
-	return call[apiv1.LeaseList](ctx, c, r)
-}
-
 // Renew extends a lease (rule K2). handle is the lease's secret handle. ttl is the new lease time
 // in seconds, and 0 keeps the current one.
 func (c *Client) Renew(ctx context.Context, id uint64, handle string, ttl uint32) (*Answer[apiv1.Renewed], error) {
@@ -239,42 +220,9 @@ func (c *Client) Return(ctx context.Context, id uint64, handle string) (*Answer[
 	return a, err
 }
 
-// Revoke ends a lease without its handle (rule K6). The holder is shown the reason, which may be
-// empty. A shared resource stays in use until its holder releases it or the lease expires
-// (rule V8).
-func (c *Client) Revoke(ctx context.Context, id uint64, reason string) (*Answer[apiv1.LeaseEnded], error) {
-	return c.revoke(ctx, id, reason, false)
-}
-
-// RevokeByForce is like Revoke, but frees a shared resource immediately, even though its job may
-// still be running, and even if a network partition has isolated the lease's home node (rule S4).
-// A vendor's seat still waits for its home node; the response then has WaitsFor set.
-func (c *Client) RevokeByForce(ctx context.Context, id uint64, reason string) (*Answer[apiv1.LeaseEnded], error) {
-	return c.revoke(ctx, id, reason, true)
-}
-
-func (c *Client) revoke(ctx context.Context, id uint64, reason string, force bool) (*Answer[apiv1.LeaseEnded], error) {
-	r := routeRevokeLease.write(ctx, id)
-	r.set("reason", reason)
-	if force {
-		r.set("force", "true")
-	}
-	return call[apiv1.LeaseEnded](ctx, c, r)
-}
-
 // WithHandle sends the secret handle of the lease or ticket to read. A client token needs it unless
 // the token is limited to one user.
 func WithHandle(handle string) ReadOption { return func(q url.Values) { q.Set("handle", handle) } }
-
-// Projects lists one page of a pool's open projects, in name order. An empty after selects the
-// first page. A pageSize of 0 means the node's default.
-func (c *Client) Projects(
-	ctx context.Context, pool, after string, pageSize int, options ...ReadOption,
-) (*Answer[apiv1.ProjectList], error) {
-	r := routeListProjects.list(pageSize, options, pool)
-	r.set("after", after)
-	return call[apiv1.ProjectList](ctx, c, r)
-}
 
 // ConvertProject switches an open project from a team product to a mono product, or the reverse. It
 // needs the handle of one of the project's connections (rule T5). A client with VendorKeys requires
@@ -296,11 +244,6 @@ type DenialQuery struct {
 
 // Denials lists who was denied a seat in the last 24 hours, newest first (rule K16).
 func (c *Client) Denials(ctx context.Context, q DenialQuery, options ...ReadOption) (*Answer[apiv1.DenialList], error) {
-	r := routeListDenials.read(options)
-	r.set("pool", q.Pool)
-	r.setNumber("limit", q.Limit)
-	if q.Unserved {
-		r.set("unserved", "true")
-	}
+	r := routeListDenials.read(options).set("pool", q.Pool).set("limit", q.Limit).set("unserved", q.Unserved)
 	return call[apiv1.DenialList](ctx, c, r)
 }

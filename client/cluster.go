@@ -24,17 +24,13 @@ func (c *Client) TransferLeadership(ctx context.Context, to string) (*Answer[str
 		}
 		body.To = &to
 	}
-	r := routeTransferLeadership.change(ctx).with(body)
-	r.noRetryInDoubt = true
-	return call[struct{}](ctx, c, r)
+	return call[struct{}](ctx, c, routeTransferLeadership.changeOnce(ctx).with(body))
 }
 
 // RotateGossipKey switches all members to a new gossip key and removes the old one. An attempt with
 // an unknown outcome is not retried, because that could create a second key.
 func (c *Client) RotateGossipKey(ctx context.Context) (*Answer[apiv1.GossipKeyRotation], error) {
-	r := routeRotateGossipKey.change(ctx)
-	r.noRetryInDoubt = true
-	return call[apiv1.GossipKeyRotation](ctx, c, r)
+	return call[apiv1.GossipKeyRotation](ctx, c, routeRotateGossipKey.changeOnce(ctx))
 }
 
 // CreateJoinToken creates a token that lets the named node join a cluster that requires one. lasts
@@ -46,13 +42,12 @@ func (c *Client) CreateJoinToken(
 	if err := checkNodeID(node); err != nil {
 		return nil, invalidRequest(err)
 	}
-	body := apiv1.JoinTokenRequest{Node: node}
 	if lasts != 0 && lasts < time.Second {
 		return nil, invalidRequest(fmt.Errorf("lasts: %s is less than a second", lasts))
 	}
+	body := apiv1.JoinTokenRequest{Node: node}
 	if lasts != 0 {
-		seconds := uint64(lasts / time.Second) //nolint:gosec // G115: lasts is at least a second
-		body.TTLSeconds = &seconds
+		body.TTLSeconds = new(uint64(lasts / time.Second)) //nolint:gosec // G115: lasts is at least a second
 	}
 	return call[apiv1.JoinToken](ctx, c, routeCreateJoinToken.change(ctx).with(body))
 }
@@ -64,8 +59,7 @@ func (c *Client) Leave(ctx context.Context) (*Answer[struct{}], error) {
 		return nil, invalidRequest(fmt.Errorf("%d endpoints are set, so it is not clear which node should leave",
 			len(c.endpoints)))
 	}
-	r := routeLeaveCluster.change(ctx)
-	r.noRetryInDoubt = true
+	r := routeLeaveCluster.changeOnce(ctx)
 	r.nodeLocal = true
 	return call[struct{}](ctx, c.withEndpoints(c.endpoints), r)
 }
@@ -89,17 +83,13 @@ func (c *Client) Ready(ctx context.Context) (*Answer[apiv1.Health], error) {
 
 // OpenAPI returns the OpenAPI description of the HTTP API, as YAML.
 func (c *Client) OpenAPI(ctx context.Context) (*Answer[[]byte], error) {
-	r := routeGetDocument.local()
-	r.accept = "application/yaml"
-	return call[[]byte](ctx, c, r)
+	return c.fetch(ctx, routeGetDocument.local(), "application/yaml")
 }
 
 // Metrics returns a node's metrics in the Prometheus text format. It tries the endpoints as Status
 // does.
 func (c *Client) Metrics(ctx context.Context) (*Answer[[]byte], error) {
-	r := routeGetMetrics.local()
-	r.accept = "text/plain"
-	return call[[]byte](ctx, c, r)
+	return c.fetch(ctx, routeGetMetrics.local(), "text/plain")
 }
 
 // Profile fetches a pprof profile from a node. name is "allocs", "goroutine", "heap", or "profile"
@@ -108,12 +98,11 @@ func (c *Client) Metrics(ctx context.Context) (*Answer[[]byte], error) {
 // Profile tries the endpoints as Status does.
 func (c *Client) Profile(ctx context.Context, name string, length time.Duration) (*Answer[[]byte], error) {
 	r := routeGetProfile.local(name)
-	r.accept = "application/octet-stream"
 	if name == "profile" {
 		r.longPollTime = min(cmp.Or(length, 30*time.Second), MaxWait).Truncate(time.Second)
 		r.query.Set("seconds", strconv.Itoa(int(r.longPollTime/time.Second)))
 	}
-	return call[[]byte](ctx, c, r)
+	return c.fetch(ctx, r, "application/octet-stream")
 }
 
 // checkNodeID makes sure that an id is safe in a URL path. The node does the full validation.

@@ -7,30 +7,12 @@ import (
 	"fmt"
 	"io"
 	"net/url"
-	"strconv"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/keyfile"
 )
-
-// ContractPage selects one page of contracts, in id order.
-type ContractPage struct {
-	// After is the id after which the page starts. Leave it empty for the first page.
-	After string
-	// Limit is the page size, from 1 to 1000. 0 means the node's default.
-	Limit int
-}
-
-func withLimit(pageSize int) ReadOption {
-	return func(q url.Values) {
-		if pageSize != 0 {
-			q.Set("limit", strconv.Itoa(pageSize))
-		}
-	}
-}
 
 // ContractUsage returns a signed usage report for billing, with a contract's peak usage in the
 // month that contains the given time. A zero time means last month.
@@ -44,35 +26,11 @@ func (c *Client) ContractUsage(
 	return call[apiv1.ContractUsage](ctx, c, r)
 }
 
-// Contracts lists one page of contracts, without their documents.
-func (c *Client) Contracts(
-	ctx context.Context, page ContractPage, options ...ReadOption,
-) (*Answer[apiv1.ContractList], error) {
-	r := routeListContracts.list(page.Limit, options)
-	r.set("after", page.After)
-	return call[apiv1.ContractList](ctx, c, r)
-}
-
-// Customers lists up to n hosted customers, ordered by renewal date. after is the Next field of the
-// previous page, or empty for the first page. If n is 0, the node uses its default page size.
-func (c *Client) Customers(
-	ctx context.Context, after string, n int, options ...ReadOption,
-) (*Answer[apiv1.CustomerList], error) {
-	r := routeListCustomers.list(n, options)
-	r.set("after", after)
-	return call[apiv1.CustomerList](ctx, c, r)
-}
-
 // WithRemoved makes Customers also list the customers that were removed.
 func WithRemoved() ReadOption { return func(q url.Values) { q.Set("removed", "true") } }
 
 // OnlyCustomers makes Customers list only some: "renewals", "trials", "requests" or "suspended".
 func OnlyCustomers(which string) ReadOption { return func(q url.Values) { q.Set("only", which) } }
-
-// ResumeCustomer resumes a suspended customer (rule M8).
-func (c *Client) ResumeCustomer(ctx context.Context, name string) (*Answer[apiv1.Customer], error) {
-	return call[apiv1.Customer](ctx, c, routeResumeCustomer.write(ctx, name))
-}
 
 // ResumeCustomerAt is like ResumeCustomer, for an event that happened at the given time, such as a payment. If the
 // cluster has already processed a later event, nothing changes, and the response has EventIgnored set.
@@ -86,17 +44,7 @@ func (c *Client) ResumeCustomerAt(ctx context.Context, name string, event time.T
 func (c *Client) ExportCustomer(
 	ctx context.Context, name string, w io.Writer, options ...ReadOption,
 ) (*Answer[struct{}], error) {
-	r := routeExportCustomer.read(options, name)
-	r.accept = jsonType
-	r.downloadTo = w
-	return call[struct{}](ctx, c, r)
-}
-
-func checkCustomer(name string) error {
-	if name == "." || name == ".." {
-		return fmt.Errorf("customer: %q is not a valid name", name)
-	}
-	return plain.CheckLine("customer", name)
+	return c.download(ctx, routeExportCustomer.read(options, name), jsonType, w)
 }
 
 // AdmitVendor adds a vendor, or restores a removed one (rule V1). keys holds the vendor's public

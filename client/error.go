@@ -213,6 +213,8 @@ var (
 const (
 	escalationAdvice    = " If that doesn't help, tell your license administrator."
 	newConnectionAdvice = "Ask your license administrator for a new connection file or token."
+	checkEndpointAdvice = "Check that the endpoint is a licet node, and that no proxy modifies its responses."
+	checkVersionsAdvice = "Check that the client and the nodes have compatible versions."
 	// waitForNetwork is already advice for end users, so Advice keeps it.
 	waitForNetwork = "Wait until the network outage is over."
 )

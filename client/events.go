@@ -50,7 +50,7 @@ func (c *Client) Events(ctx context.Context, filter EventFilter) iter.Seq2[apiv1
 		r.set("actor", filter.Actor)
 		r.set("kind", filter.Kind)
 		r.set("outcome", filter.Outcome)
-		r.setNumber("ticket", filter.Ticket)
+		r.set("ticket", filter.Ticket)
 		if filter.After != nil {
 			r.query.Set("after", strconv.FormatUint(*filter.After, 10))
 		}

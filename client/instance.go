@@ -14,16 +14,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// InstancePage selects one page of instances, in serial number order.
-type InstancePage struct {
-	// Contract limits the list to one contract. Empty means all contracts.
-	Contract string
-	// After is the serial number after which the page starts. Use 0 for the first page.
-	After uint64
-	// Limit is the page size, from 1 to 1000. 0 means the node's default.
-	Limit int
-}
-
 // CreateInstance creates an instance (rules I1, I4). The response has the serial number and the
 // license key.
 func (c *Client) CreateInstance(
@@ -74,21 +64,10 @@ func (c *Client) InstanceKey(
 	return answer, nil
 }
 
-// Instances lists one page of instances, without their keys.
-func (c *Client) Instances(
-	ctx context.Context, page InstancePage, options ...ReadOption,
-) (*Answer[apiv1.InstanceList], error) {
-	r := routeListInstances.list(page.Limit, options).ofContract(page.Contract)
-	r.setNumber("after", page.After)
-	return call[apiv1.InstanceList](ctx, c, r)
-}
-
 // RotateSigningKey switches the cluster to a new signing key. Documents signed by earlier keys stay
 // valid. An attempt with an unknown outcome is not retried, because that could create a second key.
 func (c *Client) RotateSigningKey(ctx context.Context) (*Answer[apiv1.SigningKeyRotation], error) {
-	r := routeRotateSigningKey.change(ctx)
-	r.noRetryInDoubt = true
-	return call[apiv1.SigningKeyRotation](ctx, c, r)
+	return call[apiv1.SigningKeyRotation](ctx, c, routeRotateSigningKey.changeOnce(ctx))
 }
 
 // WithSigningKey includes the current private signing key in a backup. Only an operator may use it.
@@ -141,8 +120,7 @@ func (h *Headcount) Add(ctx context.Context, area string, create func() error) e
 		return err
 	}
 	err = create()
-	const forceReport = true
-	_ = h.renew(ctx, forceReport) // if this fails, the next renewal reports the new user
+	_ = h.renew(ctx, true) // if this fails, the next renewal reports the new user
 	return err
 }
 
@@ -153,8 +131,7 @@ func senderName(dir string) string {
 	host, _ := os.Hostname()
 	machine, _ := os.ReadFile("/etc/machine-id")
 	dir, _ = filepath.Abs(dir)
-	identity := fmt.Appendln(machine, host, dir) // the machine's id, followed by the host and the directory
-	sum := signed.Sum(identity)
+	sum := signed.Sum(fmt.Appendln(machine, host, dir))
 	label, _, _ := strings.Cut(host, ".")
 	if signed.CheckName("host", label) != nil {
 		label = "host"

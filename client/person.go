@@ -15,9 +15,7 @@ func (c *Client) Person(
 	ctx context.Context, name string, w io.Writer, options ...ReadOption,
 ) (*Answer[struct{}], error) {
 	r := routeShowPerson.read(options).with(apiv1.PersonName{Name: name}).ofCustomer(ctx)
-	r.accept = jsonType
-	r.downloadTo = w
-	return call[struct{}](ctx, c, r)
+	return c.download(ctx, r, jsonType, w)
 }
 
 // ForgetPerson erases a person's name from all stored data (rule R4). With a customer's token, or
@@ -45,39 +43,6 @@ func (c *Client) BlockPersonFrom(
 		r.set("starts", starts.UTC().Format(time.RFC3339Nano))
 	}
 	return call[apiv1.BlockChange](ctx, c, r)
-}
-
-// Blocks lists one page of the people who are or will be blocked (rule R7). after is the previous page's Next,
-// or "".
-func (c *Client) Blocks(ctx context.Context, after string, options ...ReadOption) (*Answer[apiv1.BlockList], error) {
-	r := routeListBlocks.list(0, options).ofCustomer(ctx)
-	r.set("after", after)
-	return call[apiv1.BlockList](ctx, c, r)
-}
-
-// MyPools lists one page of the pools that the caller may use, and whether each has a free seat.
-// The page starts after the given name. A pageSize of 0 means the node's default.
-func (c *Client) MyPools(
-	ctx context.Context, after string, pageSize int, options ...ReadOption,
-) (*Answer[apiv1.MyPoolList], error) {
-	r := routeListMyPools.list(pageSize, options)
-	r.set("after", after)
-	return call[apiv1.MyPoolList](ctx, c, r)
-}
-
-// GroupPage selects one page of groups, in name order.
-type GroupPage struct {
-	// After is the name after which the page starts. Leave it empty for the first page.
-	After string
-	// Limit is the page size, from 1 to 1000. 0 means the node's default.
-	Limit int
-}
-
-// Groups lists one page of the groups that are stored in the cluster, without their members.
-func (c *Client) Groups(ctx context.Context, page GroupPage, options ...ReadOption) (*Answer[apiv1.GroupList], error) {
-	r := routeListGroups.list(page.Limit, options).ofCustomer(ctx)
-	r.set("after", page.After)
-	return call[apiv1.GroupList](ctx, c, r)
 }
 
 // FromAddress makes Explain evaluate the request as if it came from this IP address (rule W1).
@@ -109,6 +74,6 @@ func (c *Client) PersonSummary(
 	r := routeGetPerson.read(options)
 	r.query.Set("name", q.Name)
 	r.set("product", q.Product)
-	r.setNumber("before", q.Before)
+	r.set("before", q.Before)
 	return call[apiv1.PersonSummary](ctx, c, r)
 }

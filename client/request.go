@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"reflect"
 	"strconv"
 	"strings"
 	"time"
@@ -15,40 +16,34 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// request describes one API call. A call may take several attempts, at the same node or at others, and each of them
-// sends the same request. An attempt is "in doubt" if it failed, but the cluster may still have applied it.
+// request describes one API call. Each attempt of the call sends the same request.
 type request struct {
 	method, path string
 	query        url.Values
 	body         []byte
 	// id is the request id (idempotency key) of a write.
 	id string
-	// ifMatch is the entity tag for If-Match. It may be empty.
-	ifMatch string
+	// revision is for If-Match, unless it is 0.
+	revision uint64
 	// handle is the secret handle of the lease or ticket to read.
 	handle string
 	// sender names the copy of an application that reports its user counts.
 	sender string
-	// contentType is the media type of the request body. Empty means JSON.
-	contentType string
-	// accept is the expected media type of a successful answer. Empty means JSON.
-	accept string
+	// contentType and accept are the media types of the body and of a successful answer. Empty means JSON.
+	contentType, accept string
 	// mutates is true if the request may change something. Only such a request can be in doubt.
 	mutates bool
 	// noRetryInDoubt is true if an attempt that is in doubt must not be retried.
 	noRetryInDoubt bool
 	// nodeLocal is true if the request concerns the node itself. Each endpoint is then tried only once.
 	nodeLocal bool
-	// failIfIsolated is true if a person is waiting for the answer. Such a request fails instead of waiting until an
-	// isolated node can reach a quorum again.
+	// failIfIsolated is true if a person is waiting, so that the request must not wait for an isolated node to recover.
 	failIfIsolated bool
-	// mayBatch is true if the node may delay a renewal by up to renewalBatchDelay. It applies only to the first
-	// attempt.
+	// mayBatch is true if the node may delay a renewal's first attempt by up to renewalBatchDelay.
 	mayBatch bool
 	// longPollTime is how long the node may hold the request. It is added to the timeouts.
 	longPollTime time.Duration
-	// checkResponse validates the answer for a client that has the vendor's keys, and so demands proof that its seats
-	// are genuine. It is nil unless the request acquires or renews seats.
+	// checkResponse is nil unless the request acquires or renews seats.
 	checkResponse responseCheck
 	// claimedTicketID is the ticket whose offer the request claims, or 0.
 	claimedTicketID uint64
@@ -60,8 +55,7 @@ type request struct {
 	uploadBytes int64
 	// argumentErr is the error for the first invalid argument. If it is set, nothing is sent.
 	argumentErr *Error
-	// A client records its leases in local files, so that the user's next program can resume one during a network
-	// partition. resumeMark is the record of the lease that this checkout asks to resume, or nil.
+	// resumeMark records the lease that this checkout asks to resume (see seat_resume.go), or is nil.
 	resumeMark *resume.Mark
 	// endingLeases has the recorded leases that this request may end, and that no program may resume meanwhile.
 	endingLeases resume.Ending
@@ -97,16 +91,6 @@ func (r *request) with(body any) *request {
 	return r
 }
 
-// setID sets the request id from the context, or generates a new one.
-func (r *request) setID(ctx context.Context) {
-	id, given := ctx.Value(requestIDKey{}).(string)
-	if !given {
-		id = newRequestID()
-	}
-	r.recordInvalid(CheckRequestID(id))
-	r.id = id
-}
-
 func (r *request) url(endpoint string) string {
 	u := endpoint + r.path
 	if len(r.query) > 0 {
@@ -136,17 +120,12 @@ func (r *request) ofContract(contract string) *request {
 	return r
 }
 
-// set, setNumber and setTime add a parameter to the query, unless its value is zero.
-func (r *request) set(name, value string) {
-	if value != "" {
-		r.query.Set(name, value)
+// set adds a text, number or boolean to the query, unless the value is zero.
+func (r *request) set(name string, value any) *request {
+	if !reflect.ValueOf(value).IsZero() {
+		r.query.Set(name, fmt.Sprint(value))
 	}
-}
-
-func (r *request) setNumber(name string, n uint64) {
-	if n != 0 {
-		r.query.Set(name, strconv.FormatUint(n, 10))
-	}
+	return r
 }
 
 func (r *request) setTime(name string, at time.Time) {
@@ -158,6 +137,8 @@ func (r *request) setTime(name string, at time.Time) {
 type (
 	requestIDKey struct{}
 	dryRunKey    struct{}
+	customerKey  struct{}
+	revisionKey  struct{}
 )
 
 // WithRequestID returns a context in which a write uses this request id (its idempotency key)
@@ -173,10 +154,7 @@ func WithDryRun(ctx context.Context) context.Context {
 	return context.WithValue(ctx, dryRunKey{}, true)
 }
 
-func isDryRun(ctx context.Context) bool {
-	dry, _ := ctx.Value(dryRunKey{}).(bool)
-	return dry
-}
+func isDryRun(ctx context.Context) bool { return ctx.Value(dryRunKey{}) == true }
 
 // ReadOption is an option for a read, such as its consistency or a filter.
 type ReadOption func(url.Values)
@@ -213,8 +191,6 @@ func Search(text string) ReadOption {
 // requests.
 func OnlyFull() ReadOption { return func(q url.Values) { q.Set("full", "true") } }
 
-type customerKey struct{}
-
 // WithCustomer returns a context in which an operator's calls for groups, token lists and people
 // apply to a hosted customer (rule M1). Other calls ignore it. A client that uses the customer's
 // own token doesn't need it.
@@ -225,11 +201,8 @@ func WithCustomer(ctx context.Context, customer string) context.Context {
 // ofCustomer adds the context's customer to a request.
 func (r *request) ofCustomer(ctx context.Context) *request {
 	customer, _ := ctx.Value(customerKey{}).(string)
-	r.set("customer", customer)
-	return r
+	return r.set("customer", customer)
 }
-
-type revisionKey struct{}
 
 // AbsentRevision is the revision of a group, site quota (Share) or webhook that does not exist.
 // Pass it to WithRevision to create one without replacing an existing one of the same name.
@@ -244,12 +217,4 @@ const AbsentRevision = 1
 // Meta.Revision of ExportAccounts. Writes that replace nothing are rejected with this context.
 func WithRevision(ctx context.Context, revision uint64) context.Context {
 	return context.WithValue(ctx, revisionKey{}, revision)
-}
-
-// entityTag returns the value of If-Match for a revision, or "" for any.
-func entityTag(revision uint64) string {
-	if revision == 0 {
-		return ""
-	}
-	return strconv.Quote(strconv.FormatUint(revision, 10))
 }

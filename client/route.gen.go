@@ -3,7 +3,9 @@
 package client
 
 import (
+	"cmp"
 	"context"
+	"iter"
 
 	"github.com/licet/licet/api/apiv1"
 )
@@ -163,6 +165,11 @@ const (
 	routeRemoveVendor       route = "DELETE /v1/vendors/{vendor}"
 )
 
+// Accounts lists one page of an instance's named users.
+func (c *Client) Accounts(ctx context.Context, serial uint64, page AccountPage, options ...ReadOption) (*Answer[apiv1.AccountList], error) {
+	return call[apiv1.AccountList](ctx, c, routeListAccounts.list(page.Limit, options, serial).set("after", page.After))
+}
+
 // CreateAccount creates a named user. The user is active unless State says otherwise (rules A1, A2).
 func (c *Client) CreateAccount(ctx context.Context, serial uint64, account apiv1.AccountCreation) (*Answer[apiv1.AccountChanged], error) {
 	return call[apiv1.AccountChanged](ctx, c, routeCreateAccount.write(ctx, serial).with(account))
@@ -208,6 +215,11 @@ func (c *Client) InstanceTotals(ctx context.Context, serial uint64, options ...R
 // ImportStaged is like ImportAccounts, but imports a list that was uploaded with Stage.
 func (c *Client) ImportStaged(ctx context.Context, serial uint64, list apiv1.StagedList) (*Answer[apiv1.Imported], error) {
 	return call[apiv1.Imported](ctx, c, routeImportStaged.write(ctx, serial).with(list))
+}
+
+// StageAccounts uploads one part of a list for a later import or sync. Parts are numbered from 1.
+func (c *Client) StageAccounts(ctx context.Context, serial uint64, staging string, part int, accounts []apiv1.StagedAccount) (*Answer[apiv1.Staged], error) {
+	return call[apiv1.Staged](ctx, c, routeStageAccounts.write(ctx, serial, staging, part).with(apiv1.AccountPart{Accounts: accounts}))
 }
 
 // ContractTotals returns the maximum, active and blocked named users in each area, across all instances of a contract (rule A5).
@@ -288,6 +300,21 @@ func (c *Client) RetireSigningKey(ctx context.Context, id string) (*Answer[apiv1
 	return call[apiv1.SigningKey](ctx, c, routeRetireSigningKey.write(ctx, id))
 }
 
+// Contracts lists one page of contracts, without their documents.
+func (c *Client) Contracts(ctx context.Context, page ContractPage, options ...ReadOption) (*Answer[apiv1.ContractList], error) {
+	return call[apiv1.ContractList](ctx, c, routeListContracts.list(page.Limit, options).set("after", page.After))
+}
+
+// AllContracts iterates over all contracts.
+// It fetches a page at a time, so later pages may show a newer state. It stops after the first error.
+func (c *Client) AllContracts(ctx context.Context, options ...ReadOption) iter.Seq2[apiv1.Contract, error] {
+	fetch := func(after string) (*Answer[apiv1.ContractList], error) {
+		return call[apiv1.ContractList](ctx, c, routeListContracts.read(options).set("after", after))
+	}
+	split := func(l *apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next }
+	return paginate("", fetch, split, cmp.Compare)
+}
+
 // PutContract imports a signed contract or its next revision (rules C2, C3).
 func (c *Client) PutContract(ctx context.Context, document string) (*Answer[apiv1.Contract], error) {
 	return call[apiv1.Contract](ctx, c, routePutContract.write(ctx).with(apiv1.ContractImport{Document: document}))
@@ -306,6 +333,12 @@ func (c *Client) Shares(ctx context.Context, contract string, options ...ReadOpt
 // RemoveShare removes a site's quota, so that the site has no limit.
 func (c *Client) RemoveShare(ctx context.Context, contract, site string) (*Answer[apiv1.Share], error) {
 	return call[apiv1.Share](ctx, c, routeRemoveShare.write(ctx, contract, site))
+}
+
+// Customers lists up to n hosted customers, ordered by renewal date. after is the Next field of the
+// previous page, or empty for the first page. If n is 0, the node uses its default page size.
+func (c *Client) Customers(ctx context.Context, after string, n int, options ...ReadOption) (*Answer[apiv1.CustomerList], error) {
+	return call[apiv1.CustomerList](ctx, c, routeListCustomers.list(n, options).set("after", after))
 }
 
 // AddCustomer imports a contract, and creates a pool, a sign-in and a token for desktops for its
@@ -330,9 +363,19 @@ func (c *Client) SuspendCustomer(ctx context.Context, name string, suspension ap
 	return call[apiv1.Customer](ctx, c, routeSuspendCustomer.write(ctx, name).with(suspension))
 }
 
+// ResumeCustomer resumes a suspended customer (rule M8).
+func (c *Client) ResumeCustomer(ctx context.Context, name string) (*Answer[apiv1.Customer], error) {
+	return call[apiv1.Customer](ctx, c, routeResumeCustomer.write(ctx, name))
+}
+
 // RemoveCustomer removes a hosted customer (rule M9).
 func (c *Client) RemoveCustomer(ctx context.Context, name string) (*Answer[apiv1.CustomerRemoval], error) {
 	return call[apiv1.CustomerRemoval](ctx, c, routeRemoveCustomer.write(ctx, name))
+}
+
+// Groups lists one page of the groups that are stored in the cluster, without their members.
+func (c *Client) Groups(ctx context.Context, page GroupPage, options ...ReadOption) (*Answer[apiv1.GroupList], error) {
+	return call[apiv1.GroupList](ctx, c, routeListGroups.list(page.Limit, options).set("after", page.After).ofCustomer(ctx))
 }
 
 // Group returns a group with its members.
@@ -353,6 +396,21 @@ func (c *Client) EditGroup(ctx context.Context, name string, edit apiv1.GroupEdi
 // DeleteGroup deletes a group that no pool refers to.
 func (c *Client) DeleteGroup(ctx context.Context, name string) (*Answer[apiv1.GroupChange], error) {
 	return call[apiv1.GroupChange](ctx, c, routeDeleteGroup.write(ctx, name).ofCustomer(ctx))
+}
+
+// Instances lists one page of instances, without their keys.
+func (c *Client) Instances(ctx context.Context, page InstancePage, options ...ReadOption) (*Answer[apiv1.InstanceList], error) {
+	return call[apiv1.InstanceList](ctx, c, routeListInstances.list(page.Limit, options).set("after", page.After).ofContract(page.Contract))
+}
+
+// AllInstances iterates over a contract's instances, or over all instances if contract is empty.
+// It fetches a page at a time, so later pages may show a newer state. It stops after the first error.
+func (c *Client) AllInstances(ctx context.Context, contract string, options ...ReadOption) iter.Seq2[apiv1.Instance, error] {
+	fetch := func(after uint64) (*Answer[apiv1.InstanceList], error) {
+		return call[apiv1.InstanceList](ctx, c, routeListInstances.read(options).set("after", after).ofContract(contract))
+	}
+	split := func(l *apiv1.InstanceList) ([]apiv1.Instance, uint64) { return l.Instances, l.Next }
+	return paginate(0, fetch, split, cmp.Compare)
 }
 
 // CreateInstanceFor is like CreateInstance, but can set all fields, such as the site.
@@ -402,14 +460,49 @@ func (c *Client) MySeats(ctx context.Context, options ...ReadOption) (*Answer[ap
 	return call[apiv1.MySeats](ctx, c, routeGetMySeats.read(options))
 }
 
+// MyPools lists one page of the pools that the caller may use, and whether each has a free seat.
+// The page starts after the given name. A pageSize of 0 means the node's default.
+func (c *Client) MyPools(ctx context.Context, after string, pageSize int, options ...ReadOption) (*Answer[apiv1.MyPoolList], error) {
+	return call[apiv1.MyPoolList](ctx, c, routeListMyPools.list(pageSize, options).set("after", after))
+}
+
 // ReturnMine checks in one of your own leases without its handle.
 func (c *Client) ReturnMine(ctx context.Context, lease uint64) (*Answer[apiv1.LeaseEnded], error) {
 	return call[apiv1.LeaseEnded](ctx, c, routeReturnMyLease.write(ctx, lease))
 }
 
+// Leases lists one page of leases, without their handles.
+func (c *Client) Leases(ctx context.Context, page LeasePage, options ...ReadOption) (*Answer[apiv1.LeaseList], error) {
+	return call[apiv1.LeaseList](ctx, c, routeListLeases.list(page.Limit, options).set("after", page.After).set("pool", page.Pool).set("project", page.Project).set("user", page.User))
+}
+
+// AllLeases iterates over the leases that match page, starting after page.After. A page has page.Limit leases.
+// It fetches a page at a time, so later pages may show a newer state. It stops after the first error.
+func (c *Client) AllLeases(ctx context.Context, page LeasePage, options ...ReadOption) iter.Seq2[apiv1.Lease, error] {
+	fetch := func(after uint64) (*Answer[apiv1.LeaseList], error) {
+		return call[apiv1.LeaseList](ctx, c, routeListLeases.list(page.Limit, options).set("after", after).set("pool", page.Pool).set("project", page.Project).set("user", page.User))
+	}
+	split := func(l *apiv1.LeaseList) ([]apiv1.Lease, uint64) { return l.Leases, l.Next }
+	return paginate(page.After, fetch, split, cmp.Compare)
+}
+
 // Lease returns a lease, without its handle.
 func (c *Client) Lease(ctx context.Context, id uint64, options ...ReadOption) (*Answer[apiv1.Lease], error) {
 	return call[apiv1.Lease](ctx, c, routeGetLease.read(options, id))
+}
+
+// Revoke ends a lease without its handle (rule K6). The holder is shown the reason, which may be
+// empty. A shared resource stays in use until its holder releases it or the lease expires
+// (rule V8).
+func (c *Client) Revoke(ctx context.Context, id uint64, reason string) (*Answer[apiv1.LeaseEnded], error) {
+	return call[apiv1.LeaseEnded](ctx, c, routeRevokeLease.write(ctx, id).set("reason", reason))
+}
+
+// RevokeByForce is like Revoke, but frees a shared resource immediately, even though its job may
+// still be running, and even if a network partition has isolated the lease's home node (rule S4).
+// A vendor's seat still waits for its home node; the response then has WaitsFor set.
+func (c *Client) RevokeByForce(ctx context.Context, id uint64, reason string) (*Answer[apiv1.LeaseEnded], error) {
+	return call[apiv1.LeaseEnded](ctx, c, routeRevokeLease.write(ctx, id).set("force", true).set("reason", reason))
 }
 
 // ReturnBorrow returns a borrowed seat early, using its token (rule K4).
@@ -442,10 +535,40 @@ func (c *Client) ResetResponsible(ctx context.Context, contract string) (*Answer
 	return call[apiv1.Responsible](ctx, c, routeResetResponsible.write(ctx, contract))
 }
 
+// Notices lists one page of notifications, oldest first (rule A6).
+func (c *Client) Notices(ctx context.Context, page NumberPage, options ...ReadOption) (*Answer[apiv1.NoticeList], error) {
+	return call[apiv1.NoticeList](ctx, c, routeListNotices.list(page.Limit, options).set("after", page.After))
+}
+
+// AllNotices iterates over all notifications, oldest first.
+// It fetches a page at a time, so later pages may show a newer state. It stops after the first error.
+func (c *Client) AllNotices(ctx context.Context, options ...ReadOption) iter.Seq2[apiv1.Notice, error] {
+	fetch := func(after uint64) (*Answer[apiv1.NoticeList], error) {
+		return call[apiv1.NoticeList](ctx, c, routeListNotices.read(options).set("after", after))
+	}
+	split := func(l *apiv1.NoticeList) ([]apiv1.Notice, uint64) { return l.Notices, l.Next }
+	return paginate(0, fetch, split, cmp.Compare)
+}
+
 // TestNotice sends a test notification to an address or a webhook. Use Deliveries to see whether it
 // arrived.
 func (c *Client) TestNotice(ctx context.Context, test apiv1.NoticeTest) (*Answer[apiv1.Notice], error) {
 	return call[apiv1.Notice](ctx, c, routeTestNotice.write(ctx).with(test))
+}
+
+// Deliveries lists one page of notification deliveries, in id order.
+func (c *Client) Deliveries(ctx context.Context, page DeliveryPage, options ...ReadOption) (*Answer[apiv1.DeliveryList], error) {
+	return call[apiv1.DeliveryList](ctx, c, routeListDeliveries.list(page.Limit, options).set("after", page.After).set("notice", page.Notice).set("state", page.State))
+}
+
+// AllDeliveries iterates over the deliveries that match page, in id order.
+// It fetches a page at a time, so later pages may show a newer state. It stops after the first error.
+func (c *Client) AllDeliveries(ctx context.Context, page DeliveryPage, options ...ReadOption) iter.Seq2[apiv1.Delivery, error] {
+	fetch := func(after uint64) (*Answer[apiv1.DeliveryList], error) {
+		return call[apiv1.DeliveryList](ctx, c, routeListDeliveries.list(page.Limit, options).set("after", after).set("notice", page.Notice).set("state", page.State))
+	}
+	split := func(l *apiv1.DeliveryList) ([]apiv1.Delivery, uint64) { return l.Deliveries, l.Next }
+	return paginate(page.After, fetch, split, cmp.Compare)
 }
 
 // ResendDelivery retries a delivery now, even if licet had stopped retrying it.
@@ -483,6 +606,27 @@ func (c *Client) UnblockPerson(ctx context.Context, name string) (*Answer[apiv1.
 	return call[apiv1.BlockChange](ctx, c, routeUnblockPerson.write(ctx).with(apiv1.PersonName{Name: name}).ofCustomer(ctx))
 }
 
+// Blocks lists one page of the people who are or will be blocked (rule R7). after is the previous page's Next,
+// or "".
+func (c *Client) Blocks(ctx context.Context, after string, options ...ReadOption) (*Answer[apiv1.BlockList], error) {
+	return call[apiv1.BlockList](ctx, c, routeListBlocks.read(options).set("after", after).ofCustomer(ctx))
+}
+
+// Pools lists one page of pools.
+func (c *Client) Pools(ctx context.Context, page PoolPage, options ...ReadOption) (*Answer[apiv1.PoolList], error) {
+	return call[apiv1.PoolList](ctx, c, routeListPools.list(page.Limit, options).set("after", page.After).set("contract", page.Contract))
+}
+
+// AllPools iterates over a contract's pools, or over all pools if contract is empty.
+// It fetches a page at a time, so later pages may show a newer state. It stops after the first error.
+func (c *Client) AllPools(ctx context.Context, contract string, options ...ReadOption) iter.Seq2[apiv1.Pool, error] {
+	fetch := func(after string) (*Answer[apiv1.PoolList], error) {
+		return call[apiv1.PoolList](ctx, c, routeListPools.read(options).set("after", after).set("contract", contract))
+	}
+	split := func(l *apiv1.PoolList) ([]apiv1.Pool, string) { return l.Pools, l.Next }
+	return paginate("", fetch, split, cmp.Compare)
+}
+
 // CreatePool creates a pool, which is inactive until it is activated (rules P1 to P7).
 func (c *Client) CreatePool(ctx context.Context, definition apiv1.PoolRequest) (*Answer[apiv1.PoolChange], error) {
 	return call[apiv1.PoolChange](ctx, c, routeCreatePool.write(ctx).with(definition))
@@ -491,6 +635,11 @@ func (c *Client) CreatePool(ctx context.Context, definition apiv1.PoolRequest) (
 // Pool returns a pool and its current usage.
 func (c *Client) Pool(ctx context.Context, pool string, options ...ReadOption) (*Answer[apiv1.Pool], error) {
 	return call[apiv1.Pool](ctx, c, routeGetPool.read(options, pool))
+}
+
+// DeletePool deletes a pool. With force, it also ends the pool's leases and tickets.
+func (c *Client) DeletePool(ctx context.Context, pool string, force bool) (*Answer[apiv1.PoolChange], error) {
+	return call[apiv1.PoolChange](ctx, c, routeDeletePool.write(ctx, pool).set("force", force))
 }
 
 // ActivatePool lets a pool start granting seats (rule P6).
@@ -514,9 +663,41 @@ func (c *Client) MoveSeats(ctx context.Context, product string, moves ...apiv1.S
 	return call[apiv1.PoolList](ctx, c, routeMoveSeats.write(ctx).with(apiv1.SeatMoves{Product: product, Moves: moves}))
 }
 
+// Projects lists one page of a pool's open projects, in name order. An empty after selects the
+// first page. A pageSize of 0 means the node's default.
+func (c *Client) Projects(ctx context.Context, pool, after string, pageSize int, options ...ReadOption) (*Answer[apiv1.ProjectList], error) {
+	return call[apiv1.ProjectList](ctx, c, routeListProjects.list(pageSize, options, pool).set("after", after))
+}
+
+// AllProjects iterates over a pool's open projects.
+// It fetches a page at a time, so later pages may show a newer state. It stops after the first error.
+func (c *Client) AllProjects(ctx context.Context, pool string, options ...ReadOption) iter.Seq2[apiv1.Project, error] {
+	fetch := func(after string) (*Answer[apiv1.ProjectList], error) {
+		return call[apiv1.ProjectList](ctx, c, routeListProjects.read(options, pool).set("after", after))
+	}
+	split := func(l *apiv1.ProjectList) ([]apiv1.Project, string) { return l.Projects, l.Next }
+	return paginate("", fetch, split, cmp.Compare)
+}
+
 // LeaveMine cancels one of your own queued requests without its handle.
 func (c *Client) LeaveMine(ctx context.Context, ticket uint64) (*Answer[apiv1.TicketLeft], error) {
 	return call[apiv1.TicketLeft](ctx, c, routeLeaveMyTicket.write(ctx, ticket))
+}
+
+// Tickets lists one page of a pool's tickets, in queue order. An after of 0 selects the first page.
+// A pageSize of 0 means the node's default.
+func (c *Client) Tickets(ctx context.Context, pool string, after uint64, pageSize int, options ...ReadOption) (*Answer[apiv1.TicketList], error) {
+	return call[apiv1.TicketList](ctx, c, routeListTickets.list(pageSize, options, pool).set("after", after))
+}
+
+// AllTickets iterates over a pool's tickets in queue order.
+// It fetches a page at a time, so later pages may show a newer state. It stops after the first error.
+func (c *Client) AllTickets(ctx context.Context, pool string, options ...ReadOption) iter.Seq2[apiv1.Ticket, error] {
+	fetch := func(after uint64) (*Answer[apiv1.TicketList], error) {
+		return call[apiv1.TicketList](ctx, c, routeListTickets.read(options, pool).set("after", after))
+	}
+	split := func(l *apiv1.TicketList) ([]apiv1.Ticket, uint64) { return l.Tickets, l.Next }
+	return paginate(0, fetch, split, cmp.Compare)
 }
 
 // Ticket returns a ticket, without its handle.
@@ -533,6 +714,22 @@ func (c *Client) KeepTicket(ctx context.Context, id uint64, handle string) (*Ans
 // ticket is already gone.
 func (c *Client) LeaveQueue(ctx context.Context, id uint64, handle string) (*Answer[apiv1.TicketLeft], error) {
 	return call[apiv1.TicketLeft](ctx, c, routeLeaveQueue.write(ctx, id).with(apiv1.Held{Handle: handle}))
+}
+
+// LicenseRequests lists one page of a contract's license requests, with which administrators ask the
+// vendor for more licenses. An empty contract selects all contracts.
+func (c *Client) LicenseRequests(ctx context.Context, contract string, page NumberPage, options ...ReadOption) (*Answer[apiv1.LicenseRequestList], error) {
+	return call[apiv1.LicenseRequestList](ctx, c, routeListRequests.list(page.Limit, options).set("after", page.After).ofContract(contract))
+}
+
+// AllLicenseRequests iterates over a contract's license requests, or over all requests if contract is empty.
+// It fetches a page at a time, so later pages may show a newer state. It stops after the first error.
+func (c *Client) AllLicenseRequests(ctx context.Context, contract string, options ...ReadOption) iter.Seq2[apiv1.LicenseRequest, error] {
+	fetch := func(after uint64) (*Answer[apiv1.LicenseRequestList], error) {
+		return call[apiv1.LicenseRequestList](ctx, c, routeListRequests.read(options).set("after", after).ofContract(contract))
+	}
+	split := func(l *apiv1.LicenseRequestList) ([]apiv1.LicenseRequest, uint64) { return l.Requests, l.Next }
+	return paginate(0, fetch, split, cmp.Compare)
 }
 
 // OpenRequest opens a license request, which asks the vendor for more licenses or to move licenses between areas.
@@ -579,6 +776,16 @@ func (c *Client) DeclareDark(ctx context.Context, site string) (*Answer[apiv1.Da
 // Exposure counts the seats that would be lost if a network partition isolated their holder's site (rule S6).
 func (c *Client) Exposure(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Exposure], error) {
 	return call[apiv1.Exposure](ctx, c, routeGetExposure.read(options))
+}
+
+// Tokens lists one page of tokens, in id order.
+func (c *Client) Tokens(ctx context.Context, page NumberPage, options ...ReadOption) (*Answer[apiv1.TokenList], error) {
+	return call[apiv1.TokenList](ctx, c, routeListTokens.list(page.Limit, options).set("after", page.After).ofCustomer(ctx))
+}
+
+// RevokedTokens lists one page of revoked tokens, in id order.
+func (c *Client) RevokedTokens(ctx context.Context, page NumberPage, options ...ReadOption) (*Answer[apiv1.TokenList], error) {
+	return call[apiv1.TokenList](ctx, c, routeListTokens.list(page.Limit, options).set("after", page.After).set("revoked", true).ofCustomer(ctx))
 }
 
 // CreateToken creates an API token. Only this answer contains its secret.

@@ -47,7 +47,10 @@ func checkID(before, name, id string) error {
 	case "key":
 		return signed.CheckKeyID(name, id)
 	case "customer":
-		return checkCustomer(id)
+		if id == "." || id == ".." {
+			return fmt.Errorf("customer: %q is not a valid name", id)
+		}
+		return plain.CheckLine(name, id)
 	case "group":
 		return plain.CheckGroup(name, names.Person(id))
 	case "pool", "site", "staging", "vendor", "webhook":
@@ -70,7 +73,10 @@ func checkID(before, name, id string) error {
 
 // read begins a request that changes nothing.
 func (rt route) read(options []ReadOption, ids ...any) *request {
-	r := rt.request(ids)
+	return rt.request(ids).withOptions(options)
+}
+
+func (r *request) withOptions(options []ReadOption) *request {
 	for _, option := range options {
 		option(r.query)
 	}
@@ -85,7 +91,7 @@ func (rt route) read(options []ReadOption, ids ...any) *request {
 
 // list begins a request for one page of a list. A pageSize of 0 means the node's default.
 func (rt route) list(pageSize int, options []ReadOption, ids ...any) *request {
-	return rt.read(append([]ReadOption{withLimit(pageSize)}, options...), ids...)
+	return rt.request(ids).set("limit", pageSize).withOptions(options)
 }
 
 // local begins a request about the node itself.
@@ -98,9 +104,12 @@ func (rt route) local(ids ...any) *request {
 // write begins a request that has a request id and honours WithDryRun.
 func (rt route) write(ctx context.Context, ids ...any) *request {
 	r := rt.request(ids)
-	r.setID(ctx)
-	revision, _ := ctx.Value(revisionKey{}).(uint64)
-	r.ifMatch = entityTag(revision)
+	var given bool
+	if r.id, given = ctx.Value(requestIDKey{}).(string); !given {
+		r.id = newRequestID()
+	}
+	r.recordInvalid(CheckRequestID(r.id))
+	r.revision, _ = ctx.Value(revisionKey{}).(uint64)
 	r.mutates = !isDryRun(ctx)
 	if !r.mutates {
 		r.query.Set("dry_run", "true")
@@ -115,5 +124,12 @@ func (rt route) change(ctx context.Context, ids ...any) *request {
 	if isDryRun(ctx) {
 		r.recordInvalid(fmt.Errorf("%s %s does not support a dry run", r.method, r.path))
 	}
+	return r
+}
+
+// changeOnce is like change, for a request that must not be retried once it is in doubt.
+func (rt route) changeOnce(ctx context.Context) *request {
+	r := rt.change(ctx)
+	r.noRetryInDoubt = true
 	return r
 }

@@ -266,16 +266,6 @@ func (c *Client) WaitTicket(
 	return call[apiv1.Ticket](ctx, c, r)
 }
 
-// Tickets lists one page of a pool's tickets, in queue order. An after of 0 selects the first page.
-// A pageSize of 0 means the node's default.
-func (c *Client) Tickets(
-	ctx context.Context, pool string, after uint64, pageSize int, options ...ReadOption,
-) (*Answer[apiv1.TicketList], error) {
-	r := routeListTickets.list(pageSize, options, pool)
-	r.setNumber("after", after)
-	return call[apiv1.TicketList](ctx, c, r)
-}
-
 // ClaimOffer turns a ticket's offer into a lease. The lease has the same handle as the ticket (rule
 // Q2).
 func (c *Client) ClaimOffer(ctx context.Context, id uint64, handle string) (*Answer[apiv1.CheckoutDone], error) {

@@ -26,20 +26,6 @@ func (c *Client) BootstrapTokens(ctx context.Context, name string) (*Answer[apiv
 	return call[apiv1.Token](ctx, c, routeBootstrapTokens.write(ctx).with(body))
 }
 
-// Tokens lists one page of tokens, in id order.
-func (c *Client) Tokens(ctx context.Context, page NumberPage, options ...ReadOption) (*Answer[apiv1.TokenList], error) {
-	return call[apiv1.TokenList](ctx, c, page.request(routeListTokens, options).ofCustomer(ctx))
-}
-
-// RevokedTokens lists one page of revoked tokens, in id order.
-func (c *Client) RevokedTokens(
-	ctx context.Context, page NumberPage, options ...ReadOption,
-) (*Answer[apiv1.TokenList], error) {
-	r := page.request(routeListTokens, options).ofCustomer(ctx)
-	r.query.Set("revoked", "true")
-	return call[apiv1.TokenList](ctx, c, r)
-}
-
 // maxTokenFileBytes is the size of the largest token file that is read again, in bytes.
 const maxTokenFileBytes = 16 << 10
 
@@ -85,7 +71,6 @@ func (o *Options) applyLicenseKey() error {
 	return CheckLicenseKey(o.LicenseKey)
 }
 
-// authorise adds the client's token to a request.
 func (c *Client) authorise(r *http.Request) error {
 	if c.hasLicenseKey && r.URL.Scheme != "https" { // At can add an endpoint that New hasn't checked
 		return errKeyNeedsTLS

@@ -7,6 +7,9 @@ routes:
     responses:
       200: {description: A page of users., schema: AccountList}
     problems: [instance_not_found, instance_reports, instance_removed]
+    client: |
+      // Accounts lists one page of an instance's named users.
+      Accounts(serial uint64, page AccountPage)?after=page.After&limit=page.Limit
 
   - route: POST /v1/instances/{serial}/accounts
     operationId: createAccount
@@ -183,6 +186,9 @@ routes:
     responses:
       200: {description: What has been staged so far., schema: Staged}
     problems: [instance_not_found, instance_reports, staging_limit_reached, instance_removed]
+    client: |
+      // StageAccounts uploads one part of a list for a later import or sync. Parts are numbered from 1.
+      StageAccounts(serial uint64, staging string, part int, accounts []apiv1.StagedAccount)
 
   - route: POST /v1/instances/{serial}/syncs
     operationId: syncAccounts

@@ -1,15 +1,17 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"go/format"
 	"maps"
+	"net/url"
 	"slices"
 	"strings"
 )
 
-// generateClient generates the routes of package client, and a method for each route that has the key `client`.
+// generateClient generates the routes of package client, and the methods that their key `client` declares.
 func (s *source) generateClient() ([]byte, error) {
 	var constants, methods string
 	for _, r := range s.Routes {
@@ -18,21 +20,24 @@ func (s *source) generateClient() ([]byte, error) {
 		if strings.Contains(r.MethodAndPath, " /scim/") {
 			continue
 		}
-		constants += fmt.Sprintf("route%s route = %q\n",
-			mapFirstLetter(strings.ToUpper, r.OperationID), r.MethodAndPath)
-		if r.ClientSignature == "" {
+		constants += fmt.Sprintf("%s route = %q\n", r.constantName(), r.MethodAndPath)
+		if r.ClientMethods == "" {
 			continue
 		}
-		method, err := s.generateMethod(r)
-		if err != nil {
-			return nil, fmt.Errorf("%s.yaml: %s: client: %w", r.tag, r.MethodAndPath, err)
+		for declaration := range strings.SplitSeq(r.ClientMethods, "\n\n") {
+			method, err := s.generateMethod(r, declaration)
+			if err != nil {
+				return nil, fmt.Errorf("%s.yaml: %s: client: %w", r.tag, r.MethodAndPath, err)
+			}
+			methods += method
 		}
-		methods += method
 	}
 	return format.Source([]byte(generatedGoHeader + `package client
 
 import (
+	"cmp"
 	"context"
+	"iter"
 
 	"github.com/licet/licet/api/apiv1"
 )
@@ -41,69 +46,113 @@ const (
 ` + constants + ")\n" + methods))
 }
 
-// generateMethod generates the method that r.ClientSignature describes.
-func (s *source) generateMethod(r route) (string, error) {
-	name, declared, comment := parseClientSignature(r)
-	pathParams := strings.Count(r.MethodAndPath, "{")
-	declaresBody := len(declared) > pathParams
-	takesBody := r.Body != nil
-	if len(declared) < pathParams || declaresBody != takesBody || len(r.Responses) == 0 {
+func (r route) constantName() string { return "route" + mapFirstLetter(strings.ToUpper, r.OperationID) }
+
+// generateMethod generates the method for one declaration in r.ClientMethods.
+func (s *source) generateMethod(r route, declaration string) (string, error) {
+	lines := strings.Split(strings.TrimSpace(declaration), "\n")
+	signature, rawQuery, _ := strings.Cut(lines[len(lines)-1], "?")
+	name, parameterList, _ := strings.Cut(strings.TrimSuffix(signature, ")"), "(")
+	declared := strings.FieldsFunc(parameterList, func(c rune) bool { return c == ',' })
+	query, err := url.ParseQuery(rawQuery)
+	if err != nil {
+		return "", err
+	}
+	first := query.Get("after")
+	iterates := strings.HasPrefix(name, "All") && first != ""
+	if iterates {
+		query.Set("after", "after")
+	}
+	k, _ := s.resolveKinds(r.OwnKind) // buildPaths has already reported any error
+	request, err := requestExpression(r, k, declared, query)
+	if err != nil {
+		return "", err
+	}
+	parameters := append([]string{"ctx context.Context"}, declared...)
+	if slices.Contains(k.TableFields, "kind: read") {
+		parameters = append(parameters, "options ...ReadOption")
+	}
+	comment := strings.Join(lines[:len(lines)-1], "\n")
+	comment = cmp.Or(comment, "// "+name+" "+mapFirstLetter(strings.ToLower, r.Summary))
+	head := fmt.Sprintf("func (c *Client) %s(%s)", name, strings.Join(parameters, ","))
+	schema := r.Responses[slices.Min(slices.Collect(maps.Keys(r.Responses)))].Content.Schema
+	result := "struct{}"
+	if schema != nil {
+		result = "apiv1." + as[string](schema)
+	}
+	function := fmt.Sprintf("(*Answer[%s], error) {\nreturn call[%[1]s](ctx, c, %s)\n}", result, request)
+	if !iterates {
+		return fmt.Sprintf("\n%s\n%s %s\n", comment, head, function), nil
+	}
+	field, item, cursor := describePage(propertiesOfSchema(get(s.Schemas, schema)))
+	return fmt.Sprintf(iteratorFormat, comment, head, item, cursor, function, result, field, first), nil
+}
+
+const iteratorFormat = `
+%s
+// It fetches a page at a time, so later pages may show a newer state. It stops after the first error.
+%s iter.Seq2[apiv1.%s, error] {
+	fetch := func(after %s) %s
+	split := func(l *%s) ([]apiv1.%[3]s, %[4]s) { return l.%[7]s, l.Next }
+	return paginate(%s, fetch, split, cmp.Compare)
+}
+`
+
+// describePage returns the Go field with a page's items, which is its first list, and the types of items and cursors.
+func describePage(properties object) (field, item, cursor string) {
+	for _, property := range slices.Backward(properties) {
+		if items := get(as[object](property.Value), "items"); items != nil {
+			field = mapFirstLetter(strings.ToUpper, as[string](property.Key))
+			item = as[string](items)
+		}
+	}
+	if get(as[object](get(properties, "next")), "type") == "integer" {
+		return field, item, "uint64"
+	}
+	return field, item, "string"
+}
+
+// requestExpression returns the expression for a method's request, such as routeGetPool.read(options, name).
+func requestExpression(r route, k kind, declared []string, query url.Values) (string, error) {
+	inPath := strings.Count(r.MethodAndPath, "{")
+	declaresBody := len(declared) > inPath && len(query) == 0
+	bodyFits := declaresBody == (r.Body != nil) || r.Body != nil && r.Body.Optional
+	if len(declared) < inPath || !bodyFits || len(r.Responses) == 0 {
 		return "", errors.New("the parameters must be those of the path and then the body, and the route needs a response")
 	}
-	// A kind is a set of properties that routes share. buildPaths has already reported any error in the kinds.
-	routeKind, _ := s.resolveKinds(r.OwnKind)
-	parameters := append([]string{"ctx context.Context"}, declared...)
-	// The generated method builds its request with the route's method read, write or change, as in
-	// routeGetPool.read(options, name).
-	builder := "change"
-	firstArgument := "ctx"
-	switch {
-	case slices.Contains(routeKind.TableFields, "kind: read"):
-		parameters = append(parameters, "options ...ReadOption")
-		builder = "read"
-		firstArgument = "options"
-	case slices.Contains(routeKind.TableFields, "kind: write"):
-		builder = "write"
-	case strings.HasPrefix(r.MethodAndPath, "GET "):
-		builder = "read"
-		firstArgument = "nil" // the route takes no read options
+	arguments := append([]string{builderCall(r, k, query.Get("limit"))}, parameterNames(declared[:inPath])...)
+	request := r.constantName() + "." + strings.Join(arguments, ", ") + ")"
+	if declaresBody {
+		request += ".with(" + bodyExpression("apiv1."+as[string](r.Body.Content.Schema), declared[inPath:]) + ")"
 	}
-	arguments := append([]string{firstArgument}, parameterNames(declared[:pathParams])...)
-	constant := "route" + mapFirstLetter(strings.ToUpper, r.OperationID)
-	request := fmt.Sprintf("%s.%s(%s)", constant, builder, strings.Join(arguments, ", "))
-	if r.Body != nil {
-		request += ".with(" + bodyExpression("apiv1."+as[string](r.Body.Content.Schema), declared[pathParams:]) + ")"
+	for _, name := range slices.Sorted(maps.Keys(query)) {
+		switch name {
+		case "limit": // builderCall has it
+		case "ofContract":
+			request += ".ofContract(" + query.Get(name) + ")"
+		default:
+			request += fmt.Sprintf(".set(%q, %s)", name, query.Get(name))
+		}
 	}
-	if slices.Contains(routeKind.Parameters, any("OfCustomer")) {
+	if slices.Contains(k.Parameters, any("OfCustomer")) {
 		request += ".ofCustomer(ctx)"
 	}
-	resultType := clientResultType(r)
-	return fmt.Sprintf("\n%s\nfunc (c *Client) %s(%s) (*Answer[%s], error) {\nreturn call[%[4]s](ctx, c, %s)\n}\n",
-		strings.Join(comment, "\n"), name, strings.Join(parameters, ","), resultType, request), nil
+	return request, nil
 }
 
-// parseClientSignature splits r.ClientSignature into the method's name, its declared parameters and the lines of its
-// comment.
-func parseClientSignature(r route) (name string, declared, comment []string) {
-	lines := strings.Split(strings.TrimSpace(r.ClientSignature), "\n")
-	// The last line is a signature such as "GetPool(name string)". Any earlier lines are its comment.
-	signature := lines[len(lines)-1]
-	name, parameterList, _ := strings.Cut(strings.TrimSuffix(signature, ")"), "(")
-	comment = lines[:len(lines)-1]
-	if len(comment) == 0 {
-		comment = []string{"// " + name + " " + mapFirstLetter(strings.ToLower, r.Summary)}
+// builderCall returns the call that begins a request, up to the path's parameters.
+func builderCall(r route, k kind, pageSize string) string {
+	switch {
+	case pageSize != "":
+		return "list(" + pageSize + ", options"
+	case slices.Contains(k.TableFields, "kind: read"):
+		return "read(options"
+	case slices.Contains(k.TableFields, "kind: write"):
+		return "write(ctx"
+	case strings.HasPrefix(r.MethodAndPath, "GET "):
+		return "read(nil"
 	}
-	declared = strings.FieldsFunc(parameterList, func(c rune) bool { return c == ',' })
-	return name, declared, comment
-}
-
-// clientResultType returns the Go type of a route's successful response, which is the one with the lowest status.
-func clientResultType(r route) string {
-	lowestStatus := slices.Min(slices.Collect(maps.Keys(r.Responses)))
-	if schema := r.Responses[lowestStatus].Content.Schema; schema != nil {
-		return "apiv1." + as[string](schema)
-	}
-	return "struct{}"
+	return "change(ctx"
 }
 
 // bodyExpression returns the expression for a body of a type: the one parameter that has the type, or else a

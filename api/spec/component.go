@@ -13,12 +13,6 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// This part builds the components section of the OpenAPI document from the API's YAML sources. The sources use a
-// shorthand (see main.go), which is expanded here. For example, `items: Pool` becomes a $ref to the schema Pool.
-//
-// An object is a YAML mapping that keeps its order. as[T] is a type assertion that gives the zero value if it fails.
-// removeKey returns the value that it has removed.
-
 // errorResponse is an error response that many routes share. It normally stands for all error codes with one HTTP
 // status. If Status is 0, it applies only to the kinds of routes (source.Kinds) that name it.
 type errorResponse struct {
@@ -43,39 +37,32 @@ func (s *source) statusByCode() map[string]int {
 	return all
 }
 
+// buildComponents returns OpenAPI's section "components". It expands the shortcuts that main.go lists.
 func (s *source) buildComponents() object {
-	responses := s.buildErrorResponses()
-	return object{
-		entry("parameters", mapValues(s.Parameters, func(_ string, p any) any { return expandParameter(p) })),
-		entry("headers", mapValues(s.Headers, expandHeaderComponent)),
-		entry("responses", responses),
-		entry("schemas", mapValues(s.Schemas, s.expandSchemaComponent)),
-	}
-}
-
-func (s *source) buildErrorResponses() object {
 	var responses object
 	for _, r := range s.ErrorResponses {
 		r.Response.Content.Schema = cmp.Or(r.Response.Content.Schema, "Problem")
-		commonHeaders := s.Kinds["any"].Headers
-		expanded := s.expandResponse(r.Response, commonHeaders, "application/problem+json")
+		expanded := s.expandResponse(r.Response, s.Kinds["any"].Headers, "application/problem+json")
 		responses = append(responses, entry(r.Name, expanded))
 	}
-	return responses
-}
-
-func expandHeaderComponent(_ string, shorthand any) any {
-	header := withExpandedSchema(as[object](shorthand))
-	removeKey(&header, "name") // OpenAPI doesn't allow a name in a header object
-	return header
+	headers := mapValues(s.Headers, func(_ string, shorthand any) any {
+		header := withExpandedSchema(as[object](shorthand))
+		removeKey(&header, "name") // OpenAPI doesn't allow a name in a header object
+		return header
+	})
+	return object{
+		entry("parameters", mapValues(s.Parameters, func(_ string, p any) any { return expandParameter(p) })),
+		entry("headers", headers),
+		entry("responses", responses),
+		entry("schemas", mapValues(s.Schemas, s.expandSchemaComponent)),
+	}
 }
 
 // expandSchemaComponent expands a named schema. The schema Code gets the list of all error codes.
 func (s *source) expandSchemaComponent(name string, shorthand any) any {
 	schema := as[object](shorthand)
 	if name == "Code" {
-		codes := slices.Sorted(maps.Keys(s.statusByCode()))
-		return append(schema, entry("enum", codes))
+		return append(schema, entry("enum", slices.Sorted(maps.Keys(s.statusByCode()))))
 	}
 	return expandSchema(s.applyExtends(schema))
 }
@@ -88,17 +75,14 @@ func (s *source) applyExtends(child object) object {
 	parent := as[object](get(s.Schemas, parentName))
 	merged := mapValues(parent, func(key string, parentValue any) any {
 		childValue := removeKey(&child, key)
-		if key == "properties" {
-			return overrideProperties(as[object](parentValue), as[object](childValue))
+		if key != "properties" {
+			return cmp.Or(childValue, parentValue)
 		}
-		return cmp.Or(childValue, parentValue)
+		return mapValues(as[object](parentValue), func(name string, inherited any) any {
+			return cmp.Or(get(as[object](childValue), name), inherited)
+		})
 	})
 	return append(merged, child...) // child now has only the keys that the parent lacks
-}
-
-// overrideProperties returns the parent's properties, each replaced by the child's of the same name if there is one.
-func overrideProperties(parent, child object) object {
-	return mapValues(parent, func(name string, inherited any) any { return cmp.Or(get(child, name), inherited) })
 }
 
 func reference(section, name string) object {
@@ -281,12 +265,4 @@ func extractGoTypes(value any, path string, actions *[]any) any {
 		return list
 	}
 	return value
-}
-
-// splitOverlay returns the document for everybody, and the overlay for package apiv1.
-func splitOverlay(document object) (public, overlay any) {
-	var actions []any
-	public = extractGoTypes(document, "$", &actions)
-	info := object{entry("title", "The Go types of package apiv1"), entry("version", "1")}
-	return public, object{entry("overlay", "1.0.0"), entry("info", info), entry("actions", actions)}
 }

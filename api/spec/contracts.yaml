@@ -7,6 +7,12 @@ routes:
     parameters: [AfterContract, Limit]
     responses:
       200: {description: A page of contracts., schema: ContractList}
+    client: |
+      // Contracts lists one page of contracts, without their documents.
+      Contracts(page ContractPage)?after=page.After&limit=page.Limit
+
+      // AllContracts iterates over all contracts.
+      AllContracts()?after=""
 
   - route: POST /v1/contracts
     operationId: putContract

@@ -17,6 +17,10 @@ routes:
       - Limit
     responses:
       200: {description: A page of customers., schema: CustomerList}
+    client: |
+      // Customers lists up to n hosted customers, ordered by renewal date. after is the Next field of the
+      // previous page, or empty for the first page. If n is 0, the node uses its default page size.
+      Customers(after string, n int)?after=after&limit=n
 
   - route: POST /v1/customers
     operationId: addCustomer
@@ -90,6 +94,9 @@ routes:
     responses:
       200: {description: The customer., schema: Customer}
     problems: [customer_not_found, customer_removed, unsupported]
+    client: |
+      // ResumeCustomer resumes a suspended customer (rule M8).
+      ResumeCustomer(name string)
 
   - route: GET /v1/customers/{customer}/export
     operationId: exportCustomer

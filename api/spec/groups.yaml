@@ -6,6 +6,9 @@ routes:
     parameters: [AfterGroup, Limit, OfCustomer]
     responses:
       200: {description: A page of groups., schema: GroupList}
+    client: |
+      // Groups lists one page of the groups that are stored in the cluster, without their members.
+      Groups(page GroupPage)?after=page.After&limit=page.Limit
 
   - route: GET /v1/groups/{group}
     operationId: getGroup

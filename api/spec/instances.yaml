@@ -8,6 +8,12 @@ routes:
     responses:
       200: {description: A page of instances., schema: InstanceList}
     problems: [contract_ambiguous]
+    client: |
+      // Instances lists one page of instances, without their keys.
+      Instances(page InstancePage)?ofContract=page.Contract&after=page.After&limit=page.Limit
+
+      // AllInstances iterates over a contract's instances, or over all instances if contract is empty.
+      AllInstances(contract string)?ofContract=contract&after=0
 
   - route: POST /v1/instances
     operationId: createInstance

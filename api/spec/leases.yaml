@@ -20,6 +20,10 @@ routes:
     parameters: [AfterPool, Limit]
     responses:
       200: {description: A page of pools., schema: MyPoolList}
+    client: |
+      // MyPools lists one page of the pools that the caller may use, and whether each has a free seat.
+      // The page starts after the given name. A pageSize of 0 means the node's default.
+      MyPools(after string, pageSize int)?after=after&limit=pageSize
 
   - route: DELETE /v1/me/leases/{lease}
     operationId: returnMyLease
@@ -39,6 +43,12 @@ routes:
     parameters: [PoolFilter, UserFilter, ProjectFilter, Search, AfterLease, Limit]
     responses:
       200: {description: A page of leases., schema: LeaseList}
+    client: |
+      // Leases lists one page of leases, without their handles.
+      Leases(page LeasePage)?pool=page.Pool&user=page.User&project=page.Project&after=page.After&limit=page.Limit
+
+      // AllLeases iterates over the leases that match page, starting after page.After. A page has page.Limit leases.
+      AllLeases(page LeasePage)?pool=page.Pool&user=page.User&project=page.Project&after=page.After&limit=page.Limit
 
   - route: GET /v1/leases/{lease}
     operationId: getLease
@@ -76,6 +86,16 @@ routes:
     responses:
       200: {description: The lease has ended., schema: LeaseEnded}
     problems: [lease_not_found, borrow_not_returnable, lease_ended, lease_outside]
+    client: |
+      // Revoke ends a lease without its handle (rule K6). The holder is shown the reason, which may be
+      // empty. A shared resource stays in use until its holder releases it or the lease expires
+      // (rule V8).
+      Revoke(id uint64, reason string)?reason=reason
+
+      // RevokeByForce is like Revoke, but frees a shared resource immediately, even though its job may
+      // still be running, and even if a network partition has isolated the lease's home node (rule S4).
+      // A vendor's seat still waits for its home node; the response then has WaitsFor set.
+      RevokeByForce(id uint64, reason string)?reason=reason&force=true
 
   - route: POST /v1/leases/{lease}/renew
     operationId: renewLease

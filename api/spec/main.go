@@ -23,6 +23,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -54,9 +55,6 @@ type source struct {
 func main() {
 	log.SetFlags(0)
 	files, err := generate(os.DirFS("api/spec"))
-	if err != nil {
-		log.Fatal("api/spec: ", err)
-	}
 	for name, text := range files {
 		err = errors.Join(err, os.WriteFile(name, text, 0o600))
 	}
@@ -117,7 +115,10 @@ func generate(files fs.FS) (map[string][]byte, error) {
 	components = append(components, spec.buildComponents()...)
 	document = append(document, entry("paths", paths), entry("components", components))
 	// The Go types of package apiv1 are of no use to other readers of the document, so they go into an overlay file.
-	public, overlay := splitOverlay(document)
+	var actions []any
+	public := extractGoTypes(document, "$", &actions)
+	info := object{entry("title", "The Go types of package apiv1"), entry("version", "1")}
+	overlay := object{entry("overlay", "1.0.0"), entry("info", info), entry("actions", actions)}
 	outputs, err := spec.settingFiles(files)
 	if err != nil {
 		return nil, err
@@ -153,13 +154,10 @@ func (s *source) mergeFile(files fs.FS, name string) error {
 		s.Kinds[key] = k
 	}
 	s.ErrorResponses = append(s.ErrorResponses, file.ErrorResponses...)
-	if err := mergeDefinitions(&s.Parameters, file.Parameters, name); err != nil {
-		return err
-	}
-	if err := mergeDefinitions(&s.Headers, file.Headers, name); err != nil {
-		return err
-	}
-	return mergeDefinitions(&s.Schemas, file.Schemas, name)
+	return cmp.Or(
+		mergeDefinitions(&s.Parameters, file.Parameters, name),
+		mergeDefinitions(&s.Headers, file.Headers, name),
+		mergeDefinitions(&s.Schemas, file.Schemas, name))
 }
 
 // mergeDefinitions appends the definitions from one file to a section. It fails if a name is already defined.

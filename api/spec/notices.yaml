@@ -42,6 +42,12 @@ routes:
     parameters: [AfterNumber, Limit]
     responses:
       200: {description: A page of notifications., schema: NoticeList}
+    client: |
+      // Notices lists one page of notifications, oldest first (rule A6).
+      Notices(page NumberPage)?after=page.After&limit=page.Limit
+
+      // AllNotices iterates over all notifications, oldest first.
+      AllNotices()?after=0
 
   - route: POST /v1/notices/test
     operationId: testNotice
@@ -67,6 +73,12 @@ routes:
     parameters: [AfterNumber, Limit, NoticeOfDelivery, StateOfDelivery]
     responses:
       200: {description: A page of deliveries., schema: DeliveryList}
+    client: |
+      // Deliveries lists one page of notification deliveries, in id order.
+      Deliveries(page DeliveryPage)?notice=page.Notice&state=page.State&after=page.After&limit=page.Limit
+
+      // AllDeliveries iterates over the deliveries that match page, in id order.
+      AllDeliveries(page DeliveryPage)?notice=page.Notice&state=page.State&after=page.After&limit=page.Limit
 
   - route: POST /v1/deliveries/{delivery}/resend
     operationId: resendDelivery

@@ -11,11 +11,6 @@ import (
 	"github.com/goccy/go-yaml"
 )
 
-// This file generates the field lists of package noun, which drive validation, flags and the console's forms.
-//
-// The schemas are untyped YAML. An object is an ordered mapping, get looks up one of its keys, and as[T] converts a
-// value to T, or to T's zero value if it is missing or has another type.
-
 // nounKeys are the property keys that only package noun uses.
 // [github.com/licet/licet/internal/display/noun.Field] explains them, except for these two:
 //
@@ -151,18 +146,18 @@ func displayFields(p object, required bool) (text string) {
 	return text
 }
 
-// resolveReference returns the schema that a reference names, and that name. A reference is written as `NAME`, `is:
-// NAME` or `allOf: [NAME]`. Any other schema is returned unchanged, with an empty name.
+// resolveReference returns the schema that `NAME`, `is: NAME` or `allOf: [NAME]` refers to. Any other schema is
+// returned unchanged, with an empty name.
 func (s *source) resolveReference(shorthand any) (name string, schema object) {
 	schema = as[object](shorthand)
-	target := cmp.Or(as[string](shorthand), as[string](get(schema, "is")))
+	name = cmp.Or(as[string](shorthand), as[string](get(schema, "is")))
 	if all := as[[]any](get(schema, "allOf")); len(all) == 1 {
-		target = as[string](all[0])
+		name = as[string](all[0])
 	}
-	if target == "" {
-		return "", schema
+	if name != "" {
+		schema = as[object](get(s.Schemas, name))
 	}
-	return target, as[object](get(s.Schemas, target))
+	return name, schema
 }
 
 // kindAndLimits returns the kind and the limits of a noun.Field as Go source, such as "Kind: KindNumber, Min: 1, Max:

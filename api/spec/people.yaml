@@ -104,6 +104,10 @@ routes:
       - OfCustomer
     responses:
       200: {description: A page of blocks., schema: BlockList}
+    client: |
+      // Blocks lists one page of the people who are or will be blocked (rule R7). after is the previous page's Next,
+      // or "".
+      Blocks(after string)?after=after
 
 schemas:
   Block:

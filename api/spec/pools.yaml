@@ -7,6 +7,12 @@ routes:
     responses:
       200: {description: A page of pools., schema: PoolList}
     problems: [contract_ambiguous]
+    client: |
+      // Pools lists one page of pools.
+      Pools(page PoolPage)?contract=page.Contract&after=page.After&limit=page.Limit
+
+      // AllPools iterates over a contract's pools, or over all pools if contract is empty.
+      AllPools(contract string)?contract=contract&after=""
 
   - route: POST /v1/pools
     operationId: createPool
@@ -65,6 +71,9 @@ routes:
     responses:
       200: {description: "The deleted pool, and the leases and tickets that were ended.", schema: PoolChange}
     problems: [pool_not_found, borrow_not_returnable, pool_in_use, pool_fixed]
+    client: |
+      // DeletePool deletes a pool. With force, it also ends the pool's leases and tickets.
+      DeletePool(pool string, force bool)?force=force
 
   - route: POST /v1/pools/{pool}/activate
     operationId: activatePool

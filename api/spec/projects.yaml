@@ -7,6 +7,13 @@ routes:
     responses:
       200: {description: A page of projects., schema: ProjectList}
     problems: [pool_not_found]
+    client: |
+      // Projects lists one page of a pool's open projects, in name order. An empty after selects the
+      // first page. A pageSize of 0 means the node's default.
+      Projects(pool, after string, pageSize int)?after=after&limit=pageSize
+
+      // AllProjects iterates over a pool's open projects.
+      AllProjects(pool string)?after=""
 
   - route: POST /v1/pools/{pool}/projects/convert
     operationId: convertProject

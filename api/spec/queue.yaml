@@ -18,6 +18,13 @@ routes:
     responses:
       200: {description: A page of tickets., schema: TicketList}
     problems: [pool_not_found]
+    client: |
+      // Tickets lists one page of a pool's tickets, in queue order. An after of 0 selects the first page.
+      // A pageSize of 0 means the node's default.
+      Tickets(pool string, after uint64, pageSize int)?after=after&limit=pageSize
+
+      // AllTickets iterates over a pool's tickets in queue order.
+      AllTickets(pool string)?after=0
 
   - route: GET /v1/tickets/{ticket}
     operationId: getTicket

@@ -7,6 +7,13 @@ routes:
     responses:
       200: {description: A page of requests., schema: LicenseRequestList}
     problems: [contract_ambiguous]
+    client: |
+      // LicenseRequests lists one page of a contract's license requests, with which administrators ask the
+      // vendor for more licenses. An empty contract selects all contracts.
+      LicenseRequests(contract string, page NumberPage)?ofContract=contract&after=page.After&limit=page.Limit
+
+      // AllLicenseRequests iterates over a contract's license requests, or over all requests if contract is empty.
+      AllLicenseRequests(contract string)?ofContract=contract&after=0
 
   - route: POST /v1/requests
     operationId: openRequest

@@ -45,11 +45,14 @@ type route struct {
 	Responses map[int]response `yaml:"responses"`
 	// Handler is the route's handler, as Go source. The default is the service's method named by OperationID.
 	Handler string `yaml:"handler"`
-	// ClientSignature is the signature of a method to generate in package client. It is empty for a hand-written
-	// method. The form is `Name(parameters)` as in Go, without the context and the read options. The first
-	// parameters fill the path, and the others are the body or its fields. Comment lines may come first;
-	// without them, Summary is the comment.
-	ClientSignature string `yaml:"client"`
+	// ClientMethods declares the methods to generate in package client, separated by empty lines. The form is
+	// `Name(parameters)` as in Go, without the context and the read options. The first parameters fill the path, and
+	// the others are the body or its fields. Comment lines may come first; without them, Summary is the comment.
+	//
+	// A method without a body can end with a query, as in `Groups(page GroupPage)?after=page.After&limit=page.Limit`.
+	// Zero values aren't sent, and `ofContract` is like `contract` but checks the name. A method named All... iterates
+	// over all pages, beginning with the query's `after`.
+	ClientMethods string `yaml:"client"`
 	// tag is the name of the route's YAML file without the extension, and its OpenAPI tag.
 	tag string
 }
@@ -75,7 +78,14 @@ type response struct {
 // the last kind in the list. The loop therefore runs backwards, and keeps the first value that it finds.
 func (s *source) resolveKinds(k kind) (kind, error) {
 	for _, name := range slices.Backward(k.Includes) {
-		included, err := s.resolveNamedKind(name)
+		included, defined := s.Kinds[name]
+		if strings.HasPrefix(name, "May") {
+			// A name such as MayRead is not defined in YAML. It stands for that right of package roles.
+			included.TableFields = []string{"right: roles." + name}
+		} else if !defined {
+			return k, fmt.Errorf("there is no kind %s", name)
+		}
+		included, err := s.resolveKinds(included)
 		if err != nil {
 			return k, err
 		}
@@ -97,22 +107,6 @@ func (s *source) resolveKinds(k kind) (kind, error) {
 	return k, nil
 }
 
-// resolveNamedKind looks a kind up, and merges the kinds that it includes into it.
-func (s *source) resolveNamedKind(name string) (kind, error) {
-	k, defined := s.Kinds[name]
-	if strings.HasPrefix(name, "May") {
-		// A name such as MayRead is not defined in YAML. It stands for that right of package roles.
-		k.TableFields = []string{"right: roles." + name}
-	} else if !defined {
-		return kind{}, fmt.Errorf("there is no kind %s", name)
-	}
-	return s.resolveKinds(k)
-}
-
-// This part turns the routes in the YAML files into OpenAPI paths. An object is an ordered YAML map, and entry makes
-// one of its pairs. A kind is a set of route properties that works like a mixin; resolveKinds merges all kinds of a
-// route into one.
-
 // buildPaths returns OpenAPI's section "paths", which has the operations by path and method.
 func (s *source) buildPaths() (object, error) {
 	var paths object
@@ -130,7 +124,6 @@ func (s *source) buildPaths() (object, error) {
 	return paths, nil
 }
 
-// buildOperation returns the OpenAPI operation for a route.
 func (s *source) buildOperation(r route) (object, error) {
 	if r.Body != nil {
 		// The kind "body" adds the errors that any request body can cause, such as body_too_large.
@@ -160,9 +153,8 @@ func (s *source) buildOperation(r route) (object, error) {
 		o = append(o, entry("parameters", parameters))
 	}
 	if r.Body != nil {
-		bodyContent := r.Body.Content.expand(routeKind.MediaType)
-		body := object{entry("required", !r.Body.Optional), entry("content", bodyContent)}
-		o = append(o, entry("requestBody", body))
+		content := r.Body.Content.expand(routeKind.MediaType)
+		o = append(o, entry("requestBody", object{entry("required", !r.Body.Optional), entry("content", content)}))
 	}
 	var responses object
 	for _, status := range slices.Sorted(maps.Keys(r.Responses)) {
@@ -233,8 +225,7 @@ import (
 var routes = []route{
 `
 	for _, r := range s.Routes {
-		// buildPaths has already reported any error in the kinds.
-		k, _ := s.resolveKinds(r.OwnKind)
+		k, _ := s.resolveKinds(r.OwnKind) // buildPaths has already reported any error
 		row := strings.Join(s.routeFields(r, k), ", ")
 		// Don't let a route go unprotected by mistake. It must require a right, or be marked as personal or open.
 		checksAccess := strings.Contains(row, "right: ") || strings.Contains(row, "personal: ")
@@ -262,7 +253,24 @@ func (s *source) routeFields(r route, k kind) []string {
 	if r.Body != nil {
 		fields = append(fields, "body: "+r.Body.constantName(k.MediaType))
 	}
-	fields = s.appendParameterFields(fields, k.Parameters)
+	var query []string
+	for _, parameter := range k.Parameters {
+		if sharedName, isShared := parameter.(string); isShared {
+			parameter = get(s.Parameters, sharedName)
+		}
+		definition := as[object](parameter)
+		switch name := as[string](get(definition, "name")); {
+		case get(definition, "in") == "query":
+			query = append(query, name)
+		case name == "If-Match":
+			fields = append(fields, "takesIfMatch: true")
+		case name == "Licet-Prove":
+			fields = append(fields, "proves: true")
+		}
+	}
+	if query != nil {
+		fields = append(fields, fmt.Sprintf("params: %#v", query))
+	}
 	return append(fields, "handle: "+cmp.Or(r.Handler, "(*service)."+r.OperationID))
 }
 
@@ -282,28 +290,4 @@ func (b *body) constantName(defaultMediaType string) string {
 		"application/vnd.licet.backup": "backupBody",
 	}
 	return byMediaType[mediaType]
-}
-
-// appendParameterFields appends the fields that say which headers and query parameters a route accepts.
-func (s *source) appendParameterFields(fields []string, parameters []any) []string {
-	var query []string
-	for _, parameter := range parameters {
-		if sharedName, isShared := parameter.(string); isShared {
-			parameter = get(s.Parameters, sharedName)
-		}
-		definition := as[object](parameter)
-		name := as[string](get(definition, "name"))
-		switch {
-		case get(definition, "in") == "query":
-			query = append(query, name)
-		case name == "If-Match":
-			fields = append(fields, "takesIfMatch: true")
-		case name == "Licet-Prove":
-			fields = append(fields, "proves: true")
-		}
-	}
-	if query != nil {
-		fields = append(fields, fmt.Sprintf("params: %#v", query))
-	}
-	return fields
 }

@@ -17,10 +17,6 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This program generates code from the API's YAML description. This file reads and validates the pool settings in that
-// description. It uses two helpers for untyped YAML: get returns the value of a key, or nil, and as[T] returns a value
-// as a T, or zero if it has another type.
-
 // setting is a plain setting of a pool: a number with fixed bounds, or a boolean. Its exported fields are the keys
 // below `setting` in a property of the schema PoolDefinition. All but `replay` are required.
 //
@@ -74,8 +70,7 @@ type exampleLine struct {
 // poolSettings returns the plain settings in the order of their properties.
 func (s *source) poolSettings() ([]setting, error) {
 	var all []setting
-	schema := as[object](get(s.Schemas, "PoolDefinition"))
-	for _, e := range as[object](get(schema, "properties")) {
+	for _, e := range propertiesOfSchema(get(s.Schemas, "PoolDefinition")) {
 		property := as[object](e.Value)
 		kind := get(property, "type")
 		declaration := get(property, "setting")
@@ -120,7 +115,7 @@ func readSetting(name string, property object) (setting, error) {
 	if err := yaml.UnmarshalWithOptions(text, &result, yaml.Strict()); err != nil {
 		return result, err
 	}
-	return result, cmp.Or(result.check(), result.checkShow(), result.checkTestValues())
+	return result, cmp.Or(result.check(), result.checkTestValues())
 }
 
 func requireKeys(o object, keys ...string) error {
@@ -157,20 +152,10 @@ func (s *setting) check() error {
 		return errors.New("`example` needs a value and a comment")
 	case !slices.Contains([]string{"", replayNeutral, replayZero, replayMaximum}, s.ReplayMode):
 		return errors.New("`replay` must be neutral, zero or maximum, or be left out")
-	}
-	return nil
-}
-
-func (s *setting) checkShow() error {
-	if s.Show == nil {
-		return nil
-	}
-	hasPlaceholder := strings.Contains(s.Show.Text, "%d")
-	isNumber := s.goType != "bool"
-	switch {
+	case s.Show == nil:
 	case s.Show.Name == "" || s.Show.Text == "":
 		return errors.New("`show` needs a name and a text")
-	case hasPlaceholder != isNumber:
+	case strings.Contains(s.Show.Text, "%d") == (s.goType == "bool"):
 		return errors.New("the text of `show` needs %d for a number, and can't have it for a boolean")
 	}
 	return nil
@@ -214,10 +199,15 @@ func (s *source) settingFiles(files fs.FS) (map[string][]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	example := exampleFile(string(template), settings)
-	outputs := map[string][]byte{
-		"cmd/licet/offline/poolfile/pool.gen.yaml": []byte(generatedYAMLHeader + example),
+	example := generatedYAMLHeader + string(template)
+	for _, item := range settings {
+		if placeholder := "{{" + item.name + "}}\n"; strings.Contains(example, placeholder) {
+			example = strings.Replace(example, placeholder, item.exampleLine(), 1)
+		} else {
+			example += item.exampleLine()
+		}
 	}
+	outputs := map[string][]byte{"cmd/licet/offline/poolfile/pool.gen.yaml": []byte(example)}
 	generators := map[string]func([]setting) string{
 		"fsm/seats/pool_fields.gen.go":                stateMachineTable,
 		"internal/display/noun/pool_setting.gen.go":   poolShowTable,
@@ -256,43 +246,27 @@ func inCheckOrder(settings []setting) []setting {
 
 // stateMachineTable generates the table of bounds with which the state machine validates a pool.
 func stateMachineTable(settings []setting) string {
-	var text strings.Builder
-	text.WriteString("package seats\n\n")
-	text.WriteString("// poolFields are the plain settings of a pool, in the order in which they are checked.\n")
-	text.WriteString("var poolFields = []poolField{\n")
+	text := "package seats\n\n" +
+		"// poolFields are the plain settings of a pool, in the order in which they are checked.\n" +
+		"var poolFields = []poolField{\n"
 	for _, x := range inCheckOrder(settings) {
-		fmt.Fprintf(&text, "{name: %q, least: %d, most: %d, since: %d},\n",
+		text += fmt.Sprintf("{name: %q, least: %d, most: %d, since: %d},\n",
 			x.name, x.minimum, x.maximum, *x.SinceRevision)
 	}
-	return text.String() + "}\n"
+	return text + "}\n"
 }
 
 // poolShowTable generates the table from which `licet pool show` prints the settings.
 func poolShowTable(settings []setting) string {
-	var text strings.Builder
-	text.WriteString("package noun\n\n")
-	text.WriteString("// settingLines are the lines of `licet pool show` for plain settings.\n")
-	text.WriteString("var settingLines = []settingLine{\n")
+	text := "package noun\n\n// settingLines are the lines of `licet pool show` for plain settings.\n" +
+		"var settingLines = []settingLine{\n"
 	for _, x := range settings {
 		if line := x.Show; line != nil {
-			fmt.Fprintf(&text, "{field: %q, name: %q, text: %q, always: %t},\n",
+			text += fmt.Sprintf("{field: %q, name: %q, text: %q, always: %t},\n",
 				x.name, line.Name, line.Text, line.Always)
 		}
 	}
-	return text.String() + "}\n"
-}
-
-// exampleFile puts a line for each setting into the template of the example pool file.
-func exampleFile(template string, settings []setting) string {
-	for _, item := range settings {
-		placeholder := "{{" + item.name + "}}\n"
-		if strings.Contains(template, placeholder) {
-			template = strings.Replace(template, placeholder, item.exampleLine(), 1)
-		} else {
-			template += item.exampleLine()
-		}
-	}
-	return template
+	return text + "}\n"
 }
 
 // exampleLine returns the setting as YAML, in the form "name: value   # comment". All lines of the comment start in
@@ -349,30 +323,23 @@ func replayFunctions(settings []setting) string {
 		"func needsStateMachine(p *fsmpb.Pool) bool {\nreturn " + strings.Join(conditions, " ||\n") + "\n}\n"
 }
 
-// workloadSettings generates the table from which random test histories draw settings.
+// workloadSettings generates the table from which random test histories draw settings. A row has a setting's name, a
+// function that gives a pool one of its TestValues, and a function that says whether a pool has the setting.
 func workloadSettings(settings []setting) string {
-	var text strings.Builder
-	text.WriteString("package seatmix\n\n" + fsmpbImport)
-	text.WriteString("// plainSettings are the settings that are drawn from a list of values.\n")
-	text.WriteString("var plainSettings = []Setting{\n")
-	for _, item := range settings {
-		if item.TestValues != nil {
-			text.WriteString(item.workloadRow())
+	text := "package seatmix\n\n" + fsmpbImport +
+		"// plainSettings are the settings that are drawn from a list of values.\nvar plainSettings = []Setting{\n"
+	for _, s := range settings {
+		if s.TestValues == nil {
+			continue
 		}
+		var values []string
+		for _, value := range s.TestValues {
+			values = append(values, fmt.Sprint(value))
+		}
+		name := strings.ReplaceAll(s.name, "_", " ")
+		draw := fmt.Sprintf("p.%s = Pick[%s](w.Dice, %q, %s)", s.goName, s.goType, name, strings.Join(values, ", "))
+		text += fmt.Sprintf("{%q, func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {\n%s\n}, ", name, draw)
+		text += "func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return " + s.isSetExpression() + " }},\n"
 	}
-	return text.String() + "}\n"
-}
-
-// workloadRow returns the setting's row in that table. A row has the setting's name, a function that gives a pool one
-// of the values in s.TestValues at random, and a function that says whether a pool has the setting.
-func (s setting) workloadRow() string {
-	var values []string
-	for _, value := range s.TestValues {
-		values = append(values, fmt.Sprint(value))
-	}
-	name := strings.ReplaceAll(s.name, "_", " ")
-	assignment := fmt.Sprintf("p.%s = Pick[%s](w.Dice, %q, %s)", s.goName, s.goType, name, strings.Join(values, ", "))
-	drawFunc := "func(w World, p *fsmpb.Pool, _ *fsmpb.PoolProduct) {\n" + assignment + "\n}"
-	isSetFunc := "func(p *fsmpb.Pool, _ *fsmpb.PoolProduct) bool { return " + s.isSetExpression() + " }"
-	return fmt.Sprintf("{%q, %s, %s},\n", name, drawFunc, isSetFunc)
+	return text + "}\n"
 }

@@ -13,6 +13,12 @@ routes:
         schema: {type: boolean, default: false}
     responses:
       200: {description: "A page of tokens, without their secrets.", schema: TokenList}
+    client: |
+      // Tokens lists one page of tokens, in id order.
+      Tokens(page NumberPage)?after=page.After&limit=page.Limit
+
+      // RevokedTokens lists one page of revoked tokens, in id order.
+      RevokedTokens(page NumberPage)?revoked=true&after=page.After&limit=page.Limit
 
   - route: POST /v1/tokens
     operationId: createToken
