@@ -37,10 +37,7 @@ type reply struct {
 // attemptFailure describes why one attempt of a call failed, and whether the call may be retried.
 type attemptFailure struct {
 	*Error
-	// inDoubt is true if the request may have been carried out.
-	inDoubt bool
-	// retryable is true if another attempt may succeed.
-	retryable bool
+	inDoubt, retryable bool
 	// excludeEndpoint is true if the call should not try this endpoint again.
 	excludeEndpoint bool
 	// rejectedByQuorum is true if the cluster has processed the request id and rejected the request. All attempts have
@@ -50,10 +47,10 @@ type attemptFailure struct {
 	retryAfter time.Duration
 }
 
-// allowRetryIfSafe makes the failure retryable, unless its outcome is unknown and the request forbids a retry then.
-func (f *attemptFailure) allowRetryIfSafe(r *request) {
-	isUnsafe := f.inDoubt && r.noRetryInDoubt
-	f.retryable = !isUnsafe
+// setInDoubt makes the failure retryable, unless it is in doubt and the request forbids a retry then.
+func (f *attemptFailure) setInDoubt(r *request, mayHaveReachedNode bool) {
+	f.inDoubt = r.mutates && mayHaveReachedNode
+	f.retryable = !f.inDoubt || !r.noRetryInDoubt
 }
 
 // tryEndpoint makes one attempt at one endpoint.
@@ -83,8 +80,9 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 		_, _ = io.CopyN(io.Discard, response.Body, maxProblemBytes)
 		_ = response.Body.Close()
 	}()
-	result, failure := readResponse(endpoint, r, response)
-	c.trackLogIndex(r, httpRequest, parseMeta(response.Header))
+	meta := parseMeta(endpoint, response.Header)
+	result, failure := readResponse(r, response, meta)
+	c.trackLogIndex(r, httpRequest, meta)
 	if failure == nil {
 		failure = c.verifyResponse(r, response.Header, result)
 	}
@@ -113,11 +111,9 @@ func (c *Client) nameProxy(endpoint string, e *Error) {
 }
 
 // trackLogIndex records the highest Raft log index that the client has seen. A new write always gets a higher index
-// than an earlier one. A lower index means that the cluster was rolled back to older data, so trackLogIndex calls
-// onRollback, which is Options.SetBack.
+// than an earlier one. A lower index means that the cluster was rolled back to older data.
 func (c *Client) trackLogIndex(r *request, sent *http.Request, meta Meta) {
-	isNewWrite := r.id != "" && !meta.Repeated && !meta.DryRun
-	if !isNewWrite || meta.Index == 0 {
+	if r.id == "" || meta.Repeated || meta.DryRun || meta.Index == 0 {
 		return
 	}
 	// Compare with the highest index at the time of sending, because concurrent calls may have raised it since.
@@ -143,7 +139,6 @@ func storeMax(highest *atomic.Uint64, n uint64) {
 	}
 }
 
-// newHTTPRequest builds the HTTP request for one attempt, with all its headers.
 func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request) (*http.Request, error) {
 	var body io.Reader
 	if r.body != nil {
@@ -177,27 +172,19 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 	}
 	isLocalRead := r.nodeLocal && !r.mutates
 	if deadline, ok := ctx.Deadline(); ok && !isLocalRead {
-		httpRequest.Header.Set("Licet-Timeout-Ms", strconv.FormatInt(nodeTimeoutMillis(deadline), 10))
+		// The node should time out slightly before the client does, because the node's error is more informative.
+		left := time.Until(deadline)
+		margin := min(left/10, 250*time.Millisecond)
+		timeout := min(max(left-margin, time.Millisecond), time.Hour)
+		httpRequest.Header.Set("Licet-Timeout-Ms", strconv.FormatInt(timeout.Milliseconds(), 10))
 	}
 	return httpRequest, nil
 }
 
-// nodeTimeoutMillis returns how long the node may work on a request. The node should time out slightly before the
-// client does, because the node's error is more informative.
-func nodeTimeoutMillis(deadline time.Time) int64 {
-	const maxMargin = 250 * time.Millisecond
-	left := time.Until(deadline)
-	margin := min(left/10, maxMargin)
-	timeout := max(left-margin, time.Millisecond)
-	return min(timeout, time.Hour).Milliseconds()
-}
-
-// acquiresOrRenewsSeats reports whether the request is a checkout, a claim of an offer, a renewal or a project
-// conversion. It recognises them by checkResponse, which no other request sets.
+// acquiresOrRenewsSeats reports whether the request is a checkout, a claim, a renewal or a project conversion.
 func (r *request) acquiresOrRenewsSeats() bool { return r.checkResponse != nil }
 
-// setHomeNodeHeaders sets the headers that keep a lease working through a network partition. The lease's home node is
-// the one that may extend it while isolated from the other nodes (rule S1).
+// setHomeNodeHeaders sets the headers that keep a lease working through a network partition (rule S1).
 func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *request) {
 	// Ask this node to become the home node, unless the job that needs the seat has yet to start.
 	if c.wantsHomeNode && r.acquiresOrRenewsSeats() && !awaitsStart(ctx) {
@@ -213,29 +200,21 @@ func (c *Client) setHomeNodeHeaders(ctx context.Context, header http.Header, r *
 	}
 }
 
-// setProofHeaders asks the node for a proof, which is a chain of signatures from the vendor's key to the response.
-// It also sends the highest log index that the client has seen, so that a rollback of the cluster is detected.
+// setProofHeaders asks for a proof, and sends the highest log index seen, so that the cluster notices a rollback.
 func (c *Client) setProofHeaders(header http.Header, r *request) {
 	verifiesProofs := len(c.vendorKeys) > 0
-	wantsProof := verifiesProofs || c.prefersProvableSeats
-	if r.acquiresOrRenewsSeats() && wantsProof {
+	if r.acquiresOrRenewsSeats() && (verifiesProofs || c.prefersProvableSeats) {
 		header.Set("Licet-Prove", "true")
 	}
-	isLogin := strings.HasSuffix(r.path, "/logins")
-	mayReceiveProof := verifiesProofs || r.mayBorrow || r.method == http.MethodGet || isLogin
-	if mayReceiveProof {
-		const newestKnownFormat = "3"
-		header.Set("Licet-Proof-Version", newestKnownFormat)
+	if verifiesProofs || r.mayBorrow || r.method == http.MethodGet || strings.HasSuffix(r.path, "/logins") {
+		header.Set("Licet-Proof-Version", "3") // the newest format that this client knows
 	}
 	if seen := c.highestLogIndex.Load(); r.acquiresOrRenewsSeats() && seen > 0 {
 		header.Set("Licet-Seen", strconv.FormatUint(seen, 10))
 	}
 }
 
-// readResponse turns an HTTP response into a reply or a failure.
-func readResponse(endpoint string, r *request, response *http.Response) (*reply, *attemptFailure) {
-	meta := parseMeta(response.Header)
-	meta.Endpoint = endpoint
+func readResponse(r *request, response *http.Response, meta Meta) (*reply, *attemptFailure) {
 	if response.StatusCode/100 != 2 {
 		return nil, readProblem(r, response, meta)
 	}
@@ -244,17 +223,13 @@ func readResponse(endpoint string, r *request, response *http.Response) (*reply,
 	case errors.Is(err, errTooLong):
 		return nil, badResponse(r, response, meta, err.Error())
 	case err != nil:
-		const nothingSent = false // the node has responded, so it has received the request
-		return nil, connectionFailure(endpoint, r, err, nothingSent)
+		return nil, connectionFailure(meta.Endpoint, r, err, false)
 	case response.StatusCode == http.StatusNoContent && len(body) == 0:
 		return &reply{meta: meta}, nil
 	}
-	want := r.accept
-	if want == "" {
-		want = jsonType
-	}
-	if kind := mediaType(response.Header); kind != want {
-		return nil, badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, want))
+	want := cmp.Or(r.accept, jsonType)
+	if failure := checkMediaType(r, response, meta, want); failure != nil {
+		return nil, failure
 	}
 	if want == jsonType && !json.Valid(body) {
 		return nil, badResponse(r, response, meta, "malformed JSON")
@@ -273,20 +248,21 @@ func readBody(body io.Reader, limit int64) ([]byte, error) {
 	return text, err
 }
 
-func mediaType(h http.Header) string {
-	kind, _, _ := mime.ParseMediaType(h.Get("Content-Type"))
-	return kind
+func checkMediaType(r *request, response *http.Response, meta Meta, want string) *attemptFailure {
+	if kind, _, _ := mime.ParseMediaType(response.Header.Get("Content-Type")); kind != want {
+		return badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, want))
+	}
+	return nil
 }
 
-// readProblem decodes an error response, and decides from its code and status whether a retry can
-// help.
+// readProblem decodes an error response, and decides from its code and status whether a retry can help.
 func readProblem(r *request, response *http.Response, meta Meta) *attemptFailure {
 	body, err := readBody(response.Body, maxProblemBytes)
+	if failure := checkMediaType(r, response, meta, problemType); failure != nil {
+		return failure
+	}
 	var problem apiv1.Problem
-	switch kind := mediaType(response.Header); {
-	case kind != problemType:
-		return badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, problemType))
-	case err != nil || json.Unmarshal(body, &problem) != nil || problem.Code == "":
+	if err != nil || json.Unmarshal(body, &problem) != nil || problem.Code == "" {
 		return badResponse(r, response, meta, "an unreadable error document")
 	}
 	meta.RequestID = r.id
@@ -301,11 +277,12 @@ func readProblem(r *request, response *http.Response, meta Meta) *attemptFailure
 		Meta:      meta,
 		Raw:       body,
 	}}
-	failure.retryAfter = retryAfter(response.Header)
+	if seconds, err := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 31); err == nil {
+		failure.retryAfter = time.Duration(seconds) * time.Second
+	}
 	switch {
 	case problem.Code == apiv1.CodeOutcomeUnknown, problem.Code == apiv1.CodeInternal:
-		failure.inDoubt = r.mutates
-		failure.allowRetryIfSafe(r)
+		failure.setInDoubt(r, true)
 	case response.StatusCode == http.StatusServiceUnavailable, response.StatusCode == http.StatusTooManyRequests,
 		problem.Code == apiv1.CodeTimeout, problem.Code == apiv1.CodeIndexTimeout:
 		failure.retryable = true
@@ -332,22 +309,11 @@ func badResponse(r *request, response *http.Response, meta Meta, description str
 	if strings.HasPrefix(meta.Endpoint, "http://") {
 		failure.Next += " If the node uses TLS, use https://."
 	}
-	// A proxy sends a redirect or a 4xx instead of forwarding the request. With other statuses, it may have forwarded
-	// it.
+	// A proxy sends a redirect or a 4xx instead of forwarding the request.
 	mayHaveReachedNode := response.StatusCode < 300 || response.StatusCode >= 500
-	failure.inDoubt = r.mutates && mayHaveReachedNode
-	failure.allowRetryIfSafe(r)
+	failure.setInDoubt(r, mayHaveReachedNode)
 	failure.excludeEndpoint = !mayHaveReachedNode
 	return failure
-}
-
-// retryAfter returns the wait in the Retry-After header, or 0 if there is none.
-func retryAfter(h http.Header) time.Duration {
-	seconds, err := strconv.ParseUint(h.Get("Retry-After"), 10, 31)
-	if err != nil {
-		return 0
-	}
-	return time.Duration(seconds) * time.Second
 }
 
 // connectionFailure describes an attempt that got no response. Its Detail holds only the bare reason.
@@ -359,28 +325,22 @@ func connectionFailure(endpoint string, r *request, err error, nothingSent bool)
 		nothingSent = nothingSent || viaProxy.Rejected()
 		f.excludeEndpoint = viaProxy.Final()
 	}
-	f.inDoubt = r.mutates && !nothingSent
-	f.allowRetryIfSafe(r)
+	f.setInDoubt(r, !nothingSent)
 	return f
 }
 
 // describeNetworkError returns a short text for a network error, without the method, address and system call.
 func describeNetworkError(err error) string {
-	var netErr net.Error
-	networkTimeout := errors.As(err, &netErr) && netErr.Timeout()
-	if networkTimeout || errors.Is(err, context.DeadlineExceeded) {
+	if netErr, ok := errors.AsType[net.Error](err); ok && netErr.Timeout() || errors.Is(err, context.DeadlineExceeded) {
 		return "timed out"
 	}
-	var request *url.Error
-	if errors.As(err, &request) {
+	if request, ok := errors.AsType[*url.Error](err); ok {
 		err = request.Err
 	}
-	var op *net.OpError
-	if errors.As(err, &op) && op.Err != nil {
+	if op, ok := errors.AsType[*net.OpError](err); ok && op.Err != nil {
 		err = op.Err
 	}
-	var call *os.SyscallError
-	if errors.As(err, &call) {
+	if call, ok := errors.AsType[*os.SyscallError](err); ok {
 		err = call.Err
 	}
 	return err.Error()
@@ -422,13 +382,14 @@ type Meta struct {
 	Date time.Time
 }
 
-func parseMeta(h http.Header) Meta {
+func parseMeta(endpoint string, h http.Header) Meta {
 	index, _ := strconv.ParseUint(h.Get("Licet-Index"), 10, 64)
 	term, _ := strconv.ParseUint(h.Get("Licet-Term"), 10, 64)
 	age, _ := strconv.ParseUint(h.Get("Licet-Age-Ms"), 10, 32)
 	revision, _ := strconv.ParseUint(strings.Trim(h.Get("ETag"), `W/"`), 10, 64)
 	date, _ := http.ParseTime(h.Get("Date"))
 	return Meta{
+		Endpoint:   endpoint,
 		Revision:   revision,
 		Date:       date,
 		Index:      index,

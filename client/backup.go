@@ -108,26 +108,17 @@ func (c *Client) tryStream(callCtx context.Context, endpoint string, r *request)
 		return nil, connectionFailure(endpoint, r, cause, nothingSent)
 	}
 	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
+	meta := parseMeta(endpoint, response.Header)
 	if r.downloadTo == nil || response.StatusCode != http.StatusOK {
 		// An error, or the reply to an upload, is an ordinary response and not a stream.
 		stall.timer.Reset(stallTimeout)
-		return readResponse(endpoint, r, response)
+		return readResponse(r, response, meta)
 	}
-	return downloadBody(callCtx, ctx, endpoint, r, response, stall)
-}
-
-// downloadBody copies the body of a successful response to r.downloadTo.
-func downloadBody(
-	callCtx, ctx context.Context, endpoint string, r *request, response *http.Response, stall *stallTimer,
-) (*reply, *attemptFailure) {
-	meta := parseMeta(response.Header)
-	meta.Endpoint = endpoint
-	if kind := mediaType(response.Header); kind != r.accept {
-		return nil, badResponse(r, response, meta, fmt.Sprintf("%.60q instead of %s", kind, r.accept))
+	if failure := checkMediaType(r, response, meta, r.accept); failure != nil {
+		return nil, failure
 	}
 	download := &progressReader{stall: stall, reader: response.Body, finalTimeout: stallTimeout}
 	if _, err := io.Copy(r.downloadTo, download); err != nil {
-		const nothingSent = false // the node has responded, so it has received the request
 		failure := connectionFailure(endpoint, r, timeoutIfStalled(callCtx, ctx, err), nothingSent)
 		// Retry only if nothing was written yet. Another attempt would append to a partial body.
 		failure.retryable = stall.bytesTransferred == 0

@@ -48,8 +48,7 @@ var (
 	ErrReleaseNotCovered = errors.New("the license does not cover this version of the program")
 )
 
-// checkBorrow checks a verified borrow against the user, client and time. It returns all
-// mismatches.
+// checkBorrow returns all mismatches between a verified borrow and the user, the host and the time.
 func (v *Verifier) checkBorrow(borrow *signed.Borrow, now time.Time) error {
 	var errs []error
 	if names.Key(v.User) != names.Key(borrow.User) {
@@ -139,9 +138,11 @@ func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease
 		Ends:    b.Expiry,
 		Borrow:  true,
 		Token:   token,
+		Locked:  b.Lock != nil,
 	}
-	lease.Validity = validityOf(b)
-	lease.Locked = b.Lock != nil
+	if b.Validity != nil {
+		lease.Validity = &apiv1.Validity{Trial: b.Validity.Trial, Ends: b.Validity.Ends}
+	}
 	if checkout.Released != nil {
 		if err := checkBorrowCoversRelease(b, proven, *checkout.Released); err != nil {
 			return nil, err
@@ -153,9 +154,8 @@ func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease
 	return lease, nil
 }
 
-// checkBorrowCoversRelease checks that the contract covers the program's version, given its release date. That
-// information is in the grant, a signed document that comes with the token's proof (the chain of signatures from the
-// vendor's key). proven says whether the token was verified through such a proof, and only then is a grant required.
+// checkBorrowCoversRelease checks that the contract covers a release. The grant that says so comes with the token's
+// proof, so it is required only if the token was proven.
 func checkBorrowCoversRelease(b *signed.Borrow, proven bool, released time.Time) error {
 	if b.Grant == nil && proven {
 		return fmt.Errorf("%w: the borrowed seat does not say which versions it covers; "+
@@ -166,13 +166,6 @@ func checkBorrowCoversRelease(b *signed.Borrow, proven bool, released time.Time)
 			ErrReleaseNotCovered, b.Grant.UpdatesUntil.Format(time.RFC3339))
 	}
 	return nil
-}
-
-func validityOf(b *signed.Borrow) *apiv1.Validity {
-	if b.Validity == nil {
-		return nil
-	}
-	return &apiv1.Validity{Trial: b.Validity.Trial, Ends: b.Validity.Ends}
 }
 
 // borrowedLease is a lease for offline use, together with the Verifier that checks its token.
@@ -208,7 +201,8 @@ func (s *Seat) UseBorrow(v *Verifier, token string) error {
 // after three seconds if the machine has just woken from sleep.
 func (s *Seat) BeforeLoss(f func(context.Context)) { s.beforeLoss.Store(&f) }
 
-// runBeforeLoss calls the function from BeforeLoss, if there is one, and waits for it for a limited time.
+// runBeforeLoss gives the function from BeforeLoss some time to switch to a borrowed seat. If it does, endAsLost has no
+// effect.
 func (s *Seat) runBeforeLoss(within time.Duration) {
 	if f := s.beforeLoss.Load(); f != nil {
 		ctx, cancel := context.WithTimeout(s.leaseCtx, within)
@@ -244,21 +238,18 @@ func (s *Seat) keepVerifyingBorrow(borrowed borrowedLease) {
 	for s.ctx.Err() == nil {
 		s.lease.Store(borrowed.lease)
 		content, err := borrowed.verifier.VerifyBorrow(borrowed.lease.Token)
-		isGenuine := content != nil // a genuine token's content is returned even with an error
 		switch {
 		case err == nil:
 			deadline = time.Now().Add(borrowed.timeLeft())
-		case !isGenuine || errors.Is(err, ErrBorrowEnded):
+		case content == nil || errors.Is(err, ErrBorrowEnded): // only a genuine token has content
 			s.cancel(fmt.Errorf("%w: %w", ErrLost, err))
 			return
 		case !time.Now().Before(deadline):
 			s.cancel(fmt.Errorf("%w: %w, and %w", ErrLost, ErrBorrowEnded, err))
 			return
-		default:
-			// Tolerate the error until the deadline.
 		}
 		timeLeft := max(time.Until(deadline), time.Second)
-		s.warnOfLicenseEndIfDue(borrowed.now())
+		s.warnOfLicenseEndIfDue(borrowed.verifier.now())
 		select {
 		case borrowed = <-s.newBorrows: // UseBorrow has sent another token
 			deadline = time.Now().Add(borrowed.timeLeft())
@@ -268,11 +259,4 @@ func (s *Seat) keepVerifyingBorrow(borrowed borrowedLease) {
 	}
 }
 
-func (b borrowedLease) now() time.Time {
-	if b.verifier.Now != nil {
-		return b.verifier.Now()
-	}
-	return time.Now()
-}
-
-func (b borrowedLease) timeLeft() time.Duration { return b.lease.Ends.Sub(b.now()) }
+func (b borrowedLease) timeLeft() time.Duration { return b.lease.Ends.Sub(b.verifier.now()) }

@@ -66,7 +66,7 @@ func decodeError(r *request, meta Meta, err error) *Error {
 	e := &Error{
 		Code:      CodeBadAnswer,
 		Detail:    fmt.Sprintf("%s sent an unexpected response: %v.", meta.Endpoint, err),
-		Next:      "Check that the client and the nodes have compatible versions.",
+		Next:      checkVersionsAdvice,
 		RequestID: r.id,
 		Meta:      meta,
 		cause:     err,
@@ -86,94 +86,69 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 		// A stream may take as long as it makes progress, so the deadline only limits the start of new attempts.
 		ctx = parent
 	}
-	c = c.withCurrentMembers()
-	order := newEndpointRotation(c.endpoints, c.preferredIndex())
-	history := &callHistory{startedAt: time.Now()}
+	s := c.beginCall(r)
 	for {
 		now := time.Now()
-		node, wait := order.next(now)
-		exhausted := node == nil || !r.mayTry(node) || history.isHopeless(c)
-		earliestEnd := now.Add(wait + history.minAttemptTime(r, c))
-		if exhausted || !earliestEnd.Before(deadline) {
-			return nil, history.giveUpError(parent, r, c)
+		node, wait := s.order.next(now)
+		if !s.mayTry(node) || !now.Add(wait+s.minAttemptTime()).Before(deadline) || !sleep(ctx, wait) {
+			return nil, s.giveUpError(parent)
 		}
-		if !sleep(ctx, wait) {
-			return nil, history.giveUpError(parent, r, c)
-		}
-		history.attempts++
-		result, failure := c.tryWithReauthentication(ctx, node.endpoint, r)
-		nodeResponded := failure == nil || failure.Raw != nil // Raw is the node's error document
-		if nodeResponded {
-			c.anyNodeResponded.Store(true)
-		}
+		s.attempts++
+		result, failure := s.client.tryWithReauthentication(ctx, node.endpoint, r)
 		if failure == nil {
+			c.anyNodeResponded.Store(true)
 			c.preferredEndpoint.Store(&node.endpoint)
-			result.meta.Attempts = history.attempts
+			result.meta.Attempts = s.attempts
 			return result, nil
 		}
-		history.add(node.endpoint, failure)
-		r.recordFailure(node.endpoint, failure)
-		if !failure.retryable {
-			return history.finalResult(r)
+		if failure.Raw != nil { // the node's error document
+			c.anyNodeResponded.Store(true)
+			r.declinedBy = node.endpoint
 		}
-		c.scheduleRetry(ctx, order, node, r, history)
-		// If none of the discovered members responds, continue with a copy of the client that also tries all
-		// configured addresses. Otherwise c and order stay the same.
-		c, order = c.fallBackToConfigured(order, history)
-		c.reportDelay(history, deadline)
+		r.mayBatch = false
+		// The cluster may have applied a write whose response the client has rejected for lack of a proof.
+		r.inDoubt = r.inDoubt || failure.inDoubt || failure.Code == CodeUnproven
+		s.recordFailure(node, failure)
+		if !failure.retryable {
+			return s.finalResult()
+		}
+		s.prepareRetry(ctx, node)
+		s.fallBackToConfigured()
+		s.reportDelay(deadline)
 	}
-}
-
-// mayTry reports whether the request may go to an endpoint. A request about the node itself tries each only once.
-func (r *request) mayTry(node *endpointState) bool {
-	return !r.nodeLocal || node.failures == 0
-}
-
-// recordFailure notes a failed attempt. CodeUnproven means that the client has rejected a response because it lacks a
-// valid proof of the vendor's license. The cluster may have applied the write all the same.
-func (r *request) recordFailure(endpoint string, f *attemptFailure) {
-	if f.Raw != nil {
-		r.declinedBy = endpoint
-	}
-	r.mayBatch = false // only a first attempt may wait to be batched with other renewals
-	r.inDoubt = r.inDoubt || f.inDoubt || f.Code == CodeUnproven
 }
 
 // reportDelayAfter is how long a call tries before it calls Options.Waiting.
 const reportDelayAfter = 2 * time.Second
 
 // reportDelay tells the application once that a request is taking long, and why.
-func (c *Client) reportDelay(h *callHistory, deadline time.Time) {
-	if c.onDelay != nil && !h.delayReported && time.Since(h.startedAt) >= reportDelayAfter {
-		h.delayReported = true
-		c.onDelay(h.describeDelay(c), time.Until(deadline))
+func (s *callState) reportDelay(deadline time.Time) {
+	if s.client.onDelay == nil || s.delayReported || time.Since(s.startedAt) < reportDelayAfter {
+		return
 	}
+	s.delayReported = true
+	reason := s.describeUnreachable()
+	if s.lastErrorResponse != nil {
+		reason = s.lastErrorResponse.Detail
+	}
+	s.client.onDelay(reason, time.Until(deadline))
 }
 
-// scheduleRetry decides when the node that has just failed is tried again, and which node comes next.
-func (c *Client) scheduleRetry(
-	ctx context.Context, order *endpointRotation, node *endpointState, r *request, history *callHistory,
-) {
-	failure := history.lastFailure
-	node.recordFailure(time.Now(), failure.retryAfter)
-	node.excluded = failure.excludeEndpoint || c.triesEachEndpointOnce
-	if len(r.endingLeases) > 0 {
+// prepareRetry decides which node comes after the one that has just failed.
+func (s *callState) prepareRetry(ctx context.Context, node *endpointState) {
+	if len(s.request.endingLeases) > 0 {
 		// The request may end leases, so its outcome must be known. Sending it into a dead connection would
 		// leave the outcome in doubt, whereas a failure to open a new connection doesn't.
-		c.http.CloseIdleConnections()
+		s.client.http.CloseIdleConnections()
 	}
-	var unresponsive unresponsiveError
-	switch {
-	case errors.As(failure.cause, &unresponsive):
-		// This node hangs, but another one has responded to a health check. Try that one next.
-		if i := slices.Index(c.endpoints, unresponsive.responsiveEndpoint); !order.endpoints[i].excluded {
-			order.nextIndex = i
+	if hung, ok := errors.AsType[unresponsiveError](s.lastFailure.cause); ok {
+		if i := slices.Index(s.client.endpoints, hung.responsiveEndpoint); !s.order.endpoints[i].excluded {
+			s.order.nextIndex = i
 		}
-	case r.failIfIsolated && failure.Isolated():
-		// The node can't reach a quorum, and a person is waiting, so don't wait for the node to recover.
+	} else if s.request.failIfIsolated && s.lastFailure.Isolated() {
 		node.excluded = true
-		r.isolatedEndpoints = append(r.isolatedEndpoints, node.endpoint)
-		c.excludeUnreachable(ctx, order, history)
+		s.request.isolatedEndpoints = append(s.request.isolatedEndpoints, node.endpoint)
+		s.excludeUnreachable(ctx)
 	}
 }
 
@@ -182,23 +157,24 @@ func sleep(ctx context.Context, d time.Duration) bool {
 	if d <= 0 {
 		return ctx.Err() == nil
 	}
-	timer := time.NewTimer(d)
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(d):
 		return true
 	case <-ctx.Done():
 		return false
 	}
 }
 
-// callHistory records the results of a call's attempts.
-type callHistory struct {
+// callState has the endpoints that a call tries, and the results of its attempts.
+type callState struct {
+	// client is a copy whose endpoints are the nodes to try. order says whose turn it is.
+	client                   *Client
+	order                    *endpointRotation
+	request                  *request
 	startedAt                time.Time
 	attempts, internalErrors int
-	lastInDoubt              *attemptFailure
 	// lastErrorResponse is the latest failure that came with a response.
-	lastFailure, lastErrorResponse *attemptFailure
+	lastFailure, lastErrorResponse, lastInDoubt *attemptFailure
 	// lastIsolated is the latest rejection by a node that can't reach a quorum.
 	lastIsolated *attemptFailure
 	// unreachableReasons maps each endpoint that did not answer to the reason.
@@ -210,118 +186,115 @@ type callHistory struct {
 	unknownCAEndpoints map[string]bool
 	unknownCAErr       error
 	sawOtherCluster    bool
-	// delayReported is true once Options.Waiting has been called.
-	delayReported bool
+	delayReported      bool
 }
 
-// add records a failed attempt at an endpoint.
-func (h *callHistory) add(endpoint string, failure *attemptFailure) {
-	h.lastFailure = failure
+func (c *Client) beginCall(r *request) *callState {
+	c = c.withCurrentMembers()
+	order := newEndpointRotation(c.endpoints, c.preferredIndex())
+	return &callState{client: c, order: order, request: r, startedAt: time.Now()}
+}
+
+// recordFailure records a failed attempt, and decides when its node is tried again.
+func (s *callState) recordFailure(node *endpointState, failure *attemptFailure) {
+	node.pause(failure.retryAfter)
+	node.excluded = failure.excludeEndpoint || s.client.triesEachEndpointOnce
+	s.lastFailure = failure
 	if failure.inDoubt {
-		h.lastInDoubt = failure
+		s.lastInDoubt = failure
 	}
 	if failure.Code == apiv1.CodeInternal {
-		h.internalErrors++
+		s.internalErrors++
 	}
 	if failure.Code != CodeUnreachable {
-		h.lastErrorResponse = failure
+		s.lastErrorResponse = failure
 		return
 	}
-	h.addUnreachable(endpoint, failure)
-}
-
-// addUnreachable records why an endpoint could not be reached.
-func (h *callHistory) addUnreachable(endpoint string, failure *attemptFailure) {
-	h.sawOtherCluster = h.sawOtherCluster || errors.Is(failure.cause, errOtherCluster)
+	s.sawOtherCluster = s.sawOtherCluster || errors.Is(failure.cause, errOtherCluster)
 	timedOut := errors.Is(failure.cause, context.DeadlineExceeded)
-	informative := !failure.excludeEndpoint && !timedOut
-	if h.connectionErr == nil || informative {
-		h.connectionErr = failure.cause
+	if s.connectionErr == nil || !failure.excludeEndpoint && !timedOut {
+		s.connectionErr = failure.cause
 	}
-	if h.unreachableReasons == nil {
-		h.unreachableReasons = make(map[string]string)
-		h.unknownCAEndpoints = make(map[string]bool)
+	if s.unreachableReasons == nil {
+		s.unreachableReasons = make(map[string]string)
+		s.unknownCAEndpoints = make(map[string]bool)
 	}
 	if isUnknownCA(failure.cause) {
-		h.unknownCAEndpoints[endpoint] = true
-		h.unknownCAErr = failure.cause
+		s.unknownCAEndpoints[node.endpoint] = true
+		s.unknownCAErr = failure.cause
 	}
-	if _, known := h.unreachableReasons[endpoint]; known && timedOut {
-		// Keep the endpoint's earlier error, which says more than a timeout.
-		return
+	// An earlier error says more than a timeout.
+	if _, known := s.unreachableReasons[node.endpoint]; !known || !timedOut {
+		s.unreachableReasons[node.endpoint] = failure.Detail
 	}
-	h.unreachableReasons[endpoint] = failure.Detail
 }
 
-// isHopeless reports whether further attempts can only fail in the same way.
-func (h *callHistory) isHopeless(c *Client) bool {
+// mayTry reports whether a further attempt is allowed, and can do more than fail in the same way.
+func (s *callState) mayTry(node *endpointState) bool {
 	const internalErrorsPerEndpoint = 2
-	if h.internalErrors > internalErrorsPerEndpoint*len(c.endpoints) {
-		return true
+	if node == nil || s.request.nodeLocal && node.failures > 0 {
+		return false
 	}
-	return h.lacksCA(c) && len(h.unreachableReasons) == len(c.endpoints)
+	trustsNoNode := s.lacksCA() && len(s.unreachableReasons) == len(s.client.endpoints)
+	return !trustsNoNode && s.internalErrors <= internalErrorsPerEndpoint*len(s.client.endpoints)
+}
+
+func (s *callState) mayHaveReachedNode() bool {
+	return s.lastErrorResponse != nil || s.lastInDoubt != nil
 }
 
 // lacksCA reports whether the client doesn't trust the nodes' CA, so that waiting won't help. At least half of
 // the endpoints must show this, because a single node may just have a wrong certificate.
-func (h *callHistory) lacksCA(c *Client) bool {
-	mayHaveReachedNode := h.lastErrorResponse != nil || h.lastInDoubt != nil
-	return !mayHaveReachedNode && 2*len(h.unknownCAEndpoints) >= len(c.endpoints)
+func (s *callState) lacksCA() bool {
+	return !s.mayHaveReachedNode() && 2*len(s.unknownCAEndpoints) >= len(s.client.endpoints)
 }
 
 // minAttemptTime returns how much time must remain to start another attempt. Normally any time will do. But if a write
 // has certainly failed so far, a hasty last attempt could time out, and turn that clear result into an unknown outcome.
-func (h *callHistory) minAttemptTime(r *request, c *Client) time.Duration {
-	certainlyNotApplied := h.lastErrorResponse != nil && h.lastInDoubt == nil
-	if r.mutates && certainlyNotApplied {
-		return min(time.Second, c.timeout/4)
+func (s *callState) minAttemptTime() time.Duration {
+	if s.request.mutates && s.lastErrorResponse != nil && s.lastInDoubt == nil {
+		return min(time.Second, s.client.timeout/4)
 	}
 	return 0
 }
 
 // finalResult returns the result of a call whose last failure is not retryable.
-func (h *callHistory) finalResult(r *request) (*reply, *Error) {
-	failure := h.lastFailure
-	failure.Meta.Attempts = h.attempts
+func (s *callState) finalResult() (*reply, *Error) {
+	failure := s.lastFailure
+	failure.Meta.Attempts = s.attempts
 	switch {
-	case h.lastInDoubt == nil || failure.rejectedByQuorum:
-		// No earlier attempt is in doubt, or the cluster's decision on this request id shows that none was applied.
+	case s.lastInDoubt == nil || failure.rejectedByQuorum:
 		return nil, failure.Error
-	case r.isMemberRemoved(failure):
+	case s.request.method == "DELETE" && s.request.id == "" && failure.Code == apiv1.CodeMemberNotFound:
+		// The member is gone, so the earlier attempt has removed it. Changes of membership have no request id by which
+		// the cluster could recognise a retry.
 		return &reply{meta: failure.Meta}, nil
-	default:
-		return nil, h.outcomeUnknownError(r)
 	}
-}
-
-// isMemberRemoved reports whether the retry of a member's removal found the member gone, so that the earlier
-// attempt must have worked. Changes of membership have no request id by which the cluster could recognise a retry.
-func (r *request) isMemberRemoved(f *attemptFailure) bool {
-	return r.method == "DELETE" && r.id == "" && f.Code == apiv1.CodeMemberNotFound
+	return nil, s.outcomeUnknownError()
 }
 
 // giveUpError returns the error for a call that has run out of time or endpoints.
-func (h *callHistory) giveUpError(ctx context.Context, r *request, c *Client) *Error {
-	if h.lastInDoubt != nil {
-		return h.outcomeUnknownError(r)
+func (s *callState) giveUpError(ctx context.Context) *Error {
+	if s.lastInDoubt != nil {
+		return s.outcomeUnknownError()
 	}
-	if h.lastErrorResponse != nil {
-		h.lastErrorResponse.Meta.Attempts = h.attempts
-		return h.lastErrorResponse.Error
+	if s.lastErrorResponse != nil {
+		s.lastErrorResponse.Meta.Attempts = s.attempts
+		return s.lastErrorResponse.Error
 	}
 	e := &Error{
 		Code:      CodeUnreachable,
-		Detail:    h.describeUnreachable(c),
-		RequestID: r.id,
-		Meta:      Meta{RequestID: r.id, Attempts: h.attempts},
+		Detail:    s.describeUnreachable(),
+		RequestID: s.request.id,
+		Meta:      Meta{RequestID: s.request.id, Attempts: s.attempts},
 		cause:     ctx.Err(),
 	}
-	if h.lastFailure != nil {
-		e.cause = errors.Join(e.cause, h.lastFailure.cause)
+	if s.lastFailure != nil {
+		e.cause = errors.Join(e.cause, s.lastFailure.cause)
 	}
-	reason := h.connectionErr
-	if h.lacksCA(c) {
-		reason = h.unknownCAErr
+	reason := s.connectionErr
+	if s.lacksCA() {
+		reason = s.unknownCAErr
 		e.Code = CodeUntrusted
 		e.Detail = fmt.Sprintf("The license server's certificate is from an unknown certificate authority (CA), "+
 			"%.100q. %s", issuerOf(reason), e.Detail)
@@ -333,59 +306,53 @@ func (h *callHistory) giveUpError(ctx context.Context, r *request, c *Client) *E
 	return e
 }
 
-// describeDelay says why the call has not succeeded yet.
-func (h *callHistory) describeDelay(c *Client) string {
-	if h.lastErrorResponse != nil {
-		return h.lastErrorResponse.Detail
-	}
-	return h.describeUnreachable(c)
-}
-
 // describeUnreachable returns a sentence that says why each endpoint did not answer.
-func (h *callHistory) describeUnreachable(c *Client) string {
+func (s *callState) describeUnreachable() string {
+	endpoints := s.client.endpoints
 	var reasons []string
-	for _, endpoint := range c.endpoints {
-		if reason, ok := h.unreachableReasons[endpoint]; ok {
+	for _, endpoint := range endpoints {
+		if reason, ok := s.unreachableReasons[endpoint]; ok {
 			reasons = append(reasons, endpoint+": "+reason)
 		}
 	}
+	viaProxy, proxied := errors.AsType[*proxy.Error](s.connectionErr)
 	switch {
 	case len(reasons) == 0:
 		return "The request timed out before a license server could be contacted."
-	case isRejectedConnection(h.connectionErr):
+	case proxied && viaProxy.Rejected(), errors.As(s.connectionErr, new(*tls.CertificateVerificationError)):
 		return "The connection to the license server failed (" + strings.Join(reasons, "; ") + ")."
-	case len(c.endpoints) == 1:
-		return c.endpoints[0] + " is not responding (" + h.unreachableReasons[c.endpoints[0]] + ")."
+	case len(endpoints) == 1:
+		return endpoints[0] + " is not responding (" + s.unreachableReasons[endpoints[0]] + ")."
 	}
 	return "No license server responded (" + strings.Join(reasons, "; ") + ")."
 }
 
 // outcomeUnknownError returns the error for a write that may have been carried out. It describes the
 // attempt in doubt, because later attempts changed nothing.
-func (h *callHistory) outcomeUnknownError(r *request) *Error {
-	why := strings.TrimSuffix(h.lastInDoubt.Detail, ".")
-	if h.lastInDoubt.Code == CodeUnreachable {
-		why = h.lastInDoubt.Meta.Endpoint + ": " + why
+func (s *callState) outcomeUnknownError() *Error {
+	failure, id := s.lastInDoubt, s.request.id
+	why := strings.TrimSuffix(failure.Detail, ".")
+	if failure.Code == CodeUnreachable {
+		why = failure.Meta.Endpoint + ": " + why
 	}
 	e := &Error{
-		Code:      apiv1.CodeOutcomeUnknown,
-		Status:    h.lastInDoubt.Status,
-		RequestID: r.id,
-		Meta:      h.lastInDoubt.Meta,
-		cause:     h.lastInDoubt.Error,
-		Detail:    "The request may or may not have been applied (" + why + ").",
-		Next:      "Send the same request again with request id " + r.id + ". It will be applied at most once.",
+		Code:       apiv1.CodeOutcomeUnknown,
+		Status:     failure.Status,
+		RequestID:  id,
+		Meta:       failure.Meta,
+		cause:      failure.Error,
+		Detail:     "The request may or may not have been applied (" + why + ").",
+		Next:       "Send the same request again with request id " + id + ". It will be applied at most once.",
+		userAdvice: failure.userAdvice,
 	}
-	e.userAdvice = h.lastInDoubt.userAdvice
-	if h.lastIsolated != nil {
-		e.Detail += " " + h.lastIsolated.Detail
+	if s.lastIsolated != nil {
+		e.Detail += " " + s.lastIsolated.Detail
 	}
-	if r.id == "" {
-		// A write without a request id is a change of membership.
+	if id == "" { // a change of membership
 		e.Next = "Check the cluster's members, and send the request again if it is still needed."
 	}
-	e.Meta.RequestID = r.id
-	e.Meta.Attempts = h.attempts
+	e.Meta.RequestID = id
+	e.Meta.Attempts = s.attempts
 	return e
 }
 
@@ -417,22 +384,15 @@ func (c *Client) send(httpRequest *http.Request) (_ *http.Response, nothingSent 
 	}
 	cause := context.Cause(ctx)
 	timedOut := errors.Is(cause, context.DeadlineExceeded) || errors.As(cause, new(unresponsiveError))
-	if timedOut && time.Since(start) >= healthCheckDelay {
-		closeHTTP2(info)
+	conn, isTLS := info.Conn.(*tls.Conn)
+	if timedOut && time.Since(start) >= healthCheckDelay && isTLS && conn.ConnectionState().NegotiatedProtocol == "h2" {
+		// The transport closes an HTTP/1.1 connection when its request is abandoned, but would keep sending requests
+		// into a dead HTTP/2 connection to a proxy. Closing the TLS layer would wait to send an alert.
+		_ = conn.NetConn().Close()
 	}
 	if info.IdleTime >= staleIdleTime && !errors.Is(cause, context.Canceled) {
 		// The other idle connections may be as dead, and each would cost an attempt.
 		c.http.CloseIdleConnections()
 	}
 	return nil, false, err
-}
-
-// closeHTTP2 closes a connection if it speaks HTTP/2, as proxies do. The transport closes an HTTP/1.1 connection
-// when its request is abandoned, but would keep sending requests into a dead HTTP/2 connection.
-func closeHTTP2(info *httptrace.GotConnInfo) {
-	conn, ok := info.Conn.(*tls.Conn)
-	if ok && conn.ConnectionState().NegotiatedProtocol == "h2" {
-		// Closing the TLS layer would wait to send an alert.
-		_ = conn.NetConn().Close()
-	}
 }

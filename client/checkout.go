@@ -5,14 +5,12 @@ import (
 	"errors"
 	"net/url"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
 )
-
-// A client with vendor keys accepts seats only with a proof: signed evidence in the response that they come from a
-// contract of that vendor.
 
 // Checkout checks out seats (rules K1 to K6). The response has a lease, or a ticket if no seats are
 // free and the request may queue. Keep the secret handle: it is the only proof that you hold the
@@ -44,25 +42,19 @@ func (c *Client) Checkout(ctx context.Context, checkout apiv1.Checkout) (*Answer
 			return answer, nil
 		}
 		// An outage may have delayed the response for most of the lease time, or longer.
-		_, err = c.renewIfDelayed(ctx, answer.Value.Lease, sentAt)
-		switch {
-		case err == nil:
+		if _, err = c.renewIfDelayed(ctx, answer.Value.Lease, sentAt); err == nil {
 			return answer, nil
-		case isLeaseGone(err):
-			// The lease expired during an outage, so check out again with a new request id.
-			ctx = withoutRequestID(ctx)
-		default:
+		}
+		if !isLeaseGone(err) {
 			return nil, err
 		}
+		ctx = withoutRequestID(ctx) // check out again
 	}
 }
 
-// newCallerGaveUpCheck returns a function that tells why a request has timed out: true if the caller abandoned it
-// through ctx, and false if the client's own Timeout ended it. Call newCallerGaveUpCheck just before sending the
-// request.
-//
-// ctx.Err alone can't tell, because nodes give up a few milliseconds before the deadline. A request therefore also
-// counts as abandoned if the deadline of ctx comes before the client's Timeout.
+// newCallerGaveUpCheck is called just before a request. The result tells whether the caller has abandoned the request
+// through ctx, rather than the client's own Timeout ending it. ctx.Err alone can't tell, because nodes give up a few
+// milliseconds before the deadline.
 func (c *Client) newCallerGaveUpCheck(ctx context.Context) func() bool {
 	deadline, hasDeadline := ctx.Deadline()
 	contextEndsFirst := hasDeadline && deadline.Before(time.Now().Add(c.timeout))
@@ -72,15 +64,27 @@ func (c *Client) newCallerGaveUpCheck(ctx context.Context) func() bool {
 // undoCheckout releases the seats of an abandoned checkout whose outcome is unknown. It repeats the request to
 // learn what was granted: with the same request id, the cluster returns its earlier result.
 func (c *Client) undoCheckout(ctx context.Context, checkout apiv1.Checkout, err error) {
-	var e *Error
-	if !errors.As(err, &e) || e.Code != apiv1.CodeOutcomeUnknown {
+	e, ok := errors.AsType[*Error](err)
+	if !ok || e.Code != apiv1.CodeOutcomeUnknown {
 		return
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	ctx, cancel := cleanupContext(ctx)
 	defer cancel()
 	if answer, err := c.checkOutOnce(WithRequestID(ctx, e.RequestID), checkout); err == nil {
-		c.releaseCheckout(withoutRequestID(ctx), answer.Value)
+		c.releaseCheckout(ctx, answer.Value)
 	}
+}
+
+// cleanupContext returns the context for cleaning up after a call, even if ctx is done.
+func cleanupContext(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(withoutRequestID(ctx)), cleanupTimeout)
+}
+
+// abandonCheckout is like releaseCheckout, but works even if ctx is done.
+func (c *Client) abandonCheckout(ctx context.Context, done apiv1.CheckoutDone) {
+	ctx, cancel := cleanupContext(ctx)
+	defer cancel()
+	c.releaseCheckout(ctx, done)
 }
 
 // releaseCheckout checks in the lease or borrowed seat that a checkout has got, or gives up its ticket.
@@ -126,20 +130,16 @@ func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*An
 	r.mayBorrow = checkout.BorrowDays > 0
 	r.failIfIsolated = true
 	answer, err := c.resumeOrCheckOut(ctx, checkout, r)
-	c.releaseUnproven(ctx, err) // gives back any seats that came without a valid proof
-	if checkout.BorrowDays > 0 {
-		adviseNoQueue(err) // a request to borrow can't queue, so the error must not suggest that
+	c.releaseUnproven(ctx, err)
+	if e, ok := errors.AsType[*Error](err); ok && r.mayBorrow && strings.Contains(e.Next, "--queue") {
+		e.Next = "A request to borrow can't wait in the queue. Try again when a seat is free."
+		e.Raw = nil // the node's response still has the wrong advice
 	}
-	if err != nil {
-		return answer, err
+	// An older node doesn't set Asked, and so doesn't prove its tickets.
+	if err == nil && r.mutates && answer.Value.Ticket != nil && answer.Value.Asked == "" {
+		storeMax(c.lastUnprovenTicket, answer.Value.Ticket.ID)
 	}
-	gotRealTicket := r.mutates && answer.Value.Ticket != nil // r.mutates is false in a dry run
-	fromOlderNode := answer.Value.Asked == ""                // newer nodes set Asked, which ties a proof to its request
-	if gotRealTicket && fromOlderNode {
-		// Remember that the ticket came without a proof. The client checks this when it claims the ticket's offer.
-		c.unprovenTickets.add(answer.Value.Ticket.ID)
-	}
-	return answer, nil
+	return answer, err
 }
 
 // Explain evaluates a checkout without performing it, and reports which of its conditions pass and
@@ -162,25 +162,17 @@ func (c *Client) Bulk(ctx context.Context, items []apiv1.BulkItem) (*Answer[apiv
 	r := routeBulk.write(ctx).with(apiv1.Bulk{Items: items})
 	isBorrow := func(item apiv1.BulkItem) bool { return item.Checkout != nil && item.Checkout.BorrowDays > 0 }
 	r.mayBorrow = slices.ContainsFunc(items, isBorrow)
-	if r.mutates { // a dry run ends no lease
-		c.markBulkLeasesAsEnded(items)
-	}
-	return call[apiv1.BulkDone](ctx, c, r)
-}
-
-// markBulkLeasesAsEnded keeps later programs from resuming the leases that the items may end. The client has a record
-// on disk for each lease that can be resumed. A single request calls Finish once it knows its result, but a
-// bulk request assumes in advance that the leases have ended.
-func (c *Client) markBulkLeasesAsEnded(items []apiv1.BulkItem) {
-	const mayHaveEnded = true
+	// Unlike a single request, assume in advance that the leases end, so that no later program resumes them.
 	for _, item := range items {
 		switch {
+		case !r.mutates: // a dry run ends no lease
 		case item.CheckIn != nil:
-			c.resumeStore.SuspendForCheckIn(item.CheckIn.Handle).Finish(mayHaveEnded)
+			c.resumeStore.SuspendForCheckIn(item.CheckIn.Handle).Finish(true)
 		case item.Checkout != nil:
-			c.resumeStore.SuspendForCheckout(*item.Checkout).Finish(mayHaveEnded)
+			c.resumeStore.SuspendForCheckout(*item.Checkout).Finish(true)
 		}
 	}
+	return call[apiv1.BulkDone](ctx, c, r)
 }
 
 // Renew extends a lease (rule K2). handle is the lease's secret handle. ttl is the new lease time
@@ -209,9 +201,7 @@ func (c *Client) renew(
 func (c *Client) Return(ctx context.Context, id uint64, handle string) (*Answer[apiv1.LeaseEnded], error) {
 	r := routeReturnLease.write(ctx, id).with(apiv1.Held{Handle: handle})
 	r.failIfIsolated = true
-	// The client records leases on disk, so that the user's next program can resume them (rule S7). Unless this is a
-	// dry run, suspend this lease's record. Finish deletes the record if the check-in may have succeeded, and otherwise
-	// makes it usable again.
+	// The next program may resume the lease only if the check-in has certainly failed (rule S7).
 	if r.mutates {
 		r.endingLeases = c.resumeStore.SuspendForCheckIn(handle)
 	}

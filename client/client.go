@@ -137,11 +137,10 @@ type Client struct {
 	onRollback      func(seen, met uint64) // Options.SetBack
 	// anyNodeResponded is true once any node has answered, which shows that the configured endpoints are correct.
 	anyNodeResponded *atomic.Bool
-	// vendorKeys holds the parsed Options.VendorKeys.
-	vendorKeys []ed25519.PublicKey
-	// unprovenTickets remembers which places in a queue (tickets) the client has accepted without the proof that
-	// Options.VendorKeys describes.
-	unprovenTickets      *unprovenTickets
+	vendorKeys       []ed25519.PublicKey
+	// lastUnprovenTicket is the highest id of a ticket that came without a proof. Ids only grow, so all later tickets
+	// were proven.
+	lastUnprovenTicket   *atomic.Uint64
 	prefersProvableSeats bool
 	// resumeStore records on disk which leases a restarted program can resume during a network partition (rule S7).
 	resumeStore resume.Store
@@ -155,13 +154,11 @@ type Client struct {
 	fellBackToConfigured  bool
 	triesEachEndpointOnce bool
 	connectionDigest      string
-	// wantsHomeNode is true for a Seat. Its leases get a home node, which can extend them during a network partition
-	// (rule S1).
+	// wantsHomeNode is true for a Seat (rule S1).
 	wantsHomeNode bool
 	// hasLapsed reports whether the client's Seat has run out of time. It is nil without a Seat.
 	hasLapsed func() bool
-	// newSeatResume is set while Hold gets its first lease. If the checkout resumes an earlier lease, it records that
-	// here.
+	// newSeatResume is set while Hold gets its first lease, and receives the mark of a lease that it resumes.
 	newSeatResume *resumeState
 }
 
@@ -186,12 +183,14 @@ func New(options Options) (*Client, error) {
 	}
 	memberDiscovery := newDiscovery(options, endpoints)
 	httpClient, err := newHTTPClient(options, memberDiscovery)
-	errs = append(errs, err)
-	if err := errors.Join(errs...); err != nil {
+	if err := errors.Join(append(errs, err)...); err != nil {
 		return nil, err
 	}
 	timeout := cmp.Or(options.Timeout, DefaultTimeout)
-	token, currentToken := options.tokens()
+	token, currentToken := options.Token, options.CurrentToken
+	if file := options.tokenFile; file != nil && file.initialToken == token {
+		token, currentToken = "", file.current
+	}
 	resumeDir := cmp.Or(options.ResumeDir, connection.UserDirectory(os.Getenv))
 	resumeStore := resume.Store{Dir: resumeDir, BootID: resume.CurrentBootID(), Now: newClock()}
 	return &Client{
@@ -207,7 +206,7 @@ func New(options Options) (*Client, error) {
 		prefersProvableSeats: options.ProvableSeats,
 		highestLogIndex:      new(atomic.Uint64),
 		onRollback:           options.SetBack,
-		unprovenTickets:      new(unprovenTickets),
+		lastUnprovenTicket:   new(atomic.Uint64),
 		currentToken:         currentToken,
 		anyNodeResponded:     new(atomic.Bool),
 		preferredEndpoint:    new(atomic.Pointer[string]),
@@ -305,8 +304,7 @@ func newHTTPClient(options Options, members *discovery) (*http.Client, error) {
 		IdleConnTimeout:     idleConnTimeout,
 	}
 	if options.Certificate != nil {
-		// A node checks a client certificate only during the handshake, so make each renewal open a new
-		// connection.
+		// A node checks a client certificate only during the handshake, so make each renewal open a new connection.
 		t.IdleConnTimeout = 10 * time.Second
 	}
 	var err error
@@ -362,7 +360,12 @@ func FromEnvironment() (Options, error) { return ForVendor("") }
 // This lets the programs of two vendors use different clusters on the same desktop.
 func ForVendor(name string) (Options, error) {
 	var env environment
-	options := Options{Endpoints: endpointsFromEnv()}
+	var options Options
+	for endpoint := range strings.SplitSeq(os.Getenv("LICET_ENDPOINTS"), ",") {
+		if endpoint := strings.TrimSpace(endpoint); endpoint != "" {
+			options.Endpoints = append(options.Endpoints, endpoint)
+		}
+	}
 	hasEndpoints := options.Endpoints != nil
 	file, err := connection.Find(os.Getenv, name, hasEndpoints)
 	if errors.Is(err, connection.ErrNone) {
@@ -403,17 +406,6 @@ func FromFile(path string) (Options, error) {
 type environment struct{ errs []error }
 
 func trimmedEnv(name string) string { return strings.TrimSpace(os.Getenv(name)) }
-
-// endpointsFromEnv splits LICET_ENDPOINTS at its commas. It returns nil if the variable has no endpoints.
-func endpointsFromEnv() (endpoints []string) {
-	for endpoint := range strings.SplitSeq(trimmedEnv("LICET_ENDPOINTS"), ",") {
-		endpoint = strings.TrimSpace(endpoint)
-		if endpoint != "" {
-			endpoints = append(endpoints, endpoint)
-		}
-	}
-	return endpoints
-}
 
 // readFile reads the file that a variable names. It returns nil if the variable is not set.
 func (e *environment) readFile(name string) []byte {

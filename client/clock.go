@@ -73,7 +73,6 @@ func FileMark(path string) ClockMark { return fileMark(path) }
 
 type fileMark string
 
-// maxMarkBytes is an upper bound on the length of a mark, in bytes.
 const maxMarkBytes = 128
 
 // Load implements ClockMark.
@@ -85,18 +84,12 @@ func (f fileMark) Load() ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { _ = file.Close() }() // the file was only read
-	text, err := io.ReadAll(io.LimitReader(file, maxMarkBytes+1))
-	if err == nil && text == nil {
-		text = []byte{} // an empty file is a damaged mark, whereas nil would mean a first run
-	}
-	return text, err
+	defer func() { _ = file.Close() }()                     // the file was only read
+	return io.ReadAll(io.LimitReader(file, maxMarkBytes+1)) // an empty file gives a damaged mark, and never nil
 }
 
 // Store implements ClockMark. It syncs a new file to disk and then renames it over the old one.
-func (f fileMark) Store(mark []byte) error {
-	return atomicfile.Write(string(f), mark)
-}
+func (f fileMark) Store(mark []byte) error { return atomicfile.Write(string(f), mark) }
 
 const markVersion = "licet-mark-v1"
 

@@ -129,7 +129,6 @@ const (
 // take turns meanwhile.
 type endpointRotation struct {
 	endpoints []endpointState
-	// nextIndex is the index of the endpoint whose turn is next.
 	nextIndex int
 }
 
@@ -144,7 +143,7 @@ type endpointState struct {
 }
 
 func newEndpointRotation(endpoints []string, first int) *endpointRotation {
-	order := &endpointRotation{endpoints: make([]endpointState, len(endpoints)), nextIndex: first % len(endpoints)}
+	order := &endpointRotation{endpoints: make([]endpointState, len(endpoints)), nextIndex: first}
 	for i, endpoint := range endpoints {
 		order.endpoints[i].endpoint = endpoint
 	}
@@ -170,15 +169,15 @@ func (r *endpointRotation) next(now time.Time) (best *endpointState, wait time.D
 	return best, wait
 }
 
-// recordFailure pauses an endpoint for the time that its node asked for, or else for a growing back-off. Jitter
+// pause pauses an endpoint for the time that its node asked for, or else for a growing back-off. Jitter
 // keeps clients from all returning to a recovered node at once.
-func (s *endpointState) recordFailure(now time.Time, requestedWait time.Duration) {
+func (s *endpointState) pause(requestedWait time.Duration) {
 	wait := backOff(s.failures)
 	s.failures++
 	if requestedWait > 0 {
 		wait = requestedWait + jitter(requestedWait/8)
 	}
-	s.retryAt = now.Add(wait)
+	s.retryAt = time.Now().Add(wait)
 }
 
 // backOff returns an exponential wait with jitter. failed counts the failures before the latest

@@ -61,8 +61,7 @@ func newDiscovery(options Options, configured []string) *discovery {
 	return d
 }
 
-// updateMembers updates the members from the headers of a response, if they list any. target is the request's
-// URL.
+// updateMembers updates the members from the headers of target's response, if they list any.
 func (d *discovery) updateMembers(target *url.URL, h http.Header) {
 	version := h.Get(connection.ClusterHeader)
 	if version == "" {
@@ -127,28 +126,19 @@ func (c *Client) withCurrentMembers() *Client {
 	return &snapshot
 }
 
-// fallBackToConfigured returns the client and the order of endpoints with which a call continues. Normally these are c
-// and order.
-//
-// If no known node has responded, the learned addresses may be out of reach, or the cluster may have been rebuilt. The
-// call then falls back, once, and tries all configured addresses as if the client had learned nothing. That includes
-// members.FormerEndpoints, the configured addresses whose nodes have left the cluster.
-func (c *Client) fallBackToConfigured(order *endpointRotation, history *callHistory) (*Client, *endpointRotation) {
-	if c.members == nil || c.fellBackToConfigured || c.triesEachEndpointOnce {
-		return c, order // the endpoints are fixed, or the call may not try them again
+// fallBackToConfigured changes the call's endpoints if no known node has responded. The learned addresses may be out of
+// reach, or the cluster may have been rebuilt. The call then tries all configured addresses, once, as if the client had
+// learned nothing. That includes FormerEndpoints, the configured addresses whose nodes have left the cluster.
+func (s *callState) fallBackToConfigured() {
+	switch c := s.client; {
+	case c.members == nil, c.fellBackToConfigured, c.triesEachEndpointOnce: // the call may try no other addresses
+	case len(s.unreachableReasons) < len(c.endpoints), s.mayHaveReachedNode():
+	case len(c.members.FormerEndpoints) > 0, s.sawOtherCluster: // an address was skipped or ignored
+		s.client = new(*c)
+		s.client.fellBackToConfigured = true
+		s.client.endpoints = slices.Concat(c.members.FormerEndpoints, c.endpoints)
+		s.order = newEndpointRotation(s.client.endpoints, 0)
 	}
-	allUnreachable := len(history.unreachableReasons) >= len(c.endpoints)
-	mayHaveReachedNode := history.lastErrorResponse != nil || history.lastInDoubt != nil
-	if !allUnreachable || mayHaveReachedNode {
-		return c, order
-	}
-	if len(c.members.FormerEndpoints) == 0 && !history.sawOtherCluster {
-		return c, order // no address was skipped or ignored, so falling back would change nothing
-	}
-	restarted := *c
-	restarted.fellBackToConfigured = true
-	restarted.endpoints = slices.Concat(c.members.FormerEndpoints, c.endpoints)
-	return &restarted, newEndpointRotation(restarted.endpoints, 0)
 }
 
 // setClusterHeader tells the node which cluster and members the client knows.
@@ -176,38 +166,22 @@ func (c *Client) ignoreNonMember(endpoint string, failure *attemptFailure) *atte
 	if failure == nil || c.members == nil || failure.inDoubt {
 		return failure
 	}
+	_, nodeSaysOtherCluster := failure.Facts[connection.OtherClusterFact]
+	rejectsToken := failure.Code == apiv1.CodeUnauthorized
+	nodeResponded := failure.Raw != nil || failure.Code == CodeUnproven
 	var cause error
 	switch {
-	case c.comesFromOtherCluster(failure):
+	case nodeSaysOtherCluster, rejectsToken && c.fellBackToConfigured && c.anyNodeResponded.Load():
+		// After falling back, the request names no cluster, so the node can't notice a mismatch. The only sign is
+		// then that it rejects the token of a client that has had responses before.
 		cause = errOtherCluster
-	case c.comesFromFormerMember(endpoint, failure):
+	case slices.Contains(c.members.FormerEndpoints, endpoint) && (rejectsToken || !nodeResponded):
 		cause = errFormerMember
 	default:
 		return failure
 	}
 	e := &Error{Code: CodeUnreachable, Detail: cause.Error(), Meta: Meta{Endpoint: endpoint}, cause: cause}
 	return &attemptFailure{Error: e, retryable: true, excludeEndpoint: true}
-}
-
-// comesFromOtherCluster reports whether a node of another cluster has rejected an attempt.
-func (c *Client) comesFromOtherCluster(failure *attemptFailure) bool {
-	if _, nodeSaysSo := failure.Facts[connection.OtherClusterFact]; nodeSaysSo {
-		return true
-	}
-	// After falling back, the request names no cluster, so the node can't notice a mismatch. The only sign is
-	// then that it rejects the token of a client that has had responses before.
-	return failure.Code == apiv1.CodeUnauthorized && c.fellBackToConfigured && c.anyNodeResponded.Load()
-}
-
-// comesFromFormerMember reports whether an attempt failed because the endpoint's node has left the cluster. Whatever is
-// at such an address now either rejects the token, or doesn't respond as a licet node.
-func (c *Client) comesFromFormerMember(endpoint string, failure *attemptFailure) bool {
-	if !slices.Contains(c.members.FormerEndpoints, endpoint) {
-		return false
-	}
-	// Raw is the error that a node sent. CodeUnproven means that a node responded, but without a valid signature.
-	nodeResponded := failure.Raw != nil || failure.Code == CodeUnproven
-	return failure.Code == apiv1.CodeUnauthorized || !nodeResponded
 }
 
 // lookupHost is replaced in tests.
@@ -308,7 +282,6 @@ func (c *Client) findResponsiveEndpoint(ctx context.Context, endpoint, declinedB
 	}
 }
 
-// isReachable reports whether an endpoint answers.
 func (c *Client) isReachable(ctx context.Context, endpoint string) bool {
 	reachable, _ := c.probeHealth(ctx, endpoint)
 	return reachable
@@ -328,12 +301,10 @@ func (c *Client) probeHealth(ctx context.Context, endpoint string) (reachable, s
 	body, _ := readBody(response.Body, maxProblemBytes) // even an unreadable response shows that the node is reachable
 	_ = response.Body.Close()
 	var health apiv1.Health
-	sameSite = json.Unmarshal(body, &health) == nil && health.Home
-	return true, sameSite
+	return true, json.Unmarshal(body, &health) == nil && health.Home
 }
 
-// unresponsiveCause returns the unresponsiveError if cancelIfUnresponsive has cancelled the attempt, and err
-// otherwise.
+// unresponsiveCause replaces err if cancelIfUnresponsive has cancelled the attempt.
 func unresponsiveCause(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); errors.As(cause, new(unresponsiveError)) {
 		return cause

@@ -73,7 +73,7 @@ func (e *Error) JSON() []byte {
 	}
 	p := apiv1.Problem{
 		Type:      "urn:licet:problem:" + string(e.Code),
-		Title:     http.StatusText(e.Status),
+		Title:     cmp.Or(http.StatusText(e.Status), "No answer"),
 		Status:    e.Status,
 		Detail:    e.Detail,
 		Code:      e.Code,
@@ -81,9 +81,6 @@ func (e *Error) JSON() []byte {
 		Next:      e.Next,
 		Facts:     e.Facts,
 		Rows:      e.Rows,
-	}
-	if p.Title == "" {
-		p.Title = "No answer"
 	}
 	text, err := json.Marshal(p)
 	if err != nil {
@@ -94,8 +91,7 @@ func (e *Error) JSON() []byte {
 
 // CodeOf returns the code of the first *Error in err's chain, or "" if there is none.
 func CodeOf(err error) apiv1.Code {
-	var e *Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*Error](err); ok {
 		return e.Code
 	}
 	return ""
@@ -111,29 +107,14 @@ func invalidRequest(cause error) *Error {
 	}
 }
 
-// adviseNoQueue corrects the advice in a denied request to borrow, which can't wait in the queue.
-func adviseNoQueue(err error) {
-	if e, ok := errors.AsType[*Error](err); ok && strings.Contains(e.Next, "--queue") {
-		e.Next = "A request to borrow can't wait in the queue. Try again when a seat is free."
-		e.Raw = nil // the node's response still has the wrong advice
-	}
-}
-
 // isUnknownCA reports whether a connection failed because no trusted CA issued the node's certificate.
 func isUnknownCA(err error) bool {
 	if errors.As(err, new(x509.UnknownAuthorityError)) {
 		return true
 	}
 	// macOS has no error type for an unknown CA, so accept any failed verification that has no other known reason.
-	var verifyErr *tls.CertificateVerificationError
 	otherReason := errors.As(err, new(x509.HostnameError)) || errors.As(err, new(x509.CertificateInvalidError))
-	return errors.As(err, &verifyErr) && !otherReason
-}
-
-// isRejectedConnection reports whether a proxy or a certificate has stopped a connection, rather than a silent node.
-func isRejectedConnection(err error) bool {
-	viaProxy, proxied := errors.AsType[*proxy.Error](err)
-	return proxied && viaProxy.Rejected() || errors.As(err, new(*tls.CertificateVerificationError))
+	return errors.As(err, new(*tls.CertificateVerificationError)) && !otherReason
 }
 
 // issuerOf returns the name of the CA that issued a rejected certificate.
@@ -171,9 +152,7 @@ func proxyAdvice(err error) string {
 
 // connectionAdvice returns advice for a call that no node answered, based on the connection error.
 func connectionAdvice(err error) string {
-	var hostnameErr x509.HostnameError
 	var invalid x509.CertificateInvalidError
-	var notTLS tls.RecordHeaderError
 	var alert *net.OpError
 	switch {
 	case err == nil:
@@ -182,14 +161,15 @@ func connectionAdvice(err error) string {
 	case isUnknownCA(err):
 		return "Set --ca, LICET_CA or Options.CA to the certificate of the CA that issued " +
 			"the node's certificate. On a desktop, ask for a connection file that includes the CA."
-	case errors.As(err, &hostnameErr):
+	case errors.As(err, new(x509.HostnameError)):
 		return "Use an address that is listed in the node's certificate, " +
 			"or give the node a certificate for this address."
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
 		return "Check this machine's clock. If it is correct, renew the node's certificate and send the node SIGHUP."
 	case errors.As(err, &invalid):
 		return "Replace the node's certificate. `licet cluster tls check` shows what is wrong with it."
-	case errors.As(err, &notTLS), strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
+	case errors.As(err, new(tls.RecordHeaderError)),
+		strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
 		return "This port does not use TLS. Use http:// instead of https://, or correct the port."
 	case errors.As(err, &alert) && alert.Op == "remote error": // crypto/tls reports an alert from the node this way
 		return "The node requires a valid client certificate. " +
@@ -201,8 +181,7 @@ func connectionAdvice(err error) string {
 var (
 	// commandRemark matches a remark in brackets that names a licet command.
 	commandRemark = regexp.MustCompile(` \([^()]*` + "`" + `[^()]*\)`)
-	// sentenceEnd matches the end of a sentence.
-	sentenceEnd = regexp.MustCompile(`[.!?] `)
+	sentenceEnd   = regexp.MustCompile(`[.!?] `)
 	// operatorSyntax matches a sentence with a command, an option or a header.
 	operatorSyntax = regexp.MustCompile("`|--|LICET_|Options\\.|Licet-|/v1/")
 	// vendorAdvice matches the advice to talk to the vendor, which is not for a user to do.
@@ -222,7 +201,7 @@ const (
 // Advice returns what an end user can do about the error. It is based on Next, but leaves out
 // commands and other steps that are meant for programmers or for the cluster's operator.
 func (e *Error) Advice() string {
-	if advice := cmp.Or(e.userAdvice, e.serverProblemAdvice()); advice != "" {
+	if advice := cmp.Or(e.userAdvice, e.connectionProblemAdvice(), e.leaseOrNodeAdvice()); advice != "" {
 		return advice
 	}
 	canMoveBorrow := e.hasFact("movable") // the user could move their borrowed seat here from another machine
@@ -256,40 +235,36 @@ func (e *Error) sentencesForEndUsers() (sentences []string) {
 
 func (e *Error) hasFact(name string) bool { return e.Facts[name] != (apiv1.Fact{}) }
 
-// serverProblemAdvice returns advice for end users in place of a Next that mentions nodes, logs or request ids.
+// connectionProblemAdvice returns advice for end users in place of a Next that mentions nodes, logs or request ids.
 // It returns "" for all other errors.
-func (e *Error) serverProblemAdvice() string {
+func (e *Error) connectionProblemAdvice() string {
 	switch e.Code {
 	case CodeUntrusted:
 		return "If you are on a guest network, sign in to it first. " + newConnectionAdvice
 	case CodeUnreachable, CodeBadAnswer, apiv1.CodeOutcomeUnknown, apiv1.CodeTimeout:
-		return e.connectionAdvice()
-	}
-	if leaseEndCause(e) == "license_ended" {
-		return "Save your work, and ask your license administrator to renew the license."
-	}
-	nodeResponded := e.Status != 0
-	if nodeResponded && isLeaseGone(e) && !e.hasFact("user_blocked") {
-		return "Save your work, and start the program again."
-	}
-	if e.Code == apiv1.CodeUnsupported || e.Isolated() || e.Next == waitForNetwork {
-		return "" // Next is more specific than the general advice below
-	}
-	serverFailed := e.Status >= http.StatusInternalServerError || e.Status == http.StatusTooManyRequests
-	if e.Code.Valid() && serverFailed {
-		return "Try again in a few minutes." + escalationAdvice
+		if invalid, ok := errors.AsType[x509.CertificateInvalidError](e.cause); ok && invalid.Reason == x509.Expired {
+			return "Check this computer's date and time." + escalationAdvice
+		}
+		if errors.As(e.cause, new(x509.HostnameError)) {
+			return "If you are on a guest network, sign in to it first. Otherwise, ask your license administrator " +
+				"for a connection file with an address that is in the license server's certificate."
+		}
+		return "Check your network or VPN connection, and try again." + escalationAdvice
 	}
 	return ""
 }
 
-func (e *Error) connectionAdvice() string {
-	var certificate x509.CertificateInvalidError
-	if errors.As(e.cause, &certificate) && certificate.Reason == x509.Expired {
-		return "Check this computer's date and time." + escalationAdvice
+// leaseOrNodeAdvice is like connectionProblemAdvice, for a lease that has ended or a node that has failed.
+func (e *Error) leaseOrNodeAdvice() string {
+	switch {
+	case leaseEndCause(e) == "license_ended":
+		return "Save your work, and ask your license administrator to renew the license."
+	case e.Status != 0 && isLeaseGone(e) && !e.hasFact("user_blocked"):
+		return "Save your work, and start the program again."
+	case e.Code == apiv1.CodeUnsupported, e.Isolated(), e.Next == waitForNetwork:
+		// Next is more specific than the general advice below.
+	case e.Code.Valid() && (e.Status >= http.StatusInternalServerError || e.Status == http.StatusTooManyRequests):
+		return "Try again in a few minutes." + escalationAdvice
 	}
-	if errors.As(e.cause, new(x509.HostnameError)) {
-		return "If you are on a guest network, sign in to it first. Otherwise, ask your license administrator " +
-			"for a connection file with an address that is in the license server's certificate."
-	}
-	return "Check your network or VPN connection, and try again." + escalationAdvice
+	return ""
 }

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"iter"
 	"net/http"
@@ -18,7 +17,7 @@ import (
 
 const (
 	eventType = "text/event-stream"
-	// maxEventBytes is the maximum length of a line in an event stream, in bytes.
+	// maxEventBytes limits a line of the stream.
 	maxEventBytes = 16 << 20
 )
 
@@ -55,7 +54,11 @@ func (c *Client) Events(ctx context.Context, filter EventFilter) iter.Seq2[apiv1
 			r.query.Set("after", strconv.FormatUint(*filter.After, 10))
 		}
 		e := &eventReader{client: c, request: r, yield: yield}
-		if err := e.streamWithReconnects(ctx); err != nil && ctx.Err() == nil {
+		var err error
+		for isReconnect := false; err == nil && !e.callerStopped; isReconnect = true {
+			err = e.readNextStream(ctx, isReconnect)
+		}
+		if err != nil && ctx.Err() == nil {
 			yield(apiv1.AuditRow{}, err)
 		}
 	}
@@ -70,102 +73,48 @@ type eventReader struct {
 	callerStopped bool
 }
 
-// streamSearch is the state of one search for a node that streams events. A new search begins whenever a stream ends.
-type streamSearch struct {
-	// client is a copy of the client, whose endpoints are the nodes to try. order says whose turn it is.
-	client    *Client
-	order     *endpointRotation
-	history   *callHistory
-	startedAt time.Time
-	// isReconnect is true if a node has streamed before.
-	isReconnect bool
-	// missingEntriesFailure is set once a node has responded that it no longer has the next audit entries.
-	missingEntriesFailure *attemptFailure
-}
-
-// streamWithReconnects streams events until it has to give up, and returns the reason. It returns nil if the
-// caller stops.
-func (e *eventReader) streamWithReconnects(ctx context.Context) error {
-	search := e.firstSearch()
+// readNextStream looks for a node that streams events, and returns nil once its stream has ended.
+func (e *eventReader) readNextStream(ctx context.Context, isReconnect bool) error {
+	s := e.client.beginCall(e.request)
+	if isReconnect {
+		// The node whose stream has ended comes last, as if it had failed.
+		s.order.endpoints[s.order.nextIndex].pause(0)
+		s.order.nextIndex++
+	}
+	var missingEntries *Error
 	for {
-		node, wait := search.order.next(time.Now())
-		allExcluded := node == nil
-		if allExcluded || search.timesOutWithin(wait) {
-			return search.giveUpError(ctx, e.request)
+		node, wait := s.order.next(time.Now())
+		// A reconnect waits out any outage, but not for a node that might have the entries that another node lacks.
+		waitsForEver := isReconnect && missingEntries == nil
+		if node == nil || !waitsForEver && time.Since(s.startedAt)+wait >= e.client.timeout {
+			break
 		}
 		if !sleep(ctx, wait) {
-			return nil // ctx is done
+			return ctx.Err()
 		}
-		search.history.attempts++
-		failure := e.streamFrom(ctx, search.client, node.endpoint)
-		failure = search.client.ignoreNonMember(node.endpoint, failure)
+		s.attempts++
+		failure := s.client.ignoreNonMember(node.endpoint, e.streamFrom(ctx, s.client, node.endpoint))
 		if e.callerStopped {
 			return nil
 		}
-		if failure == nil { // the stream worked, and then ended
-			search = e.searchAfterStream(node)
-			continue
+		if failure == nil {
+			e.client.preferredEndpoint.Store(&node.endpoint)
+			return nil
 		}
-		if mayRetry := search.recordFailure(node, failure); !mayRetry {
+		s.recordFailure(node, failure)
+		if failure.Code == apiv1.CodeAuditRowNotFound {
+			// Each node keeps old entries in its own files, so another node may have them.
+			node.excluded = true
+			missingEntries = failure.Error
+		} else if !failure.retryable {
 			return failure.Error
 		}
+		s.fallBackToConfigured()
 	}
-}
-
-func (e *eventReader) firstSearch() streamSearch {
-	c := e.client.withCurrentMembers()
-	order := newEndpointRotation(c.endpoints, c.preferredIndex())
-	return streamSearch{client: c, order: order, history: new(callHistory), startedAt: time.Now()}
-}
-
-// searchAfterStream begins a new search once a node's stream has ended, with no record of earlier failures.
-func (e *eventReader) searchAfterStream(node *endpointState) streamSearch {
-	c := e.client.withCurrentMembers()
-	c.preferredEndpoint.Store(&node.endpoint)
-	now := time.Now()
-	order := c.rotationAfterStream(now)
-	return streamSearch{client: c, order: order, history: new(callHistory), startedAt: now, isReconnect: true}
-}
-
-// timesOutWithin reports whether the search would time out during a wait. A reconnect normally waits out any outage.
-// But it doesn't wait for ever for a node that might have the entries that another node lacks.
-func (s *streamSearch) timesOutWithin(wait time.Duration) bool {
-	if s.isReconnect && s.missingEntriesFailure == nil {
-		return false
+	if missingEntries != nil {
+		return missingEntries
 	}
-	return time.Since(s.startedAt)+wait >= s.client.timeout
-}
-
-func (s *streamSearch) giveUpError(ctx context.Context, r *request) error {
-	if s.missingEntriesFailure != nil {
-		return s.missingEntriesFailure.Error
-	}
-	return s.history.giveUpError(ctx, r, s.client)
-}
-
-// recordFailure notes that a node has failed to stream, and reports whether another attempt may succeed.
-func (s *streamSearch) recordFailure(node *endpointState, failure *attemptFailure) (mayRetry bool) {
-	s.history.add(node.endpoint, failure)
-	node.recordFailure(time.Now(), failure.retryAfter)
-	node.excluded = failure.excludeEndpoint
-	if failure.Code == apiv1.CodeAuditRowNotFound {
-		// Each node keeps old entries in its own files, so another node may have them.
-		node.excluded = true
-		s.missingEntriesFailure = failure
-	} else if !failure.retryable {
-		return false
-	}
-	s.client, s.order = s.client.fallBackToConfigured(s.order, s.history)
-	return true
-}
-
-// rotationAfterStream returns the order in which to try the nodes once the preferred node's stream has ended. That node
-// comes last, and only after a back-off, as if it had failed.
-func (c *Client) rotationAfterStream(now time.Time) *endpointRotation {
-	index := c.preferredIndex()
-	order := newEndpointRotation(c.endpoints, index+1)
-	order.endpoints[index].recordFailure(now, 0)
-	return order
+	return s.giveUpError(ctx)
 }
 
 // streamFrom reads one node's stream until it ends or breaks. It returns a failure if the stream did not start
@@ -179,19 +128,17 @@ func (e *eventReader) streamFrom(parent context.Context, c *Client, endpoint str
 	if err != nil {
 		return &attemptFailure{Error: invalidRequest(err)}
 	}
-	response, _, err := c.send(httpRequest)
+	response, nothingSent, err := c.send(httpRequest)
 	if err != nil {
-		const nothingSent = false // the request may have reached the node
 		return connectionFailure(endpoint, e.request, timeoutIfStalled(parent, ctx, err), nothingSent)
 	}
 	defer func() { _ = response.Body.Close() }() // the rest of the body is not needed
-	meta := parseMeta(response.Header)
-	meta.Endpoint = endpoint
+	meta := parseMeta(endpoint, response.Header)
 	if response.StatusCode != http.StatusOK {
 		return readProblem(e.request, response, meta)
 	}
-	if kind := mediaType(response.Header); kind != eventType {
-		return badResponse(e.request, response, meta, fmt.Sprintf("%.60q instead of %s", kind, eventType))
+	if failure := checkMediaType(e.request, response, meta, eventType); failure != nil {
+		return failure
 	}
 	if err := e.yieldEvents(&progressReader{stall, response.Body, stallTimeout}); err != nil {
 		return &attemptFailure{Error: decodeError(e.request, meta, err)}

@@ -57,8 +57,7 @@ type Installation struct {
 	// senderID names this copy of a Headcount in its reports.
 	senderID     string
 	hasOnlyToken bool
-	// givenLicenseKey is the license key with which the installation was opened, and parsedKey is that key's
-	// content.
+	// givenLicenseKey is the license key with which the installation was opened, and parsedKey is its content.
 	givenLicenseKey string
 	parsedKey       *signed.LicenseKey
 	permitFile      string
@@ -208,9 +207,6 @@ func (inst *Installation) Requests(ctx context.Context) (*Answer[apiv1.LicenseRe
 	return inst.instanceClient().LicenseRequests(ctx, inst.parsedKey.Contract, page)
 }
 
-// An Installation authenticates either with its license key, or with an API token with which it fetches that key. The
-// key identifies the instance, which is the cluster's record of the installation.
-
 // setLicenseKey parses the license key that identifies the instance.
 func (inst *Installation) setLicenseKey(key string) (err error) {
 	if inst.givenLicenseKey, err = signed.Received(key, signed.LicenseKeyKind); err == nil {
@@ -250,14 +246,12 @@ func (inst *Installation) fetchLicenseKey(ctx context.Context) error {
 		inst.permit.Store(nil)
 		return err
 	}
-	sameInstance := previous != nil && previous.Serial == inst.Serial() && previous.Cluster == inst.parsedKey.Cluster
-	if !sameInstance {
+	if previous == nil || previous.Serial != inst.Serial() || previous.Cluster != inst.parsedKey.Cluster {
 		inst.permit.Store(nil)
 	}
 	return nil
 }
 
-// newestLicenseKey returns the newest license key that the installation knows.
 func (inst *Installation) newestLicenseKey() string {
 	if p := inst.permit.Load(); p != nil {
 		return p.saved.NewestLicenseKey
@@ -276,10 +270,6 @@ func (inst *Installation) instanceClient() *Client {
 	return &c
 }
 
-// This part renews an Installation's offline permit, the signed document that lets the application work while the
-// cluster is unreachable. An Installation is either a Headcount, which counts its own users and reports the counts by
-// activating its instance again, or a Roster, whose users the cluster manages.
-
 const (
 	// permitRenewalInterval is the time between permit renewals. permitRetryInterval is the time between attempts
 	// after a failure.
@@ -288,7 +278,6 @@ const (
 	minPermitRenewalGap   = time.Second
 )
 
-// permitRenewal holds the time and the error of the last renewal.
 type permitRenewal struct {
 	at  time.Time
 	err error
@@ -309,7 +298,8 @@ func (inst *Installation) keepRenewing(ctx context.Context) {
 		select {
 		case <-inst.renewalRequests:
 		case <-time.After(permitRetryInterval - minPermitRenewalGap):
-			if !inst.isPermitRenewalDue() {
+			failing := inst.offline.Load() || inst.lastRenewal.Load().err != nil
+			if !failing && inst.renewalAge() < permitRenewalInterval {
 				continue
 			}
 		case <-ctx.Done():
@@ -319,26 +309,13 @@ func (inst *Installation) keepRenewing(ctx context.Context) {
 	}
 }
 
-// isPermitRenewalDue reports whether the last contact with the cluster has failed, or the regular interval has passed.
-func (inst *Installation) isPermitRenewalDue() bool {
-	return inst.offline.Load() || inst.lastRenewal.Load().err != nil || inst.renewalAge() >= permitRenewalInterval
-}
-
 // renewSoon asks keepRenewing for an early renewal. Call it when a response shows that the stored permit is out of
 // date, so that the application doesn't go back to that permit after a restart.
-func (inst *Installation) renewSoon() {
-	select {
-	case inst.renewalRequests <- struct{}{}:
-	default:
-	}
-}
+func (inst *Installation) renewSoon() { signal(inst.renewalRequests) }
 
 // Renew fetches a new offline permit now. A Headcount also reports any changed counts, so call
 // Renew after you have blocked or deleted users. If Renew fails, the last permit stays in use.
-func (inst *Installation) Renew(ctx context.Context) error {
-	const forceReport = false
-	return inst.renew(ctx, forceReport)
-}
+func (inst *Installation) Renew(ctx context.Context) error { return inst.renew(ctx, false) }
 
 // renew renews the permit. With forceReport, it sends the user counts even if they have not changed.
 func (inst *Installation) renew(ctx context.Context, forceReport bool) error {
@@ -359,26 +336,15 @@ func (inst *Installation) renew(ctx context.Context, forceReport bool) error {
 		saved := savedPermit{NewestLicenseKey: before.saved.NewestLicenseKey}
 		inst.permit.Store(&permit{Permit: &denyAll, saved: saved})
 	}
-	// Don't store the permit after a failed first start, so that the next start fails in the same
-	// way.
-	firstStartFailed := isFirstStart && err != nil
-	after := inst.permit.Load()
-	if after != before && !firstStartFailed {
+	// Don't store the permit after a failed first start, so that the next start fails in the same way.
+	if after := inst.permit.Load(); after != before && (!isFirstStart || err == nil) {
 		err = errors.Join(err, inst.storePermit(after))
 	}
-	inst.recordRenewal(err, isFirstStart)
-	return err
-}
-
-// recordRenewal stores the result of a renewal. After the first start, it calls onProblem when renewals begin to fail,
-// and again, with nil, when they recover.
-func (inst *Installation) recordRenewal(err error, isFirstStart bool) {
 	last := inst.lastRenewal.Swap(&permitRenewal{inst.verifier.Now(), err})
-	failing := err != nil
-	wasFailing := last.err != nil
-	if failing != wasFailing && !isFirstStart && inst.onProblem != nil {
+	if (err == nil) != (last.err == nil) && !isFirstStart && inst.onProblem != nil {
 		inst.onProblem(err)
 	}
+	return err
 }
 
 // syncWithCluster fetches a permit. If the license key or the counts have changed, it activates the
@@ -396,12 +362,9 @@ func (inst *Installation) syncWithCluster(ctx context.Context, forceReport bool)
 	if err != nil {
 		return err
 	}
-	// Also fetch a new license key if the signing key has changed, because the old signing key may
-	// be retired.
+	// Also fetch a new license key if the signing key has changed, because the old signing key may be retired.
 	_, licenseKeySigner, _ := signed.ReadLicenseKey(inst.newestLicenseKey())
-	signingKeyChanged := licenseKeySigner != p.signingKeyID
-	needsActivation := mustActivate || changed || forceReport || signingKeyChanged
-	if !needsActivation {
+	if !mustActivate && !changed && !forceReport && licenseKeySigner == p.signingKeyID {
 		return nil
 	}
 	current, err := licensee.InstanceKey(ctx, p.Serial)
@@ -457,21 +420,18 @@ func (inst *Installation) verifyNewPermit(saved savedPermit) (*permit, error) {
 func (inst *Installation) countUsers(
 	ctx context.Context, p *permit,
 ) (counts apiv1.Quantities, changed bool, err error) {
-	hasReported := p.Reports
 	if !inst.isHeadcount() {
-		if hasReported {
+		if p.Reports {
 			err = fmt.Errorf("instance %d reports its own user counts, so the license server stores no users for it; "+
 				"ask an operator to run `licet instance forget-report`, or use another license key", p.Serial)
 		}
 		return nil, false, err
 	}
 	active, err := inst.countActive(ctx)
-	if errors.Is(err, ErrCountUnknown) {
-		if hasReported {
-			return nil, false, nil // the previous report stays valid
-		}
-		// The first report is sent even if the application doesn't know its counts yet.
-	} else if err != nil {
+	switch unknown := errors.Is(err, ErrCountUnknown); {
+	case unknown && p.Reports:
+		return nil, false, nil // the previous report stays valid, whereas the first is sent even without counts
+	case err != nil && !unknown:
 		return nil, false, fmt.Errorf("counting users: %w", err)
 	}
 	counts = apiv1.Quantities{}
@@ -482,11 +442,10 @@ func (inst *Installation) countUsers(
 	for area, n := range counts {
 		changed = changed || n != p.Areas[area].Active
 	}
-	return counts, changed || !hasReported, nil
+	return counts, changed || !p.Reports, nil
 }
 
-// storePermit saves a permit for the next start. The cluster has just answered, so it also resets the verifier's record
-// of the latest time seen, which serves to detect a clock that was turned back.
+// storePermit saves a permit for the next start. The cluster has just answered, so it also resets the clock mark.
 func (inst *Installation) storePermit(p *permit) error {
 	content, err := json.Marshal(p.saved)
 	if err == nil {
@@ -551,9 +510,7 @@ func (inst *Installation) currentDenial(p *permit) signed.Denial {
 		return denial
 	}
 	// A permit is valid either for a Headcount or for a Roster, depending on how the instance was activated.
-	activatedAsHeadcount := p.Reports
-	openedAsHeadcount := inst.countActive != nil
-	if activatedAsHeadcount != openedAsHeadcount {
+	if p.Reports != inst.isHeadcount() {
 		return signed.DeniedNotActivated
 	}
 	return ""

@@ -110,9 +110,7 @@ func (c *Client) renewIfDelayed(ctx context.Context, lease *apiv1.Lease, sent ti
 		return err
 	})
 	if err != nil {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(withoutRequestID(ctx)), cleanupTimeout)
-		defer cancel()
-		c.releaseCheckout(ctx, apiv1.CheckoutDone{Lease: lease})
+		c.abandonCheckout(ctx, apiv1.CheckoutDone{Lease: lease})
 	}
 	return sent, err
 }
@@ -127,20 +125,20 @@ const (
 // excludeUnreachable records that an isolated node, one that can't reach a quorum, has rejected a request. The
 // first time, it probes all endpoints and excludes the unreachable ones from the call: they are on the other
 // side of the network partition, and waiting for them won't help.
-func (c *Client) excludeUnreachable(ctx context.Context, order *endpointRotation, history *callHistory) {
-	first := history.lastIsolated == nil
-	history.lastIsolated = history.lastFailure
+func (s *callState) excludeUnreachable(ctx context.Context) {
+	first := s.lastIsolated == nil
+	s.lastIsolated = s.lastFailure
 	if !first {
 		return
 	}
-	timeout := max(isolatedSearchTime-time.Since(history.startedAt), minIsolatedSearchTime)
+	timeout := max(isolatedSearchTime-time.Since(s.startedAt), minIsolatedSearchTime)
 	var probes sync.WaitGroup
-	for i := range order.endpoints {
-		if node := &order.endpoints[i]; !node.excluded {
+	for i := range s.order.endpoints {
+		if node := &s.order.endpoints[i]; !node.excluded {
 			probes.Go(func() {
 				ctx, cancel := roundtrip.WithBriefTimeout(ctx, timeout)
 				defer cancel()
-				node.excluded = !c.isReachable(ctx, node.endpoint)
+				node.excluded = !s.client.isReachable(ctx, node.endpoint)
 			})
 		}
 	}

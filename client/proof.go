@@ -10,7 +10,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"sync/atomic"
 	"time"
 
 	"github.com/oklog/ulid/v2"
@@ -24,7 +23,9 @@ import (
 // client with Options.VendorKeys accepts seats only with a valid proof (rule C6).
 //
 // A node also puts a hash of the request that it received into the signed response, so that nobody can alter the
-// request on its way. An "older node" runs a version that sends no such hash.
+// request on its way. Nodes of release b008f8e and earlier ("older nodes") send no such hash, and sign neither tickets
+// nor project conversions, so the client accepts less from them. Newer nodes name the request in every signed response,
+// so nobody can pass such a response off as an older node's.
 
 // proofLifetime is the longest time that a seat is used on one proof. Without this limit, an operator could set
 // a long TTL, revoke the lease and grant the seat again unnoticed.
@@ -81,8 +82,7 @@ func specOfLease(l *apiv1.Lease) seatSpec {
 // other seats may have a valid proof too.
 func (s seatSpec) checkGranted(got seatSpec) error {
 	if s.pool == "" {
-		// The request left the pool to the cluster.
-		s.pool = got.pool
+		s.pool = got.pool // the request left the pool to the cluster
 	}
 	if s != got {
 		return fmt.Errorf("%w: it grants %s instead of %s", signed.ErrUnproven, got, s)
@@ -163,7 +163,7 @@ func (c *Client) checkProof(r *request, proof string, body []byte) error {
 	if err := json.Unmarshal(body, &answer); err != nil {
 		return err
 	}
-	if fromOlderNode := answer.Asked == ""; fromOlderNode {
+	if answer.Asked == "" { // an older node
 		if err := checkOlderNodeFields(r); err != nil {
 			return err
 		}
@@ -176,13 +176,13 @@ func (c *Client) checkProof(r *request, proof string, body []byte) error {
 	if err := verifyVendorProof(c.vendorKeys, proof, r.id, body, time.Now()); err != nil {
 		return err
 	}
-	pathAndQuery := r.url("")
-	sentHash := signed.Question(r.method, pathAndQuery, r.body)
-	if answer.Asked != sentHash {
+	if answer.Asked != signed.Question(r.method, r.url(""), r.body) {
 		return fmt.Errorf("%w: %w", signed.ErrUnproven, errRequestModified)
 	}
-	// If the request claims the seats of a ticket, that ticket must have had a proof too.
-	return c.unprovenTickets.checkClaim(r.claimedTicketID)
+	if id := r.claimedTicketID; id != 0 && id <= c.lastUnprovenTicket.Load() {
+		return fmt.Errorf("%w: %w", signed.ErrUnproven, errUnprovenTicket)
+	}
+	return nil
 }
 
 // errRequestModified is the error for a genuine answer to another request than the one that was sent.
@@ -213,23 +213,14 @@ func unprovenError(requestID string, meta Meta, body []byte, err error) *Error {
 	}
 }
 
-// releaseUnproven releases the seats of a response without a valid proof, so that they are free before their TTL
-// ends.
+// releaseUnproven releases the seats of a response without a valid proof, so that they needn't expire.
 func (c *Client) releaseUnproven(ctx context.Context, err error) {
-	var e *Error
 	var done apiv1.CheckoutDone
-	if !errors.As(err, &e) || e.unprovenBody == nil || json.Unmarshal(e.unprovenBody, &done) != nil {
-		return
+	e, ok := errors.AsType[*Error](err)
+	if ok && e.unprovenBody != nil && json.Unmarshal(e.unprovenBody, &done) == nil {
+		c.abandonCheckout(ctx, done)
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(withoutRequestID(ctx)), cleanupTimeout)
-	defer cancel()
-	c.releaseCheckout(ctx, done)
 }
-
-// Nodes of release b008f8e and earlier ("older nodes") sign their responses, but the signature doesn't cover the
-// request, and they sign neither tickets nor project conversions. This file limits what a client with vendor
-// keys accepts from them. Newer nodes name the request in every signed response, so nobody can pass such a
-// response off as an older node's.
 
 // errOlderNode is the error for a request that only a newer node can prove.
 var errOlderNode = errors.New("the license server is too old to confirm what was requested")
@@ -256,23 +247,6 @@ func checkOlderNodeFields(r *request) error {
 		if !slices.Contains(fieldsSafeWithoutProof, name) {
 			return fmt.Errorf("%w: %w, and this request has the field %s", signed.ErrUnproven, errOlderNode, name)
 		}
-	}
-	return nil
-}
-
-// unprovenTickets holds the highest id of a ticket that the client accepted without a proof. Ids only
-// grow, so all later tickets were proven.
-type unprovenTickets struct{ highestID atomic.Uint64 }
-
-func (o *unprovenTickets) add(id uint64) {
-	storeMax(&o.highestID, id)
-}
-
-// checkClaim rejects a newer node's response to a claim if the ticket with this id was accepted without a proof.
-// id is 0 for requests that are not claims.
-func (o *unprovenTickets) checkClaim(id uint64) error {
-	if id != 0 && id <= o.highestID.Load() {
-		return fmt.Errorf("%w: %w", signed.ErrUnproven, errUnprovenTicket)
 	}
 	return nil
 }

@@ -154,7 +154,10 @@ func WithDryRun(ctx context.Context) context.Context {
 	return context.WithValue(ctx, dryRunKey{}, true)
 }
 
-func isDryRun(ctx context.Context) bool { return ctx.Value(dryRunKey{}) == true }
+func isDryRun(ctx context.Context) bool {
+	dry, _ := ctx.Value(dryRunKey{}).(bool)
+	return dry
+}
 
 // ReadOption is an option for a read, such as its consistency or a filter.
 type ReadOption func(url.Values)

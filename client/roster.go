@@ -117,8 +117,7 @@ func (r *Roster) askCluster(ctx context.Context, key string) (loginResult, error
 		}
 		return loginResult{}, err
 	case !answer.Value.Allowed:
-		permitStillAllows := r.decideOffline(p, key).denial == ""
-		if permitStillAllows {
+		if r.decideOffline(p, key).denial == "" {
 			r.renewSoon()
 		}
 		p.areaByUser.Delete(key)
@@ -141,8 +140,7 @@ func (r *Roster) acceptUserPermit(current *permit, received savedPermit, key str
 	if login.denial != "" {
 		return login, nil //nolint:nilerr // a denial is a valid result
 	}
-	currentIsOutdated := login != r.decideOffline(current, key)
-	if currentIsOutdated {
+	if login != r.decideOffline(current, key) {
 		r.renewSoon()
 	}
 	current.areaByUser.Store(key, userPermit.areaOf(key))
@@ -200,8 +198,7 @@ func (r *Roster) Remove(ctx context.Context, name string) error {
 
 // reportLogin reports an account's first login of the day to the cluster, in the background.
 func (r *Roster) reportLogin(key string) {
-	alreadyReported := r.swapReported(key, true)
-	if alreadyReported {
+	if r.swapReported(key, true) {
 		return
 	}
 	select {
@@ -250,8 +247,7 @@ type savedPermit struct {
 	NewestLicenseKey string `json:"key"`
 }
 
-// permit is a verified offline permit: a signed document that says who may log in while the cluster is
-// unreachable. Only its areaByUser field changes.
+// permit is a verified offline permit. Only its areaByUser field changes.
 type permit struct {
 	*signed.Permit
 	saved        savedPermit
@@ -264,7 +260,7 @@ type permit struct {
 // key's instance. It does not check the time.
 func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, licenseKey *signed.LicenseKey) (*permit, error) {
 	keys, saved.Successors = withSuccessors(keys, saved.Successors)
-	trusted, err := (&Verifier{Keys: keys}).findSigners(saved.Proof, saved.Document)
+	trusted, err := findSigners(keys, saved.Proof, saved.Document)
 	if err != nil {
 		return nil, err
 	}
@@ -280,12 +276,10 @@ func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, licenseKey *signe
 	case p.Accounts != signed.AccountsSum(saved.Accounts):
 		return nil, fmt.Errorf("%w: the list of users was altered", signed.ErrSignature)
 	}
-	if trusted.proof != nil {
-		// The permit must not outlast the vendor's contract in its proof. That contract may be a later purchase,
-		// because an instance outlives its first contract (rule I8).
-		if trusted.proof.Expiry.Before(p.Until) {
-			p.Until = trusted.proof.Expiry
-		}
+	// The permit must not outlast the vendor's contract in its proof. That contract may be a later purchase, because an
+	// instance outlives its first contract (rule I8).
+	if trusted.proof != nil && trusted.proof.Expiry.Before(p.Until) {
+		p.Until = trusted.proof.Expiry
 	}
 	return p, p.indexAccounts(saved.Accounts)
 }

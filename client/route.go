@@ -47,10 +47,7 @@ func checkID(before, name, id string) error {
 	case "key":
 		return signed.CheckKeyID(name, id)
 	case "customer":
-		if id == "." || id == ".." {
-			return fmt.Errorf("customer: %q is not a valid name", id)
-		}
-		return plain.CheckLine(name, id)
+		return checkCustomer(id)
 	case "group":
 		return plain.CheckGroup(name, names.Person(id))
 	case "pool", "site", "staging", "vendor", "webhook":
@@ -69,6 +66,13 @@ func checkID(before, name, id string) error {
 		}
 	}
 	return nil
+}
+
+func checkCustomer(name string) error {
+	if name == "." || name == ".." {
+		return fmt.Errorf("customer: %q is not a valid name", name)
+	}
+	return plain.CheckLine("customer", name)
 }
 
 // read begins a request that changes nothing.

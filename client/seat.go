@@ -14,8 +14,9 @@ import (
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
-// This part has the Seat and the methods that a program calls on it. Client.Hold starts a Seat, and the goroutine of
-// Seat.run then renews its lease. Points in time are readings of the client's clock, and have the type time.Duration.
+// In a Seat and what it calls, points in time are readings of the client's clock, and have the type time.Duration.
+// Variables named sent hold the time at which a request was sent. A lease's TTL counts from then, because the cluster
+// can't have granted the lease sooner.
 
 // The reasons why a seat is no longer held; see Seat.Err.
 var (
@@ -66,7 +67,7 @@ type Seat struct {
 	done        chan struct{}
 	checkInErr  error
 	releaseOnce sync.Once
-	// Each of these features has its own file, such as seat_idle.go.
+
 	idle        idleState
 	partition   partitionState
 	sleep       sleepState
@@ -74,7 +75,7 @@ type Seat struct {
 	replacement replacementState
 	resume      *resumeState
 
-	// Only the goroutine of Seat.run uses the remaining fields. Their times are on the client's clock.
+	// Only the goroutine of Seat.run uses the remaining fields.
 
 	// renewAt is when to renew, and deadline is when to stop using the seat.
 	renewAt, deadline time.Duration
@@ -206,25 +207,23 @@ func (s *Seat) Err() error { return context.Cause(s.ctx) }
 func (s *Seat) Close() error {
 	s.cancel(ErrReturned)
 	<-s.done
-	s.releaseOnce.Do(s.finishResourceCheckIn)
+	s.releaseOnce.Do(func() {
+		if lease := s.Lease(); pendingCheckIns.CompareAndDelete(lease.Handle, s.done) {
+			s.releaseLease(lease)
+		}
+	})
 	return s.checkInErr
 }
 
 // releaseLease checks in a lease that the Seat no longer needs. If that fails, the lease expires.
 func (s *Seat) releaseLease(lease apiv1.Lease) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(s.ctx), cleanupTimeout)
+	ctx, cancel := cleanupContext(s.ctx)
 	defer cancel()
 	_, _ = s.client.Return(ctx, lease.ID, lease.Handle)
 }
 
-// This part gets the lease for a Seat. If no seat is free, a request that may queue gets a ticket. The client then
-// waits until the ticket is offered seats, and claims them.
-//
-// Variables named sent hold the time at which a request was sent, as a reading of the client's clock (a time.Duration).
-// A lease's TTL counts from then, because the cluster can't have granted the lease sooner.
-
-// obtainLease checks out seats, and waits for them if the request is queued. It returns the lease, and when the
-// successful request was sent.
+// obtainLease checks out seats, and waits for them if the request is queued. It also returns when the successful
+// request was sent.
 func (c *Client) obtainLease(
 	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
@@ -236,11 +235,11 @@ func (c *Client) obtainLease(
 	attemptCtx := ctx
 	for {
 		answer, sent, err := c.checkOutOrWait(attemptCtx, checkout, onTicket)
-		switch {
+		switch code := CodeOf(err); {
 		case err == nil && answer.Value.Lease == nil:
 			return nil, 0, &Error{
 				Code: CodeBadAnswer, Detail: "The license server's response to the checkout contains no seat.",
-				Next: "Check that the client and the nodes have compatible versions.", Meta: answer.Meta,
+				Next: checkVersionsAdvice, Meta: answer.Meta,
 			}
 		case err == nil:
 			return answer.Value.Lease, sent, nil
@@ -251,7 +250,7 @@ func (c *Client) obtainLease(
 			// The ticket came without a signed proof, perhaps because the cluster was upgraded during the wait. Queue
 			// once more, to get a ticket with a proof.
 			requeuedForProof = true
-		case checkout.Queue && isLeaseOrTicketGone(err):
+		case checkout.Queue && (isLeaseGone(err) || code == apiv1.CodeTicketGone || code == apiv1.CodeTicketNotFound):
 			// Queue again.
 		default:
 			return nil, 0, err
@@ -260,8 +259,7 @@ func (c *Client) obtainLease(
 	}
 }
 
-// checkOutOrWait makes one checkout. If the request is queued, it waits for an offer and claims it. The duration is the
-// reading of the client's clock from which the lease time counts.
+// checkOutOrWait makes one checkout. If the request is queued, it waits for an offer and claims it.
 func (c *Client) checkOutOrWait(
 	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
@@ -275,7 +273,12 @@ func (c *Client) checkOutOrWait(
 	}
 	ctx = withoutRequestID(ctx)
 	if err == nil && answer.Value.Ticket != nil {
-		answer, sent, err = c.waitInQueueAndClaim(ctx, checkout, *answer.Value.Ticket, onTicket)
+		w := ticketWaiter{client: c, ticket: *answer.Value.Ticket, spec: specOfCheckout(checkout), onTicket: onTicket}
+		if answer, err = w.waitOrResume(ctx, checkout); err != nil {
+			w.leaveQueue(ctx)
+			w.letHoldersGoFirst(ctx, err)
+		}
+		sent = w.claimSentAt
 	}
 	if err != nil || answer.Value.Lease == nil {
 		return answer, sent, err
@@ -287,35 +290,11 @@ func (c *Client) checkOutOrWait(
 	return answer, sent, err
 }
 
-// waitInQueueAndClaim waits until a ticket is offered seats, and claims them. sent is when the claim was sent.
-func (c *Client) waitInQueueAndClaim(
-	ctx context.Context, checkout apiv1.Checkout, ticket apiv1.Ticket, onTicket []func(apiv1.Ticket),
-) (answer *Answer[apiv1.CheckoutDone], sent time.Duration, err error) {
-	waiter := ticketWaiter{client: c, ticket: ticket, spec: specOfCheckout(checkout), onTicket: onTicket}
-	answer, err = waiter.waitOrResume(ctx, checkout)
-	if err != nil {
-		waiter.leaveQueue(ctx)
-		// If a restored backup has lost the ticket, pause until the running programs have their seats again.
-		waiter.letHoldersGoFirst(ctx, err)
-	}
-	return answer, waiter.claimSentAt, err
-}
-
-// isLeaseOrTicketGone reports whether a ticket or a lease was gone before the caller could use it.
-func isLeaseOrTicketGone(err error) bool {
-	return isLeaseGone(err) || CodeOf(err) == apiv1.CodeTicketGone || CodeOf(err) == apiv1.CodeTicketNotFound
-}
-
 // withoutRequestID removes the caller's request id from ctx, because it is meant only for the
 // checkout.
 func withoutRequestID(ctx context.Context) context.Context {
 	return context.WithValue(ctx, requestIDKey{}, nil)
 }
-
-// This part creates and starts a Seat.
-//
-// Variables named sent hold the time at which a request was sent, as a reading of the client's clock (a time.Duration).
-// A lease's TTL counts from then, because the cluster can't have granted the lease sooner.
 
 // Hold checks out seats and renews their lease until the Seat is closed (rules K1, K2). The seats
 // are also released when ctx is done, so a project connection ends with its context (rule T1). If
@@ -340,19 +319,14 @@ func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...
 	case checkout.BorrowDays != 0:
 		return nil, invalidRequest(errors.New("a borrowed seat needs no renewal, so use Checkout instead of Hold"))
 	case isDryRun(ctx):
-		return nil, errDryHold()
+		return nil, invalidRequest(errDryHold)
 	}
-	// Check out through a copy of the client, which differs in two ways. It asks for a home node, the node that
-	// extends the lease during a network partition. And it fills in newSeatResume with the lease's mark, a record on
-	// this machine with which the user's next program can take over the lease.
 	checkoutClient := *c
 	checkoutClient.wantsHomeNode = true
 	checkoutClient.newSeatResume = new(resumeState)
-	var (
-		lease *apiv1.Lease
-		sent  time.Duration
-		err   error
-	)
+	var lease *apiv1.Lease
+	var sent time.Duration
+	var err error
 	// A slow checkout must not count as sleep, or the program could outlast its lease by reconnectTimeout.
 	sleep := &sleepState{lastReading: c.clock()}
 	sleep.runWatching(c.clock, func() { lease, sent, err = checkoutClient.obtainLease(ctx, checkout, onTicket) })
@@ -378,7 +352,7 @@ func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...
 // Seat.Lease, and never from a file.
 func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv1.Lease) (*Seat, error) {
 	if isDryRun(ctx) {
-		return nil, errDryHold()
+		return nil, invalidRequest(errDryHold)
 	}
 	s := c.newSeat(ctx, checkout, &lease)
 	sent := c.clock()
@@ -393,16 +367,13 @@ func (c *Client) Resume(ctx context.Context, checkout apiv1.Checkout, lease apiv
 	pendingCheckIns.Delete(lease.Handle) // closing the lost Seat must no longer check in the lease
 	// A crashed process may have recorded the lease as resumable. Remove that record, or a second program could
 	// start on the same lease.
-	const removeRecord = true
-	c.resumeStore.SuspendForCheckIn(lease.Handle).Finish(removeRecord)
+	c.resumeStore.SuspendForCheckIn(lease.Handle).Finish(true)
 	s.applyRenewal(sent, answer.Value)
 	go s.run()
 	return s, nil
 }
 
-func errDryHold() error {
-	return invalidRequest(errors.New("holding a seat does not support a dry run"))
-}
+var errDryHold = errors.New("holding a seat does not support a dry run")
 
 // newSeat makes the Seat for a lease, and doesn't start it.
 func (c *Client) newSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.Lease) *Seat {
@@ -439,23 +410,17 @@ func newOfflineSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.L
 
 // adoptLease makes the Seat use a new lease. sent is when its checkout was sent.
 func (s *Seat) adoptLease(sent time.Duration, lease *apiv1.Lease) {
-	s.renewalID = ""
-	s.failedRenewals = 0
-	s.lastRenewalErr = nil
 	s.lease.Store(lease)
 	s.idle.timeoutSeconds.Store(lease.IdleAfter)
 	s.extendDeadline(sent, seconds(lease.TTL))
 	s.clusterClock = clusterClock{}
 	s.limitDeadlineToExpiry(lease.Ends, lease.Since, seconds(lease.TTL))
-	fromIsolatedNode := lease.Riding
-	if fromIsolatedNode {
+	if lease.Riding {
 		s.adoptIsolatedLease(sent, lease)
 	} else {
 		s.clearOutage()
 	}
-	hasHomeNode := lease.Anchor != ""
-	mayHaveGracePeriod := hasHomeNode || awaitsStart(s.ctx) // a job may get its grace period when it starts
-	s.prepareForPartition(mayHaveGracePeriod)
+	s.prepareForPartition(lease.Anchor != "" || awaitsStart(s.ctx)) // a job may get its home node when it starts
 }
 
 func seconds(n uint32) time.Duration { return time.Duration(n) * time.Second }
@@ -485,15 +450,17 @@ func (s *Seat) Start(ctx context.Context) error {
 	if lease.Borrow || !awaitsStart(s.ctx) {
 		return s.Confirm(ctx)
 	}
-	if home := s.partition.homeEndpoint.Load(); home != nil {
-		s.client.preferredEndpoint.Store(home)
-	}
+	s.preferHomeNode()
 	// A renewal without deferredStartKey asks the node to become the home node.
 	ctx = context.WithValue(withoutRequestID(ctx), deferredStartKey{}, nil)
 	answer, err := s.client.Renew(ctx, lease.ID, lease.Handle, 0)
 	switch {
 	case err == nil:
-		s.recordHomeSite(lease.ID, answer.Value.Anchor)
+		if old := s.lease.Load(); old.ID == lease.ID {
+			updated := *old
+			updated.Anchor = answer.Value.Anchor
+			s.lease.CompareAndSwap(old, &updated)
+		}
 	case s.survivesLeaseEnd(err):
 		// In a monitored pool, another license server grants the seat, so the job can start anyway.
 	case isLeaseGone(err):
@@ -501,18 +468,8 @@ func (s *Seat) Start(ctx context.Context) error {
 	default:
 		return err
 	}
-	started := s.ctx.Value(deferredStartKey{}).(*atomic.Bool)
-	started.Store(true)
+	s.ctx.Value(deferredStartKey{}).(*atomic.Bool).Store(true)
 	return s.Err()
-}
-
-// recordHomeSite records the site of a lease's home node, unless the seat has another lease by now.
-func (s *Seat) recordHomeSite(id uint64, site string) {
-	old := s.lease.Load()
-	if lease := *old; lease.ID == id {
-		lease.Anchor = site
-		s.lease.CompareAndSwap(old, &lease)
-	}
 }
 
 // pendingCheckIns holds the leases of shared resources that a lost Seat will check in when it is closed. The key is the
@@ -547,42 +504,11 @@ func (s *Seat) deferResourceCheckIn() {
 	}
 }
 
-// finishResourceCheckIn checks in a lease that deferResourceCheckIn has noted, unless another Seat has resumed it.
-func (s *Seat) finishResourceCheckIn() {
-	lease := s.Lease()
-	wasPending := pendingCheckIns.CompareAndDelete(lease.Handle, s.done)
-	if wasPending {
-		s.releaseLease(lease)
-	}
-}
-
-// awaitUseAndRenew waits until somebody uses the program again, and then tries to renew the idle lease of its shared
-// resources. finished is true if the Seat is held again or has ended. Otherwise the caller must check out a new lease.
-func (s *Seat) awaitUseAndRenew() (finished bool) {
-	if usedAgain := s.awaitUse(); !usedAgain {
-		return true // the Seat has ended
-	}
-	lease := s.Lease()
-	sent := s.client.clock()
-	answer, err := s.client.Renew(s.leaseCtx, lease.ID, lease.Handle, 0)
-	switch {
-	case err == nil:
-		s.applyRenewal(sent, answer.Value)
-		s.reportRegained()
-	case leaseEndCause(err) == "revoked" || isResumedByAnother(err):
-		s.endAsLost(err)
-	default:
-		return false
-	}
-	return true
-}
-
 // licenseWarningLeadTimes lists how long before the license expires the user is warned. The first warning allows for a
 // weekend, and the second leaves time to save. The contact address is notified much earlier.
 var licenseWarningLeadTimes = []time.Duration{3 * 24 * time.Hour, finalWarningTime}
 
-// licenseWarningState is the part of a Seat that warns of the end of its license. Only the goroutine of Seat.run
-// uses it.
+// licenseWarningState is the part of a Seat that warns of the end of its license. Only Seat.run uses it.
 type licenseWarningState struct {
 	// warnedExpiry is the expiry that the user was last warned of, and warningsGiven is how many of
 	// licenseWarningLeadTimes were due then.
@@ -637,19 +563,9 @@ func (s *Seat) reportSuspension(err error) {
 	}
 }
 
-// In a monitored pool, licet only decides when a program may start. The other license server grants the seat, so an
-// outage of licet is no reason to stop the program. If the lease expires meanwhile, the cluster goes on counting the
-// seat from that server's status (rule O4). The API marks a lease in a monitored pool as Watched.
-
-// extendIfMonitored keeps a seat in a monitored pool valid, whether or not its renewals succeed.
-func (s *Seat) extendIfMonitored(now time.Duration) {
-	if lease := s.lease.Load(); lease.Watched {
-		s.deadline = max(s.deadline, now+seconds(lease.TTL))
-		s.sharedDeadline.Store(int64(s.deadline))
-	}
-}
-
-// survivesLeaseEnd reports whether the program may go on after an error that says that its lease has ended.
+// survivesLeaseEnd reports whether the program may go on after an error that says that its lease has ended. In a
+// monitored pool (Watched), the other license server grants the seat, and licet only decides when a program may start.
+// If the lease expires, the cluster goes on counting the seat from that server's status (rule O4).
 func (s *Seat) survivesLeaseEnd(err error) bool {
 	return s.lease.Load().Watched && leaseEndCause(err) != "revoked"
 }

@@ -1,8 +1,8 @@
 package client
 
 import (
+	"cmp"
 	"errors"
-	"fmt"
 	"net/http"
 	"sync/atomic"
 	"time"
@@ -22,8 +22,7 @@ const (
 // unused. The pool may respond with a warning and then reclaim the seat, and the Seat checks out again when the
 // user is back.
 type idleState struct {
-	// lastUsedAt is the time of the last use, on the client's clock, whose readings are Durations. It is nil until
-	// the program first calls Active or IdleFor.
+	// lastUsedAt is nil until the program first calls Active or IdleFor.
 	lastUsedAt atomic.Pointer[time.Duration]
 	released   atomic.Bool
 	// timeoutSeconds is 0 if the pool doesn't reclaim idle seats.
@@ -50,15 +49,16 @@ func (s *Seat) IdleFor(d time.Duration) {
 	if s.client == nil {
 		return // a borrowed seat has no client, and is never idle
 	}
-	used := s.client.clock() - min(max(d, 0), maxIdleTime)
-	s.idle.lastUsedAt.Store(&used)
+	s.idle.lastUsedAt.Store(new(s.client.clock() - min(max(d, 0), maxIdleTime)))
 	s.wakeRunLoop()
 }
 
-// wakeRunLoop wakes the goroutine of Seat.run.
-func (s *Seat) wakeRunLoop() {
+func (s *Seat) wakeRunLoop() { signal(s.idle.wakeUp) }
+
+// signal wakes the reader of a buffered channel, without blocking.
+func signal(c chan<- struct{}) {
 	select {
-	case s.idle.wakeUp <- struct{}{}:
+	case c <- struct{}{}:
 	default:
 	}
 }
@@ -94,11 +94,7 @@ func (s *Seat) isProgramInUse() bool {
 // usedSinceWarning reports whether the program was used since the pool's idle warning, which calls for an
 // immediate renewal. It is false after a failed renewal, so that the back-off applies.
 func (s *Seat) usedSinceWarning() bool {
-	if !s.idle.warned || s.failedRenewals != 0 {
-		return false
-	}
-	lastRenewalSaidIdle := s.idle.reportedIdleTime >= s.IdleAfter()
-	return lastRenewalSaidIdle && s.isProgramInUse()
+	return s.idle.warned && s.failedRenewals == 0 && s.idle.reportedIdleTime >= s.IdleAfter() && s.isProgramInUse()
 }
 
 // ErrIdle is the reason of a SeatReleased event.
@@ -178,33 +174,21 @@ func (s *Seat) emit(e SeatEvent) {
 	s.idle.events <- e
 }
 
-// A Seat can be without a lease for a while: after the pool has reclaimed it as idle (released), or after it has
-// expired while the machine slept (lapsed). This file checks out a new lease, and tells the program when to pause and
-// resume.
-
-// reportReleased tells the program that it has no seat.
-func (s *Seat) reportReleased() {
-	s.idle.warned = false
-	s.sharedDeadline.Store(0)
-	s.idle.released.Store(true)
-	cause := fmt.Errorf("%w because the program was idle for %s",
-		ErrIdle, s.idle.reportedIdleTime.Truncate(time.Second))
-	s.emit(SeatEvent{Kind: SeatReleased, Err: cause})
-}
-
-// regainAfterIdle checks in the idle lease, waits until the program is used, and checks out again. A lease of
-// shared resources is left to expire, because the program needs time to stop using them.
+// regainAfterIdle checks in the idle lease, waits until the program is used, and checks out again. A lease of shared
+// resources is left to expire, because the program needs time to stop using them, and is renewed if it is still there.
 func (s *Seat) regainAfterIdle() {
 	lease := s.Lease()
-	hasResources := lease.SeatNumbers != nil
-	if hasResources {
-		// awaitUseAndRenew waits for the user, and renews the old lease if it has not expired by then.
-		if finished := s.awaitUseAndRenew(); finished {
-			return // the old lease is in use again, or the Seat has ended
+	if lease.SeatNumbers == nil {
+		_, _ = s.client.Return(s.leaseCtx, lease.ID, lease.Handle) // if this fails, the lease expires in a moment
+	} else if s.awaitUse() {
+		switch err := s.renewLease(lease); {
+		case err == nil:
+			s.reportRegained()
+			return
+		case leaseEndCause(err) == "revoked", isResumedByAnother(err):
+			s.endAsLost(err)
+			return
 		}
-	} else {
-		// If the check-in fails, the lease expires in a moment.
-		_, _ = s.client.Return(s.leaseCtx, lease.ID, lease.Handle)
 	}
 	s.waitForSeat(s.awaitUse)
 }
@@ -279,25 +263,38 @@ func (s *Seat) reportRegained() {
 
 // awaitUse waits until somebody uses the program. It returns false if the Seat ends first.
 func (s *Seat) awaitUse() bool {
-	for s.leaseCtx.Err() == nil && !s.isProgramInUse() {
+	for s.needsLease() && !s.isProgramInUse() {
 		select {
 		case <-s.idle.wakeUp:
 		case <-s.leaseCtx.Done():
 		}
 	}
-	return s.leaseCtx.Err() == nil
+	return s.needsLease()
+}
+
+// renewLease renews a lease whose deadline has passed, and continues with it.
+func (s *Seat) renewLease(lease apiv1.Lease) error {
+	sent := s.client.clock()
+	answer, err := s.client.Renew(s.leaseCtx, lease.ID, lease.Handle, 0)
+	if err == nil {
+		s.applyRenewal(sent, answer.Value)
+	}
+	return err
 }
 
 // applyRenewal updates the Seat from the response to a renewal that was sent at the given time.
 func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
-	s.renewalID = ""
-	s.failedRenewals = 0
-	s.lastRenewalErr = nil
 	oldDeadline := s.deadline
-	s.storeRenewedLease(renewal)
+	// A field that the renewal omits stays as it is, and an empty set of values removes them.
+	lease := s.Lease()
+	lease.Validity = cmp.Or(renewal.Validity, lease.Validity)
+	lease.Values = cmp.Or(renewal.Values, lease.Values)
+	if renewal.Values != nil && len(*renewal.Values) == 0 {
+		lease.Values = nil
+	}
+	s.lease.Store(&lease)
 	s.extendDeadline(sent, seconds(renewal.TTL))
-	hasHomeNode := renewal.Anchor != "" || renewal.CutOff != ""
-	s.prepareForPartition(hasHomeNode)
+	s.prepareForPartition(renewal.Anchor != "" || renewal.CutOff != "")
 	if renewal.CutOff != "" {
 		// The node is isolated by a network partition, and has only granted a short extension.
 		s.applyExtension(sent, renewal)
@@ -309,47 +306,23 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	}
 	s.clearOutage()
 	s.idle.timeoutSeconds.Store(renewal.IdleAfter)
-	s.updateIdleWarning(renewal.Warned, oldDeadline)
-}
-
-// updateIdleWarning records whether a renewal came with an idle warning, and tells the program if that has changed.
-// oldDeadline is the deadline from before the renewal.
-func (s *Seat) updateIdleWarning(isWarned bool, oldDeadline time.Duration) {
 	wasWarned := s.idle.warned
-	s.idle.warned = isWarned
+	s.idle.warned = renewal.Warned
 	switch {
-	case isWarned && wasWarned:
+	case renewal.Warned && wasWarned:
 		// A repeated idle warning must not postpone the deadline that the user was given.
-		s.deadline = min(s.deadline, oldDeadline)
-		s.sharedDeadline.Store(int64(s.deadline)) // the copy that other goroutines read
-	case isWarned:
+		s.setDeadline(min(s.deadline, oldDeadline))
+	case renewal.Warned:
 		s.emit(SeatEvent{Kind: SeatWarned, Left: max(s.deadline-s.client.clock(), 0)})
 	case wasWarned:
 		s.emit(SeatEvent{Kind: SeatKept})
 	}
 }
 
-// storeRenewedLease updates the lease's values and validity. A field that the renewal omits stays as it is, and an
-// empty set of values removes them.
-func (s *Seat) storeRenewedLease(renewal apiv1.Renewed) {
-	lease := s.Lease()
-	if renewal.Values != nil {
-		lease.Values = renewal.Values
-		if len(*renewal.Values) == 0 {
-			lease.Values = nil
-		}
-	}
-	if renewal.Validity != nil {
-		lease.Validity = renewal.Validity
-	}
-	s.lease.Store(&lease)
-}
-
 // leaseEndCause returns why the cluster ended a lease against its holder's will, or "".
 func leaseEndCause(err error) string {
-	var e *Error
-	if !errors.As(err, &e) || e.Code != apiv1.CodeLeaseEnded || e.Facts["cause"] == (apiv1.Fact{}) {
-		return ""
+	if e, ok := errors.AsType[*Error](err); ok && e.Code == apiv1.CodeLeaseEnded && e.hasFact("cause") {
+		return e.Facts["cause"].String()
 	}
-	return e.Facts["cause"].String()
+	return ""
 }

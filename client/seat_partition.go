@@ -25,11 +25,7 @@ const (
 
 // partitionState is the part of a Seat that keeps it working through a network partition, and informs the user.
 // A node without a quorum can't renew a lease. The lease's home node, which is near the client, can still answer a
-// renewal with a short extension, until the pool's partition grace period is over. The API calls an isolated site "cut
-// off".
-//
-// Points in time, such as isolatedSince and finalWarningAt, have the type time.Duration. They are readings of
-// Client.clock, which counts from an arbitrary start.
+// renewal with a short extension, until the pool's partition grace period is over. The API calls that CutOff.
 type partitionState struct {
 	// graceEnd is when the grace period ends, on the client's clock. It is 0 while there is no partition.
 	graceEnd atomic.Int64
@@ -74,8 +70,7 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 	}
 	announceAt := *s.partition.isolatedSince + maxElectionTime
 	const shortGracePeriod = 4 * maxElectionTime // with so little time left, the user must know at once
-	hasTimeToWait := end-sent > shortGracePeriod
-	if sent < announceAt && hasTimeToWait {
+	if sent < announceAt && end-sent > shortGracePeriod {
 		// This may be only an election. Renew again when it should be over, before alarming the user.
 		s.renewAt = min(s.renewAt, announceAt)
 		return
@@ -83,7 +78,11 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 	announcedEnd := time.Duration(s.partition.graceEnd.Load())
 	switch {
 	case announcedEnd == 0:
-		s.announcePartition(extension.CutOff, end)
+		s.partition.graceEnd.Store(int64(end))
+		s.partition.isolatedSite = extension.CutOff
+		s.partition.finalWarningAt = end - min(finalWarningTime, (end-s.client.clock())/4)
+		s.announceDeadline(SeatCutOff, end, "A network outage has disconnected site "+extension.CutOff+
+			" from the other license servers. Keep the program open: you can work until ")
 	case end < announcedEnd:
 		// The grace period now ends earlier than the user was told, so move the final warning by as much.
 		s.partition.graceEnd.Store(int64(end))
@@ -91,26 +90,14 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 	}
 }
 
-// announcePartition tells the user that a site is isolated, and schedules the final warning before the grace period's
-// end.
-func (s *Seat) announcePartition(site string, end time.Duration) {
-	s.partition.graceEnd.Store(int64(end))
-	s.partition.isolatedSite = site
-	graceLeft := end - s.client.clock()
-	s.partition.finalWarningAt = end - min(finalWarningTime, graceLeft/4)
-	s.announceDeadline(SeatCutOff, end, "A network outage has disconnected site "+site+
-		" from the other license servers. Keep the program open: you can work until ")
-}
-
 // safeGraceEnd returns when the grace period ends according to an extension, less a safety margin. The result is never
 // before the seat's current deadline.
 func (s *Seat) safeGraceEnd(sent time.Duration, extension apiv1.Renewed) time.Duration {
 	// The node says how much of the grace period was left when it responded, so assume the earliest moment at which
 	// that can have been. After retries, that is later than sent: the last attempt began at most attemptTimeout ago.
-	graceLeft := seconds(extension.RideFor)
 	earliestResponse := max(sent, s.client.clock()-s.client.attemptTimeout)
 	margin := min(seconds(s.Lease().TTL)/safetyMarginDivisor, maxGraceMargin)
-	return max(earliestResponse+graceLeft-margin, s.deadline)
+	return max(earliestResponse+seconds(extension.RideFor)-margin, s.deadline)
 }
 
 // clearOutage records that the cluster itself has renewed the seat, or granted a new one.
@@ -135,18 +122,12 @@ func (s *Seat) warnOfOutageIfDue(now time.Duration) {
 	case end != 0 && now >= s.partition.finalWarningAt:
 		s.announceDeadline(SeatEnding, end, "The network outage at site "+s.partition.isolatedSite+" is not over yet. "+
 			"Save your work: you can work only until ")
-	case s.failedRenewals > 0 && s.isTimeToWarn(left):
+	case s.failedRenewals > 0 && left >= minWarningTime && left < min(seconds(s.Lease().TTL), proofLifetime)/4:
 		// Reset graceEnd, so that the user is notified again if an extension still arrives.
 		s.partition.graceEnd.Store(0)
 		s.announceDeadline(SeatEnding, s.deadline,
 			"Your seat can't be renewed by any license server. Save your work: you can work only until ")
 	}
-}
-
-// isTimeToWarn reports whether the seat is in the last quarter of its lease time, but the user can still react.
-func (s *Seat) isTimeToWarn(left time.Duration) bool {
-	leaseTime := min(seconds(s.Lease().TTL), proofLifetime)
-	return left >= minWarningTime && left < leaseTime/4
 }
 
 // announceDeadline tells the user until when they can work. end is on the client's clock.
@@ -183,7 +164,6 @@ func timeOfDay(now time.Time, left time.Duration) string {
 // retryAtQuorum sends the renewal to the other nodes once, after an isolated node has granted an extension. A
 // desktop that still reaches a quorum then notices no outage, and learns if its seat was revoked.
 func (s *Seat) retryAtQuorum(ctx context.Context, extended renewalResult, renewal apiv1.Renewal) renewalResult {
-	// others is a copy of the client that tries each node once, except the isolated one, and reports no delays.
 	others := *s.client.withCurrentMembers()
 	others.endpoints = slices.DeleteFunc(others.Nodes(), func(e string) bool { return e == extended.answer.Endpoint })
 	others.preferredEndpoint = new(atomic.Pointer[string]) // not shared with s.client
@@ -196,8 +176,7 @@ func (s *Seat) retryAtQuorum(ctx context.Context, extended renewalResult, renewa
 	ctx, cancel := context.WithTimeout(ctx, min(s.client.attemptTimeout, s.Left()/2))
 	defer cancel()
 	answer, err := others.RenewWith(ctx, s.Lease().ID, renewal)
-	renewedByQuorum := err == nil && answer.Value.CutOff == ""
-	if renewedByQuorum || isLeaseGone(err) {
+	if err == nil && answer.Value.CutOff == "" || isLeaseGone(err) {
 		// Send later requests to the node that has answered.
 		s.client.preferredEndpoint.Store(&others.endpoints[others.preferredIndex()])
 		return renewalResult{answer: answer, err: err}
@@ -233,8 +212,14 @@ func (s *Seat) trackHomeNode() {
 	held := sleep(s.ctx, homeSearchDelay)
 	for held {
 		c := s.client.withCurrentMembers()
-		missing := s.switchToNearestNode(c)
-		held = s.awaitNextHomeSearch(c, missing)
+		held = s.awaitNextHomeSearch(c, s.switchToNearestNode(c))
+	}
+}
+
+// preferHomeNode sends the next request to the home node first, which responds even during a network partition.
+func (s *Seat) preferHomeNode() {
+	if home := s.partition.homeEndpoint.Load(); home != nil {
+		s.client.preferredEndpoint.Store(home)
 	}
 }
 

@@ -23,36 +23,23 @@ import (
 //	the lease has ended, but s.runsWithoutLease        live    live
 //	UseBorrow has switched to a seat for offline use   live    done
 //	the Seat is closed or lost                         done    done
-//
-// runsWithoutLease occurs only in a pool that monitors another license server, from which the program has its license.
-//
-// Points in time, such as now, sent and the deadline, are readings of the client's clock, of the type time.Duration.
 
 // run is the Seat's background goroutine. It keeps the lease alive, and finally checks it in unless the seat was
 // lost.
 func (s *Seat) run() {
 	defer close(s.done)
 	defer close(s.idle.events)
-	// A record on disk (the mark) lets another program take over the lease if this one dies. Remove the mark even if
-	// the seat was lost. This program may get the lease back with Client.Resume, and a remaining mark would let a
-	// second program run on the same lease.
-	defer s.resume.removeMark()
+	// Remove the mark even if the seat was lost. This program may get the lease back with Client.Resume, and a
+	// remaining mark would let a second program run on the same lease.
+	defer func() { s.resume.mark.Remove() }()
 	s.keepRenewingLease()
 	if s.ctx.Err() == nil {
-		// The Seat is still held, so keepRenewingLease has returned because UseBorrow was called.
-		s.keepVerifyingBorrow(s.switchToBorrow())
+		s.keepVerifyingBorrow(s.switchToBorrow()) // UseBorrow was called
 	}
 	if s.partition.homeTrackerDone != nil {
-		// Wait for the goroutine that tracks which node can extend the lease during a network partition.
 		<-s.partition.homeTrackerDone
 	}
-	s.checkInUnlessEnded()
-}
-
-// checkInUnlessEnded gives the lease back once the Seat has stopped renewing it.
-func (s *Seat) checkInUnlessEnded() {
-	lease := s.Lease()
-	switch {
+	switch lease := s.Lease(); {
 	case errors.Is(s.Err(), ErrLost) || lease.Borrow || s.runsWithoutLease:
 		// The lease has already ended, or it is borrowed and outlives the program.
 	case s.idle.released.Load():
@@ -72,7 +59,7 @@ func (s *Seat) keepRenewingLease() {
 	defer timer.Stop()
 	for s.leaseCtx.Err() == nil {
 		now, slept := s.readClockAndWakeState()
-		s.extendIfMonitored(now) // a seat of a monitored license server stays valid without renewals
+		s.extendIfMonitored(now)
 		if now >= s.deadline && s.recoversAfterDeadline(slept) {
 			s.regainExpiredSeat(results, renewalInFlight)
 			renewalInFlight = false
@@ -86,10 +73,7 @@ func (s *Seat) keepRenewingLease() {
 		s.warnOfLicenseEndIfDue(time.Now())
 		if !renewalInFlight && s.consumeRenewalDue(now) {
 			renewalInFlight = true
-			s.prepareRenewal(now)
-			ctx := WithRequestID(s.leaseCtx, s.renewalID)
-			mayBatch := s.mayBatchRenewal(now)
-			go func() { results <- s.renew(ctx, mayBatch) }()
+			s.startRenewal(now, results)
 		}
 		timer.Reset(s.timeToNextCheck(now, renewalInFlight))
 		select {
@@ -106,18 +90,27 @@ func (s *Seat) keepRenewingLease() {
 	}
 }
 
+// extendIfMonitored keeps a seat in a monitored pool valid, whether or not its renewals succeed.
+func (s *Seat) extendIfMonitored(now time.Duration) {
+	if lease := s.lease.Load(); lease.Watched {
+		s.setDeadline(max(s.deadline, now+seconds(lease.TTL)))
+	}
+}
+
 // regainExpiredSeat gets a seat again after the deadline has passed, usually because the program was idle or the
 // machine slept. If a renewal is still in flight, it first waits for the result and discards it.
 func (s *Seat) regainExpiredSeat(results <-chan renewalResult, renewalInFlight bool) {
-	var regain func()
-	if s.idle.warned { // the pool has warned that it would reclaim the idle seat
-		s.reportReleased()
+	regain := s.regainAfterSleep
+	if s.idle.warned {
 		regain = s.regainAfterIdle
+		s.idle.warned = false
+		s.sharedDeadline.Store(0)
+		s.idle.released.Store(true)
+		idle := s.idle.reportedIdleTime.Truncate(time.Second)
+		s.emit(SeatEvent{Kind: SeatReleased, Err: fmt.Errorf("%w because the program was idle for %s", ErrIdle, idle)})
 	} else {
 		s.reportLapsed()
-		regain = s.regainAfterSleep
 	}
-	// runWatchingClock keeps reading the clock, so that a long wait is not mistaken for the machine sleeping.
 	if renewalInFlight {
 		s.runWatchingClock(func() { s.discardResult(<-results) })
 	}
@@ -126,11 +119,7 @@ func (s *Seat) regainExpiredSeat(results <-chan renewalResult, renewalInFlight b
 
 // consumeRenewalDue reports whether to send a renewal now. It clears any request for an immediate renewal.
 func (s *Seat) consumeRenewalDue(now time.Duration) bool {
-	if s.runsWithoutLease {
-		return false
-	}
-	requested := s.partition.renewNow.Swap(false)
-	return requested || now >= s.renewAt || s.usedSinceWarning()
+	return !s.runsWithoutLease && (s.partition.renewNow.Swap(false) || now >= s.renewAt || s.usedSinceWarning())
 }
 
 // timeToNextCheck returns how long keepRenewingLease may sleep.
@@ -141,29 +130,32 @@ func (s *Seat) timeToNextCheck(now time.Duration, renewalInFlight bool) time.Dur
 	return min(clockCheckInterval, s.deadline-now, s.renewAt-now)
 }
 
-// extendDeadline sets the seat's next renewal and its end. It counts from sent, because the cluster can't
-// have started the TTL earlier.
+func (s *Seat) setDeadline(deadline time.Duration) {
+	s.deadline = deadline
+	s.sharedDeadline.Store(int64(deadline))
+}
+
+// extendDeadline records a successful checkout or renewal, and sets the seat's next renewal and its end.
 func (s *Seat) extendDeadline(sent, ttl time.Duration) {
+	s.renewalID = ""
+	s.failedRenewals = 0
+	s.lastRenewalErr = nil
 	if len(s.client.vendorKeys) > 0 {
 		// A client with vendor keys relies on a response only for as long as its proof is valid.
 		ttl = min(ttl, proofLifetime)
 	}
 	s.confirmedAt = sent
-	s.deadline = sent + ttl - ttl/safetyMarginDivisor // stop a little before the cluster lets the lease expire
-	s.sharedDeadline.Store(int64(s.deadline))
+	s.setDeadline(sent + ttl - ttl/safetyMarginDivisor)
 	// Add jitter, so that programs that start together don't renew together.
 	interval := ttl / renewalsPerTTL
 	s.renewAt = sent + interval - jitter(interval/4)
 }
 
-// notRenewedError returns the error for a seat that was not renewed in time. It includes the last renewal
-// error, if there is one.
+// notRenewedError returns the error for a seat that was not renewed in time.
 func (s *Seat) notRenewedError() error {
-	graceEnd := time.Duration(s.partition.graceEnd.Load()) // the end of the partition grace period, or 0
-	// During a network partition, an isolated node can extend the lease until graceEnd. If the deadline got within a
-	// few seconds of that limit, report the length of the outage as the cause, rather than a failed renewal.
-	gracePeriodOver := graceEnd != 0 && s.deadline >= graceEnd-maxElectionTime
-	if gracePeriodOver {
+	// If the deadline got within a few seconds of the end of the partition grace period, the length of the outage is
+	// the cause, rather than a failed renewal.
+	if graceEnd := time.Duration(s.partition.graceEnd.Load()); graceEnd != 0 && s.deadline >= graceEnd-maxElectionTime {
 		return &Error{
 			Code: apiv1.CodeNoLeader, Status: http.StatusServiceUnavailable, cause: s.lastRenewalErr,
 			Detail: "The network outage at site " + s.partition.isolatedSite + " has lasted too long, " +
@@ -192,11 +184,6 @@ func (s *Seat) endAsLost(cause error) {
 	}
 }
 
-// This part sends one renewal of a Seat's lease, and handles the result. The loop in keepRenewingLease decides when to
-// do so. s.deadline is when the program must stop using the seat unless a renewal succeeds. Like all points in time
-// here, it is a reading of the client's clock, and has the type time.Duration.
-
-// renewalResult is the result of one renewal request.
 type renewalResult struct {
 	answer *Answer[apiv1.Renewed]
 	err    error
@@ -206,38 +193,31 @@ type renewalResult struct {
 	replacementDenied bool
 }
 
-// prepareRenewal picks a request id for a renewal. It keeps the previous id if that renewal's outcome is
-// unknown (rule E2).
-func (s *Seat) prepareRenewal(now time.Duration) {
+// startRenewal sends a renewal in the background. It keeps the previous request id if that renewal's outcome is unknown
+// (rule E2).
+func (s *Seat) startRenewal(now time.Duration, results chan<- renewalResult) {
 	if s.renewalID == "" {
 		s.renewalID = newRequestID()
 		s.renewalSentAt = now
 		s.idle.reportedIdleTime = min(s.idleTime(), maxIdleTime)
 	}
-}
-
-// mayBatchRenewal reports whether the node may delay the renewal to batch it with others. The seat must be
-// healthy, the delay a small part of the attempt timeout, and three attempts must fit before the deadline.
-func (s *Seat) mayBatchRenewal(now time.Duration) bool {
+	ctx := WithRequestID(s.leaseCtx, s.renewalID)
+	// The node may delay a healthy seat's renewal, to batch it with others, if the delay is a small part of the attempt
+	// timeout and three attempts fit before the deadline.
 	healthy := s.failedRenewals == 0 && s.partition.isolatedSince == nil && !s.idle.warned
-	delayIsSmall := s.client.attemptTimeout >= 3*renewalBatchDelay
-	hasTimeToRetry := s.deadline-now >= 3*s.client.attemptTimeout
-	return healthy && delayIsSmall && hasTimeToRetry
+	mayBatch := healthy && s.client.attemptTimeout >= 3*renewalBatchDelay && s.deadline-now >= 3*s.client.attemptTimeout
+	go func() { results <- s.renew(ctx, mayBatch) }()
 }
 
-// renew sends one renewal. It tries the lease's home node first, which can extend the lease even during a network
-// partition. If the cluster has lost the lease or its license has ended, renew may check out a replacement.
+// renew sends one renewal. If the cluster has lost the lease or its license has ended, it may get a replacement.
 func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
 	lease := s.Lease()
 	idle := uint32(s.idle.reportedIdleTime / time.Second) //nolint:gosec // G115: at most maxIdleTime
-	if home := s.partition.homeEndpoint.Load(); home != nil {
-		s.client.preferredEndpoint.Store(home)
-	}
+	s.preferHomeNode()
 	renewal := apiv1.Renewal{Handle: lease.Handle, Idle: idle}
 	answer, err := s.client.renew(ctx, lease.ID, renewal, mayBatch)
 	result := renewalResult{answer: answer, err: err}
 	if err == nil && answer.Value.CutOff != "" {
-		// An isolated node has only extended the lease. Another node may still reach a quorum.
 		result = s.retryAtQuorum(ctx, result, renewal)
 	}
 	if s.mayReplaceLease(result.err) {
@@ -246,14 +226,13 @@ func (s *Seat) renew(ctx context.Context, mayBatch bool) renewalResult {
 	return result
 }
 
-// handleRenewal updates the seat with the result of a renewal.
 func (s *Seat) handleRenewal(result renewalResult) {
 	defer s.reportSuspension(result.err)
 	switch {
 	case result.newLease != nil:
 		s.adoptLease(result.newLeaseSentAt, result.newLease)
 	case result.replacementDenied:
-		s.pauseOrLose(result.err) // a program that can pause waits for another seat
+		s.pauseOrLose(result.err)
 	case result.err != nil:
 		s.handleFailedRenewal(result.err)
 	default:
@@ -264,33 +243,24 @@ func (s *Seat) handleRenewal(result renewalResult) {
 // handleFailedRenewal decides what becomes of the seat if its lease has ended, and otherwise schedules a retry.
 func (s *Seat) handleFailedRenewal(err error) {
 	if leaseEndCause(err) == "idle" {
-		// The pool has reclaimed the idle seat. Move the deadline into the past, so that keepRenewingLease calls
-		// regainExpiredSeat next.
+		// Move the deadline into the past, so that keepRenewingLease calls regainExpiredSeat next.
 		s.idle.warned = true
 		s.deadline = 0
 		return
 	}
 	if isLeaseGone(err) && s.survivesLeaseEnd(err) {
-		// The pool only monitors another license server, so the program may continue without a lease.
 		s.runsWithoutLease = true
 		return
 	}
 	now, slept := s.readClockAndWakeState()
 	expiredDuringSleep := slept && now >= s.deadline // keepRenewingLease then checks out again
 	if isLeaseGone(err) && !expiredDuringSleep {
-		// Give the BeforeLoss callback time to switch to a borrowed seat. If it does, endAsLost has no effect.
 		s.runBeforeLoss(s.deadline - now)
 		s.endAsLost(err)
 		return
 	}
-	s.scheduleRenewalRetry(err)
-}
-
-// scheduleRenewalRetry records a failed renewal, and schedules the next one after a back-off.
-func (s *Seat) scheduleRenewalRetry(err error) {
 	if CodeOf(err) != apiv1.CodeOutcomeUnknown {
-		// The renewal certainly failed, so the next one gets a new request id.
-		s.renewalID = ""
+		s.renewalID = "" // the renewal has certainly failed
 	}
 	s.lastRenewalErr = err
 	s.renewAt = s.client.clock() + backOff(s.failedRenewals)
@@ -299,11 +269,8 @@ func (s *Seat) scheduleRenewalRetry(err error) {
 
 // isLeaseGone reports whether a renewal failed because the lease no longer exists.
 func isLeaseGone(err error) bool {
-	switch CodeOf(err) {
-	case apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeNotHolder:
-		return true
-	}
-	return false
+	code := CodeOf(err)
+	return code == apiv1.CodeLeaseEnded || code == apiv1.CodeLeaseNotFound || code == apiv1.CodeNotHolder
 }
 
 // clusterClock converts the cluster's timestamps to the client's clock, which measures time from an arbitrary
@@ -329,16 +296,13 @@ func (s *Seat) limitDeadlineToExpiry(leaseEnd, since time.Time, ttl time.Duratio
 		estimate.leaseEnd = leaseEnd
 		estimate.previousEpoch = estimate.epoch
 		// A lease lasts at most ttl, so the cluster's clock has passed both leaseEnd-ttl and since.
-		earliestClusterTime := later(since, leaseEnd.Add(-ttl))
-		estimate.epoch = earliestClusterTime.Add(-now)
+		estimate.epoch = later(since, leaseEnd.Add(-ttl)).Add(-now)
 	}
-	bestEpoch := later(estimate.epoch, estimate.previousEpoch)
-	localEnd := leaseEnd.Sub(bestEpoch)
+	localEnd := leaseEnd.Sub(later(estimate.epoch, estimate.previousEpoch))
 	// Ignore an expiry that seems to be in the past: it means that the cluster's clock was set back.
 	if localEnd > now {
 		s.renewAt = min(s.renewAt, localEnd)
-		s.deadline = min(s.deadline, localEnd+expiryLeeway)
-		s.sharedDeadline.Store(int64(s.deadline))
+		s.setDeadline(min(s.deadline, localEnd+expiryLeeway))
 	}
 }
 
@@ -393,10 +357,7 @@ func (s *Seat) WaitAfterSleep() { s.sleep.programCanPause.Store(true) }
 
 // reportLapsed sends SeatLapsed, once, so that the program pauses. It does nothing unless WaitAfterSleep was called.
 func (s *Seat) reportLapsed() {
-	if !s.sleep.programCanPause.Load() {
-		return
-	}
-	if alreadyLapsed := s.sleep.lapsed.Swap(true); !alreadyLapsed {
+	if s.sleep.programCanPause.Load() && !s.sleep.lapsed.Swap(true) {
 		s.emit(SeatEvent{Kind: SeatLapsed})
 	}
 }
@@ -426,16 +387,11 @@ func (state *sleepState) runWatching(c clock, f func()) {
 func (s *Seat) regainAfterSleep() {
 	lease := s.Lease()
 	for failures := 0; s.leaseCtx.Err() == nil; failures++ {
-		sent := s.client.clock()
-		renewed, err := s.client.Renew(s.leaseCtx, lease.ID, lease.Handle, 0)
-		if err == nil {
-			s.applyRenewal(sent, renewed.Value)
-		} else if isLeaseGone(err) {
-			// Give the program's BeforeLoss function a chance to switch to a borrowed seat.
+		err := s.renewLease(lease)
+		if isLeaseGone(err) {
 			s.runBeforeLoss(cleanupTimeout)
-			isSharedResource := lease.SeatNumbers != nil
 			switch {
-			case isResumedByAnother(err), isSharedResource && leaseEndCause(err) == "revoked":
+			case isResumedByAnother(err), lease.SeatNumbers != nil && leaseEndCause(err) == "revoked":
 			// Don't check out again what somebody has taken on purpose. The seat is marked as lost below.
 			case s.sleep.lapsed.Load():
 				// The program was told to pause, so it can wait in the queue.

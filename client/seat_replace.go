@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/internal/desktop/rig"
 )
 
-// A Seat keeps a lease alive for a running program. Say that the program got its lease at 10:00, and an operator then
-// restores the backup of 09:00. The next renewal fails, because the cluster has forgotten the lease. replaceLease asks
-// for another while the program keeps working, and the renewal loop, Seat.run, acts on the result:
+// Say that a program got its lease at 10:00, and an operator then restores the backup of 09:00. The next renewal fails,
+// because the cluster has forgotten the lease. replaceLease asks for another while the program keeps working, and
+// Seat.run acts on the result:
 //
 //	a new lease           the program notices nothing
 //	a repairable failure  the loop retries until the old lease's deadline, and then asks recoversAfterDeadline
@@ -21,9 +21,7 @@ import (
 //
 // A Seat also needs a new lease after its machine has slept or its program was idle. acquireNewLease gets that one.
 //
-// Some leases are for shared resources, such as test rigs or phones (package rig). The program is using those
-// particular devices, so the new lease must have the same ones. In the API, the field Seat is a resource's name, and
-// SeatNumbers has the resources' numbers.
+// A new lease must have the same shared resources as the old one, because the program is using those devices.
 
 // IsForgotten reports whether a request failed because the cluster has no record of its lease, as after the restore
 // of a backup or a recovery (rule K14). Nobody has ended such a lease, so its holder should check out again. A Seat
@@ -39,7 +37,7 @@ func IsForgotten(err error) bool {
 type replacementState struct {
 	// oldLeaseID is the lease that a pending checkout replaces, or 0 if no checkout is pending.
 	oldLeaseID uint64
-	// requestID identifies that checkout. sentAt is the reading of Client.clock when it was first sent.
+	// requestID identifies that checkout. sentAt is when it was first sent.
 	requestID string
 	sentAt    time.Duration
 	// earlierLeases lists the last leases that were replaced. The restore of a newer backup can bring one of them back.
@@ -50,8 +48,8 @@ const maxEarlierLeases = 8
 
 func (state *replacementState) remember(old apiv1.Lease) {
 	state.earlierLeases = append(state.earlierLeases, old)
-	if excess := len(state.earlierLeases) - maxEarlierLeases; excess > 0 {
-		state.earlierLeases = state.earlierLeases[excess:]
+	if len(state.earlierLeases) > maxEarlierLeases {
+		state.earlierLeases = state.earlierLeases[1:]
 	}
 }
 
@@ -67,32 +65,22 @@ func (s *Seat) mayReplaceLease(err error) bool {
 }
 
 // replaceLease gets another lease after a renewal has failed with renewalErr. It first tries to renew the Seat's
-// earlier leases, and then checks out a new one.
+// earlier leases, in case a restore has brought one back.
 func (s *Seat) replaceLease(ctx context.Context, renewalErr error) renewalResult {
 	old := s.Lease()
-	if result, renewed := s.renewEarlierLease(ctx); renewed {
-		s.replacement.remember(old)
-		return result
-	}
-	return s.checkOutReplacement(ctx, old, renewalErr)
-}
-
-// renewEarlierLease tries to renew the leases that the Seat has replaced, in case a restore has brought one back.
-func (s *Seat) renewEarlierLease(ctx context.Context) (result renewalResult, renewed bool) {
 	for _, earlier := range s.replacement.earlierLeases {
 		sent := s.client.clock()
-		const sameTTL = 0
-		answer, err := s.client.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, sameTTL)
-		// CutOff is set if an isolated node has answered on its own, which doesn't show that the cluster has the lease.
-		renewedByQuorum := err == nil && answer.Value.CutOff == ""
-		if renewedByQuorum {
+		answer, err := s.client.Renew(withoutRequestID(ctx), earlier.ID, earlier.Handle, 0)
+		// An isolated node's extension doesn't show that the cluster has the lease.
+		if err == nil && answer.Value.CutOff == "" {
 			earlier.TTL = answer.Value.TTL
 			earlier.Ends = answer.Value.Ends
-			earlier.Riding = false // the lease no longer depends on an isolated node
-			return renewalResult{newLease: &earlier, newLeaseSentAt: sent}, true
+			earlier.Riding = false
+			s.replacement.remember(old)
+			return renewalResult{newLease: &earlier, newLeaseSentAt: sent}
 		}
 	}
-	return renewalResult{}, false
+	return s.checkOutReplacement(ctx, old, renewalErr)
 }
 
 // checkOutReplacement checks out a lease in place of old. After a temporary failure, the next call reuses the request
@@ -151,15 +139,12 @@ func mayBeRepaired(err error) bool {
 // another seat. A shared resource is always lost, because another job may have used it meanwhile.
 func (s *Seat) pauseOrLose(denial error) {
 	if !s.mayPause() {
-		// Give the program's BeforeLoss function a last chance to borrow a seat.
 		s.runBeforeLoss(min(cleanupTimeout, s.Left()))
 		s.endAsLost(denial)
 		return
 	}
-	// Show other goroutines that the deadline has passed, and tell the program to pause.
 	s.sharedDeadline.Store(0)
 	s.reportLapsed()
-	// Queue for a new seat. Keep reading the clock, so that the wait is not mistaken for the machine sleeping.
 	s.runWatchingClock(func() { s.waitForSeat(s.needsLease) })
 }
 
@@ -173,10 +158,7 @@ func (s *Seat) mayPause() bool { return s.sleep.programCanPause.Load() && s.Leas
 //   - The pool has warned that the seat is idle. The user will need a seat again when they come back.
 //   - A forgotten lease has not been replaced yet, and the program can pause.
 func (s *Seat) recoversAfterDeadline(slept bool) bool {
-	if slept || s.idle.warned {
-		return true
-	}
-	return s.mayPause() && errors.Is(s.lastRenewalErr, errNotRegranted)
+	return slept || s.idle.warned || s.mayPause() && errors.Is(s.lastRenewalErr, errNotRegranted)
 }
 
 // needsLease reports whether the Seat is still open, and has not switched to a borrowed lease.
@@ -191,8 +173,7 @@ func (s *Seat) discardResult(r renewalResult) {
 
 // acquireNewLease checks out a new lease, and continues with it.
 func (s *Seat) acquireNewLease(ctx context.Context, onTicket ...func(apiv1.Ticket)) error {
-	const knownToAcceptNumbers = false
-	lease, sent, err := s.checkOutAgain(ctx, knownToAcceptNumbers, onTicket)
+	lease, sent, err := s.checkOutAgain(ctx, false, onTicket)
 	if err == nil {
 		s.adoptLease(sent, lease)
 	}
@@ -201,9 +182,6 @@ func (s *Seat) acquireNewLease(ctx context.Context, onTicket ...func(apiv1.Ticke
 
 // checkOutAgain repeats the Seat's original checkout, and adds a selection of the old lease's shared resources, if any.
 // It fails if it gets other resources. It queues only if the caller passes an onTicket function.
-//
-// knownToAcceptNumbers is true if the cluster has shown that it can select resources by number. The results are the new
-// lease and the reading of the client's clock when its request was sent.
 func (s *Seat) checkOutAgain(
 	ctx context.Context, knownToAcceptNumbers bool, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
@@ -214,7 +192,8 @@ func (s *Seat) checkOutAgain(
 	withoutSelection := request               // the fallback for an old cluster
 	withoutSelection.Seat = checkout.Seat
 	selectsByName := request.Seat != checkout.Seat
-	selectsByNumber := selectsResourcesByNumber(old, knownToAcceptNumbers)
+	// Older clusters reject numbers, so if in doubt, use them only for several resources, which one name can't select.
+	selectsByNumber := len(rig.ResourcesOf(old)) > 1 || knownToAcceptNumbers && old.SeatNumbers != nil
 	if selectsByNumber {
 		request.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}
 	}
@@ -231,13 +210,4 @@ func (s *Seat) checkOutAgain(
 		return nil, 0, err
 	}
 	return lease, sent, nil
-}
-
-// selectsResourcesByNumber reports whether to ask for the old lease's shared resources by their numbers.
-func selectsResourcesByNumber(old apiv1.Lease, knownToAcceptNumbers bool) bool {
-	if len(rig.ResourcesOf(old)) > 1 {
-		return true // a request can have only one name
-	}
-	// Older clusters reject numbers, so if in doubt, request a single resource by name alone.
-	return knownToAcceptNumbers && old.SeatNumbers != nil
 }

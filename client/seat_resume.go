@@ -13,23 +13,12 @@ import (
 // grant an ordinary new lease, but her old lease still exists. So a Seat records its lease in a local file, called a
 // mark, and her next program offers that lease in its checkout, to resume it (rule S7).
 //
-// This part has that checkout. Two programs must never use one lease, so a mark can be:
+// Two programs must never use one lease, so a mark can be:
 //
 //	locked     search.Next has found that its program has stopped, and keeps other programs away from it
 //	claimed    a node has agreed to resume the lease, and the new Seat owns the mark
 //	closing    its program has stopped, and the next one waits for the result of the check-in
 //	suspended  a request that may end the lease is under way, so nobody may resume it
-//
-// The calls go checkOutOnce, resumeOrCheckOut, tryResumableLeases, sendCheckout. They share one request, r:
-//
-//	r.resumeMark         the mark offered in the latest attempt, or nil
-//	r.isolatedEndpoints  the nodes that rejected the attempt because they are isolated
-//	r.endingLeases       the suspended marks
-//	r.inDoubt            an attempt has failed, but the cluster may still have applied it
-
-// isOpeningSeat reports whether the client checks out for a new Seat, and so may resume a lease. Hold, which creates a
-// Seat, sets c.newSeatResume to receive the claimed mark.
-func (c *Client) isOpeningSeat() bool { return c.newSeatResume != nil }
 
 // resumeOrCheckOut sends a checkout. For a new Seat, it first offers to resume the leases of the user's stopped
 // programs. Otherwise the user would take one of the standby seats that the site keeps for a partition, while their
@@ -37,7 +26,7 @@ func (c *Client) isOpeningSeat() bool { return c.newSeatResume != nil }
 func (c *Client) resumeOrCheckOut(
 	ctx context.Context, checkout apiv1.Checkout, r *request,
 ) (*Answer[apiv1.CheckoutDone], error) {
-	if !c.isOpeningSeat() {
+	if c.newSeatResume == nil {
 		return c.sendCheckout(ctx, checkout, r)
 	}
 	search, err := c.resumeStore.Search(checkout, c.Nodes())
@@ -140,12 +129,12 @@ func (c *Client) tryResumableLeases(
 			return answer, err
 		}
 		if err == nil {
-			isResumed := offered != nil && isFromIsolatedNode(answer)
-			if !isResumed {
+			if offered == nil || !isFromIsolatedNode(answer) {
 				return answer, nil // the checkout got a new lease
 			}
-			claimed := c.claimResumeMark(ctx, search, offered)
-			if claimed {
+			// The delay is how long the program may outlive this process. The mark records it for the next search.
+			if search.ClaimMark(offered, resume.DelayOf(ctx)) {
+				*c.newSeatResume = resumeState{mark: offered, handle: offered.Handle}
 				return answer, nil
 			}
 			// The mark is no longer usable, for example because an earlier attempt may have replaced its lease on the
@@ -160,8 +149,7 @@ func (c *Client) tryResumableLeases(
 		// Look again even if there was no lease, because a program that was just closed may have left one by now.
 		r.resumeMark = search.Next()
 		triedEverything := r.resumeMark == nil && offered == nil
-		reachedIsolatedNode := r.isolatedEndpoints != nil
-		if !reachedIsolatedNode || triedEverything {
+		if r.isolatedEndpoints == nil || triedEverything {
 			return nil, failure
 		}
 		// Send the next attempt only to the isolated nodes that have responded.
@@ -169,18 +157,6 @@ func (c *Client) tryResumableLeases(
 		isolatedClient.preferredEndpoint = c.preferredEndpoint
 		c = isolatedClient
 	}
-}
-
-// claimResumeMark gives the new Seat the mark of the lease that an isolated node has agreed to resume. It returns
-// false if the mark is no longer usable.
-func (c *Client) claimResumeMark(ctx context.Context, search *resume.Search, mark *resume.Mark) bool {
-	// The delay is how long the program may outlive this process. The mark records it for the next search.
-	claimed := search.ClaimMark(mark, resume.DelayOf(ctx))
-	if claimed {
-		c.newSeatResume.mark = mark
-		c.newSeatResume.handle = mark.Handle
-	}
-	return claimed
 }
 
 // waitOrResume waits in the queue for a seat. The queue can't serve an isolated site, so during an outage it tries
@@ -192,16 +168,13 @@ func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout
 	checkout.Replaces = nil
 	callerHandler := outageHandler(ctx)
 	var resumed *Answer[apiv1.CheckoutDone]
-	var sentAt time.Duration // a reading of the client's clock
+	var sentAt time.Duration
 	tryToResume := func(outage error) (keepWaiting bool) {
-		if w.client.isOpeningSeat() && w.client.resumeStore.HasResumableLease(checkout, w.client.Nodes()) {
+		if w.client.newSeatResume != nil && w.client.resumeStore.HasResumableLease(checkout, w.client.Nodes()) {
 			sentAt = w.client.clock()
 			resumed, _ = w.client.checkOutOnce(ctx, checkout) // after an error, the ticket keeps waiting
 		}
-		if resumed != nil {
-			return false
-		}
-		return callerHandler == nil || callerHandler(outage)
+		return resumed == nil && (callerHandler == nil || callerHandler(outage))
 	}
 	answer, err := w.wait(WithOutageHandler(ctx, tryToResume))
 	if resumed == nil {
@@ -221,9 +194,7 @@ func (c *Client) sendCheckout(
 		r.endingLeases = c.resumeStore.SuspendForCheckout(checkout)
 	}
 	answer, err := sendWithVendorKeys[apiv1.CheckoutDone](ctx, c, checkout, r)
-	grantedByQuorum := err == nil && !isFromIsolatedNode(answer)
-	mayHaveEnded := r.inDoubt || grantedByQuorum
-	r.endingLeases.Finish(mayHaveEnded)
+	r.endingLeases.Finish(r.inDoubt || err == nil && !isFromIsolatedNode(answer))
 	return answer, err
 }
 
@@ -231,10 +202,6 @@ func (c *Client) sendCheckout(
 func isFromIsolatedNode(a *Answer[apiv1.CheckoutDone]) bool {
 	return a.Value.Lease != nil && a.Value.Lease.Riding
 }
-
-// A Seat records its lease in a local file, called a mark, so that the user's next program can resume the lease during
-// a network partition (rule S7). The lease's home node then extends it without the rest of the cluster, until the
-// partition grace period ends.
 
 // resumeState is the part of a Seat that maintains the mark.
 type resumeState struct {
@@ -244,7 +211,6 @@ type resumeState struct {
 }
 
 // adoptIsolatedLease starts the grace period for a new lease that came from an isolated node.
-// sentAt is the reading of the client's clock when the checkout was sent.
 func (s *Seat) adoptIsolatedLease(sentAt time.Duration, lease *apiv1.Lease) {
 	graceLeft := seconds(lease.TTL)
 	if graceEnd := lease.RideUntil; graceEnd != nil {
@@ -253,9 +219,8 @@ func (s *Seat) adoptIsolatedLease(sentAt time.Duration, lease *apiv1.Lease) {
 	// The user is told of an outage once it has lasted longer than an election. This one already has, so backdate it.
 	s.partition.isolatedSince = new(sentAt - maxElectionTime)
 	graceSeconds := uint32(graceLeft / time.Second) //nolint:gosec // G115: a grace period is at most seven days
-	isolatedSite := lease.Anchor
 	// Proceed as if the isolated node had renewed the lease.
-	s.applyExtension(sentAt, apiv1.Renewed{CutOff: isolatedSite, RideFor: graceSeconds})
+	s.applyExtension(sentAt, apiv1.Renewed{CutOff: lease.Anchor, RideFor: graceSeconds})
 }
 
 // updateResumeMark replaces the mark of the Seat's previous lease. Only a lease with a home node gets one.
@@ -274,19 +239,10 @@ func (s *Seat) updateResumeMark(hasHome bool) {
 	}
 }
 
-func (state *resumeState) removeMark() {
-	state.mark.Remove()
-	state.mark = nil
-	state.handle = ""
-}
-
 // checkIn releases the lease of a program that has stopped. If that certainly fails, the next program can resume it.
 func (s *Seat) checkIn(lease apiv1.Lease) error {
-	if home := s.partition.homeEndpoint.Load(); home != nil {
-		// Prefer the home node. If a request to another site got lost, nobody would know whether the lease has ended,
-		// and so it couldn't be resumed.
-		s.client.preferredEndpoint.Store(home)
-	}
+	// If a request to another site got lost, nobody would know whether the lease has ended, so it couldn't be resumed.
+	s.preferHomeNode()
 	s.resume.mark.RecordClosing()
 	ctx, cancel := resume.CheckInContext(s.ctx)
 	defer cancel()

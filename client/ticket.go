@@ -33,8 +33,7 @@ func (c *Client) Await(
 	return w.wait(ctx)
 }
 
-// ticketWaiter waits in a pool's queue. A ticket is a place in the queue, and must be kept alive. When seats are
-// free, the ticket gets an offer, which the waiter claims to get a lease.
+// ticketWaiter keeps a ticket alive until it gets an offer, and claims the offer.
 type ticketWaiter struct {
 	client   *Client
 	ticket   apiv1.Ticket
@@ -42,12 +41,10 @@ type ticketWaiter struct {
 	onTicket []func(apiv1.Ticket)
 	// keepAliveInterval is 0 until readPoolTimes has read the pool's ticket TTL.
 	keepAliveInterval time.Duration
-	// keepAliveSentAt is when the last keep-alive was sent. It is a reading of Client.clock, not a length of time.
-	keepAliveSentAt time.Duration
+	keepAliveSentAt   time.Duration
 	// leaseTime is the pool's default lease time.
 	leaseTime time.Duration
-	// claimRequestID is the request id of the pending claim. claimSentAt is when it was first sent, on the client's
-	// clock.
+	// claimRequestID identifies the pending claim, and claimSentAt is when it was first sent.
 	claimRequestID string
 	claimSentAt    time.Duration
 	// claimAnswer is nil until the claim has succeeded.
@@ -98,8 +95,7 @@ func (w *ticketWaiter) reportTicket() {
 	}
 }
 
-// step makes the next request for the ticket: it reads the TTL, claims the offer, polls, or sends a
-// keep-alive.
+// step makes the next request for the ticket.
 func (w *ticketWaiter) step(ctx context.Context) error {
 	if w.keepAliveInterval == 0 {
 		return w.readPoolTimes(ctx)
@@ -107,16 +103,10 @@ func (w *ticketWaiter) step(ctx context.Context) error {
 	if w.ticket.State == apiv1.TicketStateOffered {
 		return w.claimOffer(ctx)
 	}
-	sinceKeepAlive := w.client.clock() - w.keepAliveSentAt
-	pollTime := min(w.keepAliveInterval-sinceKeepAlive, longestPoll)
+	pollTime := min(w.keepAliveSentAt+w.keepAliveInterval-w.client.clock(), longestPoll)
 	if pollTime < time.Second { // the keep-alive is due, or nearly so
 		return w.sendKeepAlive(ctx)
 	}
-	return w.pollForOffer(ctx, pollTime)
-}
-
-// pollForOffer reads the ticket. The node delays its response for up to pollTime, until the ticket has an offer.
-func (w *ticketWaiter) pollForOffer(ctx context.Context, pollTime time.Duration) error {
 	// Time out early, so that a hung node can't make us miss the keep-alive.
 	ctx, cancel := context.WithTimeout(ctx, pollTime+w.keepAliveInterval/2)
 	defer cancel()
@@ -128,7 +118,6 @@ func (w *ticketWaiter) pollForOffer(ctx context.Context, pollTime time.Duration)
 	return nil
 }
 
-// sendKeepAlive keeps the ticket from expiring.
 func (w *ticketWaiter) sendKeepAlive(ctx context.Context) error {
 	sent := w.client.clock()
 	keep := routeKeepTicket.write(ctx, w.ticket.ID).with(apiv1.Held{Handle: w.ticket.Handle})
@@ -152,10 +141,8 @@ func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
 		w.keepAliveInterval = shortestTicketTTL / 3
 		return nil
 	}
-	e, ok := errors.AsType[*Error](err)
-	nodeResponded := ok && e.Meta.Endpoint != ""
-	if nodeResponded && isTemporary(err) {
-		// One cause of such an error is that the identity provider is down. Reading the pool needs a sign-in, but a
+	if e, ok := errors.AsType[*Error](err); ok && e.Meta.Endpoint != "" && isTemporary(err) {
+		// A node has responded, but the identity provider may be down. Reading the pool needs a sign-in, but a
 		// keep-alive needs only the handle (rule K6). Send one, so that the ticket doesn't expire during the retries.
 		_, _ = w.client.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle)
 	}
@@ -165,9 +152,8 @@ func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
 	w.keepAliveInterval = max(seconds(pool.Value.Definition.TicketTTL)/3, time.Second)
 	w.leaseTime = seconds(pool.Value.Definition.TTLDefault)
 	// Give up on a hung node in time to send the keep-alive to another. The client is shared, so change a copy.
-	clone := *w.client
-	clone.attemptTimeout = min(clone.attemptTimeout, w.keepAliveInterval/2)
-	w.client = &clone
+	w.client = new(*w.client)
+	w.client.attemptTimeout = min(w.client.attemptTimeout, w.keepAliveInterval/2)
 	return nil
 }
 
@@ -192,8 +178,7 @@ func (w *ticketWaiter) claimOffer(ctx context.Context) error {
 	case err == nil:
 		w.claimAnswer = answer
 	case CodeOf(err) == apiv1.CodeNotOffered:
-		// The pool was deactivated or changed. The offer is withdrawn, but the ticket keeps its
-		// place.
+		// The pool was deactivated or changed. The offer is withdrawn, but the ticket keeps its place.
 		w.claimRequestID = ""
 		w.ticket.State = apiv1.TicketStateWaiting
 		err = nil
@@ -204,7 +189,7 @@ func (w *ticketWaiter) claimOffer(ctx context.Context) error {
 // leaveQueue tries to give up the ticket or decline its offer. If a pending claim has succeeded, it
 // checks the seats in instead.
 func (w *ticketWaiter) leaveQueue(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
+	ctx, cancel := cleanupContext(ctx)
 	defer cancel()
 	if w.claimRequestID != "" {
 		// The outcome of the claim is unknown. Repeat it with the same request id to find out.
@@ -272,8 +257,7 @@ func (c *Client) ClaimOffer(ctx context.Context, id uint64, handle string) (*Ans
 	return c.claim(ctx, id, handle, nil)
 }
 
-// claim claims an offer. A client that has vendor keys requires the response to carry a signed proof of the seats. If
-// wanted is set, the proof must be for those seats. Seats without a valid proof are released again.
+// claim claims an offer. If wanted is set, a proof must be for those seats. Unproven seats are released again.
 func (c *Client) claim(
 	ctx context.Context, id uint64, handle string, wanted *seatSpec,
 ) (*Answer[apiv1.CheckoutDone], error) {

@@ -26,7 +26,7 @@ func (c *Client) BootstrapTokens(ctx context.Context, name string) (*Answer[apiv
 	return call[apiv1.Token](ctx, c, routeBootstrapTokens.write(ctx).with(body))
 }
 
-// maxTokenFileBytes is the size of the largest token file that is read again, in bytes.
+// maxTokenFileBytes is the size of the largest token file that is read again.
 const maxTokenFileBytes = 16 << 10
 
 // FollowTokenFile says that Token was read from a file. The client then reads that file again before
@@ -123,14 +123,6 @@ func (c *Client) explainToBuyer(e *Error) {
 	e.Raw = nil
 }
 
-// tokens returns the client's fixed token, and the function that it calls if there is none.
-func (o *Options) tokens() (fixed string, current func() string) {
-	if o.tokenFile != nil && o.tokenFile.initialToken == o.Token {
-		return "", o.tokenFile.current
-	}
-	return o.Token, o.CurrentToken
-}
-
 // tokenFile is a file whose token may be replaced. It is safe for concurrent use.
 type tokenFile struct {
 	path, initialToken string
@@ -164,25 +156,18 @@ func (c *Client) tryWithReauthentication(ctx context.Context, endpoint string, r
 	}
 	c.anyNodeResponded.Store(true) // even a rejection shows that the endpoints are right
 	if err := c.reauthenticate(ctx); err != nil {
-		return nil, reauthenticationFailure(err, r, failure)
+		e := Error{Code: CodeUnreachable, Detail: err.Error(), Next: "Try again later."}
+		if given, ok := errors.AsType[*Error](err); ok {
+			e = *given
+		}
+		e.RequestID = r.id
+		e.Meta = failure.Meta
+		e.cause = err
+		return nil, &attemptFailure{Error: &e}
 	}
 	if r.uploadFrom != nil {
-		// The request's body is a stream, which can't be sent twice.
-		return nil, failure
+		return nil, failure // a stream can't be sent twice
 	}
 	response, failure = c.tryEndpoint(ctx, endpoint, r)
 	return response, c.ignoreNonMember(endpoint, failure)
-}
-
-// reauthenticationFailure turns an error of Options.Reauthenticate into the failure of request r. It keeps the
-// metadata of the response that rejected the token.
-func reauthenticationFailure(err error, r *request, rejection *attemptFailure) *attemptFailure {
-	e := Error{Code: CodeUnreachable, Detail: err.Error(), Next: "Try again later."}
-	if given, ok := errors.AsType[*Error](err); ok {
-		e = *given
-	}
-	e.RequestID = r.id
-	e.Meta = rejection.Meta
-	e.cause = err
-	return &attemptFailure{Error: &e}
 }

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
@@ -94,11 +95,7 @@ func (v *Verifier) verifyBorrow(text string) (borrow *signed.Borrow, proven bool
 	if err := errors.Join(v.checkRequiredFields(), v.checkUserAndClient()); err != nil {
 		return nil, false, err
 	}
-	token, err := signed.Received(text, signed.BorrowKind)
-	if err != nil {
-		return nil, false, err
-	}
-	trusted, err := v.findSigners(text, token)
+	token, trusted, err := v.findDocument(text, signed.BorrowKind)
 	if err != nil {
 		return nil, false, err
 	}
@@ -121,25 +118,23 @@ func (v *Verifier) verifyBorrow(text string) (borrow *signed.Borrow, proven bool
 //
 // A token says whether it was issued with a grant or a lock, so that nobody can remove them unnoticed.
 func (v *Verifier) attachBorrowDocuments(borrow *signed.Borrow, trusted signers, text, token string) error {
-	grant, err := trusted.verifyGrant(text, token)
+	grant, err := verifyBeside(text, signed.GrantKind, signed.VerifyGrant, trusted, token)
 	if err != nil {
 		return err
 	}
-	grantIsMissing := !borrow.Attach(grant)
 	// The grant is part of the proof, so a token that is verified without a proof needs none.
-	if grantIsMissing && trusted.proof != nil {
+	if !borrow.Attach(grant) && trusted.proof != nil {
 		return fmt.Errorf("%w: the part of the proof with the contract's custom values is missing", signed.ErrUnproven)
 	}
-	if borrow.Validity, err = trusted.verifyValidity(text, token); err != nil {
-		return err
-	}
-	lock, err := trusted.verifyLock(text, token)
+	borrow.Validity, err = verifyBeside(text, signed.ValidityKind, signed.VerifyValidity, trusted, token)
 	if err != nil {
 		return err
 	}
-	lockIsMissing := !borrow.AttachLock(lock)
-	checksLocks := v.Fingerprint != ""
-	if lockIsMissing && checksLocks {
+	lock, err := verifyBeside(text, signed.LockKind, signed.VerifyLock, trusted, token)
+	if err != nil {
+		return err
+	}
+	if !borrow.AttachLock(lock) && v.Fingerprint != "" {
 		return fmt.Errorf("%w: the part that locks the borrowed seat to a computer is missing", signed.ErrMalformed)
 	}
 	return nil
@@ -154,14 +149,7 @@ func (v *Verifier) attachBorrowDocuments(borrow *signed.Borrow, trusted signers,
 // signed.ErrUnknownKey, signed.ErrSignature or signed.ErrUnproven, or name a missing field of the
 // Verifier.
 func (v *Verifier) VerifyLicenseKey(text string) (*signed.LicenseKey, Phase, error) {
-	if err := v.checkRequiredFields(); err != nil {
-		return nil, PhaseEnded, err
-	}
-	key, err := signed.Received(text, signed.LicenseKeyKind)
-	if err != nil {
-		return nil, PhaseEnded, err
-	}
-	trusted, err := v.findSigners(text, key)
+	key, trusted, err := v.findDocument(text, signed.LicenseKeyKind)
 	if err != nil {
 		return nil, PhaseEnded, err
 	}
@@ -179,14 +167,7 @@ func (v *Verifier) VerifyLicenseKey(text string) (*signed.LicenseKey, Phase, err
 // result includes seat hours and named users. VerifyUsage does not check the time, and returns the
 // same errors as VerifyBorrow does for an invalid document.
 func (v *Verifier) VerifyUsage(text string) (*signed.Usage, error) {
-	if err := v.checkRequiredFields(); err != nil {
-		return nil, err
-	}
-	report, err := signed.Received(text, signed.UsageKind)
-	if err != nil {
-		return nil, err
-	}
-	trusted, err := v.findSigners(text, report)
+	report, trusted, err := v.findDocument(text, signed.UsageKind)
 	if err != nil {
 		return nil, err
 	}
@@ -240,37 +221,29 @@ func (v *Verifier) checkUserAndClient() error {
 	return nil
 }
 
-// A user could turn the clock back to keep using an expired license. To detect that, a Verifier saves the latest time
-// that it has seen. This saved time is called the mark.
+func (v *Verifier) now() time.Time {
+	if v.Now != nil {
+		return v.Now()
+	}
+	return time.Now()
+}
 
 // advanceClockMark returns the time to check documents against, and any problem with the clock. It first advances the
 // mark to the clock and to signedAt, which is a time from a signed document, or zero.
 func (v *Verifier) advanceClockMark(signedAt time.Time) (time.Time, error) {
-	now := time.Now
-	if v.Now != nil {
-		now = v.Now
-	}
-	tolerance := v.Tolerance
-	if tolerance == 0 {
-		tolerance = DefaultTolerance
-	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	clockTime := now()
+	clockTime := v.now()
 	if err := v.loadMark(); err != nil {
 		return clockTime, err
 	}
-	if signedAt.After(v.latestTime) {
-		v.latestTime = signedAt
-	}
+	v.latestTime = later(signedAt, v.latestTime)
 	var clockErr error
-	if back := v.latestTime.Sub(clockTime); back > tolerance {
+	if back := v.latestTime.Sub(clockTime); back > cmp.Or(v.Tolerance, DefaultTolerance) {
 		clockErr = fmt.Errorf("%w: it shows %s, which is %s before the last known time, %s", ErrClockTurnedBack,
 			clockTime.UTC().Format(time.RFC3339), back.Round(time.Second), v.latestTime.UTC().Format(time.RFC3339))
 	}
-	if clockTime.After(v.latestTime) {
-		v.latestTime = clockTime
-	}
+	v.latestTime = later(clockTime, v.latestTime)
 	return v.latestTime, errors.Join(clockErr, v.storeMark())
 }
 
@@ -317,10 +290,18 @@ func (v *Verifier) storeMark() error {
 	return nil
 }
 
-// The cluster signs documents such as borrow tokens. A Verifier trusts the cluster's key either directly or through a
-// proof, which is a chain of signatures from the vendor's key to the cluster's.
-//
-// In this file, text is the user's whole input. It holds a document, and perhaps its proof and accompanying documents.
+// findDocument returns the document of a kind in the user's input, and the keys that may have signed it.
+func (v *Verifier) findDocument(text, kind string) (string, signers, error) {
+	if err := v.checkRequiredFields(); err != nil {
+		return "", signers{}, err
+	}
+	document, err := signed.Received(text, kind)
+	if err != nil {
+		return "", signers{}, err
+	}
+	trusted, err := findSigners(v.Keys, text, document)
+	return document, trusted, err
+}
 
 // signers holds the keys that may have signed a document.
 type signers struct {
@@ -329,19 +310,17 @@ type signers struct {
 	proof *signed.Origin
 }
 
-// findSigners returns the cluster key that the proof in text establishes. It returns the Verifier's own
-// keys if there is no proof or an unknown key signed it, because a program that trusts the
-// cluster's keys needs no proof.
-func (v *Verifier) findSigners(text, document string) (signers, error) {
+// findSigners returns the cluster key that the proof in text establishes. It returns keys if there is no proof or an
+// unknown key signed it, because a program that trusts the cluster's keys needs no proof.
+func findSigners(keys []ed25519.PublicKey, text, document string) (signers, error) {
 	proof := signed.ReceivedProof(text)
 	if proof == "" {
-		return signers{keys: v.Keys}, nil
+		return signers{keys: keys}, nil
 	}
-	const noRequestID = "" // the proof is for a document, and not for the response to a request
-	origin, err := signed.VerifyProof(proof, v.Keys, noRequestID, []byte(document))
+	origin, err := signed.VerifyProof(proof, keys, "", []byte(document))
 	switch {
 	case errors.Is(err, signed.ErrUnknownKey):
-		return signers{keys: v.Keys}, nil
+		return signers{keys: keys}, nil
 	case err != nil:
 		return signers{}, err
 	}
@@ -357,30 +336,13 @@ func (s signers) checkExpiry(kind error, now time.Time) error {
 	return fmt.Errorf("%w: contract %s expired on %s", kind, s.proof.Contract, s.proof.Expiry.Format(time.RFC3339))
 }
 
-// verifyGrant returns the releases and custom values that a borrow token covers, or nil if text has no such document.
-func (s signers) verifyGrant(text, token string) (*signed.Grant, error) {
-	document, err := signed.ReceivedBeside(text, signed.GrantKind)
+// verifyBeside verifies the document of a kind that accompanies a borrow token. It returns nil if text has none.
+func verifyBeside[T any](
+	text, kind string, verify func(string, []ed25519.PublicKey, string) (*T, error), trusted signers, token string,
+) (*T, error) {
+	document, err := signed.ReceivedBeside(text, kind)
 	if err != nil || document == "" {
 		return nil, err
 	}
-	return signed.VerifyGrant(document, s.keys, token)
-}
-
-// verifyValidity returns the trial status and the end of a borrow token's contract, or nil if text has no such
-// document.
-func (s signers) verifyValidity(text, token string) (*signed.Validity, error) {
-	document, err := signed.ReceivedBeside(text, signed.ValidityKind)
-	if err != nil || document == "" {
-		return nil, err
-	}
-	return signed.VerifyValidity(document, s.keys, token)
-}
-
-// verifyLock returns the document that locks a borrow token to one machine, or nil if text has none.
-func (s signers) verifyLock(text, token string) (*signed.Lock, error) {
-	document, err := signed.ReceivedBeside(text, signed.LockKind)
-	if err != nil || document == "" {
-		return nil, err
-	}
-	return signed.VerifyLock(document, s.keys, token)
+	return verify(document, trusted.keys, token)
 }

@@ -179,11 +179,7 @@ func (r Request) prepare() (desktop.Store, desktop.Request, error) {
 	if err == nil && r.Options.LicenseKey != "" {
 		err = client.CheckLicenseKey(r.Options.LicenseKey) // a stored seat would hide the error until it expires
 	}
-	request := desktop.Request{
-		Checkout:       checkout,
-		VendorKeys:     keys,
-		ForApplication: true,
-	}
+	request := desktop.Request{Checkout: checkout, VendorKeys: keys, ForApplication: true}
 	return desktop.Open(os.Getenv), request, err
 }
 
