@@ -1,6 +1,7 @@
 package scim
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -12,10 +13,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Identity providers use SCIM to create, change and deactivate users. This file parses the body of a POST, PUT or
-// PATCH into the change that it makes to a user.
-//
-// There are two kinds of errors. One that a function returns always fails the request. One that is passed to
+// A change has two kinds of errors. One that a function returns always fails the request. One that is passed to
 // recordError lets parsing continue, and is ignored if the request turns out to deactivate the user.
 
 // maxOperations is how many operations a PATCH can have.
@@ -37,11 +35,7 @@ type userChange struct {
 func (c *userChange) deactivates() bool { return c.active != nil && !*c.active }
 
 // recordError keeps the first error.
-func (c *userChange) recordError(err error) {
-	if c.attributeErr == nil {
-		c.attributeErr = err
-	}
-}
+func (c *userChange) recordError(err error) { c.attributeErr = cmp.Or(c.attributeErr, err) }
 
 // result returns the change or its error. A deactivation succeeds despite an error, because some identity providers
 // make the user's name invalid in the same request that deactivates the user.
@@ -113,8 +107,7 @@ func (c *userChange) applyOperation(operation object) error {
 	case op != "remove" && !hasValue:
 		return malformedError("invalidValue", "value: the value is missing")
 	case path != "" && names.LowerASCII(path) != names.LowerASCII(userSchema):
-		const isOperationPath = true
-		return c.setAttribute(path, op, value, isOperationPath)
+		return c.setAttribute(path, op, value, true)
 	}
 	// The path is empty or names the user's schema, so the operation applies to the whole user.
 	attributes, isObject := value.(object)
@@ -131,9 +124,8 @@ func (c *userChange) setAttributes(op string, attributes object) error {
 	if err != nil {
 		return err
 	}
-	const notOperationPath = false
 	for _, name := range slices.Sorted(maps.Keys(attributes)) {
-		if err := c.setAttribute(name, op, attributes[name], notOperationPath); err != nil {
+		if err := c.setAttribute(name, op, attributes[name], false); err != nil {
 			return err
 		}
 	}
@@ -188,10 +180,8 @@ func (c *userChange) setName(value any, isOperationPath bool) {
 	}
 	name = names.Person(name)
 	if err := accounts.CheckAccountName("userName", name); err != nil {
-		const maxMessageBytes = 200
 		text := err.Error()
-		clipped := strings.ToValidUTF8(text[:min(len(text), maxMessageBytes)], "")
-		c.recordError(malformedError("invalidValue", "%s", clipped))
+		c.recordError(malformedError("invalidValue", "%s", strings.ToValidUTF8(text[:min(len(text), 200)], "")))
 		return
 	}
 	c.name = name

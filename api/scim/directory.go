@@ -71,8 +71,7 @@ func (r *Request) lookUpAccount() (*directory, *accounts.Account, error) {
 	return d, a, nil
 }
 
-// findPage returns up to count accounts that match a filter, after skipping some, and how many match in
-// all.
+// findPage returns up to count accounts that match a filter, after skipping some, and how many match in all.
 func (d *directory) findPage(f filter, skip, count int) (found []*accounts.Account, total int, err error) {
 	if f.match == nil {
 		// Without a filter, the area's index supplies both the page and the total.
@@ -86,7 +85,7 @@ func (d *directory) findPage(f filter, skip, count int) (found []*accounts.Accou
 		return found, int(listed), nil //nolint:gosec // G115: a count is far below 2^63
 	}
 	err = d.visitCandidates(f, func(account *accounts.Account) {
-		if !f.match(candidateOf(account, d.area)) {
+		if !account.ListedAt(d.area) || !f.match(candidateOf(account, d.area)) {
 			return
 		}
 		total++
@@ -97,35 +96,28 @@ func (d *directory) findPage(f filter, skip, count int) (found []*accounts.Accou
 	return found, total, err
 }
 
-// visitCandidates visits the accounts of the area that may match a filter, in the order of their names.
+// visitCandidates visits the accounts that may match a filter, in the order of their names.
 func (d *directory) visitCandidates(f filter, visit func(*accounts.Account)) error {
 	// An id or a name leaves one candidate.
 	if id := f.requiredValues["id"]; id != "" {
-		if account, refusal := d.view.AccountByID(d.serial, id); refusal == nil && account.ListedAt(d.area) {
+		if account, refusal := d.view.AccountByID(d.serial, id); refusal == nil {
 			visit(account)
 		}
 		return nil
 	}
 	if name := f.requiredValues["username"]; name != "" {
 		storedName := d.Cluster.StoredName(d.view, d.serial, name)
-		if account, refusal := d.view.Account(d.serial, storedName); refusal == nil && account.ListedAt(d.area) {
+		if account, refusal := d.view.Account(d.serial, storedName); refusal == nil {
 			visit(account)
 		}
 		return nil
 	}
-	return d.visitIndexedCandidates(f, visit)
-}
-
-// visitIndexedCandidates visits the accounts of the area that the best index has for a filter.
-func (d *directory) visitIndexedCandidates(f filter, visit func(*accounts.Account)) error {
 	term, text := bestIndex(f, d.area)
 	for account := range d.view.FindAccounts(d.serial, term, text, 0) {
 		if err := d.Context.Err(); err != nil {
 			return err
 		}
-		if account.ListedAt(d.area) {
-			visit(account)
-		}
+		visit(account)
 	}
 	return nil
 }

@@ -8,8 +8,7 @@ import (
 )
 
 // This file serves the documents from which an identity provider learns what licet supports (RFC 7644, section 4).
-// licet has one SCIM directory for each area (a category of users) of each instance (an installation of an
-// application). Its only resource type is User, with an extension schema that says whether the user may log in.
+// The only resource type is User, with an extension schema that says whether the user may log in.
 
 // GetConfig answers GET /ServiceProviderConfig.
 func GetConfig(r *Request) (*Response, error) {

@@ -16,10 +16,8 @@ import (
 )
 
 const (
-	// maxFilterBytes is the maximum length of a filter or attribute path, in bytes. It limits the cost,
-	// because a filter may run on every account.
+	// maxFilterBytes limits the cost of a filter or attribute path, because a filter may run on every account.
 	maxFilterBytes = 2048
-	// maxFilterDepth bounds how deep parentheses nest.
 	maxFilterDepth = 16
 )
 
@@ -88,8 +86,7 @@ func parseFilter(text string) (filter, error) {
 	return f, err
 }
 
-// parsePath parses the path of a PATCH operation. It returns the attribute, and the filter in
-// square brackets if there is one.
+// parsePath parses the path of a PATCH operation.
 func parsePath(text string) (attribute attributeName, valueFilter *filter, err error) {
 	p, err := newFilterParser("invalidPath", "path", text)
 	if err != nil {
@@ -188,8 +185,7 @@ func (p *filterParser) parseAttributePath() (attribute attributeName, valueFilte
 	return attribute, &f, nil
 }
 
-// parseComparison reads an attribute, an operator and a value. An attribute that licet does not
-// store matches nothing.
+// parseComparison reads an attribute, an operator and a value. An attribute that licet does not store matches nothing.
 func (p *filterParser) parseComparison() (filter, error) {
 	path, valueFilter, err := p.parseAttributePath()
 	if err != nil {
@@ -282,7 +278,6 @@ func (p *filterParser) parseValue() (any, error) {
 // false if the value is of another kind, such as a number for a name. An unsuitable operator is an error.
 func (p *filterParser) normalise(kind valueType, operator string, value any) (want string, fitsKind bool, err error) {
 	text, isText := value.(string)
-	equality := operator == "eq" || operator == "ne"
 	switch kind {
 	case caseInsensitiveText:
 		return names.LowerASCII(text), isText, nil
@@ -290,63 +285,38 @@ func (p *filterParser) normalise(kind valueType, operator string, value any) (wa
 		return text, isText, nil
 	case boolean:
 		result, ok := parseBool(value)
-		if !equality {
+		if operator != "eq" && operator != "ne" {
 			return "", false, p.errorf("a boolean can't be compared with %s", operator)
 		}
 		return strconv.FormatBool(result), ok, nil
 	}
 	// The remaining type is dateTime.
 	at, err := time.Parse(time.RFC3339, text)
-	supported := slices.Contains([]string{"eq", "ne", "gt", "ge", "lt", "le"}, operator)
-	if err != nil || !supported {
+	if err != nil || !slices.Contains([]string{"eq", "ne", "gt", "ge", "lt", "le"}, operator) {
 		return "", false, p.errorf("a time must be compared using eq, ne, gt, ge, lt or le, with a value such as " +
 			"2026-12-31T18:00:00Z")
 	}
 	return sortableTime(at), true, nil
 }
 
-// newFilterParser splits text into tokens: words, quoted strings and brackets.
+// firstToken matches a quoted string, a bracket or a word.
+var firstToken = lazy.Regexp(`(?s)^(?:"(?:[^"\\]|\\.)*"|[()\[\]]|[^ "()\[\]]+)`)
+
+// newFilterParser splits text into tokens.
 func newFilterParser(scimType, field, text string) (*filterParser, error) {
 	p := &filterParser{errorType: scimType, inputName: field}
 	if len(text) > maxFilterBytes {
 		return nil, p.errorf("%d bytes exceed the limit of %d", len(text), maxFilterBytes)
 	}
 	for text = strings.TrimLeft(text, " "); text != ""; text = strings.TrimLeft(text, " ") {
-		tokenLength := firstTokenLength(text)
-		if tokenLength == 0 {
+		token := firstToken().FindString(text)
+		if token == "" {
 			return nil, p.errorf("a quotation mark is not closed: %.40q", text)
 		}
-		p.tokens = append(p.tokens, text[:tokenLength])
-		text = text[tokenLength:]
+		p.tokens = append(p.tokens, token)
+		text = text[len(token):]
 	}
 	return p, nil
-}
-
-// firstTokenLength is the length of the token at the start of a text, or 0 for a quoted string that is not closed.
-func firstTokenLength(text string) int {
-	switch text[0] {
-	case '"':
-		return quotedLength(text)
-	case '(', ')', '[', ']':
-		return 1
-	}
-	if wordEnd := strings.IndexAny(text, ` "()[]`); wordEnd >= 0 {
-		return wordEnd
-	}
-	return len(text)
-}
-
-// quotedLength is the length of the quoted string at the start of a text, or 0 if it is not closed.
-func quotedLength(text string) int {
-	for i := 1; i < len(text); i++ {
-		switch text[i] {
-		case '\\':
-			i++
-		case '"':
-			return i + 1
-		}
-	}
-	return 0
 }
 
 // peek returns the next token, or "" at the end.

@@ -9,12 +9,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// An identity provider calls these handlers to manage the named users of an application (an instance). A SCIM user is
-// an account in licet. An active account takes a license, and an inactive one is called blocked.
-//
-// An instance's licenses are divided into areas, and each area has its own SCIM base URL. The type directory is the
-// area that a request was sent to. The external id is the provider's permanent id for a person, and survives a rename.
-
 const defaultPageSize, maxPageSize = 100, 1000
 
 // ListUsers answers GET /Users.
@@ -40,8 +34,7 @@ func ListUsers(r *Request) (*Response, error) {
 	}
 	// Out-of-range values are clamped, not rejected (RFC 7644, section 3.4.2.4).
 	start = max(start, 1)
-	count = max(count, 0)
-	count = min(count, maxPageSize)
+	count = min(max(count, 0), maxPageSize)
 	found, total, err := dir.findPage(userFilter, start-1, count)
 	if err != nil {
 		return nil, err
@@ -68,14 +61,10 @@ func (r *Request) queryInt(name string, fallback int) (int, error) {
 	return n, nil
 }
 
-// ListGroups answers GET /Groups with an empty list: some providers ask even if they provision no
-// groups.
+// ListGroups answers GET /Groups with an empty list: some providers ask even if they provision no groups.
 func ListGroups(r *Request) (*Response, error) {
-	return r.staticResponse(apiv1.ScimUserList{
-		Schemas:    []string{listSchema},
-		StartIndex: 1,
-		Resources:  []apiv1.ScimUser{},
-	})
+	empty := apiv1.ScimUserList{Schemas: []string{listSchema}, StartIndex: 1, Resources: []apiv1.ScimUser{}}
+	return r.staticResponse(empty)
 }
 
 // GetUser answers GET /Users/{user}.
@@ -139,8 +128,7 @@ func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*userChange, err
 		return nil, err
 	}
 	existing := dir.findByExternalID(requested)
-	takesIDOfOtherAccount := existing != nil && requested.externalID() != account.Profile.GetExternalId()
-	if takesIDOfOtherAccount {
+	if existing != nil && requested.externalID() != account.Profile.GetExternalId() {
 		if !requested.deactivates() {
 			return nil, duplicateIDError(existing)
 		}
@@ -167,19 +155,11 @@ func DeleteUser(r *Request) (*Response, error) {
 	return &Response{Status: http.StatusNoContent}, nil
 }
 
-// This part applies an identity provider's SCIM requests to licet's accounts. An active account takes a license, and an
-// inactive one is called blocked.
-//
-// An application's licenses are divided into areas, and the type directory is the area that a request was sent to. The
-// external id is the provider's permanent id for a person. So a known id with a new name is a rename, whereas a known
-// name with a new id is another person.
-
 // addOrReuseAccount adds a user. If their external id belongs to an account with another name, it renames and reuses
 // that account where it can.
 func (d *directory) addOrReuseAccount(requested *userChange) (*accounts.Account, error) {
 	existing := d.findByExternalID(requested)
-	hasOtherName := existing != nil && existing != d.findByName(requested.name)
-	if !hasOtherName {
+	if existing == nil || existing == d.findByName(requested.name) {
 		return d.addUser(requested)
 	}
 	if existing.ListedAt(d.area) {
@@ -188,8 +168,7 @@ func (d *directory) addOrReuseAccount(requested *userChange) (*accounts.Account,
 	}
 	// The person changes both their name and their area. Rename the account first, so that addUser finds it under the
 	// new name and moves it here. That needs an active user, and a cluster whose nodes have all been upgraded.
-	clusterSupportsMoves := d.providerArea() != ""
-	if !clusterSupportsMoves || !*requested.active {
+	if d.providerArea() == "" || !*requested.active {
 		return nil, duplicateIDError(existing)
 	}
 	renamed, err := d.renameAccount(existing, requested.name)
@@ -202,7 +181,6 @@ func (d *directory) addOrReuseAccount(requested *userChange) (*accounts.Account,
 
 // addUser creates the account of a new user, or takes it over from another area (rule A10).
 func (d *directory) addUser(requested *userChange) (*accounts.Account, error) {
-	// If a previous holder of the name has left a blocked account, delete it.
 	if err := d.deletePreviousNameHolder(requested, nil); err != nil {
 		return nil, err
 	}
@@ -232,9 +210,8 @@ func (d *directory) applyChange(account *accounts.Account, requested *userChange
 	}
 	if account.Dormant() && account.HasOtherExternalID(requested.externalID()) {
 		// The account passes to a new person, but licet has blocked it for lack of logins. The provider can't see
-		// that block and would never lift it, so lift it here.
-		const noScimArea = "" // the command comes from licet itself, not from an area's provider
-		account, err = d.unblockAccount(account, noScimArea)
+		// that block and would never lift it, so licet lifts it in its own name.
+		account, err = d.unblockAccount(account, "")
 	} else {
 		account, err = d.setActive(account, requested.active)
 	}
@@ -264,7 +241,8 @@ func (d *directory) finishChange(account *accounts.Account, requested *userChang
 	account = d.putProfile(account, requested.profile)
 	if d.DryRun && requested.name != "" {
 		// A dry run has renamed nothing, so show the name that the account would get.
-		account = editedCopy(account, func(account *accounts.Account) { account.Name = requested.name })
+		account = new(*account) // accounts are shared with the state
+		account.Name = requested.name
 	}
 	return account
 }

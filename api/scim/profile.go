@@ -5,18 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/input/names"
 )
 
-const (
-	// maxEmails limits the stored e-mail addresses of a user. maxProfileTextBytes limits the length of a
-	// string, in bytes. Further addresses and longer strings are ignored.
-	maxEmails, maxProfileTextBytes = 16, 254
-)
+// Further e-mail addresses and longer strings are ignored.
+const maxEmails, maxProfileTextBytes = 16, 254
 
 // profileTextFields maps the lower-case names of a profile's string attributes to their fields.
 var profileTextFields = map[string]func(*fsmpb.Profile) *string{
@@ -35,31 +30,22 @@ var profileTextFields = map[string]func(*fsmpb.Profile) *string{
 func setProfileText(p *fsmpb.Profile, attribute string, value any) {
 	if fieldOf := profileTextFields[attribute]; fieldOf != nil {
 		*fieldOf(p) = storableText(singleValue(value))
+	}
+	if attribute != "name" {
 		return
 	}
-	if attribute == "name" {
-		setNameParts(p, value)
-	}
-}
-
-// setNameParts sets the parts of the name that are in an object, such as {"givenName": "Ann"}.
-func setNameParts(p *fsmpb.Profile, value any) {
 	given, _ := value.(object)
 	given, _ = lowerKeys(given) // if a key is repeated, the whole object is ignored
 	for name, fieldOf := range profileTextFields {
 		part, isNamePart := strings.CutPrefix(name, "name.")
-		if !isNamePart {
-			continue
-		}
 		// A nil value clears all parts of the name.
-		if partValue, ok := given[part]; ok || value == nil {
+		if partValue, ok := given[part]; isNamePart && (ok || value == nil) {
 			*fieldOf(p) = storableText(partValue)
 		}
 	}
 }
 
-// storableText returns a string or number as text. It returns "" for other types and for values
-// that are too long.
+// storableText returns a string or number as text, or "" for other types and for values that are too long.
 func storableText(value any) string {
 	text, _ := value.(string)
 	if number, isNumber := value.(json.Number); isNumber {
@@ -134,9 +120,7 @@ func setEmail(email *fsmpb.Email, part string, value any) {
 
 // setWholeEmail sets an address from a string or an object of sub-attributes. Either may be wrapped in a list of one.
 func setWholeEmail(email *fsmpb.Email, value any) {
-	if list, isList := value.([]any); isList && len(list) == 1 {
-		value = list[0]
-	}
+	value = onlyItem(value)
 	parts, isObject := value.(object)
 	if !isObject {
 		email.Value = storableText(value)
@@ -171,10 +155,4 @@ func trimProfile(p *fsmpb.Profile) *fsmpb.Profile {
 		p.Emails = p.Emails[:len(p.Emails)-1]
 	}
 	return p
-}
-
-// sameProfile treats nil like an empty profile.
-func sameProfile(a, b *fsmpb.Profile) bool {
-	bothEmpty := a.SizeVT() == 0 && b.SizeVT() == 0
-	return bothEmpty || proto.Equal(a, b)
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/oklog/ulid/v2"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/accounts"
@@ -13,13 +14,6 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 )
-
-// This part turns an identity provider's changes into commands of the state machine. An account is a named user, who
-// takes a license while active. The receiver d stands for the accounts that the request is about: those in one area
-// (class of users) of one installation of an application, which d.serial identifies.
-//
-// A command's ScimArea tells the state machine that the area's identity provider sent it. Its value, d.providerArea(),
-// is empty during an upgrade, until all nodes can read the field.
 
 // createAccount creates an account. If no license is free, the account is created blocked, and waits (rule A3).
 func (d *directory) createAccount(name string, active bool) (*accounts.Account, error) {
@@ -81,8 +75,7 @@ func (d *directory) createWaitingAccount(name string) (*accounts.Account, error)
 	return a, nil
 }
 
-// renameAccount gives an account a new name. After a refusal, and in a dry run, it returns the account
-// unchanged.
+// renameAccount gives an account a new name. After a refusal, and in a dry run, it returns the account unchanged.
 func (d *directory) renameAccount(a *accounts.Account, name string) (*accounts.Account, error) {
 	if name == "" || name == a.Name {
 		return a, nil
@@ -99,17 +92,17 @@ func (d *directory) renameAccount(a *accounts.Account, name string) (*accounts.A
 // committed, so an error here must not fail the request. The response then shows the old profile.
 func (d *directory) putProfile(account *accounts.Account, profile *fsmpb.Profile) *accounts.Account {
 	profile = trimProfile(profile)
-	if sameProfile(account.Profile, profile) {
+	bothEmpty := account.Profile.SizeVT() == 0 && profile.SizeVT() == 0 // nil is like an empty profile
+	if bothEmpty || proto.Equal(account.Profile, profile) {
 		return account
 	}
 	if d.DryRun {
-		return editedCopy(account, func(account *accounts.Account) { account.Profile = profile })
+		edited := *account // accounts are shared with the state
+		edited.Profile = profile
+		return &edited
 	}
-	outcome, err := d.runStep("profile", &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: &fsmpb.PutProfile{
-		Serial:  account.Serial,
-		Name:    account.Name,
-		Profile: profile,
-	}}})
+	command := &fsmpb.PutProfile{Serial: account.Serial, Name: account.Name, Profile: profile}
+	outcome, err := d.runStep("profile", &fsmpb.Body{Kind: &fsmpb.Body_PutProfile{PutProfile: command}})
 	if err != nil {
 		d.Log.Warn("failed to store a user's attributes from the directory",
 			"instance", account.Serial, "area", account.Area, "error", err)
@@ -122,13 +115,20 @@ func (d *directory) putProfile(account *accounts.Account, profile *fsmpb.Profile
 // also an occasion to activate other accounts that wait for a license.
 func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Account, error) {
 	if active == nil || d.activeIsUnchanged(a, *active) {
-		d.activateWaitingNow()
+		d.activateWaitingAfter(0)
 		return a, nil
 	}
 	if *active {
 		return d.unblockAccount(a, d.providerArea())
 	}
-	return d.blockAccount(a)
+	// An account that was waiting for a license stops waiting.
+	command := &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name, ScimArea: d.providerArea()}
+	outcome, err := d.Cluster.RunCommand(&fsmpb.Body{Kind: &fsmpb.Body_BlockAccount{BlockAccount: command}})
+	if err != nil {
+		return nil, err
+	}
+	d.activateWaitingAfter(outcome.Index)
+	return accountInOutcome(outcome, a.Profile), nil
 }
 
 // activeIsUnchanged reports whether setting "active" would change nothing. Besides blocking or unblocking the account,
@@ -145,7 +145,7 @@ func (d *directory) activeIsUnchanged(a *accounts.Account, active bool) bool {
 // (rule A3). Providers would treat an error as a broken connection and stop provisioning. For the same reason,
 // a blocked person's account just stays blocked (rule R7).
 func (d *directory) unblockAccount(account *accounts.Account, scimArea string) (*accounts.Account, error) {
-	d.activateWaitingNow() // those who already wait go first
+	d.activateWaitingAfter(0) // those who already wait go first
 	body := &fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
 		Serial: account.Serial,
 		Name:   account.Name,
@@ -162,17 +162,6 @@ func (d *directory) unblockAccount(account *accounts.Account, scimArea string) (
 		return nil, err
 	}
 	return accountInOutcome(outcome, account.Profile), nil
-}
-
-// blockAccount blocks an account. An account that was waiting for a license stops waiting.
-func (d *directory) blockAccount(a *accounts.Account) (*accounts.Account, error) {
-	command := &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name, ScimArea: d.providerArea()}
-	outcome, err := d.Cluster.RunCommand(&fsmpb.Body{Kind: &fsmpb.Body_BlockAccount{BlockAccount: command}})
-	if err != nil {
-		return nil, err
-	}
-	d.activateWaitingAfter(outcome.Index)
-	return accountInOutcome(outcome, a.Profile), nil
 }
 
 // runStep proposes an additional command for the request. Its request id is derived from the
@@ -204,23 +193,13 @@ func wasCreated(result byte) bool {
 
 // accountInOutcome returns the account in an outcome and attaches p, because outcomes carry no profile.
 func accountInOutcome(outcome *fsmpb.Outcome, p *fsmpb.Profile) *accounts.Account {
-	stored := accounts.AccountFromProto(outcome.GetAccount().GetAccount())
-	return editedCopy(stored, func(account *accounts.Account) { account.Profile = p })
+	account := accounts.AccountFromProto(outcome.GetAccount().GetAccount())
+	account.Profile = p
+	return account
 }
 
-// editedCopy returns a changed copy, because accounts are shared with the state.
-func editedCopy(a *accounts.Account, edit func(*accounts.Account)) *accounts.Account {
-	next := *a
-	edit(&next)
-	return &next
-}
-
-// If an identity provider enables a named user (an account) while no license is free, the account waits. This file
-// activates waiting accounts during the provider's later requests. It lists them in a sync, the command that imports a
-// list of users, which activates as many as there are free licenses.
-
-// activateWaitingAfter calls activateWaiting once the change at index is applied, in case the change freed a
-// license. The change is already committed, so errors are only logged. The next change tries again.
+// activateWaitingAfter calls activateWaiting once the change at index is applied, or at once if index is 0. The change
+// is already committed, so errors are only logged. The next change tries again.
 func (d *directory) activateWaitingAfter(index uint64) {
 	if d.DryRun {
 		return
@@ -229,12 +208,6 @@ func (d *directory) activateWaitingAfter(index uint64) {
 		d.Log.Warn("failed to activate users who are waiting for a license; will retry on the directory's next change",
 			"instance", d.serial, "area", d.area, "error", err)
 	}
-}
-
-// activateWaitingNow is like activateWaitingAfter, but uses the node's current state without waiting for a change.
-func (d *directory) activateWaitingNow() {
-	const anyIndex = 0
-	d.activateWaitingAfter(anyIndex)
 }
 
 func (d *directory) reloadAndActivateWaiting(index uint64) error {
@@ -274,19 +247,12 @@ func (d *directory) activateWaiting() error {
 	if err != nil {
 		return err
 	}
-	return d.deleteRecreatedAccounts(list, outcome.GetSynced().GetResults())
-}
-
-// deleteRecreatedAccounts undoes a side effect of activateWaiting. If somebody deleted an account after this node had
-// listed it, the sync has created it again. syncResults has one result for each listed account.
-func (d *directory) deleteRecreatedAccounts(list []*fsmpb.ListedAccount, syncResults []byte) error {
-	const noScimArea = ""
-	for i, result := range syncResults {
+	// If somebody deleted an account after this node had listed it, the sync has created it again.
+	for i, result := range outcome.GetSynced().GetResults() {
 		if !wasCreated(result) {
 			continue
 		}
-		command := d.deleteCommand(list[i].Name, noScimArea)
-		if _, err := d.Cluster.RunExtraCommand(ulid.Make().String(), command); err != nil {
+		if _, err := d.Cluster.RunExtraCommand(ulid.Make().String(), d.deleteCommand(list[i].Name, "")); err != nil {
 			return err
 		}
 	}

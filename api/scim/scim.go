@@ -8,6 +8,9 @@
 // A SCIM user is an account. One request can become several commands, for example to rename an
 // account, block it and store its profile. A lack of seats is never an error: the account stays
 // blocked until a license is free (rule A11).
+//
+// The external id is the provider's permanent id for a person. So a known id with a new name is a
+// rename, whereas a known name with a new id is another person.
 package scim
 
 import (
@@ -62,7 +65,7 @@ type Cluster interface {
 	// ViewAt returns this node's state once it has reached an index.
 	ViewAt(index uint64) (*fsm.View, error)
 	// RunCommand proposes the request's own command, or tries it in a dry run. A refusal is an error
-	// that implements [Coded].
+	// that implements [CodedError].
 	RunCommand(body *fsmpb.Body) (*fsmpb.Outcome, error)
 	// RunExtraCommand is like RunCommand for an additional command, which needs its own request id.
 	RunExtraCommand(requestID string, body *fsmpb.Body) (*fsmpb.Outcome, error)
@@ -144,8 +147,8 @@ type CodedError interface {
 
 // hasCode reports whether a command was refused with this code.
 func hasCode(err error, code apiv1.Code) bool {
-	var coded CodedError
-	return errors.As(err, &coded) && coded.ProblemCode() == code
+	coded, ok := errors.AsType[CodedError](err)
+	return ok && coded.ProblemCode() == code
 }
 
 func malformedError(scimType, format string, args ...any) error {
@@ -198,13 +201,18 @@ func lowerKeys(o object) (object, error) {
 // singleValue unwraps the value of a single-valued attribute. Older Entra ID connections send it as
 // a list of one object.
 func singleValue(value any) any {
-	if list, isList := value.([]any); isList && len(list) == 1 {
-		value = list[0]
+	value = onlyItem(value)
+	o, _ := value.(object)
+	if inner, ok := o["value"]; ok {
+		return inner
 	}
-	if o, isObject := value.(object); isObject {
-		if inner, ok := o["value"]; ok {
-			return inner
-		}
+	return value
+}
+
+// onlyItem unwraps a list of one item, and leaves other values as they are.
+func onlyItem(value any) any {
+	if list, _ := value.([]any); len(list) == 1 {
+		return list[0]
 	}
 	return value
 }

@@ -26,12 +26,7 @@ type attributeSelection struct {
 	exclude bool
 }
 
-func (s attributeSelection) has(name string) bool {
-	if s.exclude {
-		return !s.named[name]
-	}
-	return s.named[name]
-}
+func (s attributeSelection) has(name string) bool { return s.named[name] != s.exclude }
 
 // selectionOf reads the parameters attributes and excludedAttributes.
 func selectionOf(query url.Values) attributeSelection {
@@ -43,8 +38,7 @@ func selectionOf(query url.Values) attributeSelection {
 	for text := range strings.SplitSeq(list, ",") {
 		attribute, ok := parseAttribute(strings.TrimSpace(text))
 		root, _, dotted := strings.Cut(attribute.name, ".")
-		// Sub-attributes can't be selected separately. Including or excluding one returns the whole
-		// attribute.
+		// Sub-attributes can't be selected separately. Including or excluding one returns the whole attribute.
 		excludesOnlyPart := dotted && result.exclude
 		if ok && attribute.inUserSchema() && !excludesOnlyPart {
 			result.named[root] = true
@@ -72,11 +66,9 @@ func (s attributeSelection) buildUser(account *accounts.Account, area string, lo
 		user.UserName = account.Name
 	}
 	if s.has("active") {
-		active := account.EnabledAt(area)
-		user.Active = &active
+		user.Active = new(account.EnabledAt(area))
 	}
-	wantsDefaultAttributes := s.exclude
-	if wantsDefaultAttributes {
+	if s.exclude { // the default attributes
 		// Login is licet's own extension, which says whether the user may log in. It is separate from "active",
 		// because identity providers would otherwise conclude that everyone has left when a contract ends.
 		user.Schemas = append(user.Schemas, loginSchema)
@@ -117,16 +109,10 @@ func (s attributeSelection) addProfile(user *apiv1.ScimUser, profile *fsmpb.Prof
 		return
 	}
 	for _, e := range profile.GetEmails() {
-		user.Emails = append(user.Emails, apiv1.ScimEmail{
-			Value:   e.Value,
-			Type:    e.Type,
-			Primary: e.Primary,
-			Display: e.Display,
-		})
+		email := apiv1.ScimEmail{Value: e.Value, Type: e.Type, Primary: e.Primary, Display: e.Display}
+		user.Emails = append(user.Emails, email)
 	}
 }
-
-// This part matches a SCIM user to an account. A name can pass to another person, but externalId is permanent.
 
 // externalID returns the person's permanent id after the change, or "".
 func (c *userChange) externalID() string { return c.profile.GetExternalId() }
