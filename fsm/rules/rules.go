@@ -5,54 +5,47 @@ package rules
 // reaches the same state on every node, and a rollback works until a newer revision is adopted.
 const Newest = Revision8
 
-// The revisions of the rules. Codes in parentheses, such as (Q5), refer to docs/internals/rules.md.
+// The revisions of the rules. The constants of type Change list the changes of Revision4 and later.
 const (
 	// Revision1 gives each request its own ticket (Q5) and lets a pool move to another contract (P1). It accepts
 	// full contracts and limited vendor keys (C1, C2), and records monthly peaks for billing.
 	Revision1 = 1
-	// Revision2 records user counts that an instance reports above its allocation (I5), and adds permanent
-	// ids to lists of named users (A3). It sends notifications about excess users, and about a contract's grace
-	// period and end (A6).
+	// Revision2 records user counts that an instance reports above its allocation (I5), and adds permanent ids to lists
+	// of named users (A3). It sends notifications about excess users, and about a contract's grace period and end (A6).
 	Revision2 = 2
 	// Revision3 records who created a token, remembers revoked tokens (R1) and audits reads (R2). It keeps webhook
 	// URLs out of the audit trail, allows longer lists of named users, and tracks which usage rows were dropped.
 	Revision3 = 3
 	// Revision4 adds pools with several contracts (U1), units (U2), moving seats between pools (P10), overtaking in
-	// the queue (Q6), tokens for people (R1), and the changes below that have this value.
+	// the queue (Q6) and tokens for people (R1).
 	Revision4 = 4
-	// Revision5 adds the command Recount (D6), and the changes below that have this value.
+	// Revision5 adds the command Recount (D6), and corrects counts by which earlier revisions decided. It settles
+	// cases in which several rules about seats interact, and keeps two jobs from having the same shared resource.
 	Revision5 = 5
-	// Revision6 adds the changes below that have this value.
+	// Revision6 keeps a borrowed seat from being duplicated or lost, and gives every ticket its turn.
 	Revision6 = 6
-	// Revision7 adds the changes below that have this value.
+	// Revision7 lets pools and instances follow their contracts, and corrects the counts of monitored pools.
 	Revision7 = 7
-	// Revision8 adds the changes below that have this value.
+	// Revision8 answers all requests for seats in the same way, and takes what a customer will have later from the
+	// timeline of all their contracts.
 	Revision8 = 8
 )
 
 // Change names one decision that a revision has changed. Its value is that revision. Code asks whether the cluster
 // follows a change, as in t.HasRule(rules.IdleSeatsGoBack), and otherwise keeps the earlier behaviour.
 //
-// The comment of each change describes the new behaviour. In those comments, a lease is a grant of seats to a holder,
-// a ticket is a queued request, and an outcome is the recorded result of a command. A lingering seat has been checked
-// in, but is still kept for its user. A shared resource is a thing such as a test rig, which is checked out like a
-// seat. A monitored pool mirrors another license server, from observations of that server's status.
-//
-// A shared seat is one seat that several programs (sessions) use. A shared pool sets none of its contract's seats
-// aside. Units are credits, of which a seat can cost several. A lease's home nodes may extend it during a network
-// partition. An instance is an installation of an application with named users. A contract's revision is a version that
-// its vendor has signed, and is unrelated to the revisions of the rules.
+// The comment of each change describes the new behaviour, in the terms of docs/glossary.md. A shared seat is one seat
+// that several sessions use. A contract's revision is unrelated to the revisions of the rules.
 type Change uint32
 
 // In reports whether a revision of the rules includes the change.
 func (c Change) In(revision uint32) bool { return revision >= uint32(c) }
 
-// These changes came with Revision4.
+// The changes of Revision4.
 const (
 	// PoolChangesCheckAllTickets checks every ticket of a pool again when the pool or its contract changes.
 	PoolChangesCheckAllTickets Change = Revision4
-	// IdsTellPeopleApart treats a permanent id as one person, who is one named user even if their name changes
-	// (A3).
+	// IdsTellPeopleApart treats a permanent id as one person, who is one named user even if their name changes (A3).
 	IdsTellPeopleApart Change = Revision4
 	// ReturningPeopleWait records when a named user got their license, and makes a user who returns wait behind
 	// the users who are already waiting (A3, A9).
@@ -76,21 +69,18 @@ const (
 	PoolsKnowWhoAsks Change = Revision4
 	// MachinesHaveOneSpelling treats all spellings of a host's name as the same host (N1).
 	MachinesHaveOneSpelling Change = Revision4
-	// LeasesKeepTheirOrigin stores in each lease its groups, its cost centre and the time of its holder's last
-	// contact.
+	// LeasesKeepTheirOrigin stores in each lease its groups, its cost centre and the time of its holder's last contact.
 	LeasesKeepTheirOrigin Change = Revision4
 	// LeasesSurvivePartitions gives leases home nodes, which keep them alive through a network partition. If somebody
 	// checks in a lease without its handle, the home nodes must learn of it (S1 to S5).
 	LeasesSurvivePartitions Change = Revision4
-	// IdleSeatsGoBack lets a renewal report how long its program has been idle, so that the seat can be reclaimed
-	// (L1).
+	// IdleSeatsGoBack lets a renewal report how long its program has been idle, so that the seat can be reclaimed (L1).
 	IdleSeatsGoBack Change = Revision4
 	// MetersHaveDetails records seat hours, early returns and the peak numbers of named users.
 	MetersHaveDetails Change = Revision4
 	// ContractsHaveTerms enforces the vendor's terms for borrowing seats and converting projects (C7, C8).
 	ContractsHaveTerms Change = Revision4
-	// RenewalsSurviveRevisions keeps a contract's revision that has yet to start when a later revision is loaded
-	// (C3).
+	// RenewalsSurviveRevisions keeps a contract's revision that has yet to start when a later revision is loaded (C3).
 	RenewalsSurviveRevisions Change = Revision4
 	// KeysKeepEndorsements keeps the key rotation records that add a vendor key, even those that a revoked key
 	// signed (C9).
@@ -108,13 +98,11 @@ const (
 	OutcomesTellMore Change = Revision4
 	// HistoryIsPacked lets nodes compact and compress the audit trail, and store each day's usage beside it.
 	HistoryIsPacked Change = Revision4
-	// NoticesSayMore names the product in the notification about a license request, and warns of expiring
-	// certificates.
+	// NoticesSayMore names the product in the notification about a license request, and warns of expiring certificates.
 	NoticesSayMore Change = Revision4
 )
 
-// These changes correct counts that earlier revisions got wrong. Commands were decided by the wrong counts, so
-// old logs must still replay with them.
+// The changes of Revision5.
 const (
 	// StockRecountsLimits counts the seats in use towards a new limit, even in a pool with several contracts or
 	// with units (W3).
@@ -125,10 +113,6 @@ const (
 	// MetersFollowContracts measures overdraft against what a contract granted at the time, even while use is
 	// below the month's peak. It also keeps counting the named users of an area that a revision has dropped (C4).
 	MetersFollowContracts Change = Revision5
-)
-
-// These changes mostly settle cases in which several rules about seats interact.
-const (
 	// SeatsMoveAsRequests moves a lease only to a contract that would grant its request, and charges that
 	// contract's cost (U1).
 	SeatsMoveAsRequests Change = Revision5
@@ -185,23 +169,18 @@ const (
 	// DormancyNeedsLogins applies an instance's standing rule for dormant users only after the instance has
 	// reported a login (A9).
 	DormancyNeedsLogins Change = Revision5
-)
-
-// These changes keep two jobs from having the same shared resource.
-const (
 	// ResourcesHaveNames lets a resource pool list its seats, and lets a request name a seat and its job. A
 	// lingering seat keeps its number, and a pool withdraws the offers for which it no longer has a seat (V6, V7).
 	ResourcesHaveNames Change = Revision5
 	// ResourcesAwaitHolders keeps shared resources taken after the cluster has ended their lease, until the job has
 	// stopped (V8).
 	ResourcesAwaitHolders Change = Revision5
+	// CustomersAreApart gives each hosted customer their own names, groups and tokens, and quotas of the cluster's
+	// limits (M1 to M6).
+	CustomersAreApart Change = Revision5
 )
 
-// CustomersAreApart gives each hosted customer their own names, groups and tokens, and quotas of the cluster's
-// limits (M1 to M6).
-const CustomersAreApart Change = Revision5
-
-// These changes keep a borrowed seat from being duplicated or lost.
+// The changes of Revision6.
 const (
 	// BorrowsCountUntilTheyEnd keeps counting a borrowed seat after its pool or contract has ended. A newly
 	// borrowed seat expires before its contract would have too few seats (K10).
@@ -213,10 +192,6 @@ const (
 	HoldersLearnOfTheEnd Change = Revision6
 	// ReplacementsCrossPools frees a replaced lease's seats for a checkout in another pool (K9).
 	ReplacementsCrossPools Change = Revision6
-)
-
-// These changes give every ticket its turn.
-const (
 	// TicketsKeepTheirRoom reserves room for a waiting ticket in the limits that apply to it. If the ticket waits
 	// for a particular shared resource, it also reserves room in the pool (Q1, V6, W3).
 	TicketsKeepTheirRoom Change = Revision6
@@ -232,50 +207,36 @@ const (
 	// NewTermsCheckAllInvitations withdraws every offer to join a shared seat that a ticket can no longer join,
 	// after a contract or pool has changed who shares a seat (H3).
 	NewTermsCheckAllInvitations Change = Revision6
+	// ForceOverridesHomeNodes lets a forced revocation free shared resources without waiting for the lease's home
+	// nodes (S4, V8).
+	ForceOverridesHomeNodes Change = Revision6
+	// GroupsHaveDirectoryNames allows spaces and accents in the names of groups, and ignores their case (W2).
+	GroupsHaveDirectoryNames Change = Revision6
+	// ObservationsSayMore lets an observation include the server's log, queue and expiry dates, and ignore features.
+	// It also sends notifications about monitored servers, and leaves their pools out when licet chooses a pool (K8,
+	// O3, O8 to O10).
+	ObservationsSayMore Change = Revision6
+	// CustomersHaveRecords gives each hosted customer a name, a contact address and a state, and lets a token be
+	// limited to a shop's tasks (M1, M8 to M10).
+	CustomersHaveRecords Change = Revision6
+	// RestoresKeepTokens keeps a cluster's tokens when its own backup is restored, even if its operators use only the
+	// token in the nodes' configuration (R1).
+	RestoresKeepTokens Change = Revision6
+	// PurchasesTakeOver prefers purchased seats to those of a trial, and moves running programs to them (U3).
+	PurchasesTakeOver Change = Revision6
 )
 
-// OvertakenInvitationsEnd applies when a shared seat has room for one more session, and a ticket has an offer to join
-// it. If a ticket further ahead gets that place, the offer is withdrawn. Under earlier rules both tickets had an offer,
-// and only one could claim it (H3).
-const OvertakenInvitationsEnd Change = Revision7
-
-// ForceOverridesHomeNodes lets a forced revocation free shared resources without waiting for the lease's home
-// nodes (S4, V8).
-const ForceOverridesHomeNodes Change = Revision6
-
-// GroupsHaveDirectoryNames allows spaces and accents in the names of groups, and ignores their case (W2).
-const GroupsHaveDirectoryNames Change = Revision6
-
-// ObservationsSayMore lets an observation include the server's log, queue and expiry dates, and ignore features.
-// It also sends notifications about monitored servers, and leaves their pools out when licet chooses a pool (K8,
-// O3, O8 to O10).
-const ObservationsSayMore Change = Revision6
-
-// StatusesAreStored keeps a monitored server's last status, so that the next needs to carry only its changes (O11).
-const StatusesAreStored Change = Revision8
-
-// These changes correct the counts of monitored pools.
+// The changes of Revision7.
 const (
+	// OvertakenInvitationsEnd applies when a shared seat has room for one more session, and a ticket has an offer to
+	// join it. If a ticket further ahead gets that place, the offer is withdrawn. Under earlier rules both tickets had
+	// an offer, and only one could claim it (H3).
+	OvertakenInvitationsEnd Change = Revision7
 	// OldLinesFillNoNewJobs applies when a monitored server's status still lists a job that has ended. That entry is no
 	// longer taken for the next job (O3).
 	OldLinesFillNoNewJobs Change = Revision7
 	// LoggedSessionsShareSeats counts a user's sessions on one host once, unless the server counts each (O8).
 	LoggedSessionsShareSeats Change = Revision7
-)
-
-// CustomersHaveRecords gives each hosted customer a name, a contact address and a state, and lets a token be
-// limited to a shop's tasks (M1, M8 to M10).
-const CustomersHaveRecords Change = Revision6
-
-// RestoresKeepTokens keeps a cluster's tokens when its own backup is restored, even if its operators use only the token
-// in the nodes' configuration (R1).
-const RestoresKeepTokens Change = Revision6
-
-// PurchasesTakeOver prefers purchased seats to those of a trial, and moves running programs to them (U3).
-const PurchasesTakeOver Change = Revision6
-
-// These changes concern what a customer's contracts grant, borrowed seats, sign-ins and administration.
-const (
 	// PoolsFollowContracts lets a pool take its size and products from its contracts. The command that loads an
 	// ordered contract also puts the contract's seats into pools (M11, P11).
 	PoolsFollowContracts Change = Revision7
@@ -315,64 +276,50 @@ const (
 	PoolsChangeTogether Change = Revision7
 	// SuspensionsHaveTimes ignores the suspension or resumption of a customer if it arrives after a newer one (M8).
 	SuspensionsHaveTimes Change = Revision7
-)
-
-// These changes keep the named users of an instance right.
-const (
 	// ProvidersAssignAreas records where SCIM has enabled a user, and gives free licenses to such users (A10, A11).
 	ProvidersAssignAreas Change = Revision7
 	// ReportsNameSenders counts the highest report among the copies of an application (I13).
 	ReportsNameSenders Change = Revision7
 	// KeysCanBeReplaced adds the command ReplaceLicenseKey, and keeps a restore from lowering a key's revision (I14).
 	KeysCanBeReplaced Change = Revision7
+	// DenialsAreListed keeps a list of recent denials, and sends notifications about shortages of seats (K16, K17).
+	DenialsAreListed Change = Revision7
+	// HoldersLearnOfRestores distinguishes a lease that was lost in a restore or a recovery from a lease that has
+	// ended, and keeps a backup from bringing ended leases back. The holder of a lost lease can ask for the same shared
+	// resources again (K14).
+	HoldersLearnOfRestores Change = Revision7
+	// SitesKeepStandbySeats adds the pool setting standby, and the commands KeepStandby and ReportOutage (S8 to S10).
+	SitesKeepStandbySeats Change = Revision7
+	// LeaversLoseReservations frees the reservations of a person whose name is erased (R4).
+	LeaversLoseReservations Change = Revision7
 )
 
-// DenialsAreListed keeps a list of recent denials, and sends notifications about shortages of seats (K16, K17).
-const DenialsAreListed Change = Revision7
-
-// DenialsTellHostsApart counts a login as one denied person for each of its hosts, as reports do (K16, K17).
-const DenialsTellHostsApart Change = Revision8
-
-// HoldersLearnOfRestores distinguishes a lease that was lost in a restore or a recovery from a lease that has ended,
-// and keeps a backup from bringing ended leases back. The holder of a lost lease can ask for the same shared resources
-// again (K14).
-const HoldersLearnOfRestores Change = Revision7
-
-// SitesKeepStandbySeats adds the pool setting standby, and the commands KeepStandby and ReportOutage (S8 to S10).
-const SitesKeepStandbySeats Change = Revision7
-
-// RecallsReachFarSites gives a node 3 seconds instead of 2 to release a recalled standby seat (S9).
-const RecallsReachFarSites Change = Revision8
-
-// LeaversLoseReservations frees the reservations of a person whose name is erased (R4).
-const LeaversLoseReservations Change = Revision7
-
-// BlocksHoldAtRenewals lets leases and tickets remember their sign-in. It ends a blocked person's lease when it is
-// renewed or its pool's login domain changes, and lets a restarted node report who has its standby seats (R7, S10).
-const BlocksHoldAtRenewals Change = Revision8
-
-// LeasesFollowResumptions records the latest resumption of a lease. The handles of earlier programs can then no longer
-// renew, check in or replace it (S7).
-const LeasesFollowResumptions Change = Revision8
-
-// SessionsShareBorrows lets the other sessions of a shared seat keep running when a borrow replaces one of them. Under
-// earlier rules, the borrow ended them all (H4).
-const SessionsShareBorrows Change = Revision8
-
-// RestoresKeepLeases keeps the present leases, tickets and lease clock when a cluster restores its own backup. The
-// holders of leases that a restore or a recovery can't keep check out again (K14, S5).
-const RestoresKeepLeases Change = Revision8
-
-// ReturnsCoverExtendedBorrows applies when a borrow that a restore or a recovery has lost is returned. The borrow that
-// it extended ends too, and so do the machine's earlier tokens (K15).
-const ReturnsCoverExtendedBorrows Change = Revision8
-
-// OutcomesNameRisks records in the outcome of an operator's command which seats it frees while their programs may still
-// be running (S5).
-const OutcomesNameRisks Change = Revision8
-
-// These changes make all requests for seats get their answer in the same way.
+// The changes of Revision8.
 const (
+	// StatusesAreStored keeps a monitored server's last status, so that the next needs to carry only its changes (O11).
+	StatusesAreStored Change = Revision8
+	// DenialsTellHostsApart counts a login as one denied person for each of its hosts, as reports do (K16, K17).
+	DenialsTellHostsApart Change = Revision8
+	// RecallsReachFarSites gives a node 3 seconds instead of 2 to release a recalled standby seat (S9).
+	RecallsReachFarSites Change = Revision8
+	// BlocksHoldAtRenewals lets leases and tickets remember their sign-in. It ends a blocked person's lease when it is
+	// renewed or its pool's login domain changes, and lets a restarted node report who has its standby seats (R7, S10).
+	BlocksHoldAtRenewals Change = Revision8
+	// LeasesFollowResumptions records the latest resumption of a lease. The handles of earlier programs can then no
+	// longer renew, check in or replace it (S7).
+	LeasesFollowResumptions Change = Revision8
+	// SessionsShareBorrows lets the other sessions of a shared seat keep running when a borrow replaces one of them.
+	// Under earlier rules, the borrow ended them all (H4).
+	SessionsShareBorrows Change = Revision8
+	// RestoresKeepLeases keeps the present leases, tickets and lease clock when a cluster restores its own backup. The
+	// holders of leases that a restore or a recovery can't keep check out again (K14, S5).
+	RestoresKeepLeases Change = Revision8
+	// ReturnsCoverExtendedBorrows applies when a borrow that a restore or a recovery has lost is returned. The borrow
+	// that it extended ends too, and so do the machine's earlier tokens (K15).
+	ReturnsCoverExtendedBorrows Change = Revision8
+	// OutcomesNameRisks records in the outcome of an operator's command which seats it frees while their programs may
+	// still be running (S5).
+	OutcomesNameRisks Change = Revision8
 	// LeasesMakeRoom takes seats from the least capable contract first, and moves running leases to other contracts if
 	// that makes room for a request (U4).
 	LeasesMakeRoom Change = Revision8
@@ -384,18 +331,12 @@ const (
 	// EmptyPoolsConsiderTheRequest looks only at the contracts that would grant a request, when it says why a pool has
 	// no seat for it (P9).
 	EmptyPoolsConsiderTheRequest Change = Revision8
-)
-
-// MovesCrossLogins lets a move take the seat of a named host from any of its logins, if the contract counts machines
-// (K13).
-const MovesCrossLogins Change = Revision8
-
-// UpcomingSeatsCoverUse applies to a pool that follows contracts which have yet to start. The seats that are still in
-// use count within what those contracts will grant, and not on top of it (P11).
-const UpcomingSeatsCoverUse Change = Revision8
-
-// These changes make what a customer will have later follow from the timeline of all their contracts.
-const (
+	// MovesCrossLogins lets a move take the seat of a named host from any of its logins, if the contract counts
+	// machines (K13).
+	MovesCrossLogins Change = Revision8
+	// UpcomingSeatsCoverUse applies to a pool that follows contracts which have yet to start. The seats that are still
+	// in use count within what those contracts will grant, and not on top of it (P11).
+	UpcomingSeatsCoverUse Change = Revision8
 	// BorrowsContinue lets a borrow last into contracts of its pool that have yet to start (C5). A denied extension
 	// says until when the borrow works (C4).
 	BorrowsContinue Change = Revision8
@@ -407,7 +348,6 @@ const (
 	SalesOutlastPools Change = Revision8
 	// RestoresKeepInstances keeps the instances that hosted customers have created since a backup (M12).
 	RestoresKeepInstances Change = Revision8
+	// BlocksHaveDates lets a person's block start in the future (R8).
+	BlocksHaveDates Change = Revision8
 )
-
-// BlocksHaveDates lets a person's block start in the future (R8).
-const BlocksHaveDates Change = Revision8
