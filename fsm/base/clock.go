@@ -10,11 +10,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// HourMs is an hour in milliseconds.
-const HourMs = 3_600_000
-
-// DayMs is a day in milliseconds.
-const DayMs = 24 * HourMs
+// An hour and a day, in milliseconds.
+const (
+	HourMs = 3_600_000
+	DayMs  = 24 * HourMs
+)
 
 // MaxDateMs is the end of the year 9900. RFC 3339 allows only four-digit years.
 const MaxDateMs = 250_271_596_800_000
@@ -52,8 +52,7 @@ func (c Clock) Tick(stampMs, pauseMs int64) Clock {
 		// This is the first timestamp, so there is no step that could include a pause.
 		return Clock{WallMs: wall}
 	}
-	step := wall - c.WallMs
-	pause := min(max(pauseMs, 0), step)
+	pause := min(max(pauseMs, 0), wall-c.WallMs)
 	return Clock{WallMs: wall, PauseMs: c.PauseMs + pause}
 }
 
@@ -121,33 +120,20 @@ func (l ClockSetbacks) CorrectedMs(row uint64, ms int64) int64 {
 // InMonth returns the setbacks that may have changed the peak usage that is recorded for a month (see MonthOf).
 func (l ClockSetbacks) InMonth(month int64) (found ClockSetbacks) {
 	for _, setback := range l {
-		if setbackAffectsMonth(setback, month) {
+		wrongMonth := MonthOf(time.UnixMilli(setback.FromMs))
+		correctMonth := MonthOf(time.UnixMilli(setback.ToMs))
+		// While the clock was ahead, a past month may have looked old enough to delete.
+		lookedTooOld := month <= min(correctMonth, wrongMonth-MeteredMonths)
+		// Months lists the future months whose peaks the setback has moved into the correct month.
+		if month == wrongMonth || month == correctMonth || lookedTooOld || slices.Contains(setback.Months, month) {
 			found = append(found, setback)
 		}
 	}
 	return found
 }
 
-func setbackAffectsMonth(setback *fsmpb.ClockSetback, month int64) bool {
-	wrongMonth := MonthOf(Clock{WallMs: setback.FromMs}.Wall())
-	correctMonth := MonthOf(Clock{WallMs: setback.ToMs}.Wall())
-	if month == wrongMonth || month == correctMonth {
-		return true
-	}
-	// Usage is kept for MeteredMonths. While the clock was ahead, a past month may have looked old enough to delete.
-	lookedTooOld := month <= wrongMonth-MeteredMonths
-	if month <= correctMonth && lookedTooOld {
-		return true
-	}
-	// Months lists the future months whose peaks the setback has moved into the correct month.
-	return slices.Contains(setback.Months, month)
-}
-
-// The leader sends an Expire command to apply the deadlines that are due. There are two clocks. Calendar dates use the
-// wall clock. Leases and tickets (queued requests) use the lease clock, which stands still while there is no leader.
-
-// ExpireLimit keeps an Expire command short. One command handles up to this many of each of the following: Deadlines,
-// LeaseDeadlines, and the leases and tickets of pools that have ended.
+// ExpireLimit keeps an Expire command, which applies the deadlines that are due, short. One command handles up to this
+// many each of Deadlines, LeaseDeadlines, and the leases and tickets of pools that have ended.
 const ExpireLimit = 1000
 
 // deadlineKind says what happens at a Deadline.
@@ -169,7 +155,7 @@ const (
 	// StockChanges updates the seats that a pool gets from its contracts. It sorts after the deadlines of contracts,
 	// so that the contracts are already up to date.
 	StockChanges
-	// TicketWakes repeats the search for a pool, for a queued request (a ticket) that names no pool itself.
+	// TicketWakes repeats the search for a pool, for a ticket that names no pool itself.
 	TicketWakes
 	// NamedUsersChange adds the named users of a contract that starts, or blocks more users of a trial that has ended.
 	NamedUsersChange
@@ -192,8 +178,7 @@ func (a Deadline) Less(b Deadline) bool {
 	return cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Name, b.Name), cmp.Compare(a.ID, b.ID)) < 0
 }
 
-// LeaseDeadline is the lease clock time at which a lease, offer or ticket ends. Each of them has
-// one, so it is packed into two words.
+// LeaseDeadline is the lease clock time at which a lease, offer or ticket ends. Each has one, so it is only two words.
 type LeaseDeadline struct {
 	Ms int64
 	// TaggedID is the id shifted left by one bit. The low bit is set for a ticket.

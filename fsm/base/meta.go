@@ -6,6 +6,7 @@ import (
 	"encoding/base64"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -61,7 +62,11 @@ func (m *Meta) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		Forgotten:          m.LostLeases,
 	}
 	r.Settings.Prices = m.Prices.Proto()
-	m.VendorKeys.writeTo(r)
+	if slices.ContainsFunc(m.VendorKeys, VendorKey.hasHistory) {
+		r.ChangedVendorKeys = lists.Map(m.VendorKeys, VendorKey.Proto)
+	} else {
+		r.VendorKeys = lists.Map(m.VendorKeys.PublicKeys(), keyBytes) // the bare form, which older builds can read
+	}
 	return store.KindMeta, r
 }
 
@@ -136,14 +141,9 @@ func (t *Tables) DataRollback() *fsmpb.Setback { return t.Meta.DataRollback }
 
 // RunErasureAfterRow starts or continues the search of the audit trail for names to erase. Index and WallMs, which say
 // when the previous erasure finished, are kept.
-func (s *State) RunErasureAfterRow(lastSearchedRow uint64) {
+func (s *State) RunErasureAfterRow(row uint64) {
 	last := s.Meta.Erasure
-	s.SetErasure(&fsmpb.Erasure{
-		Running:  true,
-		Searched: lastSearchedRow,
-		Index:    last.GetIndex(),
-		WallMs:   last.GetWallMs(),
-	})
+	s.SetErasure(&fsmpb.Erasure{Running: true, Searched: row, Index: last.GetIndex(), WallMs: last.GetWallMs()})
 }
 
 // SetErasure stores the progress of erasing names and old history.
@@ -239,9 +239,8 @@ func (c *Counters) IDCounters() []*uint64 {
 // NamedAtOnce is the maximum number of tickets, leases or users that an outcome lists.
 const NamedAtOnce = 1000
 
-// ForgetAtOnce is the maximum number of old rows that one command drops. It spreads the work
-// over many commands after a limit is lowered. It must be above one, because each command also
-// adds a row.
+// ForgetAtOnce is the maximum number of old rows that one command drops. It spreads the work over many commands after
+// a limit is lowered. It must be above one, because each command also adds a row.
 const ForgetAtOnce = 16
 
 // MinTTL and MaxTTL limit a lease's time to live, in seconds.

@@ -93,40 +93,25 @@ func (q Quantities) Minus(less Quantities) Quantities {
 func (q Quantities) combine(other Quantities, op func(a, b uint64) uint64) Quantities {
 	next := make(Quantities, 0, len(q)+len(other))
 	for len(q) > 0 || len(other) > 0 {
-		name := lowestQuantityName(q, other)
-		var inQ, inOther uint64
-		inQ, q = q.cutFirst(name)
-		inOther, other = other.cutFirst(name)
-		if n := op(inQ, inOther); n != 0 {
-			next = append(next, Quantity{name, n})
+		var a, b Quantity
+		switch {
+		case len(other) == 0 || len(q) > 0 && q[0].Name < other[0].Name:
+			a, q = q[0], q[1:]
+		case len(q) == 0 || other[0].Name < q[0].Name:
+			b, other = other[0], other[1:]
+		default:
+			a, q = q[0], q[1:]
+			b, other = other[0], other[1:]
+		}
+		if n := op(a.N, b.N); n != 0 {
+			next = append(next, Quantity{cmp.Or(a.Name, b.Name), n})
 		}
 	}
 	return next
 }
 
-// lowestQuantityName returns the name that sorts first in two lists, which must not both be empty.
-func lowestQuantityName(a, b Quantities) string {
-	switch {
-	case len(a) == 0:
-		return b[0].Name
-	case len(b) == 0:
-		return a[0].Name
-	}
-	return min(a[0].Name, b[0].Name)
-}
-
-// cutFirst returns the first count and the rest of the list, if the list begins with name. Otherwise it returns 0 and
-// the whole list.
-func (q Quantities) cutFirst(name string) (n uint64, rest Quantities) {
-	if len(q) == 0 || q[0].Name != name {
-		return 0, q
-	}
-	return q[0].N, q[1:]
-}
-
 // ExcessOver returns the excess of q over limit, for the names that have one.
-func (q Quantities) ExcessOver(limit Quantities) Quantities {
-	var over Quantities
+func (q Quantities) ExcessOver(limit Quantities) (over Quantities) {
 	for _, x := range q {
 		if maximum := limit.Get(x.Name); x.N > maximum {
 			over = append(over, Quantity{x.Name, x.N - maximum})
@@ -156,8 +141,7 @@ func QuantitiesFromProto(p []*fsmpb.Quantity) Quantities {
 	return q
 }
 
-// ParseAreas validates a command's numbers of named users by area (class of users), and returns them sorted. It rejects
-// duplicates. field names the list in error messages.
+// ParseAreas validates a command's numbers by area, and returns them sorted. field names the list in error messages.
 func ParseAreas(field string, p []*fsmpb.Quantity) (Quantities, error) {
 	if len(p) > signed.MaxAreas {
 		return nil, fmt.Errorf("%s: %d areas exceed the limit of %d", field, len(p), signed.MaxAreas)

@@ -15,18 +15,13 @@ import (
 
 // Settings holds the replicated settings, which are the same on all nodes.
 type Settings struct {
-	// RequestTTL is how long the outcome of a request id is remembered, in seconds (rule E1).
-	RequestTTL uint64
-	// RequestLimit is the maximum number of remembered outcomes (rule E1).
-	RequestLimit uint64
-	// RequestBytes is the maximum size of all remembered outcomes (rule E1).
-	RequestBytes uint64
+	// The outcomes of requests are remembered for RequestTTL seconds, up to a number and a total size (rule E1).
+	RequestTTL, RequestLimit, RequestBytes uint64
 	// UsageHours is how long hourly usage is kept.
 	UsageHours uint64
 	// UsageLimit is the maximum number of usage rows. There is one row for each pool, product and hour with a change.
 	UsageLimit uint64
-	// WarnPercent and AlarmPercent are the levels of use in an area or pool that trigger the first
-	// and the second warning.
+	// WarnPercent and AlarmPercent are the levels of use in an area or pool that trigger the two warnings.
 	WarnPercent, AlarmPercent uint64
 	// OperatorAddress receives the notifications that concern no contract, such as a lost node. It may be empty.
 	OperatorAddress string
@@ -77,39 +72,25 @@ const (
 	maxCurrencyBytes     = 8
 )
 
-// setting describes one numeric setting and its allowed range.
-type setting struct {
-	name     string
-	min, max uint64
-	value    func(*Settings) *uint64
-}
-
-var settingsTable = []setting{
-	{"request_ttl_seconds", MinRequestTTL, MaxRequestTTL, func(x *Settings) *uint64 { return &x.RequestTTL }},
-	{"request_limit", MinRequestLimit, MaxRequestLimit, func(x *Settings) *uint64 { return &x.RequestLimit }},
-	{"request_bytes", MinRequestBytes, MaxRequestBytes, func(x *Settings) *uint64 { return &x.RequestBytes }},
-	{"usage_hours", MinUsageHours, MaxUsageHours, func(x *Settings) *uint64 { return &x.UsageHours }},
-	{"usage_limit", MinUsageLimit, MaxUsageLimit, func(x *Settings) *uint64 { return &x.UsageLimit }},
-	{"warn_percent", MinPercent, MaxPercent, func(x *Settings) *uint64 { return &x.WarnPercent }},
-	{"alarm_percent", MinPercent, MaxPercent, func(x *Settings) *uint64 { return &x.AlarmPercent }},
-	{"offline_hours", MinOfflineHours, MaxOfflineHours, func(x *Settings) *uint64 { return &x.OfflineHours }},
-	{"retention_days", 1, ForEver, func(x *Settings) *uint64 { return &x.RetentionDays }},
-	{"pseudonym_days", 0, ForEver, func(x *Settings) *uint64 { return &x.PseudonymDays }},
-	{"missed_per_thousand", 0, maxMissedPerThousand, func(x *Settings) *uint64 { return &x.MissedPerThousand }},
-	{"job_wait_minutes", 0, maxJobWaitMinutes, func(x *Settings) *uint64 { return &x.JobWaitMinutes }},
-}
-
 // Validate returns an error for the first setting that is out of range.
 func (x Settings) Validate() error {
-	for _, s := range settingsTable {
-		if err := plain.CheckRange(s.name, *s.value(&x), s.min, s.max); err != nil {
-			return err
-		}
-	}
-	if n := len(x.Currency); n == 0 || n > maxCurrencyBytes {
-		return fmt.Errorf("currency: it must have 1 to %d bytes, such as EUR", maxCurrencyBytes)
-	}
-	return plain.CheckNote("currency", x.Currency)
+	return cmp.Or(
+		plain.CheckRange("request_ttl_seconds", x.RequestTTL, MinRequestTTL, MaxRequestTTL),
+		plain.CheckRange("request_limit", x.RequestLimit, MinRequestLimit, MaxRequestLimit),
+		plain.CheckRange("request_bytes", x.RequestBytes, MinRequestBytes, MaxRequestBytes),
+		plain.CheckRange("usage_hours", x.UsageHours, MinUsageHours, MaxUsageHours),
+		plain.CheckRange("usage_limit", x.UsageLimit, MinUsageLimit, MaxUsageLimit),
+		plain.CheckRange("warn_percent", x.WarnPercent, MinPercent, MaxPercent),
+		plain.CheckRange("alarm_percent", x.AlarmPercent, MinPercent, MaxPercent),
+		plain.CheckRange("offline_hours", x.OfflineHours, MinOfflineHours, MaxOfflineHours),
+		plain.CheckRange("retention_days", x.RetentionDays, 1, ForEver),
+		plain.CheckRange("pseudonym_days", x.PseudonymDays, 0, ForEver),
+		plain.CheckRange("missed_per_thousand", x.MissedPerThousand, 0, maxMissedPerThousand),
+		plain.CheckRange("job_wait_minutes", x.JobWaitMinutes, 0, maxJobWaitMinutes),
+		plain.ErrorIf(x.Currency == "" || len(x.Currency) > maxCurrencyBytes,
+			"currency: it must have 1 to %d bytes, such as EUR", maxCurrencyBytes),
+		plain.CheckNote("currency", x.Currency),
+	)
 }
 
 // Proto converts the settings. It omits the fields that were added later while they have their default, so that
@@ -227,18 +208,14 @@ func (t *Tables) Prices() Quantities { return t.Meta.Prices }
 func (t *Tables) pricesWith(changes []*fsmpb.Quantity) (Quantities, error) {
 	prices := t.Meta.Prices
 	for _, change := range changes {
-		product := change.GetName()
-		cents := change.GetN()
+		product, cents := change.GetName(), change.GetN()
 		prices = prices.With(Quantities{{product, cents}})
 		prices = slices.DeleteFunc(prices, func(q Quantity) bool { return q.N == 0 })
 		if len(prices) > maxPrices {
 			return nil, fmt.Errorf("prices: the limit of %d products with a price has been reached", maxPrices)
 		}
 		// A product's key has the same form as a contract's name: NAME or VENDOR:NAME.
-		err := cmp.Or(
-			signed.CheckContractName("product", product),
-			plain.CheckRange("cents", cents, 0, MaxPrice),
-		)
+		err := cmp.Or(signed.CheckContractName("product", product), plain.CheckRange("cents", cents, 0, MaxPrice))
 		if err != nil {
 			return nil, err
 		}

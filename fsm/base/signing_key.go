@@ -13,9 +13,11 @@ import (
 )
 
 // The cluster signs with its current key, which is the first in Meta.SigningKeys. The other keys in that list are
-// former keys, whose signatures are still valid. A retired key has moved to Meta.RetiredKeys, and its signatures are
-// invalid. A successor document is one in which a key names the key that replaces it, so that programs can trust the
-// new key.
+// former keys, whose signatures are still valid. A retired key is in Meta.RetiredKeys, and its signatures are invalid.
+//
+// A vendor binds a contract to the key with which the cluster signs at that time. When the cluster rotates its signing
+// key, the old key signs a successor document that names the new one. Programs follow these documents from the key
+// that the vendor knows to the current key (rule C6).
 
 // currentKeyIndex is the position of the current key in Meta.SigningKeys.
 const currentKeyIndex = 0
@@ -58,9 +60,8 @@ func (s *State) AddSigningKey(cmd *fsmpb.AddSigningKey) (fsmpb.Result, *fsmpb.Re
 	}
 	id := signed.KeyID(cmd.Key)
 	i := indexOfKey(s.Meta.SigningKeys, id)
-	isFormer := i > currentKeyIndex
 	switch {
-	case isFormer || containsKey(s.Meta.RetiredKeys, id):
+	case i > currentKeyIndex || containsKey(s.Meta.RetiredKeys, id):
 		return nil, refusals.BadInput(fmt.Errorf("key: %s was a signing key before, and can't be used again", id))
 	case i == currentKeyIndex:
 		return signingKeyResult(cmd.Key), nil // adding the current key again changes nothing
@@ -123,8 +124,12 @@ func (m *Meta) MergeSigningKeys(from *Meta, current ed25519.PublicKey) error {
 		return fmt.Errorf("the cluster and the backup have %d signing keys in total, but the limit is %d", n, MaxKeys)
 	}
 	m.mergeSuccessors(from)
-	if current != nil {
-		m.makeKeyCurrent(current)
+	if current == nil {
+		return nil
+	}
+	if i := indexOfKey(m.SigningKeys, signed.KeyID(current)); i > currentKeyIndex {
+		others := slices.Delete(m.SigningKeys, i, i+1)
+		m.SigningKeys = slices.Insert(others, currentKeyIndex, current)
 	}
 	return nil
 }
@@ -145,28 +150,15 @@ func (m *Meta) mergeRetiredKeys(from *Meta) {
 	}
 }
 
-// makeKeyCurrent moves a former key to the front of SigningKeys, in place. It ignores any other key.
-func (m *Meta) makeKeyCurrent(key ed25519.PublicKey) {
-	if i := indexOfKey(m.SigningKeys, signed.KeyID(key)); i > currentKeyIndex {
-		others := slices.Delete(m.SigningKeys, i, i+1)
-		m.SigningKeys = slices.Insert(others, currentKeyIndex, key)
-	}
-}
-
 func signingKeyResult(key ed25519.PublicKey) *fsmpb.Outcome_SigningKey {
 	return &fsmpb.Outcome_SigningKey{SigningKey: &fsmpb.SigningKeyStatus{Key: key}}
 }
 
-// SigningKeys returns the cluster's valid public keys. The current key comes first, then the others
-// from newest to oldest.
+// SigningKeys returns the cluster's valid public keys: the current key, and then the others from newest to oldest.
 func (t *Tables) SigningKeys() []ed25519.PublicKey { return t.Meta.SigningKeys }
 
 // RetiredKeys returns the retired signing keys, most recently retired first.
 func (t *Tables) RetiredKeys() []ed25519.PublicKey { return t.Meta.RetiredKeys }
-
-// A vendor binds a contract to the key with which the cluster signs at that time. When the cluster rotates its signing
-// key, the old key signs a successor document that names the new one. Programs follow these documents from the key
-// that the vendor knows to the current key, which is Meta.SigningKeys[0] (rule C6).
 
 // successor holds a signing key and the document in which the previous key names it.
 type successor struct {
@@ -191,51 +183,39 @@ func (m *Meta) recordSuccessor(cmd *fsmpb.AddSigningKey) *fsmpb.Refusal {
 	if cmd.Successor == "" {
 		return nil
 	}
-	var allowedSigners []ed25519.PublicKey
-	if len(m.SigningKeys) > 0 {
-		allowedSigners = m.SigningKeys[:1] // only the current key
-	}
-	next, err := newSuccessor(cmd.Successor, allowedSigners)
+	currentKey := m.SigningKeys[:min(len(m.SigningKeys), 1)]
+	next, err := newSuccessor(cmd.Successor, currentKey)
 	if err != nil {
 		return refusals.BadInput(fmt.Errorf("successor: %w", err))
 	}
 	if !next.key.Equal(ed25519.PublicKey(cmd.Key)) {
 		return refusals.BadInput(fmt.Errorf("successor: it names a key other than %s", signed.KeyID(cmd.Key)))
 	}
-	m.addSuccessor(next)
+	// Drop any earlier successor. A key can be rotated twice, because a restore can make an old key current again.
+	m.Successors = slices.Clone(m.Successors)
+	m.Successors = slices.DeleteFunc(m.Successors, func(x successor) bool { return x.formerID == next.formerID })
+	m.Successors = append(m.Successors, next)
 	return nil
 }
 
-// addSuccessor stores next and drops any earlier successor of the same key. A key can be rotated twice,
-// because restoring a backup can make an old key current again.
-func (m *Meta) addSuccessor(next successor) {
-	m.Successors = slices.DeleteFunc(slices.Clone(m.Successors), func(x successor) bool {
-		return x.formerID == next.formerID
-	})
-	m.Successors = append(m.Successors, next)
-}
-
-// mergeSuccessors adds another state's successor documents, if m has both keys and no successor for
-// the former key.
+// mergeSuccessors adds another state's successor documents, if m has both keys and no successor for the former key.
 func (m *Meta) mergeSuccessors(from *Meta) {
 	for _, next := range from.Successors {
 		known := slices.ContainsFunc(m.Successors, func(x successor) bool { return x.formerID == next.formerID })
 		if !known && containsKey(m.SigningKeys, next.formerID) && containsKey(m.SigningKeys, signed.KeyID(next.key)) {
-			m.addSuccessor(next)
+			m.Successors = append(slices.Clone(m.Successors), next)
 		}
 	}
 }
 
-// SuccessorChain returns the documents that lead from key to the current signing key. ok is false if
-// there is no such chain.
+// SuccessorChain returns the documents that lead from key to the current signing key, and whether a chain exists.
 func (m *Meta) SuccessorChain(key ed25519.PublicKey) (documents []string, ok bool) {
 	if len(m.SigningKeys) == 0 {
 		return nil, false
 	}
-	currentKey := m.SigningKeys[0]
 	// A chain uses each document at most once, so the length check ends any cycle.
 	for len(documents) <= len(m.Successors) {
-		if key.Equal(currentKey) {
+		if key.Equal(m.SigningKeys[currentKeyIndex]) {
 			return documents, true
 		}
 		id := signed.KeyID(key)

@@ -26,10 +26,9 @@ type VendorKey struct {
 	// submitted the records. AddedWithKeyID and RevokedWithKeyID are the ids of the keys that signed them.
 	AddedMs, RevokedMs                                   int64
 	AddedBy, AddedWithKeyID, RevokedBy, RevokedWithKeyID string
-	// LimitsDocument is the text of the key rotation record that restricts what the key may sign, or "" for an
-	// unlimited key.
-	LimitsDocument string
-	// LimitsStatement is the parsed form of LimitsDocument, or nil for an unlimited key.
+	// LimitsDocument is the key rotation record that restricts what the key may sign, and LimitsStatement is its
+	// parsed form. An unlimited key has neither.
+	LimitsDocument  string
 	LimitsStatement *signed.Statement
 	// Endorsements are the key rotation records in which other keys add this one, oldest first (rule C9).
 	Endorsements []string
@@ -44,9 +43,9 @@ func (k VendorKey) Revoked() bool { return k.RevokedWithKeyID != "" }
 // CanRotateKeys reports whether the key may sign key rotation records, which takes an active key without limits.
 func (k VendorKey) CanRotateKeys() bool { return !k.Revoked() && k.LimitsStatement == nil }
 
-// isInitial reports whether this is an unchanged initial key, which has no data besides the key itself.
-func (k VendorKey) isInitial() bool {
-	return k.AddedWithKeyID == "" && !k.Revoked() && k.Endorsements == nil
+// hasHistory is false for an unchanged initial key, which has no data besides the key itself.
+func (k VendorKey) hasHistory() bool {
+	return k.AddedWithKeyID != "" || k.Revoked() || k.Endorsements != nil
 }
 
 // Proto converts the key for a snapshot or outcome.
@@ -138,16 +137,6 @@ func VendorKeysFromRecord(r *fsmpb.MetaRecord) (VendorKeys, error) {
 	return lists.Map(r.ChangedVendorKeys, VendorKeyFromProto), err
 }
 
-// writeTo writes the keys into the meta record. While all are initial keys, it uses the bare form that older
-// builds can read.
-func (keys VendorKeys) writeTo(r *fsmpb.MetaRecord) {
-	if slices.ContainsFunc(keys, func(k VendorKey) bool { return !k.isInitial() }) {
-		r.ChangedVendorKeys = lists.Map(keys, VendorKey.Proto)
-	} else {
-		r.VendorKeys = lists.Map(keys, func(k VendorKey) []byte { return k.Key })
-	}
-}
-
 // A vendor adds, limits and revokes keys with key rotation records. In this file, document is the signed text of such a
 // record, statement is its parsed content, and signer is the id of the key that signed it.
 //
@@ -230,9 +219,8 @@ func (keys VendorKeys) CheckCount(statement *signed.Statement, added, revoked in
 	return nil
 }
 
-// AddEndorsement keeps the key rotation record in which another key adds k, so that programs that trust the other
-// key accept k (rule C9). It keeps each signer's latest record. It changes k, which must be a copy that is not
-// stored yet.
+// AddEndorsement keeps the key rotation record in which another key adds k, so that programs that trust the other key
+// accept k (rule C9). It keeps each signer's latest record. It changes k, which must be a copy that is not stored yet.
 func (k *VendorKey) AddEndorsement(document string, statement *signed.Statement, signer string) {
 	if k.LimitsStatement != nil || statement.Limits != nil || signer == k.ID() {
 		return // only an unlimited key can be endorsed, and only by another key
@@ -245,8 +233,7 @@ func (k *VendorKey) AddEndorsement(document string, statement *signed.Statement,
 		list = slices.Delete(list, i, i+1)
 	}
 	list = append(list, strings.TrimSpace(document))
-	excess := max(len(list)-MaxEndorsements, 0)
-	k.Endorsements = list[excess:] // drop the oldest
+	k.Endorsements = list[max(len(list)-MaxEndorsements, 0):] // drop the oldest
 }
 
 // replacesEndorsement reports whether a key rotation record is newer than the stored one of the same signer.
@@ -285,11 +272,8 @@ func (keys VendorKeys) RotationChain(id string, olderProgram bool) (chain []stri
 	queue := []string{id}
 	for n := 0; n < len(queue); n++ {
 		i := keys.IndexOf(queue[n])
-		if i < 0 {
-			continue
-		}
-		if isSigner := n > 0; isSigner && keys[i].LimitsStatement != nil {
-			continue // a limited key can't endorse other keys
+		if i < 0 || n > 0 && keys[i].LimitsStatement != nil {
+			continue // an unknown or limited signer can't endorse other keys
 		}
 		for _, document := range slices.Backward(keys[i].addingRecords()) {
 			signer := signed.SignerOf(document)

@@ -2,8 +2,8 @@
 // check their input without linking the state machine. It is part of licet-seat, a small program for desktops,
 // so it imports only the standard library and package signed.
 //
-// [CheckLine], [CheckNote] and [CheckGroup] in text.go validate one text each. They take the name of the field
-// and its value, and their errors begin with that name. The functions in check.go combine such checks:
+// [CheckLine], [CheckNote] and [CheckGroup] validate one text each. They take the name of the field and its value, and
+// their errors begin with that name. Other functions combine such checks:
 //
 //	err := errors.Join(
 //		plain.CheckOptional(plain.CheckLine, "user", user),
@@ -34,8 +34,7 @@ const MaxSharedResources = 10_000
 // a seat out of service.
 const MaxListedSeats = 1000
 
-// CheckLine validates one line of text with 1 to MaxLine bytes. Any such text fits into a borrow
-// token.
+// CheckLine validates one line of text with 1 to MaxLine bytes. Any such text fits into a borrow token.
 func CheckLine(field, text string) error {
 	if len(text) > MaxLine {
 		return fmt.Errorf("%s: %d bytes exceed the limit of %d", field, len(text), MaxLine)
@@ -43,8 +42,7 @@ func CheckLine(field, text string) error {
 	return signed.CheckText(field, text, MaxLine)
 }
 
-// CheckNote validates a note: one line of printable UTF-8 with at most MaxNote bytes. A note may be
-// empty.
+// CheckNote validates a note: one line of printable UTF-8 with at most MaxNote bytes. A note may be empty.
 func CheckNote(field, note string) error {
 	switch {
 	case len(note) > MaxNote:
@@ -61,9 +59,8 @@ func CheckNote(field, note string) error {
 	return nil
 }
 
-// CheckGroup validates the name of a group (rule W2). Names come from directories, so they may have
-// spaces and accents. Lists and flags are split at commas, semicolons and equals signs, so a name
-// may have none of them.
+// CheckGroup validates the name of a group (rule W2). Names come from directories, so they may have spaces and accents.
+// Lists and flags are split at commas, semicolons and equals signs, so a name may have none of them.
 func CheckGroup(field, name string) error {
 	switch {
 	case signed.CheckName(field, name) == nil:
@@ -96,12 +93,10 @@ func Unprintable(r rune) bool {
 		// Surrogates and private use, the byte order mark, and specials.
 		return true
 	}
-	const firstTagCharacter = 0xe0000
-	return r >= firstTagCharacter
+	return r >= 0xe0000 // from the tag characters on
 }
 
-// Lower converts only ASCII letters to lower case, because Unicode tables differ between builds
-// (rule D1).
+// Lower converts only ASCII letters to lower case, because Unicode tables differ between builds (rule D1).
 func Lower(s string) string {
 	for i := range len(s) {
 		if 'A' <= s[i] && s[i] <= 'Z' {

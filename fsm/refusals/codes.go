@@ -1,15 +1,15 @@
 package refusals
 
-// This file lists the errors of the state machine. A refusal has a code and named values, its facts. The code's texts
-// are templates, which are filled with the facts:
+// The texts of a code are templates, which are filled with the refusal's facts:
 //
-//	{name}         the fact of that name
+//	{name}         the fact of that name; the placeholder stays if there is no such fact
 //	{name:s}       a plural "s", unless the fact is 1
 //	[name?text]    text, if the fact is present and not 0
 //	[name>1?text]  text, if the fact is above 1
 //	[name?a|b]     a if the condition holds, and otherwise b
 //
-// For example, "{used} [cost?unit|seat]{used:s}" becomes "3 seats" if used is 3 and there is no cost.
+// For example, "{used} [cost?unit|seat]{used:s}" becomes "3 seats" if used is 3 and there is no cost. Clauses in
+// brackets can be nested. The text of a fact is never read as a template.
 
 // Parts that several templates share.
 const (
@@ -26,10 +26,7 @@ const (
 
 // The error codes. Each has a name, an HTTP status, a message and a next step. The status determines the exit code. The
 // log stores only codes and facts, so the texts may change. After adding a code, run `make generate`.
-//
-// A code that a checkout can get is a denial. The third argument of newDenial is a set of Class flags, or 0 for none.
-// For example, Queues lets the request wait in the queue, Scarce means that more seats would have helped, and Bursts
-// means that many callers tend to get the denial at once. refusal.go explains all the flags.
+// A code that a checkout can get is a denial, and also has a set of Class flags, or 0 for none.
 //
 // Mind two things when you write a text. If a refusal carries a more specific reason (a hint), the hint replaces the
 // part of the message after the colon. And end users, who have no command line, see the next step without any sentence

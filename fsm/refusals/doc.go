@@ -11,6 +11,6 @@
 // The refusal of a checkout is called a denial. Its [Class] says how licet treats it, for example whether the
 // request may wait in the queue.
 //
-// Start with codes.go, which lists every code with its templates. refusal.go explains their syntax, and
-// has the texts that replace a code's own for certain facts.
+// Start with codes.go, which lists every code with its templates, and explains their syntax. refusal.go has the texts
+// that replace a code's own for certain facts.
 package refusals

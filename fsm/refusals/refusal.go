@@ -12,10 +12,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A refusal says why a command was not carried out. It has a code, and named values called facts. Each code has
-// templates for a message and a next step. In a template, {pool} stands for the fact "pool", [pool?text] appears only
-// if the refusal has that fact, and [n>1?a|b] chooses between two texts (see fill).
-
 // Code says which rule refused a command. Codes are stable: scripts rely on them.
 type Code string
 
@@ -83,9 +79,7 @@ func newCode(code Code, status int, detail, next string) Code {
 // newDenial is like newCode, for a code with which licet can deny a checkout.
 func newDenial(code Code, status int, class Class, detail, next string) Code {
 	newCode(code, status, detail, next)
-	def := Definitions[code]
-	def.class = Denial | class
-	Definitions[code] = def
+	Definitions[code] = definition{Status: status, class: Denial | class, Detail: detail, Next: next}
 	return code
 }
 
@@ -110,8 +104,7 @@ func Texts(code Code) (message, next string) {
 // Status returns the HTTP status for a refusal code, or 0 if this build does not know the code.
 func Status(code Code) int { return Definitions[code].Status }
 
-// New builds a refusal. pairs alternates fact names and values. Each value is a string or an
-// integer.
+// New builds a refusal. pairs alternates fact names and values. Each value is a string or an integer.
 func New(code Code, pairs ...any) *fsmpb.Refusal {
 	r := &fsmpb.Refusal{Code: string(code)}
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -151,7 +144,8 @@ const addedSentences = "[only? Of the pool's contracts, only {only} can grant th
 
 // Detail returns the message of a refusal, with its facts filled in.
 func Detail(r *fsmpb.Refusal) string {
-	template := detailTemplate(r)
+	// A code without a message comes from a newer node. Show the code itself.
+	template := cmp.Or(endedDetail(r), definitionFor(r).Detail, r.Code)
 	detail := fill(template, r)
 	if r.Hint != "" {
 		// In a message of the form "summary: reason", the hint replaces the reason, because it is more specific.
@@ -159,34 +153,15 @@ func Detail(r *fsmpb.Refusal) string {
 		detail = fill(summary, r) + ": " + signed.Explain(r.Hint)
 	}
 	detail = strings.TrimSuffix(detail, ".") + "." + fill(addedSentences, r)
-	if triedOtherPools(r) {
+	// The fact "pools" counts the pools that licet has tried, but two codes have an unrelated fact of that name.
+	if code := Code(r.Code); carriesFact(r, "pools") && code != GroupInUse && code != TooManyWatched {
 		detail += " No other pool can grant the request either."
 	}
 	return detail
 }
 
-// detailTemplate returns the template for a refusal's message.
-func detailTemplate(r *fsmpb.Refusal) string {
-	whyLeaseEnded := endedDetail(r) // empty unless the refusal is about an ended lease
-	usualMessage := definitionFor(r).Detail
-	// A code without a message comes from a newer node. Show the code itself.
-	return cmp.Or(whyLeaseEnded, usualMessage, r.Code)
-}
-
-// triedOtherPools reports whether licet has tried several pools for the request. The fact "pools" then counts them.
-func triedOtherPools(r *fsmpb.Refusal) bool {
-	if code := Code(r.Code); code == GroupInUse || code == TooManyWatched {
-		return false // these codes have an unrelated fact of the same name
-	}
-	return Fact(r, "pools") != nil
-}
-
 // Next returns the next step for whoever got the refusal.
 func Next(r *fsmpb.Refusal) string { return fill(cmp.Or(definitionFor(r).Next, r.Code), r) }
-
-// A refusal has a code and named values, its facts. Each code has two templates in codes.go: a message (Detail) and a
-// next step (Next). This file replaces them in special cases. In a template, {name} stands for a fact, and {name:s}
-// for a plural "s".
 
 // The values of the fact "what" for the quotas of a hosted customer that no operator can raise.
 const (
@@ -270,8 +245,7 @@ func (def definition) forQuota(r *fsmpb.Refusal) definition {
 	return def
 }
 
-// forBorrow replaces the texts for errors about borrowed seats, depending on their facts. A borrowed seat is
-// checked out for offline use, and a move transfers it to another machine.
+// forBorrow replaces the texts for errors about borrowed seats. A move transfers such a seat to another machine.
 func (def definition) forBorrow(r *fsmpb.Refusal) definition {
 	switch {
 	case carriesFact(r, "moves") && carriesFact(r, "used"):
@@ -396,16 +370,7 @@ var emptyPoolTexts = map[NoneFree]definition{
 	},
 }
 
-// fill renders a template with the facts of a refusal, which are named numbers or texts. A template is text with these
-// elements:
-//
-//	{name}         the fact of that name; the placeholder stays if there is no such fact
-//	{name:s}       a plural "s", unless the fact is 1
-//	[name?text]    text, if the fact is present and not 0
-//	[name>1?text]  text, if the fact is above 1
-//	[name?a|b]     a if the condition holds, and otherwise b
-//
-// Clauses in brackets can be nested. The text of a fact is never read as a template.
+// fill renders a template with the facts of a refusal. codes.go explains the syntax.
 func fill(template string, r *fsmpb.Refusal) string {
 	var text strings.Builder
 	for rest := resolveClauses(template, r); rest != ""; {
@@ -432,21 +397,14 @@ func resolveClauses(template string, r *fsmpb.Refusal) string {
 		clause, rest, _ := strings.Cut(template[start+1:], "]")
 		test, choices, _ := strings.Cut(clause, "?")
 		text, otherwise, _ := strings.Cut(choices, "|")
-		if !clauseApplies(test, r) {
+		name, needsMoreThanOne := strings.CutSuffix(test, ">1")
+		f := Fact(r, name)
+		applies := f.GetNumber() != 0 || f.GetText() != ""
+		if !applies || needsMoreThanOne && f.GetNumber() <= 1 {
 			text = otherwise
 		}
 		template = template[:start] + text + rest
 	}
-}
-
-// clauseApplies evaluates the test of a clause, which is either "name" or "name>1".
-func clauseApplies(test string, r *fsmpb.Refusal) bool {
-	name, needsMoreThanOne := strings.CutSuffix(test, ">1")
-	f := Fact(r, name)
-	if needsMoreThanOne {
-		return f.GetNumber() > 1
-	}
-	return f.GetNumber() != 0 || f.GetText() != ""
 }
 
 // placeholderText returns the text for a placeholder, given without its braces.
@@ -507,14 +465,8 @@ var rewordings = []struct{ fact, stored, shown string }{
 // shownText returns the wording in which a stored fact is shown.
 func shownText(name, stored string) string {
 	for _, rewording := range rewordings {
-		if rewording.fact != name {
-			continue
-		}
-		if stored == rewording.stored {
-			return rewording.shown
-		}
-		isPrefix := strings.HasSuffix(rewording.stored, " ")
-		if rest, found := strings.CutPrefix(stored, rewording.stored); found && isPrefix {
+		rest, found := strings.CutPrefix(stored, rewording.stored)
+		if rewording.fact == name && found && (rest == "" || strings.HasSuffix(rewording.stored, " ")) {
 			return rewording.shown + rest
 		}
 	}

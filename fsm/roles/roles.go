@@ -10,8 +10,6 @@
 //
 // [CheckRole] validates a role and a scope before they are given to a token, and [Principal.Actor] is the name
 // under which the audit trail records a caller.
-//
-// Start with role.go, which lists the roles and their rights.
 package roles
 
 import (
@@ -87,9 +85,8 @@ const (
 	MayForget     Right = "forget"
 	// MayBlockPeople blocks a person everywhere, and lifts the block (scoped).
 	MayBlockPeople Right = "block-people"
-	// MayReadContracts reads contracts.
+	// MayReadContracts reads contracts, and MayLoadContracts loads them.
 	MayReadContracts Right = "read-contracts"
-	// MayLoadContracts loads contracts.
 	MayLoadContracts Right = "load-contracts"
 	// MayChangeVendorKeys adds and revokes vendor keys.
 	MayChangeVendorKeys Right = "change-vendor-keys"
@@ -271,7 +268,6 @@ func (p Principal) DenialReason(r Right) string {
 	case r == MaySeeNames && p.Scope.Names:
 		return "" // --names adds this right, whatever the role
 	case p.Scope.Only != "" && !slices.Contains(tasks[p.Scope.Only].rights, r):
-		// Scope.Only limits the caller to one task, such as reports, and that task doesn't include the right.
 		return "the caller is limited to " + p.Scope.Only
 	case r == MayReadPeople && p.hasAsCustomerAdmin(r) && !p.Scope.Names:
 		// This caller sees pseudonyms instead of names. A named person's history would reveal which pseudonyms are
@@ -293,10 +289,7 @@ func (p Principal) hasAsCustomerAdmin(r Right) bool {
 	if p.Role != SiteOperator || p.Scope.Customer == "" {
 		return false
 	}
-	if slices.Contains(CustomerRights, r) {
-		return true
-	}
-	return p.Scope.Site == "" && slices.Contains(WholeCustomerRights, r)
+	return slices.Contains(CustomerRights, r) || p.Scope.Site == "" && slices.Contains(WholeCustomerRights, r)
 }
 
 // Scoped reports whether a scope limits what the principal can access.
@@ -375,10 +368,7 @@ func IssuedID(issuer, subject string) (string, error) {
 	if len(subject) > maxSubject {
 		return "", fmt.Errorf("subject: %d bytes exceed the limit of %d", len(subject), maxSubject)
 	}
-	err := errors.Join(
-		signed.CheckText("issuer", issuer, MaxIssuer),
-		signed.CheckText("subject", subject, maxSubject),
-	)
+	err := errors.Join(signed.CheckText("issuer", issuer, MaxIssuer), signed.CheckText("subject", subject, maxSubject))
 	return issuer + "#" + subject, err
 }
 
@@ -535,10 +525,7 @@ func (s Scope) CheckTexts() error {
 	}
 	for i, name := range s.Pools {
 		repeated := i > 0 && s.Pools[i-1] == name
-		errs = append(errs,
-			CheckPoolEntry("pools", name),
-			plain.ErrorIf(repeated, "pools: %.80q appears twice", name),
-		)
+		errs = append(errs, CheckPoolEntry("pools", name), plain.ErrorIf(repeated, "pools: %.80q appears twice", name))
 	}
 	errs = append(errs,
 		plain.CheckRange("number of groups", uint64(len(s.Groups)), 0, MaxRequestGroups),

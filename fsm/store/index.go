@@ -72,8 +72,7 @@ func (x Index[T]) FirstFrom(key T) (first T, ok bool) {
 // UpdateCount raises or lowers the count of a key, and returns the new count. It deletes the entry at zero.
 func UpdateCount[K cmp.Ordered](counts Ordered[K, uint64], d Direction, key K, by uint64) uint64 {
 	n, _ := counts.Get(key)
-	sign := int64(d)
-	AddSigned(&n, sign*int64(by)) //nolint:gosec // G115: a quantity is far below 2^63
+	AddSigned(&n, int64(d)*int64(by)) //nolint:gosec // G115: a quantity is far below 2^63
 	SetOrDelete(n != 0, counts, key, n)
 	return n
 }
@@ -102,8 +101,7 @@ func RowsOwned[R Row](t Table[uint64, R], x Index[OwnedID], owners []string, aft
 	// Any one owner may have all of the lowest ids. So take up to limit ids from each, and keep the lowest of them all.
 	var found []OwnedID
 	for _, owner := range owners {
-		first := OwnedID{Owner: owner, ID: after + 1}
-		keys := KeysWhile(x, first, func(k OwnedID) bool { return k.Owner == owner })
+		keys := KeysWhile(x, OwnedID{Owner: owner, ID: after + 1}, func(k OwnedID) bool { return k.Owner == owner })
 		found = append(found, lists.UpTo(limit, keys)...)
 	}
 	slices.SortFunc(found, func(a, b OwnedID) int { return cmp.Compare(a.ID, b.ID) })
@@ -127,8 +125,7 @@ func (a OwnedName) Less(b OwnedName) bool {
 
 // NamesOwnedBy returns an owner's names, sorted.
 func NamesOwnedBy(x Index[OwnedName], owner string) (list []string) {
-	sameOwner := func(k OwnedName) bool { return k.Owner == owner }
-	for k := range KeysWhile(x, OwnedName{Owner: owner}, sameOwner) {
+	for k := range KeysWhile(x, OwnedName{Owner: owner}, func(k OwnedName) bool { return k.Owner == owner }) {
 		list = append(list, k.Name)
 	}
 	return list
@@ -254,13 +251,6 @@ func (x withoutKey[T]) Ascend(from T, visit func(T) bool) {
 	x.sortedSet.Ascend(from, func(k T) bool { return k == x.key || visit(k) })
 }
 
-func newSorted[T any](less func(a, b T) bool) sortedSet[T] {
-	return btree.NewBTreeGOptions(less, btree.Options{NoLocks: true, Degree: degree})
-}
-
-// copySorted returns a copy-on-write copy of x, in constant time.
-func copySorted[T any](x sortedSet[T]) sortedSet[T] { return x.(*btree.BTreeG[T]).Copy() }
-
 // These functions walk parts of tables and indexes. A loop must not change the collection that it walks. To
 // change entries, collect them first.
 
@@ -281,12 +271,7 @@ func RowsWhile[K cmp.Ordered, R Row](t Table[K, R], from K, inRange func(R) bool
 // RowsWhere yields the rows of a whole table that pass a test.
 func RowsWhere[K cmp.Ordered, R Row](t Table[K, R], passes func(R) bool) iter.Seq[R] {
 	return func(yield func(R) bool) {
-		t.Rows.Scan(func(_ K, r R) bool {
-			if !passes(r) {
-				return true // skip the row
-			}
-			return yield(r)
-		})
+		t.Rows.Scan(func(_ K, r R) bool { return !passes(r) || yield(r) })
 	}
 }
 

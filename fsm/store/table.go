@@ -7,8 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
+	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -56,25 +56,8 @@ func DeleteRows[K cmp.Ordered, R Row](sum *Checksum, t Table[K, R], matches func
 
 // DeleteWithPrefix deletes the rows whose keys begin with a prefix.
 func DeleteWithPrefix[R Row](sum *Checksum, t Table[string, R], prefix string) {
-	// Collect the keys first, because the table must not change during the scan.
-	var keys []string
-	t.Rows.Ascend(prefix, func(key string, _ R) bool {
-		if !strings.HasPrefix(key, prefix) {
-			return false
-		}
-		keys = append(keys, key)
-		return true
-	})
-	for _, key := range keys {
-		t.Delete(sum, key)
-	}
-}
-
-// DropOldestIfFull drops the row with the lowest id if the table has limit rows or more.
-func DropOldestIfFull[R Row](sum *Checksum, t Table[uint64, R], limit int) {
-	if t.Len() >= limit {
-		first, _, _ := t.Rows.Min()
-		t.Delete(sum, first)
+	for _, rest := range KeysAfter(t.Rows, prefix) {
+		t.Delete(sum, prefix+rest)
 	}
 }
 
@@ -163,9 +146,11 @@ func DerivedIndex[T any](name string, x *Index[T], less func(a, b T) bool) Named
 	return Named{name, (*indexCollection[T])(x)}
 }
 
-func (x *indexCollection[T]) Clear() { x.Keys = newSorted(x.Less) }
+func (x *indexCollection[T]) Clear() {
+	x.Keys = btree.NewBTreeGOptions(x.Less, btree.Options{NoLocks: true, Degree: degree})
+}
 
-func (x *indexCollection[T]) Detach() { x.Keys = copySorted(x.Keys) }
+func (x *indexCollection[T]) Detach() { x.Keys = x.Keys.(*btree.BTreeG[T]).Copy() }
 
 func (x *indexCollection[T]) Equal(other Derived) bool {
 	return sameEntries(x.Keys.Items(), other.(*indexCollection[T]).Keys.Items())
@@ -220,8 +205,7 @@ type Row interface {
 	SetRowHash(hash Lanes)
 }
 
-// Hashed is embedded in rows to cache their hash, so that removing a row from the digest needs no
-// hashing.
+// Hashed is embedded in rows to cache their hash, so that removing a row from the digest needs no hashing.
 type Hashed struct{ lanes Lanes }
 
 // RowHash implements Row.
@@ -235,8 +219,7 @@ func (h *Hashed) SetRowHash(hash Lanes) {
 	}
 }
 
-// Edit returns a shallow copy of a row for changing. Stored rows must not change, because views
-// share them.
+// Edit returns a shallow copy of a row for changing. Stored rows must not change, because views share them.
 func Edit[T any](row *T) *T {
 	next := *row
 	return &next
@@ -248,8 +231,7 @@ func Clone[M proto.Message](m M) M { return proto.Clone(m).(M) }
 // RecordKind says which type of row a record of a snapshot holds. It is a field number of fsmpb.Record.
 type RecordKind = protowire.Number
 
-// Each kind has the number of its field in fsmpb.Record. Snapshots and digests contain the numbers, so
-// they never change.
+// The kinds of record. Snapshots and digests contain the numbers, so they never change.
 const (
 	KindMeta     RecordKind = 1
 	KindContract RecordKind = 2
@@ -308,8 +290,7 @@ const AbsentRevision = 1
 
 // AsRevision turns a hash into a number of 12 digits, which JSON keeps exact and people can copy.
 func AsRevision(hash uint64) uint64 {
-	const smallest = 100_000_000_000
-	const largest = 999_999_999_999
+	const smallest, largest = 100_000_000_000, 999_999_999_999
 	return smallest + hash%(largest-smallest+1)
 }
 
@@ -336,10 +317,9 @@ func clearEqual(a, b protoreflect.Message) {
 	fields := a.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
-		if !a.Has(f) || !b.Has(f) {
-			continue
-		}
 		switch {
+		case !a.Has(f) || !b.Has(f):
+			continue
 		case a.Get(f).Equal(b.Get(f)):
 			a.Clear(f)
 			b.Clear(f)

@@ -38,8 +38,7 @@ import (
 func Of(w *trail.Write) (json.RawMessage, error) {
 	switch w.KindName() {
 	case "create_token", "revoke_token", "put_contract", "put_webhook", "set_clock", "observe":
-		result, err := ResultJSON(w)
-		if result != nil || err != nil {
+		if result, err := ResultJSON(w); result != nil || err != nil {
 			return result, err
 		}
 		// There is no result, as after a refusal, so show the command.
@@ -88,8 +87,7 @@ func ResultJSON(w *trail.Write) (json.RawMessage, error) {
 
 // oneofJSON returns as JSON the message that is set in the oneof of a Body or Outcome.
 func oneofJSON(w *trail.Write, m protoreflect.Message) (json.RawMessage, error) {
-	kind := oneofField(m)
-	text, err := MessageJSON(m.Get(kind).Message().Interface())
+	text, err := MessageJSON(m.Get(oneofField(m)).Message().Interface())
 	if err != nil {
 		return nil, fmt.Errorf("audit entry %d: %w", w.Seq, err)
 	}
@@ -183,8 +181,7 @@ func compare(prefix string, before, after protoreflect.Message) (list []Change) 
 		case f.IsList() && f.Message() != nil:
 			list = append(list, compareNamed(name, old.List(), next.List())...)
 		case f.IsList():
-			removed := joinDifference(old.List(), next.List())
-			added := joinDifference(next.List(), old.List())
+			removed, added := joinDifference(old.List(), next.List()), joinDifference(next.List(), old.List())
 			list = append(list, Change{name, removed, added})
 		case f.Name() == "pool":
 			// A pool's settings appear without the prefix "pool.".
@@ -289,19 +286,12 @@ func formatField(m protoreflect.Message, f protoreflect.FieldDescriptor) string 
 		return ""
 	case isTime:
 		return time.UnixMilli(v.Int()).UTC().Format(time.RFC3339)
+	case f.Enum() != nil && v.Enum() == 0: // the compared messages have no other enumeration than BlockReason
+		return "no"
 	case f.Enum() != nil:
-		// The compared messages have no other enumeration.
-		return formatBlockReason(fsmpb.BlockReason(v.Enum()))
+		return strings.ToLower(strings.TrimPrefix(fsmpb.BlockReason(v.Enum()).String(), "BLOCK_REASON_"))
 	}
 	return fmt.Sprint(v.Interface())
-}
-
-// formatBlockReason says why an account is blocked, such as "admin". It returns "no" if the account is not blocked.
-func formatBlockReason(reason fsmpb.BlockReason) string {
-	if reason == 0 {
-		return "no"
-	}
-	return strings.ToLower(strings.TrimPrefix(reason.String(), "BLOCK_REASON_"))
 }
 
 // Decision is a command with its outcome. A row of the audit trail (a trail.Write) holds one decision. If its command
@@ -370,8 +360,7 @@ func References(w *trail.Write) ([]Reference, error) {
 	return refs, nil
 }
 
-// SeatReferences returns the pools, leases and tickets that a row's decisions are about. A decision is a command with
-// its outcome.
+// SeatReferences returns the pools, leases and tickets that a row's decisions are about.
 func SeatReferences(decisions []Decision) (refs []Reference) {
 	for _, d := range decisions {
 		changes := seats.SeatChanges(d.Outcome)
@@ -384,32 +373,22 @@ func SeatReferences(decisions []Decision) (refs []Reference) {
 		}
 		expired := d.Outcome.GetExpired()
 		switch {
-		case d.Outcome.GetBulk() != nil:
-			// Each item of the bulk is a decision of its own.
+		case d.Outcome.GetBulk() != nil, expired != nil && len(changes) > 0:
+			// Each item of a bulk is a decision of its own, and the seat changes cover what has expired.
 		case expired != nil:
-			if len(changes) == 0 {
-				refs = appendExpiredReferences(refs, expired)
+			// Rows from before revision 4 of the rules have only the ids, and no seat changes.
+			for _, id := range expired.Leases {
+				refs = append(refs, Reference{Lease: id, Changed: true})
+			}
+			for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
+				refs = append(refs, Reference{Ticket: id, Changed: true})
 			}
 		default:
 			// The seat changes, if there are any, already cover the command's lease or ticket.
-			ref := referenceOf(d)
-			hasLeaseOrTicket := ref.Lease != 0 || ref.Ticket != 0
-			if len(changes) == 0 || !hasLeaseOrTicket {
+			if ref := referenceOf(d); len(changes) == 0 || ref.Lease == 0 && ref.Ticket == 0 {
 				refs = append(refs, ref)
 			}
 		}
-	}
-	return refs
-}
-
-// appendExpiredReferences appends the ids of the expired leases and tickets. Rows from before revision 4 of the rules
-// have only these ids, and no seat changes.
-func appendExpiredReferences(refs []Reference, expired *fsmpb.Expired) []Reference {
-	for _, id := range expired.Leases {
-		refs = append(refs, Reference{Lease: id, Changed: true})
-	}
-	for _, id := range slices.Concat(expired.Offers, expired.Tickets) {
-		refs = append(refs, Reference{Ticket: id, Changed: true})
 	}
 	return refs
 }
@@ -419,13 +398,11 @@ func appendExpiredReferences(refs []Reference, expired *fsmpb.Expired) []Referen
 func referenceOf(d Decision) Reference {
 	ref := commandReference(d.Body)
 	o := d.Outcome
-	leaseHadAlreadyEnded := o.GetLeaseEnded().GetAlready()
-	ref.Changed = o.GetRefusal() == nil && !leaseHadAlreadyEnded
+	ref.Changed = o.GetRefusal() == nil && !o.GetLeaseEnded().GetAlready()
 	request := seats.AskOf(d.Body, o)
 	ref.User = request.GetUser()
 	ref.Pool = cmp.Or(request.GetPool(), ref.Pool)
-	changedPool := o.GetPool().GetPool()
-	ref.overrideIfPoolNamed(changedPool.GetPool().GetName(), "")
+	ref.overrideIfPoolNamed(o.GetPool().GetPool().GetPool().GetName(), "")
 	if x := o.GetLease().GetLease(); x != nil {
 		ref.Lease = x.Id
 		ref.overrideIfPoolNamed(x.Pool, x.User)
@@ -439,8 +416,7 @@ func referenceOf(d Decision) Reference {
 	}
 	// A refusal names its pool in the fact "pool", or in "definition" if the command defines several pools.
 	for _, f := range o.GetRefusal().GetFacts() {
-		namesPool := f.Name == "pool" || f.Name == "definition"
-		if namesPool && f.GetText() != "" {
+		if (f.Name == "pool" || f.Name == "definition") && f.GetText() != "" {
 			ref.Pool = f.GetText()
 		}
 	}
@@ -456,11 +432,7 @@ func commandReference(body *fsmpb.Body) Reference {
 			body.GetActivatePool().GetPool(),
 			body.GetDeletePool().GetPool(),
 		),
-		Lease: cmp.Or(
-			body.GetRenew().GetLease(),
-			body.GetCheckIn().GetLease(),
-			body.GetRevoke().GetLease(),
-		),
+		Lease: cmp.Or(body.GetRenew().GetLease(), body.GetCheckIn().GetLease(), body.GetRevoke().GetLease()),
 		Ticket: cmp.Or(
 			body.GetKeepTicket().GetTicket(),
 			body.GetClaimOffer().GetTicket(),
@@ -495,27 +467,12 @@ func accountsOf(d Decision) (names []string) {
 	for _, block := range expired.GetBlocked() {
 		names = append(names, block.User)
 	}
-	if name, ok := accountNamedByCommand(d.Body); ok {
-		names = append(names, name)
+	// Commands such as create_account and block_account have a field "name". The audit trail may lack the body.
+	body := d.Body.ProtoReflect()
+	if kind := oneofField(body); kind != nil && strings.HasSuffix(string(kind.Name()), "_account") {
+		if named, ok := body.Get(kind).Message().Interface().(interface{ GetName() string }); ok {
+			names = append(names, named.GetName())
+		}
 	}
 	return names
-}
-
-// accountNamedByCommand returns the field "name" of a command whose kind ends in _account, such as create_account or
-// block_account. body is nil if the audit trail has not kept it.
-func accountNamedByCommand(body *fsmpb.Body) (name string, ok bool) {
-	if body == nil {
-		return "", false
-	}
-	message := body.ProtoReflect()
-	kind := oneofField(message)
-	if !strings.HasSuffix(string(kind.Name()), "_account") {
-		return "", false
-	}
-	command := message.Get(kind).Message().Interface()
-	named, ok := command.(interface{ GetName() string })
-	if !ok {
-		return "", false
-	}
-	return named.GetName(), true
 }

@@ -41,14 +41,7 @@ func (s *State) RevokeUnchecked(token *Token) {
 	revoked := store.Edit(token)
 	revoked.RevokedMs = s.Now.WallMs
 	revoked.Hash = [sha256.Size]byte{} // the hash of the secret is no longer needed
-	s.makeRoomForRevokedToken(token)
-	s.SetRevokedToken(revoked)
-	s.contracts().DropUnusedCustomer(token.Scope.Customer)
-}
-
-// makeRoomForRevokedToken forgets an old revoked token if there is no room for this one. A customer who has used up
-// their quota of revoked tokens loses their own oldest, so that they can't displace those of others (rule M6).
-func (s *State) makeRoomForRevokedToken(token *Token) {
+	// A customer who has used up their quota loses their own oldest, and so can't displace those of others (rule M6).
 	customer := token.Scope.Customer
 	oldestOwn, quotaFull := contracts.OldestOwned(s.revokedOf, customer, contracts.MaxCustomerRevokedTokens)
 	switch {
@@ -58,6 +51,8 @@ func (s *State) makeRoomForRevokedToken(token *Token) {
 		oldest, _, _ := s.RevokedTokenTable.Rows.Min()
 		s.ForgetRevokedToken(oldest)
 	}
+	s.SetRevokedToken(revoked)
+	s.contracts().DropUnusedCustomer(customer)
 }
 
 // SetRevokedToken stores a revoked token and updates the index.
@@ -84,8 +79,7 @@ func (t *Tables) RevokedTokens(after uint64, limit int) []*Token {
 	return store.RowsAfter(t.RevokedTokenTable, after, limit)
 }
 
-// TokenOfActor returns the token, even a revoked one, behind an actor, which is the audit trail's name for the sender
-// of a command. It returns nil if the actor is not a known token.
+// TokenOfActor returns the token, even a revoked one, behind an actor. It returns nil if there is no such token.
 func (t *Tables) TokenOfActor(actor string) *Token {
 	number, ok := strings.CutPrefix(actor, roles.TokenActorPrefix)
 	if !ok {
@@ -125,8 +119,7 @@ type Tables struct {
 	TokenTable        store.Table[uint64, *Token]
 	RevokedTokenTable store.Table[uint64, *Token]
 
-	// The remaining fields are derived from the tables above. An OwnedID pairs a name, such as a customer's, with the
-	// id of a row.
+	// The remaining fields are derived from the tables above.
 
 	// tokensOf and revokedOf list each customer's rows in TokenTable and in RevokedTokenTable.
 	tokensOf, revokedOf store.Index[store.OwnedID]
@@ -138,8 +131,7 @@ type Tables struct {
 	PersonTokens store.Ordered[string, uint64]
 }
 
-// Each visits all tables and indexes, beginning with the embedded ones, so that the caller can create, copy or check
-// them.
+// Each visits all tables and indexes, beginning with the embedded ones.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.PrimaryTable("tokenTable", &t.TokenTable))
@@ -160,5 +152,4 @@ type State struct {
 // TokenState returns the State through which the current command changes t.
 func (t *Tables) TokenState(current *base.Current) *State { return &State{t, current} }
 
-// contracts returns the State through which the same command changes the tables of package contracts.
 func (s *State) contracts() *contracts.State { return s.ContractState(s.Current) }

@@ -146,8 +146,7 @@ func (t *Token) Principal() roles.Principal {
 // isPermanentOperator reports whether t is an unrestricted operator token that never expires and doesn't
 // depend on a company account. The last such token can't be revoked.
 func (t *Token) isPermanentOperator() bool {
-	unrestricted := t.Scope.Only == ""
-	return t.Role == roles.Operator && unrestricted && t.ExpiryMs == 0 && t.Person == ""
+	return t.Role == roles.Operator && t.Scope.Only == "" && t.ExpiryMs == 0 && t.Person == ""
 }
 
 // PermanentOperatorTokenCount returns the number of unrestricted operator tokens that have a secret and never expire.
@@ -195,8 +194,7 @@ func (s *State) SetToken(x *Token) {
 }
 
 func (s *State) removeToken(id uint64) {
-	x, _ := s.TokenTable.Get(id)
-	s.indexToken(store.Remove, x)
+	s.indexToken(store.Remove, s.Token(id))
 	s.TokenTable.Delete(&s.Checksum, id)
 }
 
@@ -213,17 +211,8 @@ func (t *Tables) indexToken(d store.Direction, token *Token) {
 			store.UpdateIndex(&t.ListedPools, d, store.OwnedID{Owner: pool, ID: token.ID})
 		}
 	}
-	if d == store.Add && token.isPermanentOperator() {
-		t.operators.Set(token.ID, struct{}{})
-	} else {
-		t.operators.Delete(token.ID)
-	}
-	person := plain.Lower(token.Person)
-	if d == store.Add && token.Person != "" {
-		t.PersonTokens.Set(person, token.ID)
-	} else {
-		t.PersonTokens.Delete(person)
-	}
+	store.SetOrDelete(d == store.Add && token.isPermanentOperator(), t.operators, token.ID, struct{}{})
+	store.SetOrDelete(d == store.Add && token.Person != "", t.PersonTokens, plain.Lower(token.Person), token.ID)
 }
 
 // NoteTokenUses sets the tokens' last use to now, at most once every TokenUseIntervalMs. It skips tokens
@@ -271,11 +260,11 @@ func (t *Tables) CopyTokensTo(backup *State, otherCluster bool) bool {
 		// The cluster was newly set up for the restore. Keep the backup's tokens, so applications need no new ones.
 		return false
 	}
-	for _, token := range slices.Clone(backup.TokenTable.Rows.Values()) {
+	for _, token := range backup.TokenTable.Rows.Values() {
 		backup.removeToken(token.ID)
 	}
 	for _, token := range t.TokenTable.Rows.Values() {
-		backup.SetToken(store.Edit(token)) // Edit returns a copy
+		backup.SetToken(store.Edit(token))
 	}
 	for _, token := range backup.RevokedTokenTable.Rows.Values() {
 		backup.ForgetRevokedToken(token.ID)
@@ -289,32 +278,20 @@ func (t *Tables) CopyTokensTo(backup *State, otherCluster bool) bool {
 // CheckTokenQuota refuses a new token if the cluster or the customer has too many. customer is empty for a token of
 // the vendor.
 func (s *State) CheckTokenQuota(customer string) *fsmpb.Refusal {
-	count, limit := s.tokenCountAndLimit(customer)
+	count, limit := s.TokenTable.Len(), MaxTokens
+	if s.HasRule(rules.CustomersAreApart) {
+		// The tokens of all customers share a separate limit, so that they can't crowd out the vendor's (rule M6).
+		if customer == "" {
+			count -= s.tokensOf.Keys.Len()
+		} else {
+			count, limit = s.tokensOf.Keys.Len(), contracts.MaxCustomers*contracts.MaxCustomerTokens
+		}
+	}
 	if count >= limit {
 		return refusals.New(refusals.TokenLimitReached, "max", int64(limit))
 	}
-	owned := len(s.tokensOwnedBy(customer))
-	requested := owned + 1
-	return s.contracts().CustomerQuotaRefusal("tokens", owned, requested, contracts.MaxCustomerTokens)
-}
-
-func (t *Tables) tokensOwnedBy(customer string) []*Token {
-	const afterID, noLimit = 0, math.MaxInt
-	return store.RowsOwned(t.TokenTable, t.tokensOf, []string{customer}, afterID, noLimit)
-}
-
-// tokenCountAndLimit returns the cluster-wide limit that applies to a new token, and how many tokens count towards it.
-// The tokens of all customers share a separate limit, so that they can't crowd out the vendor's (rule M6).
-func (s *State) tokenCountAndLimit(customer string) (count, limit int) {
-	all := s.TokenTable.Len()
-	if !s.HasRule(rules.CustomersAreApart) {
-		return all, MaxTokens // until the cluster adopts that rule, all tokens share one limit
-	}
-	ofCustomers := s.tokensOf.Keys.Len() // this index has one key for each token that belongs to a customer
-	if customer == "" {
-		return all - ofCustomers, MaxTokens
-	}
-	return ofCustomers, contracts.MaxCustomers * contracts.MaxCustomerTokens
+	owned := len(store.RowsOwned(s.TokenTable, s.tokensOf, []string{customer}, 0, math.MaxInt))
+	return s.contracts().CustomerQuotaRefusal("tokens", owned, owned+1, contracts.MaxCustomerTokens)
 }
 
 // SeparatesCustomers reports whether the current command must keep two customers apart, so that no contract
@@ -323,8 +300,7 @@ func (s *State) SeparatesCustomers(a, b string) bool {
 	if a == b || !s.HasRule(rules.CustomersAreApart) {
 		return false
 	}
-	sentByCustomer := s.Command.GetCustomer() != ""
-	return sentByCustomer || s.isOrWasHosted(a) || s.isOrWasHosted(b)
+	return s.Command.GetCustomer() != "" || s.isOrWasHosted(a) || s.isOrWasHosted(b)
 }
 
 // isOrWasHosted reports whether the cluster hosts a customer, or has done so in the past.
@@ -332,19 +308,10 @@ func (t *Tables) isOrWasHosted(customer string) bool {
 	if t.HasRule(rules.CustomersHaveRecords) {
 		return t.IsHosted(customer) // the customer's record stays even after their removal
 	}
-	// Earlier rules keep no such record, so a revoked token is the only trace of a former customer.
-	return t.IsHosted(customer) || t.hadToken(customer)
+	// Earlier rules keep no such record, so a revoked token without a site is the only trace of a former customer.
+	revoked := store.RowsOwned(t.RevokedTokenTable, t.revokedOf, []string{customer}, 0, MaxTokens)
+	return t.IsHosted(customer) || slices.ContainsFunc(revoked, func(x *Token) bool { return x.Scope.Site == "" })
 }
-
-// hadToken reports whether a revoked token was for the customer as a whole, and not just for one site.
-func (t *Tables) hadToken(customer string) bool {
-	const afterID = 0
-	revoked := store.RowsOwned(t.RevokedTokenTable, t.revokedOf, []string{customer}, afterID, MaxTokens)
-	return slices.ContainsFunc(revoked, func(x *Token) bool { return x.Scope.Site == "" })
-}
-
-// A token for a person has no secret. It gives its role to whoever signs in with a company account
-// of that name. It expires, is listed and is revoked like any other token (rule R1).
 
 // CheckPersonRole checks that a person's company account can be given the role.
 func CheckPersonRole(r roles.Role) error {
@@ -379,8 +346,7 @@ func (s *State) CheckPersonHasNoRole(person string) *fsmpb.Refusal {
 // TokenOfPerson returns the token that gives a person a role, or nil. It may have expired.
 func (t *Tables) TokenOfPerson(name string) *Token {
 	id, _ := t.PersonTokens.Get(plain.Lower(name)) // 0 if the person has no role, and no token has that id
-	token, _ := t.TokenTable.Get(id)
-	return token
+	return t.Token(id)
 }
 
 // The default limits of a client token, and the highest limit allowed.
@@ -390,8 +356,7 @@ const (
 	MaxTokenLimit     = 1_000_000_000
 )
 
-// TokenWithLimits returns the actor's API token if it has limits, or else nil. An actor is a caller's name,
-// such as "token-7".
+// TokenWithLimits returns the API token of an actor, such as "token-7", if it has limits, or else nil.
 //
 // A lease or ticket stores its token's id only if the token has limits. For all other tokens, the stored rows thus stay
 // the same as on nodes with an older build, which knows no limits.
@@ -401,13 +366,11 @@ func (t *Tables) TokenWithLimits(actor string) *Token {
 		return nil
 	}
 	id, _ := strconv.ParseUint(number, 10, 64) // a malformed number finds no token
-	if x, ok := t.TokenTable.Get(id); ok && x.hasLimits() {
+	if x, ok := t.TokenTable.Get(id); ok && (x.MaxLeases != 0 || x.MaxTickets != 0 || x.MaxPriority != 0) {
 		return x
 	}
 	return nil
 }
-
-func (t *Token) hasLimits() bool { return t.MaxLeases != 0 || t.MaxTickets != 0 || t.MaxPriority != 0 }
 
 // IDOrZero returns the token id to record in a lease or ticket, or 0 for a nil token.
 func (t *Token) IDOrZero() uint64 {

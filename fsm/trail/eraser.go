@@ -23,8 +23,7 @@ import (
 // the audit trail, then "row 500 forgot" the person: their name is erased from rows 1 to 499, and later rows stay as
 // they are. The same goes for the person's "words", which are the names of their hosts, tokens and sign-ins.
 //
-// The state must not keep the forgotten texts, so it keeps a hash of each, called a Mark. A Location says in which
-// audit row a text occurs, and to which customer it belongs. An actor is the sender of a command.
+// The state must not keep the forgotten texts, so it keeps a hash of each, called a Mark.
 
 // Eraser removes the names of some people from audit rows and messages. It is safe for concurrent use.
 type Eraser struct {
@@ -161,22 +160,12 @@ func (e *Eraser) isForgottenActor(actor string, at *Location) bool {
 	return strings.HasPrefix(actor, "cert-") && e.RowThatForgot(actor, at) != 0
 }
 
-// This part erases the names of forgotten people from protobuf messages. A person is forgotten for the whole cluster or
-// for one customer, and only in the audit rows before the request to forget them. So each message comes with a
-// Location, which gives its audit row and shows to which customer it belongs. An actor is the sender of a command.
-
 // EraseMessage erases from m the people who were forgotten at a location. It reports whether m changed.
 func (e *Eraser) EraseMessage(m proto.Message, at *Location) bool {
 	return rewriteFields(m.ProtoReflect(), at, e.eraseText)
 }
 
-// eraseText returns the value that a personal field has after the erasure. kind says what the field holds, and thus
-// which test applies. If Ann was forgotten:
-//
-//	RowThatForgot     matches her name, and returns the number of the audit row that forgot her, or else 0
-//	IsForgottenWord   matches other words that identify her, such as her host or token
-//	isForgottenText   matches both her name and those words
-//	isForgottenActor  matches her sign-in ("oidc-...") or certificate ("cert-...")
+// eraseText returns the value that a personal field has after the erasure.
 func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string {
 	if kind == actorField {
 		// Ann may be forgotten for one customer only, while another Ann, of the vendor's staff, has sent commands for
@@ -222,12 +211,9 @@ func (e *Eraser) locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) *Loc
 // one customer only. The function then erases the forgotten people of every customer. That may be too many, so if it
 // changes a summary, the caller must rebuild that summary from the audit rows.
 func (e *Eraser) ForPool(pool string, after uint64) (erase func(proto.Message) bool, exact bool) {
-	noPool := pool == "" && len(e.names.byCustomer) > 0
-	changedOwner := e.poolTransfers[pool] > after
-	ownerUnknown := noPool || changedOwner
+	ownerUnknown := e.poolTransfers[pool] > after || pool == "" && len(e.names.byCustomer) > 0
 	at := &Location{Row: after, Pools: []string{pool}, matchesAnyCustomer: ownerUnknown}
-	erase = func(m proto.Message) bool { return e.EraseMessage(m, at) }
-	return erase, !ownerUnknown
+	return func(m proto.Message) bool { return e.EraseMessage(m, at) }, !ownerUnknown
 }
 
 // HideOthers prepares a message for the export of one person's data. It uses the Eraser the other way round: the names
@@ -242,11 +228,8 @@ func (e *Eraser) HideOthers(m proto.Message) {
 	})
 }
 
-// This part erases people's names from free text, such as an administrator's note. The Eraser has only hashes of the
-// names, so it can't search for them. Instead, it looks up every run of words in the text.
-
 // EraseProse replaces each forgotten name in free text with an asterisk, where the name is a whole word. A longer
-// placeholder could push the text over its length limit.
+// placeholder could push the text over its length limit. Having only hashes, it looks up every run of words.
 func (e *Eraser) EraseProse(text string, at *Location) string {
 	for from := 0; from < len(text); from++ {
 		if !wordStartsAt(text, from) {
@@ -275,15 +258,11 @@ func wordStartsAt(text string, i int) bool {
 // wordEndsAt reports whether a name can end before byte i. A full stop ends a name in "ask ann.", but not in "ann.lee".
 func wordEndsAt(text string, i int) bool {
 	after, size := utf8.DecodeRuneInString(strings.TrimLeft(text[i:], "."))
-	atEnd := size == 0
-	return atEnd || strings.ContainsRune(wordSeparators, after)
+	return size == 0 || strings.ContainsRune(wordSeparators, after)
 }
 
-// A person can ask to be forgotten, and licet then erases their name from the audit trail (rule R4). The trail's rows
-// (type Write) form a hash chain, which a changed row would break. So an erased row keeps its original hash, and the
-// cluster signs the new content.
-
-// erasedRow holds the extra fields of a row from which names were erased.
+// erasedRow holds the extra fields of a row from which names were erased. A changed row would break the hash chain, so
+// an erased row keeps its original hash, and the cluster signs the new content.
 type erasedRow struct {
 	// originalHash is the row's hash before the erasure.
 	originalHash []byte
@@ -327,7 +306,7 @@ func (e *Eraser) EraseRow(w *Write) *Write {
 		return w // nobody was forgotten after this row
 	}
 	record := w.Proto()
-	if changed := e.eraseRowRecord(w, record); !changed {
+	if !e.eraseRowRecord(w, record) {
 		return w
 	}
 	original := w.originalHash(new(store.Encoder))
@@ -344,7 +323,6 @@ func (e *Eraser) eraseRowRecord(w *Write, record *fsmpb.WriteRecord) bool {
 	outcome := new(fsmpb.Outcome)
 	bodyReadable := body.UnmarshalVT(record.Body) == nil
 	outcomeReadable := outcome.UnmarshalVT(record.Outcome) == nil
-	// A location says to which customer a name belongs, because a customer can erase only its own people.
 	location := e.locationOf(w.Seq, body, outcome)
 	// The actor, who sent the request, may belong elsewhere: the vendor's staff also change a customer's pools.
 	actorLocation := location.actorLocation(w, outcome)
@@ -355,12 +333,14 @@ func (e *Eraser) eraseRowRecord(w *Write, record *fsmpb.WriteRecord) bool {
 	}
 
 	// The outcome names the actor too. That name is erased separately, because its location is different.
-	actorNameForgotten := outcome.ActorName != "" && e.RowThatForgot(outcome.ActorName, actorLocation) != 0
+	actorName := outcome.ActorName
+	actorNameForgotten := actorName != "" && e.RowThatForgot(actorName, actorLocation) != 0
 	if actorNameForgotten {
-		outcome.ActorName = e.eraseText(personField, outcome.ActorName, actorLocation)
+		actorName = e.eraseText(personField, actorName, actorLocation)
 	}
-	othersErased := outcomeReadable && e.eraseOutcomeExceptActor(outcome, location)
-	outcomeChanged := outcomeReadable && (actorNameForgotten || othersErased)
+	outcome.ActorName = ""
+	outcomeChanged := outcomeReadable && (e.EraseMessage(outcome, location) || actorNameForgotten)
+	outcome.ActorName = actorName
 	if outcomeChanged {
 		record.Outcome = store.AppendSized(nil, outcome, outcome.SizeVT())
 	}
@@ -372,16 +352,6 @@ func (e *Eraser) eraseRowRecord(w *Write, record *fsmpb.WriteRecord) bool {
 		record.Stray = true
 	}
 	return bodyChanged || outcomeChanged || actorChanged
-}
-
-// eraseOutcomeExceptActor erases the forgotten names in an outcome, apart from the actor's name. It reports whether
-// the outcome has changed.
-func (e *Eraser) eraseOutcomeExceptActor(outcome *fsmpb.Outcome, location *Location) bool {
-	actorName := outcome.ActorName
-	outcome.ActorName = ""
-	changed := e.EraseMessage(outcome, location)
-	outcome.ActorName = actorName
-	return changed
 }
 
 // Forgotten records a person whose name was erased from the audit trail. In place of the name, it holds hashes (see
@@ -410,13 +380,9 @@ const (
 	bytesPerQuotaUnit = 16 << 10
 )
 
-// countsAgainstCustomer reports whether the erasure counts against a customer's quota. Only such a record has the time
-// of its request, AskedMs.
-func (x *Forgotten) countsAgainstCustomer() bool { return x.AskedMs != 0 }
-
-// RequestedBy returns the customer against whose quota the record counts, or "".
+// RequestedBy returns the customer against whose quota the record counts, or "". Only such a record has AskedMs.
 func (x *Forgotten) RequestedBy() string {
-	if !x.countsAgainstCustomer() {
+	if x.AskedMs == 0 {
 		return ""
 	}
 	return x.Within.GetCustomer()
@@ -424,14 +390,13 @@ func (x *Forgotten) RequestedBy() string {
 
 // QuotaWeight returns how many records this one counts as. Only a customer's large records count as more than one.
 func (x *Forgotten) QuotaWeight() int {
-	if !x.countsAgainstCustomer() {
+	if x.AskedMs == 0 {
 		return 1
 	}
 	return 1 + x.SizeVT()/bytesPerQuotaUnit
 }
 
-// Mark identifies a name without storing it. The first byte is the name's length, for searching in
-// text. The rest comes from its hash.
+// Mark identifies a name without storing it: one byte for its length, for searching in text, and then part of its hash.
 type Mark [16]byte
 
 // markOf returns the mark of a name, ignoring case.

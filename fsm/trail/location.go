@@ -15,8 +15,6 @@ import (
 // A vendor can host several customers on one cluster. Each may read and erase only their own people's names in the
 // audit trail, so this file works out to which customer each part of an audit row belongs. For example, the Location of
 // a checkout is its pool, and the checkout belongs to the customer whose fsmpb.Belongings list that pool.
-//
-// A row has a command (its body), the command's outcome, and the actor who sent it. A Bulk is a batch of commands.
 
 // Location has the clues to the customer who owns a message, and so the names in it (rule R4). The message can be a
 // whole command or a part of one. All nodes and all builds must find the same location for the same row (rule D1).
@@ -49,9 +47,13 @@ func (loc *Location) IdentifiesOwner() bool {
 
 // belongsTo reports whether the location belongs to the customer that owned describes.
 func (loc *Location) belongsTo(owned *fsmpb.Belongings) bool {
+	if loc.requiredActor != "" {
+		mark := markOf(loc.requiredActor)
+		if !slices.ContainsFunc(owned.Actors, func(x []byte) bool { return slices.Equal(x, mark[:]) }) {
+			return false
+		}
+	}
 	switch {
-	case loc.requiredActor != "" && !hasActor(owned, loc.requiredActor):
-		return false
 	case loc.matchesAnyCustomer:
 		return true
 	case loc.Customer != "":
@@ -67,18 +69,10 @@ func (loc *Location) belongsTo(owned *fsmpb.Belongings) bool {
 	return slices.Contains(owned.Leases, loc.Lease) || slices.Contains(owned.Deliveries, loc.delivery)
 }
 
-// hasActor reports whether a customer's Belongings list an actor. They have only hashes (marks) of the actors' names.
-func hasActor(owned *fsmpb.Belongings, actor string) bool {
-	m := markOf(actor)
-	return slices.ContainsFunc(owned.Actors, func(x []byte) bool { return slices.Equal(x, m[:]) })
-}
-
-// hadPool reports whether a pool belonged to the customer at an audit row. A Tenure is the range of rows during which
-// the customer had a pool of that name.
+// hadPool reports whether a pool belonged to the customer at an audit row.
 func hadPool(owned *fsmpb.Belongings, pool string, row uint64) bool {
 	return slices.ContainsFunc(owned.Pools, func(x *fsmpb.Tenure) bool {
-		notYetEnded := x.Before == 0 || row < x.Before
-		return x.Pool == pool && x.From <= row && notYetEnded
+		return x.Pool == pool && x.From <= row && (x.Before == 0 || row < x.Before)
 	})
 }
 
@@ -177,17 +171,14 @@ func (loc *Location) fillFromRefusal(refusal *fsmpb.Refusal) {
 
 // fillItems sets loc.items if the command is a batch.
 func (loc *Location) fillItems(body *fsmpb.Body, o *fsmpb.Outcome) {
-	row := loc.Row
-	if bulk := o.GetBulk(); bulk != nil {
-		loc.items = itemLocations(row, body.GetBulk().GetItems(), bulk.Outcomes)
-	} else if items := body.GetBulk().GetItems(); items != nil {
-		loc.items = itemLocations(row, items, nil)
+	if bodies := body.GetBulk().GetItems(); bodies != nil || o.GetBulk() != nil {
+		loc.items = itemLocations(loc.Row, bodies, o.GetBulk().GetOutcomes())
 	}
 	for _, put := range body.GetPutPools().GetPools() {
 		if loc.items == nil {
 			loc.items = map[proto.Message]Location{}
 		}
-		loc.items[put] = Location{Row: row, Customer: o.ActorCustomer, Contract: put.GetPool().GetContract()}
+		loc.items[put] = Location{Row: loc.Row, Customer: o.ActorCustomer, Contract: put.GetPool().GetContract()}
 	}
 }
 
@@ -236,10 +227,6 @@ func (loc *Location) partLocation(part proto.Message) *Location {
 	return loc
 }
 
-// A vendor can host several customers on one cluster. This file works out to which customer the actor of an audit row
-// (a Write) belongs. The actor is whoever sent the row's command. The result is a Location, which belongsTo later
-// compares with a customer's Belongings: the list of their pools, contracts and known actors.
-
 // seatKinds lists the commands that users send for their seats. These commands don't name the sender's customer.
 var seatKinds = []string{
 	"checkout", "renew", "check_in", "bulk", "keep_ticket", "claim_offer", "leave_queue",
@@ -276,12 +263,6 @@ func (loc *Location) actorLocation(w *Write, o *fsmpb.Outcome) *Location {
 	}
 	return &sender
 }
-
-// A vendor can host several customers on one cluster, and each may read only their own part of the audit trail. This
-// file removes the other parts from an audit row (a Write), which has a command (its body), the command's outcome, and
-// the actor who sent it.
-//
-// The parameter owned lists what the customer owns. A Location says which pool, contract or instance a part concerns.
 
 // FilterForCustomer returns a copy of the row with only the parts that belong to one customer, or nil if none do. The
 // copy is only for reading, because it doesn't match the hash chain. If owned is nil, the result is the row itself.
@@ -342,15 +323,13 @@ func (loc *Location) effectsOnCustomer(owned *fsmpb.Belongings, o *fsmpb.Outcome
 		Activated: filterParts(owned, loc, o.GetExpired().GetActivated()),
 		Blocked:   filterParts(owned, loc, o.GetExpired().GetBlocked()),
 	}
-	changesAccounts := accounts.SizeVT() > 0 // an empty message has an encoded size of 0
-	if !changesAccounts && len(o.SeatChanges) == 0 {
-		return nil
+	switch {
+	case accounts.SizeVT() > 0: // an empty message has an encoded size of 0
+		return &fsmpb.Outcome{SeatChanges: o.SeatChanges, Result: &fsmpb.Outcome_Expired{Expired: accounts}}
+	case len(o.SeatChanges) > 0:
+		return &fsmpb.Outcome{SeatChanges: o.SeatChanges}
 	}
-	effects := &fsmpb.Outcome{SeatChanges: o.SeatChanges}
-	if changesAccounts {
-		effects.Result = &fsmpb.Outcome_Expired{Expired: accounts}
-	}
-	return effects
+	return nil
 }
 
 // filterParts deletes the parts that don't belong to the customer, in place.

@@ -122,18 +122,14 @@ func rewriteFields(
 		eachValue(m, f, field, func(v protoreflect.Value, set func(protoreflect.Value)) {
 			if f.Message() != nil {
 				inner := v.Message()
-				innerLocation := location.partLocation(inner.Interface())
-				if rewriteFields(inner, innerLocation, change) {
-					changed = true
-				}
+				changed = rewriteFields(inner, location.partLocation(inner.Interface()), change) || changed
 				return
 			}
 			kind := personalKindOf(m, f)
 			if kind == notPersonal {
 				return
 			}
-			next := change(kind, v.String(), location)
-			if next != v.String() {
+			if next := change(kind, v.String(), location); next != v.String() {
 				set(protoreflect.ValueOfString(next))
 				changed = true
 				nameChanged = nameChanged || kind == personField
@@ -141,10 +137,15 @@ func rewriteFields(
 		})
 		return true
 	})
-	if nameChanged {
-		eraseCompanions(m)
+	if !nameChanged {
+		return changed
 	}
-	return changed
+	for _, name := range companionFields {
+		if f := m.Descriptor().Fields().ByName(name); f != nil && f.Kind() == protoreflect.StringKind && m.Has(f) {
+			m.Set(f, protoreflect.ValueOfString(base.ErasedName))
+		}
+	}
+	return true
 }
 
 // eachValue visits the values of a string or message field, which may be repeated. visit can replace a value by
@@ -162,15 +163,5 @@ func eachValue(
 		}
 	default:
 		visit(v, func(next protoreflect.Value) { m.Set(f, next) })
-	}
-}
-
-// eraseCompanions replaces the companion fields that are set in m.
-func eraseCompanions(m protoreflect.Message) {
-	for _, name := range companionFields {
-		f := m.Descriptor().Fields().ByName(name)
-		if f != nil && f.Kind() == protoreflect.StringKind && m.Has(f) {
-			m.Set(f, protoreflect.ValueOfString(base.ErasedName))
-		}
 	}
 }

@@ -20,9 +20,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// The state keeps the newest rows of the audit trail. They also serve to answer a retried request with its first
-// outcome. Each row's Chain is a hash of the row and of the previous Chain, so that no row can change unnoticed.
-
 // RecordWrite appends a row (a Write) with a command and its outcome to the audit trail. key is the RequestKey, which
 // begins with the actor. reusedID is true if a different request has used the same request id. The row leaves out the
 // hints of refusals, which are free text whose wording differs between builds.
@@ -44,18 +41,14 @@ func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, re
 	if len(body) > MaxKeptBody || slices.Contains(confidentialKinds(), kind) || s.holdsSecretURL(kind, body) {
 		body = nil
 	}
-	w.setBodyAndOutcome(body, withoutHint(o))
-	w.Chain = chainOverBytes(s.Counters.ChainHead, w.encodeForChain(s.Checksum.Encoder()))
-	s.Counters.ChainHead = w.Chain
-	s.AddWrite(w)
-}
-
-func (w *Write) setBodyAndOutcome(body []byte, o *fsmpb.Outcome) {
+	o = withoutHint(o)
 	outcomeSize := o.SizeVT()
-	text := make([]byte, 0, len(body)+outcomeSize)
-	text = append(text, body...)
+	text := append(make([]byte, 0, len(body)+outcomeSize), body...)
 	w.BodyAndOutcome = store.AppendSized(text, o, outcomeSize)
 	w.bodyLen = uint32(len(body)) //nolint:gosec // G115: it is at most MaxKeptBody
+	w.Chain = chainOverHash(s.Counters.ChainHead, sha256.Sum256(w.encodeForChain(s.Checksum.Encoder())))
+	s.Counters.ChainHead = w.Chain
+	s.AddWrite(w)
 }
 
 // withoutHint returns o without the hints of its refusals. It copies o only if there is a hint.
@@ -151,9 +144,6 @@ func (t *Tables) CorrectedWallMs(w *Write) int64 {
 	return t.Meta.ClockSetbacks.CorrectedMs(w.Seq, w.WallMs)
 }
 
-// Clients send an id with each request, so that they can retry it safely. A retry gets the outcome that is recorded in
-// the first attempt's audit row (a Write). RequestIndex maps each RequestKey to the number of that row.
-
 // MaxRequestID is the maximum length of a request id, in bytes.
 const MaxRequestID = 64
 
@@ -201,13 +191,11 @@ func (s *State) RecordedOutcome(c *fsmpb.Command, key string) (o *fsmpb.Outcome,
 		return nil, false // the id has expired, and may be used again
 	}
 	if earlier.Fingerprint != sha256.Sum256(c.Body) {
-		refusal := refusals.New(refusals.IdempotencyMismatch, "request_id", c.RequestId)
-		return s.base().RefusedOutcome(refusal), true
+		return s.base().RefusedOutcome(refusals.New(refusals.IdempotencyMismatch, "request_id", c.RequestId)), true
 	}
 	o = new(fsmpb.Outcome)
 	if err := proto.Unmarshal(earlier.Outcome(), o); err != nil {
-		refusal := refusals.BadInput(fmt.Errorf("the recorded outcome: %w", err))
-		return s.base().RefusedOutcome(refusal), true
+		return s.base().RefusedOutcome(refusals.BadInput(fmt.Errorf("the recorded outcome: %w", err))), true
 	}
 	o.Repeated = true
 	return o, false
@@ -215,10 +203,7 @@ func (s *State) RecordedOutcome(c *fsmpb.Command, key string) (o *fsmpb.Outcome,
 
 // WriteForRequest returns the audit row that answers an actor's request id, or nil if there is none (rule E1).
 func (t *Tables) WriteForRequest(actor, requestID string) *Write {
-	seq, ok := t.RequestIndex.Get(RequestKey(actor, requestID))
-	if !ok {
-		return nil
-	}
+	seq, _ := t.RequestIndex.Get(RequestKey(actor, requestID)) // an unknown id gives 0, which is no row's number
 	w, _ := t.WriteTable.Get(seq)
 	return w
 }
@@ -297,26 +282,23 @@ func (x *TakenBackup) Message(*store.Encoder) (store.RecordKind, store.Message) 
 	return store.KindBackup, x.BackupRecord
 }
 
-// NoteAccess applies a command that records a read of sensitive data (rule R2). cmd.What is one of the kinds above, and
-// cmd.Of names the object that was read. The state machine writes the audit row afterwards, as for other commands, so
-// NoteAccess has little to do but validate the command.
+// NoteAccess validates a command that records a read of sensitive data in its audit row (rule R2). cmd.What is one of
+// the kinds above, and cmd.Of names the object that was read.
 func (s *State) NoteAccess(o *fsmpb.Outcome, cmd *fsmpb.NoteAccess) {
 	if err := errors.Join(signed.CheckName("what", cmd.What), plain.CheckNote("of", cmd.Of)); err != nil {
 		o.Refusal = refusals.BadInput(err)
 		return
 	}
-	if cmd.What == AccessBackup {
-		s.rememberBackup(cmd.Of)
+	if cmd.What != AccessBackup {
+		return
 	}
-}
-
-// rememberBackup records that the current command's sender took a backup from a node. Backups have a table of their
-// own, because a backup can outlive its audit row.
-func (s *State) rememberBackup(node string) {
-	auditRow := s.Counters.LastAuditRow + 1 // the number that this command's audit row will get
-	record := &fsmpb.BackupRecord{Row: auditRow, WallMs: s.Now.WallMs, Actor: s.Actor, Node: node}
-	store.DropOldestIfFull(&s.Checksum, s.BackupTable, MaxBackups)
-	s.BackupTable.Set(&s.Checksum, auditRow, &TakenBackup{BackupRecord: record})
+	// Backups have a table of their own, because a backup can outlive its audit row.
+	if s.BackupTable.Len() >= MaxBackups {
+		oldest, _, _ := s.BackupTable.Rows.Min()
+		s.BackupTable.Delete(&s.Checksum, oldest)
+	}
+	record := &fsmpb.BackupRecord{Row: s.Counters.LastAuditRow + 1, WallMs: s.Now.WallMs, Actor: s.Actor, Node: cmd.Of}
+	s.BackupTable.Set(&s.Checksum, record.Row, &TakenBackup{BackupRecord: record})
 }
 
 // BackupsBefore returns the backups that were taken before an audit row, oldest first. The caller must not change them.
@@ -330,7 +312,7 @@ func (t *Tables) BackupsBefore(row uint64) (list []*fsmpb.BackupRecord) {
 }
 
 // A command's body is an fsmpb.Body, a protobuf oneof with one field for each kind of command. The kind is the number
-// of that field, and its name is the field's name. A Write is the row that a command leaves in the audit trail.
+// of that field, and its name is the field's name.
 
 // KindRestore is the kind of the audit row for a restored backup. A restore takes several commands, but leaves only
 // this one row. fsmpb.Body reserves the number, so no command can use it.
@@ -364,22 +346,19 @@ func CommandName(c *fsmpb.Command) string {
 }
 
 // kindNames holds the names of this build's command kinds, indexed by number.
-var kindNames = sync.OnceValue(func() []string { return namesByNumber(bodyFields()) })
-
-func bodyFields() protoreflect.FieldDescriptors {
-	return (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields()
-}
-
-// namesByNumber returns the names of fields, indexed by field number. Unused numbers have empty names.
-func namesByNumber(fields protoreflect.FieldDescriptors) (names []string) {
-	for i := range fields.Len() {
-		f := fields.Get(i)
+var kindNames = sync.OnceValue(func() (names []string) {
+	for i := range bodyFields().Len() {
+		f := bodyFields().Get(i)
 		for len(names) <= int(f.Number()) {
 			names = append(names, "")
 		}
 		names[f.Number()] = string(f.Name())
 	}
 	return names
+})
+
+func bodyFields() protoreflect.FieldDescriptors {
+	return (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields()
 }
 
 var (

@@ -46,11 +46,9 @@ type Write struct {
 	// IgnoredByRetries is true if the row must not be used to answer a retry, because its request reused another
 	// request's id, or because its actor was erased.
 	IgnoredByRetries bool
-	// erased is nil unless people's names were erased from the row. It holds the row's original hash, which keeps the
-	// chain intact, and a seal: the cluster's signature of the changed row.
+	// erased is nil unless people's names were erased from the row.
 	erased *erasedRow
-	// Fold is set only in a node's audit files, which leave out heartbeats and repeated refusals to save space. It
-	// describes the rows that were left out before this one.
+	// Fold is set only in a node's audit files.
 	Fold *Fold
 }
 
@@ -81,10 +79,7 @@ func (w *Write) ClockSetback() *fsmpb.ClockSetback {
 	if w.KindName() != "set_clock" {
 		return nil
 	}
-	o, err := w.DecodeOutcome()
-	if err != nil {
-		return nil
-	}
+	o, _ := w.DecodeOutcome() // an unreadable outcome shows no setback
 	set := o.GetClockSet()
 	if set.GetToMs() >= set.GetFromMs() {
 		return nil
@@ -186,15 +181,11 @@ type RowEncoder struct{ store.Encoder }
 // Encode returns the encoding of w.Proto(). The result is valid until the next call.
 func (e *RowEncoder) Encode(w *Write) []byte {
 	_, m := w.Message(&e.Encoder)
-	e.Bytes = store.AppendSized(e.Bytes[:0], m, m.SizeVT())
-	return e.Bytes
+	return e.Marshal(m)
 }
 
-// Each row of the audit trail (a Write; messages call it an entry) has a chain value: a hash over the row and the
-// previous row's chain value. Changing or removing a row therefore breaks the chain.
-//
-// The state keeps only the recent rows. Counters.ChainBase is the chain value before the oldest of them, and
-// Counters.ChainHead is the value after the newest.
+// Each row has a chain value: a hash over the row and the previous row's chain value. Changing or removing a row
+// therefore breaks the chain.
 
 // Chain returns the number of the last audit row and the chain value after it. base is the chain
 // value before the oldest row in the state.
@@ -205,19 +196,13 @@ func (t *Tables) Chain() (last uint64, head, base [sha256.Size]byte) {
 // NextChain returns the chain value after row p. That is the SHA-256 over the previous value and
 // the row's own SHA-256, which leaves out the chain field.
 func NextChain(previous [sha256.Size]byte, p *fsmpb.WriteRecord) [sha256.Size]byte {
-	if wasErased := len(p.Original) == sha256.Size; wasErased {
+	if len(p.Original) == sha256.Size {
 		// Names were erased from the row, so the chain uses the hash that the row had before.
 		return chainOverHash(previous, [sha256.Size]byte(p.Original))
 	}
 	row := store.Clone(p)
 	row.Chain = nil
-	encoded := store.AppendSized(nil, row, row.SizeVT())
-	return chainOverBytes(previous, encoded)
-}
-
-// chainOverBytes returns the next chain value. row must be encoded without its chain field.
-func chainOverBytes(previous [sha256.Size]byte, row []byte) [sha256.Size]byte {
-	return chainOverHash(previous, sha256.Sum256(row))
+	return chainOverHash(previous, sha256.Sum256(store.AppendSized(nil, row, row.SizeVT())))
 }
 
 // chainOverHash returns the chain value after a row with the given hash.

@@ -57,12 +57,7 @@ func First[T any](items iter.Seq[T]) T {
 // Where yields the items that pass a test.
 func Where[T any](items iter.Seq[T], passes func(T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {
-		items(func(x T) bool {
-			if !passes(x) {
-				return true // skip the item, and continue
-			}
-			return yield(x)
-		})
+		items(func(x T) bool { return !passes(x) || yield(x) })
 	}
 }
 
@@ -73,8 +68,7 @@ func UpTo[T any](limit int, items iter.Seq[T]) (list []T) {
 	}
 	items(func(x T) bool {
 		list = append(list, x)
-		wantsMore := len(list) < limit
-		return wantsMore
+		return len(list) < limit
 	})
 	return list
 }
