@@ -35,13 +35,15 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 			return nil, fmt.Errorf("index %d, command %d: %w", index, i, err)
 		}
 	}
-	indexBefore := s.LastIndex
-	termBefore := s.LastTerm
+	indexBefore, termBefore := s.LastIndex, s.LastTerm
 	clockBefore := s.Now
 	s.LastIndex, s.LastTerm = index, term
 	s.seats().OfferWaits = s.seats().OfferWaits[:0] // these waiting times are collected anew for each entry
 	if entry.Term != term {
-		return refuseSuperseded(entry, index, term), nil
+		// A leader prepared the entry in an earlier term, so its time and its PauseMs are out of date (rule D2).
+		return lists.Map(bodies, func(*fsmpb.Body) *fsmpb.Outcome {
+			return s.base().RefusedOutcome(refusals.New(refusals.Superseded, "stamped", entry.Term, "landed", term))
+		}), nil
 	}
 	s.base().Tick(entry.WallMs, entry.PauseMs)
 	outcomes := make([]*fsmpb.Outcome, len(bodies))
@@ -51,8 +53,7 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 		if s.unreadableBackupErr != nil {
 			// The command restores a backup that this build can't read. A restore is always the first command of
 			// its entry, so no other command needs to be undone.
-			s.LastIndex = indexBefore
-			s.LastTerm = termBefore
+			s.LastIndex, s.LastTerm = indexBefore, termBefore
 			s.Now = clockBefore
 			return nil, fmt.Errorf("index %d, command %d: %w", index, i, s.unreadableBackupErr)
 		}
@@ -60,22 +61,17 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 	return outcomes, nil
 }
 
-// refuseSuperseded refuses all commands of an entry that a leader prepared in one term, but that reached the log in a
-// later one. The entry's time, and its measure of the time without a leader (PauseMs), are then out of date (rule D2).
-func refuseSuperseded(e *fsmpb.Entry, index, term uint64) []*fsmpb.Outcome {
-	return lists.Map(e.Commands, func(*fsmpb.Command) *fsmpb.Outcome {
-		refusal := refusals.New(refusals.Superseded, "stamped", e.Term, "landed", term)
-		return &fsmpb.Outcome{Index: index, Term: term, Refusal: refusal}
-	})
-}
-
 // Step applies one command at the state's current index and clock. It always returns an outcome. body must be the
 // decoded c.Body.
 func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	s.Actor = c.Actor
 	s.Command = c
-	if outcome := s.stepRestoration(c, body); outcome != nil {
-		return outcome // the command was a step in restoring a backup
+	// A whole restore leaves one audit row. A refusal leaves none, so the caller can retry with the same request id.
+	switch k := body.Kind.(type) {
+	case *fsmpb.Body_StageRestoration:
+		return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm, Refusal: s.stageRestoration(k.StageRestoration)}
+	case *fsmpb.Body_CompleteRestoration:
+		return s.completeRestoration(c, k.CompleteRestoration)
 	}
 	if kindFor(body).leaderOnly {
 		return s.stepInternalCommand(c, body)
@@ -119,14 +115,10 @@ func (v *View) ShortenObservation(c *fsmpb.Command, cmd *fsmpb.Observe) *fsmpb.C
 func (s *State) stepInternalCommand(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	s.trail().DropOldWrites() // makes room for the audit row
 	outcome := s.execute(c, body)
-	// Nodes keep seats on standby for a network partition, and renew them every few seconds. The audit trail leaves out
-	// a renewal that has changed no other seats and no pools.
-	isStandbyRenewal := outcome.GetStandbyKept() != nil
-	changedSeats := len(outcome.SeatChanges) > 0
-	changedPools := len(outcome.Followed) > 0 // the pools that were adjusted to their contracts
-	if !isStandbyRenewal || changedSeats || changedPools {
-		const noActor, noRequestID, idNotReused = "", "", false
-		s.trail().RecordWrite(trail.RequestKey(noActor, noRequestID), noActor, c.Body, outcome, idNotReused)
+	// Nodes renew their standby seats every few seconds. The audit trail leaves out a renewal that has changed no other
+	// seats and no pools.
+	if outcome.GetStandbyKept() == nil || len(outcome.SeatChanges) > 0 || len(outcome.Followed) > 0 {
+		s.trail().RecordWrite(trail.RequestKey("", ""), "", c.Body, outcome, false)
 	}
 	return outcome
 }
@@ -147,11 +139,8 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		return outcome
 	}
 	s.trail().DropOldWrites() // makes room for the audit row
-	if isNewRequest := outcome == nil; isNewRequest {
-		// If the command needs seats that nodes hold on standby, the nodes are first asked to release them. The command
-		// is then not recorded, so that it can be sent again with the same request id (rule S9).
-		recalled := s.recallStandby(c, body)
-		if recalled != nil {
+	if outcome == nil {
+		if recalled := s.recallStandby(c, body); recalled != nil {
 			return recalled
 		}
 		outcome = s.execute(c, body)
@@ -168,10 +157,8 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 
 // execute runs a command that is not a retry, and meters its effects.
 //
-// The rules revision is the version of the state machine's behaviour. A command that uses a newer feature raises it,
-// but only if the command succeeds. execute therefore raises the revision, runs the command, and goes back if the
-// command is refused. Up to revision 6, it is enough to restore s.Meta, which has the number. From revision 7 on, rows
-// are migrated too, so all tables must be restored.
+// A command that uses a newer feature raises the revision of the rules, but only if the command succeeds. Up to
+// revision 6, restoring s.Meta undoes that. From revision 7 on, rows are migrated too, so all tables must be restored.
 func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	o := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
 	// Clear the lists that the previous command has collected.
@@ -180,14 +167,24 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	s.AccountCountsBefore = s.AccountCountsBefore[:0]
 	metaBefore := s.Meta
 	revision := RulesFor(body)
-	// A View is a snapshot of all tables.
 	var beforeMigration *View
 	if revision > s.Meta.Rules && revision >= rules.Revision7 {
 		beforeMigration = s.View()
 	}
 	s.adoptRules(revision)
-	s.decideWithAuditDetails(o, c, body) // calls decide
-	s.updateAccountsAndMeters(o)         // acts only on what was changed, so it needs no check for a refusal
+	switch {
+	case !s.HasRule(rules.OutcomesTellMore):
+		s.decide(o, body)
+	case isHeartbeat(body):
+		s.decideHeartbeat(o, body)
+	default:
+		s.decideAndRecordChanges(o, c, body)
+	}
+	// These steps act only on what was changed, so they need no check for a refusal.
+	s.accounts().UpdateChangedGroups(nil) // nil leaves any blocking of users to the next Expire command
+	s.accounts().EndSharedEpisodes()
+	s.seats().MeterAccounts()
+	s.seats().MeterRevised(o.GetExpired().GetLines()) // the contracts whose extra seats have begun or ended
 	if o.Refusal == nil {
 		s.accounts().ScheduleReviews() // a later command gives any freed licenses to waiting users
 		return o
@@ -204,16 +201,6 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	return o
 }
 
-// updateAccountsAndMeters brings named users and usage statistics up to date with what a command has changed.
-func (s *State) updateAccountsAndMeters(o *fsmpb.Outcome) {
-	// Add up the named users of changed contracts again. nil leaves any blocking of users to the next Expire command.
-	s.accounts().UpdateChangedGroups(nil)
-	s.accounts().EndSharedEpisodes() // an episode is a period in which an area lacks licenses
-	s.seats().MeterAccounts()
-	contractsWithChangedExtras := o.GetExpired().GetLines() // extra seats have begun or ended
-	s.seats().MeterRevised(contractsWithChangedExtras)
-}
-
 // decide applies one command and fills in its outcome.
 func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if handler := kindFor(body).decide; handler != nil {
@@ -221,8 +208,7 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 	s.resizeFollowingPools()
 	s.seats().FinishCommand(o, body)
-	// A "following" pool takes its size from its contracts, and FollowMarks lists those to resize. FinishCommand serves
-	// the queues, which can end a lease that kept such a pool from shrinking, so repeat both steps.
+	// Serving the queues can end a lease that kept a following pool from shrinking, so repeat both steps.
 	for len(s.seats().FollowMarks) > 0 {
 		s.resizeFollowingPools()
 		s.seats().FinishCommand(o, body)
@@ -251,44 +237,28 @@ func (s *State) applyBulk(cmd *fsmpb.Bulk) (fsmpb.Result, *fsmpb.Refusal) {
 	return &fsmpb.Outcome_Bulk{Bulk: done}, nil
 }
 
-// This part wraps decide, which applies one command, to add details for the audit trail to the command's outcome.
-// Suppose that an administrator enlarges a pool from 5 to 6 seats, and a queued request is offered the new seat:
+// decideAndRecordChanges decides a command, and adds what it changed to its outcome, for the audit trail. It refuses
+// the command if somebody has edited the object since the caller read it (rule E4).
 //
-//	Before, After  the sizes 5 and 6, found by reading the pool's settings (editableValues) before and after decide
-//	seat changes   the offer, which package seats adds by itself while a Recorder is set
-//	Rules          the revision of the state machine's rules under which these details were recorded
-
-// decideWithAuditDetails calls decide, and adds to the outcome the details that the audit trail keeps of such a
-// command. Earlier rules keep none.
-func (s *State) decideWithAuditDetails(o *fsmpb.Outcome, c *fsmpb.Command, body *fsmpb.Body) {
-	switch {
-	case !s.HasRule(rules.OutcomesTellMore):
-		s.decide(o, body)
-	case isHeartbeat(body):
-		s.decideHeartbeat(o, body)
-	default:
-		bodyLost := len(c.Body) > trail.MaxKeptBody
-		s.decideAndRecordChanges(o, body, bodyLost)
-	}
-}
-
-// decideAndRecordChanges decides a command, and adds what it changed to its outcome. It refuses the command if somebody
-// has edited the object since the caller read it (rule E4). bodyLost says that the body is too long for the audit
-// trail.
-func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, body *fsmpb.Body, bodyLost bool) {
+// Suppose that an administrator enlarges a pool from 5 to 6 seats, and a ticket is offered the new seat. Before and
+// After then have the sizes 5 and 6, and package seats adds the offer through the Recorder.
+func (s *State) decideAndRecordChanges(o *fsmpb.Outcome, c *fsmpb.Command, body *fsmpb.Body) {
 	o.Rules = s.Meta.Rules
-	s.seats().Recorder = seats.ChangeRecorder{Outcome: o, CommandTooLong: bodyLost}
-	before := s.editableValues(body, beforeCommand)
-	// expected is the object's revision as the caller read it, or 0 if they want no check.
+	s.seats().Recorder = seats.ChangeRecorder{Outcome: o, CommandTooLong: len(c.Body) > trail.MaxKeptBody}
+	kind := kindFor(body)
+	var before *fsmpb.Version
+	if kind.versionBefore != nil {
+		before = kind.versionBefore(&s.tables, body)
+	}
 	if expected := s.Command.GetExpected(); expected != 0 {
-		o.Refusal = s.OutdatedRefusal(body, expected) // nil if the object is unchanged
+		o.Refusal = s.OutdatedRefusal(body, expected)
 	}
 	if o.Refusal == nil {
 		s.decide(o, body)
 	}
 	s.seats().Recorder = seats.ChangeRecorder{}
 	if before != nil && o.Refusal == nil {
-		o.Before, o.After = store.Difference(before, s.editableValues(body, afterCommand))
+		o.Before, o.After = store.Difference(before, kind.versionAfter(&s.tables, body))
 	}
 }
 
@@ -298,8 +268,7 @@ func isHeartbeat(body *fsmpb.Body) bool {
 	case *fsmpb.Body_Renew, *fsmpb.Body_KeepTicket:
 		return true
 	case *fsmpb.Body_Bulk:
-		isOtherKind := func(item *fsmpb.Body) bool { return item.GetRenew() == nil }
-		return !slices.ContainsFunc(k.Bulk.GetItems(), isOtherKind)
+		return !slices.ContainsFunc(k.Bulk.GetItems(), func(item *fsmpb.Body) bool { return item.GetRenew() == nil })
 	}
 	return false
 }
@@ -307,43 +276,20 @@ func isHeartbeat(body *fsmpb.Body) bool {
 // decideHeartbeat decides a heartbeat. Normally it changes no seats, so its outcome gets no details, not even Rules.
 // But a renewal can move seats to another contract, and the Recorder then notes any new cost or resulting offer.
 func (s *State) decideHeartbeat(o *fsmpb.Outcome, body *fsmpb.Body) {
-	// The flag stands for revision 5 of the rules, before which heartbeats recorded nothing.
-	if s.HasRule(rules.QueuesAreServedLast) {
+	if s.HasRule(rules.QueuesAreServedLast) { // before that revision, heartbeats recorded nothing
 		s.seats().Recorder = seats.ChangeRecorder{Outcome: o}
 	}
 	s.decide(o, body)
-	hasRecordedChanges := s.seats().Recorder.Bytes > 0
-	if hasRecordedChanges {
+	if s.seats().Recorder.Bytes > 0 {
 		o.Rules = s.Meta.Rules
 	}
 	s.seats().Recorder = seats.ChangeRecorder{}
 }
 
-// The audit trail shows what a command has changed, such as a pool's size from 10 to 12. For this, the state machine
-// calls editableValues before and after the command, and records the fields that differ. Each result is a version: a
-// copy of the values that the command can edit.
-//
-// command_kinds.go assigns one of the functions below to a kind of command, and passes it the command from the body. It
-// also passes applied to all of them, although only renamedAccountVersion needs it.
+// The functions below return a version: a copy of the values that a command can edit, or nil if the object doesn't
+// exist. command_kinds.go assigns them to the kinds of command.
 
-// The values for the parameter applied, which says whether the command has been applied yet.
-const (
-	beforeCommand = false
-	afterCommand  = true
-)
-
-// editableValues returns the present values of the object that a command changes. It returns nil if the object doesn't
-// exist, or if this kind of command records no difference.
-func (t *tables) editableValues(body *fsmpb.Body, applied bool) *fsmpb.Version {
-	versionOf := kindFor(body).editableValues
-	if versionOf == nil {
-		return nil
-	}
-	return versionOf(t, body, applied)
-}
-
-// settingsVersion returns the cluster's settings.
-func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
+func settingsVersion(t *tables, cmd *fsmpb.PutSettings) *fsmpb.Version {
 	settings := t.Meta.Settings
 	record := settings.Proto()
 	// Proto omits some settings while they have their default. Fill these six in, so that a change of WarnPercent reads
@@ -364,20 +310,20 @@ func settingsVersion(t *tables, cmd *fsmpb.PutSettings, _ bool) *fsmpb.Version {
 }
 
 // contactVersion returns a contract's contact address, which the protocol calls Responsible.
-func contactVersion(t *tables, cmd *fsmpb.SetResponsible, _ bool) *fsmpb.Version {
+func contactVersion(t *tables, cmd *fsmpb.SetResponsible) *fsmpb.Version {
 	r := &fsmpb.ResponsibleStatus{Address: t.ContractContact(cmd.GetContract())}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Responsible{Responsible: r}}
 }
 
-func poolDefinitionVersion(t *tables, cmd *fsmpb.PutPool, _ bool) *fsmpb.Version {
+func poolDefinitionVersion(t *tables, cmd *fsmpb.PutPool) *fsmpb.Version {
 	return t.PoolVersion(cmd.GetPool().GetName())
 }
 
-func poolActivationVersion(t *tables, cmd *fsmpb.ActivatePool, _ bool) *fsmpb.Version {
+func poolActivationVersion(t *tables, cmd *fsmpb.ActivatePool) *fsmpb.Version {
 	return t.PoolVersion(cmd.GetPool())
 }
 
-func instanceVersion[C interface{ GetSerial() uint64 }](t *tables, cmd C, _ bool) *fsmpb.Version {
+func instanceVersion[C interface{ GetSerial() uint64 }](t *tables, cmd C) *fsmpb.Version {
 	i, ok := t.InstanceTable.Get(cmd.GetSerial())
 	if !ok {
 		return nil
@@ -386,17 +332,12 @@ func instanceVersion[C interface{ GetSerial() uint64 }](t *tables, cmd C, _ bool
 	return &fsmpb.Version{Kind: &fsmpb.Version_Instance{Instance: r}}
 }
 
-// renamedAccountVersion finds the account under its old name before the command, and under its new name afterwards.
-func renamedAccountVersion(t *tables, cmd *fsmpb.RenameAccount, applied bool) *fsmpb.Version {
-	if !applied {
-		return accountVersion(t, cmd, applied)
-	}
-	// accountVersion looks up the command's Name, so give it a command that has the new name there.
-	withNewName := &fsmpb.RenameAccount{Serial: cmd.GetSerial(), Name: cmd.GetNewName()}
-	return accountVersion(t, withNewName, applied)
+// renamedAccountVersion finds the account under its new name.
+func renamedAccountVersion(t *tables, cmd *fsmpb.RenameAccount) *fsmpb.Version {
+	return accountVersion(t, &fsmpb.RenameAccount{Serial: cmd.GetSerial(), Name: cmd.GetNewName()})
 }
 
-func accountVersion[C accountCommand](t *tables, cmd C, _ bool) *fsmpb.Version {
+func accountVersion[C accountCommand](t *tables, cmd C) *fsmpb.Version {
 	a, ok := t.AccountTable.Get(accounts.AccountKey(cmd.GetSerial(), cmd.GetName()))
 	if !ok {
 		return nil
@@ -405,9 +346,8 @@ func accountVersion[C accountCommand](t *tables, cmd C, _ bool) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Account{Account: r}}
 }
 
-// siteQuotaVersion returns a site's quota of a contract, which the protocol calls a Share. It is empty if there is
-// none.
-func siteQuotaVersion(t *tables, cmd *fsmpb.PutShare, _ bool) *fsmpb.Version {
+// siteQuotaVersion returns a site's quota, which the protocol calls a Share. It is empty if there is none.
+func siteQuotaVersion(t *tables, cmd *fsmpb.PutShare) *fsmpb.Version {
 	share := cmd.GetShare()
 	r := new(fsmpb.ShareRecord)
 	if stored, ok := t.ShareTable.Get(store.NameKey(share.GetContract(), share.GetSite())); ok {
@@ -418,7 +358,7 @@ func siteQuotaVersion(t *tables, cmd *fsmpb.PutShare, _ bool) *fsmpb.Version {
 }
 
 // tokenVersion returns an API token's limits, and also its pools if the command sets them.
-func tokenVersion(t *tables, cmd *fsmpb.LimitToken, _ bool) *fsmpb.Version {
+func tokenVersion(t *tables, cmd *fsmpb.LimitToken) *fsmpb.Version {
 	token, ok := t.TokenTable.Get(cmd.GetToken())
 	if !ok {
 		return nil
@@ -431,7 +371,7 @@ func tokenVersion(t *tables, cmd *fsmpb.LimitToken, _ bool) *fsmpb.Version {
 }
 
 // webhookVersion returns a webhook's kinds of notification and its host. The rest of its URL is secret.
-func webhookVersion(t *tables, cmd *fsmpb.PutWebhook, _ bool) *fsmpb.Version {
+func webhookVersion(t *tables, cmd *fsmpb.PutWebhook) *fsmpb.Version {
 	w, ok := t.WebhookTable.Get(cmd.GetName())
 	if !ok {
 		return nil

@@ -13,10 +13,6 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// A principal is an authenticated caller. Its role gives it rights, and its scope may limit those rights to one site,
-// customer, instance or user, or to some pools. A target describes a command or a read: the right that it needs, and
-// the objects that it touches. A View is a node's copy of the state, which may lag behind the leader's.
-
 // AuthResult is the result of an authorisation check.
 type AuthResult int
 
@@ -24,8 +20,7 @@ type AuthResult int
 const (
 	Denied AuthResult = iota
 	Granted
-	// Undecided means that the answer depends on a row that the view does not have. On the leader,
-	// this counts as Denied.
+	// Undecided means that the view lacks the object, perhaps because it lags. On the leader, this counts as Denied.
 	Undecided
 )
 
@@ -85,15 +80,11 @@ func (v *View) authoriseMoves(p roles.Principal, cmd *fsmpb.MoveSeats) (AuthResu
 		return Denied, reason
 	}
 	for _, m := range cmd.Moves {
-		destination := target{right: roles.MayManagePools, pool: m.GetTo()}
-		if result, reason := v.authoriseTarget(p, destination); result != Granted {
-			return result, reason
+		result, reason := v.authoriseTarget(p, target{right: roles.MayManagePools, pool: m.GetTo()})
+		if result == Granted && m.GetFrom() != "" { // without From, the seats are in no pool yet
+			result, reason = v.authoriseTarget(p, target{right: roles.MayManagePools, pool: m.GetFrom()})
 		}
-		if m.GetFrom() == "" {
-			continue // the seats are in no pool yet
-		}
-		source := target{right: roles.MayManagePools, pool: m.GetFrom()}
-		if result, reason := v.authoriseTarget(p, source); result != Granted {
+		if result != Granted {
 			return result, reason
 		}
 	}
@@ -111,9 +102,8 @@ func outlivesToken(p roles.Principal, body *fsmpb.Body) bool {
 	return body.GetExportSigningKey() != nil
 }
 
-// MayRead reports whether a principal may read an instance, contract, pool, lease or ticket. The
-// scope is not checked for a lease or ticket that has ended, so that its holder can learn of the
-// end. Other missing objects are outside every scope.
+// MayRead reports whether a principal may read an instance, contract, pool, lease or ticket. A missing object is
+// outside every scope, except for a lease or ticket that has ended, so that its holder can learn of the end.
 func (v *View) MayRead(p roles.Principal, r ReadTarget) bool {
 	result, _ := v.authoriseTarget(p, target{
 		right:          r.Right,
@@ -148,7 +138,6 @@ func (v *View) authoriseTarget(p roles.Principal, t target) (AuthResult, string)
 	if !p.Scoped() || t.right == roles.MaySelf {
 		return Granted, ""
 	}
-	// A checkout that names no pool has a choice, which describes the pools from which licet may pick one.
 	if t.poolChoice != nil && !p.MayChoose(t.poolChoice) {
 		return Denied, "the request could select a pool outside the caller's scope"
 	}
@@ -187,21 +176,17 @@ func (v *View) authoriseClient(p roles.Principal, t target) (AuthResult, string)
 		return Granted, ""
 	}
 	// With a choice, the target has no pool yet, and authoriseTarget has already checked the candidates.
-	if t.poolChoice == nil {
-		poolInScope := exists && v.ScopeCoversPool(p.Scope, pool)
-		if !poolInScope {
-			return Denied, "the caller has no access to this pool"
-		}
+	if t.poolChoice == nil && (!exists || !v.ScopeCoversPool(p.Scope, pool)) {
+		return Denied, "the caller has no access to this pool"
 	}
 	return authoriseClientForUser(p, t, user)
 }
 
 // authoriseClientForUser checks that a client may act for the user of a request, lease or ticket.
 func authoriseClientForUser(p roles.Principal, t target, user string) (AuthResult, string) {
-	actsAsHolder := t.needsHandle && t.right == roles.MayHaveSeats
 	limitedToUser := p.Scope.User != ""
 	switch {
-	case user == seats.UnnamedUser && actsAsHolder:
+	case user == seats.UnnamedUser && t.needsHandle && t.right == roles.MayHaveSeats:
 		// A node has granted this seat during a network partition, and the cluster may not know yet to whom (rule S10).
 		return Granted, ""
 	case limitedToUser && user != "" && !isOwnUser(p, user):
@@ -225,8 +210,7 @@ func (v *View) authoriseVendor(p roles.Principal, t target) (AuthResult, string)
 		return Undecided, "the caller's vendor has not been added, or has been removed"
 	}
 	// The target of a license request has no contract if this view doesn't have the request.
-	closesUnknownRequest := t.right == roles.MayCloseRequests && t.contract == ""
-	if closesUnknownRequest && v.HasVendorRecords() {
+	if t.right == roles.MayCloseRequests && t.contract == "" && v.HasVendorRecords() {
 		// The request may be another vendor's, and still on its way through the log.
 		return Undecided, "the object does not exist, or belongs to a different vendor"
 	}
@@ -240,22 +224,9 @@ func (v *View) authoriseVendor(p roles.Principal, t target) (AuthResult, string)
 	return Granted, ""
 }
 
-// This part authorises a caller (a principal) whose scope is limited to one site, one customer, or both. For example,
-// Ann may manage the pools and instances (installed applications) in Paris, and Bob those of the customer Acme at any
-// site. An object's customer is that of its contract. In messages, "operators" are those without such limits.
-//
-// A check returns Granted, Denied or Undecided, with a reason unless it is Granted. Undecided means that the View, a
-// node's copy of the state, lacks the object, perhaps because it lags. On the leader, that counts as Denied.
-
-// authoriseSite limits a principal to the objects of its site and its customer. A change of site and a rejection are
-// denied even for the caller's own objects, so they precede the checks of the scope. The target describes the command
-// or read, and has only the fields that apply:
-//
-//	changesSite     the command changes an object's site
-//	poolChoice      a checkout lets licet choose the pool
-//	rejectsRequest  the command rejects a request for more licenses, on the vendor's behalf
-//	mayCreate       the command may create a pool or instance at t.site, under t.contract
-//	instanceSerial  the object is an existing instance
+// authoriseSite limits a principal to the objects of its site and its customer. For example, Ann may manage the pools
+// and instances in Paris, and Bob those of the customer Acme at any site. An object's customer is that of its contract.
+// A change of site and a rejection are denied even for the caller's own objects, so they come first.
 func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 	// The command that creates a pool can also replace one, and so move it from Paris to Oslo. Bob's scope covers both
 	// sites, so he must be stopped here. Ann is stopped further down, because Oslo is outside her scope.
@@ -270,29 +241,26 @@ func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 	case slices.Contains(roles.CustomerRights, t.right), t.right == roles.MayReadSiteQuotas:
 		// These rights concern a contract, which has no site. With the caller's own site, Covers checks only the
 		// customer.
-		inScope := v.Covers(p, p.Scope.Site, t.contract)
-		return scopeCheck{exists: t.contract != "", inScope: inScope}.result()
+		return scopeResult(t.contract != "", v.Covers(p, p.Scope.Site, t.contract), false)
 	case t.mayCreate && !v.coversContracts(p, t):
 		return Denied, "the request is for a different site or customer"
 	case t.instanceSerial != 0:
 		instance, exists := v.InstanceTable.Get(t.instanceSerial)
-		inScope := exists && v.Covers(p, instance.Site, instance.Contract)
-		return scopeCheck{exists: exists, inScope: inScope, needsHandle: t.needsHandle}.result()
+		return scopeResult(exists, exists && v.Covers(p, instance.Site, instance.Contract), t.needsHandle)
 	}
 	return v.authorisePoolOrNewObject(p, t)
 }
 
 // authorisePoolOrNewObject handles the remaining targets: a new pool or instance, and an existing pool, which the
-// target may name through a lease or a ticket (a queued request).
+// target may name through a lease or a ticket.
 func (v *View) authorisePoolOrNewObject(p roles.Principal, t target) (AuthResult, string) {
-	// hasPool is false if the target has no pool, or an unknown lease or ticket. The ignored result is the user.
 	pool, _, hasPool := v.poolOfTarget(t)
 	_, exists := v.PoolTable.Get(pool)
 	// A new pool or instance replaces nothing, and authoriseSite has already checked its site and contracts.
 	if t.mayCreate && !exists {
 		return Granted, ""
 	}
-	return scopeCheck{exists: hasPool && exists, inScope: v.CoversPool(p, pool), needsHandle: t.needsHandle}.result()
+	return scopeResult(hasPool && exists, v.CoversPool(p, pool), t.needsHandle)
 }
 
 // coversContracts applies Covers to the target's site and each of its contracts.
@@ -307,27 +275,19 @@ func (v *View) hasOtherSite(pool, site string) bool {
 	return ok && x.Site != site
 }
 
-// scopeCheck holds the facts that decide whether a principal may use one object.
-type scopeCheck struct {
-	// exists is true if the view has the object, and inScope if the principal's scope covers it.
-	exists, inScope bool
-	// needsHandle is true for commands such as a check-in, which need the secret handle of a lease or ticket. They are
-	// safe to allow even if the view lacks the object, because the state machine checks the handle.
-	needsHandle bool
-}
-
-func (c scopeCheck) result() (AuthResult, string) {
+// scopeResult decides by whether the view has an object, and whether the principal's scope covers it. A command that
+// needs a handle is safe to allow even if the view lacks the object, because the state machine checks the handle.
+func scopeResult(exists, inScope, needsHandle bool) (AuthResult, string) {
 	switch {
-	case c.inScope, !c.exists && c.needsHandle:
+	case inScope, !exists && needsHandle:
 		return Granted, ""
-	case !c.exists:
+	case !exists:
 		return Undecided, "the object does not exist, or belongs to a different site or customer"
 	}
 	return Denied, "the object belongs to a different site or customer"
 }
 
-// Covers reports whether a site and a contract are within the principal's site and customer. An
-// empty scope field matches everything.
+// Covers reports whether a site and a contract are within the principal's scope. An empty scope field matches all.
 func (v *View) Covers(p roles.Principal, site, contract string) bool {
 	if p.Scope.Site != "" && site != p.Scope.Site {
 		return false
@@ -349,8 +309,7 @@ func (v *View) CoversPool(p roles.Principal, name string) bool {
 // scope (such as one site, or some pools) covers the objects in the other fields. Each kind of command sets only a few
 // fields. For example, revoking lease 7 sets right and leaseID, and the scope must cover the pool of lease 7.
 type target struct {
-	right roles.Right
-	// instanceSerial identifies an instance, which is an installation of an application.
+	right          roles.Right
 	instanceSerial uint64
 	pool           string
 	// site is the site that the command gives to a pool or to a new instance.
@@ -371,7 +330,7 @@ type target struct {
 	mayCreate, changesSite bool
 	// rejectsRequest is true if the command rejects a license request on the vendor's behalf.
 	rejectsRequest bool
-	// leaseID and ticketID name a lease or a ticket (a queued request). The scope must cover its pool.
+	// For a lease or a ticket, the scope must cover its pool.
 	leaseID, ticketID uint64
 	// user is the person for whom a seat is requested or borrowed.
 	user string

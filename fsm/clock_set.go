@@ -16,27 +16,41 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// After the cluster's clock has been set back (rule D5), rows may have dates that now lie in the future. This file
-// moves those dates to the present, and merges the statistics of future hours and months into the current ones.
-
 // redateRows moves all future dates back to the present. Otherwise the delivery of a notification, or the next
 // erasure of personal data, would wait until the wrong date comes.
 func (s *State) redateRows() {
+	now := s.Now.WallMs
 	s.redateTables()
-	s.cancelDormantBlocking()
-	s.redatePersonBlocks()
-	s.redateSentNotices()
-	s.dropFutureDenials()
-	// Discard unfinished uploads: lists of accounts with a future date, and the parts of a backup.
-	s.accounts().DropStagingsWhere(func(_ string, staging accounts.StagingTotals) bool {
-		return staging.LastPartMs > s.Now.WallMs
+	for _, i := range s.InstanceTable.Rows.Values() {
+		if i.SweepCutoffMs != 0 { // stop blocking dormant accounts, because the wrong time selected them
+			i = store.Edit(i)
+			i.SweepCutoffMs = 0
+			s.accounts().SetInstanceAndDormancy(i)
+		}
+	}
+	for _, b := range s.BlockTable.Rows.Values() {
+		next := store.Clone(b.BlockRecord)
+		next.SinceMs = min(next.SinceMs, now)
+		if next.StartsMs > now { // a block that only the wrong time has started is scheduled again
+			next.SinceMs = 0
+		}
+		s.accounts().SetBlock(next)
+	}
+
+	// Forget the expiry notifications that the wrong clock has triggered, so that they go out again when due.
+	store.DeleteRows(&s.Checksum, s.sentNotices, func(x *sentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
+	redate(s, s.sentNotices, nil, func(x *sentNotice) []*int64 { return []*int64{&x.SentMs} })
+	s.seats().DropDenials(func(d *seats.Denial) bool { return max(d.LastMs, d.ServedMs) > now })
+	store.DeleteRows(&s.Checksum, s.ShortageTable, func(x *seats.ProductShortage) bool {
+		return max(x.LastMs, x.NotifiedMs) > now
 	})
+	// Discard unfinished uploads: lists of accounts with a future date, and the parts of a backup.
+	s.accounts().DropStagingsWhere(func(_ string, x accounts.StagingTotals) bool { return x.LastPartMs > now })
 	s.dropRestorationParts()
 	s.redateMeta()
 }
 
-// redateTables handles the tables whose rows only need new dates. Each call of redate names a table, the function that
-// stores a row (nil for a plain update), and the row's dates.
+// redateTables handles the tables whose rows only need new dates.
 func (s *State) redateTables() {
 	redate(s, s.InstanceTable, s.accounts().SetInstanceAndDormancy, func(x *accounts.Instance) []*int64 {
 		return []*int64{&x.CreatedMs, &x.ActivatedMs, &x.PromisedMs, &x.FirstLoginMs}
@@ -50,15 +64,14 @@ func (s *State) redateTables() {
 		}
 		return []*int64{&x.SinceMs, &x.HeardMs}
 	})
-	// An account keeps its creation date, because its directory id contains it.
-	accountDates := func(x *accounts.Account) []*int64 {
-		return []*int64{&x.ChangedMs, &x.ActivatedMs, &x.LastLoginDayMs}
-	}
 	putAccount := func(x *accounts.Account) {
 		x.LastLoginDayMs -= x.LastLoginDayMs % base.DayMs // only the day of a login is stored
 		s.accounts().SetAccount(x)
 	}
-	redate(s, s.AccountTable, putAccount, accountDates)
+	// An account keeps its creation date, because its directory id contains it.
+	redate(s, s.AccountTable, putAccount, func(x *accounts.Account) []*int64 {
+		return []*int64{&x.ChangedMs, &x.ActivatedMs, &x.LastLoginDayMs}
+	})
 	redate(s, s.RequestTable, nil, func(x *accounts.LicenseRequest) []*int64 {
 		return []*int64{&x.OpenedMs, &x.ClosedMs}
 	})
@@ -69,59 +82,11 @@ func (s *State) redateTables() {
 	redate(s, s.DeliveryTable, nil, func(x *notices.Delivery) []*int64 {
 		return []*int64{&x.SinceMs, &x.NextAttemptMs, &x.DoneMs}
 	})
-	for _, list := range []store.Table[uint64, *tokens.Token]{s.TokenTable, s.RevokedTokenTable} {
-		redate(
-			s,
-			list,
-			nil,
-			func(x *tokens.Token) []*int64 { return []*int64{&x.CreatedMs, &x.LastUsedMs, &x.RevokedMs} },
-		)
-	}
+	tokenDates := func(x *tokens.Token) []*int64 { return []*int64{&x.CreatedMs, &x.LastUsedMs, &x.RevokedMs} }
+	redate(s, s.TokenTable, nil, tokenDates)
+	redate(s, s.RevokedTokenTable, nil, tokenDates)
 }
 
-// cancelDormantBlocking cancels any unfinished blocking of dormant accounts, because the wrong time selected them.
-func (s *State) cancelDormantBlocking() {
-	for _, i := range s.InstanceTable.Rows.Values() {
-		if i.SweepCutoffMs != 0 { // set only while the blocking is under way
-			i = store.Edit(i)
-			i.SweepCutoffMs = 0
-			s.accounts().SetInstanceAndDormancy(i)
-		}
-	}
-}
-
-// redatePersonBlocks moves the future start of each block on a person back to the present. A block that only the wrong
-// time has started is scheduled again.
-func (s *State) redatePersonBlocks() {
-	now := s.Now.WallMs
-	for _, b := range s.BlockTable.Rows.Values() {
-		next := store.Clone(b.BlockRecord)
-		next.SinceMs = min(next.SinceMs, now)
-		if next.StartsMs > now {
-			next.SinceMs = 0
-		}
-		s.accounts().SetBlock(next)
-	}
-}
-
-// redateSentNotices forgets the expiry notifications (those with an EndMs) that the wrong clock has triggered, so that
-// they go out again when due. It moves the dates of the other notifications to the present.
-func (s *State) redateSentNotices() {
-	now := s.Now.WallMs
-	store.DeleteRows(&s.Checksum, s.sentNotices, func(x *sentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
-	redate(s, s.sentNotices, nil, func(x *sentNotice) []*int64 { return []*int64{&x.SentMs} })
-}
-
-// dropFutureDenials deletes the denials and the shortages of seats that have a future date.
-func (s *State) dropFutureDenials() {
-	now := s.Now.WallMs
-	s.seats().DropDenials(func(d *seats.Denial) bool { return max(d.LastMs, d.ServedMs) > now })
-	store.DeleteRows(&s.Checksum, s.ShortageTable, func(x *seats.ProductShortage) bool {
-		return max(x.LastMs, x.NotifiedMs) > now
-	})
-}
-
-// redateMeta moves the future dates in the meta row back to the present.
 func (s *State) redateMeta() {
 	now := s.Now.WallMs
 	m := store.Edit(s.Meta)
@@ -138,17 +103,15 @@ func (s *State) redateMeta() {
 	s.base().SetMeta(m)
 }
 
-// redate moves the future dates in one table back to the present. dates returns pointers to a row's
-// dates. put, if not nil, stores a row and updates its indexes. K is the table's key, and R is a pointer to its row
-// type T.
+// redate moves the future dates in one table back to the present. dates returns pointers to a row's dates. put, if not
+// nil, stores a row and updates its indexes.
 func redate[K cmp.Ordered, T any, R interface {
 	*T
 	store.Row
 }](s *State, t store.Table[K, R], put func(R), dates func(R) []*int64) {
 	now := s.Now.WallMs
 	keys := t.Rows.Keys()
-	rows := t.Rows.Values()
-	for i, old := range rows {
+	for i, old := range t.Rows.Values() {
 		if !slices.ContainsFunc(dates(old), func(ms *int64) bool { return *ms > now }) {
 			continue
 		}
@@ -183,16 +146,11 @@ func (s *State) mergeFutureUsage() {
 		s.IndexUsage(store.Add, merged)
 	}
 	s.Counters.UsageFromHour = min(s.Counters.UsageFromHour, hour)
-	s.clearCachedHighWater()
-}
-
-// clearCachedHighWater clears the cached hourly peak of each pool as a whole, and of each of its products.
-func (s *State) clearCachedHighWater() {
-	const wholePool, noHour, noPeak = "", 0, 0
+	// Clear the cached hourly peak of each pool as a whole, and of each of its products.
 	for _, poolUse := range s.PoolUses.Values() {
-		s.CacheHighWater(poolUse.Pool, wholePool, noHour, noPeak)
+		s.CacheHighWater(poolUse.Pool, "", 0, 0)
 		for _, usage := range poolUse.Products {
-			s.CacheHighWater(poolUse.Pool, usage.Product, noHour, noPeak)
+			s.CacheHighWater(poolUse.Pool, usage.Product, 0, 0)
 		}
 	}
 }
@@ -211,9 +169,14 @@ func (s *State) mergeFutureMeters() (months []int64) {
 			s.MeterTable.Set(&s.Checksum, meter.Key(), s.seats().RewindMeter(meter))
 		}
 	}
-	s.clearCachedMonthlyPeaks()
-	slices.Sort(months)
-	return slices.Compact(months)
+	for _, key := range s.Draws.Keys() {
+		draw, _ := s.Draws.Get(key)
+		draw = store.Edit(draw)
+		draw.CachedMonthEndMs = 0
+		draw.CachedPeak = 0
+		s.Draws.Set(key, draw)
+	}
+	return lists.SortedSet(months)
 }
 
 // mergeMeterIntoMonth deletes the meter of a future month, and carries its peaks over to the current month's meter.
@@ -237,18 +200,7 @@ func (s *State) mergeMeterIntoMonth(future *seats.Meter, month int64) {
 	s.MeterTable.Set(&s.Checksum, merged.Key(), merged)
 }
 
-// clearCachedMonthlyPeaks clears the monthly peak that is cached with the seat counts (Draws) of each contract.
-func (s *State) clearCachedMonthlyPeaks() {
-	for _, key := range s.Draws.Keys() {
-		draw, _ := s.Draws.Get(key)
-		draw = store.Edit(draw)
-		draw.CachedMonthEndMs = 0
-		draw.CachedPeak = 0
-		s.Draws.Set(key, draw)
-	}
-}
-
-// This part lets an operator correct the cluster's time. Suppose that in June 2026 the leader's clock jumps to June
+// SetClock lets an operator correct the cluster's time. Suppose that in June 2026 the leader's clock jumps to June
 // 2027. Pools and contracts end too early, and a renewal for 2027 replaces the contract's revision for 2026. Fixing the
 // machine's clock is not enough, because the state's wall clock follows the log's timestamps only forward. So the
 // operator sends SetClock, which sets the wall clock back and undoes these changes. The command sees these times:
@@ -257,11 +209,7 @@ func (s *State) clearCachedMonthlyPeaks() {
 //	Stamp.PreviousWallMs  the wall clock before that entry: June 2027
 //	Now.WallMs            the wall clock, which is the later of the two: June 2027
 //
-// Leases are not affected. They expire by the lease clock, which is the wall clock minus PauseMs, the sum of all
-// outages and jumps.
-//
-// A stored contract is one revision. Its Next is the pending revision, which waits for its start date, and its Former
-// is the revision to go back to. Document is its signed text, and Doc is the parsed form.
+// Leases are not affected, because they expire by the lease clock.
 
 // setClock sets the wall clock to the timestamp of the command's log entry (rule D5). A difference below ClockTolerance
 // is not treated as a correction.
@@ -281,15 +229,11 @@ func (s *State) setClock(cmd *fsmpb.SetClock) (fsmpb.Result, *fsmpb.Refusal) {
 	return &fsmpb.Outcome_ClockSet{ClockSet: result}, nil
 }
 
-// contractsChangingBetween returns the keys of up to limit contracts that end or start their next revision in (fromMs,
-// toMs].
+// contractsChangingBetween returns up to limit keys of contracts that end or start a revision in (fromMs, toMs].
 func (t *tables) contractsChangingBetween(fromMs, toMs int64, limit int) []string {
 	inRange := func(ms int64) bool { return fromMs < ms && ms <= toMs }
 	affected := store.RowsWhere(t.ContractTable, func(c *contracts.Contract) bool {
-		if inRange(c.EndsMs()) {
-			return true
-		}
-		return c.Next != nil && inRange(c.Next.StartMs())
+		return inRange(c.EndsMs()) || c.Next != nil && inRange(c.Next.StartMs())
 	})
 	return lists.Map(lists.UpTo(limit, affected), (*contracts.Contract).Key)
 }
@@ -306,10 +250,7 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	wrongClock := s.Now
 	// PauseMs falls by as much as the wall clock, so that the lease clock does not change.
 	s.Now = base.Clock{WallMs: toMs, PauseMs: toMs - wrongClock.LeaseMs()}
-	// Move what was recorded in the future to the present: monthly usage for billing (meters), hourly statistics, and
-	// the dates in other rows, such as when a notification is due.
-	mergedMonths := s.mergeFutureMeters()
-	setback := &fsmpb.ClockSetback{FromMs: wrongClock.WallMs, ToMs: toMs, Months: mergedMonths}
+	setback := &fsmpb.ClockSetback{FromMs: wrongClock.WallMs, ToMs: toMs, Months: s.mergeFutureMeters()}
 	s.mergeFutureUsage()
 	s.redateRows()
 	s.reopenPools()
@@ -342,7 +283,6 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 // depends on the time is worked out again. For example, a trial of 30 days that began in "June 2027" begins now.
 func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) bool {
 	now := s.Now.WallMs
-	corrected := store.Edit(old)
 	if former := s.formerRevision(old); former != nil {
 		s.undoEarlyRevision(old, former)
 		return !former.Ended
@@ -354,6 +294,7 @@ func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) b
 	if !trialBeganInFuture && !extraSeatsChangedTooEarly && !endedTooEarly {
 		return false
 	}
+	corrected := store.Edit(old)
 	if trialBeganInFuture {
 		s.resetTrialExpiry(corrected)
 		corrected.BeginTrial(max(now, corrected.StartMs()))
@@ -389,8 +330,7 @@ func (s *State) resetTrialExpiry(c *contracts.Contract) {
 	}
 }
 
-// formerRevision returns the previous revision if c has not started at the corrected time. It
-// returns nil if there is none or its key is revoked.
+// formerRevision returns the previous revision if c has not started at the corrected time, unless its key is revoked.
 func (s *State) formerRevision(c *contracts.Contract) *contracts.Contract {
 	if c.Former == nil || c.StartMs() <= s.Now.WallMs {
 		return nil
@@ -408,7 +348,6 @@ func (s *State) formerRevision(c *contracts.Contract) *contracts.Contract {
 // rememberFormerRevision prepares for a later setback whenever the revision next replaces old. It sets next.Former to
 // the last revision that started before next: in the example, the renewal remembers the revision for 2026.
 func (s *State) rememberFormerRevision(old, next *contracts.Contract) {
-	// Former was introduced with BackupsKeepTheClock, which is false only for log entries under earlier rules.
 	if !s.HasRule(rules.BackupsKeepTheClock) || next.Former != nil {
 		return
 	}
@@ -420,8 +359,7 @@ func (s *State) rememberFormerRevision(old, next *contracts.Contract) {
 	//	1    2     0    an ordinary renewal
 	//	2    1     0    a setback undoes old
 	//	3    2     3    a renewal that was signed in advance
-	undoesOld := max(next.Doc.Revision, next.HighestReplaced.Number) < old.Doc.Revision
-	if undoesOld {
+	if max(next.Doc.Revision, next.HighestReplaced.Number) < old.Doc.Revision {
 		return
 	}
 	switch {

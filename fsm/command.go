@@ -27,8 +27,7 @@ const entryFormat = 1
 // MaxBody is the maximum size of a command body, in bytes.
 const MaxBody = 512 << 10
 
-// KnownCommandKinds returns the command kinds that this build can apply, as the protobuf field numbers of Body, in the
-// order of their declaration.
+// KnownCommandKinds returns the field numbers of fsmpb.Body, which are the kinds of command that this build can apply.
 func KnownCommandKinds() []int32 {
 	fields := (&fsmpb.Body{}).ProtoReflect().Descriptor().Fields()
 	kinds := make([]int32, 0, fields.Len())
@@ -131,58 +130,32 @@ func decodeStrictly(data []byte, m fastMessage, s *shape) error {
 	return nil
 }
 
-// This part is a hand-written, fast decoder for an entry of the Raft log, which holds a batch of commands. It checks
-// nothing. The caller must first call entryShape().fits, which verifies that the data is well-formed protobuf with
-// only known fields.
+// commandsField is the protobuf field number of Entry.Commands.
+const commandsField = 5
 
-// The protobuf field numbers of fsmpb.Entry.
-const (
-	entryFieldFormat   = 1
-	entryFieldTerm     = 2
-	entryFieldWallMs   = 3
-	entryFieldPauseMs  = 4
-	entryFieldCommands = 5
-)
-
-// The protobuf field numbers of fsmpb.Command.
-const (
-	commandFieldActor       = 1
-	commandFieldRequestID   = 2
-	commandFieldBody        = 3
-	commandFieldActorName   = 4
-	commandFieldIP          = 5
-	commandFieldGroups      = 6
-	commandFieldAnchor      = 7
-	commandFieldProof       = 8
-	commandFieldTrustedKeys = 9
-	commandFieldAway        = 10
-	commandFieldCustomer    = 11
-	commandFieldSite        = 12
-	commandFieldExpected    = 15
-)
-
-// entryDecoder decodes an Entry without an allocation for each string and body. All strings share one copy
-// of the input. The bodies point into the input, which must not change afterwards.
+// entryDecoder decodes an Entry without an allocation for each string and body. All strings share one copy of the
+// input. The bodies point into the input, which must not change afterwards. It checks nothing, so the data must fit
+// entryShape. The numbers in its cases are the protobuf field numbers.
 type entryDecoder struct{ fsmpb.Entry }
 
 // UnmarshalVT decodes data. It overrides the generated method of fsmpb.Entry.
 func (e *entryDecoder) UnmarshalVT(data []byte) error {
 	text := string(data)
-	count := countField(data, entryFieldCommands)
+	count := countCommands(data)
 	e.Commands = make([]*fsmpb.Command, 0, count)
 	storage := make([]fsmpb.Command, count) // one allocation for all commands
 	for offset := 0; offset < len(data); {
 		number, varint, from, to := nextField(data, offset)
 		switch number {
-		case entryFieldFormat:
+		case 1:
 			e.Format = uint32(varint) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
-		case entryFieldTerm:
+		case 2:
 			e.Term = varint
-		case entryFieldWallMs:
+		case 3:
 			e.WallMs = int64(varint) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
-		case entryFieldPauseMs:
+		case 4:
 			e.PauseMs = int64(varint) //nolint:gosec // G115: its bits are kept, as protobuf keeps them
-		case entryFieldCommands:
+		case commandsField:
 			c := &storage[len(e.Commands)] // the first unused element
 			readCommand(c, data[from:to:to], text[from:to])
 			e.Commands = append(e.Commands, c)
@@ -197,42 +170,41 @@ func readCommand(c *fsmpb.Command, data []byte, text string) {
 	for offset := 0; offset < len(data); {
 		number, varint, from, to := nextField(data, offset)
 		switch number {
-		case commandFieldActor:
+		case 1:
 			c.Actor = text[from:to]
-		case commandFieldRequestID:
+		case 2:
 			c.RequestId = text[from:to]
-		case commandFieldBody:
+		case 3:
 			c.Body = data[from:to:to]
-		case commandFieldActorName:
+		case 4:
 			c.ActorName = text[from:to]
-		case commandFieldIP:
+		case 5:
 			c.Ip = text[from:to]
-		case commandFieldGroups:
+		case 6:
 			c.Groups = append(c.Groups, text[from:to])
-		case commandFieldAnchor:
+		case 7:
 			c.Anchor = text[from:to]
-		case commandFieldProof:
+		case 8:
 			c.Proof = varint != 0
-		case commandFieldTrustedKeys:
+		case 9:
 			c.TrustedKeys = append(c.TrustedKeys, text[from:to])
-		case commandFieldAway:
+		case 10:
 			c.Away = varint != 0
-		case commandFieldCustomer:
+		case 11:
 			c.Customer = text[from:to]
-		case commandFieldSite:
+		case 12:
 			c.Site = text[from:to]
-		case commandFieldExpected:
+		case 15:
 			c.Expected = varint
 		}
 		offset = to
 	}
 }
 
-// countField returns how often a field occurs in a message.
-func countField(data []byte, wanted protowire.Number) (count int) {
+func countCommands(data []byte) (count int) {
 	for offset := 0; offset < len(data); {
 		number, _, _, to := nextField(data, offset)
-		if number == wanted {
+		if number == commandsField {
 			count++
 		}
 		offset = to
@@ -277,7 +249,6 @@ type shapeField struct {
 // unsupportedWire matches no real wire type.
 const unsupportedWire protowire.Type = -1
 
-// shapeCache caches the shapes of messages by their full name.
 type shapeCache map[protoreflect.FullName]*shape
 
 // shapeOf returns the shape of a message. It caches the shape before it fills it in, because messages can be recursive.

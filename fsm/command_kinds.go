@@ -18,20 +18,8 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// init registers every kind of command, with the getter of its message and its handler. With register, the handler
-// returns a result. With registerRaw, it fills in the outcome itself, or is nil if there is nothing to decide.
-//
-// These options can follow:
-//
-//   - requires names the right that the sender needs. Its second argument, unless nil, finds the objects that the
-//     command acts on, which must be within the scope of the sender's token.
-//   - minRules is the version of the state machine's rules that the cluster must have adopted. minRulesFunc computes
-//     that version from the command.
-//   - checksRevision lets the sender guard against concurrent edits. Its argument finds the current revision of the
-//     object that the command replaces.
-//   - recordsDiff adds to the outcome what has changed. Its argument reads the object, before and after the handler.
-//   - allowInBulk lets the command be an item of a Bulk command.
-//   - fromLeader marks a command that only the nodes themselves propose.
+// init registers every kind of command, with the getter of its message and its handler. The methods of kindBuilder
+// explain the options that follow.
 //
 // The list can't initialise a variable, because some handlers look up kinds, which would be an initialisation cycle.
 //
@@ -66,7 +54,7 @@ func init() {
 		requires(roles.MayManageAccounts, instanceTarget).checksRevision(replacedAccount).recordsDiff(accountVersion)
 	register((*body).GetRenameAccount, (*accounts.State).RenameAccount).
 		requires(roles.MayManageAccounts, instanceTarget).checksRevision(replacedAccount).
-		recordsDiff(renamedAccountVersion)
+		recordsDiffBetween(accountVersion, renamedAccountVersion)
 	register((*body).GetDeleteAccount, (*accounts.State).DeleteAccount).
 		requires(roles.MayManageAccounts, instanceTarget)
 	register((*body).GetPutProfile, (*accounts.State).PutProfile).requires(roles.MayManageAccounts, instanceTarget)
@@ -74,10 +62,8 @@ func init() {
 		requires(roles.MayManageAccounts, instanceTarget)
 	register((*body).GetStageAccounts, (*accounts.State).StageAccounts).
 		requires(roles.MayManageAccounts, instanceTarget)
-	registerRaw(
-		(*body).GetDropStaged,
-		(*accounts.State).CancelStaging,
-	).requires(roles.MayManageAccounts, instanceTarget)
+	registerRaw((*body).GetDropStaged, (*accounts.State).CancelStaging).
+		requires(roles.MayManageAccounts, instanceTarget)
 	register((*body).GetSyncAccounts, (*accounts.State).SyncAccounts).
 		requires(roles.MayManageAccounts, instanceTarget).checksRevision(replacedAccounts)
 	register((*body).GetBlockDormant, (*accounts.State).BlockDormant).
@@ -173,8 +159,7 @@ func init() {
 		minRulesFunc(rulesForSettings).checksRevision(replacedSettings).recordsDiff(settingsVersion)
 	register((*body).GetSetClock, (*State).setClock).requires(roles.MayAdminister, nil)
 	registerRaw((*body).GetNoteSetback, (*base.State).RecordDataRollback).requires(roles.MaySelf, nil)
-	// These two restore a backup. They leave no audit entries of their own, so State.stepRestoration applies them
-	// in place of a handler.
+	// These two leave no audit entries of their own, so State.Step applies them in place of a handler.
 	registerRaw[State]((*body).GetStageRestoration, nil)
 	registerRaw[State]((*body).GetCompleteRestoration, nil)
 
@@ -205,26 +190,18 @@ type commandKind struct {
 	matches func(*fsmpb.Body) bool
 	// decide runs the command's handler. It is nil if the kind has none.
 	decide func(*State, *fsmpb.Outcome, *fsmpb.Body)
-	// leaderOnly marks a command that nodes propose themselves. It is safe to repeat and needs no request id.
-	leaderOnly bool
-	// inBulk lets the command be an item of a Bulk.
-	inBulk bool
-	// right is the right that the sender needs. Only root may send a kind that names none.
-	right roles.Right
 
-	// The remaining fields may be nil.
+	// The methods of kindBuilder set the remaining fields. The functions may be nil.
 
-	// findTarget returns the objects that the sender's scope must cover.
-	findTarget func(*View, *fsmpb.Body) target
-	// requiredRules returns the revision of the state machine's rules that the command needs.
-	requiredRules func(*fsmpb.Body) uint32
-	// describeReplaced describes the object that the command replaces, and returns that object's current revision.
-	describeReplaced func(*tables, *fsmpb.Body) (what string, revision uint64)
-	// editableValues returns the values that the command can change, before it runs or, if done is true, afterwards.
-	editableValues func(t *tables, body *fsmpb.Body, done bool) *fsmpb.Version
+	leaderOnly, inBulk          bool
+	right                       roles.Right
+	findTarget                  func(*View, *fsmpb.Body) target
+	requiredRules               func(*fsmpb.Body) uint32
+	describeReplaced            func(*tables, *fsmpb.Body) (what string, revision uint64)
+	versionBefore, versionAfter func(*tables, *fsmpb.Body) *fsmpb.Version
 }
 
-// rootOnlyRight is the right of a kind that names none.
+// rootOnlyRight is the right of a kind that names none. Only root may send such a command.
 const rootOnlyRight roles.Right = "none"
 
 var commandKinds []*commandKind
@@ -245,7 +222,6 @@ func kindFor(body *fsmpb.Body) *commandKind {
 	return findKind(store.Clone(body))
 }
 
-// findKind returns the first kind that matches a body, or unknownKind.
 func findKind(body *fsmpb.Body) *commandKind {
 	for _, kind := range commandKinds {
 		if kind.matches(body) {
@@ -255,8 +231,7 @@ func findKind(body *fsmpb.Body) *commandKind {
 	return unknownKind
 }
 
-// kindBuilder builds a commandKind from functions that take the command's own message, whose type is C. register
-// returns a kindBuilder, and its methods can be chained to set the kind's options.
+// kindBuilder sets the options of a commandKind from functions that take the command's own message, of type C.
 type kindBuilder[C any] struct {
 	*commandKind
 	messageOf func(*fsmpb.Body) *C
@@ -282,8 +257,7 @@ func register[S, C any](get func(*fsmpb.Body) *C, handler func(*S, *C) (fsmpb.Re
 	return r
 }
 
-// handlerState returns the receiver for a handler. Each package, such as seats or accounts, has its own
-// State type, and S is one of those types. If S is this package's State, the result is s.
+// handlerState returns the receiver for a handler. S is the State type of this package, or of one below it.
 func handlerState[S any](s *State) *S {
 	var subject any = s
 	var wanted *S // only its type matters
@@ -308,7 +282,7 @@ func handlerState[S any](s *State) *S {
 	return subject.(*S)
 }
 
-// fromLeader marks a command that nodes propose themselves, and no caller sends.
+// fromLeader marks a command that only nodes propose. It is safe to repeat, and needs no request id.
 func (r kindBuilder[C]) fromLeader() kindBuilder[C] {
 	r.leaderOnly = true
 	return r
@@ -345,10 +319,13 @@ func (r kindBuilder[C]) checksRevision(replaced func(*tables, *C) (string, uint6
 	return r
 }
 
-// recordsDiff puts what the command changed into its outcome. version is called before the handler with done false,
-// and after it with done true. It returns the values that the command can change, or nil if the object doesn't exist.
-func (r kindBuilder[C]) recordsDiff(version func(t *tables, cmd *C, done bool) *fsmpb.Version) {
-	r.editableValues = func(t *tables, body *fsmpb.Body, done bool) *fsmpb.Version {
-		return version(t, r.messageOf(body), done)
-	}
+// recordsDiff puts what the command changed into its outcome. version is called before and after the handler.
+func (r kindBuilder[C]) recordsDiff(version func(*tables, *C) *fsmpb.Version) {
+	r.recordsDiffBetween(version, version)
+}
+
+// recordsDiffBetween is recordsDiff for a command after which its object is found in another way.
+func (r kindBuilder[C]) recordsDiffBetween(before, after func(*tables, *C) *fsmpb.Version) {
+	r.versionBefore = func(t *tables, body *fsmpb.Body) *fsmpb.Version { return before(t, r.messageOf(body)) }
+	r.versionAfter = func(t *tables, body *fsmpb.Body) *fsmpb.Version { return after(t, r.messageOf(body)) }
 }

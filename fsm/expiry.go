@@ -12,9 +12,8 @@ import (
 // and does not trust the proposer (rule D4). Its work is bounded, and result.More says that some is left.
 //
 // After some housekeeping, it works from cause to effect. Say that a contract ends at midnight. expire first marks the
-// contract as ended. It then updates the instances (installations of an application) whose named users (accounts) came
-// from that contract. Finally, it ends the leases and tickets (queued requests) of the pools that have no contract
-// left.
+// contract as ended. It then updates the instances whose named users came from that contract. Finally, it ends the
+// leases and tickets of the pools that have no contract left.
 func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	result := new(fsmpb.Expired)
 	if c := cmd.GetConfirmed(); c != nil {
@@ -23,10 +22,12 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	s.accounts().DeleteOrphanedAccounts()
 	s.accounts().BlockDueDormantAccounts(result)
-	s.accounts().DropExpiredStagings()            // deletes abandoned uploads of account lists
-	s.dropExpiredRestorationParts()               // deletes the parts of an abandoned restore
-	s.continueErasure()                           // goes on erasing a person's name
-	s.seats().ExpireObservations(s.Now.LeaseMs()) // marks monitored pools without a recent observation as stale
+	s.accounts().DropExpiredStagings()
+	if due, ok := s.restorationExpiryMs(); ok && due <= s.Now.WallMs {
+		s.dropRestorationParts() // their leader has failed or given up
+	}
+	s.continueErasure()
+	s.seats().ExpireObservations(s.Now.LeaseMs())
 
 	s.startDueBlock(result) // first, so that no seat or license that is freed below goes to that person
 	s.applyDueDeadlines(result)
@@ -38,7 +39,7 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 
 	s.drainEndedPools(result)
 	s.expireLeasesAndTickets(result)
-	due, ok := s.nextExpireMs()
+	due, ok := s.NextDue()
 	result.More = ok && due <= s.Now.WallMs
 	return &fsmpb.Outcome_Expired{Expired: result}, nil
 }
@@ -56,7 +57,6 @@ func (s *State) applyDueDeadlines(result *fsmpb.Expired) {
 	}
 }
 
-// drainEndedPools ends the leases and tickets of pools that have ended.
 func (s *State) drainEndedPools(result *fsmpb.Expired) {
 	for budget := base.ExpireLimit; budget > 0 && !s.seats().Recorder.NearlyFull(); {
 		name, _, ok := s.EndingPools.Min()
@@ -67,8 +67,7 @@ func (s *State) drainEndedPools(result *fsmpb.Expired) {
 		endedBefore := countExpiredItems(result)
 		// A lease that may still be in use is only withdrawn, and doesn't appear in result.
 		withdrawn := s.seats().DrainPool(p, result, budget)
-		ended := countExpiredItems(result) - endedBefore
-		budget -= ended + len(withdrawn)
+		budget -= countExpiredItems(result) - endedBefore + len(withdrawn)
 	}
 }
 
@@ -77,8 +76,7 @@ func countExpiredItems(result *fsmpb.Expired) int {
 	return len(result.Leases) + len(result.Offers) + len(result.Tickets)
 }
 
-// expireLeasesAndTickets applies the deadlines that have passed on the lease clock, which stands still while the
-// cluster is down.
+// expireLeasesAndTickets applies the deadlines that have passed on the lease clock.
 func (s *State) expireLeasesAndTickets(result *fsmpb.Expired) {
 	for n := 0; n < base.ExpireLimit && !s.seats().Recorder.NearlyFull(); n++ {
 		next, ok := s.LeaseDue.Keys.Min()
@@ -89,7 +87,6 @@ func (s *State) expireLeasesAndTickets(result *fsmpb.Expired) {
 	}
 }
 
-// applyDeadline applies one wall clock deadline.
 func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 	switch deadline.Kind {
 	case base.ContractRenews:
@@ -100,8 +97,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.applyContractEnd(deadline.Name)
 		result.Contracts++
 	case base.ExtraSeatsChange:
-		old, _ := s.ContractTable.Get(deadline.Name)
-		c := store.Edit(old)
+		c := store.Edit(s.ContractNamed(deadline.Name))
 		c.ApplyExtraSeats(deadline.Ms)
 		s.contracts().SetContract(c)
 		s.applyContractToPools(c)
@@ -112,8 +108,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.seats().SettleStock(p, result)
 		s.seats().SchedulePoolUpdate(seats.FollowMark{Contract: p.Contract})
 	case base.PoolEnds:
-		old, _ := s.PoolTable.Get(deadline.Name)
-		p := store.Edit(old)
+		p := store.Edit(s.PoolDefinition(deadline.Name))
 		p.Ended = true
 		s.seats().SetPool(p)
 		s.UpdateEndingPools(p)
@@ -135,8 +130,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 // applyContractEnd marks a contract as ended, and updates the pools that draw on it. It moves no leases to other
 // contracts: Restock sets a StockChanges deadline for that.
 func (s *State) applyContractEnd(key string) {
-	old, _ := s.ContractTable.Get(key)
-	c := store.Edit(old)
+	c := store.Edit(s.ContractNamed(key))
 	c.Ended = true
 	s.contracts().SetContract(c)
 	for _, p := range s.ContractPools(key) {
@@ -147,8 +141,8 @@ func (s *State) applyContractEnd(key string) {
 	s.seats().SchedulePoolUpdate(seats.FollowMark{Contract: key})
 }
 
-// nextExpireMs returns the wall time at which an Expire command next has work to do.
-func (t *tables) nextExpireMs() (earliestMs int64, found bool) {
+// NextDue returns when an Expire command next has work to do, in Unix milliseconds, or false if nothing is pending.
+func (t *tables) NextDue() (earliestMs int64, found bool) {
 	// Unfinished work is due at once. Orphans are removed instances whose accounts have yet to be deleted.
 	if t.EndingPools.Len() > 0 || t.Orphans.Len() > 0 || t.Meta.Erasure.GetRunning() {
 		return t.Now.WallMs, true
@@ -175,10 +169,6 @@ func (t *tables) nextExpireMs() (earliestMs int64, found bool) {
 	return earliestMs, found
 }
 
-// NextDue returns when the next Expire command is due, in Unix milliseconds on the wall clock. It
-// returns false if nothing is pending.
-func (v *View) NextDue() (ms int64, ok bool) { return v.nextExpireMs() }
-
 // PreviewLosses previews a command that loads a contract or defines pools. It runs the command on a copy of the state
 // at wall time nowMs, and returns the seats that pools would lose (rule K7).
 //
@@ -194,8 +184,8 @@ func (v *View) PreviewLosses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []
 	}
 	redefined, contractKeys := redefinedPoolsOf(outcome)
 	var startMs int64 // 0 if the change takes effect at once
-	oldContract, revisesContract := before.ContractTable.Get(outcome.GetContract().GetId())
-	if revisesContract {
+	oldContract := before.ContractNamed(outcome.GetContract().GetId())
+	if oldContract != nil {
 		contractKeys = []string{oldContract.Key()}
 		startMs = after.PendingRevisionStart(outcome.GetContract())
 	}
@@ -204,43 +194,31 @@ func (v *View) PreviewLosses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []
 		before.fastForward(min(startMs, oldContract.EndsMs()) - 1)
 		after.fastForward(startMs)
 	}
-	losses := poolLossesBetween(before, after, contractKeys, redefined)
+	var losses []pooling.Loss
+	for _, name := range after.seats().PoolsOfContracts(contractKeys) {
+		// A new pool has nothing to lose. A pool that the command leaves alone counts only if it is in service.
+		old, p := before.PoolDefinition(name), after.PoolDefinition(name)
+		if old != nil && (redefined[name] || p.Active && !p.Ended) {
+			losses = append(losses, pooling.LossesOf(before.PoolStatus(old), after.PoolStatus(p), redefined[name])...)
+		}
+	}
 	for i := range losses {
 		losses[i].AtMs = startMs
 	}
 	return losses
 }
 
-// copyForForecast returns a scratch copy of the state at wall time nowMs. Seats that nodes hold on standby for a
-// network partition are free in the copy, if licet can recall them.
+// copyForForecast returns a fork at wall time nowMs, in which the standby seats that licet can recall are free.
 func (v *View) copyForForecast(nowMs int64) *State {
-	const noPause = 0
 	s := v.forkWithStandbyFree()
-	s.base().Tick(nowMs, noPause)
+	s.base().Tick(nowMs, 0)
 	return s
-}
-
-// poolLossesBetween compares the pools of some contracts in two states. redefined has the names of the pools that the
-// command itself has changed. Other pools count only if they are in service.
-func poolLossesBetween(before, after *State, keys []string, redefined map[string]bool) (losses []pooling.Loss) {
-	for _, name := range after.seats().PoolsOfContracts(keys) {
-		old, _ := before.PoolTable.Get(name)
-		p, _ := after.PoolTable.Get(name)
-		if old == nil {
-			continue // a new pool has nothing to lose
-		}
-		if !redefined[name] && !isInService(p) {
-			continue
-		}
-		losses = append(losses, pooling.LossesOf(before.PoolStatus(old), after.PoolStatus(p), redefined[name])...)
-	}
-	return losses
 }
 
 // redefinedPoolsOf returns the names of the pools that a command has defined, and the keys of their contracts.
 func redefinedPoolsOf(outcome *fsmpb.Outcome) (names map[string]bool, contractKeys []string) {
 	names = map[string]bool{}
-	for _, item := range outcomeAndBulkItems(outcome) { // a bulk command has an outcome for each item
+	for _, item := range outcomeAndBulkItems(outcome) {
 		if changed := item.GetPool(); changed != nil {
 			definition := &seats.Pool{Pool: changed.Pool.Pool}
 			names[definition.Name] = true
@@ -253,9 +231,7 @@ func redefinedPoolsOf(outcome *fsmpb.Outcome) (names map[string]bool, contractKe
 // fastForward takes a copy of the state to a later date, on which contracts and pools have begun and ended as planned.
 // The same seats stay in use: no lease or borrow expires, and no queued request wakes up.
 func (s *State) fastForward(ms int64) {
-	// Count the whole step as a pause, during which leases don't age.
-	pauseMs := ms - s.Now.WallMs
-	s.Now = s.Now.Tick(ms, pauseMs)
+	s.Now = s.Now.Tick(ms, ms-s.Now.WallMs) // the whole step is a pause, during which leases don't age
 	for {
 		next, ok := s.Deadlines.Keys.Min()
 		if !ok || next.Ms > ms {
@@ -268,6 +244,3 @@ func (s *State) fastForward(ms int64) {
 	}
 	s.resizeFollowingPools()
 }
-
-// isInService reports whether a pool is active and has not ended.
-func isInService(p *seats.Pool) bool { return p.Active && !p.Ended }

@@ -24,23 +24,17 @@ func (v *View) Miscounted(yield func() error) ([]string, error) {
 	if err != nil {
 		return nil, err
 	}
+	var wanted []store.Derived
+	rebuilt.eachDerived(func(_ string, data store.Derived) { wanted = append(wanted, data) })
+	var names []string
 	// Compare on a fork, because eachDerived writes to the tables' fields, and other goroutines may be reading v.
-	return v.Fork().differingDerivedData(&rebuilt.tables), nil
-}
-
-// differingDerivedData returns the names of the counts and indexes in which t and other differ.
-func (t *tables) differingDerivedData(other *tables) (names []string) {
-	// eachDerived visits both states in the same order.
-	var otherData []store.Derived
-	other.eachDerived(func(_ string, data store.Derived) { otherData = append(otherData, data) })
-	i := 0
-	t.eachDerived(func(name string, data store.Derived) {
-		if !data.Equal(otherData[i]) {
+	v.Fork().eachDerived(func(name string, data store.Derived) {
+		if !data.Equal(wanted[0]) {
 			names = append(names, name)
 		}
-		i++
+		wanted = wanted[1:] // both states are visited in the same order
 	})
-	return names
+	return names, nil
 }
 
 // rebuild returns the state that Restore would build from a snapshot of t.
@@ -61,22 +55,16 @@ func (s *State) reloadAllRows(from *tables, yield func() error) error {
 	if err := s.reload(from.Meta, &encoder); err != nil {
 		return err
 	}
-	yieldAndReload := func(r store.Row) error {
-		if yield != nil {
-			if err := yield(); err != nil {
+	for _, table := range from.primaryTables() {
+		for r := range table.Scan {
+			if yield != nil {
+				if err := yield(); err != nil {
+					return err
+				}
+			}
+			if err := s.reload(r, &encoder); err != nil {
 				return err
 			}
-		}
-		return s.reload(r, &encoder)
-	}
-	var err error
-	for _, table := range from.primaryTables() {
-		table.Scan(func(r store.Row) bool {
-			err = yieldAndReload(r)
-			return err == nil
-		})
-		if err != nil {
-			return err
 		}
 	}
 	digest := from.Digest()

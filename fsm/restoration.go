@@ -24,8 +24,9 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// This part restores a backup into a running cluster. The backup arrives in parts, which are staged, and is then loaded
-// as a State. In TakeOverFrom and its steps, s is that state, and present is the state that it is about to replace.
+// A backup is too large for one log entry. To restore it into a running cluster, the leader compresses it and sends it
+// through the log in parts. The state keeps (stages) the parts until a CompleteRestoration command loads them as a
+// State. In TakeOverFrom and its steps, s is that state, and present is the state that it is about to replace.
 
 // Restoration holds the parameters for restoring a backup.
 type Restoration struct {
@@ -60,24 +61,11 @@ func (b RestoredBackup) auditBody() []byte {
 	return protowire.AppendBytes(protowire.AppendTag(nil, trail.KindRestore, protowire.BytesType), text)
 }
 
-// stepRestoration applies a StageRestoration or CompleteRestoration command, and returns nil for
-// other kinds. The whole restoration leaves one audit row. A refusal leaves none, so the caller can
-// retry with the same request id.
-func (s *State) stepRestoration(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
-	switch k := body.Kind.(type) {
-	case *fsmpb.Body_StageRestoration:
-		return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm, Refusal: s.stageRestoration(k.StageRestoration)}
-	case *fsmpb.Body_CompleteRestoration:
-		if err := trail.CheckCaller(c); err != nil {
-			return s.base().RefusedOutcome(refusals.BadInput(err))
-		}
-		return s.completeRestoration(c, k.CompleteRestoration)
-	}
-	return nil
-}
-
 // completeRestoration builds a state from the staged parts and replaces the current state with it.
 func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestoration) *fsmpb.Outcome {
+	if err := trail.CheckCaller(c); err != nil {
+		return s.base().RefusedOutcome(refusals.BadInput(err))
+	}
 	backup := RestoredBackup{Cluster: cmd.Cluster, Index: cmd.Index, Digest: cmd.Digest, SHA256: cmd.BackupSha256}
 	// A retry gets the outcome of the first attempt. The audit trail has recorded that attempt with a description of
 	// the backup in place of the command's body, so look it up in that form.
@@ -130,52 +118,43 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	// cluster was lost and this one replaces it.
 	otherCluster := s.Meta.ClusterID != present.Meta.ClusterID
 	backup := s.View()
-	backupClock := s.Now
 
-	// Stage 1: the clock, which the later stages read.
-	//
-	// The date becomes Friday's. The backup's leases don't age in between (rule D2). setback is nil unless the backup's
-	// clock was ahead, and had to be set back (rule D5).
+	// Stage 1: the clock. The date becomes Friday's.
 	setback := s.continueClock(present, r.NowMs)
-	wallMs := s.Now.WallMs
 	s.Actor = r.Actor
 
 	// Stage 2: contracts and credentials.
-	//
-	// Keep the cluster's id and the later revisions of contracts. Merge the vendors and keys of both states, so that
-	// signed documents still verify. A key that either state has revoked or retired stays so. If the present state has
-	// revoked the key that signed a contract in the backup, and has no replacement contract, this fails (rule C2).
 	if err := s.mergeIdentity(present, r.SigningKey); err != nil {
 		return err
 	}
 	if otherCluster {
 		// The other cluster's later ids are unknown, so skip more than it could have issued (rules I3, K6).
-		s.skipIDs(wallMs - backupClock.WallMs)
+		s.skipIDs(s.Now.WallMs - backup.Now.WallMs)
 	}
-	// Revoked API tokens stay revoked, and suspended customers stay suspended. Only a cluster that was newly set up for
-	// the restore, and has no permanent operator token, takes the backup's tokens.
-	s.carryOverTokensAndCustomers(present, otherCluster)
+	// Revoked API tokens stay revoked, and suspended customers stay suspended.
+	if tokensCopied := present.CopyTokensTo(s.tokens(), otherCluster); tokensCopied && otherCluster {
+		s.seats().ClearAPITokens() // the token ids in the backup's leases and tickets would name the wrong tokens
+	}
+	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
 	keepsPurchases := !otherCluster && s.HasRule(rules.RestoresKeepContracts)
 	if keepsPurchases {
 		s.carryOverLaterContracts(present) // Wednesday's purchase (rule C3)
 	}
 
 	// Stage 3: bring the backup's other data into line with the new date and contracts.
-	//
-	// Monday's data from monitored license servers is out of date, and so is its list of the nodes that may extend each
-	// lease during a network partition.
-	s.dropOutsideKnowledge()
+	// Monday's home nodes, and its data from monitored license servers, are out of date.
+	s.seats().DropAllHomeNodes()
+	s.seats().ExpireObservations(math.MaxInt64) // all observations, however recent
+	s.seats().ClearLogCursors()
 	// Contracts for named users can be combined in groups. Each contract stays in the group that it has on Friday.
 	s.accounts().UpdateRestoredGroups(present.ContractTable.Rows.Values())
-	s.seats().MergeMeters(&present.Tables, backupClock.WallMs) // the usage since the backup must still be billed
-	s.notices().GiveUpOldDeliveries()                          // don't send notifications whose retry period is over
-	s.dropRestorationParts()                                   // the backup may itself contain staged parts
+	s.seats().MergeMeters(&present.Tables, backup.Now.WallMs) // the usage since the backup must still be billed
+	s.notices().GiveUpOldDeliveries()                         // don't send notifications whose retry period is over
+	s.dropRestorationParts()                                  // the backup may itself contain staged parts
 
 	// Stage 4: the history. continueTrail moves the ids and audit row numbers on to Friday's, so the steps that use
 	// either must come after it.
-	//
-	// backupRow is the last row of this cluster's audit trail that the backup includes.
-	backupRow := s.Counters.LastAuditRow
+	backupRow := s.Counters.LastAuditRow // the last row of this cluster's audit trail that the backup includes
 	if otherCluster {
 		backupRow = 0
 	}
@@ -192,25 +171,17 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 	if s.HasRule(rules.RestoresKeepLeases) {
 		s.LastIndex = max(r.Index, present.LastIndex) // home nodes confirm a withdrawal by its index (rule S4)
 	}
-	// Running programs keep their seats (rule K14), blocked people stay blocked (rule R7), erased names stay erased,
-	// and replaced license keys stay invalid (rule I14).
 	s.repeatIrreversibleChanges(present, backup, backupRow)
 	s.accounts().ScheduleReviews() // as after any command, reschedule the timed checks of the affected named users
 	if setback != nil {
 		s.base().RecordClockSetback(setback) // only now, because it takes the number of the next audit row
 	}
-	s.recordRestoration(r)
-	return nil
-}
-
-// recordRestoration moves the state to the restoration's position in the log, and adds the audit row.
-func (s *State) recordRestoration(r Restoration) {
 	s.LastIndex, s.LastTerm = r.Index, r.Term
 	s.PositionInEntry = 0
 	s.RecountIndex = r.Index // loading the backup has rebuilt all counts and indexes
-	outcome := &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
-	const reusedID = false
-	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, reusedID)
+	outcome := &fsmpb.Outcome{Index: r.Index, Term: r.Term}
+	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, false)
+	return nil
 }
 
 // continueTrail drops the backup's audit rows, and continues the numbers and the hash chain of the present audit trail.
@@ -220,18 +191,14 @@ func (s *State) continueTrail(present *View) {
 	for _, w := range s.WriteTable.Rows.Values() {
 		s.trail().DropWrite(w)
 	}
-	presentCounters := present.Counters
-	otherCounters := presentCounters.IDCounters() // in the same order as those of s
+	otherCounters := present.Counters.IDCounters() // in the same order as those of s
 	for i, n := range s.Counters.IDCounters() {
 		*n = max(*n, *otherCounters[i])
 	}
-	s.Counters.LastAuditRow = presentCounters.LastAuditRow
-	s.Counters.ChainHead = presentCounters.ChainHead
-	s.Counters.ChainBase = presentCounters.ChainHead // the hash before the state's oldest row, which is yet to come
+	s.Counters.LastAuditRow = present.Counters.LastAuditRow
+	s.Counters.ChainHead = present.Counters.ChainHead
+	s.Counters.ChainBase = present.Counters.ChainHead // the hash before the state's oldest row, which is yet to come
 }
-
-// A cluster that continues from an older state doesn't know which ids, such as lease ids, were issued later. This file
-// keeps it from issuing them again.
 
 // PrepareRecovery prepares the state of a node that continues without the other nodes. It skips the ids
 // that they may have issued in the meantime. nowMs is the current time, in Unix milliseconds.
@@ -262,16 +229,8 @@ func (s *State) skipIDs(elapsedMs int64) {
 	}
 }
 
-// Suppose that on Friday an operator restores Monday's backup. They want Monday's pools and settings back, but an API
-// token that was revoked on Tuesday must stay revoked. The functions in this file carry such facts over. TakeOverFrom
-// calls them in the order in which they appear here.
-//
-//	s             Monday's state, which is edited and then replaces Friday's
-//	present       Friday's state, which is only read
-//	otherCluster  true if the backup was taken from a different cluster
-
-// continueClock moves the backup's wall clock to the present time. If it has to set the clock back for that, it returns
-// the setback for the caller to record.
+// continueClock moves the backup's wall clock to the present time. If it has to set the clock back for that (rule D5),
+// it returns the setback for the caller to record.
 func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
 	now := max(present.Now.WallMs, nowMs)
 	var setback *fsmpb.ClockSetback
@@ -280,19 +239,18 @@ func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
 	maySetBack := s.HasRule(rules.BackupsKeepTheClock) ||
 		present.HasRule(rules.BackupsKeepTheClock) ||
 		len(present.Meta.ClockSetbacks) > 0
-	backupIsAhead := s.Now.WallMs-now >= base.ClockTolerance.Milliseconds()
-	if maySetBack && backupIsAhead {
+	if maySetBack && s.Now.WallMs-now >= base.ClockTolerance.Milliseconds() {
 		_, setback = s.setClockBack(now)
 	}
 	wallMs := max(s.Now.WallMs, now)
-	// Leases expire by the wall time minus PauseMs. The four days count as a pause, so leases keep their remaining
-	// time.
+	// The time since the backup counts as a pause, so leases keep their remaining time (rule D2).
 	s.Now = base.Clock{WallMs: wallMs, PauseMs: s.Now.PauseMs + wallMs - s.Now.WallMs}
 	return setback
 }
 
 // mergeIdentity keeps Friday's cluster id, and merges the keys, vendors and contracts of both states, so that signed
-// documents still verify. currentKey, which may be nil, selects the merged key with which the cluster will sign.
+// documents still verify. A key that either state has revoked or retired stays so. currentKey, which may be nil,
+// selects the merged key with which the cluster will sign.
 func (s *State) mergeIdentity(present *View, currentKey ed25519.PublicKey) error {
 	// merged starts as Friday's metadata. s.Meta remains Monday's until SetMetaAndRules.
 	merged := store.Edit(present.Meta)
@@ -325,28 +283,9 @@ func (s *State) mergeIdentity(present *View, currentKey ed25519.PublicKey) error
 	return s.mergeContracts(present)
 }
 
-// carryOverTokensAndCustomers keeps Friday's API tokens and customer records, so that revocations and suspensions last.
-// Only a cluster that was newly set up for the restore takes the backup's tokens, so applications need no new ones.
-func (s *State) carryOverTokensAndCustomers(present *View, otherCluster bool) {
-	tokensCopied := present.CopyTokensTo(s.tokens(), otherCluster)
-	if tokensCopied && otherCluster {
-		s.seats().ClearAPITokens() // the token ids in the backup's leases and tickets would name the wrong tokens
-	}
-	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
-}
-
-// dropOutsideKnowledge drops Monday's outdated data about other machines: which nodes may extend each lease during a
-// network partition (its home nodes), the status of the license servers that licet monitors, and how far it had read
-// their logs.
-func (s *State) dropOutsideKnowledge() {
-	s.seats().DropAllHomeNodes()
-	s.seats().ExpireObservations(math.MaxInt64) // all observations, however recent
-	s.seats().ClearLogCursors()
-}
-
 // repeatIrreversibleChanges applies to the backup what has happened since and must not be undone: grants and ends of
-// leases, denials, blocks of people, erasures of their names, and replacements of license keys. backup is s as it was
-// written, and backupRow is the last entry of this cluster's audit trail that it includes.
+// leases (rule K14), denials, blocks of people (rule R7), erasures of their names, and replacements of license keys
+// (rule I14). backup is s as it was written.
 func (s *State) repeatIrreversibleChanges(present, backup *View, backupRow uint64) {
 	otherCluster := backup.Meta.ClusterID != present.Meta.ClusterID
 	keepsLeases := !otherCluster && s.HasRule(rules.RestoresKeepLeases)
@@ -373,14 +312,9 @@ func (s *State) repeatIrreversibleChanges(present, backup *View, backupRow uint6
 		s.accounts().KeepLaterInstances(present.Fork().accounts().Tables, backup.Counters.LastSerial)
 	}
 	s.enforceBlocks()
-	allInstances := present.Instances("", 0, present.InstanceTable.Len())
-	s.accounts().CarryOverKeyRevisions(allInstances)
+	s.accounts().CarryOverKeyRevisions(present.Instances("", 0, present.InstanceTable.Len()))
 }
 
-// A backup is too large for one log entry. To restore it, the leader compresses it and sends it through the log in
-// parts. The state keeps (stages) the parts until a CompleteRestoration command loads them.
-
-// Limits for the staged parts of a backup.
 const (
 	// maxRestorationPart is the maximum size of a part, in bytes.
 	maxRestorationPart = 256 << 10
@@ -405,8 +339,7 @@ func (s *State) setRestorationPart(r *fsmpb.RestorationPartRecord) {
 	s.restoration.Set(&s.Checksum, r.Part, &restorationPart{RestorationPartRecord: r})
 }
 
-// stageRestoration stores one part. Parts must arrive in order. Part 1 starts a new restoration and
-// discards any earlier parts.
+// stageRestoration stores one part. Parts must arrive in order. Part 1 discards any earlier parts.
 func (s *State) stageRestoration(cmd *fsmpb.StageRestoration) *fsmpb.Refusal {
 	if n := len(cmd.Data); n == 0 || n > maxRestorationPart {
 		return refusals.BadInput(fmt.Errorf("data: it has %d bytes, but must have 1 to %d", n, maxRestorationPart))
@@ -417,8 +350,7 @@ func (s *State) stageRestoration(cmd *fsmpb.StageRestoration) *fsmpb.Refusal {
 	if cmd.Part == 1 {
 		s.dropRestorationParts()
 	}
-	earlierParts := cmd.Part - 1
-	if refusal := s.requireStagedParts(earlierParts, cmd.Part); refusal != nil {
+	if refusal := s.requireStagedParts(cmd.Part-1, cmd.Part); refusal != nil {
 		return refusal
 	}
 	s.setRestorationPart(&fsmpb.RestorationPartRecord{Part: cmd.Part, StagedMs: s.Now.WallMs, Data: cmd.Data})
@@ -439,14 +371,6 @@ func (s *State) requireStagedParts(needed, total uint32) *fsmpb.Refusal {
 
 func (s *State) dropRestorationParts() {
 	store.DeleteRows(&s.Checksum, s.restoration, func(*restorationPart) bool { return true })
-}
-
-// dropExpiredRestorationParts deletes the parts if none has arrived for restorationTTLSeconds. By then their leader
-// has failed or given up.
-func (s *State) dropExpiredRestorationParts() {
-	if due, ok := s.restorationExpiryMs(); ok && due <= s.Now.WallMs {
-		s.dropRestorationParts()
-	}
 }
 
 // restorationExpiryMs returns the wall time at which the staged parts expire.

@@ -16,8 +16,8 @@ import (
 // This part decides which contracts apply after a backup is restored. The receiver s is the backup's state, and present
 // is the running cluster's state, which s is about to replace.
 //
-// A vendor changes a contract by signing a new revision, which is pending until its start date. A vendor can also
-// revoke a signing key. Contracts that are already loaded then stay in force, but the key can't bring in any others.
+// If a vendor revokes a signing key, the contracts that are already loaded stay in force, but the key can't bring in
+// any others.
 //
 // The vendors' keys have been merged by now, so s.SignerRevoked knows the revocations of both states, and
 // present.SignerRevoked only those of the running cluster. If the backup has revision 2 of a contract:
@@ -32,8 +32,9 @@ import (
 // the present state. If a contract's signing key is unknown, or revoked in the present state, the present state must
 // have a replacement for the contract. Otherwise a backup could bypass a revocation (rule C2).
 func (s *State) mergeContracts(present *View) error {
-	for _, fromBackup := range slices.Clone(s.ContractTable.Rows.Values()) {
-		fromBackup = s.dropUnverifiedPending(fromBackup)
+	signedByKeyInForce := func(c *contracts.Contract) bool { return s.verifyAgain(c) == nil && !s.SignerRevoked(c) }
+	for _, fromBackup := range s.ContractTable.Rows.Values() {
+		fromBackup = s.contracts().FilterPending(fromBackup, signedByKeyInForce)
 		if err := s.mergeContract(fromBackup, present); err != nil {
 			return err
 		}
@@ -41,14 +42,6 @@ func (s *State) mergeContracts(present *View) error {
 	return nil
 }
 
-// dropUnverifiedPending drops a contract's pending revisions unless a key in force signed them.
-func (s *State) dropUnverifiedPending(c *contracts.Contract) *contracts.Contract {
-	return s.contracts().FilterPending(c, func(pending *contracts.Contract) bool {
-		return s.verifyAgain(pending) == nil && !s.SignerRevoked(pending)
-	})
-}
-
-// mergeContract does the work of mergeContracts for one contract of the backup.
 func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) error {
 	if fromBackup.SharedResources != nil { // such a contract has no signature
 		return nil
@@ -63,8 +56,7 @@ func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) err
 		return nil
 	}
 	// The signature is invalid, or its key was revoked.
-	hasReplacement := inPresent && fromPresent.Doc.Revision >= fromBackup.Doc.Revision
-	if hasReplacement {
+	if inPresent && fromPresent.Doc.Revision >= fromBackup.Doc.Revision {
 		if fromPresent.Document != fromBackup.Document {
 			s.carryOverContract(fromBackup, fromPresent)
 		}
@@ -109,10 +101,6 @@ func (s *State) carryOverLaterContracts(present *View) {
 	}
 }
 
-// These functions merge vendors while a backup is restored. The receiver s is the backup's state, and present is the
-// cluster's state before the restore. The cluster's first vendor has the id "", and its keys are in the meta row. The
-// shelf (ShelfTable) holds the contracts of removed vendors.
-
 // mergeVendorKeys returns a vendor's present keys, and revokes those that a backup has revoked (rule C2). If
 // the cluster doesn't know the vendor, it returns the backup's.
 func (s *State) mergeVendorKeys(present, backup base.VendorKeys) (base.VendorKeys, error) {
@@ -146,7 +134,7 @@ func (s *State) mergeVendors(present *View) error {
 			// The first vendor exists even without a row, so a backup without one has not removed that vendor.
 			merged.RemovedMs = 0
 		}
-		if !isFirstVendor { // the first vendor's keys are not in this row
+		if !isFirstVendor { // the first vendor's keys are in the meta row
 			var err error
 			if merged.Keys, err = s.mergeVendorKeys(current.Keys, s.VendorKeysOf(merged.ID)); err != nil {
 				return fmt.Errorf("vendor %s: %w", merged.Name, err)
@@ -170,7 +158,7 @@ func (s *State) reindexVendors() error {
 			len(vendors), contracts.MaxVendors)
 	}
 	for _, vendor := range vendors {
-		if nameTaken := s.VendorNameRefusal(vendor.Name, vendor) != nil; nameTaken {
+		if s.VendorNameRefusal(vendor.Name, vendor) != nil {
 			return fmt.Errorf("the name %s belongs to different vendors in the cluster and in the backup; "+
 				"restore the backup into a cluster without vendors", vendor.Name)
 		}
@@ -185,28 +173,20 @@ func (s *State) reindexVendors() error {
 	return nil
 }
 
-// mergeShelf drops the backup's shelved contracts that the merged keys don't verify. It then shelves the cluster's
-// present contracts of each vendor that is removed after the merge.
+// mergeShelf drops the backup's shelved contracts (those of removed vendors) that no key of their own vendor verifies.
+// It then shelves the cluster's present contracts of each vendor that is removed after the merge.
 func (s *State) mergeShelf(present *View) {
-	store.DeleteRows(&s.Checksum, s.ShelfTable, s.shelvedFailsVerification)
+	store.DeleteRows(&s.Checksum, s.ShelfTable, func(shelved *contracts.ShelvedContract) bool {
+		// Rebuilding a contract from its snapshot record verifies the signature, and looks up the signer's vendor.
+		_, record := shelved.Contract.Message(nil)
+		rebuilt, err := s.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
+		return err != nil || rebuilt.Key() != shelved.Contract.Key()
+	})
 	for _, c := range present.contractsIncludingShelved() {
-		vendorRemoved := s.VendorRemovedRefusal(c.Vendor) != nil
-		if vendorRemoved {
+		if s.VendorRemovedRefusal(c.Vendor) != nil {
 			s.contracts().ShelveContract(c)
 		}
 	}
-}
-
-// shelvedFailsVerification reports whether a shelved contract is no longer signed by a key of its own vendor.
-func (s *State) shelvedFailsVerification(shelved *contracts.ShelvedContract) bool {
-	// Rebuilding a contract from its snapshot record verifies the signature, and looks up the signer's vendor.
-	_, record := shelved.Contract.Message(nil)
-	rebuilt, err := s.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
-	if err != nil {
-		return true
-	}
-	vendorChanged := rebuilt.Key() != shelved.Contract.Key() // Key is the table key: the vendor and the contract's id
-	return vendorChanged
 }
 
 // contractsIncludingShelved returns all contracts, including those of removed vendors.

@@ -24,8 +24,7 @@ func AddressRevision(address string) uint64 {
 // VendorRevision returns the revision of a vendor that has this name.
 func VendorRevision(name string) uint64 { return store.RevisionOf(&fsmpb.VendorStatus{Name: name}) }
 
-// AccountsRevision returns the revision of an instance's list of accounts. It combines the instance's serial number
-// with the revision of every account, so it has to read them all.
+// AccountsRevision returns the revision of an instance's list of accounts. It has to read them all.
 func (t *tables) AccountsRevision(serial uint64) uint64 {
 	sum := serial
 	for a := range t.InstanceAccounts(serial) {
@@ -34,9 +33,8 @@ func (t *tables) AccountsRevision(serial uint64) uint64 {
 	return store.AsRevision(sum)
 }
 
-// RecommendationInputsHash returns a hash that shows whether the recommendations of how many seats to buy need
-// computing again. It covers all their inputs apart from the usage history: pools, contracts, settings and prices. It
-// is never 0.
+// RecommendationInputsHash shows whether the recommendations need computing again. It covers all their inputs apart
+// from the usage history: pools, contracts, settings and prices. It is never 0.
 func (v *View) RecommendationInputsHash() uint64 {
 	const prime = 1099511628211 // the 64-bit FNV prime
 	hash := store.RevisionOf(&fsmpb.Settings{Prices: v.Meta.Prices.Proto()}) + v.Meta.Settings.Revision()
@@ -74,9 +72,8 @@ func (t *tables) OutdatedRefusal(body *fsmpb.Body, expected uint64) *fsmpb.Refus
 	return refusals.New(refusals.ChangedMeanwhile, "what", what, "how", how, "revision", revision, "expected", expected)
 }
 
-// OutdatedRefusal calls one of the functions below, depending on the kind of command (see checksRevision). Each finds
-// the object that the command would replace, and returns a description for the refusal, and the current revision. A
-// missing group, site quota or webhook is nil, and its Revision method then returns store.AbsentRevision.
+// The functions below describe the object that a command would replace, and return its revision (see checksRevision).
+// A missing group, site quota or webhook is nil, and its Revision method then returns store.AbsentRevision.
 
 func replacedInstance[C interface{ GetSerial() uint64 }](t *tables, cmd C) (what string, revision uint64) {
 	if i, ok := t.InstanceTable.Get(cmd.GetSerial()); ok {

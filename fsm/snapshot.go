@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
+	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -74,8 +75,7 @@ func (t *tables) recordCount() uint64 {
 	rows := lists.Sum(t.primaryTables(), func(table store.Stored) uint64 {
 		return uint64(table.Len()) //nolint:gosec // G115: a count is not negative
 	})
-	const metaAndCounters = 2
-	return metaAndCounters + rows
+	return 2 + rows
 }
 
 // writeFrame writes one frame, and reports whether the writer is still without an error.
@@ -236,11 +236,8 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Group:
 		s.seats().SetGroup(k.Group)
 	case *fsmpb.Record_Share:
-		s.ShareTable.Set(
-			&s.Checksum,
-			store.NameKey(k.Share.Contract, k.Share.Site),
-			contracts.SiteQuotaFromProto(k.Share),
-		)
+		key := store.NameKey(k.Share.Contract, k.Share.Site)
+		s.ShareTable.Set(&s.Checksum, key, contracts.SiteQuotaFromProto(k.Share))
 	case *fsmpb.Record_RevokedToken:
 		s.tokens().SetRevokedToken(tokens.TokenFromProto(k.RevokedToken))
 	case *fsmpb.Record_Backup:
@@ -253,18 +250,15 @@ func (s *State) load(r *fsmpb.Record) error {
 	return nil
 }
 
-// frameReader reads the frames of a snapshot.
 type frameReader struct {
-	r       *bufio.Reader
-	scratch []byte
+	r *bufio.Reader
 	// payload is the payload of the last frame. It is valid until the next frame is read.
 	payload []byte
 }
 
 // readMagic reads and checks the magic bytes and the version.
 func (f *frameReader) readMagic() error {
-	const versionBytes = 4
-	head := make([]byte, len(snapshotMagic)+versionBytes)
+	head := make([]byte, len(snapshotMagic)+4)
 	if _, err := io.ReadFull(f.r, head); err != nil {
 		return readError(err)
 	}
@@ -288,8 +282,7 @@ func (f *frameReader) readFrame(into fastMessage, wireFormat *shape) error {
 	if couldHoldTooMany && wireFormat.countMessages(f.payload, maxNesting) > maxMessages {
 		return fmt.Errorf("%w: a frame holds more than %d messages", store.ErrSnapshotDamaged, maxMessages)
 	}
-	err := decodeStrictly(f.payload, into, wireFormat)
-	switch {
+	switch err := decodeStrictly(f.payload, into, wireFormat); {
 	case errors.Is(err, store.ErrUnknown): // the frame has something that only a newer build knows
 		return fmt.Errorf("%w (%w)", store.ErrSnapshotVersion, err)
 	case err != nil:
@@ -309,10 +302,7 @@ func (f *frameReader) readPayload() error {
 	if size > maxFrameBytes {
 		return fmt.Errorf("%w: a frame of %d bytes is longer than %d", store.ErrSnapshotDamaged, size, maxFrameBytes)
 	}
-	if uint32(cap(f.scratch)) < size { //nolint:gosec // G115: it is at most maxFrameBytes
-		f.scratch = make([]byte, size)
-	}
-	f.payload = f.scratch[:size]
+	f.payload = slices.Grow(f.payload[:0], int(size))[:size]
 	if _, err := io.ReadFull(f.r, f.payload); err != nil {
 		return readError(err)
 	}

@@ -54,17 +54,13 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 
 // standbyRecallCandidates returns the standby leases that may be in a command's way, the most likely ones first.
 func (s *State) standbyRecallCandidates(body *fsmpb.Body) []*seats.Lease {
-	const anyPool, anyProduct = "", ""
 	if checkout := body.GetCheckout(); checkout != nil {
 		if !s.seats().LacksPurchasedSeats(checkout) {
 			return nil // the checkout succeeds without an overdraft, or fails for another reason than a lack of seats
 		}
 		return s.StandbyToRecallFor(checkout.Pool, checkout.Product)
 	}
-	if deletion := body.GetDeletePool(); deletion != nil {
-		return s.StandbyToRecallFor(deletion.Pool, anyProduct)
-	}
-	return s.StandbyToRecallFor(anyPool, anyProduct)
+	return s.StandbyToRecallFor(body.GetDeletePool().GetPool(), "") // for other commands, "" stands for any pool
 }
 
 // forkWithoutLeases returns a fork in which some standby leases have been released.
@@ -85,10 +81,8 @@ func (s *State) runForPenalty(c *fsmpb.Command, body *fsmpb.Body) (penalty int) 
 	s.Command = c
 	outcome := s.execute(c, store.Clone(body))
 	for _, o := range outcomeAndBulkItems(outcome) {
-		queued := o.GetTicket() != nil
 		// ConfirmBorrow returns a lease if it takes seats, and otherwise the status of the borrow.
-		borrowGotNoSeat := o.GetBorrow() != nil
-		if o.Refusal != nil || queued || borrowGotNoSeat {
+		if o.Refusal != nil || o.GetTicket() != nil || o.GetBorrow() != nil {
 			penalty += failurePenalty
 		} else if s.IsOverdrawn(o.GetLease().GetLease()) {
 			penalty += overdraftPenalty

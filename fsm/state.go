@@ -144,9 +144,6 @@ func (t *tables) primaryTables() []store.Stored {
 
 // View is the state at one log index. It is immutable and safe for concurrent use, so readers and
 // snapshots can use it while the state applies further entries. Its tables are copy-on-write trees.
-//
-// Nodes keep some seats on standby for a network partition, and the cluster recalls those when a command needs them. So
-// the methods that predict a command's outcome run it on a private copy in which such seats are free.
 type View struct {
 	tables
 	// forkMu serialises Fork, which marks the trees as shared.
@@ -178,9 +175,7 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	// For each changed pool, add to the outcome the holders whom the new definition excludes.
 	for _, item := range outcomeAndBulkItems(outcome) {
 		if changed := item.GetPool(); changed != nil && !changed.Deleted {
-			definition := changed.Pool.Pool
-			p, _ := s.PoolTable.Get(definition.Name)
-			s.seats().FindExcludedHolders(p, changed)
+			s.seats().FindExcludedHolders(s.PoolDefinition(changed.Pool.Pool.Name), changed)
 		}
 	}
 	return outcome, nil
@@ -193,8 +188,7 @@ func outcomeAndBulkItems(o *fsmpb.Outcome) []*fsmpb.Outcome {
 
 // After returns the view that a command would leave at wall time nowMs.
 func (v *View) After(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) *View {
-	s := v.forkWithStandbyFree()
-	s.base().Tick(nowMs, 0)
+	s := v.copyForForecast(nowMs)
 	s.Step(c, body)
 	return s.View()
 }
@@ -321,10 +315,9 @@ func (s *State) initialise(cmd *fsmpb.Initialise) *fsmpb.Refusal {
 	}
 	n := len(cmd.VendorKeys)
 	// Under the older rules, vendors can't be added later, so the cluster must start with a key.
-	keyMissing := n == 0 && !s.HasRule(rules.VendorsAreMany)
-	if keyMissing || n > base.MaxKeys {
-		return refusals.BadInput(fmt.Errorf("vendor_keys: the list has %d keys, but must have 1 to %d", n,
-			base.MaxKeys))
+	if n == 0 && !s.HasRule(rules.VendorsAreMany) || n > base.MaxKeys {
+		err := fmt.Errorf("vendor_keys: the list has %d keys, but must have 1 to %d", n, base.MaxKeys)
+		return refusals.BadInput(err)
 	}
 	vendors, err := base.InitialVendorKeys(cmd.VendorKeys)
 	if err != nil {

@@ -101,8 +101,7 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 	token.MaxLeases = lists.ValueOr(cmd.MaxLeases, token.MaxLeases)
 	token.MaxTickets = lists.ValueOr(cmd.MaxTickets, token.MaxTickets)
 	token.MaxPriority = lists.ValueOr(cmd.MaxHeadStart, token.MaxPriority)
-	changesPools := len(cmd.Pools) > 0
-	if changesPools {
+	if len(cmd.Pools) > 0 {
 		token.Scope.Pools = slices.Sorted(slices.Values(cmd.Pools))
 		token.PoolChanges++
 	}
@@ -113,13 +112,10 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	if changesPools {
+	if len(cmd.Pools) > 0 {
 		// The list is well-formed. Now check that its pools exist, and belong to the token's customer.
 		token.Scope.Pools, refusal = s.ResolveTokenPools(token.Scope.Pools)
-		if refusal != nil {
-			return nil, refusal
-		}
-		if refusal := s.foreignScopeRefusal(token.Scope); refusal != nil {
+		if refusal := cmp.Or(refusal, s.foreignScopeRefusal(token.Scope)); refusal != nil {
 			return nil, refusal
 		}
 	}
