@@ -29,15 +29,8 @@ import (
 //	next       the revision that arrives
 //	prior      the stored revision that next follows or repeats, which may be a pending one
 
-// putContract imports a contract or its next revision (rules C2, C3, C4). After the checks, it does one of three
-// things:
-//
-//	next is                              action
-//	a new contract (revision 1)          replaceContract puts it in force
-//	another revision (3, or the late 2)  scheduleRevision puts it in force, or makes it pending
-//	a repetition (3 again)               none
-//
-// The result describes next as it was stored, and the audit trail gets its difference from prior.
+// putContract imports a contract or its next revision (rules C2, C3, C4). The result describes next as it was stored,
+// and the audit trail gets its difference from prior.
 func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	next, err := s.VerifyContract(cmd.Document, cmd.Binding)
 	if err != nil {
@@ -57,21 +50,18 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		return
 	}
 	mayBePending := cmd.Waits && exists // the API sets Waits, so that a revision waits for its start date
-	usesSchedule := mayBePending && s.HasRule(rules.RenewalsSurviveRevisions)
-	resultRevision := next // the revision that the result describes
-	var dropped []uint64   // the numbers of the revisions that next cancels
+	resultRevision := next              // the revision that the result describes
+	var dropped []uint64                // the numbers of the revisions that next cancels
 	switch {
-	case s.IsOvertaken(present, next), usesSchedule:
+	case s.IsOvertaken(present, next), mayBePending && s.HasRule(rules.RenewalsSurviveRevisions):
 		// The normal case for an existing contract: next takes effect now, or joins the pending revisions.
 		dropped, o.Refusal = s.scheduleRevision(present, next, backlog)
 		if o.Refusal != nil {
 			return
 		}
 		inForce := s.ContractNamed(next.Key())
-		resultRevision = inForce.RevisionWithDocument(next.Document) // searches the pending revisions too
-		if resultRevision == nil {
-			resultRevision = inForce // next was overtaken, and a higher revision has already replaced it
-		}
+		// If next was overtaken, a higher revision may already have replaced it.
+		resultRevision = cmp.Or(inForce.RevisionWithDocument(next.Document), inForce)
 	case mayBePending && s.contracts().CanWaitForStart(present, next):
 		// Only old log entries get here. Their rules keep a single pending revision.
 		s.contracts().SetNextRevision(present, next)
@@ -80,8 +70,7 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		s.replaceContract(present, next)
 	}
 	s.contracts().SetBacklog(next.Key(), backlog)
-	recordsAuditDetails := s.seats().Recorder.Outcome != nil
-	if exists && recordsAuditDetails {
+	if exists && s.seats().Recorder.Outcome != nil {
 		o.Before, o.After = store.Difference(prior.Version(), resultRevision.Version())
 	}
 	o.Result = s.accounts().ContractResult(resultRevision)
@@ -135,12 +124,8 @@ func (s *State) checkRevisionOrder(
 	return prior, refusal
 }
 
-// The state stores a contract under a key. For the cluster's first vendor, whose id is "", the key is the contract's
-// id. For other vendors it also has the vendor's id. This file converts between keys and the names that callers use.
-
-// ContractKey returns the key of the contract that a principal means by ID or VENDOR:ID (rule V2).
-// It refuses a bare id that several vendors use. The contract need not exist: a name that matches
-// nothing is returned unchanged.
+// ContractKey returns the key (base.ContractKey) of the contract that a principal means by ID or VENDOR:ID (rule V2).
+// It refuses a bare id that several vendors use. A name that matches no contract is returned unchanged.
 func (v *View) ContractKey(p roles.Principal, name string) (string, *fsmpb.Refusal) {
 	if vendor, id, qualified := strings.Cut(name, ":"); qualified {
 		if row, ok := v.FindVendor(vendor); ok {
@@ -152,9 +137,13 @@ func (v *View) ContractKey(p roles.Principal, name string) (string, *fsmpb.Refus
 		return base.ContractKey(vendor, name), nil
 	}
 	vendors := v.VendorsWithContract(p, name)
-	if len(vendors) == 0 {
+	if len(vendors) == 0 && p.Scope.Customer == "" {
 		// The last signed usage report of a contract is often fetched after its vendor has been removed.
-		vendors = v.removedVendorsWithContract(p, name)
+		for _, vendor := range v.AllVendors() {
+			if _, ok := v.ShelfTable.Get(base.ContractKey(vendor.ID, name)); ok {
+				vendors = append(vendors, vendor)
+			}
+		}
 	}
 	switch len(vendors) {
 	case 0:
@@ -164,20 +153,6 @@ func (v *View) ContractKey(p roles.Principal, name string) (string, *fsmpb.Refus
 	}
 	choices := lists.Map(vendors, func(row *contracts.VendorRow) string { return row.Name + ":" + name })
 	return "", refusals.New(refusals.ContractAmbiguous, "contract", name, "choices", strings.Join(choices, ", "))
-}
-
-// removedVendorsWithContract returns the removed vendors that had a contract with the given id. A principal who is
-// limited to one customer sees none of them.
-func (v *View) removedVendorsWithContract(p roles.Principal, id string) (vendors []*contracts.VendorRow) {
-	if p.Scope.Customer != "" {
-		return nil
-	}
-	for _, vendor := range v.AllVendors() {
-		if _, ok := v.ShelfTable.Get(base.ContractKey(vendor.ID, id)); ok {
-			vendors = append(vendors, vendor)
-		}
-	}
-	return vendors
 }
 
 // ContractNames returns the reverse of ContractKey: a function that gives the name by which a principal knows a
@@ -193,22 +168,19 @@ func (v *View) ContractNames(p roles.Principal) func(key string) string {
 		if key == "" || contracts.VendorOf(key) != "" {
 			return key // only the first vendor's keys lack a vendor, and so can be ambiguous
 		}
-		if name, ok := names[key]; ok {
-			return name
+		if _, ok := names[key]; !ok {
+			names[key] = v.nameOfFirstVendorContract(p, key)
 		}
-		name := v.nameOfFirstVendorContract(p, key)
-		names[key] = name
-		return name
+		return names[key]
 	}
 }
 
 // nameOfFirstVendorContract returns the contract's bare id if ContractKey resolves it to this contract, and otherwise
 // VENDOR:ID. If that is too long, VENDOR is the short alias that always names the first vendor.
 func (v *View) nameOfFirstVendorContract(p roles.Principal, id string) string {
-	const firstVendorID = ""
 	name := id
 	if resolved, _ := v.ContractKey(p, id); resolved != id {
-		name = v.VendorName(firstVendorID) + ":" + id
+		name = v.VendorName("") + ":" + id
 	}
 	if len(name) > signed.MaxName {
 		name = contracts.FirstVendor + ":" + id
@@ -216,8 +188,7 @@ func (v *View) nameOfFirstVendorContract(p roles.Principal, id string) string {
 	return name
 }
 
-// soleVendor returns the only vendor that a principal deals with. There is one if the principal is itself a vendor, or
-// is limited to one instance (an installation of a vendor's application).
+// soleVendor returns the only vendor that a principal deals with, if it is a vendor or is limited to one instance.
 func (v *View) soleVendor(p roles.Principal) (id string, ok bool) {
 	if p.Role == roles.Vendor {
 		// A scope that names no vendor stands for the first vendor.
@@ -235,7 +206,7 @@ func (v *View) soleVendor(p roles.Principal) (id string, ok bool) {
 //
 // Say that revision 2 raises 10 seats to 15. The vendor's document says nothing of what has happened in this cluster,
 // so next first inherits that from old. Then next is stored. Only after that can the pools see the 5 new seats, and
-// offer them to tickets (queued requests).
+// offer them to tickets.
 func (s *State) replaceContract(old, next *contracts.Contract) {
 	next.InheritTrial(old, s.Now.WallMs) // a revision doesn't restart a running trial
 	if len(next.Doc.Extra) > 0 {
@@ -248,10 +219,8 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 		s.IndexContract(store.Remove, old) // drops old's index entries and deadlines
 	}
 	next.Ended = s.Now.WallMs >= next.EndsMs()
-	revivesContract := old != nil && old.HasEnded(s.Now) && !next.Ended
-	if revivesContract {
-		// End the leases and tickets that are left in ended pools before storing next, or they would become valid again
-		// (rule K2).
+	if old != nil && old.HasEnded(s.Now) && !next.Ended {
+		// End the leases and tickets that are left in ended pools, or next would make them valid again (rule K2).
 		for _, p := range s.ContractPools(next.Key()) {
 			if s.PoolHasEnded(p) {
 				s.seats().DrainFully(p, new(fsmpb.PoolChanged))
@@ -282,8 +251,7 @@ func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
 	}
 }
 
-// applyContractToPools applies a contract change to its pools. It marks ended pools, drops tickets that can
-// never be served, and offers any new seats.
+// applyContractToPools marks a changed contract's ended pools, drops impossible tickets, and offers any new seats.
 func (s *State) applyContractToPools(c *contracts.Contract) {
 	for _, p := range s.ContractPools(c.Key()) {
 		p = s.seats().Restock(p) // divides the pool's seats among its contracts again
@@ -298,25 +266,15 @@ func (s *State) applyContractToPools(c *contracts.Contract) {
 	s.seats().WakeContracts(c.Key())
 }
 
-// A contract has one revision in force, and may have pending ones, such as next year's renewal. This file fits a newly
-// arrived revision in among them.
-//
-// The revisions form a list, linked through Next. present is the first of the list so far, and head is the first
-// afterwards. If present is revision 1, for this year:
-//
-//	arrived                   the list afterwards
-//	2, for next year          1, 2: present stays
-//	2, with more seats today  2: present is replaced
-//
-// A revision is overtaken if a higher one came first, such as 3 before 2. The contract's backlog has kept the
-// revisions, and they are applied again in the right order.
-
 // scheduleRevision puts arrived into force, or among the pending revisions (rule C3). It returns the numbers of the
 // renewals that arrived cancels. backlog includes arrived.
+//
+// The revisions form a list, linked through Next. present is the first of the list so far, and head is the first
+// afterwards. If present is revision 1, then a revision 2 for next year leaves it in force, and one with more seats
+// today replaces it.
 func (s *State) scheduleRevision(
 	present, arrived *contracts.Contract, backlog *fsmpb.Backlog,
 ) (dropped []uint64, refusal *fsmpb.Refusal) {
-	// The pending revisions are linked to head through Next.
 	head, presentStays := contracts.Schedule(present, arrived, s.Now)
 	if s.IsOvertaken(present, arrived) {
 		head, refusal = s.contracts().ReplayBacklog(present, arrived, backlog)
@@ -329,27 +287,23 @@ func (s *State) scheduleRevision(
 		return nil, refusals.BadInput(fmt.Errorf("contract %s has reached its limit of %d pending revisions; "+
 			"apply this one after the first of them has started", arrived.Key(), contracts.MaxWaiting))
 	}
-	renewals := s.renewalsAtStake(present, head)
+	// head may cancel the pending renewals, and also a renewal that has started, if head is for the term before it.
+	renewals := present.PendingRevisions()
+	if s.HasRule(rules.RevisionsMayArriveLate) && head.ExpiresBeforeRenewal(present, s.Now) {
+		renewals = slices.Insert(renewals, 0, present)
+	}
 	if presentStays {
 		s.contracts().SetNextRevision(present, head.Next)
 		return cancelledRenewals(renewals, head.Next, arrived), nil
 	}
-	if s.leavesGap(present, head) {
+	now := s.Now.WallMs
+	if s.HasRule(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < head.StartMs() {
+		// The contract has no seats until head starts. Suppose that the vendor refunds this year, and then sells next
+		// year. present is still running if the refund arrived out of order, or no Expire command has applied it yet.
 		present = s.endContractNow(present)
 	}
 	s.replaceContract(present, head)
 	return cancelledRenewals(renewals, head, arrived), nil
-}
-
-// renewalsAtStake returns the renewals that may be cancelled when the revision head takes effect. These are the
-// pending revisions. present counts too if it is a renewal that has already started, and head is for the term before
-// it.
-func (s *State) renewalsAtStake(present, head *contracts.Contract) []*contracts.Contract {
-	renewals := present.PendingRevisions()
-	if s.HasRule(rules.RevisionsMayArriveLate) && head.ExpiresBeforeRenewal(present, s.Now) {
-		return slices.Insert(renewals, 0, present)
-	}
-	return renewals
 }
 
 // cancelledRenewals returns the numbers of the renewals that are missing from kept, a linked list of revisions. A
@@ -361,15 +315,6 @@ func cancelledRenewals(renewals []*contracts.Contract, kept, arrived *contracts.
 		}
 	}
 	return numbers
-}
-
-// leavesGap reports whether replacing present with head leaves the contract without seats for a while: present has
-// started, but head has not. Suppose that the vendor refunds this year, with a revision that ends the contract, and
-// then sells next year. present is still running if the refund arrived out of order, or no Expire command has applied
-// it yet.
-func (s *State) leavesGap(present, head *contracts.Contract) bool {
-	now := s.Now.WallMs
-	return s.HasRule(rules.RevisionsMayArriveLate) && present.StartMs() <= now && now < head.StartMs()
 }
 
 // endContractNow ends a contract that is about to be replaced, and returns the ended contract. Its leases move to other
@@ -430,12 +375,11 @@ func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal)
 }
 
 // An order is a contract that a vendor's shop loads for a hosted customer, with a request to put its seats into
-// pools. This file connects the loading of contracts with package pooling, which chooses and resizes the pools.
+// pools. Package pooling chooses and resizes the pools.
 //
 // A pool "follows" its contracts if it grows and shrinks with them automatically (rule P11). A command first marks the
 // contracts and pools that it affects, in FollowMarks. pooling.Settle then updates the pools, and clears the marks.
 
-// rulesForPutContract returns the revision of the rules that the command needs.
 func rulesForPutContract(cmd *fsmpb.PutContract) uint32 {
 	if cmd.GetOrder() != nil {
 		return max(cmd.Rules, uint32(rules.PoolsFollowContracts))
@@ -470,8 +414,7 @@ func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refu
 		return contracts.RefuseDocument(refusals.DocumentInvalid, err)
 	}
 	old := s.ContractNamed(next.Key()) // nil for a new contract
-	alreadyPlaced := old != nil && old.HasRevision(next.Doc.Revision) && old.UsedByPool
-	if alreadyPlaced {
+	if old != nil && old.HasRevision(next.Doc.Revision) && old.UsedByPool {
 		// The shop has sent the order again. Leave the pools alone: administrators may have changed them since.
 		s.putContract(o, cmd)
 		return o.Refusal
@@ -493,14 +436,6 @@ func (s *State) resizeFollowingPools() {
 		// Settle fails only if an order can't have its pool. placeOrder has settled any new order, so a failure here
 		// concerns an earlier one, and must not fail this command. The health checks show what is missing.
 		_ = pooling.Settle(s.seats())
-	}
-}
-
-// makeHostedPoolsFollow makes the existing pools of hosted customers follow their contracts. It runs when the cluster
-// adopts the rules that allow this. Under the older rules, each order enlarged a pool once.
-func (s *State) makeHostedPoolsFollow() {
-	for _, customer := range s.CustomerTable.Rows.Keys() {
-		pooling.StartFollowing(s.seats(), customer)
 	}
 }
 
@@ -542,8 +477,7 @@ func (t *tables) vendorInUseRefusal(vendor *contracts.VendorRow, vendorContracts
 			return refusals.New(refusals.VendorInUse,
 				"vendor", vendor.Name, "contract", name, "what", "pool", "which", pools[0].Name)
 		}
-		const fromStart, limit = 0, 1
-		instances := store.RowsOwned(t.InstanceTable, t.InstancesByContract, []string{c.Key()}, fromStart, limit)
+		instances := store.RowsOwned(t.InstanceTable, t.InstancesByContract, []string{c.Key()}, 0, 1)
 		if len(instances) > 0 {
 			return refusals.New(refusals.VendorInUse,
 				"vendor", vendor.Name, "contract", name, "what", "instance", "which", instances[0].Serial)
@@ -555,17 +489,20 @@ func (t *tables) vendorInUseRefusal(vendor *contracts.VendorRow, vendorContracts
 // dropContract deletes a contract without pools and instances, together with its license requests,
 // quotas, contact address and the records of its notifications.
 func (s *State) dropContract(c *contracts.Contract) {
-	open, closed := s.LicenseRequestsOf(c.Key())
-	for _, r := range slices.Concat(open, closed) {
-		s.accounts().DropLicenseRequest(r)
-	}
-	contractPrefix := store.NameKey(c.Key(), "")
-	store.DeleteWithPrefix(&s.Checksum, s.ShareTable, contractPrefix) // the quotas
-	s.ContactTable.Delete(&s.Checksum, c.Key())
+	s.dropRequestsAndContact(c.Key())
+	store.DeleteWithPrefix(&s.Checksum, s.ShareTable, store.NameKey(c.Key(), ""))
 	for _, kind := range []notices.NoticeKind{notices.ContractExpires, notices.GraceBegun, notices.ContractOver} {
 		sent := &sentNotice{Kind: kind, Name: c.Key()}
 		s.sentNotices.Delete(&s.Checksum, sent.key())
 	}
 	s.IndexContract(store.Remove, c)
 	s.ContractTable.Delete(&s.Checksum, c.Key())
+}
+
+func (s *State) dropRequestsAndContact(contract string) {
+	open, closed := s.LicenseRequestsOf(contract)
+	for _, r := range slices.Concat(open, closed) {
+		s.accounts().DropLicenseRequest(r)
+	}
+	s.ContactTable.Delete(&s.Checksum, contract)
 }

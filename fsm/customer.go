@@ -29,32 +29,16 @@ func (s *State) createCustomerRecords() {
 	for _, id := range s.CustomerRefs.Keys() {
 		s.contracts().EnsureCustomerRecord(id)
 	}
-	s.recordCustomersOfRevokedTokens()
-}
-
-// deleteCustomerRecords undoes createCustomerRecords if the command that adopted the rules is refused.
-func (s *State) deleteCustomerRecords() {
-	for _, id := range s.CustomerTable.Rows.Keys() {
-		s.contracts().DeleteCustomer(id)
-	}
-}
-
-// recordCustomersOfRevokedTokens creates the records of customers who were hosted, but whose tokens have all been
-// revoked. A token that was limited to a site doesn't count.
-func (s *State) recordCustomersOfRevokedTokens() {
+	// Add the customers whose tokens have all been revoked. A token that was limited to a site doesn't count.
 	for _, token := range s.RevokedTokenTable.Rows.Values() {
 		id := token.Scope.Customer
 		contractKeys := store.NamesOwnedBy(s.ContractsByCustomer, id)
-		if token.Scope.Site != "" || len(contractKeys) == 0 {
+		if token.Scope.Site != "" || len(contractKeys) == 0 || s.IsHosted(id) {
 			continue
-		}
-		if s.IsHosted(id) {
-			continue // the customer has a record already
 		}
 		record := contracts.NewCustomer(id)
 		// Before there were records, vendors removed a customer by deleting their tokens, pools and instances.
-		const afterID, limit = 0, 1
-		instances := store.RowsOwned(s.InstanceTable, s.InstancesByContract, contractKeys, afterID, limit)
+		instances := store.RowsOwned(s.InstanceTable, s.InstancesByContract, contractKeys, 0, 1)
 		if len(s.CustomerPools(id)) == 0 && len(instances) == 0 {
 			record.State = contracts.Removed
 		}
@@ -83,8 +67,7 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 	case next.Name != old.Name && s.NamesOtherCustomer(next.Name, next.Customer):
 		return nil, refusals.New(refusals.CustomerNameTaken, "wanted", next.Name)
 	}
-	setsState := cmd.State != 0
-	if setsState && s.HasRule(rules.SuspensionsHaveTimes) {
+	if cmd.State != 0 && s.HasRule(rules.SuspensionsHaveTimes) {
 		// The vendor's online shop sends suspensions and resumptions, which can arrive out of order. Ignore this one if
 		// a later one has already been applied.
 		eventMs, outdated := s.ResolveEventTime(old, cmd)
@@ -115,7 +98,6 @@ func (s *State) storeCustomer(old *contracts.Customer, next *fsmpb.CustomerRecor
 	case next.State == contracts.Removed:
 		next.Address = ""
 		s.dropCorrespondence(next.Customer)
-		// Delete the customer's list of blocked people.
 		s.accounts().DeleteBlocks(accounts.BlockKey(next.Customer, ""))
 	case old.State == contracts.Removed: // the customer has come back
 		next.ReturnedMs = s.Now.WallMs
@@ -131,11 +113,7 @@ func (s *State) storeCustomer(old *contracts.Customer, next *fsmpb.CustomerRecor
 // that have yet to be delivered (rule M9).
 func (s *State) dropCorrespondence(id string) {
 	for _, c := range s.CustomerContracts(id) {
-		open, closed := s.LicenseRequestsOf(c.Key())
-		for _, r := range slices.Concat(open, closed) {
-			s.accounts().DropLicenseRequest(r)
-		}
-		s.ContactTable.Delete(&s.Checksum, c.Key())
+		s.dropRequestsAndContact(c.Key())
 	}
 	for _, n := range s.NoticeTable.Rows.Values() {
 		if s.CustomerOfNotice(n) == id {
@@ -192,9 +170,7 @@ type Renewal struct {
 // Rank orders renewals by urgency, lowest first. Those that have ended come last, the most recent first.
 func (r Renewal) Rank() int64 {
 	if r.Ended {
-		const afterAllDates = base.MaxDateMs
-		recentFirst := base.MaxDateMs - r.Due.UnixMilli()
-		return afterAllDates + recentFirst
+		return base.MaxDateMs + (base.MaxDateMs - r.Due.UnixMilli())
 	}
 	return r.Due.UnixMilli()
 }
@@ -279,19 +255,8 @@ func (t *tables) contractRenewals(c *contracts.Contract) (list []Renewal) {
 	return list
 }
 
-// A vendor can host several customers, say Acme and Bolt, on one cluster. To Acme, Bolt's pools, groups, tokens and
-// instances (installed applications) are foreign. This file limits three kinds of caller:
-//
-//	Acme's administrator  can't change foreign objects, or create a token for them
-//	a signed-in person    can't learn of other customers' pools
-//	the vendor's shop     can only place orders, and suspend or resume customers
-//
-// A View is a read-only copy of the state's tables, and may lag behind the leader. A scope lists what a token may
-// access.
-
-// authoriseCustomerAdmin limits a customer's administrator to their own groups and tokens (rules M3, M4). It returns
-// the result and its reason. Undecided means that this view may be too old to decide; on the leader it counts as
-// Denied. t describes the group or token that the command acts on.
+// authoriseCustomerAdmin limits a customer's administrator to their own groups and tokens (rules M3, M4). Say that a
+// vendor hosts Acme and Bolt. Acme's administrator can't change Bolt's objects, or create a token for them.
 func (v *View) authoriseCustomerAdmin(p roles.Principal, t target) (AuthResult, string) {
 	const foreignReason = "the object does not exist, or belongs to a different customer"
 	switch {
@@ -303,13 +268,6 @@ func (v *View) authoriseCustomerAdmin(p roles.Principal, t target) (AuthResult, 
 		return Denied, foreignReason
 	case t.newToken == nil: // the command defines no token, so there is no scope to check
 		return Granted, ""
-	}
-	return v.authoriseCustomerTokenScope(p, t)
-}
-
-// authoriseCustomerTokenScope checks the rights that a customer's administrator wants to give to t.newToken.
-func (v *View) authoriseCustomerTokenScope(p roles.Principal, t target) (AuthResult, string) {
-	switch {
 	case t.newToken.Person != "":
 		// A token with a Person has no secret: it gives its role to whoever signs in under that name. A person has only
 		// one role, so Acme could replace the role that somebody has at Bolt.
@@ -379,7 +337,9 @@ func (v *View) MayKnowOfPool(users []string, pool string) bool {
 		return true
 	}
 	return exists && slices.ContainsFunc(seats.NormaliseList(users), func(user string) bool {
-		return v.IsOnePerson(user) && (v.poolNamesUser(p, user) || v.userHoldsOrWaits(p, user))
+		ownLease := seats.LeaseFilter{Pool: p.Name, Users: []string{user}, Limit: 1}
+		return v.IsOnePerson(user) &&
+			(v.poolNamesUser(p, user) || len(v.Leases(ownLease)) > 0 || len(v.UserTicketStatuses(p, user, 1)) > 0)
 	})
 }
 
@@ -393,12 +353,6 @@ func (v *View) poolNamesUser(p *seats.Pool, user string) bool {
 	}
 	return includes(p.Restriction) ||
 		slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return includes(x.Restriction) })
-}
-
-// userHoldsOrWaits reports whether a user has a lease or a ticket in a pool.
-func (v *View) userHoldsOrWaits(p *seats.Pool, user string) bool {
-	leases := v.Leases(seats.LeaseFilter{Pool: p.Name, Users: []string{user}, Limit: 1})
-	return len(leases) > 0 || len(v.UserTicketStatuses(p, user, 1)) > 0
 }
 
 // shopMaySend reports whether a vendor's online shop may send a command. A shop suspends or resumes customers, and

@@ -3,15 +3,12 @@ package fsm
 import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
-
-// The state machine's rules have numbered revisions, so that nodes of different versions decide alike. A command that
-// uses a newer feature needs the revision that introduced it. A constant names a revision either by its number
-// (rules.Revision3), or by a change that it brought (rules.PoolsChangeTogether).
 
 // RulesFor returns the revision of the rules that a command needs, or 0 if any will do. DecodeBody
 // refuses a command that needs a newer revision than this build has.
@@ -39,8 +36,7 @@ func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 }
 
 func rulesForPutPool(cmd *fsmpb.PutPool) uint32 {
-	statedBySender := cmd.GetRules()
-	revision := max(statedBySender, seats.RulesForPool(cmd.GetPool()))
+	revision := max(cmd.GetRules(), seats.RulesForPool(cmd.GetPool()))
 	if p := cmd.GetPool(); p != nil {
 		for _, selector := range seats.WhosOf(p) { // the users and groups that the pool's rules name
 			revision = max(revision, seats.RulesForGroupNames(selector.Groups...))
@@ -151,10 +147,14 @@ func (s *State) SetMetaAndRules(m *base.Meta) {
 		s.createCustomerRecords()
 	}
 	if rolledBack(rules.CustomersHaveRecords) {
-		s.deleteCustomerRecords()
+		for _, id := range s.CustomerTable.Rows.Keys() {
+			s.contracts().DeleteCustomer(id)
+		}
 	}
-	if adopted(rules.PoolsFollowContracts) {
-		s.makeHostedPoolsFollow()
+	if adopted(rules.PoolsFollowContracts) { // under the older rules, each order enlarged a pool once
+		for _, id := range s.CustomerTable.Rows.Keys() {
+			pooling.StartFollowing(s.seats(), id)
+		}
 	}
 	if adopted(rules.InstancesFollowContracts) {
 		s.accounts().GroupOlderContracts()
