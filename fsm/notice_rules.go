@@ -14,14 +14,14 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/fsm/tokens"
 )
 
 // Each check in this file decides whether one subject, such as a contract or a pool, needs a notification ("notice" in
-// names). Checks change nothing. The leader runs them to find work, and postNotices runs them again and acts on them.
+// names). It compares the subject with the record of the previous notification (sentNotice), and changes nothing. The
+// leader runs the checks to find work, and postNotices runs them again and acts on them.
 //
 // All nodes must reach the same result, even during an upgrade. So a notification that a later revision of the rules
-// has added is sent only once the cluster follows that revision (t.Meta.Rules, t.HasRule).
+// has added is sent only once the cluster has adopted that revision.
 
 const (
 	// usageWarningIntervalMs is the minimum time between two usage warnings for the same subject, unless use
@@ -50,6 +50,12 @@ type noticeCheck struct {
 // hasWork reports whether there is a notification to create, or a record to delete.
 func (check noticeCheck) hasWork() bool { return check.notice != nil || check.previousObsolete }
 
+// nothingDue is the result for a subject that has ended or is gone. Any earlier notification is obsolete.
+func (t *tables) nothingDue(subject *sentNotice) noticeCheck {
+	sent, wasSent := t.previousNotice(subject)
+	return noticeCheck{previous: sent, previousObsolete: wasSent}
+}
+
 // checkContractGrace checks whether a contract's grace period has begun or ended, depending on kind. The grace period
 // lasts from the term's expiry until its end. Each notification goes out once for each end date.
 func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCheck {
@@ -67,17 +73,15 @@ func (t *tables) checkContractGrace(id string, kind notices.NoticeKind) noticeCh
 	sent, wasSent := t.previousNotice(&sentNotice{Kind: kind, Name: id})
 	check := noticeCheck{previous: sent, previousObsolete: wasSent && sent.EndMs != endMs}
 	isDue := fromMs <= t.Now.WallMs && t.Now.WallMs < untilMs
-	alreadyAnnounced := sent.EndMs == endMs
-	if isDue && !alreadyAnnounced && !t.needsNoReminder(c) {
+	if isDue && sent.EndMs != endMs && !t.needsNoReminder(c) {
 		check.notice = &notices.Notice{Kind: kind, Contract: id, Address: t.ContractContact(id), EndMs: endMs}
 		check.newRecord = &sentNotice{Kind: kind, Name: id, EndMs: endMs}
 	}
 	return check
 }
 
-// checkAreaExcess checks whether an instance of an application has more active users in an area (a class of users) than
-// licenses (rule I5). The notification goes out once, and again if the limit is lowered further. For that, the record's
-// Step holds the limit that was reported.
+// checkAreaExcess checks whether an instance has more active users in an area than licenses (rule I5). The notification
+// goes out once, and again if the limit falls below the one that was reported, which the record keeps in Step.
 func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 	sent, wasSent := t.previousNotice(&sentNotice{Kind: notices.AreaOver, Serial: serial, Area: area})
 	instance, ok := t.InstanceTable.Get(serial)
@@ -86,8 +90,7 @@ func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 		return noticeCheck{previous: sent, previousObsolete: wasSent}
 	}
 	limit := t.Limits(instance).Get(area)
-	reportedLimit := sent.Step
-	if wasSent && limit >= reportedLimit {
+	if wasSent && limit >= sent.Step {
 		return noticeCheck{}
 	}
 	return noticeCheck{
@@ -96,37 +99,26 @@ func (t *tables) checkAreaExcess(serial uint64, area string) noticeCheck {
 	}
 }
 
-// checkNodeLost checks for a notification to the operators about an unreachable node. sinceMs is 0 if
-// the node is reachable.
+// checkNodeLost checks for a notification to the operators about a lost node. sinceMs is 0 if the node is reachable.
 func (t *tables) checkNodeLost(node string, sinceMs int64) noticeCheck {
 	subject := &sentNotice{Kind: notices.NodeLost, Name: node}
 	sent, wasSent := t.previousNotice(subject)
-	reachable := sinceMs == 0
-	check := noticeCheck{previous: sent, previousObsolete: wasSent && reachable}
-	if !wasSent && !reachable {
-		check.notice = &notices.Notice{
-			Kind:    notices.NodeLost,
-			Node:    node,
-			SinceMs: sinceMs,
-			Address: t.Meta.Settings.OperatorAddress,
-		}
-		check.newRecord = subject
+	if wasSent || sinceMs == 0 {
+		return noticeCheck{previous: sent, previousObsolete: wasSent && sinceMs == 0}
 	}
-	return check
+	address := t.Meta.Settings.OperatorAddress
+	notice := &notices.Notice{Kind: notices.NodeLost, Node: node, SinceMs: sinceMs, Address: address}
+	return noticeCheck{notice: notice, newRecord: subject}
 }
 
-// checkOffer checks for a notification that seats are now offered to a ticket, which is a queued request (rule Q2).
-// Only pools with MailOffers send it.
+// checkOffer checks for a notification that seats are offered to a ticket (rule Q2), if its user's name is an address.
 func (t *tables) checkOffer(id uint64) noticeCheck {
 	subject := &sentNotice{Kind: notices.SeatsOffered, Serial: id}
 	sent, wasSent := t.previousNotice(subject)
 	ticket, exists := t.TicketTable.Get(id)
 	check := noticeCheck{previous: sent, previousObsolete: wasSent && !exists}
-	if !exists || wasSent || !ticket.Offered {
+	if !exists || wasSent || !ticket.Offered || signed.CheckEmail("user", ticket.Ask.User) != nil {
 		return check
-	}
-	if signed.CheckEmail("user", ticket.Ask.User) != nil {
-		return check // the user's name is not an address to write to
 	}
 	if p := t.PoolByID(ticket.PoolID); p.MailOffers {
 		check.notice = &notices.Notice{
@@ -143,18 +135,11 @@ func (t *tables) checkOffer(id uint64) noticeCheck {
 	return check
 }
 
-// This part decides when to send a reminder that a subject, such as a contract or a token, is about to expire. Each
-// check compares its subject with the record of the previous notification (sentNotice), and changes nothing. The
-// record's Step is the value of reminderDays for which that reminder was sent.
-//
-// Some reminders came with a later revision of the rules, and are sent only once the cluster has adopted it.
-
 // reminderDays lists how many days before an end the reminders go out, earliest first.
 var reminderDays = []uint64{60, 30, 7, 1}
 
-// checkReminder checks whether a reminder of endMs is due. An endMs of 0 means no end. The reminders
-// start again if the end has changed. subject is a record with only its identifying fields, and notice is the
-// reminder to send, still without its dates.
+// checkReminder checks whether a reminder of endMs is due. An endMs of 0 means no end. The reminders start again if the
+// end has changed. subject is a record with only its identifying fields, and notice still lacks its kind and its dates.
 func (t *tables) checkReminder(subject *sentNotice, endMs int64, notice notices.Notice) noticeCheck {
 	sent, wasSent := t.previousNotice(subject)
 	check := noticeCheck{previous: sent}
@@ -164,19 +149,15 @@ func (t *tables) checkReminder(subject *sentNotice, endMs int64, notice notices.
 	case step == 0:
 		check.previousObsolete = wasSent
 	case !alreadyReminded:
+		notice.Kind = subject.Kind
 		notice.EndMs = endMs
 		// A part of a day counts as a whole one.
 		daysLeft := (endMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
 		notice.Days = uint64(daysLeft) //nolint:gosec // G115: the end is in the future
 		check.notice = &notice
-		check.newRecord = &sentNotice{
-			Kind:   subject.Kind,
-			Name:   subject.Name,
-			Serial: subject.Serial,
-			Area:   subject.Area,
-			EndMs:  endMs,
-			Step:   step,
-		}
+		check.newRecord = store.Edit(subject)
+		check.newRecord.EndMs = endMs
+		check.newRecord.Step = step
 	}
 	return check
 }
@@ -193,13 +174,6 @@ func reminderStep(nowMs, endMs int64) (days uint64) {
 	return days
 }
 
-// noReminderDue is the result for a subject that has no end to announce. Any earlier reminder is obsolete.
-func (t *tables) noReminderDue(subject *sentNotice) noticeCheck {
-	const noEnd = 0
-	return t.checkReminder(subject, noEnd, notices.Notice{})
-}
-
-// checkContractExpiry checks for a reminder that a contract expires.
 func (t *tables) checkContractExpiry(id string) noticeCheck {
 	subject := &sentNotice{Kind: notices.ContractExpires, Name: id}
 	var endMs int64
@@ -209,8 +183,7 @@ func (t *tables) checkContractExpiry(id string) noticeCheck {
 			endMs = 0
 		}
 	}
-	notice := notices.Notice{Kind: notices.ContractExpires, Contract: id, Address: t.ContractContact(id)}
-	return t.checkReminder(subject, endMs, notice)
+	return t.checkReminder(subject, endMs, notices.Notice{Contract: id, Address: t.ContractContact(id)})
 }
 
 func (t *tables) needsNoReminder(c *contracts.Contract) bool {
@@ -221,20 +194,12 @@ func (t *tables) needsNoReminder(c *contracts.Contract) bool {
 func (t *tables) checkPoolExpiry(name string) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolExpires, Name: name}
 	p, ok := t.PoolTable.Get(name)
-	if !ok {
-		return t.noReminderDue(subject)
+	// The contract's own reminder covers a pool that lasts as long.
+	if !ok || !p.Active || p.ValidUntilMs >= t.PoolTerm(p).Expiry().UnixMilli() {
+		return t.nothingDue(subject)
 	}
-	endMs := p.ValidUntilMs
-	// An inactive pool needs no reminder, and the contract's own reminder covers a pool that lasts as long.
-	if !p.Active || endMs >= t.PoolTerm(p).Expiry().UnixMilli() {
-		endMs = 0
-	}
-	return t.checkReminder(subject, endMs, notices.Notice{
-		Kind:     notices.PoolExpires,
-		Contract: p.Contract,
-		Address:  t.ContractContact(p.Contract),
-		Pool:     name,
-	})
+	notice := notices.Notice{Contract: p.Contract, Address: t.ContractContact(p.Contract), Pool: name}
+	return t.checkReminder(subject, p.ValidUntilMs, notice)
 }
 
 // checkPoolShrinking checks for a reminder that an active pool loses seats.
@@ -242,11 +207,10 @@ func (t *tables) checkPoolShrinking(name string) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolShrinks, Name: name}
 	p, ok := t.PoolTable.Get(name)
 	if !ok || !p.Active {
-		return t.noReminderDue(subject)
+		return t.nothingDue(subject)
 	}
 	shrinking := cmp.Or(pooling.ShrinkingToAnnounce(&t.Tables, p), new(seats.Shrinking))
 	return t.checkDrop(subject, shrinking.AtMs, notices.Notice{
-		Kind:       notices.PoolShrinks,
 		Contract:   shrinking.Contract,
 		Pool:       name,
 		Product:    shrinking.Line,
@@ -260,14 +224,14 @@ func (t *tables) checkAreaShrinking(serial uint64, area string) noticeCheck {
 	subject := &sentNotice{Kind: notices.AreaShrinks, Serial: serial, Area: area}
 	i, ok := t.InstanceTable.Get(serial)
 	if !ok || !i.Allocation.Has(area) || !t.HasRule(rules.EndsFollowTheTimeline) {
-		return t.noReminderDue(subject)
+		return t.nothingDue(subject)
 	}
 	drop := t.NextUserDrop(i.Contract, area)
 	if counts, _ := t.AccountCounts.Get(serial); drop == nil || counts.Active.Get(area) == 0 {
 		return t.checkDrop(subject, 0, notices.Notice{})
 	}
 	return t.checkDrop(subject, drop.UntilMs, notices.Notice{
-		Kind: notices.AreaShrinks, Contract: drop.Revision.Key(), Serial: serial, Instance: i.Name, Area: area,
+		Contract: drop.Revision.Key(), Serial: serial, Instance: i.Name, Area: area,
 		Size: drop.From, Allocation: drop.Limit, Active: drop.Active,
 	})
 }
@@ -294,63 +258,50 @@ func (t *tables) checkCertificateExpiry(node string, endMs int64) noticeCheck {
 		return noticeCheck{}
 	}
 	subject := &sentNotice{Kind: notices.CertificateExpires, Name: node}
-	notice := notices.Notice{Kind: notices.CertificateExpires, Node: node, Address: t.Meta.Settings.OperatorAddress}
-	return t.checkReminder(subject, endMs, notice)
+	return t.checkReminder(subject, endMs, notices.Notice{Node: node, Address: t.Meta.Settings.OperatorAddress})
 }
 
-// checkTokenExpiry checks for a reminder that a token is about to expire.
 func (t *tables) checkTokenExpiry(id uint64) noticeCheck {
 	subject := &sentNotice{Kind: notices.TokenExpires, Serial: id}
-	if token, ok := t.TokenTable.Get(id); ok && t.Meta.Rules >= rules.Revision3 {
-		if from, warns := token.ExpiryWarningsFromMs(); warns && t.Now.WallMs >= from {
-			return t.checkReminder(subject, token.ExpiryMs, t.tokenNotice(token))
-		}
+	token, ok := t.TokenTable.Get(id)
+	if !ok || t.Meta.Rules < rules.Revision3 {
+		return t.nothingDue(subject)
 	}
-	return t.noReminderDue(subject)
-}
-
-// tokenNotice addresses the reminder of a token to its hosted customer, or else to the operators.
-func (t *tables) tokenNotice(token *tokens.Token) notices.Notice {
-	notice := notices.Notice{Kind: notices.TokenExpires, Token: token.ID, TokenName: token.Name}
-	notice.Address = t.Meta.Settings.OperatorAddress
+	if from, warns := token.ExpiryWarningsFromMs(); !warns || t.Now.WallMs < from {
+		return t.nothingDue(subject)
+	}
+	notice := notices.Notice{Token: token.ID, TokenName: token.Name, Address: t.Meta.Settings.OperatorAddress}
 	notice.Customer = t.CallerQuotaCustomer(token.Scope)
 	if owner, hosted := t.CustomerTable.Get(token.Scope.Customer); hosted {
 		notice.Address = t.CustomerContact(owner)
 		notice.Customer = owner.Customer
 	}
-	return notice
+	return t.checkReminder(subject, token.ExpiryMs, notice)
 }
 
-// This part decides when to warn that a subject, such as a pool, is running out of licenses. Each check compares its
-// subject with the record of the previous notification (sentNotice), and changes nothing. The record's Step is the
-// threshold, in percent, that the previous warning reported.
-
-// checkUsage checks whether use has reached a warning threshold. Each threshold triggers one
-// notification. The warning is cleared once use is well below the lower threshold and a day has
-// passed, so that fluctuating use does not flood anybody.
+// checkUsage checks whether use has reached a warning threshold. Each threshold triggers one notification. The warning
+// is cleared once use is well below the lower threshold and a day has passed, so that fluctuating use floods nobody.
 func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notices.Notice) noticeCheck {
 	sent, wasSent := t.previousNotice(subject)
 	check := noticeCheck{previous: sent}
 	settings := t.Meta.Settings
-	var percent uint64
+	var percent, reachedThreshold uint64
 	if size >= minWarnedSize {
 		percent = used * 100 / size
 	}
-	reachedThreshold := t.usageThresholdReached(percent)
-	warnedThreshold := sent.Step // 0 if there was no warning
+	for _, threshold := range []uint64{settings.WarnPercent, settings.AlarmPercent} {
+		if percent >= threshold {
+			reachedThreshold = max(reachedThreshold, threshold)
+		}
+	}
 	switch {
-	case reachedThreshold > warnedThreshold:
+	case reachedThreshold > sent.Step:
 		notice.Used = used
 		notice.Size = size
 		notice.Percent = reachedThreshold
 		check.notice = &notice
-		check.newRecord = &sentNotice{
-			Kind:   subject.Kind,
-			Name:   subject.Name,
-			Serial: subject.Serial,
-			Area:   subject.Area,
-			Step:   reachedThreshold,
-		}
+		check.newRecord = store.Edit(subject)
+		check.newRecord.Step = reachedThreshold
 	case wasSent:
 		wellBelow := percent+clearMarginPercent <= min(settings.WarnPercent, settings.AlarmPercent)
 		dayHasPassed := t.Now.WallMs-sent.SentMs >= usageWarningIntervalMs
@@ -359,28 +310,12 @@ func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notic
 	return check
 }
 
-// usageThresholdReached returns the highest warning threshold that a percentage reaches, or 0 if it reaches none.
-func (t *tables) usageThresholdReached(percent uint64) (reached uint64) {
-	for _, threshold := range []uint64{t.Meta.Settings.WarnPercent, t.Meta.Settings.AlarmPercent} {
-		if percent >= threshold {
-			reached = max(reached, threshold)
-		}
-	}
-	return reached
-}
-
-// noUsageWarningDue is the result for a pool or area that has ended or is gone. Any earlier warning is obsolete.
-func (t *tables) noUsageWarningDue(subject *sentNotice) noticeCheck {
-	const used, size = 0, 0
-	return t.checkUsage(subject, used, size, notices.Notice{})
-}
-
 // checkPoolUsage checks a pool's use. It takes the hour's high-water mark, so that it sees a peak between two scans.
 func (t *tables) checkPoolUsage(name string) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolFilling, Name: name}
 	p, ok := t.PoolTable.Get(name)
 	if !ok || t.PoolHasEnded(p) {
-		return t.noUsageWarningDue(subject)
+		return t.nothingDue(subject)
 	}
 	used := t.UseOf(p).InUse()
 	// The pool's total is recorded under the empty product name, unless the pool has only one product.
@@ -405,13 +340,12 @@ func (t *tables) checkPoolUsage(name string) noticeCheck {
 	})
 }
 
-// checkAreaUsage checks how much of an area's allocation its active accounts use. An area is a class of named users in
-// an instance of an application, and serial identifies the instance.
+// checkAreaUsage checks how much of an area's allocation its active accounts use.
 func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 	subject := &sentNotice{Kind: notices.AreaFilling, Serial: serial, Area: area}
 	i, ok := t.InstanceTable.Get(serial)
 	if !ok {
-		return t.noUsageWarningDue(subject)
+		return t.nothingDue(subject)
 	}
 	notice := t.AreaNotice(notices.AreaFilling, i, area)
 	if notice.Active > notice.Allocation && t.Meta.Rules >= rules.Revision2 {
@@ -422,12 +356,8 @@ func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 	return t.checkUsage(subject, notice.Active, notice.Allocation, *notice)
 }
 
-// This part has the notifications about other license servers that licet monitors. Each feature of such a server is a
-// pool whose Monitoring field is set. A server can have hundreds of features, so it gets one notification for all of
-// them (rule O9).
-//
-// A check changes nothing, but returns a noticeCheck with any notification to send. Each sent notification leaves a
-// record (a sentNotice), which prevents a repetition until a later check finds it obsolete.
+// Each feature of a monitored license server is a pool. A server can have hundreds of features, so it gets one
+// notification for all of them (rule O9).
 
 // outageNoticeIntervalMs is the least time between two notifications about a server that keeps going down.
 const outageNoticeIntervalMs = base.HourMs
@@ -439,7 +369,6 @@ func (t *tables) collectServer(found *fsmpb.PostNotices, server string) {
 	}
 }
 
-// checkServer runs all checks for a monitored server.
 func (t *tables) checkServer(server string) []noticeCheck {
 	if !t.HasRule(rules.ObservationsSayMore) {
 		return nil
@@ -470,21 +399,15 @@ func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck
 		return noticeCheck{previous: sent, previousObsolete: wasSent}
 	}
 	notice := t.serverNotice(notices.ServerDown, pools)
-	notice.SinceMs = t.serverLastSeenMs(pools)
+	for _, p := range pools {
+		notice.SinceMs = max(notice.SinceMs, t.LastObservation(p).GetSeenMs())
+	}
 	// An outage is identified by its start, which its record keeps in the general-purpose field Step.
 	outageID := uint64(max(notice.SinceMs, 0))
-	if alreadyReported := wasSent && sent.Step == outageID; alreadyReported {
+	if wasSent && sent.Step == outageID {
 		return noticeCheck{}
 	}
 	return noticeCheck{notice: &notice, newRecord: &sentNotice{Kind: notices.ServerDown, Name: server, Step: outageID}}
-}
-
-// serverLastSeenMs returns the time of the latest status of any of a server's pools.
-func (t *tables) serverLastSeenMs(pools []*seats.Pool) (ms int64) {
-	for _, p := range pools {
-		ms = max(ms, t.LastObservation(p).GetSeenMs())
-	}
-	return ms
 }
 
 // checkLicenseExpiries checks whether a reminder is due, for each date on which some of a server's licenses will soon
@@ -494,32 +417,20 @@ func (t *tables) checkLicenseExpiries(server string, pools []*seats.Pool) (check
 	expiring := map[int64][]*seats.Pool{}
 	for _, p := range pools {
 		for _, expiry := range p.Monitoring.Expiries {
-			expiresSoon := reminderStep(t.Now.WallMs, expiry.EndsMs) != 0
-			if expiresSoon {
+			if reminderStep(t.Now.WallMs, expiry.EndsMs) != 0 {
 				dates = append(dates, expiry.EndsMs)
 				expiring[expiry.EndsMs] = append(expiring[expiry.EndsMs], p)
 			}
 		}
 	}
 	for _, endMs := range lists.SortedSet(dates) {
-		subject := licenseExpirySubject(server, endMs)
+		// The date serves as the serial number, so that each date has a record of its own.
+		subject := &sentNotice{Kind: notices.LicensesExpire, Name: server, Serial: uint64(max(endMs, 0))}
 		notice := t.serverNotice(notices.LicensesExpire, expiring[endMs])
 		checks = append(checks, t.checkReminder(subject, endMs, notice))
 	}
-	return t.appendReminderCleanup(checks, server)
-}
-
-// licenseExpirySubject identifies the reminders about the licenses of a server that expire at endMs. The date serves as
-// the serial number, so that each date has a record of its own.
-func licenseExpirySubject(server string, endMs int64) *sentNotice {
-	return &sentNotice{Kind: notices.LicensesExpire, Name: server, Serial: uint64(max(endMs, 0))}
-}
-
-// appendReminderCleanup appends checks that delete the records of a server's reminders once their dates have passed.
-// A record must stay that long even if the server's status no longer shows the date. The status may show a date only
-// intermittently, and the reminder would repeat each time.
-func (t *tables) appendReminderCleanup(checks []noticeCheck, server string) []noticeCheck {
-	// The keys of the records begin with "KIND\x00SERVER\x00".
+	// A record stays until its date has passed, even if the server's status no longer shows the date. The status may
+	// show a date only intermittently, and the reminder would repeat each time.
 	prefix := store.NameKey(string(notices.LicensesExpire), store.NameKey(server, ""))
 	for sent := range store.RowsWithPrefix(t.sentNotices, prefix) {
 		checks = append(checks, noticeCheck{previous: sent, previousObsolete: sent.EndMs <= t.Now.WallMs})

@@ -23,9 +23,6 @@ const scanBatch = 1000
 // NoticeScan searches the state for subjects, such as contracts and pools, that need a notification. It reads the
 // tables in batches and then starts again, so writes pay nothing for it and a large state delays nobody.
 //
-// The scan changes nothing. It runs checks such as checkPoolExpiry, and lists a subject in a PostNotices command if a
-// check "has work": a notification to create, or the record of an obsolete one to delete.
-//
 // The zero value is ready to use. It is not safe for concurrent use.
 type NoticeScan struct {
 	// Each field is the key at which the last batch of a table ended.
@@ -39,23 +36,28 @@ func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 	t := v.tablesAtTime(nowMs)
 	found := new(fsmpb.PostNotices)
 	scan.lastContract = walkBatch(t.ContractTable, scan.lastContract, func(id string, _ *contracts.Contract) {
-		t.collectContract(found, id)
+		if t.checkContractExpiry(id).hasWork() || t.checkContractGrace(id, notices.GraceBegun).hasWork() ||
+			t.checkContractGrace(id, notices.ContractOver).hasWork() {
+			found.Contracts = append(found.Contracts, id)
+		}
 	})
 	var servers []string
-	scan.lastPool = walkBatch(t.PoolTable, scan.lastPool, func(name string, p *seats.Pool) {
+	scan.lastPool = walkBatch(t.PoolTable, scan.lastPool, func(_ string, p *seats.Pool) {
 		if p.Monitoring != nil { // the pool monitors another license server
 			servers = append(servers, p.Monitoring.Server)
 		}
-		t.collectPool(found, name, p)
+		t.collectPool(found, p)
 	})
 	scan.lastShortage = walkBatch(t.ShortageTable, scan.lastShortage, func(_ string, s *seats.ProductShortage) {
-		t.collectShortage(found, s)
+		if t.PoolDefinition(s.Pool) == nil || s.IsDue(t.Now.WallMs) || s.IsOver(t.Now.WallMs) {
+			lists.AddOnce(&found.Pools, s.Pool)
+		}
 	})
 	for _, server := range lists.SortedSet(servers) {
 		t.collectServer(found, server)
 	}
-	scan.lastInstance = walkBatch(t.InstanceTable, scan.lastInstance, func(serial uint64, i *accounts.Instance) {
-		t.collectAreas(found, serial, i)
+	scan.lastInstance = walkBatch(t.InstanceTable, scan.lastInstance, func(_ uint64, i *accounts.Instance) {
+		t.collectAreas(found, i)
 	})
 	scan.lastToken = walkBatch(t.TokenTable, scan.lastToken, func(id uint64, _ *tokens.Token) {
 		if t.checkTokenExpiry(id).hasWork() {
@@ -73,72 +75,42 @@ func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 	return limitSubjects(found)
 }
 
-// tablesAtTime returns a shallow copy of the view's tables, with the clock advanced to wall time nowMs. The copy shares
-// the view's rows, so only read them.
+// tablesAtTime returns a shallow, read-only copy of the view's tables, with the clock advanced to wall time nowMs.
 func (v *View) tablesAtTime(nowMs int64) tables {
-	const pauseMs = 0
 	t := v.tables
-	t.Now = t.Now.Tick(nowMs, pauseMs)
+	t.Now = t.Now.Tick(nowMs, 0)
 	return t
 }
 
-// collectContract adds a contract to found if the check of its expiry, its grace period or its end has work.
-func (t *tables) collectContract(found *fsmpb.PostNotices, id string) {
-	if t.checkContractExpiry(id).hasWork() ||
-		t.checkContractGrace(id, notices.GraceBegun).hasWork() ||
-		t.checkContractGrace(id, notices.ContractOver).hasWork() {
-		found.Contracts = append(found.Contracts, id)
-	}
-}
-
 // collectPool adds a pool to found if one of its checks has work, and does the same for its tickets.
-func (t *tables) collectPool(found *fsmpb.PostNotices, name string, p *seats.Pool) {
-	if t.checkPoolExpiry(name).hasWork() ||
-		t.checkPoolUsage(name).hasWork() ||
-		t.checkPoolShrinking(name).hasWork() {
+func (t *tables) collectPool(found *fsmpb.PostNotices, p *seats.Pool) {
+	name := p.Name
+	if t.checkPoolExpiry(name).hasWork() || t.checkPoolUsage(name).hasWork() || t.checkPoolShrinking(name).hasWork() {
 		found.Pools = append(found.Pools, name)
 	}
-	if p.MailOffers {
-		t.collectOffers(found, p)
+	if !p.MailOffers {
+		return
 	}
-}
-
-// collectAreas adds to found each area (class of named users) of an instance for which a check has work.
-func (t *tables) collectAreas(found *fsmpb.PostNotices, serial uint64, i *accounts.Instance) {
-	for _, area := range i.Allocation {
-		if t.checkAreaUsage(serial, area.Name).hasWork() || t.checkAreaExcess(serial, area.Name).hasWork() ||
-			t.checkAreaShrinking(serial, area.Name).hasWork() {
-			found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: serial, Area: area.Name})
-		}
-	}
-}
-
-// collectShortage adds a pool to found if its shortage of seats needs a notification, or if the shortage's record
-// is obsolete because the shortage is over or the pool was deleted.
-func (t *tables) collectShortage(found *fsmpb.PostNotices, shortage *seats.ProductShortage) {
-	poolDeleted := t.PoolDefinition(shortage.Pool) == nil
-	if poolDeleted || shortage.IsDue(t.Now.WallMs) || shortage.IsOver(t.Now.WallMs) {
-		lists.AddOnce(&found.Pools, shortage.Pool)
-	}
-}
-
-// collectOffers adds to found the tickets (queued requests) of a pool whose offers of seats need a notification.
-func (t *tables) collectOffers(found *fsmpb.PostNotices, p *seats.Pool) {
 	t.TicketsByPool.Keys.Ascend(seats.PoolKey{Pool: p.ID}, func(k seats.PoolKey) bool {
-		if k.Pool != p.ID {
-			return false
-		}
-		if t.checkOffer(k.ID).hasWork() {
+		if k.Pool == p.ID && t.checkOffer(k.ID).hasWork() {
 			found.Tickets = append(found.Tickets, k.ID)
 		}
-		return len(found.Tickets) < scanBatch
+		return k.Pool == p.ID && len(found.Tickets) < scanBatch
 	})
 }
 
-// collectDeletedSubject adds to found the subject of a sent notification if that subject no longer exists, so that its
-// record gets deleted.
+// collectAreas adds to found each area of an instance for which a check has work.
+func (t *tables) collectAreas(found *fsmpb.PostNotices, i *accounts.Instance) {
+	for _, area := range i.Allocation {
+		if t.checkAreaUsage(i.Serial, area.Name).hasWork() || t.checkAreaExcess(i.Serial, area.Name).hasWork() ||
+			t.checkAreaShrinking(i.Serial, area.Name).hasWork() {
+			found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: i.Serial, Area: area.Name})
+		}
+	}
+}
+
+// collectDeletedSubject adds the subject of a sent notification to found if it is gone, so that the record is deleted.
 func (t *tables) collectDeletedSubject(found *fsmpb.PostNotices, sent *sentNotice) {
-	// Depending on the kind, sent.Serial is the id of a token, a ticket or an instance.
 	switch sent.Kind {
 	case notices.PoolExpires, notices.PoolFilling, notices.PoolShrinks:
 		if _, ok := t.PoolTable.Get(sent.Name); !ok {
@@ -222,15 +194,11 @@ func (v *View) CertificateNeedsNotice(node string, endMs, nowMs int64) bool {
 	return t.checkCertificateExpiry(node, endMs).hasWork()
 }
 
-// A notification ("notice" in names) is about a subject, such as a contract, a pool or a node. The leader looks for
-// subjects that need one, and lists them in a PostNotices command. Applying the command has two steps: it stores the
-// notifications, and then posts them, which queues a delivery for each receiver.
-
 // maxSubjects is the maximum number of subjects in one PostNotices command.
 const maxSubjects = 1000
 
-// postNotices rechecks the subjects that the leader found and creates their notifications. It then
-// creates the deliveries for new notifications, in order.
+// postNotices rechecks the subjects that the leader found, and stores their notifications. It then posts new
+// notifications in order, which queues a delivery for each receiver, unless they are older than RetryPeriodMs.
 func (s *State) postNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices) {
 	subjects := len(cmd.Contracts) + len(cmd.Pools) + len(cmd.Areas) + len(cmd.Requests) + len(cmd.Nodes) +
 		len(cmd.Tickets) + len(cmd.Tokens) + len(cmd.Certificates) + len(cmd.Servers)
@@ -239,12 +207,6 @@ func (s *State) postNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices) {
 		return
 	}
 	s.createDueNotices(cmd)
-	s.queueNewDeliveries()
-}
-
-// queueNewDeliveries creates the deliveries for up to PostedAtOnce new notifications. A notification gets none if it is
-// already older than RetryPeriodMs.
-func (s *State) queueNewDeliveries() {
 	for range notices.PostedAtOnce {
 		notice := s.NextUnpostedNotice()
 		if notice == nil {
@@ -257,7 +219,6 @@ func (s *State) queueNewDeliveries() {
 	}
 }
 
-// createDueNotices creates the notifications that are due for the subjects in cmd.
 func (s *State) createDueNotices(cmd *fsmpb.PostNotices) {
 	for _, id := range cmd.Contracts {
 		s.applyNoticeCheck(s.checkContractExpiry(id))
@@ -344,7 +305,7 @@ type sentNotice struct {
 	// Name, Serial and Area identify the subject. Kind determines which of them are set:
 	//   - a contract, pool, node or monitored server: Name
 	//   - a ticket or token: its id in Serial
-	//   - an area (a class of named users) of an instance: the instance's Serial, and Area
+	//   - an area of an instance: the instance's Serial, and Area
 	//   - the licenses of a monitored server that expire together: the server's Name, and the date in Serial
 	Name   string
 	Serial uint64
