@@ -20,14 +20,11 @@ import (
 )
 
 // When Ann leaves the company, an administrator blocks her, in the whole cluster or for one customer. She loses her
-// seats, her API tokens, and her named-user accounts in the installations of applications (instances). The state has
-// one block record for each spelling of her name. A blockPass is the State together with one command's customer,
-// spellings and result.
+// seats, her API tokens and her named-user accounts. The state has one block record for each spelling of her name, such
+// as ann and ann@example.com.
 //
 // A block can be scheduled, as for a contractor. It applies from its date on, because every check compares that with
 // the time, and an Expire command then takes away what the person still has (rule R8).
-//
-// The sender of a command is an operator if their rights are limited to neither a customer nor a site.
 
 // Limits for blocked names. Each spelling of a name counts.
 const (
@@ -65,6 +62,7 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 	if old != nil && old.Scheduled() {
 		pass.result.FormerStartsMs = old.StartsMs
 	}
+	before := s.View() // the checks of a block need its records, so a refusal rolls the tables back
 	var refusal *fsmpb.Refusal
 	switch {
 	case cmd.Lift:
@@ -75,6 +73,7 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 		refusal = pass.scheduleBlock(user, old, cmd.StartsMs)
 	}
 	if refusal != nil {
+		s.tables = before.tables
 		return nil, refusal
 	}
 	return &fsmpb.Outcome_Block{Block: pass.result}, nil
@@ -86,21 +85,18 @@ func (b *blockPass) blockKey(name string) string {
 }
 
 // addBlock stores a block and enforces it. old is the person's present block, or nil. If that is in force already, the
-// records keep its time. The checks need the stored block, so a refusal rolls the tables back.
+// records keep its time.
 func (b *blockPass) addBlock(user string, old *accounts.Block) *fsmpb.Refusal {
-	before := b.View() // an immutable copy of the tables
 	record := &fsmpb.BlockRecord{SinceMs: b.Now.WallMs}
 	if old != nil && !old.Scheduled() {
 		record.SinceMs = old.SinceMs
 		b.result.Already = true
 	}
 	b.storeBlockRecords(user, record, old)
-	refusal := b.checkAddedBlock(user)
-	if refusal == nil {
-		refusal = b.revokeTokens()
+	if refusal := b.checkAddedBlock(user); refusal != nil {
+		return refusal
 	}
-	if refusal != nil {
-		b.tables = before.tables
+	if refusal := b.revokeTokens(); refusal != nil {
 		return refusal
 	}
 	b.enforce()
@@ -122,18 +118,14 @@ func (b *blockPass) scheduleBlock(user string, old *accounts.Block, startsMs int
 	case isBlocked, old != nil && startsMs > old.StartsMs && b.needsOperator(old):
 		return refusals.New(refusals.BlockExists, "user", user, "since", timeText(old.FromMs()))
 	}
-	before := b.View()
 	b.storeBlockRecords(user, &fsmpb.BlockRecord{StartsMs: startsMs}, old)
-	refusal := b.checkAddedBlock(user)
-	if refusal == nil {
-		// Find out now whether the tokens can be revoked, while somebody is there to be told.
-		trial := &blockPass{State: b.View().Fork(), spellings: b.spellings, customer: b.customer}
-		trial.result = new(fsmpb.BlockChanged)
-		refusal = trial.revokeTokens()
-		b.result.Tokens = trial.result.Tokens
+	if refusal := b.checkAddedBlock(user); refusal != nil {
+		return refusal
 	}
-	if refusal != nil {
-		b.tables = before.tables
+	// Find out now whether the tokens can be revoked, while somebody is there to be told. The result lists them.
+	trial := *b
+	trial.State = b.View().Fork()
+	if refusal := trial.revokeTokens(); refusal != nil {
 		return refusal
 	}
 	for _, l := range b.coveredLeases() {
@@ -186,17 +178,14 @@ func (b *blockPass) needsOperator(block *accounts.Block) bool {
 // is always left.
 func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	token := b.TokenOfActor(b.Actor)
-	blocksSender := b.covers(b.Command.GetCustomer(), b.Command.GetActorName())
-	blocksSendersToken := token != nil && b.ownsToken(token)
-	if blocksSender || blocksSendersToken {
+	if b.covers(b.Command.GetCustomer(), b.Command.GetActorName()) || token != nil && b.ownsToken(token) {
 		return refusals.New(refusals.BlockOfSelf, "user", user)
 	}
 	limit := maxClusterBlocks
 	if b.customer != "" {
 		limit = MaxCustomerBlocks
 	}
-	keyPrefix := accounts.BlockKey(b.customer, "") // selects the customer's blocks, or else the cluster-wide ones
-	blocks := store.RowsWithPrefix(b.BlockTable, keyPrefix)
+	blocks := store.RowsWithPrefix(b.BlockTable, accounts.BlockKey(b.customer, ""))
 	// The first comparison is only a shortcut, which usually saves collecting the blocks.
 	if b.BlockTable.Len() > limit && len(slices.Collect(blocks)) > limit {
 		return refusals.New(refusals.BlockLimitReached, "max", int64(limit))
@@ -245,7 +234,6 @@ func (s *State) carryOverBlocks(present *View, sameHistory bool) {
 // enforceBlocks takes away what a restored backup has given back to blocked people, and offers the free seats.
 func (s *State) enforceBlocks() {
 	if s.BlockTable.Len() > 0 {
-		// A pass without names enforces all blocks.
 		pass := &blockPass{State: s, result: new(fsmpb.BlockChanged)}
 		pass.enforce()
 	}
@@ -256,11 +244,8 @@ func (s *State) enforceBlocks() {
 	}
 }
 
-// blockPass takes away what a blocked person still has (rule R7). When Jane Doe leaves, an administrator blocks her.
-// licet first stores a block, which is a ban on a name, for each spelling, such as jdoe and jdoe@example.com. The
-// command then calls revokeTokens, which can still fail, and finally enforce, which can't.
-//
-// Restoring a backup can bring back what blocked people had, so a restore calls enforce too, for all blocks at once.
+// blockPass takes away what a blocked person still has (rule R7). A command first stores the block. It then calls
+// revokeTokens, which can still fail, and finally enforce, which can't. A restore enforces all blocks at once.
 type blockPass struct {
 	*State
 	// spellings are the person's names, and customer is the hosted customer at which they are blocked, or "" for the
@@ -310,12 +295,12 @@ func addIfRoom[T comparable](list *[]T, x T) {
 	}
 }
 
-// enforce ends tickets (queued requests), leases and reservations, and disables named-user accounts.
+// enforce ends tickets, leases and reservations, and disables named-user accounts.
 func (b *blockPass) enforce() {
 	for _, p := range b.View().ForCustomer(b.customer).PoolDefinitions() {
 		b.dropTicketsIn(p)
 		isBlocked := func(user string) bool { return b.coversSeat(p, user, "") }
-		if freed := b.freeReservations(p, isBlocked); freed {
+		if b.freeReservations(p, isBlocked) {
 			addIfRoom(&b.result.Unreserved, p.Name)
 		}
 	}
@@ -346,31 +331,28 @@ func (b *blockPass) coveredLeases() []*seats.Lease {
 	})
 }
 
-// endLeases ends the blocked people's leases.
+// endLeases ends the blocked people's leases as far as a block can, and adds them to the result.
 func (b *blockPass) endLeases() {
 	leases := b.coveredLeases()
 	revoked := slices.DeleteFunc(slices.Clone(leases), (*seats.Lease).OutlastsBlock)
 	b.seats().RecordRisks(revoked, seats.CauseRevoked, seats.ByOthers)
 	for _, before := range leases {
 		// Look the lease up again, because ending one session can change the others on its seat.
-		if l, ok := b.LeaseTable.Get(before.ID); ok {
-			b.endLease(l)
+		l, ok := b.LeaseTable.Get(before.ID)
+		if !ok {
+			continue
 		}
-	}
-}
-
-// endLease ends a lease if a block can, and adds it to the result.
-func (b *blockPass) endLease(l *seats.Lease) {
-	if l.OutlastsBlock() {
-		addIfRoom(&b.result.KeptLeases, l.ID)
-		return
-	}
-	if !l.Withdrawn() {
-		b.result.Leases++
-	}
-	b.seats().EndBlockedLease(l)
-	if _, stays := b.LeaseTable.Get(l.ID); stays {
-		b.result.Withdrawn++
+		if l.OutlastsBlock() {
+			addIfRoom(&b.result.KeptLeases, l.ID)
+			continue
+		}
+		if !l.Withdrawn() {
+			b.result.Leases++
+		}
+		b.seats().EndBlockedLease(l)
+		if _, stays := b.LeaseTable.Get(l.ID); stays {
+			b.result.Withdrawn++
+		}
 	}
 }
 
@@ -396,8 +378,7 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 	return true
 }
 
-// blockAccounts applies the pass's blocks to the accounts that they cover, and lists their instances (the installations
-// of an application) in the result.
+// blockAccounts applies the pass's blocks to the accounts that they cover, and lists their instances in the result.
 func (b *blockPass) blockAccounts() {
 	for _, a := range b.coveredAccounts() {
 		b.accounts().ApplyBlock(a)
@@ -426,34 +407,22 @@ func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) 
 		return slices.Collect(b.InstanceAccounts(serial))
 	}
 	for _, name := range b.spellings {
-		list = slices.AppendSeq(
-			list,
-			store.RowsWithPrefix(b.AccountTable, accounts.AccountKey(serial, seats.LoginOf(name))),
-		)
-		const skipNone = 0
-		list = slices.AppendSeq(list, b.FindAccounts(serial, accounts.WithEmail, name, skipNone))
+		prefix := accounts.AccountKey(serial, seats.LoginOf(name))
+		list = slices.AppendSeq(list, store.RowsWithPrefix(b.AccountTable, prefix))
+		list = slices.AppendSeq(list, b.FindAccounts(serial, accounts.WithEmail, name, 0))
 	}
 	slices.SortFunc(list, func(x, y *accounts.Account) int { return cmp.Compare(x.Name, y.Name) })
 	return slices.Compact(list)
 }
 
-// ownsToken reports whether a token belongs to the blocked person.
+// ownsToken reports whether a token belongs to the blocked person. If an administrator's token of the pass's customer
+// names neither a person nor a user, the token's own name is taken as its owner's login.
 func (b *blockPass) ownsToken(token *tokens.Token) bool {
-	owner := b.presumedOwner(token)
+	owner := cmp.Or(token.Person, token.Scope.User)
+	if owner == "" && tokens.CheckPersonRole(token.Role) == nil && token.Scope.Customer == b.customer {
+		owner = token.Name
+	}
 	return b.loginMatches(owner) && b.covers(b.locationOfToken(token).Customer, owner)
-}
-
-// presumedOwner returns the person or user that a token is for, or "". If an administrator's token of the pass's
-// customer names neither, the token's own name is taken as its owner's login.
-func (b *blockPass) presumedOwner(token *tokens.Token) string {
-	if owner := cmp.Or(token.Person, token.Scope.User); owner != "" {
-		return owner
-	}
-	hasAdministratorRole := tokens.CheckPersonRole(token.Role) == nil
-	if hasAdministratorRole && token.Scope.Customer == b.customer {
-		return token.Name
-	}
-	return ""
 }
 
 // revokeTokens revokes the person's tokens. If one is the cluster's last operator token, it returns a refusal: that

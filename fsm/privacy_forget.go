@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -36,8 +37,6 @@ const (
 	maxMarks = 256
 	// formerMaxMarks is the bound before rules.ForgettingErasesWords.
 	formerMaxMarks = 64
-	// noRowsSearched makes an erasure search the audit trail from its beginning.
-	noRowsSearched = 0
 )
 
 // forgetPerson erases a name from the state at once, and starts erasing it from the audit trail (rule R4).
@@ -52,8 +51,7 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 		Within: cmd.Within,
 	}}
 	if s.Command.GetCustomer() != "" {
-		// The customer has sent the command, not an operator. Setting AskedMs marks the record as requested by the
-		// customer (see RequestedBy), so that it counts against their quota.
+		// AskedMs marks the record as requested by the customer, so that it counts against their quota.
 		person.AskedMs = s.Now.WallMs
 	}
 	if refusal := s.forgetRefusal(person); refusal != nil {
@@ -67,7 +65,7 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 	pass.run()
 	s.seats().ClearStoredStatuses()
 	s.storeForgottenPerson(person)
-	s.base().RunErasureAfterRow(noRowsSearched)
+	s.base().RunErasureAfterRow(0)
 	records := uint64(len(pass.matchedRecords))
 	result := &fsmpb.PersonForgotten{Records: records, Row: person.Row, Customer: pass.onlyCustomer}
 	return &fsmpb.Outcome_Forgotten{Forgotten: result}, nil
@@ -93,39 +91,26 @@ func (s *State) forgetRefusal(person *trail.Forgotten) *fsmpb.Refusal {
 	if customer == "" || len(s.CustomerContracts(customer)) == 0 {
 		return refusals.BadInput(fmt.Errorf("customer: no contract has the customer %.80q", customer))
 	}
-	used := s.usedForgettingQuota(customer)
-	needed := used + person.QuotaWeight()
-	return s.contracts().CustomerQuotaRefusal("names forgotten in five weeks", used, needed, trail.MaxCustomerErasures)
-}
-
-// usedForgettingQuota counts the records that a customer has requested in the last trail.ErasureWindowMs. A record's
-// weight is 1, or more if the record is large.
-func (s *State) usedForgettingQuota(customer string) (used int) {
+	used := 0
 	for row, record := range s.ForgottenTable.Rows.Scan {
-		if record.RequestedBy() != customer {
-			continue
-		}
-		// The clock may have been set back since the request.
-		askedMs := s.Meta.ClockSetbacks.CorrectedMs(row, record.AskedMs)
-		ageMs := s.Now.WallMs - askedMs
-		if ageMs < trail.ErasureWindowMs {
+		askedMs := s.Meta.ClockSetbacks.CorrectedMs(row, record.AskedMs) // the clock may have been set back since
+		if record.RequestedBy() == customer && s.Now.WallMs-askedMs < trail.ErasureWindowMs {
 			used += record.QuotaWeight()
 		}
 	}
-	return used
+	needed := used + person.QuotaWeight()
+	return s.contracts().CustomerQuotaRefusal("names forgotten in five weeks", used, needed, trail.MaxCustomerErasures)
 }
 
 // storeForgottenPerson stores the record of a forgotten person. Each customer has a limit on such records, and the
 // operators share another. Above the limit, the requester's oldest records are deleted.
 func (s *State) storeForgottenPerson(person *trail.Forgotten) {
 	s.ForgottenTable.Set(&s.Checksum, person.Row, person)
-	byCustomer := person.RequestedBy() != ""
-	if !byCustomer && s.ForgottenTable.Len() <= maxForgotten {
-		return // even the whole table is within the operators' limit
-	}
 	room := maxForgotten
-	if byCustomer {
+	if person.RequestedBy() != "" {
 		room = trail.MaxCustomerRecords
+	} else if s.ForgottenTable.Len() <= maxForgotten {
+		return // even the whole table is within the operators' limit
 	}
 	// Keep the requester's records from the newest backwards, until there is no room left.
 	for _, record := range slices.Backward(s.ForgottenTable.Rows.Values()) {
@@ -145,11 +130,10 @@ func (s *State) repeatErasures(present *View, backupRow uint64) {
 	store.ReplaceRows(&s.Checksum, s.ForgottenTable, present.ForgottenTable)
 	store.ReplaceRows(&s.Checksum, s.BackupTable, present.BackupTable)
 	pass := &erasurePass{State: s, eraser: s.Eraser(backupRow)}
-	anybodyForgottenSince := pass.eraser.LastForgettingRow != 0
-	if anybodyForgottenSince {
+	if pass.eraser.LastForgettingRow != 0 {
 		pass.endSeats()
 		pass.run()
-		s.base().RunErasureAfterRow(noRowsSearched)
+		s.base().RunErasureAfterRow(0)
 	}
 }
 
@@ -175,8 +159,6 @@ func (v *View) EarlierForgetCommand(actor, requestID string) *fsmpb.ForgetPerson
 // An erasure removes two things from the state: history that is past the retention period, and the names of people whom
 // licet was asked to forget (rules R3, R4). The leader's Expire commands do the work in batches. When the erasure has
 // finished, each node erases the same data from its disk.
-//
-// The rows of the audit trail have the type trail.Write, and are stored in WriteTable.
 
 // erasureBatch is the number of audit rows that one command examines.
 const erasureBatch = 1000
@@ -197,8 +179,7 @@ func (t *tables) RetainedFromMs() int64 {
 	return t.Now.WallMs - days*base.DayMs
 }
 
-// LastErasureIndex returns the log index at which the last erasure finished. It returns 0 if there was none or one is
-// running.
+// LastErasureIndex returns the log index at which the last erasure finished, or 0 if there was none or one is running.
 func (v *View) LastErasureIndex() uint64 {
 	if v.Meta.Erasure.GetRunning() {
 		return 0
@@ -220,13 +201,11 @@ func (s *State) continueErasure() {
 		lastSearchedRow, workRemains = s.eraseNamesAfterRow(lastSearchedRow)
 	}
 	if workRemains {
-		// The next Expire command continues from here.
-		s.base().RunErasureAfterRow(lastSearchedRow)
+		s.base().RunErasureAfterRow(lastSearchedRow) // the next Expire command continues from here
 		return
 	}
 	s.dropOldRecords()
-	finished := &fsmpb.Erasure{Searched: lastSearchedRow, Index: s.LastIndex, WallMs: s.Now.WallMs}
-	s.base().SetErasure(finished)
+	s.base().SetErasure(&fsmpb.Erasure{Searched: lastSearchedRow, Index: s.LastIndex, WallMs: s.Now.WallMs})
 }
 
 // eraseNamesAfterRow erases the names of forgotten people from the next batch of audit rows. It returns the last row
@@ -299,9 +278,6 @@ func (s *State) dropOldRecords() {
 	}
 }
 
-// This part finds the data about a person, for a request to see it or to erase ("forget") it. A person can be known by
-// several spellings of their name, such as a login and an e-mail address.
-
 // RecordsAbout returns copies of the records that name the person whom an Eraser matches. It erases the person from a
 // throwaway copy of the state, and so finds exactly the records that a real erasure would change.
 func (v *View) RecordsAbout(person *trail.Eraser) []proto.Message {
@@ -317,26 +293,20 @@ func (v *View) OtherNames(spellings []string) (others []string) {
 	for _, i := range v.ListedInstances() {
 		for _, name := range spellings {
 			byName, _ := v.AccountTable.Get(accounts.AccountKey(i.Serial, name))
-			byEmail := v.OnlyAccountWithEmail(i.Serial, name)
-			if account := cmp.Or(byName, byEmail); account != nil {
-				others = v.appendNamesOfAccount(others, i, account)
+			account := cmp.Or(byName, v.OnlyAccountWithEmail(i.Serial, name))
+			if account == nil {
+				continue
+			}
+			others = append(others, plain.Lower(account.Name))
+			for _, email := range account.Profile.GetEmails() {
+				if v.OnlyAccountWithEmail(i.Serial, email.Value) == account {
+					others = append(others, plain.Lower(email.Value))
+				}
 			}
 		}
 	}
-	slices.Sort(others)
 	alreadyKnown := func(name string) bool { return slices.Contains(spellings, name) }
-	return slices.DeleteFunc(slices.Compact(others), alreadyKnown)
-}
-
-// appendNamesOfAccount appends an account's login, and the e-mail addresses that no other account of its instance has.
-func (v *View) appendNamesOfAccount(names []string, i *accounts.Instance, account *accounts.Account) []string {
-	names = append(names, plain.Lower(account.Name))
-	for _, email := range account.Profile.GetEmails() {
-		if v.OnlyAccountWithEmail(i.Serial, email.Value) == account {
-			names = append(names, plain.Lower(email.Value))
-		}
-	}
-	return names
+	return slices.DeleteFunc(lists.SortedSet(others), alreadyKnown)
 }
 
 // FormerNames returns the names under which the person's accounts were created, in lower case.
@@ -410,6 +380,5 @@ func machinesOf(p *fsmpb.Pool) (list []string) {
 		list = append(list, r.GetIncludeMachines()...)
 		list = append(list, r.GetExcludeMachines()...)
 	}
-	slices.Sort(list)
-	return slices.Compact(list)
+	return lists.SortedSet(list)
 }

@@ -57,20 +57,15 @@ func (x *Owners) AddRow(row *trail.Write) {
 	if i := outcome.GetInstance().GetInstance(); i != nil {
 		x.instances[i.Serial] = x.contractOwner(i.Contract)
 	}
-	for _, item := range outcomeAndBulkItems(outcome) { // the outcome itself and, for a batch, those of its commands
-		x.addAutomaticPools(row, item)
-		x.addPool(row, item)
-	}
-}
-
-// addAutomaticPools records the owners of the pools that licet has created by itself for a contract.
-func (x *Owners) addAutomaticPools(row *trail.Write, outcome *fsmpb.Outcome) {
-	for _, record := range outcome.GetFollowed() {
-		// The list also has pools that licet has only changed. Their records lack the id, or have a former size.
-		if created := record.Id != 0 && record.FormerSize == 0; created {
-			x.noteOwner(record.Pool.GetName(), x.contractOwner(record.Pool.GetContract()), row.Seq)
-			x.lastRowOfPool[record.Pool.GetName()] = row.Seq
+	for _, item := range outcomeAndBulkItems(outcome) {
+		for _, record := range item.GetFollowed() {
+			// licet has created these pools for a contract, unless the record lacks the id or has a former size.
+			if record.Id != 0 && record.FormerSize == 0 {
+				x.noteOwner(record.Pool.GetName(), x.contractOwner(record.Pool.GetContract()), row.Seq)
+				x.lastRowOfPool[record.Pool.GetName()] = row.Seq
+			}
 		}
+		x.addPool(row, item)
 	}
 }
 
@@ -83,7 +78,7 @@ func (x *Owners) addPool(row *trail.Write, outcome *fsmpb.Outcome) {
 	name := record.Pool.Name
 	customer := x.contractOwner(record.Pool.Contract)
 	formerContract := outcome.Before.GetPool().GetPool().GetContract()
-	createdByRow := record.CreatedMs == row.WallMs && definesPools(row)
+	createdByRow := record.CreatedMs == row.WallMs && (row.KindName() == "put_pool" || row.KindName() == "put_pools")
 	switch {
 	case formerContract != "":
 		// The row says which contract the pool had before.
@@ -149,31 +144,20 @@ func (x *Owners) Belongings(customer string) *fsmpb.Belongings {
 	belongings.Instances = slices.DeleteFunc(serials, func(serial uint64) bool {
 		return x.instances[serial] != customer
 	})
-	belongings.Pools = x.poolTenures(customer)
-	return belongings
-}
-
-// poolTenures returns the ranges of audit rows during which a customer owned each pool name.
-func (x *Owners) poolTenures(customer string) (tenures []*fsmpb.Tenure) {
 	for _, name := range slices.Sorted(maps.Keys(x.pools)) {
 		var nextOwnerRow uint64 // 0 for the latest owner, whose tenure has no end
 		for _, owner := range slices.Backward(x.pools[name]) {
 			if owner.customer == customer {
-				tenures = append(tenures, &fsmpb.Tenure{Pool: name, From: owner.fromRow, Before: nextOwnerRow})
+				tenure := &fsmpb.Tenure{Pool: name, From: owner.fromRow, Before: nextOwnerRow}
+				belongings.Pools = append(belongings.Pools, tenure)
 			}
 			nextOwnerRow = owner.fromRow
 		}
 	}
-	return tenures
+	return belongings
 }
 
-// definesPools reports whether an audit row is of a kind that creates or redefines pools.
-func definesPools(row *trail.Write) bool {
-	return row.KindName() == "put_pool" || row.KindName() == "put_pools"
-}
-
-// locationOwner returns the customer to whom a location belongs, or "" if there is not exactly one. A location says
-// where a name was found: in the records of a customer, a contract, an instance or some pools.
+// locationOwner returns the customer to whom a location belongs, or "" if there is not exactly one.
 func (x *Owners) locationOwner(location *trail.Location) string {
 	switch {
 	case !location.IdentifiesOwner():

@@ -17,8 +17,8 @@ import (
 	"github.com/licet/licet/fsm/trail"
 )
 
-// erasurePass is one pass over the state that erases the names of forgotten people (rule R4). A name may be forgotten
-// for one customer only, so each step sets location before it examines a record.
+// erasurePass is one pass over the state that erases the names of forgotten people (rule R4). Ann may be forgotten for
+// one customer only, and another customer's Ann must stay. So each step sets location before it examines a record.
 type erasurePass struct {
 	*State
 	eraser *trail.Eraser
@@ -85,9 +85,7 @@ func erase[M proto.Message](f *erasurePass, record M, onFound func(M)) {
 	if f.belongsToOtherCustomer() {
 		return
 	}
-	erased := store.Clone(record)
-	changed := f.eraser.EraseMessage(erased, f.location)
-	if changed {
+	if erased := store.Clone(record); f.eraser.EraseMessage(erased, f.location) {
 		f.matchedRecords = append(f.matchedRecords, store.Clone(record))
 		onFound(erased)
 	}
@@ -138,8 +136,7 @@ func (f *erasurePass) eraseInNotices() {
 // because a token's name belongs to the token's customer, even if the reminder went to the vendor.
 func (f *erasurePass) eraseInTokenReminders() {
 	for _, x := range f.NoticeTable.Rows.Values() {
-		token := f.TokenEvenIfRevoked(x.Token)
-		if token != nil {
+		if token := f.TokenEvenIfRevoked(x.Token); token != nil {
 			f.location = f.locationOfToken(token)
 			erase(f, &fsmpb.NoticeRecord{Id: x.ID, TokenName: x.TokenName}, func(r *fsmpb.NoticeRecord) {
 				next := store.Edit(x)
@@ -190,7 +187,6 @@ func (f *erasurePass) eraseInVendorKeys() {
 	}
 }
 
-// eraseInCustomers erases a name from the customers' addresses.
 func (f *erasurePass) eraseInCustomers() {
 	for _, customer := range f.CustomerTable.Rows.Values() {
 		f.location = &trail.Location{Customer: customer.Customer}
@@ -211,10 +207,6 @@ func (f *erasurePass) eraseInCustomers() {
 	}
 }
 
-// This part erases the names of forgotten people from named users (accounts) and related records. Each step sets
-// f.location to the owner of a record, because a name may be forgotten for one customer only. erase calls its callback
-// only if the record has one of the names, and passes a copy with placeholders in their place.
-
 // eraseInAccounts deletes the people's accounts, and erases the names from other accounts.
 func (f *erasurePass) eraseInAccounts() {
 	for _, account := range f.AccountTable.Rows.Values() {
@@ -223,20 +215,15 @@ func (f *erasurePass) eraseInAccounts() {
 		case f.belongsToOtherCustomer():
 			continue
 		case f.isForgotten(account.Name):
-			f.deleteForgottenAccount(account)
+			f.matchedRecords = append(f.matchedRecords, store.Clone(account.Proto()))
+			f.accounts().DropAccount(account)
+			if i, ok := f.InstanceTable.Get(account.Serial); ok {
+				f.accounts().SubtractAccountCounts(i, accounts.CountsOf(account))
+				f.accounts().EndEpisodeIfLicenseFree(i, account.Area) // a free license ends any series of denials
+			}
 		case account.Profile != nil || account.FixedDirectoryID != "":
 			f.eraseInAccountProfile(account)
 		}
-	}
-}
-
-// deleteForgottenAccount deletes the account of one of the people, and frees its license.
-func (f *erasurePass) deleteForgottenAccount(account *accounts.Account) {
-	f.matchedRecords = append(f.matchedRecords, store.Clone(account.Proto()))
-	f.accounts().DropAccount(account)
-	if i, ok := f.InstanceTable.Get(account.Serial); ok {
-		f.accounts().SubtractAccountCounts(i, accounts.CountsOf(account))
-		f.accounts().EndEpisodeIfLicenseFree(i, account.Area) // a free license ends any series of denials
 	}
 }
 
@@ -268,8 +255,7 @@ func (f *erasurePass) eraseInStagedLists() {
 	}
 }
 
-// eraseInBlocks erases the names from the records of blocked people. The names' hashes stay, so the people stay
-// blocked (rule R7).
+// eraseInBlocks keeps the hashes of the names, so that the people stay blocked (rule R7).
 func (f *erasurePass) eraseInBlocks() {
 	for _, x := range f.BlockTable.Rows.Values() {
 		f.location = &trail.Location{Customer: x.Customer}
@@ -277,7 +263,6 @@ func (f *erasurePass) eraseInBlocks() {
 	}
 }
 
-// eraseInInstances erases the names from the notes of instances.
 func (f *erasurePass) eraseInInstances() {
 	for _, x := range f.InstanceTable.Rows.Values() {
 		f.location = f.resolveLocation(trail.Location{Contract: x.Contract})
@@ -296,31 +281,6 @@ func (f *erasurePass) eraseInRequests() {
 			f.accounts().SetLicenseRequest(accounts.LicenseRequestFromProto(r))
 		})
 	}
-}
-
-// When Ann asks to be forgotten, this file ends her leases and queued requests (tickets). It also erases her name from
-// pools, groups, other people's seats, recent denials and the reasons for revoking leases.
-//
-// The same steps answer her question "what do you store about me?". They then run on a copy of the state, and she gets
-// f.matchedRecords: the records that had her name, as they were before the change.
-//
-// Another customer may have an Ann too, who must stay. So each step sets f.location to the owner of a record before it
-// searches the record. Checking belongsToOtherCustomer first only saves time.
-//
-// Most steps call erase. If a record has the name, erase adds it to f.matchedRecords, and passes the callback a copy
-// with a placeholder for the name. The steps that don't call erase add to f.matchedRecords themselves.
-
-// heldSeats returns the leases and tickets of the people to forget.
-func (f *erasurePass) heldSeats() (leases []*seats.Lease, tickets []*seats.Ticket) {
-	leases = slices.DeleteFunc(f.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {
-		f.setLocationToPool(l.PoolID)
-		return !f.isForgotten(l.User)
-	})
-	tickets = slices.DeleteFunc(f.TicketTable.Rows.Values(), func(t *seats.Ticket) bool {
-		f.setLocationToPool(t.PoolID)
-		return !f.isForgotten(t.Ask.User)
-	})
-	return leases, tickets
 }
 
 // countSeats counts the leases and tickets that prevent an erasure. Besides the people's own, these are the running
@@ -344,7 +304,14 @@ func (f *erasurePass) countSeats() (leases, tickets uint64) {
 
 // endSeats ends the leases and tickets of the people to forget.
 func (f *erasurePass) endSeats() {
-	leases, tickets := f.heldSeats()
+	leases := slices.DeleteFunc(f.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {
+		f.setLocationToPool(l.PoolID)
+		return !f.isForgotten(l.User)
+	})
+	tickets := slices.DeleteFunc(f.TicketTable.Rows.Values(), func(t *seats.Ticket) bool {
+		f.setLocationToPool(t.PoolID)
+		return !f.isForgotten(t.Ask.User)
+	})
 	for _, old := range tickets {
 		// Look the ticket up again: dropping an earlier ticket may have given it an offer.
 		if t, ok := f.TicketTable.Get(old.ID); ok {
@@ -418,14 +385,12 @@ func (f *erasurePass) eraseInSeatDetails() {
 		}
 		return erased[key]
 	}
-	f.eraseInLeaseDetails(eraseText)
+	f.eraseInLeaseDetails(func(text string) bool { return eraseText(text) != text })
 	f.eraseInTicketDetails(eraseText)
 }
 
-// eraseInLeaseDetails erases the names from the cost centres, jobs and groups of leases. It uses the cached eraseText
-// to skip quickly over the leases that have none of the names.
-func (f *erasurePass) eraseInLeaseDetails(eraseText func(string) string) {
-	hasName := func(text string) bool { return eraseText(text) != text }
+// eraseInLeaseDetails erases the names from the cost centres, jobs and groups of leases.
+func (f *erasurePass) eraseInLeaseDetails(hasName func(string) bool) {
 	isForgottenGroup := func(g string) bool { return f.eraser.IsForgottenWord(g, f.location) }
 	for _, l := range f.LeaseTable.Rows.Values() {
 		old := l.Details
@@ -455,11 +420,10 @@ func (f *erasurePass) eraseInLeaseDetails(eraseText func(string) string) {
 // eraseInTicketDetails erases the names from the cost centres and jobs of tickets. A ticket keeps its groups, because
 // they decide which seats it waits for.
 func (f *erasurePass) eraseInTicketDetails(eraseText func(string) string) {
-	hasName := func(text string) bool { return eraseText(text) != text }
 	for _, t := range f.TicketTable.Rows.Values() {
 		f.setLocationToPool(t.PoolID)
 		centre, job := t.Ask.CostCentre, t.Ask.Job
-		if hasName(centre) || hasName(job) {
+		if eraseText(centre) != centre || eraseText(job) != job {
 			record := &fsmpb.TicketRecord{Id: t.ID, Ask: &fsmpb.Checkout{CostCentre: centre, Job: job}}
 			f.matchedRecords = append(f.matchedRecords, record)
 			next := store.Edit(t)
@@ -505,8 +469,7 @@ func (f *erasurePass) eraseInDenials() {
 	})
 }
 
-// eraseInEndings erases the names from the reasons that were given for revoking leases. An ending records why a lease
-// ended.
+// eraseInEndings erases the names from the reasons that were given for revoking leases.
 func (f *erasurePass) eraseInEndings() {
 	for _, x := range f.EndingTable.Rows.Values() {
 		if x.Reason != "" {
