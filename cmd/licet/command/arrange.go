@@ -3,7 +3,6 @@ package command
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -107,13 +106,13 @@ func (a *argParser) commandIsComplete() bool {
 func (a *argParser) parseWord(word string) error {
 	if a.commandIsComplete() {
 		a.positional = append(a.positional, word)
-		if a.atProgramName() {
-			// In `licet run pool cad make --wait 1m`, the flag could be meant for licet or for make.
+		if a.runsProgram() && len(a.positional) == len(strings.Fields(a.command.ArgsUsage)) {
+			// The word is the name of the program, without a -- before it.
 			return a.checkFlagsAfterProgram()
 		}
 		return nil
 	}
-	if consumedByAlias := a.followAlias(word); consumedByAlias {
+	if a.followAlias(word) {
 		return nil
 	}
 	if a.aliasIncomplete {
@@ -184,7 +183,6 @@ func (a *argParser) parseFlag(word string) error {
 	return nil
 }
 
-// checkRequiredFlags returns an error if a required flag is missing.
 func (a *argParser) checkRequiredFlags() error {
 	if a.command == nil {
 		return nil
@@ -210,9 +208,7 @@ func (a *argParser) findFlag(name string) (flag cli.Flag, global bool) {
 // findDashedFlag is findFlag for a name with its dashes: one before a letter, two before a word.
 func (a *argParser) findDashedFlag(typed string) (flag cli.Flag, global bool) {
 	name := strings.TrimPrefix(strings.TrimPrefix(typed, "-"), "-")
-	hasTwoDashes := strings.HasPrefix(typed, "--")
-	needsTwoDashes := len(name) > 1
-	if hasTwoDashes != needsTwoDashes {
+	if strings.HasPrefix(typed, "--") != (len(name) > 1) {
 		return nil, false
 	}
 	return a.findFlag(name)
@@ -220,13 +216,19 @@ func (a *argParser) findDashedFlag(typed string) (flag cli.Flag, global bool) {
 
 func flagNamed(flags []cli.Flag, name string) cli.Flag {
 	for _, f := range flags {
-		for _, n := range f.Names() {
-			if n == name {
-				return f
-			}
+		if slices.Contains(f.Names(), name) {
+			return f
 		}
 	}
 	return nil
+}
+
+// visibleFlags returns the flags that the help of the command lists, followed by the global ones.
+func (a *argParser) visibleFlags() []cli.Flag {
+	if a.command == nil {
+		return a.app.Flags
+	}
+	return slices.Concat(a.command.VisibleFlags(), a.app.Flags)
 }
 
 // flagArity reports whether a flag takes a value, and whether it may be repeated.
@@ -242,34 +244,22 @@ func flagArity(f cli.Flag) (takesValue, repeatable bool) {
 
 // unknownFlagError suggests the flags that begin with the unknown name, or else the flag with the closest spelling.
 func (a *argParser) unknownFlagError(dashedName, name string) error {
-	var names []string
-	flags := a.app.Flags
-	if a.command != nil {
-		flags = append(a.command.VisibleFlags(), flags...)
-	}
-	for _, f := range flags {
-		names = append(names, f.Names()[0])
+	var names, longerNames []string
+	for _, f := range a.visibleFlags() {
+		full := f.Names()[0]
+		names = append(names, full)
+		if strings.HasPrefix(full, name+"-") {
+			longerNames = append(longerNames, full)
+		}
 	}
 	hint := a.helpHint()
 	if a.runsProgram() {
 		hint = "If the flag is meant for the program, put -- before the program. " + hint
 	}
-	longerNames := slices.DeleteFunc(slices.Clone(names), func(full string) bool {
-		return !strings.HasPrefix(full, name+"-")
-	})
-	guess := closestName(name, names)
-	if len(longerNames) > 0 {
-		guess = strings.Join(longerNames, " or --")
-	}
-	if guess != "" {
+	if guess := cmp.Or(strings.Join(longerNames, " or --"), closestName(name, names)); guess != "" {
 		return Usagef(hint, "%s has no flag %.40s; did you mean --%s?", a.commandName(), dashedName, guess)
 	}
 	return Usagef(hint, "%s has no flag %.40s", a.commandName(), dashedName)
-}
-
-// Usagef returns an error for invalid usage (exit status 2). next tells the user what to do.
-func Usagef(next, format string, args ...any) error {
-	return &Failure{Exit: ExitUsage, Code: "usage", Detail: fmt.Sprintf(format, args...), Next: next}
 }
 
 // programArgs is the last argument in the usage of a command that runs another program, such as `licet run`.
@@ -277,11 +267,6 @@ const programArgs = "PROGRAM..."
 
 func (a *argParser) runsProgram() bool {
 	return a.command != nil && strings.HasSuffix(a.command.ArgsUsage, programArgs)
-}
-
-// atProgramName reports whether the word just parsed is the program's name, without a -- before it.
-func (a *argParser) atProgramName() bool {
-	return a.runsProgram() && len(a.positional) == len(strings.Fields(a.command.ArgsUsage))
 }
 
 // checkFlagsAfterProgram rejects a line such as `licet run pool cad make --wait 1m`, where a flag could be meant for
@@ -346,12 +331,23 @@ func (a *argParser) scanProgramTail() programTail {
 }
 
 func (a *argParser) ambiguousFlagError(word string) error {
-	program := a.positional[len(a.positional)-1]
-	return Usagef(
-		"Write licet's flags first, then --, and then the program with its arguments.",
+	return Usagef("Write licet's flags first, then --, and then the program with its arguments.",
 		"%s: %s could be meant for licet or for %.200s, so the program needs a -- before it",
-		a.commandName(),
-		word,
-		program,
-	)
+		a.commandName(), word, a.positional[len(a.positional)-1])
+}
+
+// OmittedArg is the value of an optional first argument that the user left out, such as the pool in `licet checkout
+// cad`. It is a NUL byte rather than "", so that an empty shell variable is still an error.
+const OmittedArg = "\x00"
+
+// markOmitted inserts OmittedArg if the command's first argument is optional, and only one argument has been parsed.
+func (a *argParser) markOmitted() {
+	if a.command != nil && len(a.positional) == 1 && hasOptionalFirstArg(strings.Fields(a.command.ArgsUsage)) {
+		a.positional = []string{OmittedArg, a.positional[0]}
+	}
+}
+
+// hasOptionalFirstArg reports whether the first argument is optional although the second is not.
+func hasOptionalFirstArg(args []string) bool {
+	return len(args) > 1 && args[0][0] == '[' && args[1][0] != '['
 }

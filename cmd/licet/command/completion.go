@@ -140,15 +140,9 @@ func (c completer) completeFlagWithValue(word string) (found []suggestion, wants
 	return found, false
 }
 
-// filterByPrefix returns the suggestions that start with prefix.
+// filterByPrefix keeps the suggestions that start with prefix.
 func filterByPrefix(prefix string, all []suggestion) []suggestion {
-	var found []suggestion
-	for _, x := range all {
-		if strings.HasPrefix(x.word, prefix) {
-			found = append(found, x)
-		}
-	}
-	return found
+	return slices.DeleteFunc(all, func(x suggestion) bool { return !strings.HasPrefix(x.word, prefix) })
 }
 
 func suggestCommands(commands []*cli.Command) []suggestion {
@@ -163,12 +157,8 @@ func suggestCommands(commands []*cli.Command) []suggestion {
 
 // suggestFlags returns the flags that are not used yet, or can be repeated.
 func (c completer) suggestFlags() []suggestion {
-	flags := c.app.Flags
-	if c.command != nil {
-		flags = slices.Concat(c.command.VisibleFlags(), flags)
-	}
 	var found []suggestion
-	for _, f := range flags {
+	for _, f := range c.visibleFlags() {
 		if _, repeatable := flagArity(f); repeatable || !c.seenFlags[f.Names()[0]] {
 			_, meaning := DescribeFlag(f)
 			found = append(found, suggestion{"--" + f.Names()[0], meaning})
@@ -214,9 +204,7 @@ func (c completer) suggestValues(placeholder string) (found []suggestion, wantsF
 	case "FORM": // the format of --output
 		return suggestWords(outputShort, outputWide, OutputJSON, OutputYAML, outputCSV), false
 	case "ROLE":
-		for _, role := range c.session.Program.Roles {
-			found = append(found, suggestion{role, ""})
-		}
+		return suggestWords(c.session.Program.Roles...), false
 	case "COMMAND":
 		// The arguments name a command themselves, as in `licet help pool create`.
 		topic := &argParser{app: c.app, remaining: c.positional}
@@ -229,7 +217,7 @@ func (c completer) suggestValues(placeholder string) (found []suggestion, wantsF
 	case "CONTRACT", "POOL", "PRODUCT", "INSTANCE":
 		return c.suggestClusterNames(placeholder), false
 	}
-	return found, false
+	return nil, false
 }
 
 func suggestWords(list ...string) []suggestion {
@@ -248,13 +236,10 @@ func (c completer) suggestClusterNames(placeholder string) (found []suggestion) 
 		Instances []apiv1.Instance
 		Pools     []apiv1.Pool
 	}
-	switch placeholder {
-	case "CONTRACT":
-		c.fetchList(&list, "contract")
-	case "INSTANCE":
-		c.fetchList(&list, "instance")
-	default: // POOL or PRODUCT
+	if placeholder == "PRODUCT" {
 		c.fetchList(&list, "pool")
+	} else {
+		c.fetchList(&list, strings.ToLower(placeholder))
 	}
 	for _, x := range list.Contracts {
 		found = append(found, suggestion{x.ID, x.Customer})

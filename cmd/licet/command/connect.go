@@ -2,6 +2,7 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -19,7 +20,7 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// Client returns a client for the cluster that the flags and the environment name.
+// Client returns a client for the cluster that the flags and the environment name. It is closed when the verb ends.
 func (s *Session) Client() (*client.Client, error) {
 	if s.SharedClient != nil {
 		return s.SharedClient, nil
@@ -27,7 +28,8 @@ func (s *Session) Client() (*client.Client, error) {
 	return s.Connect(s.waitNotifier())
 }
 
-// Connect creates a new client. The client calls onWait, if not nil, with the reason while it retries a request.
+// Connect is Client with a connection of its own. The client calls onWait, if not nil, with the reason while it retries
+// a request.
 func (s *Session) Connect(onWait func(string, time.Duration)) (*client.Client, error) {
 	options, err := s.ClientOptions()
 	if err != nil {
@@ -41,6 +43,9 @@ func (s *Session) Connect(onWait func(string, time.Duration)) (*client.Client, e
 	c, err := client.New(options)
 	if err != nil && client.CodeOf(err) != client.CodeKeyMistyped {
 		return nil, s.Usagef("%v", err)
+	}
+	if err == nil {
+		context.AfterFunc(s.lifetime, c.Close)
 	}
 	return c, err
 }
@@ -67,8 +72,7 @@ func (s *Session) ConnectionFile() (connection.File, error) {
 	file, err := connection.Find(s.Getenv, s.Vendor, hasEndpoints)
 	// licet can do without the file, because it defaults to nodes on localhost. The desktop program, licet-seat, has no
 	// such default.
-	missingButOptional := errors.Is(err, connection.ErrNone) && !s.Program.Desktop
-	if err == nil || missingButOptional {
+	if err == nil || errors.Is(err, connection.ErrNone) && !s.Program.Desktop {
 		return file, nil
 	}
 	next := "Ask your license administrator for a connection file. `licet token create --connection FILE` writes one."
@@ -94,8 +98,7 @@ func (s *Session) ClientOptions() (options client.Options, err error) {
 	options.LicenseKey = strings.TrimSpace(s.Getenv("LICET_LICENSE_KEY"))
 	options.MembersDir = connection.MembersDirectory(s.Getenv)
 	options.ResumeDir = connection.UserDirectory(s.Getenv)
-	options.Timeout, err = s.Timeout()
-	if err != nil {
+	if options.Timeout, err = s.Timeout(); err != nil {
 		return options, err
 	}
 	if err := s.readCertificates(&options, saved); err != nil {
@@ -158,7 +161,6 @@ func (s *Session) DesktopConnection() (file connection.File, err error) {
 	if err != nil {
 		return file, err
 	}
-	defer c.Close()
 	endpoints, err := s.desktopEndpoints(c)
 	if err == nil && options.Certificate != nil {
 		s.Note("a connection file contains no client certificate. " +
@@ -231,8 +233,8 @@ func splitEndpoints(list string) (endpoints []string) {
 // environment variable overrides the saved login.
 func (s *Session) readCertificates(options *client.Options, saved *Login) error {
 	options.CA = saved.CACertificates()
-	const noSavedFile = "" // the login has the CA itself, not the name of a file
-	if err := s.loadPEMOption(&options.CA, "ca", "LICET_CA", noSavedFile); err != nil {
+	// The login has the CA itself, not the name of a file.
+	if err := s.loadPEMOption(&options.CA, "ca", "LICET_CA", ""); err != nil {
 		return err
 	}
 	if err := s.loadPEMOption(&options.Certificate, "client-cert", "LICET_CLIENT_CERT", saved.ClientCert); err != nil {
@@ -264,11 +266,9 @@ func (s *Session) Token() (string, error) {
 // tokenAndFile returns the token from --token-file, LICET_TOKEN or LICET_TOKEN_FILE, in that order of precedence. If
 // the token came from a file, it also returns the file's name.
 func (s *Session) tokenAndFile() (token, file string, err error) {
-	if !s.IsSet("token-file") {
-		token := text.Word([]byte(s.Getenv("LICET_TOKEN")))
-		if token != "" {
-			return token, "", nil
-		}
+	token = text.Word([]byte(s.Getenv("LICET_TOKEN")))
+	if token != "" && !s.IsSet("token-file") {
+		return token, "", nil
 	}
 	name, source := s.FlagOrEnv("token-file", "LICET_TOKEN_FILE")
 	if name == "" && !s.IsSet("token-file") {

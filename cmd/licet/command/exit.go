@@ -1,15 +1,13 @@
 package command
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"strings"
-
-	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -75,11 +73,13 @@ func Failf(exit int, next, format string, args ...any) error {
 		ExitQueued:      "queued",
 		ExitIncomplete:  "not_all",
 	}
-	errorCode := errorCodes[exit]
-	if errorCode == "" {
-		errorCode = "internal"
-	}
-	return &Failure{Exit: exit, Code: errorCode, Detail: fmt.Sprintf(format, args...), Next: next}
+	code := cmp.Or(errorCodes[exit], "internal")
+	return &Failure{Exit: exit, Code: code, Detail: fmt.Sprintf(format, args...), Next: next}
+}
+
+// Usagef returns an error for invalid usage (exit status 2). next tells the user what to do.
+func Usagef(next, format string, args ...any) error {
+	return Failf(ExitUsage, next, format, args...)
 }
 
 // exitCode maps an error of the API or the client to an exit code.
@@ -89,26 +89,21 @@ func exitCode(e *client.Error) int {
 		return ExitOutcomeUnknown
 	case client.CodeUnreachable, client.CodeUntrusted, client.CodeBadAnswer, apiv1.CodeTimeout, apiv1.CodeIndexTimeout:
 		return ExitUnreachable
-	case apiv1.CodeBadRequest,
-		apiv1.CodeInvalid,
-		apiv1.CodeUnauthorized,
-		client.CodeKeyMistyped,
-		apiv1.CodeBodyTooLarge,
-		apiv1.CodeUnsupportedMediaType:
+	case apiv1.CodeBadRequest, apiv1.CodeInvalid, apiv1.CodeUnauthorized, client.CodeKeyMistyped,
+		apiv1.CodeBodyTooLarge, apiv1.CodeUnsupportedMediaType:
 		return ExitUsage
 	case desktop.CodeNotBorrowed:
 		return ExitNotFound
 	case apiv1.CodeRouteNotFound, apiv1.CodeMethodNotAllowed, apiv1.CodeInternal, apiv1.CodeUnsupported:
 		return ExitInternal
 	}
-	switch {
-	case e.Status == http.StatusNotFound, e.Status == http.StatusGone:
+	switch e.Status {
+	case http.StatusNotFound, http.StatusGone:
 		return ExitNotFound
-	case e.Status == http.StatusServiceUnavailable,
-		e.Status == http.StatusTooManyRequests,
-		e.Status == http.StatusGatewayTimeout:
+	case http.StatusServiceUnavailable, http.StatusTooManyRequests, http.StatusGatewayTimeout:
 		return ExitUnreachable
-	case e.Status >= http.StatusBadRequest && e.Status < http.StatusInternalServerError:
+	}
+	if e.Status >= http.StatusBadRequest && e.Status < http.StatusInternalServerError {
 		return ExitRefused
 	}
 	return ExitInternal
@@ -119,30 +114,25 @@ const adviceOnToken = "Run `licet login`, or set --token-file or LICET_TOKEN_FIL
 
 // AsFailure turns any error into a Failure, and into the JSON that reports it.
 func AsFailure(err error) (*Failure, []byte) {
-	var failure *Failure
-	if errors.As(err, &failure) {
+	if failure, ok := errors.AsType[*Failure](err); ok {
 		return failure, failure.json()
 	}
-	var clientErr *client.Error
-	if errors.As(err, &clientErr) {
-		failure := &Failure{
-			Exit:   exitCode(clientErr),
-			Code:   string(clientErr.Code),
-			Detail: clientErr.Detail,
-			Next:   clientErr.Next,
-		}
-		switch {
-		case clientErr.Code == apiv1.CodeOutcomeUnknown && clientErr.RequestID != "":
-			failure.Next = "Run the same command again with --request-id " + clientErr.RequestID + retryFlags(err) +
-				". The cluster applies it only once."
-		case clientErr.Code == apiv1.CodeUnauthorized && !strings.HasPrefix(clientErr.Detail, "The license key"):
-			// A rejected license key has the same code as a rejected token, but keeps the node's own advice.
-			failure.Next = adviceOnToken
-		}
-		return failure, clientErr.JSON()
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		failure := &Failure{Exit: ExitInternal, Code: "internal", Detail: err.Error()}
+		return failure, failure.json()
 	}
-	failure = &Failure{Exit: ExitInternal, Code: "internal", Detail: err.Error()}
-	return failure, failure.json()
+	failure := &Failure{Exit: exitCode(e), Code: string(e.Code), Detail: e.Detail, Next: e.Next}
+	switch {
+	case e.Code == apiv1.CodeOutcomeUnknown && e.RequestID != "":
+		retry, _ := errors.AsType[RetryFlagsError](err)
+		flags := humanize.JoinNonEmpty(" ", "--request-id", e.RequestID, retry.Flags)
+		failure.Next = "Run the same command again with " + flags + ". The cluster applies it only once."
+	case e.Code == apiv1.CodeUnauthorized && !strings.HasPrefix(e.Detail, "The license key"):
+		// A rejected license key has the same code as a rejected token, but keeps the node's own advice.
+		failure.Next = adviceOnToken
+	}
+	return failure, e.JSON()
 }
 
 // RetryFlagsError wraps the error of a request whose outcome is unknown. Flags are the flags that the user must add,
@@ -156,14 +146,6 @@ func (r RetryFlagsError) Error() string { return r.Err.Error() }
 
 func (r RetryFlagsError) Unwrap() error { return r.Err }
 
-func retryFlags(err error) string {
-	var r RetryFlagsError
-	if errors.As(err, &r) {
-		return " " + r.Flags
-	}
-	return ""
-}
-
 // AsUsageError wraps an error as invalid usage or configuration (exit status 2).
 func AsUsageError(err error) error {
 	return &Failure{Exit: ExitUsage, Code: "usage", Detail: err.Error(), Cause: err}
@@ -171,16 +153,13 @@ func AsUsageError(err error) error {
 
 // json encodes the failure in the same form as an error of the API.
 func (f *Failure) json() []byte {
-	text, err := json.Marshal(apiv1.Problem{
+	text, _ := json.Marshal(apiv1.Problem{ // strings can always be encoded
 		Type:   "urn:licet:problem:" + f.Code,
 		Title:  strings.ToUpper(f.Code[:1]) + strings.ReplaceAll(f.Code[1:], "_", " "),
 		Code:   apiv1.Code(f.Code),
 		Detail: f.Detail,
 		Next:   f.Next,
 	})
-	if err != nil {
-		return []byte(`{"code":"internal"}`)
-	}
 	return text
 }
 
@@ -211,59 +190,3 @@ func PrintError(err error, asJSON, coloured bool, w io.Writer) int {
 type ProgramExit struct{ Code int }
 
 func (e ProgramExit) Error() string { return fmt.Sprintf("the program exited with status %d", e.Code) }
-
-// isReadOnly reports whether the command only displays data. Such commands have --stale (see ReadFlags). Any other
-// command may base a change on what it reads, and so must not get outdated data.
-func (s *Session) isReadOnly() bool {
-	return slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == "stale" })
-}
-
-// mayShowLastKnown reports whether the command may fall back to stale data. It may at a terminal, where the user sees
-// a warning with the data's age. A file would lack that warning, and might replace a newer one.
-func (s *Session) mayShowLastKnown() bool {
-	return s.Interactive() && !s.IsSet("out") && s.Name() != "cluster backup"
-}
-
-// readOrLastKnown makes a read that doesn't wait for a network partition to end. At an isolated node, a person gets
-// the last known state, and a script gets an error. A node is isolated if it can't reach a quorum (a majority) of the
-// cluster.
-func readOrLastKnown[T any](
-	s *Session, c *client.Client, options []client.ReadOption,
-	read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
-) (*client.Answer[T], error) {
-	if s.isolatedClient != nil {
-		// An earlier read of this command has already fallen back to the last known state.
-		return read(s.isolatedClient, append(options, client.Stale()))
-	}
-	answer, err := read(c, append(options, client.FailIfIsolated()))
-	clientErr, failed := errors.AsType[*client.Error](err)
-	if !failed || !clientErr.Isolated() {
-		return answer, err
-	}
-	if s.mayShowLastKnown() {
-		if switchErr := s.useIsolatedNode(c, clientErr); switchErr == nil {
-			return read(s.isolatedClient, append(options, client.Stale()))
-		}
-	}
-	// Add advice to clientErr, which is part of err, and drop the node's original JSON, which lacks that advice.
-	clientErr.Next = "Add --stale to get the last known state. " + clientErr.Next
-	clientErr.Raw = nil
-	return nil, err
-}
-
-// useIsolatedNode directs the command's reads to the node that sent the error, and prints the age of its state.
-// Finding the age takes an extra request, because reports and errors such as "not found" don't carry it.
-func (s *Session) useIsolatedNode(c *client.Client, e *client.Error) error {
-	local, err := c.At(e.Meta.Endpoint)
-	if err != nil {
-		return err
-	}
-	answer, err := local.Keys(s.Ctx(), client.Stale()) // only the age of the answer is used
-	if err != nil {
-		return err
-	}
-	s.isolatedClient = local
-	s.Note("site %s can't reach a quorum; this is the last known state, from %s ago",
-		e.Facts["site"], humanize.FormatElapsed(answer.Age))
-	return nil
-}

@@ -17,18 +17,26 @@ import (
 // MaxInputSize bounds the files that commands read. No valid file comes near it.
 const MaxInputSize = 1 << 20
 
-// ReadFile reads a text file of at most limit bytes, and converts it to UTF-8. The name "-" means standard input.
-// label names the flag or argument in error messages, here and in the functions below.
-func (s *Session) ReadFile(label, name string, limit int64) ([]byte, error) {
-	source := s.In
-	if name != "-" {
-		f, err := os.Open(name)
-		if err != nil {
-			return nil, s.Usagef("%s: %v", label, ShortenPathError(err))
-		}
-		defer func() { _ = f.Close() }() // it was only read
-		source = f
+// OpenInput opens a file that the user named. "-" means standard input. label names the flag or argument in error
+// messages, here and in the functions below.
+func (s *Session) OpenInput(label, name string) (io.ReadCloser, error) {
+	if name == "-" {
+		return io.NopCloser(s.In), nil
 	}
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, s.Usagef("%s: %v", label, ShortenPathError(err))
+	}
+	return f, nil
+}
+
+// ReadFile reads a text file of at most limit bytes, or standard input, and converts it to UTF-8.
+func (s *Session) ReadFile(label, name string, limit int64) ([]byte, error) {
+	source, err := s.OpenInput(label, name)
+	if err != nil {
+		return nil, err
+	}
+	defer source.Close()
 	content, err := io.ReadAll(io.LimitReader(source, limit+1))
 	switch {
 	case err != nil:
@@ -43,15 +51,6 @@ func (s *Session) ReadFile(label, name string, limit int64) ([]byte, error) {
 func (s *Session) ReadPEM(label, name string) ([]byte, error) {
 	content, err := s.ReadFile(label, name, MaxInputSize)
 	return text.PEM(content), err
-}
-
-// ReadDocument reads a signed document of one of the given kinds from a file, which may be a saved e-mail.
-func (s *Session) ReadDocument(label, name string, kinds ...string) (string, error) {
-	content, err := s.ReadFile(label, name, MaxInputSize)
-	if err != nil {
-		return "", err
-	}
-	return s.ExtractDocument(label, string(content), kinds...)
 }
 
 // ExtractDocument extracts a signed document of one of the given kinds from surrounding text, such as an e-mail.
@@ -74,16 +73,6 @@ func (s *Session) ExtractContract(text string) (document, binding string, err er
 	return document, binding, nil
 }
 
-// ReadSigned returns the signed document in an argument, which is a license key, a borrow token, or the name of a
-// file.
-func (s *Session) ReadSigned(label, argument string, kinds ...string) (string, error) {
-	text, err := s.ReadInlineOrFile(label, argument)
-	if err != nil {
-		return "", err
-	}
-	return s.ExtractDocument(label, text, kinds...)
-}
-
 // ReadInlineOrFile returns its argument if that is a license key or a borrow token. Otherwise it reads the file of
 // that name.
 func (s *Session) ReadInlineOrFile(label, argument string) (string, error) {
@@ -97,8 +86,7 @@ func (s *Session) ReadInlineOrFile(label, argument string) (string, error) {
 // ShortenPathError removes the system call's name from a file error. It also truncates the path, because a user may
 // have pasted a whole document in place of a file name.
 func ShortenPathError(err error) error {
-	var pathErr *fs.PathError
-	if errors.As(err, &pathErr) {
+	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		return fmt.Errorf("%.200s: %w", pathErr.Path, pathErr.Err)
 	}
 	return err
@@ -155,13 +143,12 @@ func (s *Session) AskSecret(prompt string) (string, error) {
 		text, _ := term.ReadPassword(int(terminal.Fd())) // Without an answer it is empty.
 		typed <- string(text)
 	}()
-	var password string
 	select {
-	case password = <-typed:
+	case password := <-typed:
+		fmt.Fprintln(s.Err)
+		return password, nil
 	case <-s.Ctx().Done(): // After Ctrl-C, turn the terminal's echo back on.
 		_ = term.Restore(int(terminal.Fd()), oldState) // it fails only if the terminal is gone
 		return "", Failf(ExitInternal, "", "%s: interrupted", s.Name())
 	}
-	fmt.Fprintln(s.Err)
-	return password, nil
 }

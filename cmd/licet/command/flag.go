@@ -1,8 +1,7 @@
 package command
 
 import (
-	"context"
-	"fmt"
+	"cmp"
 	"path"
 	"slices"
 	"strings"
@@ -10,8 +9,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -58,32 +55,121 @@ func (s *Session) ReadFields(fields noun.Fields, into any) error {
 	return nil
 }
 
-// TimeFlag parses a flag as a time. If endOfDay is true, a plain date means the end of that day.
+// TimeFlag is EndTime if endOfDay is true, and otherwise StartTime.
 func (s *Session) TimeFlag(flag string, endOfDay bool) (time.Time, error) {
-	at, err := humanize.ParseTime(s.String(flag), endOfDay)
-	if err != nil {
-		return at, s.Usagef("--%s: %v", flag, err)
+	if !s.IsSet(flag) {
+		return time.Time{}, nil
 	}
-	return at, nil
+	at, err := humanize.ParseTime(s.String(flag), endOfDay)
+	return at, s.labelError("--"+flag, err)
 }
+
+// StartTime parses a flag as a time, or as the start of a date. It returns zero if the flag is not set.
+func (s *Session) StartTime(flag string) (time.Time, error) { return s.TimeFlag(flag, false) }
+
+// EndTime parses a flag as a time, or as the end of a date. It returns zero if the flag is not set.
+func (s *Session) EndTime(flag string) (time.Time, error) { return s.TimeFlag(flag, true) }
 
 // Period reads --from and --to. Each is zero without its flag.
 func (s *Session) Period() (from, to time.Time, err error) {
-	const startOfDay, endOfDay = false, true
-	if s.IsSet("from") {
-		if from, err = s.TimeFlag("from", startOfDay); err != nil {
-			return from, to, err
+	if from, err = s.StartTime("from"); err != nil {
+		return from, to, err
+	}
+	to, err = s.EndTime("to")
+	if err == nil && s.IsSet("to") && !from.Before(to) {
+		err = s.Usagef("--from must be before --to")
+	}
+	return from, to, err
+}
+
+// IfSet returns the value of a flag, or nil if the flag is not set. get is a method such as s.String.
+func IfSet[T any](s *Session, flag string, get func(string) T) *T {
+	if !s.IsSet(flag) {
+		return nil
+	}
+	return new(get(flag))
+}
+
+// ParseIfSet is IfSet for a method that can fail, such as s.EndTime.
+func ParseIfSet[T any](s *Session, flag string, parse func(string) (T, error)) (*T, error) {
+	if !s.IsSet(flag) {
+		return nil, nil
+	}
+	value, err := parse(flag)
+	return &value, err
+}
+
+// CheckArgs turns the first of the errors that is not nil into a usage error. It returns nil if all are.
+func (s *Session) CheckArgs(errs ...error) error {
+	if err := cmp.Or(errs...); err != nil {
+		return s.Usagef("%v", err)
+	}
+	return nil
+}
+
+// CheckFlag checks the value of a flag, if the flag is set, with a function such as signed.CheckName.
+func (s *Session) CheckFlag(flag string, check func(label, value string) error) error {
+	if !s.IsSet(flag) {
+		return nil
+	}
+	return s.CheckArgs(check("--"+flag, s.String(flag)))
+}
+
+// CheckNotEmpty fails if one of the flags is set to "", as by an unset variable in a script.
+func (s *Session) CheckNotEmpty(flags ...string) error {
+	for _, flag := range flags {
+		if s.IsSet(flag) && s.String(flag) == "" {
+			return s.Usagef("--%s is empty", flag)
 		}
 	}
-	if s.IsSet("to") {
-		if to, err = s.TimeFlag("to", endOfDay); err != nil {
-			return from, to, err
-		}
-		if !from.Before(to) {
-			return from, to, s.Usagef("--from must be before --to")
+	return nil
+}
+
+// FirstSet returns the name of the first of the flags that is set, or "".
+func (s *Session) FirstSet(flags []cli.Flag) string {
+	for _, f := range flags {
+		if name := f.Names()[0]; s.IsSet(name) {
+			return name
 		}
 	}
-	return from, to, nil
+	return ""
+}
+
+// labelError turns an error in the value of a flag or an argument into a usage error. It returns nil for nil.
+func (s *Session) labelError(label string, err error) error {
+	if err != nil {
+		return s.Usagef("%s: %v", label, err)
+	}
+	return nil
+}
+
+// ParseNumber parses a whole number within bounds. label names the flag or argument in the error.
+func (s *Session) ParseNumber(label, text string, minimum, maximum uint64) (uint64, error) {
+	n, err := humanize.ParseUint(text, minimum, maximum)
+	return n, s.labelError(label, err)
+}
+
+// ParseID parses the number of an object, such as a lease.
+func (s *Session) ParseID(label, text string) (uint64, error) {
+	return s.ParseNumber(label, text, 1, humanize.MaxSafeInteger)
+}
+
+// Number parses a flag as a whole number within bounds. It returns 0 if the flag is not set.
+func (s *Session) Number(flag string, minimum, maximum uint64) (uint64, error) {
+	if !s.IsSet(flag) {
+		return 0, nil
+	}
+	return s.ParseNumber("--"+flag, s.String(flag), minimum, maximum)
+}
+
+// IDFlag parses a flag as the number of an object, or as a revision. It returns 0 if the flag is not set.
+func (s *Session) IDFlag(flag string) (uint64, error) {
+	return s.Number(flag, 1, humanize.MaxSafeInteger)
+}
+
+// IndexFlag parses a flag as a position in a log, which may be 0. It also returns 0 if the flag is not set.
+func (s *Session) IndexFlag(flag string) (uint64, error) {
+	return s.Number(flag, 0, humanize.MaxSafeInteger)
 }
 
 // FeaturesFlag returns --features, which selects features of a FlexNet or RLM server.
@@ -114,10 +200,7 @@ func (s *Session) Duration(flag string, fallback, minimum, maximum time.Duration
 		return fallback, nil
 	}
 	d, err := noun.ParseDuration(s.String(flag), minimum, maximum)
-	if err != nil {
-		return 0, s.Usagef("--%s: %v", flag, err)
-	}
-	return d, nil
+	return d, s.labelError("--"+flag, err)
 }
 
 // ScaledFlag reads a duration as a whole number of the unit that scale gives, which is seconds or days. The user may
@@ -127,10 +210,7 @@ func (s *Session) ScaledFlag(flag string, scale noun.Scale, minimum, maximum uin
 		return 0, nil
 	}
 	n, err := scale.Parse(s.String(flag), uint64(minimum), uint64(maximum))
-	if err != nil {
-		return 0, s.Usagef("--%s: %v", flag, err)
-	}
-	return uint32(n), nil //nolint:gosec // G115: it is within its bounds
+	return uint32(n), s.labelError("--"+flag, err) //nolint:gosec // G115: it is within its bounds
 }
 
 // SplitItems splits the values of a flag at commas, except for those that separate thousands, as in cad=1,000.
@@ -160,11 +240,8 @@ func isDigitGroup(text string) bool { return len(text) == 3 && humanize.IsDigits
 // IsNodeID reports whether a text can be the id of a node.
 func IsNodeID(id string) bool {
 	const maxLength = 63
-	if id == "" || len(id) > maxLength || id[0] == '-' {
-		return false
-	}
-	isForbidden := func(r rune) bool { return !strings.ContainsRune("abcdefghijklmnopqrstuvwxyz0123456789-", r) }
-	return !strings.ContainsFunc(id, isForbidden)
+	const allowed = "abcdefghijklmnopqrstuvwxyz0123456789-"
+	return id != "" && len(id) <= maxLength && id[0] != '-' && strings.Trim(id, allowed) == ""
 }
 
 // ListFlag parses a comma-separated flag. Empty and duplicate items are errors.
@@ -186,74 +263,6 @@ func (s *Session) ListFlag(flag string) ([]string, error) {
 	return items, nil
 }
 
-// Confirm confirms a change in one line, such as "Created pool cad.", or says what a dry run would do.
-// verb is in the present tense.
-func (p *Page) Confirm(verb, format string, args ...any) {
-	p.Line("%s %s.", p.conjugate(verb), Sanitise(fmt.Sprintf(format, args...)))
-}
-
-// conjugate turns "create" into "Created", or into "Would create" for a dry run.
-func (p *Page) conjugate(verb string) string {
-	if p.DryRun {
-		return "Would " + verb
-	}
-	if verb == "withdraw" {
-		return "Withdrew"
-	}
-	return strings.ToUpper(verb[:1]) + strings.TrimSuffix(verb[1:], "e") + "ed"
-}
-
-// ConfirmUpdate confirms an update with the old and the new values.
-func (p *Page) ConfirmUpdate(subject string, changes []noun.Change) {
-	subject = Sanitise(subject)
-	switch len(changes) {
-	case 0:
-		p.Line("%s is unchanged.", strings.ToUpper(subject[:1])+subject[1:])
-	case 1:
-		p.Line("%s %s: %s", p.conjugate("update"), subject, Sanitise(changes[0].String()))
-	default:
-		p.Line("%s %s:", p.conjugate("update"), subject)
-		for _, c := range changes {
-			p.Line("  %s", Sanitise(c.String()))
-		}
-	}
-}
-
-// NoteChanges lists an update's changes on standard error, because scripts parse the detailed form on standard output.
-// It does nothing if the output is brief (a confirmation for people), which already lists the changes.
-func (s *Session) NoteChanges(changes []noun.Change) {
-	if s.Brief() {
-		return
-	}
-	for _, c := range changes {
-		s.Note("%s", c)
-	}
-}
-
-// ReadBeforeUpdate reads an object before an update, so that brief output can show what changed. For other forms of
-// output it sends no request, and returns the zero value.
-func ReadBeforeUpdate[T any](s *Session, read func(*client.Client) (*client.Answer[T], error)) (before T, err error) {
-	if !s.Brief() {
-		return before, nil
-	}
-	a, err := Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[T], error) { return read(c) })
-	if err != nil {
-		return before, err
-	}
-	return a.Value, nil
-}
-
-// BriefOrDetailed returns a print function that calls confirm on a brief page, and details on any other.
-func BriefOrDetailed[T any](confirm, details func(*Page, T)) func(*Page, T) {
-	return func(p *Page, x T) {
-		if p.Brief {
-			confirm(p, x)
-		} else {
-			details(p, x)
-		}
-	}
-}
-
 // ReplaceFlags adds WriteFlags and --if-revision, for commands that replace an object. The revision keeps two users
 // from overwriting each other's changes (rule E4).
 func ReplaceFlags(more ...cli.Flag) []cli.Flag {
@@ -263,32 +272,4 @@ func ReplaceFlags(more ...cli.Flag) []cli.Flag {
 		Usage: "change the object only if it still has revision `N`, " +
 			"which its show or list command prints with -o json",
 	})...)
-}
-
-// Revision reads --if-revision. It returns 0 if the flag is not set.
-func (s *Session) Revision() (uint64, error) {
-	if !s.IsSet("if-revision") {
-		return 0, nil
-	}
-	revision, err := humanize.ParseUint(s.String("if-revision"), 1, humanize.MaxSafeInteger)
-	if err != nil {
-		return 0, s.Usagef("--if-revision: %v", err)
-	}
-	return revision, nil
-}
-
-// SendIfUnchanged sends a write that fails if its object no longer has the revision that the command has
-// read. --if-revision overrides that revision.
-func SendIfUnchanged[T any](
-	ctx context.Context, s *Session, revision uint64, send func(context.Context) (T, error),
-) (T, error) {
-	if s.IsSet("if-revision") {
-		return send(ctx) // the context of a write already carries the flag's revision
-	}
-	answer, err := send(client.WithRevision(ctx, revision))
-	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown && revision != 0 {
-		// A repeated request must be the same, although the object may have a new revision by then.
-		err = RetryFlagsError{Err: err, Flags: "--if-revision " + humanize.FormatUint(revision)}
-	}
-	return answer, err
 }

@@ -9,7 +9,6 @@ import (
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/humanize"
 )
 
 const defaultEndpoints = "http://127.0.0.1:7001,http://127.0.0.1:7002,http://127.0.0.1:7003"
@@ -55,14 +54,18 @@ func (s *Session) FlagOrEnv(flag, variable string) (value, source string) {
 	return s.Getenv(variable), variable
 }
 
+// outputForm returns the form of output that the user has chosen, or "".
+func (s *Session) outputForm() string {
+	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
+	return form
+}
+
 // OutputFormat returns the format in which the command prints: table, json, csv or yaml. The user's choices short and
 // wide are both tables.
 func (s *Session) OutputFormat() string {
-	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
-	if IsWorkbook(form) {
+	switch form := s.outputForm(); {
+	case IsWorkbook(form):
 		return outputCSV // an Excel workbook gets the same rows as CSV
-	}
-	switch {
 	case form == OutputJSON:
 		return OutputJSON
 	case form == outputCSV && (s.IsSet("output") || s.followsCSVVariable()):
@@ -78,21 +81,13 @@ func (s *Session) Interactive() bool { return s.interactive && s.OutputFormat() 
 
 // Short reports whether tables show only the columns that most people need.
 func (s *Session) Short() bool {
-	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
-	if form == outputShort {
-		return true
-	}
-	return s.Interactive() && form != outputWide
+	return s.outputForm() == outputShort || s.Interactive() && s.outputForm() != outputWide
 }
 
 // Brief reports whether a change is confirmed in a sentence, instead of printing the whole object. Command names from
 // before 0.5.0 still print the whole object into a pipe, because scripts parse it.
 func (s *Session) Brief() bool {
-	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
-	if s.Short() {
-		return true
-	}
-	return !s.LegacyOutput && s.OutputFormat() == OutputTable && form != outputWide
+	return s.Short() || !s.LegacyOutput && s.OutputFormat() == OutputTable && s.outputForm() != outputWide
 }
 
 // PrintsList reports whether a command prints a list or a report, which -o can turn into CSV or a workbook. The help
@@ -119,19 +114,7 @@ func (s *Session) Timeout() (time.Duration, error) {
 		return client.DefaultTimeout, nil
 	}
 	d, err := noun.ParseDuration(text, time.Nanosecond, time.Hour)
-	if err != nil {
-		return 0, s.Usagef("%s: %v", source, err)
-	}
-	return d, nil
-}
-
-// checkGlobalFlags validates --output and --timeout, even for commands that don't use them.
-func (s *Session) checkGlobalFlags() error {
-	if err := s.checkOutputForm(); err != nil {
-		return err
-	}
-	_, err := s.Timeout()
-	return err
+	return d, s.labelError(source, err)
 }
 
 // checkOutputForm validates --output, or else LICET_OUTPUT. Only the flag can ask for yaml or a workbook.
@@ -163,8 +146,7 @@ func (s *Session) checkOutputForm() error {
 
 // ReadFlags adds the flags of commands that read the cluster's state: --stale and --min-index.
 func ReadFlags(more ...cli.Flag) []cli.Flag {
-	return append(
-		more,
+	return append(more,
 		&cli.BoolFlag{
 			Name:     "stale",
 			Category: SharedFlags,
@@ -185,11 +167,8 @@ func (s *Session) ReadOptions() ([]client.ReadOption, error) {
 		options = append(options, client.Stale())
 	}
 	if s.IsSet("min-index") {
-		n, err := humanize.ParseUint(s.String("min-index"), 0, humanize.MaxSafeInteger)
-		if err != nil {
-			return nil, s.Usagef("--min-index: %v", err)
-		}
-		options = append(options, client.MinIndex(n))
+		n, err := s.IndexFlag("min-index")
+		return append(options, client.MinIndex(n)), err
 	}
 	return options, nil
 }
@@ -224,72 +203,13 @@ func (s *Session) WriteContext() (context.Context, error) {
 	if s.Bool("dry-run") {
 		ctx = client.WithDryRun(ctx)
 	}
-	revision, err := s.Revision()
+	revision, err := s.IDFlag("if-revision")
 	return client.WithRevision(ctx, revision), err
-}
-
-// Read sends a read request, with the client and the options that the flags describe.
-func Read[T any](
-	s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
-) (*client.Answer[T], error) {
-	options, err := s.ReadOptions()
-	if err != nil {
-		return nil, err
-	}
-	c, err := s.Client()
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	if s.isReadOnly() && !s.Bool("stale") {
-		// During a network partition, a command that only displays data may show the last known state.
-		return readOrLastKnown(s, c, options, read)
-	}
-	return read(c, options)
-}
-
-// SendChange sends a write, with the client and the context that the flags describe.
-func SendChange[T any](
-	s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error),
-) (*client.Answer[T], error) {
-	ctx, err := s.WriteContext()
-	if err != nil {
-		return nil, err
-	}
-	c, err := s.Client()
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	return send(ctx, c)
-}
-
-// ReadAndPrint calls Read, and prints the answer as PrintAnswer does.
-func ReadAndPrint[T any](
-	s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error), render func(*Page, T),
-) error {
-	a, err := Read(s, read)
-	if err != nil {
-		return err
-	}
-	return PrintAnswer(s, a, render)
-}
-
-// ChangeAndPrint calls SendChange, and prints the answer as PrintAnswer does.
-func ChangeAndPrint[T any](
-	s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error), render func(*Page, T),
-) error {
-	a, err := SendChange(s, send)
-	if err != nil {
-		return err
-	}
-	return PrintAnswer(s, a, render)
 }
 
 // WatchFlags adds --watch and --every, for commands whose output can refresh itself.
 func WatchFlags(more ...cli.Flag) []cli.Flag {
-	return append(
-		more,
+	return append(more,
 		&cli.BoolFlag{Name: "watch", Usage: "show every change, until you press q or Ctrl-C"},
 		&cli.StringFlag{
 			Name:     "every",

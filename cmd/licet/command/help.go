@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/internal/humanize"
 )
 
 const environmentHelp = `Environment variables (they override the saved login, and flags override both):
@@ -142,7 +144,13 @@ func printCommandHelp(p *Page, app *cli.App, words []string) error {
 	p.Line("%s - %s\n", name, c.Usage)
 	if len(c.Subcommands) > 0 {
 		p.Line("Usage: %s COMMAND [ARGUMENTS] [FLAGS]\n\nCommands:", name)
-		listCommands(p, c.Subcommands)
+		w := p.newColumnWriter()
+		for _, c := range c.Subcommands {
+			if !c.Hidden {
+				fmt.Fprintf(w, "  %s\t%s\n", c.Name, c.Usage)
+			}
+		}
+		_ = w.Flush()
 		if c.Description != "" {
 			p.Line("\n%s", c.Description)
 		}
@@ -187,16 +195,6 @@ func listOwnFlags(p *Page, flags []cli.Flag) {
 	p.Line("\nMore flags: %s.", strings.Join(topics, " and "))
 }
 
-func listCommands(p *Page, commands []*cli.Command) {
-	w := p.newColumnWriter()
-	for _, c := range commands {
-		if !c.Hidden {
-			fmt.Fprintf(w, "  %s\t%s\n", c.Name, c.Usage)
-		}
-	}
-	_ = w.Flush()
-}
-
 func listFlags(p *Page, flags []cli.Flag) {
 	w := p.newColumnWriter()
 	for _, f := range flags {
@@ -209,10 +207,7 @@ func listFlags(p *Page, flags []cli.Flag) {
 			names = append(names, dashes+name)
 		}
 		placeholder, usage := DescribeFlag(f)
-		if placeholder != "" {
-			placeholder = " " + placeholder
-		}
-		fmt.Fprintf(w, "  %s%s\t%s\n", strings.Join(names, ", "), placeholder, usage)
+		fmt.Fprintf(w, "  %s\t%s\n", humanize.JoinNonEmpty(" ", strings.Join(names, ", "), placeholder), usage)
 	}
 	_ = w.Flush()
 }
@@ -366,8 +361,7 @@ func closestName(word string, names []string) string {
 	}
 	for _, name := range names {
 		distance := editDistance(word, name)
-		halfMatches := distance <= len(name)/2
-		if distance < bestDistance && halfMatches {
+		if distance < bestDistance && distance <= len(name)/2 {
 			best = name
 			bestDistance = distance
 		}
@@ -391,10 +385,7 @@ func editDistance(a, b string) int {
 				cost = 0
 			}
 			above := row[j+1]
-			deletion := above + 1
-			insertion := row[j] + 1
-			substitution := diagonal + cost
-			row[j+1] = min(deletion, insertion, substitution)
+			row[j+1] = min(above+1, row[j]+1, diagonal+cost) // a deletion, an insertion or a substitution
 			diagonal = above
 		}
 	}

@@ -38,16 +38,12 @@ const (
 	outputCSV = "csv"
 )
 
-// printPage writes the page to the output.
+// printPage writes the page to the output. A spreadsheet's tables go to the workbook that --output names, or else
+// are printed as CSV.
 func (s *Session) printPage(p *Page) error {
-	if p.Spreadsheet {
-		return s.printSpreadsheetPage(p)
+	if !p.Spreadsheet {
+		return s.Write(p.Bytes())
 	}
-	return s.Write(p.Bytes())
-}
-
-// printSpreadsheetPage saves the page's tables in the workbook that --output names, or else prints them as CSV.
-func (s *Session) printSpreadsheetPage(p *Page) error {
 	rows := slices.Concat(p.tables...)
 	for _, row := range rows {
 		for i, cell := range row {
@@ -133,6 +129,17 @@ func (s *Session) Note(format string, args ...any) {
 	}
 }
 
+// PrintWarnings prints the warnings with which the API has answered a change. They go to standard error, so that they
+// don't disturb a script. With JSON output they are part of the response.
+func (s *Session) PrintWarnings(warnings []string) {
+	if s.JSON() {
+		return
+	}
+	for _, text := range warnings {
+		fmt.Fprintln(s.Err, "warning: "+Sanitise(text))
+	}
+}
+
 // NoteRisks says which seats can be in use twice because of the command. risks may be nil.
 func (s *Session) NoteRisks(risks *apiv1.SeatsAtRisk) {
 	for _, line := range noun.DescribeRisks(risks, humanize.FormatTime) {
@@ -209,12 +216,11 @@ type Page struct {
 }
 
 func (s *Session) newPage() Page {
-	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
 	return Page{
 		Spreadsheet: s.Spreadsheet(),
 		Short:       s.Short(),
 		Brief:       s.Brief(),
-		Wide:        form == outputWide,
+		Wide:        s.outputForm() == outputWide,
 		coloured:    s.Coloured,
 	}
 }
@@ -255,7 +261,8 @@ func (p *Page) visibleColumns(header []string, rows [][]string) [][]string {
 	return table
 }
 
-// Table adds a table, its columns aligned. A heading may have two names; see [noun.NameFor].
+// Table adds a table, its columns aligned. A heading may have two names; see [noun.NameFor]. A column without a
+// heading is left out.
 func (p *Page) Table(header []string, rows [][]string) {
 	table := p.visibleColumns(header, rows)
 	if p.Spreadsheet {
@@ -266,12 +273,8 @@ func (p *Page) Table(header []string, rows [][]string) {
 	for _, row := range table {
 		cells := make([]string, len(row))
 		for i, cell := range row {
-			cell = Sanitise(cell)
-			if cell == "" {
-				cell = "-"
-			}
-			heading := table[0][i]
-			if colours := cellColours[heading]; p.coloured && colours != nil {
+			cell = cmp.Or(Sanitise(cell), "-")
+			if colours := cellColours[table[0][i]]; p.coloured && colours != nil {
 				// Every cell of the column gets a colour, if only the default, so that the column stays aligned.
 				cell = colourise(cell, colours[cell])
 			}
@@ -311,12 +314,77 @@ func (p *Page) Line(format string, args ...any) {
 	}
 }
 
+// SafeLine is Line for untrusted values. It applies Sanitise to each string in args, so that none can add a line.
+func (p *Page) SafeLine(format string, args ...any) {
+	for i, arg := range args {
+		if text, ok := arg.(string); ok {
+			args[i] = Sanitise(text)
+		}
+	}
+	p.Line(format, args...)
+}
+
 // Paragraph is Line, after an empty line unless the page is brief.
 func (p *Page) Paragraph(format string, args ...any) {
 	if !p.Brief {
 		p.Line("")
 	}
 	p.Line(format, args...)
+}
+
+// Confirm confirms a change in one line, such as "Created pool cad.", or says what a dry run would do.
+// verb is in the present tense.
+func (p *Page) Confirm(verb, format string, args ...any) {
+	p.Line("%s %s.", p.conjugate(verb), Sanitise(fmt.Sprintf(format, args...)))
+}
+
+// conjugate turns "create" into "Created", or into "Would create" for a dry run.
+func (p *Page) conjugate(verb string) string {
+	if p.DryRun {
+		return "Would " + verb
+	}
+	if verb == "withdraw" {
+		return "Withdrew"
+	}
+	return strings.ToUpper(verb[:1]) + strings.TrimSuffix(verb[1:], "e") + "ed"
+}
+
+// ConfirmUpdate confirms an update with the old and the new values.
+func (p *Page) ConfirmUpdate(subject string, changes []noun.Change) {
+	subject = Sanitise(subject)
+	switch len(changes) {
+	case 0:
+		p.Line("%s is unchanged.", strings.ToUpper(subject[:1])+subject[1:])
+	case 1:
+		p.Line("%s %s: %s", p.conjugate("update"), subject, Sanitise(changes[0].String()))
+	default:
+		p.Line("%s %s:", p.conjugate("update"), subject)
+		for _, c := range changes {
+			p.Line("  %s", Sanitise(c.String()))
+		}
+	}
+}
+
+// NoteChanges lists an update's changes on standard error, because scripts parse the detailed form on standard output.
+// It does nothing if the output is brief (a confirmation for people), which already lists the changes.
+func (s *Session) NoteChanges(changes []noun.Change) {
+	if s.Brief() {
+		return
+	}
+	for _, c := range changes {
+		s.Note("%s", c)
+	}
+}
+
+// BriefOrDetailed returns a print function that calls confirm on a brief page, and details on any other.
+func BriefOrDetailed[T any](confirm, details func(*Page, T)) func(*Page, T) {
+	return func(p *Page, x T) {
+		if p.Brief {
+			confirm(p, x)
+		} else {
+			details(p, x)
+		}
+	}
 }
 
 // ANSI colour sequences. They must have the same length, because tabwriter counts them when it aligns columns.
@@ -373,8 +441,7 @@ func Sanitise(text string) string { return sanitiseExcept(text, "") }
 // sanitiseExcept is like Sanitise, but leaves the characters in kept unchanged.
 func sanitiseExcept(text, kept string) string {
 	return strings.Map(func(r rune) rune {
-		forbidden := isControl(r) && !strings.ContainsRune(kept, r)
-		if forbidden || r == unicode.ReplacementChar {
+		if isControl(r) && !strings.ContainsRune(kept, r) || r == unicode.ReplacementChar {
 			return '?'
 		}
 		return r
@@ -432,87 +499,8 @@ func (e *escaper) mustEscape(r rune, text []byte) bool {
 	if r == '\n' || r == '\t' || !isControl(r) || bytes.HasPrefix(text, []byte("\r\n")) {
 		return false
 	}
-	if e.coloured && startsWithOwnColour(text) {
-		return false
-	}
-	return true
-}
-
-// startsWithOwnColour reports whether text begins with one of licet's colour sequences, which all have the same length.
-func startsWithOwnColour(text []byte) bool {
-	sequence := string(text[:min(len(text), len(defaultColour))])
-	return sequence == defaultColour || sequence == red || sequence == yellow
-}
-
-// OmittedArg is the value of an optional first argument that the user left out, such as the pool in `licet checkout
-// cad`. It is a NUL byte rather than "", so that an empty shell variable is still an error.
-const OmittedArg = "\x00"
-
-// markOmitted inserts OmittedArg if the command's first argument is optional, and only one argument has been parsed.
-func (a *argParser) markOmitted() {
-	if a.command != nil && len(a.positional) == 1 && hasOptionalFirstArg(strings.Fields(a.command.ArgsUsage)) {
-		a.positional = []string{OmittedArg, a.positional[0]}
-	}
-}
-
-// hasOptionalFirstArg reports whether the first argument is optional although the second is not.
-func hasOptionalFirstArg(args []string) bool {
-	return len(args) > 1 && args[0][0] == '[' && args[1][0] != '['
-}
-
-// FetchAllPages fetches every page of a paginated list, and merges them into one response. nextCursor returns the
-// cursor of the following page, or the zero value after the last page.
-func FetchAllPages[T any, K comparable](
-	fetch func(after K) (*client.Answer[T], error), nextCursor func(*T) K,
-) (*client.Answer[T], error) {
-	var noCursor, after K
-	var first *client.Answer[T]
-	var parts []json.RawMessage
-	for {
-		page, err := fetch(after)
-		if err != nil {
-			return nil, err
-		}
-		if first == nil {
-			first = page
-		}
-		parts = append(parts, page.Raw)
-		previous := after
-		after = nextCursor(&page.Value)
-		if after == noCursor {
-			return joinPages(first, parts)
-		}
-		if after == previous {
-			return nil, Failf(ExitInternal, "Check that the endpoint is a licet node.",
-				"%s: the next page of the list is one that was already read", page.Endpoint)
-		}
-	}
-}
-
-// joinPages concatenates the array fields of the pages' JSON objects. It drops other fields, such as the cursor.
-func joinPages[T any](first *client.Answer[T], parts []json.RawMessage) (*client.Answer[T], error) {
-	if len(parts) == 1 {
-		return first, nil
-	}
-	joined := map[string][]json.RawMessage{}
-	for _, part := range parts {
-		var fields map[string]json.RawMessage
-		if err := json.Unmarshal(part, &fields); err != nil {
-			return nil, err
-		}
-		for name, field := range fields {
-			var list []json.RawMessage
-			if json.Unmarshal(field, &list) == nil {
-				joined[name] = append(joined[name], list...)
-			}
-		}
-	}
-	text, err := json.Marshal(joined)
-	if err != nil {
-		return nil, err
-	}
-	all := &client.Answer[T]{Meta: first.Meta, Raw: text}
-	return all, json.Unmarshal(text, &all.Value)
+	sequence := string(text[:min(len(text), len(defaultColour))]) // all colours have the same length
+	return !e.coloured || !slices.Contains([]string{defaultColour, red, yellow}, sequence)
 }
 
 const redrawInterval = 200 * time.Millisecond
@@ -567,7 +555,7 @@ func (p *Progress) Add(n int64) {
 func (p *Progress) draw() {
 	suffix := ""
 	if p.total > 0 {
-		suffix = fmt.Sprintf(" of %s", p.format(p.total))
+		suffix = " of " + p.format(p.total)
 	}
 	fmt.Fprintf(p.w, "\r%s: %s%s ", p.label, p.format(p.count), suffix)
 }

@@ -26,11 +26,7 @@ func (s Streams) Getenv(name string) string {
 	value := ""
 	for _, entry := range s.Environ {
 		key, text, ok := strings.Cut(entry, "=")
-		matches := key == name
-		if runtime.GOOS == "windows" {
-			matches = strings.EqualFold(key, name)
-		}
-		if ok && matches {
+		if ok && (key == name || runtime.GOOS == "windows" && strings.EqualFold(key, name)) {
 			value = text
 		}
 	}
@@ -74,8 +70,7 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	if err == nil {
 		return ExitOK
 	}
-	var programExit ProgramExit
-	if errors.As(err, &programExit) {
+	if programExit, ok := errors.AsType[ProgramExit](err); ok {
 		return programExit.Code // licet ran another program, and passes on its exit code
 	}
 	var message strings.Builder

@@ -38,11 +38,20 @@ type OutputFile struct {
 
 // OpenOutput opens a file for writing, following symbolic links. Commands use it for every file that may already exist.
 func OpenOutput(ctx context.Context, name string, mode fs.FileMode) (*OutputFile, error) {
-	path, special, err := resolveTarget(ctx, name)
-	switch {
-	case err != nil:
+	path, kind, err := classifyTarget(name)
+	if err != nil {
 		return nil, err
-	case special != nil:
+	}
+	if kind != regularTarget {
+		var special *os.File
+		if kind == inheritedTarget {
+			special, err = openInherited(path)
+		} else {
+			special, err = openSpecial(ctx, path)
+		}
+		if err != nil {
+			return nil, err
+		}
 		return &OutputFile{Writer: EscapeIfTerminal(special), special: special}, nil
 	}
 	pending, err := atomicfile.Create(path)
@@ -87,28 +96,15 @@ func (f *OutputFile) StateAfterFailure() string {
 	return "The output is incomplete."
 }
 
-// resolveTarget follows symbolic links. For a regular or missing file, it returns the path. For a device, a pipe or
-// an inherited descriptor, it returns the open file.
-func resolveTarget(ctx context.Context, name string) (path string, special *os.File, err error) {
-	path, kind, err := classifyTarget(name)
-	switch {
-	case err != nil || kind == regularTarget:
-	case kind == inheritedTarget:
-		special, err = openInherited(path)
-	default:
-		special, err = openSpecial(ctx, path)
-	}
-	return path, special, err
-}
-
 type targetKind int
 
 const (
-	regularTarget targetKind = iota // it may be missing
-	inheritedTarget
+	regularTarget   targetKind = iota // it may be missing
+	inheritedTarget                   // a descriptor of this process, such as /dev/stdout
 	deviceOrPipeTarget
 )
 
+// classifyTarget follows symbolic links, and returns the path and the kind of the file at their end.
 func classifyTarget(name string) (path string, kind targetKind, err error) {
 	info, err := os.Stat(name)
 	switch {
@@ -187,9 +183,7 @@ func Save(ctx context.Context, name string, text []byte, mode fs.FileMode) error
 }
 
 // SaveError is the error of a file that could not be written.
-func SaveError(name string, err error) error {
-	return saveFailure("", name, err)
-}
+func SaveError(name string, err error) error { return saveFailure("", name, err) }
 
 func saveFailure(next, name string, err error) error {
 	// Leave out the name of the temporary file, which begins with a dot.
@@ -221,14 +215,18 @@ func (s *Session) OpenOutput(name string, mode fs.FileMode) (*OutputFile, error)
 		s.Out = io.Discard
 		return f, nil
 	}
-	return OpenOutput(s.Ctx(), name, mode)
+	f, err := OpenOutput(s.Ctx(), name, mode)
+	if err != nil {
+		return nil, SaveError(name, err)
+	}
+	return f, nil
 }
 
 // Save writes a file that the user named, atomically if it is a regular file. "-" means standard output.
 func (s *Session) Save(name string, text []byte, mode fs.FileMode) error {
 	file, err := s.OpenOutput(name, mode)
 	if err != nil {
-		return SaveError(name, err)
+		return err
 	}
 	return file.WriteAndCommit(name, text)
 }
@@ -291,24 +289,21 @@ func MakePrivateDirectory(name string) error {
 	return nil
 }
 
-// Download writes what a node sends to w.
-type Download func(c *client.Client, w io.Writer, o []client.ReadOption) (*client.Answer[struct{}], error)
-
-// ExportPersonalData downloads personal data to the file named by --out, or to standard output. description names the
-// data in the confirmation.
-func ExportPersonalData(s *Session, description string, download Download) error {
+// ExportPersonalData downloads the data of the person or customer in the first argument to the file named by --out, or
+// to standard output. description names the data in the confirmation.
+func ExportPersonalData[T any](
+	s *Session, description string,
+	download func(*client.Client, context.Context, string, io.Writer, ...client.ReadOption) (*client.Answer[T], error),
+) error {
 	name := cmp.Or(s.String("out"), "-")
 	out, err := s.OpenOutput(name, SecretMode)
 	if err != nil {
-		return SaveError(name, err)
+		return err
 	}
 	defer out.Discard()
 	// The recorder tells a failure to write the file from a failure of the node.
 	sink := &ErrorRecorder{Writer: Escaped(out)}
-	_, err = Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
-		return download(c, sink, o)
-	})
-	if err != nil {
+	if _, err := Query2(s, download, s.Args[0], io.Writer(sink)).Send(); err != nil {
 		if sink.Err != nil {
 			return SaveError(name, sink.Err)
 		}
@@ -318,7 +313,7 @@ func ExportPersonalData(s *Session, description string, download Download) error
 		return SaveError(name, err)
 	}
 	return s.PrintValue(map[string]string{"file": name}, func(p *Page) {
-		p.Line("Saved %s to %s.", Sanitise(description), Sanitise(name))
+		p.SafeLine("Saved %s to %s.", description, name)
 	})
 }
 

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"slices"
@@ -57,6 +58,8 @@ type Session struct {
 	isolatedClient *client.Client
 	// background is read-locked by each background task. The command takes the write lock to wait for them.
 	background *sync.RWMutex
+	// lifetime ends when the verb has returned, and not on a signal.
+	lifetime context.Context
 }
 
 // sessionKey is the key in cli.App.Metadata for the part of the Session that is known before parsing.
@@ -75,13 +78,15 @@ func (v Verb) Command() *cli.Command {
 			s.Context = c
 			s.Args = c.Args().Slice()
 			s.Spelling, _ = c.App.Metadata[spellingKey].(string)
-			calledByAlias := s.Spelling != s.Name()
-			s.LegacyOutput = !v.BriefInPipes || calledByAlias
+			s.LegacyOutput = !v.BriefInPipes || s.Spelling != s.Name()
 			if err := v.checkArgs(&s); err != nil {
 				return err
 			}
+			lifetime, end := context.WithCancel(context.Background())
+			defer end()
+			s.lifetime = lifetime
 			s.background = new(sync.RWMutex)
-			defer s.awaitBackgroundTasks()
+			defer s.background.Lock() // waits for the tasks, and is never released, so that no new one can start
 			if s.Program.RunOrWatch == nil {
 				return v.Run(&s)
 			}
@@ -96,8 +101,8 @@ func (v Verb) WithCustomerFlag() Verb {
 	customer := &cli.StringFlag{Name: "customer", Usage: "act on the hosted `CUSTOMER`, named as in its contracts"}
 	v.Flags = append([]cli.Flag{customer}, v.Flags...)
 	v.Run = func(s *Session) error {
-		if s.IsSet("customer") && s.String("customer") == "" {
-			return s.Usagef("--customer is empty")
+		if err := s.CheckNotEmpty("customer"); err != nil {
+			return err
 		}
 		s.Context.Context = client.WithCustomer(s.Ctx(), s.String("customer"))
 		return run(s)
@@ -105,7 +110,18 @@ func (v Verb) WithCustomerFlag() Verb {
 	return v
 }
 
-// checkArgs checks the number of arguments, and the global flags.
+// WithArg returns a verb's Run for a function that needs an argument, which read gets from the command line.
+func WithArg[A any](read func(*Session) (A, error), run func(*Session, A) error) func(*Session) error {
+	return func(s *Session) error {
+		arg, err := read(s)
+		if err != nil {
+			return err
+		}
+		return run(s, arg)
+	}
+}
+
+// checkArgs checks the number of arguments, and also --output and --timeout, even if the verb doesn't use them.
 func (v Verb) checkArgs(s *Session) error {
 	variadic := len(v.Args) > 0 && strings.Contains(v.Args[len(v.Args)-1], "...")
 	for i, name := range v.Args {
@@ -131,7 +147,8 @@ func (v Verb) checkArgs(s *Session) error {
 		}
 		return s.Usagef("%.60q is one argument too many", extra)
 	}
-	return s.checkGlobalFlags()
+	_, timeoutErr := s.Timeout()
+	return cmp.Or(s.checkOutputForm(), timeoutErr)
 }
 
 // missingArgError is the error for a required argument that is absent or empty.
@@ -167,12 +184,6 @@ func (s *Session) RunInBackground(task func()) bool {
 		task()
 	}()
 	return true
-}
-
-// awaitBackgroundTasks waits until the tasks of RunInBackground have ended. It never releases the lock, so that no new
-// task can start.
-func (s *Session) awaitBackgroundTasks() {
-	s.background.Lock()
 }
 
 // ForRefresh returns a copy of the session for one refresh of a live view, with the given context, client and output.

@@ -172,15 +172,12 @@ func isSplitNumber(previous *yamlfile.Node, name string, value *yamlfile.Node) b
 
 // expectKind reports whether a value has one of the kinds, and records a problem if not.
 func (d *yamlDecoder) expectKind(path string, value *yamlfile.Node, wanted string, kinds ...yamlfile.Kind) bool {
-	for _, kind := range kinds {
-		if value.Kind == kind {
-			return true
-		}
+	if slices.Contains(kinds, value.Kind) {
+		return true
 	}
 	hint := invisibleCharacterHint(value.Text)
 	needsQuotes := value.Kind == yamlfile.Bool || value.Kind == yamlfile.Reference
-	wantsText := kinds[0] == yamlfile.Text
-	if wantsText && needsQuotes {
+	if kinds[0] == yamlfile.Text && needsQuotes {
 		hint = "; put the text in quotes"
 	}
 	d.addProblem(value.Line, "%.80s: expected %s, but found %s%s", path, wanted, value.Kind, hint)
@@ -198,18 +195,6 @@ func invisibleCharacterHint(input string) string {
 	return ""
 }
 
-// forEachItem calls visit for each item of a YAML list.
-func (d *yamlDecoder) forEachItem(path string, value *yamlfile.Node, visit func(path string, value *yamlfile.Node)) {
-	if !d.expectKind(path, value, "a list", yamlfile.List) {
-		return
-	}
-	for i, item := range value.Items {
-		itemPath := fmt.Sprintf("%s[%d]", path, i)
-		d.lines[itemPath] = item.Line
-		visit(itemPath, item)
-	}
-}
-
 func (d *yamlDecoder) decodeString(path string, value *yamlfile.Node) string {
 	if !d.expectKind(path, value, "text", yamlfile.Text, yamlfile.Integer, yamlfile.Fraction) {
 		return ""
@@ -222,11 +207,8 @@ func (d *yamlDecoder) decodeString(path string, value *yamlfile.Node) string {
 // error messages name.
 func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *noun.Field) uint64 {
 	input := value.Text
-	fieldName := ""
-	if field != nil {
-		fieldName = field.Name
-	}
-	if scale, hasUnit := noun.Scales[fieldName]; hasUnit && value.Kind == yamlfile.Text {
+	field = cmp.Or(field, &noun.Field{Max: humanize.MaxSafeInteger})
+	if scale, hasUnit := noun.Scales[field.Name]; hasUnit && value.Kind == yamlfile.Text {
 		n, err := scale.Parse(input, field.Min, field.Max)
 		if err != nil {
 			d.addProblem(value.Line, "%.80s: %v%s", path, err, invisibleCharacterHint(input))
@@ -243,7 +225,6 @@ func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *nou
 	case !hasSeparators && value.Kind != yamlfile.Integer:
 		d.expectKind(path, value, "a whole number", yamlfile.Integer) // records the problem
 	case err != nil:
-		field = cmp.Or(field, &noun.Field{Max: humanize.MaxSafeInteger})
 		d.addProblem(value.Line, "%.80s: %.40s is not a whole number from %d to %d", path, input, field.Min, field.Max)
 	default:
 		return n
@@ -270,11 +251,8 @@ func (f structField) isOptional() bool { return slices.Contains(f.options, "omit
 func taggedFields(t reflect.Type) (list []structField) {
 	for _, field := range reflect.VisibleFields(t) {
 		tag := cmp.Or(field.Tag.Get("yaml"), field.Tag.Get("json"))
-		if tag == "" {
-			continue
-		}
 		parts := strings.Split(tag, ",")
-		if name := parts[0]; name != "-" {
+		if name := parts[0]; tag != "" && name != "-" {
 			list = append(list, structField{name: name, options: parts[1:], index: field.Index})
 		}
 	}
@@ -332,7 +310,11 @@ func (d *yamlDecoder) decodeValue(
 			into.SetZero() // an empty time becomes nil instead of a pointer to the zero time
 		}
 	case reflect.Struct:
-		d.decodeStruct(path, node, into, tagOptions, schemaOrEmpty.Fields)
+		if into.Type() == timeType {
+			into.Set(reflect.ValueOf(d.decodeTime(path, node, tagOptions)))
+		} else if d.expectKind(path, node, "names with values", yamlfile.Mapping) {
+			d.decodeObject(node.Pairs, path, into, schemaOrEmpty.Fields)
+		}
 	case reflect.Slice:
 		d.decodeSliceItems(path, node, into, tagOptions, itemSchema)
 	case reflect.Map:
@@ -349,11 +331,15 @@ func (d *yamlDecoder) decodeValue(
 func (d *yamlDecoder) decodeSliceItems(
 	path string, node *yamlfile.Node, into reflect.Value, tagOptions []string, itemSchema *noun.Field,
 ) {
-	d.forEachItem(path, node, func(itemPath string, itemNode *yamlfile.Node) {
+	if !d.expectKind(path, node, "a list", yamlfile.List) {
+		return
+	}
+	for i, itemNode := range node.Items {
+		itemPath := fmt.Sprintf("%s[%d]", path, i)
+		d.lines[itemPath] = itemNode.Line
 		into.Set(reflect.Append(into, reflect.Zero(into.Type().Elem())))
-		item := into.Index(into.Len() - 1)
-		d.decodeValue(itemPath, itemNode, item, tagOptions, itemSchema)
-	})
+		d.decodeValue(itemPath, itemNode, into.Index(into.Len()-1), tagOptions, itemSchema)
+	}
 }
 
 func (d *yamlDecoder) decodeMapItems(
@@ -378,16 +364,6 @@ func (d *yamlDecoder) decodeMapItems(
 
 var timeType = reflect.TypeFor[time.Time]()
 
-func (d *yamlDecoder) decodeStruct(
-	path string, node *yamlfile.Node, into reflect.Value, tagOptions []string, schemas noun.Fields,
-) {
-	if into.Type() == timeType {
-		into.Set(reflect.ValueOf(d.decodeTime(path, node, tagOptions)))
-	} else if d.expectKind(path, node, "names with values", yamlfile.Mapping) {
-		d.decodeObject(node.Pairs, path, into, schemas)
-	}
-}
-
 // decodeTime reads a time or a date. The tag option "never" also allows that word. With the option "begins", a date
 // means the start of the day instead of its end.
 func (d *yamlDecoder) decodeTime(path string, node *yamlfile.Node, tagOptions []string) time.Time {
@@ -406,7 +382,8 @@ func (d *yamlDecoder) decodeTime(path string, node *yamlfile.Node, tagOptions []
 	return at
 }
 
-// decodeScalar reads a boolean, a string or an unsigned number.
+// decodeScalar reads a boolean, a string or an unsigned number. It checks the value against its schema, and stores a
+// string's normalised form.
 func (d *yamlDecoder) decodeScalar(path string, node *yamlfile.Node, into reflect.Value, schema *noun.Field) {
 	problemsBefore := len(d.problems)
 	switch into.Kind() {
@@ -423,22 +400,11 @@ func (d *yamlDecoder) decodeScalar(path string, node *yamlfile.Node, into reflec
 		}
 		into.SetUint(n)
 	}
-	decoded := len(d.problems) == problemsBefore
-	if decoded && schema != nil {
-		d.checkAndNormaliseScalar(path, node, into, schema)
+	selectsDefault := schema != nil && into.IsZero() && !schema.Required
+	if len(d.problems) > problemsBefore || schema == nil || selectsDefault {
+		return
 	}
-}
-
-// checkAndNormaliseScalar checks a decoded string or number against its schema, and stores a string's normalised form.
-func (d *yamlDecoder) checkAndNormaliseScalar(
-	path string, node *yamlfile.Node, into reflect.Value, schema *noun.Field,
-) {
-	if into.IsZero() && !schema.Required {
-		return // 0 and "" select the default
-	}
-	nameInErrors := fmt.Sprintf("%.80s", path)
-	valueAsText := fmt.Sprint(into)
-	parsed, err := schema.Parse(nameInErrors, valueAsText)
+	parsed, err := schema.Parse(fmt.Sprintf("%.80s", path), fmt.Sprint(into))
 	if err != nil {
 		d.addProblem(node.Line, "%v%s", err, invisibleCharacterHint(node.Text))
 		return

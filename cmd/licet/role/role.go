@@ -13,7 +13,6 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/humanize"
 )
 
 // Flags returns the flags that select a role and limit its scope, followed by more.
@@ -43,10 +42,8 @@ func Flags(more ...cli.Flag) []cli.Flag {
 
 // FromFlags returns the role and the scope that were given with the flags of Flags.
 func FromFlags(s *command.Session) (role roles.Role, scope roles.Scope, err error) {
-	for _, flag := range []string{"role", "site", "user", "customer", "only", "vendor"} {
-		if s.IsSet(flag) && s.String(flag) == "" {
-			return "", scope, s.Usagef("--%s is empty", flag)
-		}
+	if err := s.CheckNotEmpty("role", "site", "user", "customer", "only", "vendor"); err != nil {
+		return "", scope, err
 	}
 	role = roles.Role(s.String("role"))
 	scope = roles.Scope{
@@ -64,10 +61,8 @@ func FromFlags(s *command.Session) (role roles.Role, scope roles.Scope, err erro
 		return "", scope, err
 	}
 	slices.Sort(scope.Pools)
-	if s.IsSet("instance") {
-		if scope.Instance, err = humanize.ParseUint(s.String("instance"), 1, humanize.MaxSafeInteger); err != nil {
-			return "", scope, s.Usagef("--instance: %v", err)
-		}
+	if scope.Instance, err = s.IDFlag("instance"); err != nil {
+		return "", scope, err
 	}
 	if err := roles.CheckRole(role, scope); err != nil {
 		return "", scope, s.Usagef("%s", describeWithFlags(err))

@@ -3,13 +3,13 @@ package admin
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"crypto/ed25519"
 	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 
 	"github.com/urfave/cli/v2"
 
@@ -44,32 +44,6 @@ func Backup() *cli.Command {
 	}.Command()
 }
 
-// backupVerifier is a writer that parses and verifies a backup while the backup is being downloaded.
-type backupVerifier struct {
-	*io.PipeWriter
-	done   chan struct{}
-	backup *backup.Backup
-	err    error
-}
-
-func newBackupVerifier() *backupVerifier {
-	source, w := io.Pipe()
-	c := &backupVerifier{PipeWriter: w, done: make(chan struct{})}
-	go func() {
-		defer close(c.done)
-		c.backup, c.err = backup.Read(source)
-		_, _ = io.Copy(io.Discard, source) // drain the pipe, so that a parse error never blocks the writer
-	}()
-	return c
-}
-
-// finish ends the input, and returns the backup or the reason why it is invalid.
-func (c *backupVerifier) finish() (*backup.Backup, error) {
-	_ = c.Close() // it never fails
-	<-c.done
-	return c.backup, c.err
-}
-
 // saveBackup downloads a backup to a temporary file, and replaces FILE only if the backup is intact.
 func saveBackup(s *command.Session) error {
 	// Reject invalid flags before creating a file.
@@ -81,11 +55,11 @@ func saveBackup(s *command.Session) error {
 	targetIsDir := err == nil && info.IsDir()
 	name := target
 	if targetIsDir {
-		name = filepath.Join(target, ".new") // addGeneration renames it, once the backup's header is known
+		name = filepath.Join(target, ".new") // it is renamed once the backup's header is known
 	}
 	file, err := s.OpenOutput(name, command.SecretMode)
 	if err != nil {
-		return command.SaveError(name, err)
+		return err
 	}
 	defer file.Discard()
 	verified, err := downloadAndVerifyBackup(s, file, name)
@@ -101,8 +75,11 @@ func saveBackup(s *command.Session) error {
 	if !targetIsDir {
 		return printBackup(s, name, verified)
 	}
-	finalName, err := addGeneration(target, name, verified)
-	if err != nil {
+	finalName := filepath.Join(target, backup.FileName(verified.BackupHeader))
+	if err := atomicfile.Rename(name, finalName); err != nil {
+		return backupWriteError(file, name, err)
+	}
+	if err := backup.Prune(target, func(x backup.Stored) bool { return x.Cluster == verified.Cluster }); err != nil {
 		return backupWriteError(file, finalName, err)
 	}
 	return printBackup(s, finalName, verified)
@@ -112,9 +89,16 @@ func saveBackup(s *command.Session) error {
 func downloadAndVerifyBackup(s *command.Session, file *command.OutputFile, name string) (*backup.Backup, error) {
 	// A disk error also makes the download fail. Record it, so that the node isn't blamed.
 	sink := &command.ErrorRecorder{Writer: file}
-	verifier := newBackupVerifier()
-	const unknownSize = 0
-	progress := s.NewByteProgress("backup", unknownSize)
+	// The backup is parsed and verified while it is being downloaded.
+	source, verifier := io.Pipe()
+	var verified *backup.Backup
+	var verifyErr error
+	var verifying sync.WaitGroup
+	verifying.Go(func() {
+		verified, verifyErr = backup.Read(source)
+		_, _ = io.Copy(io.Discard, source) // drain the pipe, so that a parse error never blocks the writer
+	})
+	progress := s.NewByteProgress("backup", 0)
 	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		if s.Bool("with-signing-key") {
 			o = append(o, client.WithSigningKey())
@@ -122,7 +106,8 @@ func downloadAndVerifyBackup(s *command.Session, file *command.OutputFile, name 
 		return c.Backup(s.Ctx(), io.MultiWriter(sink, verifier, progress), o...)
 	})
 	progress.Done()
-	verified, verifyErr := verifier.finish()
+	_ = verifier.Close() // it never fails
+	verifying.Wait()
 	switch {
 	case sink.Err != nil:
 		return nil, backupWriteError(file, name, sink.Err)
@@ -139,16 +124,6 @@ func backupWriteError(file *command.OutputFile, name string, err error) error {
 	return command.Failf(command.ExitInternal,
 		file.StateAfterFailure()+" Check whether the disk is full, or choose another location.",
 		"%.200s could not be written: %v", name, command.ShortenPathError(err))
-}
-
-// addGeneration renames a downloaded backup to its final name in a directory of backups, and returns that name. It
-// then prunes the same cluster's older backups there.
-func addGeneration(dir, tempName string, b *backup.Backup) (string, error) {
-	name := filepath.Join(dir, backup.FileName(b.BackupHeader))
-	if err := atomicfile.Rename(tempName, name); err != nil {
-		return tempName, err
-	}
-	return name, backup.Prune(dir, func(x backup.Stored) bool { return x.Cluster == b.Cluster })
 }
 
 func printBackup(s *command.Session, name string, b *backup.Backup) error {
@@ -238,9 +213,7 @@ func restoreBackup(s *command.Session) error {
 		return err
 	}
 	if recoveryFile != nil {
-		publicKey := chosen.State.View().SigningKeys()[0] // the key that was current when the backup was written
-		key := recoveryFile.SigningKey(publicKey)
-		if content, err = withSigningKey(s, chosen, content, key); err != nil {
+		if content, err = withSigningKey(s, chosen, content, recoveryFile.SigningKey(signerOf(chosen))); err != nil {
 			return err
 		}
 	}
@@ -265,8 +238,8 @@ func restoreBackup(s *command.Session) error {
 				humanize.FormatTime(r.Created))
 			return
 		}
-		p.Line("Cluster %s was restored from the backup that node %s wrote at %s.", command.Sanitise(into),
-			command.Sanitise(r.Node), humanize.FormatTime(r.Created))
+		p.SafeLine("Cluster %s was restored from the backup that node %s wrote at %s.",
+			into, r.Node, humanize.FormatTime(r.Created))
 		p.Line("The cluster continues at index %d with digest %s.", r.NowIndex, r.NowDigest)
 	})
 }
@@ -302,15 +275,11 @@ func checkBackupOrigin(b *backup.Backup, from, into string) error {
 // readBackup verifies a backup and also returns its bytes, because standard input can be read only once. The bytes
 // take less memory than the state that the verification builds.
 func readBackup(s *command.Session, name string) (*backup.Backup, []byte, error) {
-	source := s.In
-	if name != "-" {
-		file, err := os.Open(name)
-		if err != nil {
-			return nil, nil, s.Usagef("FILE: %v", command.ShortenPathError(err))
-		}
-		defer func() { _ = file.Close() }() // it was only read
-		source = file
+	source, err := s.OpenInput("FILE", name)
+	if err != nil {
+		return nil, nil, err
 	}
+	defer source.Close()
 	var content bytes.Buffer
 	b, err := datadir.OpenBackup(s, name, io.TeeReader(source, &content))
 	return b, content.Bytes(), err
@@ -322,7 +291,7 @@ func withSigningKey(s *command.Session, b *backup.Backup, content []byte, key ed
 	if key == nil {
 		s.Note("the recovery file does not contain signing key %s, which signed the backup. "+
 			"After the restore, `licet doctor` lists the contracts that vendors must sign again",
-			signed.KeyID(b.State.View().SigningKeys()[0]))
+			signed.KeyID(signerOf(b)))
 		return content, nil
 	}
 	buffer := bytes.NewBuffer(content[:0])
@@ -343,8 +312,7 @@ func restoreThroughLeader(
 	if err != nil {
 		return nil, err
 	}
-	defer c.Close()
-	leader, leaderID, err := findLeader(s.Ctx(), s, c)
+	leader, leaderID, err := findLeader(s, c)
 	if err != nil {
 		return nil, err
 	}
@@ -370,14 +338,14 @@ func hintIfLeaderNotReached(err error, leaderID string) {
 }
 
 // findLeader asks the nodes for the leader, and returns a client for it and its id.
-func findLeader(ctx context.Context, s *command.Session, c *client.Client) (*client.Client, string, error) {
+func findLeader(s *command.Session, c *client.Client) (*client.Client, string, error) {
 	var lastErr error
 	for _, endpoint := range s.NodeEndpoints(c) {
 		node, err := c.At(endpoint)
 		if err != nil {
 			return nil, "", s.Usagef("%v", err)
 		}
-		answer, err := node.Status(ctx)
+		answer, err := node.Status(s.Ctx())
 		switch {
 		case err != nil:
 			lastErr = err
@@ -388,11 +356,8 @@ func findLeader(ctx context.Context, s *command.Session, c *client.Client) (*cli
 			return leader, answer.Value.Leader, err
 		}
 	}
-	if lastErr != nil {
-		return nil, "", lastErr
-	}
-	return nil, "", command.Failf(command.ExitUnreachable, "`licet status` shows which nodes reach each other.",
-		"no node knows of a leader")
+	const next = "`licet status` shows which nodes reach each other."
+	return nil, "", cmp.Or(lastErr, command.Failf(command.ExitUnreachable, next, "no node knows of a leader"))
 }
 
 // backupFilter selects the backup that `licet cluster restore` takes from a directory.
@@ -415,9 +380,11 @@ func (f backupFilter) sourceCluster() string {
 
 // hasSigningKey reports whether the recovery file has the key that signed a backup.
 func (f backupFilter) hasSigningKey(b *backup.Backup) bool {
-	currentKey := b.State.View().SigningKeys()[0]
-	return f.recoveryFile.SigningKey(currentKey) != nil
+	return f.recoveryFile.SigningKey(signerOf(b)) != nil
 }
+
+// signerOf returns the key that was current when a backup was written.
+func signerOf(b *backup.Backup) ed25519.PublicKey { return b.State.View().SigningKeys()[0] }
 
 // isCandidate reports whether a backup is worth reading. With a recovery file, a backup of another cluster may qualify
 // too: a cluster that was rebuilt from that file has a new id, but still signs with the file's key.
@@ -441,10 +408,9 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 	}
 	// Explain why newer backups were skipped, but give each reason only once.
 	for i, reason := range reasons[:best] {
-		firstWithReason := slices.Index(reasons, reason) == i
-		if reason != "" && firstWithReason {
+		if reason != "" && slices.Index(reasons, reason) == i {
 			s.Note("%s is newer, but %s. To use it anyway, restore that file with --from %s",
-				command.Sanitise(list[i].Path), reason, list[i].Cluster)
+				list[i].Path, reason, list[i].Cluster)
 		}
 	}
 	return readBackup(s, list[best].Path)
@@ -483,8 +449,7 @@ func (f backupFilter) chooseBackup(s *command.Session, list []backup.Stored) (be
 		case f.recoveryFile == nil || f.hasSigningKey(b):
 			return i, reasons
 		default:
-			keyID := signed.KeyID(b.State.View().SigningKeys()[0])
-			reasons[i] = "the recovery file does not have its signing key " + keyID
+			reasons[i] = "the recovery file does not have its signing key " + signed.KeyID(signerOf(b))
 			// Fall back to the source cluster's newest backup, unless an older one has a matching key.
 			if best < 0 && stored.Cluster == f.sourceCluster() {
 				best = i

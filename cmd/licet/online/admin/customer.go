@@ -3,9 +3,7 @@ package admin
 import (
 	"bytes"
 	"cmp"
-	"context"
 	"errors"
-	"io"
 	"os"
 	"strings"
 	"time"
@@ -18,10 +16,7 @@ import (
 	"github.com/licet/licet/cmd/licet/online/contracts"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/humanize"
 )
-
-type customerAnswer = client.Answer[apiv1.Customer]
 
 // Customer is `licet customer`. A vendor that hosts a cluster for its customers manages them with these commands.
 func Customer() *cli.Command {
@@ -107,63 +102,41 @@ func customerUpdateVerb() command.Verb {
 }
 
 func customerList(s *command.Session) error {
-	type answer = client.Answer[apiv1.CustomerList]
-	read := func(c *client.Client, o []client.ReadOption) (*answer, error) {
+	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.CustomerList], error) {
 		if s.Bool("removed") {
 			o = append(o, client.WithRemoved())
 		}
-		const defaultLimit = 0
-		page := func(after string) (*answer, error) { return c.Customers(s.Ctx(), after, defaultLimit, o...) }
-		return command.FetchAllPages(page, func(l *apiv1.CustomerList) string { return l.Next })
+		return c.Customers(s.Ctx(), after, 0, o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.CustomerList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.CustomerList) {
 		command.PrintList(p, noun.CustomerColumns(), list.Customers)
 	})
 }
 
 func customerShow(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*customerAnswer, error) {
-		return c.Customer(s.Ctx(), s.Args[0], o...)
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, customer apiv1.Customer) {
-		p.Fields(withLabelsForPeople(noun.CustomerColumns().Details(customer))...)
+	query := command.Query1(s, (*client.Client).Customer, s.Args[0])
+	return query.Print(func(p *command.Page, customer apiv1.Customer) {
+		// Only the scripts that read `licet customer list` rely on the older labels, such as "refusals" for "denials".
+		p.Wide = true
+		p.Fields(noun.CustomerColumns().Details(customer)...)
 	})
 }
 
-// withLabelsForPeople takes alternating labels and values, and reduces each label such as "refusals|denials" to its
-// right side. The left side is an older name, which only the scripts that read `licet customer list` rely on.
-func withLabelsForPeople(labelsAndValues []string) []string {
-	const forPeople = true
-	for i := 0; i < len(labelsAndValues); i += 2 {
-		labelsAndValues[i] = noun.NameFor(labelsAndValues[i], forPeople)
-	}
-	return labelsAndValues
-}
-
 func customerUpdate(s *command.Session) error {
-	var change apiv1.CustomerUpdate
-	if s.IsSet("name") {
-		change.Name = new(s.String("name"))
-	}
-	if s.IsSet("contact-address") {
-		change.ContactAddress = new(s.String("contact-address"))
-	}
-	if s.IsSet("recommend-fewer-seats") {
-		change.RecommendFewerSeats = new(s.Bool("recommend-fewer-seats"))
+	change := apiv1.CustomerUpdate{
+		Name:                command.IfSet(s, "name", s.String),
+		ContactAddress:      command.IfSet(s, "contact-address", s.String),
+		RecommendFewerSeats: command.IfSet(s, "recommend-fewer-seats", s.Bool),
 	}
 	if change == (apiv1.CustomerUpdate{}) {
 		return s.Usagef("give at least one of --name, --contact-address and --recommend-fewer-seats")
 	}
-	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*customerAnswer, error) {
-		return c.Customer(s.Ctx(), s.Args[0])
-	})
+	before, err := command.Query1(s, (*client.Client).Customer, s.Args[0]).BeforeUpdate()
 	if err != nil {
 		return err
 	}
-	send := func(ctx context.Context, c *client.Client) (*customerAnswer, error) {
-		return c.UpdateCustomer(ctx, s.Args[0], change)
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, customer apiv1.Customer) {
+	request := command.Change2(s, (*client.Client).UpdateCustomer, s.Args[0], change)
+	return request.Print(func(p *command.Page, customer apiv1.Customer) {
 		p.ConfirmUpdate("customer "+before.Name, noun.CustomerChanges(before, customer))
 	})
 }
@@ -196,25 +169,20 @@ func confirmUnlessIgnored(confirm func(*command.Page, apiv1.Customer)) func(*com
 			confirm(p, customer)
 			return
 		}
-		p.Line("Customer %s stays %s, because the event of %s has overtaken this one.",
-			command.Sanitise(customer.Name), command.Sanitise(customer.State),
-			customer.EventTime.Format(time.RFC3339Nano))
+		p.SafeLine("Customer %s stays %s, because the event of %s has overtaken this one.",
+			customer.Name, customer.State, customer.EventTime.Format(time.RFC3339Nano))
 		p.Line("To make the change anyway, run the command without --event-time.")
 	}
 }
 
 func customerSuspend(s *command.Session) error {
-	if s.IsSet("contact") && s.String("contact") == "" {
-		return s.Usagef("--contact is empty")
-	}
-	at, err := eventTime(s)
-	if err != nil {
+	at, timeErr := eventTime(s)
+	if err := cmp.Or(s.CheckNotEmpty("contact"), timeErr); err != nil {
 		return err
 	}
-	send := func(ctx context.Context, c *client.Client) (*customerAnswer, error) {
-		return c.SuspendCustomer(ctx, s.Args[0], apiv1.CustomerSuspension{Contact: s.String("contact"), EventTime: at})
-	}
-	return command.ChangeAndPrint(s, send, confirmUnlessIgnored(func(p *command.Page, customer apiv1.Customer) {
+	suspension := apiv1.CustomerSuspension{Contact: s.String("contact"), EventTime: at}
+	request := command.Change2(s, (*client.Client).SuspendCustomer, s.Args[0], suspension)
+	return request.Print(confirmUnlessIgnored(func(p *command.Page, customer apiv1.Customer) {
 		p.Confirm("suspend", "customer %s", customer.Name)
 		p.Line("%s\n%s", noun.SuspensionNote, command.Sanitise(noun.ContactNote(customer)))
 		if customer.VendorContact == "" {
@@ -228,33 +196,26 @@ func customerResume(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	send := func(ctx context.Context, c *client.Client) (*customerAnswer, error) {
-		if at != nil {
-			return c.ResumeCustomerAt(ctx, s.Args[0], *at)
-		}
-		return c.ResumeCustomer(ctx, s.Args[0])
+	change := command.Change1(s, (*client.Client).ResumeCustomer, s.Args[0])
+	if at != nil {
+		change = command.Change2(s, (*client.Client).ResumeCustomerAt, s.Args[0], *at)
 	}
-	return command.ChangeAndPrint(s, send, confirmUnlessIgnored(func(p *command.Page, customer apiv1.Customer) {
+	return change.Print(confirmUnlessIgnored(func(p *command.Page, customer apiv1.Customer) {
 		p.Confirm("resume", "customer %s", customer.Name)
 	}))
 }
 
 func customerExport(s *command.Session) error {
-	export := func(c *client.Client, w io.Writer, o []client.ReadOption) (*client.Answer[struct{}], error) {
-		return c.ExportCustomer(s.Ctx(), s.Args[0], w, o...)
-	}
-	return command.ExportPersonalData(s, "the data of customer "+s.Args[0], export)
+	return command.ExportPersonalData(s, "the data of customer "+s.Args[0], (*client.Client).ExportCustomer)
 }
 
 func customerRemove(s *command.Session) error {
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CustomerRemoval], error) {
-		return c.RemoveCustomer(ctx, s.Args[0])
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, removal apiv1.CustomerRemoval) {
+	request := command.Change1(s, (*client.Client).RemoveCustomer, s.Args[0])
+	return request.Print(func(p *command.Page, removal apiv1.CustomerRemoval) {
 		p.Confirm("remove", "%s", noun.DescribeRemoval(removal))
 		p.Line("\nWhat remains:")
 		for _, r := range removal.Remains {
-			p.Line("- %s. %s", command.Sanitise(r.What), command.Sanitise(r.Why))
+			p.SafeLine("- %s. %s", r.What, r.Why)
 		}
 	})
 }
@@ -306,28 +267,17 @@ func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 		Fixed:    s.Bool("fixed"),
 		Person:   s.String("person"),
 	}
-	for _, flag := range []string{"pool", "person", "connection", "out"} {
-		if s.IsSet(flag) && s.String(flag) == "" {
-			return order, s.Usagef("--%s is empty", flag)
-		}
+	if err := s.CheckNotEmpty("pool", "person", "connection", "out"); err != nil {
+		return order, err
 	}
 	if order.Person != "" && s.IsSet("out") {
 		return order, s.Usagef("--person creates no secret, so it can't be combined with --out")
 	}
-	if s.IsSet("size") {
-		if order.Size, err = humanize.ParseUint(s.String("size"), 1, signed.MaxQuantity); err != nil {
-			return order, s.Usagef("--size: %v", err)
-		}
+	if order.Size, err = s.Number("size", 1, signed.MaxQuantity); err != nil {
+		return order, err
 	}
-	if s.IsSet("valid-until") {
-		const endOfDay = true
-		until, err := s.TimeFlag("valid-until", endOfDay)
-		if err != nil {
-			return order, err
-		}
-		order.ValidUntil = &until
-	}
-	return order, nil
+	order.ValidUntil, err = command.ParseIfSet(s, "valid-until", s.EndTime)
+	return order, err
 }
 
 // readDocument signs the contract of a sale, or reads the one in FILE. The sale is nil for a file.
@@ -337,10 +287,8 @@ func readDocument(s *command.Session) (document string, sold *sale, err error) {
 		document, err = sold.sign()
 		return document, sold, err
 	}
-	for _, flag := range saleFlags() {
-		if name := flag.Names()[0]; s.IsSet(name) {
-			return "", nil, s.Usagef("--%s needs --product", name)
-		}
+	if name := s.FirstSet(saleFlags()); name != "" {
+		return "", nil, s.Usagef("--%s needs --product", name)
 	}
 	document, err = contracts.ReadSigned(s)
 	return document, nil, err
@@ -356,7 +304,7 @@ type customerFiles struct {
 func (f *customerFiles) prepare(s *command.Session, order *apiv1.CustomerOrder) (err error) {
 	if s.IsSet("out") {
 		if f.token, err = s.OpenOutput(s.String("out"), command.SecretMode); err != nil {
-			return command.SaveError(s.String("out"), err)
+			return err
 		}
 	}
 	if f.File, err = s.DesktopConnection(); err != nil {
@@ -395,10 +343,7 @@ func customerAdd(s *command.Session) error {
 	if err := files.prepare(s, &order); err != nil {
 		return err
 	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CustomerSetup], error) {
-		return c.AddCustomer(ctx, order)
-	}
-	answer, err := command.SendChange(s, send)
+	answer, err := command.Change1(s, (*client.Client).AddCustomer, order).Send()
 	if e, ok := errors.AsType[*client.Error](err); ok && sold != nil {
 		sold.explain(e)
 	}
@@ -481,9 +426,9 @@ func (o customerAddOutput) showSecrets(p *command.Page, endpoints []string) {
 			strings.Join(endpoints, ", "))
 	}
 	if o.TokenPath != "" {
-		p.Line("The administrator's token is in %s.", command.Sanitise(o.TokenPath))
+		p.SafeLine("The administrator's token is in %s.", o.TokenPath)
 	} else if o.Administrator != nil && o.Administrator.Token != "" {
-		p.Line("\nthe administrator's token\n%s", command.Sanitise(o.Administrator.Token))
+		p.SafeLine("\nthe administrator's token\n%s", o.Administrator.Token)
 	}
 }
 
@@ -499,6 +444,6 @@ func fileDiffers(name string, text []byte) bool {
 
 func showSetup(p *command.Page, lines []string) {
 	for _, line := range lines {
-		p.Line("%s", command.Sanitise(line))
+		p.SafeLine("%s", line)
 	}
 }

@@ -25,9 +25,7 @@ import (
 func Group() *cli.Command {
 	name := []string{"GROUP"}
 	withUsers := []string{"GROUP", "[USER...]"}
-	return command.Group(
-		"group",
-		"manage groups of users and machines, for the access rules of pools",
+	return command.Group("group", "manage groups of users and machines, for the access rules of pools",
 		command.Verb{
 			Name:         "create",
 			Usage:        "create a group",
@@ -60,14 +58,14 @@ func Group() *cli.Command {
 			Usage: "add members to a group",
 			Args:  withUsers,
 			Flags: memberFlags(),
-			Run:   groupAddMembers,
+			Run:   command.WithArg(readMembers, groupAddMembers),
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name:  "remove",
 			Usage: "remove members from a group",
 			Args:  withUsers,
 			Flags: memberFlags(),
-			Run:   groupRemoveMembers,
+			Run:   command.WithArg(readMembers, groupRemoveMembers),
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "import", Usage: "create or replace groups from a file", Args: []string{"FILE"},
@@ -85,21 +83,16 @@ func Group() *cli.Command {
 }
 
 func groupList(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.GroupList], error) {
-		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.GroupList], error) {
-			return c.Groups(s.Ctx(), client.GroupPage{After: after}, o...)
-		}, func(l *apiv1.GroupList) string { return l.Next })
+	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.GroupList], error) {
+		return c.Groups(s.Ctx(), client.GroupPage{After: after}, o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.GroupList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, x apiv1.GroupList) {
 		command.PrintList(p, noun.GroupColumns, x.Groups)
 	})
 }
 
 func groupShow(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Group], error) {
-		return c.Group(s.Ctx(), s.Args[0], o...)
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, group apiv1.Group) {
+	return command.Query1(s, (*client.Client).Group, s.Args[0]).Print(func(p *command.Page, group apiv1.Group) {
 		p.Fields(noun.GroupColumns.Details(group)...)
 		var rows [][]string
 		for _, member := range noun.MembersOf(group.Members) {
@@ -112,8 +105,8 @@ func groupShow(s *command.Session) error {
 
 type groupAnswer = client.Answer[apiv1.GroupChange]
 
-func changeGroup(s *command.Session, send func(context.Context, *client.Client) (*groupAnswer, error)) error {
-	a, err := command.SendChange(s, send)
+func changeGroup(s *command.Session, change command.Request[apiv1.GroupChange]) error {
+	a, err := change.Send()
 	if err != nil {
 		return err
 	}
@@ -124,13 +117,13 @@ func changeGroup(s *command.Session, send func(context.Context, *client.Client) 
 func showGroupChange(p *command.Page, change apiv1.GroupChange) {
 	sentences := noun.DescribeGroupChange(change)
 	if p.Brief && len(sentences) > 0 {
-		p.Line("%s It has %s.", command.Sanitise(strings.Join(sentences, " ")), humanize.Plural(change.Size, "member"))
+		p.SafeLine("%s It has %s.", strings.Join(sentences, " "), humanize.Plural(change.Size, "member"))
 		return
 	}
 	for _, sentence := range sentences {
-		p.Line("%s", command.Sanitise(sentence))
+		p.SafeLine("%s", sentence)
 	}
-	p.Line("Group %s has %s.", command.Sanitise(change.Name), humanize.Plural(change.Size, "member"))
+	p.SafeLine("Group %s has %s.", change.Name, humanize.Plural(change.Size, "member"))
 }
 
 func groupCreate(s *command.Session) (err error) {
@@ -141,19 +134,16 @@ func groupCreate(s *command.Session) (err error) {
 			return err
 		}
 	}
-	return changeGroup(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
+	return changeGroup(s, command.ChangeFunc(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
 		put := func(ctx context.Context) (*groupAnswer, error) { return c.PutGroup(ctx, s.Args[0], *members) }
 		if s.Bool("replace") {
 			return put(ctx)
 		}
 		// AbsentRevision makes the request fail if the group exists.
 		answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
-		return answer, explainAlreadyExists(
-			err,
-			"Group "+s.Args[0],
-			"`licet group add` adds members, and --replace replaces them.",
-		)
-	})
+		return answer, explainAlreadyExists(err, "Group "+s.Args[0],
+			"`licet group add` adds members, and --replace replaces them.")
+	}))
 }
 
 // explainAlreadyExists rewords the revision conflict that the cluster returns if an object to be created exists.
@@ -166,39 +156,21 @@ func explainAlreadyExists(err error, what, next string) error {
 	return err
 }
 
-func groupAddMembers(s *command.Session) error {
-	members, err := readMembers(s)
-	if err != nil {
-		return err
-	}
-	return sendGroupEdit(s, apiv1.GroupEdit{Add: members})
+func groupAddMembers(s *command.Session, members *apiv1.GroupMembers) error {
+	return changeGroup(s, command.Change2(s, (*client.Client).EditGroup, s.Args[0], apiv1.GroupEdit{Add: members}))
 }
 
-func groupRemoveMembers(s *command.Session) error {
-	members, err := readMembers(s)
-	if err != nil {
-		return err
-	}
-	return sendGroupEdit(s, apiv1.GroupEdit{Remove: members})
-}
-
-func sendGroupEdit(s *command.Session, edit apiv1.GroupEdit) error {
-	return changeGroup(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
-		return c.EditGroup(ctx, s.Args[0], edit)
-	})
+func groupRemoveMembers(s *command.Session, members *apiv1.GroupMembers) error {
+	return changeGroup(s, command.Change2(s, (*client.Client).EditGroup, s.Args[0], apiv1.GroupEdit{Remove: members}))
 }
 
 func groupDelete(s *command.Session) error {
-	send := func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
-		return c.DeleteGroup(ctx, s.Args[0])
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, change apiv1.GroupChange) {
-		p.Line("Group %s was deleted; it had %s.", command.Sanitise(change.Name),
-			humanize.Plural(change.RemovedTotal, "member"))
+	request := command.Change1(s, (*client.Client).DeleteGroup, s.Args[0])
+	return request.Print(func(p *command.Page, change apiv1.GroupChange) {
+		p.SafeLine("Group %s was deleted; it had %s.", change.Name, humanize.Plural(change.RemovedTotal, "member"))
 	})
 }
 
-// groupImport runs `licet group import`, which creates or replaces the groups that a YAML file lists.
 func groupImport(s *command.Session) error {
 	if s.IsSet("request-id") {
 		return s.Usagef("--request-id can't be used here, because each group is a separate request; " +
@@ -230,9 +202,7 @@ func groupImport(s *command.Session) error {
 func putImportedGroups(s *command.Session, groups map[string]apiv1.GroupMembers) (err error) {
 	all := &client.Answer[[]apiv1.GroupChange]{Value: []apiv1.GroupChange{}}
 	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		answer, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
-			return c.PutGroup(ctx, name, groups[name])
-		})
+		answer, err := command.Change2(s, (*client.Client).PutGroup, name, groups[name]).Send()
 		if err != nil {
 			s.Note("group %s and the groups after it in alphabetical order were not imported", name)
 			return err
@@ -263,15 +233,11 @@ func checkCaseCollisions(s *command.Session, groups []string) error {
 		if len(variants) == 1 {
 			continue
 		}
-		fetch := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Group], error) {
-			return c.Group(s.Ctx(), name)
-		}
-		answer, err := command.Read(s, fetch)
+		answer, err := command.Query1(s, (*client.Client).Group, name).Send()
 		if err != nil && client.CodeOf(err) != apiv1.CodeGroupNotFound {
 			return err
 		}
-		existsWithExactSpelling := err == nil && answer.Value.Name == name
-		if !existsWithExactSpelling {
+		if err != nil || answer.Value.Name != name {
 			return s.Usagef("%s: the names %s differ only in case, so they mean the same group; "+
 				"merge the groups, or rename one", s.Args[0], strings.Join(variants, " and "))
 		}
@@ -306,7 +272,7 @@ func memberFlags() []cli.Flag {
 
 func hasMemberArguments(s *command.Session) bool {
 	return len(s.Args) > 1 || slices.ContainsFunc([]string{"user", "users-from", "machine", "network"}, s.IsSet) ||
-		slices.ContainsFunc(directory.Flags(), func(f cli.Flag) bool { return s.IsSet(f.Names()[0]) })
+		s.FirstSet(directory.Flags()) != ""
 }
 
 // readMembers collects the members from the arguments, a file and an LDAP directory. At least one source is required,

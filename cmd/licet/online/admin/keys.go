@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"context"
 	"path/filepath"
 	"strings"
 
@@ -27,9 +26,7 @@ func Keys() *cli.Command {
 }
 
 func showKeys(s *command.Session) error {
-	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Keys], error) {
-		return c.Keys(s.Ctx(), o...)
-	})
+	answer, err := command.Query(s, (*client.Client).Keys).Send()
 	if err != nil {
 		return err
 	}
@@ -44,7 +41,7 @@ func showKeys(s *command.Session) error {
 		}
 	}
 	return command.PrintAnswer(s, answer, func(p *command.Page, keys apiv1.Keys) {
-		p.Line("cluster %s\n", command.Sanitise(keys.Cluster))
+		p.SafeLine("cluster %s\n", keys.Cluster)
 		var rows [][]string
 		// The first signing key is the current one, and the others are its predecessors.
 		purpose := "license keys"
@@ -58,11 +55,11 @@ func showKeys(s *command.Session) error {
 		}
 		p.Table([]string{"ID", "SIGNS", "PUBLIC KEY"}, rows)
 		if len(keys.SigningKeys) > 0 {
-			p.Line("\nTo bind a contract to this cluster, the vendor adds this line to it:\n  cluster_key: %s",
-				command.Sanitise(command.PEMBody(keys.SigningKeys[0].Pem)))
+			p.SafeLine("\nTo bind a contract to this cluster, the vendor adds this line to it:\n  cluster_key: %s",
+				command.PEMBody(keys.SigningKeys[0].Pem))
 		}
 		if file != "" {
-			p.Line("\nThe public keys for verifying license keys are in %s.", command.Sanitise(file))
+			p.SafeLine("\nThe public keys for verifying license keys are in %s.", file)
 		}
 	})
 }
@@ -108,7 +105,7 @@ func gossipKeyShow(s *command.Session) error {
 	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.GossipKeyList], error) {
 		return c.GossipKeys(s.Ctx())
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.GossipKeyList) {
+	return command.QueryFunc(s, read).Print(func(p *command.Page, list apiv1.GossipKeyList) {
 		var rows [][]string
 		for _, m := range list.Members {
 			key := cmp.Or(m.Key, "none")
@@ -124,8 +121,7 @@ func gossipKeyShow(s *command.Session) error {
 
 // gossipKeysSummary says whether the reachable members have the same key, and what to do if they don't.
 func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
-	const noKey = ""
-	keys := map[string]bool{}
+	keys := map[string]bool{} // "" stands for no key
 	rotating := false
 	for _, m := range members {
 		if m.Answers {
@@ -134,11 +130,11 @@ func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 		}
 	}
 	switch {
-	case keys[noKey] && len(keys) == 1:
+	case keys[""] && len(keys) == 1:
 		return "Gossip is not encrypted.\n" +
 			"next: Create a key with `licet cluster gossip-key create`, set gossip.key_file to it on every node, " +
 			"and restart the nodes one at a time."
-	case keys[noKey]:
+	case keys[""]:
 		return "Some nodes do not encrypt gossip.\n" +
 			"next: Set gossip.key_file on those nodes, and restart them one at a time."
 	case rotating:
@@ -151,11 +147,8 @@ func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 }
 
 func gossipKeyRotate(s *command.Session) error {
-	// A rotation has neither a dry run nor a request id, so it is sent with the helper for reads.
-	rotate := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.GossipKeyRotation], error) {
-		return c.RotateGossipKey(s.Ctx())
-	}
-	return command.ReadAndPrint(s, rotate, func(p *command.Page, rotation apiv1.GossipKeyRotation) {
+	rotate := command.Change(s, (*client.Client).RotateGossipKey)
+	return rotate.Print(func(p *command.Page, rotation apiv1.GossipKeyRotation) {
 		p.Line("Gossip is now encrypted with key %s on these members: %s.", rotation.Key,
 			strings.Join(rotation.Reached, ", "))
 		for _, m := range rotation.Missed {
@@ -166,9 +159,7 @@ func gossipKeyRotate(s *command.Session) error {
 }
 
 func signingKeyCommand() *cli.Command {
-	return command.Group(
-		"signing-key",
-		"manage the key that signs license keys, borrowed seats and backups",
+	return command.Group("signing-key", "manage the key that signs license keys, borrowed seats and backups",
 		command.Verb{
 			Name: "show", Usage: "show the signing keys, and which members have the current one", Run: signingKeyShow,
 			About: "`licet cluster keys` shows the public keys.",
@@ -196,7 +187,7 @@ func signingKeyShow(s *command.Session) error {
 	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.SigningKeyList], error) {
 		return c.SigningKeys(s.Ctx())
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.SigningKeyList) {
+	return command.QueryFunc(s, read).Print(func(p *command.Page, list apiv1.SigningKeyList) {
 		var keys, members [][]string
 		for _, k := range list.Keys {
 			keys = append(keys, []string{k.ID, string(k.State)})
@@ -207,9 +198,7 @@ func signingKeyShow(s *command.Session) error {
 			if !member.Answers {
 				hasKey = "does not answer"
 			}
-			if member.Answers && !member.Current {
-				missing = true
-			}
+			missing = missing || member.Answers && !member.Current
 			members = append(members, []string{member.ID, hasKey})
 		}
 		p.Table([]string{"KEY", "STATE"}, keys)
@@ -223,11 +212,8 @@ func signingKeyShow(s *command.Session) error {
 }
 
 func signingKeyRotate(s *command.Session) error {
-	// A rotation has neither a dry run nor a request id, so it is sent with the helper for reads.
-	rotate := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.SigningKeyRotation], error) {
-		return c.RotateSigningKey(s.Ctx())
-	}
-	return command.ReadAndPrint(s, rotate, func(p *command.Page, rotation apiv1.SigningKeyRotation) {
+	rotate := command.Change(s, (*client.Client).RotateSigningKey)
+	return rotate.Print(func(p *command.Page, rotation apiv1.SigningKeyRotation) {
 		p.Line("The cluster now signs with key %s on these members: %s.", rotation.Key,
 			strings.Join(rotation.Reached, ", "))
 		for _, m := range rotation.Missed {
@@ -238,23 +224,17 @@ func signingKeyRotate(s *command.Session) error {
 }
 
 func signingKeyRetire(s *command.Session) error {
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.SigningKey], error) {
-		return c.RetireSigningKey(ctx, s.Args[0])
-	}
-	answer, err := command.SendChange(s, send)
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, key apiv1.SigningKey) {
+	request := command.Change1(s, (*client.Client).RetireSigningKey, s.Args[0])
+	return request.Print(func(p *command.Page, key apiv1.SigningKey) {
 		stateVerb, rejectVerb := "is", "reject"
-		if answer.DryRun {
+		if p.DryRun {
 			stateVerb, rejectVerb = "would be", "would reject"
 		}
 		p.Line("Everything signed with key %s %s rejected.", key.ID, stateVerb)
 		// Stops lists the contracts that depend on the retired key.
 		if key.Stops != nil {
-			p.Line("The vendors' programs %s the seats of these contracts, including seats in use: %s.", rejectVerb,
-				command.Sanitise(strings.Join(*key.Stops, ", ")))
+			p.SafeLine("The vendors' programs %s the seats of these contracts, including seats in use: %s.",
+				rejectVerb, strings.Join(*key.Stops, ", "))
 			p.Line("next: Send the vendors the cluster_key line from `licet cluster keys`, and load the contracts " +
 				"that they sign with it.")
 		}

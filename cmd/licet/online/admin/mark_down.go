@@ -58,8 +58,7 @@ func markSiteDown(s *command.Session) error {
 		if answer.DryRun {
 			format = "Marking site %s as down would free %s held by %s."
 		}
-		p.Line(format, command.Sanitise(site.Site), humanize.Plural(site.Seats, "seat"),
-			humanize.Plural(site.Leases, "lease"))
+		p.SafeLine(format, site.Site, humanize.Plural(site.Seats, "seat"), humanize.Plural(site.Leases, "lease"))
 	})
 }
 
@@ -72,10 +71,7 @@ func checkSiteIsDown(s *command.Session, c *client.Client, site string) error {
 	isOwnSite := func(node apiv1.RidingSite) bool { return node.Here }
 	for _, node := range health.QueryNodes(s.Ctx(), c, c.Nodes()) {
 		status := node.Status
-		if status == nil || status.LostData {
-			continue
-		}
-		if status.Site != site && status.ID != site {
+		if status == nil || status.LostData || status.Site != site && status.ID != site {
 			continue
 		}
 		// Riding lists the isolated sites whose programs keep their seats during the partition grace period.

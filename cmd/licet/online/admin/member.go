@@ -3,6 +3,7 @@ package admin
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -34,7 +35,8 @@ func Cluster() *cli.Command {
 			}},
 		}.Command(),
 		command.Verb{
-			Name: "remove", Usage: "remove a member that is permanently gone", Args: []string{"ID"}, Run: clusterRemove,
+			Name: "remove", Usage: "remove a member that is permanently gone", Args: []string{"ID"},
+			Run: command.WithArg(nodeID, clusterRemove),
 			About: "The cluster rejects the removal if too few healthy voters would remain. If the node is still\n" +
 				"running, it exits with status 8; for a running node, prefer `licet cluster leave`.\n" +
 				"To bring the machine back later, empty its data directory, start the node and run\n" +
@@ -45,7 +47,7 @@ func Cluster() *cli.Command {
 		setClockVerb().Command(),
 		command.Verb{
 			Name: "join-token", Usage: "let a node join that you configure by hand, without licet join",
-			Args: []string{"ID"}, Run: clusterJoinToken,
+			Args: []string{"ID"}, Run: command.WithArg(nodeID, clusterJoinToken),
 			Flags: []cli.Flag{
 				&cli.StringFlag{Name: "ttl", Usage: "`DURATION` for which it is valid, 1m to 24h (default 1h)"},
 				&cli.StringFlag{Name: "out", Usage: "write the join token to `FILE`, which only you can read"},
@@ -65,63 +67,50 @@ func Cluster() *cli.Command {
 	)
 }
 
-// changeMembers sends a change of the membership or the leadership, and prints the confirmation. These requests have
-// neither a dry run nor a request id, so they are sent with command.Read.
-func changeMembers(
-	s *command.Session, confirmation string, send func(*client.Client) (*client.Answer[struct{}], error),
-) error {
-	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[struct{}], error) {
-		return send(c)
-	})
-	if err != nil {
-		return err
+// confirmWith returns a print function for a response that has no content.
+func confirmWith(confirmation string) func(*command.Page, struct{}) {
+	return func(p *command.Page, _ struct{}) { p.Line("%s", confirmation) }
+}
+
+func checkNodeID(label, id string) error {
+	if command.IsNodeID(id) {
+		return nil
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, _ struct{}) { p.Line("%s", confirmation) })
+	return fmt.Errorf("%s: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen",
+		label, id)
+}
+
+// nodeID is the node that the first argument names.
+func nodeID(s *command.Session) (string, error) {
+	return s.Args[0], s.CheckArgs(checkNodeID("ID", s.Args[0]))
 }
 
 func clusterTransfer(s *command.Session) error {
-	to := s.String("to")
-	if s.IsSet("to") && !command.IsNodeID(to) {
-		return s.Usagef("--to: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen",
-			to)
+	if err := s.CheckFlag("to", checkNodeID); err != nil {
+		return err
 	}
+	to := s.String("to")
 	confirmation := "Leadership was moved."
 	if to != "" {
 		confirmation = "Leadership was moved to " + to + "."
 	}
-	return changeMembers(s, confirmation, func(c *client.Client) (*client.Answer[struct{}], error) {
-		return c.TransferLeadership(s.Ctx(), to)
-	})
+	return command.Change1(s, (*client.Client).TransferLeadership, to).Print(confirmWith(confirmation))
 }
 
-func clusterRemove(s *command.Session) error {
-	id := s.Args[0]
-	if !command.IsNodeID(id) {
-		return s.Usagef("ID: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen", id)
-	}
+func clusterRemove(s *command.Session, id string) error {
 	confirmation := "Member " + id + " was removed. Its disk still holds the operator token, the signing key and, " +
 		"if the cluster was created with `licet init`, the key of the certificate authority.\n" +
 		"next: Wipe that disk. If you can't, run `licet cluster revoke-node " + id + "` as root on a node."
-	return changeMembers(s, confirmation, func(c *client.Client) (*client.Answer[struct{}], error) {
-		return c.RemoveMember(s.Ctx(), id)
-	})
+	return command.Change1(s, (*client.Client).RemoveMember, id).Print(confirmWith(confirmation))
 }
 
-func clusterJoinToken(s *command.Session) error {
-	id := s.Args[0]
-	if !command.IsNodeID(id) {
-		return s.Usagef("ID: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen", id)
-	}
+func clusterJoinToken(s *command.Session, id string) error {
 	seconds, err := s.ScaledFlag("ttl", noun.InSeconds, minJoinTokenSeconds, maxJoinTokenSeconds)
 	if err != nil {
 		return err
 	}
 	ttl := cmp.Or(time.Duration(seconds)*time.Second, time.Hour)
-	createToken := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.JoinToken], error) {
-		return c.CreateJoinToken(s.Ctx(), id, ttl)
-	}
-	// As in changeMembers, command.Read sends the request because it has neither a dry run nor a request id.
-	answer, err := command.Read(s, createToken)
+	answer, err := command.Change2(s, (*client.Client).CreateJoinToken, id, ttl).Send()
 	if err != nil {
 		return err
 	}
@@ -148,7 +137,5 @@ func clusterLeave(s *command.Session) error {
 			"%s: there are %d endpoints, so it is unclear which node should leave", s.Name(), n)
 	}
 	confirmation := "The node at " + options.Endpoints[0] + " left the cluster and is stopping."
-	return changeMembers(s, confirmation, func(c *client.Client) (*client.Answer[struct{}], error) {
-		return c.Leave(s.Ctx())
-	})
+	return command.Change(s, (*client.Client).Leave).Print(confirmWith(confirmation))
 }

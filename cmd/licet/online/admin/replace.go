@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -49,9 +48,8 @@ func replaceVerb() command.Verb {
 
 func clusterReplace(s *command.Session) error {
 	for i, id := range s.Args {
-		if !command.IsNodeID(id) {
-			return s.Usagef("%s: %.80q is not a valid node id: use a-z, 0-9 and hyphens, and don't start with a hyphen",
-				[]string{"ID", "NEW"}[i], id)
+		if err := checkNodeID([]string{"ID", "NEW"}[i], id); err != nil {
+			return s.Usagef("%v", err)
 		}
 	}
 	oldID := s.Args[0]
@@ -63,8 +61,7 @@ func clusterReplace(s *command.Session) error {
 				"ID and NEW are both %s; to bring that node back with an empty data directory, leave out NEW", oldID)
 		}
 	}
-	const shortestWait = time.Nanosecond
-	wait, err := s.Duration("wait", defaultReplaceWait, shortestWait, command.LongestDuration)
+	wait, err := s.Duration("wait", defaultReplaceWait, time.Nanosecond, command.LongestDuration)
 	if err != nil {
 		return err
 	}
@@ -72,7 +69,6 @@ func clusterReplace(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	r := replacement{Session: s, client: c, oldID: oldID, newID: newID}
 	if oldID == newID {
 		return r.rejoinNode(wait)
@@ -141,8 +137,8 @@ func isFinal(err error) bool {
 	case apiv1.CodeMemberRefused, apiv1.CodeForbidden, apiv1.CodeUnauthorized, apiv1.CodeUnsupported:
 		return true
 	}
-	var failure *command.Failure
-	return errors.As(err, &failure)
+	_, isFailure := errors.AsType[*command.Failure](err)
+	return isFailure
 }
 
 // timeoutError returns the error for when --wait has run out. result says what has not happened, such as "n1 was not
@@ -161,16 +157,12 @@ func (r *replacement) replaceNode(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
 	old, err := r.awaitNewNode(ctx)
-	if err != nil {
+	if err != nil || old == nil {
 		return err
-	}
-	if old == nil {
-		return nil // the old node has already been removed
 	}
 	if old.Leader {
 		r.reportProgress("moving leadership away from " + r.oldID)
-		const toAnyNode = ""
-		if _, err := r.client.TransferLeadership(ctx, toAnyNode); err != nil {
+		if _, err := r.client.TransferLeadership(ctx, ""); err != nil {
 			return err
 		}
 	}
@@ -203,25 +195,20 @@ func (r *replacement) awaitNewNode(ctx context.Context) (*apiv1.Member, error) {
 			if err != nil {
 				return nil, err
 			}
-			if state == nothingToAwait {
+			if state == "" {
 				return old, nil
 			}
 			r.reportProgress(state)
 		}
-		if !pace.Sleep(ctx, memberPollInterval) {
-			return nil, r.explainNewNodeTimeout(state, err)
+		if pace.Sleep(ctx, memberPollInterval) {
+			continue
 		}
+		// If the members could never be read although there may be a leader, the client's error explains more.
+		if _, ok := errors.AsType[*client.Error](err); ok && state == "" && !r.leaderless {
+			return nil, err
+		}
+		return nil, r.timeoutError(r.oldID+" was not removed", state)
 	}
-}
-
-// explainNewNodeTimeout returns the error for a new node that was not ready in time. lastState is empty if the member
-// list could never be read. Unless the cause was a missing leader, the client's error then explains more.
-func (r *replacement) explainNewNodeTimeout(lastState string, lastReadErr error) error {
-	var clientErr *client.Error
-	if lastState == "" && !r.leaderless && errors.As(lastReadErr, &clientErr) {
-		return lastReadErr
-	}
-	return r.timeoutError(r.oldID+" was not removed", lastState)
 }
 
 // recordMembers remembers the members for the command's final message.
@@ -236,10 +223,7 @@ func (r *replacement) recordMembers(list apiv1.MemberList) {
 	}
 }
 
-// nothingToAwait takes the place of a progress message once a node is ready.
-const nothingToAwait = ""
-
-// describeReplacementWait says why the successor can't take over yet, or returns nothingToAwait.
+// describeReplacementWait says why the successor can't take over yet, or returns "".
 // old and successor are nil if they are not members, and id is the successor's id. A replica never votes, and any other
 // new member becomes a voter once it has caught up.
 func describeReplacementWait(old, successor *apiv1.Member, id string) (string, error) {
@@ -252,11 +236,11 @@ func describeReplacementWait(old, successor *apiv1.Member, id string) (string, e
 		return "", command.Failf(command.ExitRefused, "Set node.voter to true on "+id+" and restart it.",
 			"%s is a replica and never votes, but %s is a voter", id, old.ID)
 	case !successor.Healthy:
-		return fmt.Sprintf("waiting for %s to catch up", id), nil
+		return "waiting for " + id + " to catch up", nil
 	case mayReplaceVoter && !successor.Voter && !successor.Replica:
-		return fmt.Sprintf("waiting for %s to become a voter", id), nil
+		return "waiting for " + id + " to become a voter", nil
 	}
-	return nothingToAwait, nil
+	return "", nil
 }
 
 func findMember(list apiv1.MemberList, id string) *apiv1.Member {
@@ -276,10 +260,8 @@ func (r *replacement) reportProgress(state string) {
 	}
 }
 
-// This part has `licet cluster replace ID` without a new node: a node that has lost its data, has left or was removed
-// starts with an empty data directory, and joins again.
-
-// rejoinNode adds a node again under its own name, and waits until the node has the cluster's data.
+// rejoinNode adds a node again under its own name, after it has lost its data, has left or was removed. It waits until
+// the node has the cluster's data.
 func (r *replacement) rejoinNode(wait time.Duration) error {
 	ctx, cancel := context.WithTimeout(r.Ctx(), wait)
 	defer cancel()
@@ -291,7 +273,7 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 		if err == nil {
 			member := findMember(list, id)
 			state = describeRejoinWait(member, id)
-			if state == nothingToAwait {
+			if state == "" {
 				return r.printRejoined(hadToWait)
 			}
 			r.reportProgress(state)
@@ -303,7 +285,7 @@ func (r *replacement) rejoinNode(wait time.Duration) error {
 				_, err = r.client.ReplaceMember(ctx, id)
 			}
 		}
-		if isFinal(err) || isStillUnknown(err, polls) {
+		if isFinal(err) || client.CodeOf(err) == apiv1.CodeMemberNotFound && polls >= unknownNodePolls {
 			return err
 		}
 		if !pace.Sleep(ctx, memberPollInterval) {
@@ -326,7 +308,7 @@ func (r *replacement) printRejoined(hadToWait bool) error {
 // isRespondingMember reports whether a node is a member, and has responded with the index of its Raft log.
 func isRespondingMember(m *apiv1.Member) bool { return m != nil && m.Index != nil }
 
-// describeRejoinWait says why a node has not rejoined yet, or returns nothingToAwait.
+// describeRejoinWait says why a node has not rejoined yet, or returns "".
 func describeRejoinWait(m *apiv1.Member, id string) string {
 	switch {
 	case !isRespondingMember(m):
@@ -338,10 +320,5 @@ func describeRejoinWait(m *apiv1.Member, id string) string {
 	case !m.Voter && !m.Replica:
 		return "waiting for " + id + " to become a voter"
 	}
-	return nothingToAwait
-}
-
-// isStillUnknown reports whether the leader doesn't know a node, although the node has had time to join.
-func isStillUnknown(err error, polls int) bool {
-	return client.CodeOf(err) == apiv1.CodeMemberNotFound && polls >= unknownNodePolls
+	return ""
 }

@@ -74,7 +74,6 @@ func (s *sale) sign() (string, error) {
 	if err != nil {
 		return "", err
 	}
-	defer c.Close()
 	public, _ := key.Public().(ed25519.PublicKey) // LoadSigner accepts no other kind
 	vendor, clusterKey, err := s.findKeys(c, signed.KeyID(public))
 	if err != nil {
@@ -187,11 +186,8 @@ func (s *sale) number(flag string, current, minimum, maximum uint32) (uint32, er
 	if !s.IsSet(flag) {
 		return current, nil
 	}
-	n, err := humanize.ParseUint(s.String(flag), uint64(minimum), uint64(maximum))
-	if err != nil {
-		return 0, s.Usagef("--%s: %v", flag, err)
-	}
-	return uint32(n), nil //nolint:gosec // G115: it is within its bounds
+	n, err := s.Number(flag, uint64(minimum), uint64(maximum))
+	return uint32(n), err //nolint:gosec // G115: it is within its bounds
 }
 
 func (s *sale) setPeriod() (err error) {
@@ -208,8 +204,7 @@ func (s *sale) setPeriod() (err error) {
 	if isTrial || s.String("expires") == humanize.Never {
 		return err
 	}
-	const endOfDay = true
-	c.Expiry, err = s.TimeFlag("expires", endOfDay)
+	c.Expiry, err = s.EndTime("expires")
 	if err == nil && c.Expiry.Before(time.Now()) && !s.Bool("reduce") {
 		return s.Usagef("--expires: %s is in the past; to end a license, add --reduce", s.String("expires"))
 	}
@@ -319,7 +314,7 @@ func (s *sale) keyNote(setup apiv1.CustomerSetup) []string {
 		return roles.Role(t.Role) == roles.Client && (t.Expires == nil || t.Expires.After(time.Now()))
 	}
 	note := "The customer's license key stays the same. "
-	if tokens, err := readAllTokens(s.Session); err != nil { // a shop may sell, but not list tokens
+	if tokens, err := queryTokens(s.Session).Send(); err != nil { // a shop may sell, but not list tokens
 		note = "This sale issues no license key. "
 	} else if !slices.ContainsFunc(tokens.Value.Tokens, isKey) {
 		note = "The customer's license key was revoked or has expired. "

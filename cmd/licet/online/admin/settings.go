@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"context"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -14,25 +13,13 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-func settingsHelp() (text string) {
-	for _, x := range noun.SettingsChangeFields {
-		text += "\n  " + x.Name + ": " + x.Flag
-	}
-	return text
-}
-
-func settingsNames() (names []string) {
-	for _, x := range noun.SettingsChangeFields {
-		names = append(names, x.Name)
-	}
-	return names
-}
-
 // Settings is `licet settings`.
 func Settings() *cli.Command {
-	return command.Group(
-		"settings",
-		"change the cluster's settings, prices, webhooks and notifications",
+	about := "The settings are:"
+	for _, x := range noun.SettingsChangeFields {
+		about += "\n  " + x.Name + ": " + x.Flag
+	}
+	return command.Group("settings", "change the cluster's settings, prices, webhooks and notifications",
 		command.Verb{
 			Name:  "show",
 			Usage: "list the settings of the cluster",
@@ -45,16 +32,13 @@ func Settings() *cli.Command {
 			Args:  []string{"NAME=VALUE..."},
 			Flags: command.ReplaceFlags(),
 			Run:   settingsSet,
-			About: "The settings are:" + settingsHelp(),
+			About: about,
 		}.Command(),
 	)
 }
 
 func settingsShow(s *command.Session) error {
-	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Settings], error) {
-		return c.Settings(s.Ctx(), o...)
-	}
-	answer, err := command.Read(s, fetch)
+	answer, err := command.Query(s, (*client.Client).Settings).Send()
 	if err != nil {
 		return err
 	}
@@ -75,7 +59,11 @@ func settingsSet(s *command.Session) error {
 		}
 		field := noun.SettingsChangeFields.Named(name)
 		if field == nil {
-			return s.Usagef("there is no setting %.60q; the settings are %s", name, strings.Join(settingsNames(), ", "))
+			var names []string
+			for _, x := range noun.SettingsChangeFields {
+				names = append(names, x.Name)
+			}
+			return s.Usagef("there is no setting %.60q; the settings are %s", name, strings.Join(names, ", "))
 		}
 		if !field.ValueIn(&change).IsNil() {
 			return s.Usagef("%s is given twice", name)
@@ -86,16 +74,12 @@ func settingsSet(s *command.Session) error {
 		}
 		field.Set(&change, parsed)
 	}
-	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Settings], error) {
-		return c.Settings(s.Ctx())
-	})
+	before, err := command.Query(s, (*client.Client).Settings).BeforeUpdate()
 	if err != nil {
 		return err
 	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Settings], error) {
-		return c.UpdateSettings(ctx, change)
-	}
-	return command.ChangeAndPrint(s, send, command.BriefOrDetailed(func(p *command.Page, settings apiv1.Settings) {
+	request := command.Change1(s, (*client.Client).UpdateSettings, change)
+	return request.Print(command.BriefOrDetailed(func(p *command.Page, settings apiv1.Settings) {
 		p.ConfirmUpdate("the cluster", noun.Changes(before, settings))
 	}, showSettings))
 }
@@ -137,10 +121,8 @@ func setClockVerb() command.Verb {
 
 // setClock corrects the cluster's time after the nodes' clocks were wrong, and lists what the correction affects.
 func setClock(s *command.Session) error {
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.ClockSet], error) {
-		return c.SetClusterTime(ctx, apiv1.ClockChange{Forward: s.Bool("forward")})
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, result apiv1.ClockSet) {
+	request := command.Change1(s, (*client.Client).SetClusterTime, apiv1.ClockChange{Forward: s.Bool("forward")})
+	return request.Print(func(p *command.Page, result apiv1.ClockSet) {
 		direction := "back"
 		unchanged := "is not ahead of its nodes' clocks"
 		contracts := "are active again"
@@ -157,7 +139,7 @@ func setClock(s *command.Session) error {
 		p.Line("The cluster's time moves %s from %s to %s.", direction, humanize.FormatTime(result.From),
 			humanize.FormatTime(result.To))
 		if len(result.Contracts) > 0 {
-			p.Line("These contracts %s: %s.", contracts, command.Sanitise(strings.Join(result.Contracts, ", ")))
+			p.SafeLine("These contracts %s: %s.", contracts, strings.Join(result.Contracts, ", "))
 		}
 		if result.Borrows > 0 {
 			p.Line("The wrong date remains on %s. Have each one returned and borrowed again; "+

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"context"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -27,7 +26,7 @@ func Token() *cli.Command {
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "show", Usage: "show a token, without its secret", Args: []string{"TOKEN"},
-			Flags: command.ViewFlags(), Run: tokenShow,
+			Flags: command.ViewFlags(), Run: command.WithArg(readTokenID, tokenShow),
 		}.Command(),
 		command.Verb{
 			Name: "self", Usage: "show your identity and role in the cluster", Flags: command.ReadFlags(),
@@ -36,7 +35,7 @@ func Token() *cli.Command {
 		tokenUpdateVerb().Command(),
 		command.Verb{
 			Name: "revoke", Usage: "revoke a token", Args: []string{"TOKEN"}, Flags: command.WriteFlags(),
-			Run: tokenRevoke,
+			Run: command.WithArg(readTokenID, tokenRevoke),
 			About: "TOKEN is a name or a number from `licet token list`. Nodes reject the token immediately. You\n" +
 				"can't revoke the last operator token that never expires.\n" +
 				"Anything that was created with the token remains, and the command lists it.",
@@ -62,7 +61,7 @@ func isNameRatherThanNumber(arg string) bool {
 }
 
 func tokenList(s *command.Session) error {
-	all, err := readAllTokens(s)
+	all, err := queryTokens(s).Send()
 	if err != nil {
 		return err
 	}
@@ -74,33 +73,22 @@ func tokenList(s *command.Session) error {
 	})
 }
 
-func readAllTokens(s *command.Session) (*client.Answer[apiv1.TokenList], error) {
-	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TokenList], error) {
-		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.TokenList], error) {
-			if s.Bool("revoked") {
-				return c.RevokedTokens(s.Ctx(), client.NumberPage{After: after}, o...)
-			}
-			return c.Tokens(s.Ctx(), client.NumberPage{After: after}, o...)
-		}, func(l *apiv1.TokenList) uint64 { return l.Next })
-	})
+func queryTokens(s *command.Session) command.Request[apiv1.TokenList] {
+	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.TokenList], error) {
+		if s.Bool("revoked") {
+			return c.RevokedTokens(s.Ctx(), client.NumberPage{After: after}, o...)
+		}
+		return c.Tokens(s.Ctx(), client.NumberPage{After: after}, o...)
+	}
+	return command.QueryPages(s, read)
 }
 
-func tokenShow(s *command.Session) error {
-	id, err := readTokenID(s)
-	if err != nil {
-		return err
-	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Token], error) {
-		return c.Token(s.Ctx(), id, o...)
-	}
-	return command.ReadAndPrint(s, read, showToken)
+func tokenShow(s *command.Session, id uint64) error {
+	return command.Query1(s, (*client.Client).Token, id).Print(showToken)
 }
 
 func tokenSelf(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Principal], error) {
-		return c.Principal(s.Ctx(), o...)
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, principal apiv1.Principal) {
+	return command.Query(s, (*client.Client).Principal).Print(func(p *command.Page, principal apiv1.Principal) {
 		scope := noun.TokenScope(apiv1.Token{
 			Site:     principal.Site,
 			Instance: principal.Instance,
@@ -131,15 +119,11 @@ func readTokenID(s *command.Session) (uint64, error) {
 	if isNameRatherThanNumber(s.Args[0]) {
 		return findTokenByName(s, s.Args[0])
 	}
-	n, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger)
-	if err != nil {
-		return 0, s.Usagef("TOKEN: %v", err)
-	}
-	return n, nil
+	return s.ParseID("TOKEN", s.Args[0])
 }
 
 func findTokenByName(s *command.Session, name string) (uint64, error) {
-	all, err := readAllTokens(s)
+	all, err := queryTokens(s).Send()
 	if err != nil {
 		return 0, err
 	}
@@ -166,18 +150,9 @@ func findTokenByName(s *command.Session, name string) (uint64, error) {
 
 func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.TokenColumns.Details(x)...) }
 
-// tokenRevoke runs `licet token revoke`.
-func tokenRevoke(s *command.Session) error {
-	id, err := readTokenID(s)
-	if err != nil {
-		return err
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
-		return c.RevokeToken(ctx, id)
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, token apiv1.Token) {
-		p.Line("Token %d (%s, %s) is revoked.", token.ID, command.Sanitise(token.Name),
-			command.Sanitise(string(token.Role)))
+func tokenRevoke(s *command.Session, id uint64) error {
+	return command.Change1(s, (*client.Client).RevokeToken, id).Print(func(p *command.Page, token apiv1.Token) {
+		p.SafeLine("Token %d (%s, %s) is revoked.", token.ID, token.Name, string(token.Role))
 		showCreatedWithToken(s, p, token)
 		s.PrintWarnings(token.Warnings)
 	})
@@ -187,8 +162,8 @@ func tokenRevoke(s *command.Session) error {
 // the audit trail has everything else.
 func showCreatedWithToken(s *command.Session, p *command.Page, token apiv1.Token) {
 	for _, child := range token.Made {
-		p.Line("It created token %d (%s, %s), which still works. To revoke that one too: `licet token revoke %[1]d`",
-			child.ID, command.Sanitise(child.Name), command.Sanitise(child.Role))
+		p.SafeLine("It created token %d (%s, %s), which still works. To revoke that one too: `licet token revoke %[1]d`",
+			child.ID, child.Name, child.Role)
 	}
 	actor := "token-" + humanize.FormatUint(token.ID)
 	entries, err := searchCreationsAndAccesses(s, actor)
@@ -211,10 +186,7 @@ func searchCreationsAndAccesses(s *command.Session, actor string) (entries apiv1
 	for _, kind := range []string{
 		"create_token", "put_webhook", "create_instance", "put_pool", "put_pools", "put_share", "note_access",
 	} {
-		fetch := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
-			return c.SearchAudit(s.Ctx(), client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"})
-		}
-		answer, err := command.Read(s, fetch)
+		answer, err := command.Query1(s, (*client.Client).SearchAudit, client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"}).Send()
 		if client.CodeOf(err) == apiv1.CodeBadRequest {
 			// An older node doesn't know this kind.
 			continue
@@ -231,7 +203,7 @@ func tokenUpdateVerb() command.Verb {
 	return command.Verb{
 		Name: "update", BriefInPipes: true,
 		Usage: "change the pools or limits of a client token, without changing its secret", Args: []string{"TOKEN"},
-		Run: tokenUpdate,
+		Run: command.WithArg(readTokenID, tokenUpdate),
 		Flags: command.ReplaceFlags(
 			&cli.StringFlag{
 				Name: "pools",
@@ -252,26 +224,12 @@ func tokenUpdateVerb() command.Verb {
 	}
 }
 
-// tokenUpdate runs `licet token update`.
-func tokenUpdate(s *command.Session) error {
-	id, err := readTokenID(s)
-	if err != nil {
-		return err
-	}
+func tokenUpdate(s *command.Session, id uint64) error {
 	limits, err := readTokenChanges(s)
 	if err != nil {
 		return err
 	}
-	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Token], error) {
-		return c.Token(s.Ctx(), id)
-	})
-	if err != nil {
-		return err
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
-		return c.LimitToken(ctx, id, limits)
-	}
-	answer, err := command.SendChange(s, send)
+	before, err := command.Query1(s, (*client.Client).Token, id).BeforeUpdate()
 	if err != nil {
 		return err
 	}
@@ -283,43 +241,33 @@ func tokenUpdate(s *command.Session) error {
 			MaxHeadStart: &token.MaxHeadStart,
 		}
 	}
-	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {
+	change := command.Change2(s, (*client.Client).LimitToken, id, limits)
+	return change.Print(command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {
 		p.ConfirmUpdate("token "+token.Name, noun.Changes(limitsOf(before), limitsOf(token)))
 	}, showToken))
 }
 
 // readTokenChanges reads the flags of `licet token update`. A field is nil if its flag is not set.
 func readTokenChanges(s *command.Session) (limits apiv1.TokenLimits, err error) {
-	if limits.MaxLeases, err = readNewLimit(s, "max-leases"); err != nil {
+	readLimit := func(flag string) (uint64, error) { return s.Number(flag, 0, tokens.MaxTokenLimit) }
+	if limits.MaxLeases, err = command.ParseIfSet(s, "max-leases", readLimit); err != nil {
 		return limits, err
 	}
-	if limits.MaxTickets, err = readNewLimit(s, "max-tickets"); err != nil {
+	if limits.MaxTickets, err = command.ParseIfSet(s, "max-tickets", readLimit); err != nil {
 		return limits, err
 	}
-	if limits.MaxHeadStart, err = readMaxPriority(s); err != nil {
-		return limits, err
-	}
-	pools, err := s.ListFlag("pools")
+	priority, err := readMaxPriority(s)
 	if err != nil {
 		return limits, err
 	}
-	if s.IsSet("pools") {
-		limits.Pools = &pools
+	if s.IsSet("max-head-start") {
+		limits.MaxHeadStart = &priority
+	}
+	if limits.Pools, err = command.ParseIfSet(s, "pools", s.ListFlag); err != nil {
+		return limits, err
 	}
 	if limits == (apiv1.TokenLimits{}) {
 		return limits, s.Usagef("--pools, --max-leases, --max-tickets or --max-head-start is missing")
 	}
 	return limits, nil
-}
-
-// readNewLimit reads a limit of `licet token update`. It returns nil if the flag is not set.
-func readNewLimit(s *command.Session, flag string) (*uint64, error) {
-	if !s.IsSet(flag) {
-		return nil, nil
-	}
-	limit, err := humanize.ParseUint(s.String(flag), 0, tokens.MaxTokenLimit)
-	if err != nil {
-		return nil, s.Usagef("--%s: %v", flag, err)
-	}
-	return &limit, nil
 }

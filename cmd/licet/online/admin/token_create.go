@@ -2,7 +2,6 @@ package admin
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"strings"
 
@@ -32,11 +31,11 @@ func tokenCreateVerb() command.Verb {
 					"or 2026-12-31 for the end of that day (default: never)",
 			},
 			&cli.Uint64Flag{
-				Name: "max-leases", DefaultText: "",
+				Name:  "max-leases",
 				Usage: "with the role client: at most `N` leases at a time; 0 means no limit (default 250,000)",
 			},
 			&cli.Uint64Flag{
-				Name: "max-tickets", DefaultText: "",
+				Name:  "max-tickets",
 				Usage: "with the role client: at most `N` tickets at a time; 0 means no limit (default 25,000)",
 			},
 			&cli.StringFlag{
@@ -96,10 +95,7 @@ func tokenCreate(s *command.Session) error {
 		}
 		file.Proxy = s.String("proxy")
 	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
-		return c.CreateToken(ctx, request)
-	}
-	answer, err := command.SendChange(s, send)
+	answer, err := command.Change1(s, (*client.Client).CreateToken, request).Send()
 	if err != nil {
 		return err
 	}
@@ -111,14 +107,10 @@ func tokenCreate(s *command.Session) error {
 }
 
 func tokenBootstrap(s *command.Session) error {
-	if s.IsSet("name") {
-		if err := signed.CheckName("--name", s.String("name")); err != nil {
-			return s.Usagef("%v", err)
-		}
+	if err := s.CheckFlag("name", signed.CheckName); err != nil {
+		return err
 	}
-	a, err := command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Token], error) {
-		return c.BootstrapTokens(ctx, s.String("name"))
-	})
+	a, err := command.Change1(s, (*client.Client).BootstrapTokens, s.String("name")).Send()
 	if err != nil {
 		return err
 	}
@@ -147,25 +139,30 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 		return request, err
 	}
 	request = apiv1.TokenCreation{
-		Name:     s.Args[0],
-		Role:     apiv1.AccessRole(role),
-		Site:     scope.Site,
-		Instance: scope.Instance,
-		Pools:    scope.Pools,
-		User:     scope.User,
-		ReadOnly: s.Bool("read-only"),
-		Customer: scope.Customer,
-		Only:     scope.Only,
-		Names:    scope.Names,
-		Vendor:   scope.Vendor,
-		Groups:   command.SplitItems(s.StringSlice("group")),
-		Person:   s.String("person"),
+		Name:       s.Args[0],
+		Role:       apiv1.AccessRole(role),
+		Site:       scope.Site,
+		Instance:   scope.Instance,
+		Pools:      scope.Pools,
+		User:       scope.User,
+		ReadOnly:   s.Bool("read-only"),
+		Customer:   scope.Customer,
+		Only:       scope.Only,
+		Names:      scope.Names,
+		Vendor:     scope.Vendor,
+		Groups:     command.SplitItems(s.StringSlice("group")),
+		Person:     s.String("person"),
+		LicenseKey: s.Bool("license-key"),
+		MaxLeases:  command.IfSet(s, "max-leases", s.Uint64),
+		MaxTickets: command.IfSet(s, "max-tickets", s.Uint64),
 	}
-	request.LicenseKey = s.Bool("license-key")
 	if err := checkPerson(s); err != nil {
 		return request, err
 	}
-	err = readTokenLimits(s, &request)
+	if request.MaxHeadStart, err = readMaxPriority(s); err != nil {
+		return request, err
+	}
+	request.Expires, err = command.ParseIfSet(s, "expires", s.EndTime)
 	return request, err
 }
 
@@ -195,40 +192,9 @@ func checkPerson(s *command.Session) error {
 	return nil
 }
 
-// readTokenLimits reads the flags of `licet token create` that say how much a token may hold, and for how long.
-func readTokenLimits(s *command.Session, request *apiv1.TokenCreation) error {
-	if s.IsSet("max-leases") {
-		request.MaxLeases = new(s.Uint64("max-leases"))
-	}
-	if s.IsSet("max-tickets") {
-		request.MaxTickets = new(s.Uint64("max-tickets"))
-	}
-	headStart, err := readMaxPriority(s)
-	if err != nil {
-		return err
-	}
-	if headStart != nil {
-		request.MaxHeadStart = *headStart
-	}
-	if s.IsSet("expires") {
-		const endOfDay = true
-		until, err := s.TimeFlag("expires", endOfDay)
-		if err != nil {
-			return err
-		}
-		request.Expires = &until
-	}
-	return nil
-}
-
-// readMaxPriority returns --max-head-start in seconds, or nil if the flag is not set. The flag and the API call a
-// priority in the queue a head start.
-func readMaxPriority(s *command.Session) (*uint32, error) {
-	if !s.IsSet("max-head-start") {
-		return nil, nil
-	}
-	seconds, err := s.ScaledFlag("max-head-start", noun.InSeconds, 0, base.MaxTTL)
-	return &seconds, err
+// readMaxPriority returns --max-head-start in seconds. The flag and the API call a priority in the queue a head start.
+func readMaxPriority(s *command.Session) (uint32, error) {
+	return s.ScaledFlag("max-head-start", noun.InSeconds, 0, base.MaxTTL)
 }
 
 // printToken prints a new token. The secret goes to the file of --out, or else to the output.
@@ -247,7 +213,7 @@ func printToken(s *command.Session, answer *client.Answer[apiv1.Token]) error {
 	}
 	return command.PrintAnswer(s, answer, func(p *command.Page, token apiv1.Token) {
 		if token.LicenseKey != "" {
-			p.Line("Created a further key for %s. Their other keys keep working.", command.Sanitise(token.Customer))
+			p.SafeLine("Created a further key for %s. Their other keys keep working.", token.Customer)
 			showLicenseKey(p, token)
 			return
 		}
@@ -329,10 +295,8 @@ func (f *connectionFile) open(s *command.Session, name string) (err error) {
 		return s.Usagef("--connection needs a separate file, such as %s", connection.DefaultName)
 	}
 	f.name = name
-	if f.output, err = s.OpenOutput(name, command.SecretMode); err != nil {
-		return command.SaveError(name, err)
-	}
-	return nil
+	f.output, err = s.OpenOutput(name, command.SecretMode)
+	return err
 }
 
 func licenseKeyFlag() cli.Flag {
@@ -340,7 +304,7 @@ func licenseKeyFlag() cli.Flag {
 }
 
 func showLicenseKey(p *command.Page, token apiv1.Token) {
-	p.Line("\nSend the customer this license key:\n\n  %s\n", command.Sanitise(token.LicenseKey))
+	p.SafeLine("\nSend the customer this license key:\n\n  %s\n", token.LicenseKey)
 	p.Line("You can revoke it with `licet token revoke %d`.", token.ID)
 }
 
@@ -349,9 +313,7 @@ func prepareLicenseKey(s *command.Session) error {
 	if s.String("customer") == "" || s.IsSet("connection") || s.IsSet("out") {
 		return s.Usagef("--license-key needs --customer, and can't be combined with --connection or --out")
 	}
-	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*customerAnswer, error) {
-		return c.Customer(s.Ctx(), s.String("customer"), o...)
-	})
+	_, err := command.Query1(s, (*client.Client).Customer, s.String("customer")).Send()
 	return cmp.Or(err,
 		s.Set("role", cmp.Or(s.String("role"), string(roles.Client))),
 		s.Set("pools", cmp.Or(s.String("pools"), roles.AllPools)))

@@ -27,24 +27,28 @@ func Webhook() *cli.Command {
 			Usage: "send only these notifications: `KIND,...`, or all (default: " + defaultText + ")",
 		}
 	}
+	kinds := "The kinds of notifications are:"
+	for _, kind := range notices.NoticeKinds() {
+		kinds += fmt.Sprintf("\n  %-21s %s", kind, kind.Occasion())
+	}
 	args := []string{"NAME", "URL"}
 	return command.Group("webhook", "send notifications to a chat service or a program",
 		command.Verb{
 			Name:         "create",
 			Usage:        "create a webhook",
 			Args:         args,
-			Run:          webhookPut,
+			Run:          command.WithArg(webhookName, webhookPut),
 			BriefInPipes: true,
 			Flags: command.ReplaceFlags(
 				kindsFlag("all"),
 				&cli.BoolFlag{Name: "replace", Usage: "if the webhook exists, replace it"},
 			),
 			About: "URL must begin with https://. The cluster signs its requests; docs/reference/events.md shows how you verify them.\n" +
-				"The kinds of notifications are:\n  " + strings.Join(describeNotificationKinds(), "\n  "),
+				kinds,
 		}.Command(),
 		command.Verb{
 			Name: "update", Usage: "change a webhook's URL or its kinds of notifications", Args: args,
-			Run: webhookPut, BriefInPipes: true,
+			Run: command.WithArg(webhookName, webhookPut), BriefInPipes: true,
 			Flags: command.ReplaceFlags(kindsFlag("as before")),
 			About: "The URL is a secret that the cluster never shows, so you must " +
 				"specify it even if it doesn't change.",
@@ -56,40 +60,30 @@ func Webhook() *cli.Command {
 			Usage:        "delete a webhook",
 			Args:         []string{"NAME"},
 			Flags:        command.ReplaceFlags(),
-			Run:          webhookDelete,
+			Run:          command.WithArg(webhookName, webhookDelete),
 		}.Command(),
 		command.Verb{
 			Name: "test", Usage: "send a test notification to a webhook, and show its response",
-			Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: webhookTest,
+			Args: []string{"NAME"}, Flags: command.WriteFlags(), Run: command.WithArg(webhookName, webhookTest),
 		}.Command(),
 	)
 }
 
-func describeNotificationKinds() (names []string) {
-	for _, kind := range notices.NoticeKinds() {
-		names = append(names, fmt.Sprintf("%-21s %s", kind, kind.Occasion()))
-	}
-	return names
-}
-
-// webhookName reads the first argument.
+// webhookName is the webhook that the first argument names.
 func webhookName(s *command.Session) (string, error) {
-	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
-		return "", s.Usagef("%v", err)
-	}
-	return s.Args[0], nil
+	return s.Args[0], s.CheckArgs(signed.CheckName("NAME", s.Args[0]))
 }
 
 // webhookPut creates, replaces or updates a webhook.
-func webhookPut(s *command.Session) error {
-	name, err := webhookName(s)
-	if err != nil {
-		return err
-	}
+func webhookPut(s *command.Session, name string) error {
 	var before apiv1.Webhook // send fills it in; its name stays empty if the webhook is new
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Webhook], error) {
-		if before, err = findWebhook(s, c, name); err != nil {
+		all, err := c.Webhooks(s.Ctx())
+		if err != nil {
 			return nil, err
+		}
+		if i := slices.IndexFunc(all.Value.Webhooks, func(w apiv1.Webhook) bool { return w.Name == name }); i >= 0 {
+			before = all.Value.Webhooks[i]
 		}
 		return sendWebhookDefinition(ctx, s, c, name, before)
 	}
@@ -97,40 +91,6 @@ func webhookPut(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return printWebhookChange(s, name, before, answer)
-}
-
-// sendWebhookDefinition sends the request of `update`, `create --replace` or `create`. before is the existing webhook,
-// or the zero value.
-func sendWebhookDefinition(
-	ctx context.Context, s *command.Session, c *client.Client, name string, before apiv1.Webhook,
-) (*client.Answer[apiv1.Webhook], error) {
-	isUpdate := s.Command.Name == "update"
-	definition := apiv1.WebhookDefinition{URL: s.Args[1]}
-	if isUpdate {
-		definition.Kinds = before.Kinds
-	}
-	put := func(ctx context.Context) (*client.Answer[apiv1.Webhook], error) {
-		return c.PutWebhook(ctx, name, withKinds(s, definition))
-	}
-	switch {
-	case isUpdate && before.Name == "":
-		return nil, command.Failf(command.ExitNotFound, "`licet settings webhook list` shows the webhooks.",
-			"there is no webhook %s", name)
-	case isUpdate:
-		return command.SendIfUnchanged(ctx, s, before.Revision, put)
-	case s.Bool("replace"):
-		return put(ctx)
-	}
-	// Create the webhook only if it doesn't exist.
-	answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
-	return answer, explainAlreadyExists(err, "Webhook "+name, "`licet settings webhook update` changes it.")
-}
-
-// printWebhookChange confirms that a webhook was created, or says how it differs from before.
-func printWebhookChange(
-	s *command.Session, name string, before apiv1.Webhook, answer *client.Answer[apiv1.Webhook],
-) error {
 	isNew := before.Name == ""
 	fields := func(w apiv1.Webhook) any { return map[string]string{"url": w.URL, "kinds": formatKinds(w.Kinds)} }
 	changes := noun.Changes(fields(before), fields(answer.Value))
@@ -150,40 +110,40 @@ func printWebhookChange(
 	}, showWebhook))
 }
 
-// withKinds applies --kinds to a definition. A webhook without kinds gets all notifications.
-func withKinds(s *command.Session, d apiv1.WebhookDefinition) apiv1.WebhookDefinition {
+// sendWebhookDefinition sends the request of `update`, `create --replace` or `create`. before is the existing webhook,
+// or the zero value.
+func sendWebhookDefinition(
+	ctx context.Context, s *command.Session, c *client.Client, name string, before apiv1.Webhook,
+) (*client.Answer[apiv1.Webhook], error) {
+	isUpdate := s.Command.Name == "update"
+	definition := apiv1.WebhookDefinition{URL: s.Args[1]}
 	switch kinds := s.String("kinds"); {
-	case kinds == "all":
-		d.Kinds = nil
+	case kinds == "all": // a webhook without kinds gets all notifications
 	case s.IsSet("kinds"):
-		d.Kinds = strings.Split(kinds, ",")
+		definition.Kinds = strings.Split(kinds, ",")
+	case isUpdate:
+		definition.Kinds = before.Kinds
 	}
-	return d
+	put := func(ctx context.Context) (*client.Answer[apiv1.Webhook], error) {
+		return c.PutWebhook(ctx, name, definition)
+	}
+	switch {
+	case isUpdate && before.Name == "":
+		return nil, command.Failf(command.ExitNotFound, "`licet settings webhook list` shows the webhooks.",
+			"there is no webhook %s", name)
+	case isUpdate:
+		return command.SendIfUnchanged(ctx, s, before.Revision, put)
+	case s.Bool("replace"):
+		return put(ctx)
+	}
+	// Create the webhook only if it doesn't exist.
+	answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
+	return answer, explainAlreadyExists(err, "Webhook "+name, "`licet settings webhook update` changes it.")
 }
 
-// findWebhook returns the webhook with a name, or the zero value if there is none.
-func findWebhook(s *command.Session, c *client.Client, name string) (apiv1.Webhook, error) {
-	all, err := c.Webhooks(s.Ctx())
-	if err != nil {
-		return apiv1.Webhook{}, err
-	}
-	for _, w := range all.Value.Webhooks {
-		if w.Name == name {
-			return w, nil
-		}
-	}
-	return apiv1.Webhook{}, nil
-}
-
-func webhookDelete(s *command.Session) error {
-	name, err := webhookName(s)
-	if err != nil {
-		return err
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Webhook], error) {
-		return c.DeleteWebhook(ctx, name)
-	}
-	return command.ChangeAndPrint(s, send, command.BriefOrDetailed(func(p *command.Page, w apiv1.Webhook) {
+func webhookDelete(s *command.Session, name string) error {
+	request := command.Change1(s, (*client.Client).DeleteWebhook, name)
+	return request.Print(command.BriefOrDetailed(func(p *command.Page, w apiv1.Webhook) {
 		p.Confirm("delete", "webhook %s", w.Name)
 	}, showWebhook))
 }
@@ -200,10 +160,7 @@ func formatKinds(kinds []string) string {
 }
 
 func webhookList(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.WebhookList], error) {
-		return c.Webhooks(s.Ctx(), o...)
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.WebhookList) {
+	return command.Query(s, (*client.Client).Webhooks).Print(func(p *command.Page, list apiv1.WebhookList) {
 		var rows [][]string
 		for _, w := range list.Webhooks {
 			ended := "-" // a webhook ends when its receiver responds with HTTP 410 (Gone)
@@ -216,11 +173,7 @@ func webhookList(s *command.Session) error {
 	})
 }
 
-func webhookTest(s *command.Session) error {
-	name, err := webhookName(s)
-	if err != nil {
-		return err
-	}
+func webhookTest(s *command.Session, name string) error {
 	return sendTestNotification(s, apiv1.NoticeTest{Webhook: name})
 }
 
@@ -228,24 +181,19 @@ func webhookTest(s *command.Session) error {
 const testTimeout = time.Minute
 
 // listDeliveries lists deliveries. A delivery is the sending of one notification to one recipient.
-func listDeliveries(s *command.Session) error {
+func listDeliveries(s *command.Session) (err error) {
 	page := client.DeliveryPage{State: s.String("state")}
 	if states := []string{"waiting", "delivered", "dead"}; s.IsSet("state") && !slices.Contains(states, page.State) {
 		return s.Usagef("--state: %.40q is not one of %s", page.State, strings.Join(states, ", "))
 	}
-	if s.IsSet("notice") {
-		var err error
-		if page.Notice, err = humanize.ParseUint(s.String("notice"), 1, humanize.MaxSafeInteger); err != nil {
-			return s.Usagef("--notice: %v", err)
-		}
+	if page.Notice, err = s.IDFlag("notice"); err != nil {
+		return err
 	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.DeliveryList], error) {
-		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.DeliveryList], error) {
-			page.After = after
-			return c.Deliveries(s.Ctx(), page, o...)
-		}, func(l *apiv1.DeliveryList) uint64 { return l.Next })
+	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.DeliveryList], error) {
+		page.After = after
+		return c.Deliveries(s.Ctx(), page, o...)
 	}
-	return command.ReadAndPrint(s, read, showDeliveries)
+	return command.QueryPages(s, read).Print(showDeliveries)
 }
 
 func showDeliveries(p *command.Page, list apiv1.DeliveryList) {
@@ -257,9 +205,12 @@ func notificationResend(s *command.Session) error {
 	allDead := len(s.Args) == 1 && s.Args[0] == "dead"
 	var ids []uint64
 	if !allDead {
-		var err error
-		if ids, err = parseDeliveryIDs(s.Args); err != nil {
-			return s.Usagef("DELIVERY: %v; to resend all dead deliveries, use the word dead as the only argument", err)
+		for _, text := range s.Args {
+			id, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
+			if err != nil {
+				return s.Usagef("DELIVERY: %v; to resend all dead deliveries, use the word dead as the only argument", err)
+			}
+			ids = append(ids, id)
 		}
 	}
 	if (allDead || len(ids) > 1) && s.IsSet("request-id") {
@@ -276,19 +227,7 @@ func notificationResend(s *command.Session) error {
 		}
 		return resendDeliveries(ctx, c, ids)
 	}
-	return command.ChangeAndPrint(s, send, showDeliveries)
-}
-
-func parseDeliveryIDs(args []string) ([]uint64, error) {
-	var ids []uint64
-	for _, text := range args {
-		id, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
-		if err != nil {
-			return nil, err
-		}
-		ids = append(ids, id)
-	}
-	return ids, nil
+	return command.ChangeFunc(s, send).Print(showDeliveries)
 }
 
 // resendDeliveries sends deliveries again, one after the other, and joins the answers.
@@ -382,12 +321,10 @@ func Notification() *cli.Command {
 }
 
 func notificationList(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.NoticeList], error) {
-		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.NoticeList], error) {
-			return c.Notices(s.Ctx(), client.NumberPage{After: after}, o...)
-		}, func(l *apiv1.NoticeList) uint64 { return l.Next })
+	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.NoticeList], error) {
+		return c.Notices(s.Ctx(), client.NumberPage{After: after}, o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.NoticeList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.NoticeList) {
 		var rows [][]string
 		for _, n := range list.Notices {
 			rows = append(rows, []string{

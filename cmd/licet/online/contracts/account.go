@@ -29,7 +29,8 @@ func Account() *cli.Command {
 	area := func() cli.Flag { return &cli.StringFlag{Name: "area", Usage: "the user's `AREA`"} }
 	return command.Group("account", "add, block, import and move the named users of an instance",
 		command.Verb{
-			Name: "create", Usage: "add named users to an instance", Args: severalUsers, Run: accountCreate,
+			Name: "create", Usage: "add named users to an instance", Args: severalUsers,
+			Run: command.WithArg(readSerial, accountCreate),
 			Flags: command.WriteFlags(area(),
 				&cli.BoolFlag{Name: "blocked", Usage: "create the user as blocked, so that they take no seat"}),
 			About: "NAME is a user name or an e-mail address. Only active users take a seat, so if no seat is free,\n" +
@@ -58,7 +59,8 @@ func Account() *cli.Command {
 				"directory or an identity provider fills the instances, move the users there instead.",
 		}.Command(),
 		command.Verb{
-			Name: "rename", Usage: "rename a user", Args: []string{"INSTANCE", "NAME", "NEW"}, Run: accountRename,
+			Name: "rename", Usage: "rename a user", Args: []string{"INSTANCE", "NAME", "NEW"},
+			Run: command.WithArg(readSerial, accountRename),
 			Flags: command.ReplaceFlags(&cli.BoolFlag{
 				Name:  "merge",
 				Usage: "merge the user with the existing user NEW; the result is active if either was",
@@ -68,14 +70,15 @@ func Account() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "delete", Usage: "delete a user permanently", Args: oneUser, Flags: command.WriteFlags(),
-			Run: accountDelete,
+			Run: command.WithArg(readSerial, accountDelete),
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the named users of an instance", Args: []string{"INSTANCE"},
-			Flags: command.ViewFlags(), Run: accountList,
+			Flags: command.ViewFlags(), Run: command.WithArg(readSerial, accountList),
 		}.Command(),
 		command.Verb{
-			Name: "show", Usage: "show a named user", Args: oneUser, Flags: command.ViewFlags(), Run: accountShow,
+			Name: "show", Usage: "show a named user", Args: oneUser, Flags: command.ViewFlags(),
+			Run: command.WithArg(readSerial, accountShow),
 		}.Command(),
 		command.Verb{
 			Name: "totals", Usage: "list how many named users an instance or a contract has in each area",
@@ -91,18 +94,10 @@ func Account() *cli.Command {
 
 // readArea returns the value of --area, which is required.
 func readArea(s *command.Session) (string, error) {
-	area := s.String("area")
-	if err := signed.CheckName("--area", area); err != nil {
-		return "", s.Usagef("%v", err)
-	}
-	return area, nil
+	return s.String("area"), s.CheckArgs(signed.CheckName("--area", s.String("area")))
 }
 
-func accountCreate(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
+func accountCreate(s *command.Session, serial uint64) (err error) {
 	var area string
 	if s.IsSet("area") {
 		area, err = readArea(s)
@@ -118,13 +113,9 @@ func accountCreate(s *command.Session) error {
 	}
 	creation := apiv1.AccountCreation{Name: users[0], Area: area}
 	if s.Bool("blocked") {
-		state := apiv1.AccountStateBlocked
-		creation.State = &state
+		creation.State = new(apiv1.AccountStateBlocked)
 	}
-	change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
-		return c.CreateAccount(ctx, serial, creation)
-	}
-	return createOrDeleteAccount(s, "create", change)
+	return command.Change2(s, (*client.Client).CreateAccount, serial, creation).Print(confirmAccount("create"))
 }
 
 func createSeveralAccounts(s *command.Session, serial uint64, area string) error {
@@ -207,7 +198,6 @@ func readNamedAccounts(s *command.Session, serial uint64) (list []apiv1.Account,
 	if err != nil {
 		return nil, err
 	}
-	defer c.Close()
 	for _, name := range s.Args[1:] {
 		answer, err := c.Account(s.Ctx(), serial, name)
 		if err != nil {
@@ -235,55 +225,30 @@ func accountUpdate(s *command.Session) error {
 	return updateAccounts(s, apiv1.AccountChange{Area: &area})
 }
 
-func accountRename(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
+func accountRename(s *command.Session, serial uint64) error {
 	return updateAccount(s, serial, s.Args[1], apiv1.AccountChange{Name: &s.Args[2], Merge: s.Bool("merge")})
 }
 
-func accountDelete(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
-		return c.DeleteAccount(ctx, serial, s.Args[1])
-	}
-	return createOrDeleteAccount(s, "delete", change)
+func accountDelete(s *command.Session, serial uint64) error {
+	return command.Change2(s, (*client.Client).DeleteAccount, serial, s.Args[1]).Print(confirmAccount("delete"))
 }
 
-// createOrDeleteAccount sends the request, and prints the result. verb is "create" or "delete".
-func createOrDeleteAccount(
-	s *command.Session, verb string,
-	send func(context.Context, *client.Client) (*client.Answer[apiv1.AccountChanged], error),
-) error {
-	answer, err := command.SendChange(s, send)
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, result apiv1.AccountChanged) {
+// confirmAccount returns the print function of a verb, which is "create" or "delete".
+func confirmAccount(verb string) func(*command.Page, apiv1.AccountChanged) {
+	return command.BriefOrDetailed(func(p *command.Page, result apiv1.AccountChanged) {
 		p.Confirm(verb, "user %s; area %s has %d of %d seats in use", result.Account.Name, result.Account.Area,
-			result.Totals.Active,
-			result.Totals.Maximum)
-	}, showAccountChange))
+			result.Totals.Active, result.Totals.Maximum)
+	}, showAccountChange)
 }
 
 // updateAccount changes an existing user, and prints the old and the new values.
 func updateAccount(s *command.Session, serial uint64, name string, change apiv1.AccountChange) error {
-	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Account], error) {
-		return c.Account(s.Ctx(), serial, name)
-	})
+	before, err := command.Query2(s, (*client.Client).Account, serial, name).BeforeUpdate()
 	if err != nil {
 		return err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
 		return c.ChangeAccount(ctx, serial, name, change)
-	}
-	answer, err := command.SendChange(s, send)
-	if err != nil {
-		return err
 	}
 	comparedFields := func(x apiv1.Account) any {
 		return map[string]string{
@@ -293,186 +258,24 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 			"exempt": noun.DormancyExemption(x),
 		}
 	}
-	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
+	return command.ChangeFunc(s, send).Print(command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
 		p.ConfirmUpdate("user "+before.Name, noun.Changes(comparedFields(before), comparedFields(x.Account)))
 	}, showAccountChange))
 }
 
-// accountDormant is `licet account dormant`. A named user is dormant if they have not logged in for a given number of
-// days.
-func accountDormant() *cli.Command {
-	instanceArg := []string{"INSTANCE"}
-	days := func() cli.Flag { return &cli.StringFlag{Name: "days", Usage: "`N` whole days (UTC) without a login"} }
-	return command.Group("dormant", "find and block users who have not logged in for a long time",
-		command.Verb{
-			Name: "list", Usage: "list the active users who have not logged in for N days", Args: instanceArg,
-			Flags: command.ViewFlags(days()), Run: dormantList,
-			About: "The days count from the user's last login, or from when they got their seat if that was later.\n" +
-				"licet knows only about the logins that the application checks with it.",
-		}.Command(),
-		command.Verb{
-			Name: "block", Usage: "block the dormant users, which frees their seats", Args: instanceArg,
-			Flags: command.WriteFlags(days()), Run: dormantBlock,
-			About: "A dormant user gets a seat again at their next login, if one is free. A directory sync doesn't\n" +
-				"unblock them. licet sends a notification to the contract's contact address.",
-		}.Command(),
-		command.Verb{
-			Name: "rule", Usage: "block dormant users now, and then automatically every night", Args: instanceArg,
-			Run:   dormantRule,
-			Flags: command.ReplaceFlags(days(), &cli.BoolFlag{Name: "off", Usage: "remove the rule"}),
-			About: "With --dry-run, the command lists the users it would block today. The rule blocks nobody until\n" +
-				"the application has checked at least one login with licet. `licet instance show` shows the\n" +
-				"current rule.",
-		}.Command(),
-		command.Verb{
-			Name: "exempt", Usage: "never block a user as dormant, such as a service account or somebody on leave",
-			Args: []string{"INSTANCE", "NAME"}, Run: dormantExempt,
-			Flags: command.ReplaceFlags(
-				&cli.StringFlag{
-					Name: "until",
-					Usage: "`TIME` when the exemption expires, " +
-						"or a date such as 2027-03-31 for the end of that day (default: never)",
-				},
-				&cli.BoolFlag{Name: "off", Usage: "end the exemption now"}),
-			About: "If the user is dormant now, they get a seat again if one is free. When the exemption ends,\n" +
-				"their days without a login are counted from zero.",
-		}.Command(),
-	)
-}
-
-// readDormancyArguments reads --days and INSTANCE. An instance is an installation of an application, and is identified
-// by its serial number.
-func readDormancyArguments(s *command.Session) (serial uint64, days uint32, err error) {
-	if serial, err = readSerial(s); err != nil {
-		return 0, 0, err
-	}
-	if !s.IsSet("days") {
-		return 0, 0, s.Usagef("--days is missing; " +
-			"it sets the number of days without a login after which a user is dormant")
-	}
-	days, err = s.ScaledFlag("days", noun.InDays, 1, accounts.MaxDormantDays)
-	return serial, days, err
-}
-
-func dormantList(s *command.Session) error {
-	serial, days, err := readDormancyArguments(s)
-	if err != nil {
-		return err
-	}
-	return printAccounts(s, serial, client.DormantFor(days))
-}
-
-func dormantBlock(s *command.Session) error {
-	serial, days, err := readDormancyArguments(s)
-	if err != nil {
-		return err
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DormantAccounts], error) {
-		return c.BlockDormant(ctx, serial, days)
-	}
-	return command.ChangeAndPrint(s, send, showDormant)
-}
-
-func dormantRule(s *command.Session) error {
-	if s.Bool("off") {
-		return dormantRuleOff(s)
-	}
-	serial, days, err := readDormancyArguments(s)
-	if err != nil {
-		return err
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.DormantAccounts], error) {
-		return c.SetDormancyRule(ctx, serial, days)
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, x apiv1.DormantAccounts) {
-		p.Line("Instance %d blocks users after %s without a login.", serial, humanize.Plural(days, "day"))
-		showDormant(p, x)
+func accountShow(s *command.Session, serial uint64) error {
+	return command.Query2(s, (*client.Client).Account, serial, s.Args[1]).Print(func(p *command.Page, x apiv1.Account) {
+		showAccount(p, apiv1.AccountChanged{Account: x})
 	})
 }
 
-func dormantRuleOff(s *command.Session) error {
-	if s.IsSet("days") {
-		return s.Usagef("--off removes the rule, so omit --days")
-	}
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[struct{}], error) {
-		return c.RemoveDormancyRule(ctx, serial)
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, _ struct{}) {
-		p.Line("Instance %d has no rule for dormant users. "+
-			"Users who are already blocked stay blocked until their next login.", serial)
-	})
-}
-
-func dormantExempt(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	change := apiv1.AccountChange{Exempt: new(!s.Bool("off"))}
-	if s.IsSet("until") {
-		if s.Bool("off") {
-			return s.Usagef("--off ends the exemption now, so omit --until")
-		}
-		const endOfDay = true // a date means the end of that day
-		until, err := s.TimeFlag("until", endOfDay)
-		if err != nil {
-			return err
-		}
-		change.ExemptUntil = &until
-	}
-	return updateAccount(s, serial, s.Args[1], change)
-}
-
-func showDormant(p *command.Page, dormant apiv1.DormantAccounts) {
-	p.Fields("blocked as dormant", humanize.FormatUint(dormant.Total))
-	if warning := noun.DormancyWarning(dormant); warning != "" {
-		p.Line("\nWarning: %s", warning)
-	}
-	if dormant.Total == 0 {
-		return
-	}
-	rows := make([][]string, len(dormant.Accounts))
-	for i, name := range dormant.Accounts {
-		rows[i] = []string{name}
-	}
-	p.Line("")
-	p.Table([]string{"ACCOUNT"}, rows)
-	if more := dormant.Total - uint64(len(dormant.Accounts)); more > 0 {
-		p.Line("and %d more", more)
-	}
-}
-
-func accountShow(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Account], error) {
-		return c.Account(s.Ctx(), serial, s.Args[1], o...)
-	}
-	const notDeleted = false
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Account) { showAccount(p, x, notDeleted) })
-}
-
-func accountList(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	return printAccounts(s, serial)
-}
+func accountList(s *command.Session, serial uint64) error { return printAccounts(s, serial) }
 
 func printAccounts(s *command.Session, serial uint64, filters ...client.ReadOption) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AccountList], error) {
-		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.AccountList], error) {
-			return c.Accounts(s.Ctx(), serial, client.AccountPage{After: after}, slices.Concat(o, filters)...)
-		}, func(l *apiv1.AccountList) string { return l.Next })
+	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.AccountList], error) {
+		return c.Accounts(s.Ctx(), serial, client.AccountPage{After: after}, slices.Concat(o, filters)...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.AccountList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.AccountList) {
 		for n := range list.Accounts {
 			markProviderBlock(p, &list.Accounts[n])
 		}
@@ -480,31 +283,26 @@ func printAccounts(s *command.Session, serial uint64, filters ...client.ReadOpti
 	})
 }
 
-func accountTotals(s *command.Session) (err error) {
-	var serial uint64
-	switch {
-	case s.IsSet("contract") == (len(s.Args) > 0):
+func accountTotals(s *command.Session) error {
+	if s.IsSet("contract") == (len(s.Args) > 0) {
 		return s.Usagef("pass either INSTANCE or --contract")
-	case len(s.Args) > 0:
-		if serial, err = readSerial(s); err != nil {
+	}
+	show := func(p *command.Page, x apiv1.Totals) { showTotals(p, x.Areas) }
+	if s.IsSet("contract") {
+		if err := s.CheckFlag("contract", signed.CheckContractName); err != nil {
 			return err
 		}
-	default:
-		if err := signed.CheckContractName("--contract", s.String("contract")); err != nil {
-			return s.Usagef("%v", err)
-		}
+		return command.Query1(s, (*client.Client).ContractTotals, s.String("contract")).Print(show)
 	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Totals], error) {
-		if serial != 0 {
-			return c.InstanceTotals(s.Ctx(), serial, o...)
-		}
-		return c.ContractTotals(s.Ctx(), s.String("contract"), o...)
+	serial, err := readSerial(s)
+	if err != nil {
+		return err
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.Totals) { showTotals(p, x.Areas) })
+	return command.Query1(s, (*client.Client).InstanceTotals, serial).Print(show)
 }
 
 func showAccountChange(p *command.Page, result apiv1.AccountChanged) {
-	showAccount(p, result.Account, result.Deleted)
+	showAccount(p, result)
 	p.Line("")
 	showTotals(p, map[string]apiv1.AreaTotals{result.Account.Area: result.Totals})
 }
@@ -513,16 +311,16 @@ func showAccountChange(p *command.Page, result apiv1.AccountChanged) {
 // gives the reason "admin", as if an administrator had blocked them. Scripts rely on that, so only people see the
 // correction.
 func markProviderBlock(p *command.Page, a *apiv1.Account) {
-	isForPeople := p.Short
-	if isForPeople && a.Deactivated {
+	if p.Short && a.Deactivated {
 		a.Reason = "identity provider"
 	}
 }
 
-func showAccount(p *command.Page, account apiv1.Account, deleted bool) {
+func showAccount(p *command.Page, result apiv1.AccountChanged) {
+	account := result.Account
 	markProviderBlock(p, &account)
 	state := noun.AccountState(account).Code
-	if deleted {
+	if result.Deleted {
 		state = "deleted"
 	}
 	fields := []string{
@@ -561,7 +359,7 @@ func showTotals(p *command.Page, areas map[string]apiv1.AreaTotals) {
 func accountImportVerb() command.Verb {
 	return command.Verb{
 		Name: "import", Usage: "import named users from a CSV or Excel file, all or none",
-		Args: []string{"INSTANCE", "FILE"}, Run: accountImport,
+		Args: []string{"INSTANCE", "FILE"}, Run: command.WithArg(readSerial, accountImport),
 		Flags: command.WriteFlags(append(columnFlags(),
 			&cli.StringFlag{
 				Name:  "area",
@@ -578,7 +376,7 @@ func accountImportVerb() command.Verb {
 func accountExportVerb() command.Verb {
 	return command.Verb{
 		Name: "export", Usage: "list the named users in the CSV format that import and sync read",
-		Args: []string{"INSTANCE"}, Run: accountExport,
+		Args: []string{"INSTANCE"}, Run: command.WithArg(readSerial, accountExport),
 		Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
 		About: "The output is CSV, unless -o names a workbook. With --out, the file is ready to open in\n" +
 			"Excel: it is a workbook if its name ends in .xlsx, and otherwise CSV, with a byte-order mark if\n" +
@@ -586,14 +384,8 @@ func accountExportVerb() command.Verb {
 	}
 }
 
-func accountExport(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[[]byte], error) {
-		return c.ExportAccounts(s.Ctx(), serial, o...)
-	})
+func accountExport(s *command.Session, serial uint64) error {
+	answer, err := command.Query1(s, (*client.Client).ExportAccounts, serial).Send()
 	if err != nil {
 		return err
 	}
@@ -618,11 +410,7 @@ func accountExport(s *command.Session) error {
 	return nil
 }
 
-func accountImport(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
+func accountImport(s *command.Session, serial uint64) error {
 	file, err := readAccounts(s, serial, s.String("area"))
 	if err != nil {
 		return err

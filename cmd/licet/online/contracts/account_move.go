@@ -38,7 +38,6 @@ func moveAccounts(s *command.Session, newArea string) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	withLicenses := s.Bool("with-licenses")
 	var list []accountlist.Account
 	for _, user := range users {

@@ -10,7 +10,6 @@ import (
 	"maps"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"unicode"
 
@@ -29,7 +28,12 @@ import (
 )
 
 func accountSyncVerb() command.Verb {
-	flags := slices.Concat(directory.Flags(), []cli.Flag{syncAreaFlag()}, columnFlags())
+	flags := append(directory.Flags(), &cli.StringSliceFlag{
+		Name: "area",
+		Usage: "`AREA[=FILTER]`: assign the users who match FILTER, or all users in FILE, to the area; " +
+			"if you repeat the flag, the first match wins",
+	})
+	flags = append(flags, columnFlags()...)
 	flags = append(flags, &cli.StringFlag{
 		Name: "block-missing",
 		Usage: "block active users who are missing from the list, in the areas that it covers; " +
@@ -60,53 +64,45 @@ func accountSync(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	maxMissing := uint64(0)
-	if s.IsSet("block-missing") {
-		if maxMissing, err = humanize.ParseUint(s.String("block-missing"), 1, signed.MaxQuantity); err != nil {
-			return s.Usagef("--block-missing: %v", err)
-		}
+	maxMissing, err := s.Number("block-missing", 1, signed.MaxQuantity)
+	if err != nil {
+		return err
 	}
 	file, err := readSyncFile(s, serial)
 	if err != nil {
 		return err
 	}
-	list, emptiedAreas, err := readActiveUsers(s, serial, file)
+	var list []apiv1.StagedAccount
+	var emptiedAreas []string
+	if file != nil {
+		list, emptiedAreas, err = selectActiveUsers(s, file.Accounts)
+	} else {
+		list, emptiedAreas, err = readDirectoryUsers(s, serial)
+	}
 	if err != nil {
 		return err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
 		options := []client.SyncOption{
-			client.BlockMissing(uint32(maxMissing)), //nolint:gosec // G115: ParseUint has checked the range
+			client.BlockMissing(uint32(maxMissing)), //nolint:gosec // G115: Number has checked the range
 			client.EmptiedAreas(emptiedAreas...),
 		}
-		return sendSyncToAnyVersion(ctx, s, c, serial, list, options)
+		answer, err := sendSync(ctx, s, c, serial, list, options)
+		if client.CodeOf(err) != apiv1.CodeBadRequest || !strings.Contains(err.Error(), "external_id") {
+			return answer, err
+		}
+		s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
+		for i := range list {
+			list[i].ExternalID = ""
+		}
+		return sendSync(ctx, s, c, serial, list, options)
 	}
 	answer, err := command.SendChange(s, send)
 	if err != nil {
 		return err
 	}
 	answer.Raw = withColumns(answer.Raw, file) // the JSON output also says which of the file's columns were read
-	return command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.Synced) {
-		showSync(p, list, result, answer.DryRun)
-	})
-}
-
-// sendSyncToAnyVersion is like sendSync, but also works with earlier versions of licet. Those reject the permanent
-// ids by which renamed users are recognised, so it then clears the ids in list and tries again.
-func sendSyncToAnyVersion(
-	ctx context.Context, s *command.Session, c *client.Client, serial uint64,
-	list []apiv1.StagedAccount, options []client.SyncOption,
-) (*client.Answer[apiv1.Synced], error) {
-	answer, err := sendSync(ctx, s, c, serial, list, options)
-	rejectsIDs := client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "external_id")
-	if !rejectsIDs {
-		return answer, err
-	}
-	s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
-	for i := range list {
-		list[i].ExternalID = ""
-	}
-	return sendSync(ctx, s, c, serial, list, options)
+	return command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.Synced) { showSync(p, list, result) })
 }
 
 // sendSync sends a list at once, or in parts if it is long.
@@ -128,14 +124,14 @@ func stageAndApply[T any](
 	ctx context.Context, s *command.Session, c *client.Client, serial uint64, list []apiv1.StagedAccount,
 	apply func(apiv1.StagedList) (*client.Answer[T], error),
 ) (answer *client.Answer[T], err error) {
-	progress := s.NewProgress("users sent", int64(len(list)), formatCount)
+	progress := s.NewProgress("users sent", int64(len(list)), func(n int64) string { return fmt.Sprint(n) })
 	upload, err := c.Stage(ctx, serial, list, func(accounts int) { progress.Add(int64(accounts)) })
 	progress.Done()
 	if err == nil {
 		answer, err = apply(upload)
 	}
-	var e *client.Error
-	rejected := errors.As(err, &e) && e.Status >= http.StatusBadRequest && e.Status < http.StatusInternalServerError
+	e, ok := errors.AsType[*client.Error](err)
+	rejected := ok && e.Status >= http.StatusBadRequest && e.Status < http.StatusInternalServerError
 	dryRunDone := err == nil && answer.DryRun
 	// Keep the upload if the outcome is unknown, because the cluster may still apply the request.
 	if rejected || dryRunDone {
@@ -144,18 +140,14 @@ func stageAndApply[T any](
 	return answer, err
 }
 
-func formatCount(n int64) string { return strconv.FormatInt(n, 10) }
-
 // readSyncFile reads FILE, or returns nil if the sync asks a directory.
 func readSyncFile(s *command.Session, serial uint64) (*accountlist.List, error) {
 	if s.IsSet("ldap") {
 		if len(s.Args) > 1 {
 			return nil, s.Usagef("pass either FILE or --ldap, not both")
 		}
-		for _, f := range columnFlags() {
-			if name := f.Names()[0]; s.IsSet(name) {
-				return nil, s.Usagef("--%s applies only to a FILE, and can't be used with --ldap", name)
-			}
+		if name := s.FirstSet(columnFlags()); name != "" {
+			return nil, s.Usagef("--%s applies only to a FILE, and can't be used with --ldap", name)
 		}
 		return nil, nil
 	}
@@ -167,17 +159,6 @@ func readSyncFile(s *command.Session, serial uint64) (*accountlist.List, error) 
 		return nil, s.Usagef("with a FILE, --area takes a single area; several areas or a filter require --ldap")
 	}
 	return readAccounts(s, serial, area)
-}
-
-// readActiveUsers returns the active users of the file, or else of the directory, and the areas in which all
-// listed users are inactive.
-func readActiveUsers(
-	s *command.Session, serial uint64, file *accountlist.List,
-) (list []apiv1.StagedAccount, emptied []string, err error) {
-	if file != nil {
-		return selectActiveUsers(s, file.Accounts)
-	}
-	return readDirectoryUsers(s, serial)
 }
 
 // selectActiveUsers returns the people that a file lists as active. The others have left, and count as
@@ -243,13 +224,8 @@ func checkIDs(file string, list []accountlist.Account) error {
 			return &client.Error{
 				Code:   apiv1.CodeAccountTwice,
 				Status: http.StatusConflict,
-				Detail: fmt.Sprintf(
-					"%s: lines %d and %d have the same permanent id: %s",
-					file,
-					first,
-					account.Line,
-					account.ExternalID,
-				),
+				Detail: fmt.Sprintf("%s: lines %d and %d have the same permanent id: %s",
+					file, first, account.Line, account.ExternalID),
 				Next: "List each person once. If these are different people, " +
 					"choose other ids with --id-column COLUMN, or --id-column none.",
 			}
@@ -268,10 +244,10 @@ func estimateRequestSize(list []apiv1.StagedAccount) (n int) {
 }
 
 // showSync counts the results, and lists the users who got no seat. In a dry run, it lists those who would change.
-func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRun bool) {
+func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced) {
 	heading := "WITHOUT A SEAT"
 	listedResults := []string{"created_blocked", "still_blocked", "not_moved"}
-	if dryRun {
+	if p.DryRun {
 		heading = "WOULD CHANGE"
 		listedResults = []string{"created_active", "created_blocked", "activated", "moved", "renamed"}
 	}
@@ -304,14 +280,6 @@ func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced, dryRu
 	}
 }
 
-func syncAreaFlag() cli.Flag {
-	return &cli.StringSliceFlag{
-		Name: "area",
-		Usage: "`AREA[=FILTER]`: assign the users who match FILTER, or all users in FILE, to the area; " +
-			"if you repeat the flag, the first match wins",
-	}
-}
-
 const (
 	// maxUnstagedBytes is the size of the largest list that is sent in one request. A longer list is staged: it is
 	// uploaded in parts, and then applied at once.
@@ -340,15 +308,20 @@ func columnFlags() []cli.Flag {
 // readAccounts reads the user list in FILE. An error names the invalid lines. If area is not empty, all users are
 // assigned to it.
 func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.List, error) {
-	if s.IsSet("area") {
-		if err := signed.CheckName("--area", area); err != nil {
-			return nil, s.Usagef("%v", err)
-		}
+	if err := signed.CheckName("--area", area); err != nil && s.IsSet("area") {
+		return nil, s.Usagef("%v", err)
 	}
 	fileName := s.Args[1]
 	content, err := s.ReadFile("FILE", fileName, accountlist.MaxFile)
 	if err != nil {
 		return nil, err
+	}
+	listAreas := func() ([]string, error) {
+		totals, err := command.Query1(s, (*client.Client).InstanceTotals, serial).Send()
+		if err != nil {
+			return nil, err
+		}
+		return slices.Sorted(maps.Keys(totals.Value.Areas)), nil
 	}
 	list, err := accountlist.ReadAny(content, accountlist.Options{
 		Area:        area,
@@ -356,11 +329,10 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 		IDColumn:    s.String("id-column"),
 		StateColumn: s.String("state-column"),
 		Sheet:       s.String("sheet"),
-		ListAreas:   func() ([]string, error) { return readInstanceAreas(s, serial) },
+		ListAreas:   listAreas,
 		DisplayName: accountlist.Option.Flag,
 	})
-	var faults accountlist.Faults
-	if errors.As(err, &faults) {
+	if faults, ok := errors.AsType[accountlist.Faults](err); ok {
 		return nil, malformedFileError(fileName, faults)
 	} else if err != nil {
 		return nil, err
@@ -373,19 +345,6 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 		list.Accounts[i].Name = names.Person(list.Accounts[i].Name) // normalises the name
 	}
 	return list, nil
-}
-
-func readInstanceAreas(s *command.Session, serial uint64) ([]string, error) {
-	c, err := s.Client()
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	a, err := c.InstanceTotals(s.Ctx(), serial)
-	if err != nil {
-		return nil, err
-	}
-	return slices.Sorted(maps.Keys(a.Value.Areas)), nil
 }
 
 // withColumns adds the columns that were read, and any notes, to a JSON response. The node can't report them,
@@ -440,8 +399,7 @@ func toStagedAccounts(list []accountlist.Account) []apiv1.StagedAccount {
 			Line:       uint32(account.Line), //nolint:gosec // G115: the file's size limits line numbers
 		}
 		if account.Blocked {
-			blocked := apiv1.AccountStateBlocked
-			out[i].State = &blocked
+			out[i].State = new(apiv1.AccountStateBlocked)
 		}
 	}
 	return out
@@ -458,8 +416,8 @@ func toListedAccounts(list []apiv1.StagedAccount) []apiv1.ListedAccount {
 
 // withRejectedRows adds a line for each rejected row to the cluster's error.
 func withRejectedRows(err error, list []accountlist.Account) error {
-	var e *client.Error
-	if !errors.As(err, &e) || len(e.Rows) == 0 {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok || len(e.Rows) == 0 {
 		return err
 	}
 	detailed := *e

@@ -24,8 +24,7 @@ import (
 
 // Contract is `licet contract`.
 func Contract() *cli.Command {
-	return command.Group(
-		"contract",
+	return command.Group("contract",
 		"add the vendors that you buy from, load their contracts, and see what those grant",
 		command.Verb{
 			Name: "apply", Usage: "load a signed contract, or a new revision of one", Args: []string{"FILE"},
@@ -39,9 +38,15 @@ func Contract() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "show", Usage: "show what a contract grants, and what is in use", Args: []string{"CONTRACT"},
-			Flags: command.ViewFlags(), Run: contractShow,
+			Flags: command.ViewFlags(), Run: command.WithArg(contractName, contractShow),
 		}.Command(),
-		contactVerb().Command(),
+		command.Verb{
+			Name: "contact", Usage: "show or change the contact address that receives a contract's notifications",
+			Args: []string{"CONTRACT"}, Run: command.WithArg(contractName, contractContact), BriefInPipes: true,
+			Flags: command.ReplaceFlags(&cli.StringFlag{Name: "set", Usage: "send notifications to `ADDRESS`"},
+				&cli.BoolFlag{Name: "own", Usage: "go back to the address in the signed contract"}),
+			About: "Without --set or --own, the command shows the address.",
+		}.Command(),
 		requestGroup(),
 		quotaGroup(),
 		vendorGroup(),
@@ -88,10 +93,7 @@ func contractApply(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Contract], error) {
-		return c.PutContract(ctx, document)
-	}
-	answer, err := command.SendChange(s, send)
+	answer, err := command.Change1(s, (*client.Client).PutContract, document).Send()
 	if err != nil {
 		return err
 	}
@@ -104,53 +106,34 @@ func confirmContract(p *command.Page, c apiv1.Contract) {
 	grants := humanize.AbbreviateList(noun.DescribeGrants(c))
 	p.Confirm("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, grants,
 		humanize.LastDay(c.Expiry))
-	for _, line := range contractNotes(c) {
-		p.Line("%s", line)
-	}
-	showSharedUsers(p, c)
+	showContractNotes(p, c)
 }
 
-func contractNotes(c apiv1.Contract) []string {
-	return slices.Concat(noun.ContractTerms(c), noun.ReplacedRevisionNotes(c), noun.DescribeLosses(c.Losses),
+func showContractNotes(p *command.Page, c apiv1.Contract) {
+	notes := slices.Concat(noun.ContractTerms(c), noun.ReplacedRevisionNotes(c), noun.DescribeLosses(c.Losses),
 		noun.UsersToRemove(c))
-}
-
-// showSharedUsers says which other contracts' named users add up with this one's. It prints only in the brief form of
-// output, which is meant for people, because scripts parse the detailed form.
-func showSharedUsers(p *command.Page, c apiv1.Contract) {
-	if !p.Brief {
-		return
+	if p.Brief { // scripts parse the detailed form
+		notes = append(notes, noun.SharedUserNotes(c)...)
 	}
-	for _, line := range noun.SharedUserNotes(c) {
+	for _, line := range notes {
 		p.Line("%s", line)
 	}
 }
 
-func contractShow(s *command.Session) error {
-	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
-		return s.Usagef("%v", err)
-	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Contract], error) {
-		return c.Contract(s.Ctx(), s.Args[0], o...)
-	}
-	return command.ReadAndPrint(s, read, showContract)
+// contractName is the contract that the first argument names.
+func contractName(s *command.Session) (string, error) {
+	return s.Args[0], s.CheckArgs(signed.CheckContractName("CONTRACT", s.Args[0]))
 }
 
-// ReadAll reads all pages of the list of contracts.
-func ReadAll(s *command.Session) (*client.Answer[apiv1.ContractList], error) {
-	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ContractList], error) {
-		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.ContractList], error) {
-			return c.Contracts(s.Ctx(), client.ContractPage{After: after}, o...)
-		}, func(l *apiv1.ContractList) string { return l.Next })
-	})
+func contractShow(s *command.Session, name string) error {
+	return command.Query1(s, (*client.Client).Contract, name).Print(showContract)
 }
 
 func contractList(s *command.Session) error {
-	all, err := ReadAll(s)
-	if err != nil {
-		return err
+	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.ContractList], error) {
+		return c.Contracts(s.Ctx(), client.ContractPage{After: after}, o...)
 	}
-	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.ContractList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.ContractList) {
 		command.PrintList(p, noun.ContractColumns, list.Contracts)
 	})
 }
@@ -166,10 +149,7 @@ func showContract(p *command.Page, c apiv1.Contract) {
 		p.Line("")
 		command.PrintList(p, noun.ContractProductColumns, products)
 	}
-	for _, line := range contractNotes(c) {
-		p.Line("%s", line)
-	}
-	showSharedUsers(p, c)
+	showContractNotes(p, c)
 }
 
 // contractUsage shows how many seats were in use in a month, and writes a signed usage report for the vendor.
@@ -184,12 +164,8 @@ func contractUsage(s *command.Session) error {
 	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ContractUsage], error) {
-		return c.ContractUsage(s.Ctx(), s.Args[0], month, o...)
-	}
-	answer, err := command.Read(s, fetch)
-	var e *client.Error
-	if errors.As(err, &e) && e.Code == apiv1.CodeBadRequest {
+	answer, err := command.Query2(s, (*client.Client).ContractUsage, s.Args[0], month).Send()
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeBadRequest {
 		e.Next = "Choose a month with --month, such as " + time.Now().UTC().Format("2006-01") + "."
 	}
 	if err != nil {
@@ -203,48 +179,30 @@ func contractUsage(s *command.Session) error {
 	return command.PrintAnswer(s, answer, func(p *command.Page, u apiv1.ContractUsage) { signing.ShowUsage(s, p, u) })
 }
 
-func contactVerb() command.Verb {
-	return command.Verb{
-		Name: "contact", Usage: "show or change the contact address that receives a contract's notifications",
-		Args: []string{"CONTRACT"}, Run: contractContact, BriefInPipes: true,
-		Flags: command.ReplaceFlags(&cli.StringFlag{Name: "set", Usage: "send notifications to `ADDRESS`"},
-			&cli.BoolFlag{Name: "own", Usage: "go back to the address in the signed contract"}),
-		About: "Without --set or --own, the command shows the address.",
-	}
-}
-
 // contractContact shows, sets or resets a contract's contact address, which the API calls Responsible.
-func contractContact(s *command.Session) error {
-	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
-		return s.Usagef("%v", err)
+func contractContact(s *command.Session, name string) error {
+	if err := s.CheckFlag("set", signed.CheckEmail); err != nil {
+		return err
 	}
-	address := s.String("set")
-	if s.IsSet("set") {
-		if err := signed.CheckEmail("--set", address); err != nil {
-			return s.Usagef("%v", err)
-		}
-		if s.Bool("own") {
-			return s.Usagef("--set and --own can't be used together")
-		}
+	if s.IsSet("set") && s.Bool("own") {
+		return s.Usagef("--set and --own can't be used together")
 	}
-	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Responsible], error) {
-		return c.Responsible(s.Ctx(), s.Args[0])
-	})
+	before, err := command.Query1(s, (*client.Client).Responsible, name).BeforeUpdate()
 	if err != nil {
 		return err
 	}
+	address := s.String("set")
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Responsible], error) {
 		switch {
 		case address != "":
-			return c.SetResponsible(ctx, s.Args[0], address)
+			return c.SetResponsible(ctx, name, address)
 		case s.Bool("own"):
-			return c.ResetResponsible(ctx, s.Args[0])
+			return c.ResetResponsible(ctx, name)
 		}
-		return c.Responsible(ctx, s.Args[0])
+		return c.Responsible(ctx, name)
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, r apiv1.Responsible) {
-		isUpdate := address != "" || s.Bool("own")
-		if p.Brief && isUpdate {
+	return command.ChangeFunc(s, send).Print(func(p *command.Page, r apiv1.Responsible) {
+		if p.Brief && (address != "" || s.Bool("own")) {
 			oldFields := map[string]string{"contact": before.Address}
 			newFields := map[string]string{"contact": r.Address}
 			p.ConfirmUpdate("contract "+r.Contract, noun.Changes(oldFields, newFields))
@@ -290,10 +248,8 @@ func quotaGroup() *cli.Command {
 }
 
 func quotaList(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ShareList], error) {
-		return c.Shares(s.Ctx(), s.Args[0], o...)
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.ShareList) { showQuotas(p, x.Shares...) })
+	query := command.Query1(s, (*client.Client).Shares, s.Args[0])
+	return query.Print(func(p *command.Page, x apiv1.ShareList) { showQuotas(p, x.Shares...) })
 }
 
 // quotaSet merges the flags into the site's current quota, or replaces the quota with --replace.
@@ -355,11 +311,9 @@ func quotaLimits(quota apiv1.Share) apiv1.ShareChange {
 }
 
 func quotaDelete(s *command.Session) error {
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Share], error) {
-		return c.RemoveShare(ctx, s.Args[0], s.Args[1])
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, quota apiv1.Share) {
-		p.Line("Site %s has no quota in contract %s.", command.Sanitise(quota.Site), command.Sanitise(quota.Contract))
+	request := command.Change2(s, (*client.Client).RemoveShare, s.Args[0], s.Args[1])
+	return request.Print(func(p *command.Page, quota apiv1.Share) {
+		p.SafeLine("Site %s has no quota in contract %s.", quota.Site, quota.Contract)
 	})
 }
 

@@ -50,14 +50,14 @@ func Instance() *cli.Command {
 			Usage: "show an instance, by name or serial number",
 			Args:  []string{"INSTANCE"},
 			Flags: command.ViewFlags(),
-			Run:   instanceShow,
+			Run:   command.WithArg(readSerial, instanceShow),
 		}.Command(),
 		command.Verb{
 			Name:         "update",
 			BriefInPipes: true,
 			Usage:        "change how many named users an instance may have, or its site or note",
 			Args:         []string{"INSTANCE"},
-			Run:          instanceUpdate,
+			Run:          command.WithArg(readSerial, instanceUpdate),
 			Flags: command.ReplaceFlags(
 				command.FieldFlags(noun.InstanceChangeFields, allocateFlag(), outFlag())...),
 			About: "Areas that you don't name keep their allocation. You can always reduce an allocation.\n" +
@@ -77,13 +77,13 @@ func Instance() *cli.Command {
 			Usage: "show the current license key of an instance",
 			Args:  []string{"INSTANCE"},
 			Flags: command.ReadFlags(outFlag(), command.ProofFlag()),
-			Run:   instanceKey,
+			Run:   command.WithArg(readSerial, instanceKey),
 		}.Command(),
 		command.Verb{
 			Name: "replace-key", BriefInPipes: true, Usage: "replace a license key that has leaked",
 			Args:  []string{"INSTANCE"},
 			Flags: command.WriteFlags(outFlag()),
-			Run:   instanceReplaceKey,
+			Run:   command.WithArg(readSerial, instanceReplaceKey),
 			About: "All earlier keys stop working, and the instance keeps its users. Install the new key in the\n" +
 				"application before its offline permit expires. If one of the instance's tokens has leaked too,\n" +
 				"revoke it first, because it can read the new key.",
@@ -104,17 +104,14 @@ func Instance() *cli.Command {
 
 // onlyAreaOfContract returns the area that `--allocate NUMBER` means: the only one of the argument CONTRACT.
 func onlyAreaOfContract(s *command.Session) (string, error) {
-	a, err := command.Read(s, func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.Contract], error) {
-		return c.Contract(s.Ctx(), s.Args[0])
-	})
+	a, err := command.Query1(s, (*client.Client).Contract, s.Args[0]).Send()
 	if err != nil {
 		return "", err
 	}
 	return onlyArea(s, "--allocate", a.Value.Areas)
 }
 
-// instanceCreate is the action of `licet instance create`. It takes either one NAME with --allocate, or any number of
-// arguments of the form NAME=NUMBER.
+// instanceCreate takes either one NAME with --allocate, or any number of arguments of the form NAME=NUMBER.
 func instanceCreate(s *command.Session) error {
 	contract := s.Args[0]
 	name, _, hasNumber := strings.Cut(s.Args[1], "=")
@@ -141,19 +138,13 @@ func instanceCreate(s *command.Session) error {
 
 // createInstance sends the request for one instance, and prints the result.
 func createInstance(s *command.Session, creation apiv1.InstanceCreation) error {
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
-		return c.CreateInstanceFor(ctx, creation)
-	}
-	return changeAndPrintInstance(s, send, func(p *command.Page, instance apiv1.Instance) {
+	request := command.Change1(s, (*client.Client).CreateInstanceFor, creation)
+	return changeAndPrintInstance(s, request, func(p *command.Page, instance apiv1.Instance) {
 		p.Confirm("create", "instance %s with the serial number %d", instance.Name, instance.Serial)
 	})
 }
 
-func instanceUpdate(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
+func instanceUpdate(s *command.Session, serial uint64) (err error) {
 	var change apiv1.InstanceChange
 	if err := s.ReadFields(noun.InstanceChangeFields, &change); err != nil {
 		return err
@@ -166,16 +157,12 @@ func instanceUpdate(s *command.Session) error {
 			return err
 		}
 	}
-	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.Instance], error) {
-		return c.Instance(s.Ctx(), serial)
-	})
+	before, err := command.Query1(s, (*client.Client).Instance, serial).BeforeUpdate()
 	if err != nil {
 		return err
 	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
-		return c.ChangeInstance(ctx, serial, change)
-	}
-	return changeAndPrintInstance(s, send, func(p *command.Page, instance apiv1.Instance) {
+	request := command.Change2(s, (*client.Client).ChangeInstance, serial, change)
+	return changeAndPrintInstance(s, request, func(p *command.Page, instance apiv1.Instance) {
 		p.ConfirmUpdate("instance "+instance.Name, noun.Changes(updatableFields(before), updatableFields(instance)))
 	})
 }
@@ -196,11 +183,9 @@ func allocationOf(instance apiv1.Instance) apiv1.Quantities {
 // changeAndPrintInstance sends a change that may issue a license key, and prints the result. With --out, it saves the
 // key to that file. confirm prints the brief output for people, whereas scripts get the whole instance.
 func changeAndPrintInstance(
-	s *command.Session,
-	send func(context.Context, *client.Client) (*client.Answer[apiv1.Instance], error),
-	confirm func(*command.Page, apiv1.Instance),
+	s *command.Session, request command.Request[apiv1.Instance], confirm func(*command.Page, apiv1.Instance),
 ) error {
-	answer, err := command.SendChange(s, send)
+	answer, err := request.Send()
 	if err != nil {
 		return err
 	}
@@ -222,9 +207,9 @@ func changeAndPrintInstance(
 		case file != "":
 			p.Paragraph("The license key is in %s.", command.Sanitise(file))
 		case p.Brief:
-			p.Line("`licet instance key %s` prints its new license key.", command.Sanitise(instance.Name))
+			p.SafeLine("`licet instance key %s` prints its new license key.", instance.Name)
 		default:
-			p.Line("\nlicense key\n%s", command.Sanitise(instance.Key))
+			p.SafeLine("\nlicense key\n%s", instance.Key)
 		}
 	})
 }
@@ -234,69 +219,34 @@ func changeAndPrintInstance(
 func instanceChangeAction(
 	verb, object string, send func(*client.Client, context.Context, uint64) (*client.Answer[apiv1.Instance], error),
 ) func(*command.Session) error {
-	return func(s *command.Session) error {
-		serial, err := readSerial(s)
-		if err != nil {
-			return err
-		}
-		change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
-			return send(c, ctx, serial)
-		}
-		confirm := func(p *command.Page, instance apiv1.Instance) { p.Confirm(verb, "%s %s", object, instance.Name) }
-		return command.ChangeAndPrint(s, change, command.BriefOrDetailed(confirm, showInstance))
-	}
+	confirm := func(p *command.Page, instance apiv1.Instance) { p.Confirm(verb, "%s %s", object, instance.Name) }
+	return command.WithArg(readSerial, func(s *command.Session, serial uint64) error {
+		return command.Change1(s, send, serial).Print(command.BriefOrDetailed(confirm, showInstance))
+	})
 }
 
-func instanceReplaceKey(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
-		return c.ReplaceInstanceKey(ctx, serial)
-	}
-	return changeAndPrintInstance(s, send, func(p *command.Page, instance apiv1.Instance) {
+func instanceReplaceKey(s *command.Session, serial uint64) error {
+	request := command.Change1(s, (*client.Client).ReplaceInstanceKey, serial)
+	return changeAndPrintInstance(s, request, func(p *command.Page, instance apiv1.Instance) {
 		p.Confirm("replace", "the license key of instance %s", instance.Name)
 	})
 }
 
-func instanceShow(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	a, err := readInstance(s, serial)
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, a, showInstance)
+func instanceShow(s *command.Session, serial uint64) error {
+	return command.Query1(s, (*client.Client).Instance, serial).Print(showInstance)
 }
 
 func instanceList(s *command.Session) error {
-	contract := s.String("contract")
-	if s.IsSet("contract") {
-		if err := signed.CheckContractName("--contract", contract); err != nil {
-			return s.Usagef("%v", err)
-		}
-	}
-	all, err := readAllInstances(s, contract)
-	if err != nil {
+	if err := s.CheckFlag("contract", signed.CheckContractName); err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.InstanceList) {
+	return queryInstances(s, s.String("contract")).Print(func(p *command.Page, list apiv1.InstanceList) {
 		command.PrintList(p, noun.InstanceColumns, list.Instances)
 	})
 }
 
-func instanceKey(s *command.Session) error {
-	serial, err := readSerial(s)
-	if err != nil {
-		return err
-	}
-	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseKey], error) {
-		return c.InstanceKey(s.Ctx(), serial, o...)
-	}
-	answer, err := command.Read(s, fetch)
+func instanceKey(s *command.Session, serial uint64) error {
+	answer, err := command.Query1(s, (*client.Client).InstanceKey, serial).Send()
 	if err != nil {
 		return err
 	}
@@ -312,8 +262,7 @@ func instanceKey(s *command.Session) error {
 	}
 	return command.PrintAnswer(s, answer, func(p *command.Page, k apiv1.LicenseKey) {
 		if file != "" {
-			p.Line("The license key of instance %d, revision %d, is in %s.", k.Serial, k.Revision,
-				command.Sanitise(file))
+			p.SafeLine("The license key of instance %d, revision %d, is in %s.", k.Serial, k.Revision, file)
 			return
 		}
 		p.Line("%s", text)
@@ -375,7 +324,11 @@ func instanceActivate(s *command.Session) error {
 			return err
 		}
 	}
-	key, err := s.ReadSigned("--key", s.String("key"), signed.LicenseKeyKind)
+	text, err := s.ReadInlineOrFile("--key", s.String("key"))
+	if err != nil {
+		return err
+	}
+	key, err := s.ExtractDocument("--key", text, signed.LicenseKeyKind)
 	if err != nil {
 		return err
 	}
@@ -383,10 +336,7 @@ func instanceActivate(s *command.Session) error {
 		return s.Usagef("--key: %s is empty", s.String("key"))
 	}
 	s.LicenseKey = key // authenticates the request in place of a token
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Instance], error) {
-		return c.Activate(ctx, key, active)
-	}
-	answer, err := command.SendChange(s, send)
+	answer, err := command.Change2(s, (*client.Client).Activate, key, active).Send()
 	if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(key, signed.LicenseKeyKind) {
 		s.Note("%s contains no license key; a license key starts with %s", s.String("key"), signed.LicenseKeyKind)
 	}
@@ -415,7 +365,7 @@ func ResolveSerial(s *command.Session, text string) (uint64, error) {
 		}
 		return n, nil
 	}
-	all, err := readAllInstances(s, "")
+	all, err := queryInstances(s, "").Send()
 	if client.CodeOf(err) == apiv1.CodeForbidden {
 		return ownSerial(s, text)
 	}
@@ -427,15 +377,12 @@ func ResolveSerial(s *command.Session, text string) (uint64, error) {
 
 // ownSerial looks up a name for a caller who may not list instances, but whose token may belong to one.
 func ownSerial(s *command.Session, name string) (uint64, error) {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Principal], error) {
-		return c.Principal(s.Ctx(), o...)
-	}
-	caller, err := command.Read(s, read)
+	caller, err := command.Query(s, (*client.Client).Principal).Send()
 	if err != nil && client.CodeOf(err) != apiv1.CodeForbidden {
 		return 0, err
 	}
 	if err == nil && caller.Value.Instance != 0 {
-		own, err := readInstance(s, caller.Value.Instance)
+		own, err := command.Query1(s, (*client.Client).Instance, caller.Value.Instance).Send()
 		if err != nil {
 			return 0, err
 		}
@@ -465,18 +412,11 @@ func serialByName(s *command.Session, all []apiv1.Instance, name string) (uint64
 		humanize.AbbreviateList(choices))
 }
 
-func readAllInstances(s *command.Session, contract string) (*client.Answer[apiv1.InstanceList], error) {
-	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.InstanceList], error) {
-		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
-			return c.Instances(s.Ctx(), client.InstancePage{Contract: contract, After: after}, o...)
-		}, func(l *apiv1.InstanceList) uint64 { return l.Next })
-	})
-}
-
-func readInstance(s *command.Session, serial uint64) (*client.Answer[apiv1.Instance], error) {
-	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Instance], error) {
-		return c.Instance(s.Ctx(), serial, o...)
-	})
+func queryInstances(s *command.Session, contract string) command.Request[apiv1.InstanceList] {
+	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.InstanceList], error) {
+		return c.Instances(s.Ctx(), client.InstancePage{Contract: contract, After: after}, o...)
+	}
+	return command.QueryPages(s, read)
 }
 
 // onlyArea returns the default for a flag that names no area. It fails unless there is exactly one area.
@@ -490,7 +430,7 @@ func onlyArea[V any](s *command.Session, flag string, areas map[string]V) (strin
 }
 
 func onlyAreaOfInstance(s *command.Session, flag string, serial uint64) (string, error) {
-	a, err := readInstance(s, serial)
+	a, err := command.Query1(s, (*client.Client).Instance, serial).Send()
 	if err != nil {
 		return "", err
 	}
@@ -503,9 +443,9 @@ func readAllocation(s *command.Session, defaultArea func() (string, error)) (api
 	if len(values) != 1 || !humanize.IsDigits(humanize.StripSeparators(values[0])) {
 		return readQuantities(s, "allocate")
 	}
-	n, err := humanize.ParseUint(values[0], 0, signed.MaxQuantity)
+	n, err := s.ParseNumber("--allocate", values[0], 0, signed.MaxQuantity)
 	if err != nil {
-		return nil, s.Usagef("--allocate: %v", err)
+		return nil, err
 	}
 	name, err := defaultArea()
 	return apiv1.Quantities{name: n}, err
@@ -542,33 +482,42 @@ func readQuantities(s *command.Session, flag string) (apiv1.Quantities, error) {
 	return quantities, nil
 }
 
-// readInstanceArguments reads the arguments NAME=NUMBER, which divide a contract's only area among instances.
-func readInstanceArguments(s *command.Session) (list []apiv1.InstanceCreation, err error) {
+// createSeveralInstances takes the arguments NAME=NUMBER, which divide a contract's only area among instances.
+func createSeveralInstances(s *command.Session) error {
 	for _, flag := range []string{"allocate", "out", "request-id"} {
 		if s.IsSet(flag) {
-			return nil, s.Usagef("--%s is for one instance; pass only its NAME, and --allocate", flag)
+			return s.Usagef("--%s is for one instance; pass only its NAME, and --allocate", flag)
 		}
 	}
 	area, err := onlyAreaOfContract(s)
 	if err != nil {
-		return nil, err
+		return err
 	}
+	var list []apiv1.InstanceCreation
 	for _, arg := range s.Args[1:] {
 		name, number, _ := strings.Cut(arg, "=")
 		n, numberErr := humanize.ParseUint(number, 0, signed.MaxQuantity)
 		if err := cmp.Or(signed.CheckName("NAME", name), numberErr); err != nil {
-			return nil, s.Usagef("%.80q is not of the form NAME=NUMBER: %v", arg, err)
+			return s.Usagef("%.80q is not of the form NAME=NUMBER: %v", arg, err)
 		}
 		if slices.ContainsFunc(list, func(creation apiv1.InstanceCreation) bool { return creation.Name == name }) {
-			return nil, s.Usagef("%s is given twice", name)
+			return s.Usagef("%s is given twice", name)
 		}
 		creation := apiv1.InstanceCreation{Contract: s.Args[0], Name: name, Allocation: apiv1.Quantities{area: n}}
 		if err := s.ReadFields(noun.InstanceCreationFields, &creation); err != nil {
-			return nil, err
+			return err
 		}
 		list = append(list, creation)
 	}
-	return list, checkTotalAllocation(s, list, area)
+	if err := checkTotalAllocation(s, list, area); err != nil {
+		return err
+	}
+	for _, creation := range list {
+		if err := createInstance(s, creation); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // checkTotalAllocation checks that the contract has room for all instances before any is created. Each instance's
@@ -578,25 +527,11 @@ func checkTotalAllocation(s *command.Session, list []apiv1.InstanceCreation, are
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	var total uint64
 	for _, creation := range list {
 		total += creation.Allocation[area]
 		creation.Allocation = apiv1.Quantities{area: total}
 		if _, err := c.CreateInstanceFor(client.WithDryRun(s.Ctx()), creation); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-func createSeveralInstances(s *command.Session) error {
-	list, err := readInstanceArguments(s)
-	if err != nil {
-		return err
-	}
-	for _, x := range list {
-		if err := createInstance(s, x); err != nil {
 			return err
 		}
 	}

@@ -100,7 +100,6 @@ func (builder *userListBuilder) build(
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	page := client.AccountPage{Limit: accountPageSize}
 	for {
 		answer, err := c.Accounts(s.Ctx(), serial, page)
@@ -217,20 +216,16 @@ func (builder *userListBuilder) resolveNames(findByName func(string) ([]director
 		})
 		for _, candidate := range candidates {
 			if candidate.DN != chosen.DN {
-				builder.skipped = append(
-					builder.skipped,
-					fmt.Sprintf("%s: %s has the same name: %s", candidate.DN, chosen.DN, candidate.Name),
-				)
+				builder.skipped = append(builder.skipped,
+					fmt.Sprintf("%s: %s has the same name: %s", candidate.DN, chosen.DN, candidate.Name))
 			}
 		}
 		id, err := builder.choosePermanentID(chosen, account, findByName)
 		if err != nil {
 			return err
 		}
-		builder.accounts = append(
-			builder.accounts,
-			apiv1.StagedAccount{Name: chosen.Name, Area: chosen.area, ExternalID: id},
-		)
+		listed := apiv1.StagedAccount{Name: chosen.Name, Area: chosen.area, ExternalID: id}
+		builder.accounts = append(builder.accounts, listed)
 	}
 	return nil
 }
@@ -282,11 +277,8 @@ func (builder *userListBuilder) choosePermanentID(
 	}
 	// An account without an id keeps its block, so it needs no note.
 	if account.ExternalID != "" {
-		builder.notes = append(
-			builder.notes,
-			fmt.Sprintf("an administrator has blocked %s, but that name now belongs to another "+
-				"entry, %s, which doesn't inherit the block", entry.Name, entry.DN),
-		)
+		builder.notes = append(builder.notes, fmt.Sprintf("an administrator has blocked %s, but that name now belongs "+
+			"to another entry, %s, which doesn't inherit the block", entry.Name, entry.DN))
 	}
 	return entry.ID, nil
 }

@@ -1,7 +1,7 @@
 package contracts
 
 import (
-	"context"
+	"cmp"
 
 	"github.com/urfave/cli/v2"
 
@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/humanize"
 )
 
 // requestGroup is `licet contract request`.
@@ -22,7 +21,7 @@ func requestGroup() *cli.Command {
 			BriefInPipes: true,
 			Usage:        "ask the vendor for more seats, or to move seats between areas",
 			Args:         []string{"CONTRACT"},
-			Run:          requestOpen,
+			Run:          command.WithArg(contractName, requestOpen),
 			Flags: command.WriteFlags(
 				&cli.StringFlag{Name: "area", Usage: "`AREA` that needs the seats"},
 				&cli.StringFlag{Name: "product", Usage: "`PRODUCT` that needs the seats"},
@@ -44,7 +43,7 @@ func requestGroup() *cli.Command {
 			Usage: "show a request",
 			Args:  []string{"REQUEST"},
 			Flags: command.ViewFlags(),
-			Run:   requestShow,
+			Run:   command.WithArg(requestID, requestShow),
 		}.Command(),
 		command.Verb{
 			Name:  "reject",
@@ -63,124 +62,60 @@ func requestGroup() *cli.Command {
 	)
 }
 
-// requestOpen runs `licet contract request create`.
-func requestOpen(s *command.Session) error {
-	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
-		return s.Usagef("%v", err)
+func requestOpen(s *command.Session, contract string) error {
+	// --area is for named users, and --product for floating seats.
+	if s.IsSet("area") == s.IsSet("product") {
+		return s.Usagef("pass either --area or --product")
 	}
-	if err := checkRequestedAreaOrProduct(s); err != nil {
+	seats, seatsErr := s.ParseNumber("--seats", s.String("seats"), 1, signed.MaxQuantity)
+	nameErr := cmp.Or(s.CheckFlag("area", signed.CheckName), s.CheckFlag("product", signed.CheckName))
+	if err := cmp.Or(nameErr, seatsErr, s.CheckFlag("from", signed.CheckName)); err != nil {
 		return err
 	}
-	seats, err := humanize.ParseUint(s.String("seats"), 1, signed.MaxQuantity)
-	if err != nil {
-		return s.Usagef("--seats: %v", err)
-	}
 	opening := apiv1.LicenseRequestOpening{
-		Contract: s.Args[0],
+		Contract: contract,
 		Area:     s.String("area"),
 		Product:  s.String("product"),
 		Seats:    seats,
 		From:     s.String("from"),
 		Note:     s.String("note"),
 	}
-	if s.IsSet("from") {
-		if err := signed.CheckName("--from", opening.From); err != nil {
-			return s.Usagef("%v", err)
-		}
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
-		return c.OpenRequest(ctx, opening)
-	}
-	answer, err := command.SendChange(s, send)
-	if err != nil {
-		return err
-	}
-	return printRequest(s, answer)
+	return command.Change1(s, (*client.Client).OpenRequest, opening).Print(confirmRequest(s))
 }
 
-// checkRequestedAreaOrProduct checks that the user has passed exactly one of --area (for named users) and --product
-// (for floating seats), with a valid name.
-func checkRequestedAreaOrProduct(s *command.Session) error {
-	if s.IsSet("area") == s.IsSet("product") { // both or neither
-		return s.Usagef("pass either --area or --product")
-	}
-	if s.IsSet("area") {
-		_, err := readArea(s)
-		return err
-	}
-	if err := signed.CheckName("--product", s.String("product")); err != nil {
-		return s.Usagef("%v", err)
-	}
-	return nil
-}
-
-// requestID reads the number of a request.
-func requestID(s *command.Session) (uint64, error) {
-	n, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger)
-	if err != nil {
-		return 0, s.Usagef("REQUEST: %v", err)
-	}
-	return n, nil
-}
+func requestID(s *command.Session) (uint64, error) { return s.ParseID("REQUEST", s.Args[0]) }
 
 // requestClose returns the action of a command that closes a request as "rejected" or "withdrawn".
 func requestClose(state string) func(*command.Session) error {
-	return func(s *command.Session) error {
-		id, err := requestID(s)
-		if err != nil {
-			return err
-		}
-		send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LicenseRequest], error) {
-			return c.CloseRequest(ctx, id, apiv1.LicenseRequestClosing{As: state, Note: s.String("note")})
-		}
-		answer, err := command.SendChange(s, send)
-		if err != nil {
-			return err
-		}
-		return printRequest(s, answer)
-	}
-}
-
-func requestShow(s *command.Session) error {
-	id, err := requestID(s)
-	if err != nil {
-		return err
-	}
-	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseRequest], error) {
-		return c.LicenseRequest(s.Ctx(), id, o...)
-	}
-	a, err := command.Read(s, fetch)
-	if err != nil {
-		return err
-	}
-	return printRequest(s, a)
-}
-
-// printRequest prints all fields of a request. In brief output, a command that has changed the request only confirms
-// that, with its own name (create, reject or withdraw) as the verb.
-func printRequest(s *command.Session, a *client.Answer[apiv1.LicenseRequest]) error {
-	return command.PrintAnswer(s, a, func(p *command.Page, r apiv1.LicenseRequest) {
-		if p.Brief && s.Command.Name != "show" {
-			p.Confirm(s.Command.Name, "request %d for %s", r.ID, noun.DescribeRequest(r))
-		} else {
-			p.Fields(noun.RequestColumns.Details(r)...)
-		}
+	return command.WithArg(requestID, func(s *command.Session, id uint64) error {
+		closing := apiv1.LicenseRequestClosing{As: state, Note: s.String("note")}
+		return command.Change2(s, (*client.Client).CloseRequest, id, closing).Print(confirmRequest(s))
 	})
 }
 
+func requestShow(s *command.Session, id uint64) error {
+	return command.Query1(s, (*client.Client).LicenseRequest, id).Print(showRequest)
+}
+
+func showRequest(p *command.Page, r apiv1.LicenseRequest) {
+	p.Fields(noun.RequestColumns.Details(r)...)
+}
+
+// confirmRequest returns the print function of a change, whose verb is the command's name: create, reject or withdraw.
+func confirmRequest(s *command.Session) func(*command.Page, apiv1.LicenseRequest) {
+	return command.BriefOrDetailed(func(p *command.Page, r apiv1.LicenseRequest) {
+		p.Confirm(s.Command.Name, "request %d for %s", r.ID, noun.DescribeRequest(r))
+	}, showRequest)
+}
+
 func requestList(s *command.Session) error {
-	contract := s.String("contract")
-	if s.IsSet("contract") {
-		if err := signed.CheckContractName("--contract", contract); err != nil {
-			return s.Usagef("%v", err)
-		}
+	if err := s.CheckFlag("contract", signed.CheckContractName); err != nil {
+		return err
 	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LicenseRequestList], error) {
-		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.LicenseRequestList], error) {
-			return c.LicenseRequests(s.Ctx(), contract, client.NumberPage{After: after}, o...)
-		}, func(l *apiv1.LicenseRequestList) uint64 { return l.Next })
+	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.LicenseRequestList], error) {
+		return c.LicenseRequests(s.Ctx(), s.String("contract"), client.NumberPage{After: after}, o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.LicenseRequestList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.LicenseRequestList) {
 		command.PrintList(p, noun.RequestColumns, list.Requests)
 	})
 }

@@ -1,7 +1,6 @@
 package contracts
 
 import (
-	"context"
 	"fmt"
 	"strconv"
 	"strings"
@@ -50,8 +49,6 @@ func vendorGroup() *cli.Command {
 	)
 }
 
-type vendorAnswer = client.Answer[apiv1.Vendor]
-
 func vendorsAdd(s *command.Session) error {
 	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
@@ -67,46 +64,29 @@ func vendorsAdd(s *command.Session) error {
 		}
 		keys = fmt.Appendf(keys, "%s\n", text.PEM(content))
 	}
-	return changeVendor(s, func(ctx context.Context, c *client.Client) (*vendorAnswer, error) {
-		return c.AdmitVendor(ctx, s.Args[0], keys)
-	})
+	return command.Change2(s, (*client.Client).AdmitVendor, s.Args[0], keys).Print(showVendorChange)
 }
 
 func vendorsRename(s *command.Session) error {
-	for i, what := range []string{"NAME", "NEW"} {
-		if err := signed.CheckName(what, s.Args[i]); err != nil {
-			return s.Usagef("%v", err)
-		}
+	if err := s.CheckArgs(signed.CheckName("NAME", s.Args[0]), signed.CheckName("NEW", s.Args[1])); err != nil {
+		return err
 	}
-	return changeVendor(s, func(ctx context.Context, c *client.Client) (*vendorAnswer, error) {
-		return c.RenameVendor(ctx, s.Args[0], s.Args[1])
-	})
+	return command.Change2(s, (*client.Client).RenameVendor, s.Args[0], s.Args[1]).Print(showVendorChange)
 }
 
 func vendorsRemove(s *command.Session) error {
 	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	return changeVendor(s, func(ctx context.Context, c *client.Client) (*vendorAnswer, error) {
-		return c.RemoveVendor(ctx, s.Args[0])
-	})
+	return command.Change1(s, (*client.Client).RemoveVendor, s.Args[0]).Print(showVendorChange)
 }
 
-func changeVendor(s *command.Session, send func(context.Context, *client.Client) (*vendorAnswer, error)) error {
-	a, err := command.SendChange(s, send)
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, a, func(p *command.Page, x apiv1.Vendor) {
-		p.Line("%s", command.Sanitise(noun.DescribeVendorChange(x)))
-	})
+func showVendorChange(p *command.Page, x apiv1.Vendor) {
+	p.SafeLine("%s", noun.DescribeVendorChange(x))
 }
 
 func vendorsList(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.VendorList], error) {
-		return c.Vendors(s.Ctx(), o...)
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.VendorList) {
+	return command.Query(s, (*client.Client).Vendors).Print(func(p *command.Page, list apiv1.VendorList) {
 		command.PrintList(p, noun.VendorColumns, list.Vendors)
 	})
 }
@@ -135,7 +115,11 @@ func vendorKeyGroup() *cli.Command {
 }
 
 func vendorKeyApply(s *command.Session) error {
-	document, err := s.ReadDocument("FILE", s.Args[0], signed.StatementKind, signed.LimitedKind)
+	content, err := s.ReadFile("FILE", s.Args[0], command.MaxInputSize)
+	if err != nil {
+		return err
+	}
+	document, err := s.ExtractDocument("FILE", string(content), signed.StatementKind, signed.LimitedKind)
 	if err != nil {
 		return err
 	}
@@ -145,10 +129,8 @@ func vendorKeyApply(s *command.Session) error {
 			"%s: %s contains no key rotation record; a record starts with %q", s.Name(), s.Args[0],
 			signed.StatementKind+".")
 	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.VendorKeyChange], error) {
-		return c.ChangeVendorKeys(ctx, document)
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, changed apiv1.VendorKeyChange) {
+	request := command.Change1(s, (*client.Client).ChangeVendorKeys, document)
+	return request.Print(func(p *command.Page, changed apiv1.VendorKeyChange) {
 		if key := changed.Added; key != nil {
 			name, limits := "", ""
 			if key.Name != "" {
@@ -169,10 +151,7 @@ func vendorKeyApply(s *command.Session) error {
 }
 
 func vendorKeyList(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.VendorKeyList], error) {
-		return c.VendorKeys(s.Ctx(), o...)
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.VendorKeyList) {
+	return command.Query(s, (*client.Client).VendorKeys).Print(func(p *command.Page, list apiv1.VendorKeyList) {
 		var rows [][]string
 		ranks := map[string]int{}
 		// Scripts parse the values that earlier releases printed into a pipe, so only the brief output, which is for

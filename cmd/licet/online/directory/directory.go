@@ -221,9 +221,9 @@ func (d *Directory) explainError(ctx context.Context, action string, err error) 
 
 // describeLDAPError formats an error without LDAP's numeric result code.
 func describeLDAPError(err error) string {
-	var answer *ldap.Error
+	answer, ok := errors.AsType[*ldap.Error](err)
 	// Codes from ErrorNetwork upwards are the library's own errors, not answers of the server.
-	if !errors.As(err, &answer) || answer.ResultCode >= ldap.ErrorNetwork {
+	if !ok || answer.ResultCode >= ldap.ErrorNetwork {
 		return err.Error()
 	}
 	text := ldap.LDAPResultCodeMap[answer.ResultCode]
@@ -336,10 +336,8 @@ func Flags() []cli.Flag {
 
 // CheckUnused rejects any LDAP flag that is set. Call it if --ldap is absent, because the others then have no effect.
 func CheckUnused(s *command.Session) error {
-	for _, f := range Flags() {
-		if name := f.Names()[0]; s.IsSet(name) {
-			return s.Usagef("--%s requires --ldap", name)
-		}
+	if name := s.FirstSet(Flags()); name != "" {
+		return s.Usagef("--%s requires --ldap", name)
 	}
 	return nil
 }
@@ -467,12 +465,11 @@ var (
 // error for that. The group's members would just be missing, or be included by a filter that excludes them.
 func (d *Directory) checkGroups(purpose, filter string) error {
 	for _, match := range groupTerm().FindAllStringSubmatch(filter, -1) {
-		membershipFilter := match[0]
 		dn := unescape(match[1])
 		found, err := d.hasMatch(dn, ldap.ScopeBaseObject, "(objectClass=*)")
 		if err == nil && !found {
 			// licet's login may be allowed to see the group's members but not the group, so search for a member.
-			found, err = d.hasMatch(d.base, ldap.ScopeWholeSubtree, membershipFilter)
+			found, err = d.hasMatch(d.base, ldap.ScopeWholeSubtree, match[0])
 		}
 		switch {
 		case err != nil:
@@ -528,8 +525,7 @@ func (d *Directory) noteSkipped() {
 	}
 	elsewhere := slices.DeleteFunc(slices.Sorted(slices.Values(d.referrals)), internalPartition().MatchString)
 	NoteAll(d.session, "other directories may have more entries; licet did not search them", slices.Compact(elsewhere))
-	isGlobalCatalog := strings.HasSuffix(d.host, ":3268") || strings.HasSuffix(d.host, ":3269")
-	if isGlobalCatalog {
+	if strings.HasSuffix(d.host, ":3268") || strings.HasSuffix(d.host, ":3269") {
 		d.session.Note("%s is the port of a global catalog, which may lack accountExpires and some group memberships, "+
 			"so expired users may count as active. Use the domain controller's port 636 or 389", d.host)
 	}

@@ -130,7 +130,7 @@ func (d *doctor) show(p *command.Page) {
 		}
 		p.Line("%-4s  %-13s %s", finding.Result, name, command.Sanitise(finding.Detail))
 		if finding.Next != "" {
-			p.Line("      next: %s", command.Sanitise(finding.Next))
+			p.SafeLine("      next: %s", finding.Next)
 		}
 	}
 	p.Line("\n%s: %d ok, %s, %d failed", humanize.Plural(len(d.Findings), "check"),

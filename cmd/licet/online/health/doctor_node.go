@@ -77,11 +77,9 @@ func (d *doctor) checkHTTPCertificate(c config.HTTP) {
 		d.Fail("certificates", "Correct http.cert and http.key.",
 			"the certificate %s does not match the key %s", c.Cert, c.Key)
 	case left <= 0:
-		d.Fail("certificates", "Issue a new certificate for the API.",
-			"%s %s", c.Cert, health.FormatExpiry(expiry))
+		d.Fail("certificates", "Issue a new certificate for the API.", "%s %s", c.Cert, health.FormatExpiry(expiry))
 	case left < noun.CertificateWarningPeriod:
-		d.Warn("certificates", "Issue a new certificate for the API.",
-			"%s %s", c.Cert, health.FormatExpiry(expiry))
+		d.Warn("certificates", "Issue a new certificate for the API.", "%s %s", c.Cert, health.FormatExpiry(expiry))
 	default:
 		d.OK("certificates", "%s (the API certificate) %s", c.Cert, health.FormatExpiry(expiry))
 	}

@@ -60,11 +60,8 @@ func (d *doctor) surveyNodes(cfg config.Config, certificates *transport.Certific
 func apiAddress(node cluster.SurveyResult, listen config.HostPort) string {
 	advertised, err := url.Parse(node.HTTP)
 	host := config.HostPort(node.Address).Host()
-	if err != nil || !health.IsLoopback(advertised.Hostname()) {
-		return node.HTTP
-	}
 	usesLoopback := health.IsLoopback(host) || health.IsLoopback(listen.Host())
-	if usesLoopback {
+	if err != nil || !health.IsLoopback(advertised.Hostname()) || usesLoopback {
 		return node.HTTP
 	}
 	return advertised.Scheme + "://" + net.JoinHostPort(host, fmt.Sprint(listen.Port()))
@@ -80,6 +77,7 @@ func noneHasCluster(dir string, nodes []cluster.SurveyResult) bool {
 // checkPeer checks that another node responds, and compares its clock with this machine's.
 func (d *doctor) checkPeer(cfg config.Config, peer cluster.SurveyResult) {
 	limit := cfg.Limits.MaxClockSkew
+	offset := humanize.FormatOffset(peer.ClockDifference.Milliseconds())
 	switch skew := peer.ClockDifference.Abs(); {
 	case peer.Err != nil && d.noClusterYet:
 		d.Warn("peers", "Start that node, too.",
@@ -93,15 +91,12 @@ func (d *doctor) checkPeer(cfg config.Config, peer cluster.SurveyResult) {
 			"%s: %s", peer.Address, status.Convert(peer.Err).Message())
 	case skew > limit:
 		d.Fail("clocks", "Correct the wrong clock, and check its time service (`chronyc tracking`).",
-			"%s's clock differs by %s from this machine's; the limit is %s", peer.Node,
-			humanize.FormatOffset(peer.ClockDifference.Milliseconds()), limit)
+			"%s's clock differs by %s from this machine's; the limit is %s", peer.Node, offset, limit)
 	case skew > limit/health.SkewWarningDivisor:
 		d.Warn("clocks", "Check the time service on both machines (`chronyc tracking`).",
-			"%s's clock differs by %s from this machine's; the limit is %s", peer.Node,
-			humanize.FormatOffset(peer.ClockDifference.Milliseconds()), limit)
+			"%s's clock differs by %s from this machine's; the limit is %s", peer.Node, offset, limit)
 	default:
-		d.OK("peers", "%s responds at %s (version %s, clock offset %s)", peer.Node, peer.Address, peer.Version,
-			humanize.FormatOffset(peer.ClockDifference.Milliseconds()))
+		d.OK("peers", "%s responds at %s (version %s, clock offset %s)", peer.Node, peer.Address, peer.Version, offset)
 	}
 }
 
@@ -115,11 +110,9 @@ func (d *doctor) checkIdentities(cfg config.Config, nodes []cluster.SurveyResult
 	if owner.Cluster != "" {
 		nodeByCluster[owner.Cluster] = cfg.Node.ID
 	}
-	// Formed means that a node belongs to a cluster, and Member that it lists this machine's node as a member.
-	isMember := slices.ContainsFunc(
-		nodes,
-		func(node cluster.SurveyResult) bool { return node.HasClusterData && node.CallerIsMember },
-	)
+	isMember := slices.ContainsFunc(nodes, func(node cluster.SurveyResult) bool {
+		return node.HasClusterData && node.CallerIsMember
+	})
 	if owner.Cluster == "" && isMember {
 		d.Fail("data", lostDataAdvice(cfg.Node.ID, nodes),
 			"node %s is a member of the cluster, but has lost its data: %s contains none", cfg.Node.ID,

@@ -3,6 +3,7 @@
 package health
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"strconv"
@@ -53,7 +54,6 @@ func showStatus(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	snapshot := takeSnapshot(s, c, s.Bool("all"))
 	if snapshot.PublicURL() != "" {
 		// Clients use the public URL, so it is no fault if a healthy member can't be reached at its own address.
@@ -73,13 +73,10 @@ func showStatus(s *command.Session) error {
 	err = s.PrintValue(output, func(p *command.Page) {
 		showCluster(p, snapshot, diagnosis)
 		if rollback != "" {
-			p.Line("%s", command.Sanitise(rollback))
+			p.SafeLine("%s", rollback)
 		}
 	})
-	if err != nil {
-		return err
-	}
-	return statusError(snapshot, diagnosis)
+	return cmp.Or(err, statusError(snapshot, diagnosis))
 }
 
 // statusError returns the error with which `licet status` exits, or nil if the cluster is working.
@@ -130,25 +127,25 @@ func showCluster(p *command.Page, snapshot *health.Snapshot, diagnosis health.Di
 	}
 	showNodes(p, snapshot.Nodes)
 	showResources(p, snapshot.Statuses())
-	p.Line("\n%s", command.Sanitise(diagnosis.Summary))
+	p.SafeLine("\n%s", diagnosis.Summary)
 	members := topology.Cluster(snapshot.Members)
 	if address := snapshot.PublicURL(); address != "" && members != nil {
-		p.Line("Healthy members behind the public address %s: %d of %d.",
-			command.Sanitise(address), len(members.Healthy()), len(members))
+		p.SafeLine("Healthy members behind the public address %s: %d of %d.",
+			address, len(members.Healthy()), len(members))
 	}
 	showProblems(p, diagnosis.Problems)
 	for _, line := range members.Findings() {
 		// A terminal also shows which sites the cluster can lose without harm.
 		if p.Short && line.Check == "sites" && line.Next == "" {
-			p.Line("Sites: %s.", command.Sanitise(line.What))
+			p.SafeLine("Sites: %s.", line.What)
 		}
 	}
 }
 
 func showProblems(p *command.Page, problems health.Problems) {
 	for _, problem := range problems {
-		p.Line("- %s", command.Sanitise(problem.Detail))
-		p.Line("  next: %s", command.Sanitise(problem.Next))
+		p.SafeLine("- %s", problem.Detail)
+		p.SafeLine("  next: %s", problem.Next)
 	}
 }
 
@@ -228,7 +225,7 @@ func listMembers(s *command.Session) error {
 	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.MemberList], error) {
 		return c.Members(s.Ctx())
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.MemberList) {
+	return command.QueryFunc(s, read).Print(func(p *command.Page, list apiv1.MemberList) {
 		p.Table(noun.MemberColumns.List(list.Members))
 		problems := health.MemberProblems(list.Members)
 		if len(problems) > 0 {
@@ -286,7 +283,7 @@ func probeEach(
 				text = terminalText
 			}
 			for _, endpoint := range endpoints {
-				p.Line("%s %s", command.Sanitise(endpoint), text)
+				p.SafeLine("%s %s", endpoint, text)
 			}
 		})
 	}

@@ -62,10 +62,7 @@ func auditList(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
-		return c.SearchAudit(s.Ctx(), page, o...)
-	}
-	answer, err := command.Read(s, fetch)
+	answer, err := command.Query1(s, (*client.Client).SearchAudit, page).Send()
 	if err != nil {
 		return err
 	}
@@ -89,45 +86,16 @@ func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 		User:      s.String("user"),
 		Pool:      s.String("pool"),
 	}
-	if err := readAuditNumbers(s, &page); err != nil {
-		return page, err
-	}
-	for _, flag := range []string{"actor", "kind", "outcome", "request-id", "user", "pool"} {
-		if s.IsSet(flag) && s.String(flag) == "" {
-			return page, s.Usagef("--%s is empty", flag)
-		}
-	}
-	if s.IsSet("from") {
-		const startOfDay = false // a date means the start of that day
-		page.From, err = s.TimeFlag("from", startOfDay)
-	}
-	return page, err
-}
-
-// readAuditNumbers copies the numeric flags that are set into page.
-func readAuditNumbers(s *command.Session, page *client.AuditPage) error {
+	var afterErr, beforeErr, leaseErr, fromErr error
+	page.After, afterErr = command.ParseIfSet(s, "after", s.IndexFlag)
+	page.Before, beforeErr = s.IDFlag("before")
+	page.Lease, leaseErr = s.IDFlag("lease")
+	limit, limitErr := s.Number("limit", 1, humanize.MaxSafeInteger)
 	const maxLimit = 1 << 30 // keeps the conversion to int from overflowing
-	flags := []struct {
-		name    string
-		minimum uint64
-		set     func(uint64)
-	}{
-		{"after", 0, func(n uint64) { page.After = &n }},
-		{"before", 1, func(n uint64) { page.Before = n }},
-		{"lease", 1, func(n uint64) { page.Lease = n }},
-		{"limit", 1, func(n uint64) { page.Limit = int(min(n, maxLimit)) }},
-	}
-	for _, flag := range flags {
-		if !s.IsSet(flag.name) {
-			continue
-		}
-		n, err := humanize.ParseUint(s.String(flag.name), flag.minimum, humanize.MaxSafeInteger)
-		if err != nil {
-			return s.Usagef("--%s: %v", flag.name, err)
-		}
-		flag.set(n)
-	}
-	return nil
+	page.Limit = int(min(limit, maxLimit))
+	emptyErr := s.CheckNotEmpty("actor", "kind", "outcome", "request-id", "user", "pool")
+	page.From, fromErr = s.StartTime("from")
+	return page, cmp.Or(afterErr, beforeErr, leaseErr, limitErr, emptyErr, fromErr)
 }
 
 func describeMissingEntries(a *client.Answer[apiv1.AuditList]) (notes []string) {
@@ -157,21 +125,13 @@ func printAuditNotes(s *command.Session, answer *client.Answer[apiv1.AuditList],
 	}
 }
 
-// The columns of the table in ShowAuditList.
-const (
-	columnEntry = iota
-	columnTime
-	columnActor
-	columnKind
-	columnSubject
-	columnOutcome
-	columnToken
-	columnSummary
-)
-
 // ShowAuditList shows audit entries as a table. In a title such as "ROW|ENTRY", scripts see the left side and people
 // the right.
 func ShowAuditList(p *command.Page, list apiv1.AuditList) {
+	if p.Short {
+		showShortAudit(p, list)
+		return
+	}
 	header := []string{"ROW|ENTRY", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME", "TOKEN", "WHAT HAPPENED"}
 	var rows [][]string
 	for _, row := range list.Rows {
@@ -186,37 +146,23 @@ func ShowAuditList(p *command.Page, list apiv1.AuditList) {
 			noun.SummariseEntry(row, humanize.FormatTime),
 		})
 	}
-	if p.Short {
-		showShortAudit(p, rows)
-		return
-	}
-	if !p.Spreadsheet {
-		// The last column goes first, so that the other keeps its index.
-		header = dropAuditColumnIfEmpty(header, rows, columnSummary)
-		header = dropAuditColumnIfEmpty(header, rows, columnToken)
+	for _, optional := range []string{"TOKEN", "WHAT HAPPENED"} {
+		column := slices.Index(header, optional)
+		if !p.Spreadsheet && !slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
+			header[column] = "" // hides the column
+		}
 	}
 	p.Table(header, rows)
 }
 
-// dropAuditColumnIfEmpty removes a column in which no row has a value. It changes rows in place, and returns the
-// header that matches them.
-func dropAuditColumnIfEmpty(header []string, rows [][]string, column int) []string {
-	if slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
-		return header
-	}
-	for i := range rows {
-		rows[i] = slices.Delete(rows[i], column, column+1)
-	}
-	return slices.Delete(header, column, column+1)
-}
-
 // showShortAudit prints the narrow table for terminals. An entry's subject appears only if it has no summary.
-func showShortAudit(p *command.Page, rows [][]string) {
-	for i, row := range rows {
-		summary := cmp.Or(row[columnSummary], row[columnSubject])
-		rows[i] = []string{
-			row[columnEntry], row[columnTime], row[columnActor], row[columnKind], row[columnOutcome], summary,
-		}
+func showShortAudit(p *command.Page, list apiv1.AuditList) {
+	var rows [][]string
+	for _, row := range list.Rows {
+		summary := cmp.Or(noun.SummariseEntry(row, humanize.FormatTime), string(row.Subject))
+		rows = append(rows, []string{
+			humanize.FormatUint(row.Seq), humanize.FormatTime(row.Time), noun.Actor(row), row.Kind, row.Outcome, summary,
+		})
 	}
 	p.Table([]string{"ENTRY", "TIME", "ACTOR", "KIND", "OUTCOME", "WHAT HAPPENED"}, rows)
 }
@@ -235,7 +181,7 @@ func auditShow(s *command.Session) error {
 		}
 		return c.AuditRow(s.Ctx(), seq, o...)
 	}
-	return command.ReadAndPrint(s, read, showAuditEntry)
+	return command.QueryFunc(s, read).Print(showAuditEntry)
 }
 
 // findRequest returns the number of the newest entry with a request id.
@@ -269,17 +215,15 @@ func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
 		"chain|chain hash", entry.Chain,
 		"source", string(entry.Source),
 	)
-	wasDenied := entry.Detail != ""
-	if !wasDenied {
+	if entry.Detail == "" { // only a denial has one
 		showEntryEffects(p, entry)
 		return
 	}
-	p.Line("")
-	p.Line("%s", command.Sanitise(entry.Detail))
+	p.SafeLine("\n%s", entry.Detail)
 	for _, name := range slices.Sorted(maps.Keys(entry.Facts)) {
-		p.Line("  %s: %s", command.Sanitise(name), command.Sanitise(entry.Facts[name].String()))
+		p.SafeLine("  %s: %s", name, entry.Facts[name].String())
 	}
-	p.Line("next: %s", command.Sanitise(entry.Next))
+	p.SafeLine("next: %s", entry.Next)
 }
 
 // showEntryEffects lists the fields and the seats that an entry has changed.
@@ -344,30 +288,16 @@ func showEvents(s *command.Session) error {
 		Kind:    s.String("kind"),
 		Outcome: s.String("outcome"),
 	}
-	for _, flag := range []string{"pool", "user", "actor", "kind", "outcome"} {
-		if s.IsSet(flag) && s.String(flag) == "" {
-			return s.Usagef("--%s is empty", flag)
-		}
-	}
-	if s.IsSet("ticket") {
-		ticket, err := humanize.ParseUint(s.String("ticket"), 1, humanize.MaxSafeInteger)
-		if err != nil {
-			return s.Usagef("--ticket: %v", err)
-		}
-		filter.Ticket = ticket
-	}
-	if s.IsSet("since") {
-		since, err := humanize.ParseUint(s.String("since"), 0, humanize.MaxSafeInteger)
-		if err != nil {
-			return s.Usagef("--since: %v", err)
-		}
-		filter.After = &since
+	var ticketErr, sinceErr error
+	filter.Ticket, ticketErr = s.IDFlag("ticket")
+	filter.After, sinceErr = command.ParseIfSet(s, "since", s.IndexFlag)
+	if err := cmp.Or(s.CheckNotEmpty("pool", "user", "actor", "kind", "outcome"), ticketErr, sinceErr); err != nil {
+		return err
 	}
 	c, err := s.Client()
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	for row, err := range c.Events(s.Ctx(), filter) {
 		if err != nil {
 			return err
@@ -382,9 +312,8 @@ func showEvents(s *command.Session) error {
 // writeEvent prints an event at once. The columns have fixed widths, because later events are not known yet.
 func writeEvent(s *command.Session, entry apiv1.AuditRow) error {
 	return s.PrintValue(entry, func(p *command.Page) {
-		p.Line("%-8d %s  %-18s %-12s %s",
-			entry.Seq, humanize.FormatTime(entry.Time), command.Sanitise(entry.Event), command.Sanitise(entry.Actor),
-			command.Sanitise(summariseEvent(entry)))
+		p.SafeLine("%-8d %s  %-18s %-12s %s",
+			entry.Seq, humanize.FormatTime(entry.Time), entry.Event, entry.Actor, summariseEvent(entry))
 	})
 }
 

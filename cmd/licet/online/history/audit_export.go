@@ -46,8 +46,15 @@ func auditExportVerb() command.Verb {
 }
 
 func auditExport(s *command.Session) error {
-	export, after, err := newExporter(s)
+	after, err := s.Number("after", 0, humanize.MaxSafeInteger-1)
 	if err != nil {
+		return err
+	}
+	export := new(exporter)
+	if s.IsSet("after") {
+		export.encoder.NextSeq = after + 1
+	}
+	if export.from, export.to, err = s.Period(); err != nil {
 		return err
 	}
 	dir := s.String("dir")
@@ -59,7 +66,7 @@ func auditExport(s *command.Session) error {
 	out := &command.OutputFile{Writer: command.EscapeIfTerminal(s.Out)}
 	if name := s.String("out"); name != "" {
 		if out, err = s.OpenOutput(name, command.SecretMode); err != nil {
-			return command.SaveError(name, err)
+			return err
 		}
 		defer out.Discard()
 	}
@@ -89,32 +96,6 @@ type exporter struct {
 	missing      uint64
 	completeFrom time.Time
 	err          error
-}
-
-// newExporter reads the flags. The export begins after the entry with the returned number.
-func newExporter(s *command.Session) (e *exporter, after uint64, err error) {
-	e = new(exporter)
-	if s.IsSet("after") {
-		if after, err = humanize.ParseUint(s.String("after"), 0, humanize.MaxSafeInteger-1); err != nil {
-			return nil, 0, s.Usagef("--after: %v", err)
-		}
-		e.encoder.NextSeq = after + 1
-	}
-	const startOfDay, endOfDay = false, true // what a date without a time means
-	if s.IsSet("from") {
-		if e.from, err = s.TimeFlag("from", startOfDay); err != nil {
-			return nil, 0, err
-		}
-	}
-	if s.IsSet("to") {
-		if e.to, err = s.TimeFlag("to", endOfDay); err != nil {
-			return nil, 0, err
-		}
-		if !e.from.Before(e.to) {
-			return nil, 0, s.Usagef("--from must be before --to")
-		}
-	}
-	return e, after, nil
 }
 
 // exportTo writes the entries whose numbers are greater than after to out, and commits the file. It reads them from
@@ -164,22 +145,17 @@ func (e *exporter) writeEntry(entry *trail.Write, previousHash *auditfile.Hash) 
 		e.encoder.NextSeq = entry.Seq + 1
 		return true
 	}
-	e.countGapBefore(entry, at)
-	if !e.to.IsZero() && !at.Before(e.to) {
-		return false
-	}
-	e.err = e.encodeAndWrite(entry, previousHash)
-	return e.err == nil
-}
-
-// countGapBefore counts the entries that are missing directly before an entry with the time at. A compacted entry
-// stands for all numbers from its FirstSeq to its Seq, so those are not missing.
-func (e *exporter) countGapBefore(entry *trail.Write, at time.Time) {
+	// A compacted entry stands for all numbers from its FirstSeq to its Seq, so those are not missing.
 	expected := max(e.encoder.NextSeq, 1) // entries are numbered from 1
 	if entry.FirstSeq() > expected {
 		e.missing += entry.FirstSeq() - expected
 		e.completeFrom = at
 	}
+	if !e.to.IsZero() && !at.Before(e.to) {
+		return false
+	}
+	e.err = e.encodeAndWrite(entry, previousHash)
+	return e.err == nil
 }
 
 // encodeAndWrite writes an entry to the output. Where possible, a header precedes the first entry. The header has
@@ -215,15 +191,12 @@ func (e *exporter) printSummary(s *command.Session) {
 	}
 }
 
-// This part reads the entries for `licet audit export` from the cluster, page by page. The API calls an entry a row,
-// and its decoded form is a trail.Write. Each entry has a chain hash, which covers all entries up to it. To be
-// verifiable, an export also needs the hash that precedes its first entry, and the one at the end of each gap.
-
 // exportPageSize is the number of entries in one request.
 const exportPageSize = 1000
 
-// exportCluster exports the cluster's entries whose numbers are greater than after. It stops at the entry that was
-// the newest when it began.
+// exportCluster exports the cluster's entries whose numbers are greater than after, page by page. It stops at the entry
+// that was the newest when it began. To be verifiable, an export also needs the hash that precedes its first entry,
+// and the one at the end of each gap.
 func exportCluster(s *command.Session, after uint64, e *exporter) error {
 	// Read may call the function again during a network partition. The export then continues from this position.
 	position := exportPosition{seq: after}
@@ -304,10 +277,7 @@ func (e *exporter) exportPage(
 				"Check that the client and the nodes have compatible versions.",
 				"entry %d from node %s: %v", row.Seq, answer.Node, err)
 		}
-		if entry.Seq > newest {
-			return false, nil
-		}
-		if !e.writeEntry(entry, position.hashBefore(entry)) {
+		if entry.Seq > newest || !e.writeEntry(entry, position.hashBefore(entry)) {
 			return false, nil
 		}
 		*position = exportPosition{seq: entry.Seq, hash: &entry.Chain}
@@ -316,8 +286,7 @@ func (e *exporter) exportPage(
 		// The next page begins after a gap, so the hash before its first entry is unknown.
 		*position = exportPosition{seq: answer.Value.Next}
 	}
-	hasNextPage := answer.Value.Next != 0
-	return hasNextPage && position.seq < newest, nil
+	return answer.Value.Next != 0 && position.seq < newest, nil
 }
 
 // readChainHash returns the chain hash of an entry, or nil if the entry is no longer available.

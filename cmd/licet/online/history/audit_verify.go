@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"encoding/hex"
 	"errors"
 	"fmt"
@@ -94,9 +95,6 @@ func auditVerify(s *command.Session) error {
 		if result.Nodes, err = readNodeChains(s); err != nil {
 			return err
 		}
-		for i := range result.Nodes {
-			defer result.Nodes[i].client.Close() //nolint:revive // the clients are needed until the function returns
-		}
 		if err := result.compareChains(s); err != nil {
 			return err
 		}
@@ -179,16 +177,13 @@ func findAuditDirectory(dir string) (string, error) {
 		return dir, err
 	}
 	found, err := auditdir.HasFiles(dir)
-	if err != nil {
-		return dir, err
+	if err == nil && !found {
+		err = fmt.Errorf("%s contains no audit trail files", dir)
 	}
-	if !found {
-		return dir, fmt.Errorf("%s contains no audit trail files", dir)
-	}
-	return dir, nil
+	return dir, err
 }
 
-// This part has the part of `licet audit verify --server` that compares running nodes with each other and with files.
+// This part of `licet audit verify --server` compares running nodes with each other and with files.
 // Each audit entry (a row in the API) has a number, seq, and a chain hash that covers all entries up to it. Two copies
 // of the trail therefore agree up to an entry if they have the same hash there.
 //
@@ -305,8 +300,7 @@ func (v *verification) compareFiles(s *command.Session, node *nodeChain, report 
 		v.compareHashes(seq, report.Dir, hex.EncodeToString(fileHash[:]), "node "+node.Node, nodeHash)
 		return nil
 	}
-	alreadyExplained := hasGap || node.Problem != ""
-	if !alreadyExplained {
+	if !hasGap && node.Problem == "" { // either would explain it
 		node.Problem = fmt.Sprintf("It can't be compared with %s: the node no longer has entry %d.", report.Dir, seq)
 	}
 	return nil
@@ -375,32 +369,25 @@ func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
 // status.
 func reportVerification(s *command.Session, v *verification) error {
 	v.State = "whole"
-	switch {
+	var failure error
+	switch unverified := v.unverifiedEndpoints(); {
 	case v.Damaged():
 		v.State = "damaged"
-	case len(v.unverifiedEndpoints()) > 0:
-		v.State = "unverified"
-	case v.Incomplete():
-		v.State = "incomplete"
-	}
-	if err := s.PrintValue(v, func(p *command.Page) { showVerification(p, v) }); err != nil {
-		return err
-	}
-	switch v.State {
-	case "damaged":
-		return command.Failf(command.ExitRefused,
+		failure = command.Failf(command.ExitRefused,
 			"Keep a copy of the files. To see which entries are correct, add the other nodes' directories with --dir.",
 			"the audit trail is damaged")
-	case "unverified":
-		return command.Failf(command.ExitUnreachable,
+	case len(unverified) > 0:
+		v.State = "unverified"
+		failure = command.Failf(command.ExitUnreachable,
 			"Try again when those nodes respond, or choose nodes with --endpoints.",
-			"the verification is incomplete: %s could not be checked", strings.Join(v.unverifiedEndpoints(), ", "))
-	case "incomplete":
-		return command.Failf(command.ExitNotFound,
+			"the verification is incomplete: %s could not be checked", strings.Join(unverified, ", "))
+	case v.Incomplete():
+		v.State = "incomplete"
+		failure = command.Failf(command.ExitNotFound,
 			"Add the other nodes' directories with --dir. They fill the gaps if they have the missing entries.",
 			"the audit trail has no damage, but some entries are missing")
 	}
-	return nil
+	return cmp.Or(s.PrintValue(v, func(p *command.Page) { showVerification(p, v) }), failure)
 }
 
 // showVerification prints the result as text. In a wording such as "ROWS|ENTRIES", scripts get the left side and
@@ -449,11 +436,9 @@ func showNodeChainTable(p *command.Page, v *verification) {
 func showVerificationFindings(p *command.Page, v *verification) {
 	for _, report := range v.Reports {
 		showReport(p, report)
-		hasErasedNames := report.ErasedEntries > 0
-		hasDeletedEntries := report.LastExpiredSeq > 0
-		if !v.checkpointsChecked && (hasErasedNames || hasDeletedEntries) {
-			p.Line("note: %s: use --public-key to prove that the cluster itself deleted entries or erased names",
-				command.Sanitise(report.Dir))
+		if !v.checkpointsChecked && (report.ErasedEntries > 0 || report.LastExpiredSeq > 0) {
+			p.SafeLine("note: %s: use --public-key to prove that the cluster itself deleted entries or erased names",
+				report.Dir)
 		}
 		showCompacted(p, report, v.checkpointsChecked)
 		if v.checkpointsChecked {
@@ -461,7 +446,7 @@ func showVerificationFindings(p *command.Page, v *verification) {
 		}
 	}
 	for _, c := range v.Conflicts {
-		p.Line("damage: %s", command.Sanitise(c.String()))
+		p.SafeLine("damage: %s", c.String())
 	}
 	for _, g := range v.Gaps {
 		p.Line("gap: %s are in none of the files", g)
@@ -479,8 +464,8 @@ func showCompacted(p *command.Page, report *verify.Report, checkpointsChecked bo
 	} else if !checkpointsChecked {
 		proof = "; use --public-key to prove that the cluster itself compacted them"
 	}
-	p.Line("note: %s: heartbeats and repeated denials were compacted (%s)%s",
-		command.Sanitise(report.Dir), formatEntryCount(report.FoldedEntries), proof)
+	p.SafeLine("note: %s: heartbeats and repeated denials were compacted (%s)%s",
+		report.Dir, formatEntryCount(report.FoldedEntries), proof)
 }
 
 // formatEntryCount returns "1 entry" or "N entries".
@@ -494,7 +479,7 @@ func formatEntryCount(n uint64) string {
 // showSigned says up to which entry a node's signed checkpoint covers the files.
 func showSigned(p *command.Page, r *verify.Report) {
 	if r.Certification == nil {
-		p.Line("note: %s: no checkpoint covers its entries", command.Sanitise(r.Dir))
+		p.SafeLine("note: %s: no checkpoint covers its entries", r.Dir)
 		return
 	}
 	p.Line("signed: %s: up to entry %d, by node %s at %s (checkpoints: %d)",
@@ -506,32 +491,26 @@ func showSigned(p *command.Page, r *verify.Report) {
 // showReport lists the damage, gaps and deletions in one directory or file.
 func showReport(p *command.Page, report *verify.Report) {
 	for _, f := range report.Faults {
-		p.Line("damage: %s: %s", command.Sanitise(report.Dir), command.Sanitise(f.String()))
+		p.SafeLine("damage: %s: %s", report.Dir, f.String())
 	}
 	if report.OmittedFaults > 0 {
-		p.Line("damage: %s: %d more", command.Sanitise(report.Dir), report.OmittedFaults)
+		p.SafeLine("damage: %s: %d more", report.Dir, report.OmittedFaults)
 	}
 	for _, g := range report.Gaps {
-		p.Line("gap: %s: the node never had the %s", command.Sanitise(report.Dir), g)
+		p.SafeLine("gap: %s: the node never had the %s", report.Dir, g)
 	}
 	if report.LastExpiredSeq > 0 {
-		p.Line("note: %s: entries up to %d were deleted at the end of their retention period",
-			command.Sanitise(report.Dir),
-			report.LastExpiredSeq)
+		p.SafeLine("note: %s: entries up to %d were deleted at the end of their retention period",
+			report.Dir, report.LastExpiredSeq)
 	}
 	if report.ErasedEntries > 0 {
-		p.Line(
-			"note: %s: names were erased from %s",
-			command.Sanitise(report.Dir),
-			formatEntryCount(report.ErasedEntries),
-		)
+		p.SafeLine("note: %s: names were erased from %s", report.Dir, formatEntryCount(report.ErasedEntries))
 	}
 	if report.UnfinishedSeq > 0 {
-		p.Line("note: %s: entry %d is unfinished; the node completes it when it resumes writing",
-			command.Sanitise(report.Dir), report.UnfinishedSeq)
+		p.SafeLine("note: %s: entry %d is unfinished; the node completes it when it resumes writing",
+			report.Dir, report.UnfinishedSeq)
 	}
 	for _, name := range report.DamagedCopies {
-		p.Line("note: %s: %s is a copy of a file that was damaged when the node started", command.Sanitise(report.Dir),
-			command.Sanitise(name))
+		p.SafeLine("note: %s: %s is a copy of a file that was damaged when the node started", report.Dir, name)
 	}
 }

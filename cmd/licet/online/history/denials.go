@@ -74,10 +74,7 @@ func matchesUserFlag(s *command.Session, name string) bool {
 
 func listDenials(s *command.Session) error {
 	query := client.DenialQuery{Pool: s.String("pool"), Unserved: s.Bool("unserved"), Limit: maxDenials}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.DenialList], error) {
-		return c.Denials(s.Ctx(), query, o...)
-	}
-	answer, err := command.Read(s, read)
+	answer, err := command.Query1(s, (*client.Client).Denials, query).Send()
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,6 @@ package history
 
 import (
 	"context"
-	"io"
 	"slices"
 	"strings"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // erasePollInterval is the pause between two checks of the nodes' progress in erasing a name.
@@ -76,10 +76,7 @@ func Person() *cli.Command {
 }
 
 func personShow(s *command.Session) error {
-	export := func(c *client.Client, w io.Writer, o []client.ReadOption) (*client.Answer[struct{}], error) {
-		return c.Person(s.Ctx(), s.Args[0], w, o...)
-	}
-	return command.ExportPersonalData(s, "the data about "+s.Args[0], export)
+	return command.ExportPersonalData(s, "the data about "+s.Args[0], (*client.Client).Person)
 }
 
 // personForget erases a person's data, waits until the nodes have removed it from their disks, and says what remains.
@@ -94,7 +91,7 @@ func personForget(s *command.Session) error {
 		}
 		return answer, err
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, result apiv1.PersonForgotten) {
+	return command.ChangeFunc(s, send).Print(func(p *command.Page, result apiv1.PersonForgotten) {
 		printErasedData(p, s.Args[0], result, clearedNodes)
 		printRemainingNames(p, s.Args[0], result)
 		printCopies(p, result)
@@ -126,41 +123,31 @@ func printErasedData(p *command.Page, name string, result apiv1.PersonForgotten,
 	}
 	printWarnings(p, result.Warnings)
 	if len(result.Customers) > 0 { // the name occurs at several hosted customers
-		p.Line("\n%s Use --customer to erase it for only one.",
-			command.Sanitise(noun.SameNameWarning(result.Customers)))
+		p.SafeLine("\n%s Use --customer to erase it for only one.", noun.SameNameWarning(result.Customers))
 	}
 }
 
 // printRemainingNames lists the person's other names and hosts that the command has not erased.
 func printRemainingNames(p *command.Page, name string, result apiv1.PersonForgotten) {
 	if len(result.OtherNames) > 0 {
-		p.Line("\nThe person is also known by other names. Run this command for each, "+
-			"unless it is somebody else's: %s", command.Sanitise(strings.Join(result.OtherNames, ", ")))
+		p.SafeLine("\nThe person is also known by other names. Run this command for each, "+
+			"unless it is somebody else's: %s", strings.Join(result.OtherNames, ", "))
 	}
-	printLoginHint(p, name, result)
+	// Erasing an e-mail address doesn't erase the matching login, although blocking covers both.
+	login, _, isAddress := strings.Cut(name, "@")
+	if p.Brief && isAddress && !slices.Contains(slices.Concat(result.AlsoErased, result.OtherNames), login) {
+		p.SafeLine("\nIf the person also used a login such as %s, run this command for it too.", login)
+	}
 	if len(result.NotErased) > 0 {
-		p.Line("\nThe upgrade is not finalised yet, so these remain in free text. Run this command for each: %s",
-			command.Sanitise(strings.Join(result.NotErased, ", ")))
+		p.SafeLine("\nThe upgrade is not finalised yet, so these remain in free text. Run this command for each: %s",
+			strings.Join(result.NotErased, ", "))
 	}
 	for _, kept := range result.KeptMachines {
-		p.Line("\n%s", command.Sanitise(noun.KeptHostNote(kept)))
+		p.SafeLine("\n%s", noun.KeptHostNote(kept))
 	}
 	if result.UnsearchedFrom > 0 {
 		p.Line("\nThe search timed out at audit entry %d. Former names and hosts that appear only in later entries "+
 			"remain, so run this command for each of them.", result.UnsearchedFrom)
-	}
-}
-
-// printLoginHint points out that erasing an e-mail address doesn't erase the matching login, although blocking
-// covers both. Only the brief output, which is meant for people, has this hint.
-func printLoginHint(p *command.Page, name string, result apiv1.PersonForgotten) {
-	login, _, isAddress := strings.Cut(name, "@")
-	if !p.Brief || !isAddress {
-		return
-	}
-	alreadyListed := slices.Contains(result.AlsoErased, login) || slices.Contains(result.OtherNames, login)
-	if !alreadyListed {
-		p.Line("\nIf the person also used a login such as %s, run this command for it too.", command.Sanitise(login))
 	}
 }
 
@@ -205,26 +192,16 @@ func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared 
 			}
 		}
 		slices.Sort(cleared)
-		if !pending {
+		if !pending || !pace.Sleep(ctx, erasePollInterval) {
 			return cleared
-		}
-		select {
-		case <-ctx.Done():
-			return cleared
-		case <-time.After(erasePollInterval):
 		}
 	}
 }
 
 func personBlock(s *command.Session) error {
-	var starts *time.Time
-	if s.IsSet("after") {
-		const endOfDay = true
-		at, err := s.TimeFlag("after", endOfDay)
-		if err != nil {
-			return err
-		}
-		starts = &at
+	starts, err := command.ParseIfSet(s, "after", s.EndTime)
+	if err != nil {
+		return err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.BlockChange], error) {
 		answer, err := c.BlockPersonFrom(ctx, s.Args[0], starts)
@@ -234,7 +211,7 @@ func personBlock(s *command.Session) error {
 		}
 		return answer, err
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, change apiv1.BlockChange) {
+	return command.ChangeFunc(s, send).Print(func(p *command.Page, change apiv1.BlockChange) {
 		noun.BlockEffects(change, humanize.FormatTime, func(verb, what string) { p.Confirm(verb, "%s", what) })
 		s.NoteRisks(change.AtRisk)
 		printWarnings(p, change.Warnings)
@@ -242,10 +219,8 @@ func personBlock(s *command.Session) error {
 }
 
 func personUnblock(s *command.Session) error {
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.BlockChange], error) {
-		return c.UnblockPerson(ctx, s.Args[0])
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, change apiv1.BlockChange) {
+	request := command.Change1(s, (*client.Client).UnblockPerson, s.Args[0])
+	return request.Print(func(p *command.Page, change apiv1.BlockChange) {
 		if change.FormerStart != nil {
 			p.Confirm("remove", "the block of %s, which was to start at %s",
 				change.Name, humanize.FormatTime(*change.FormerStart))
@@ -257,11 +232,10 @@ func personUnblock(s *command.Session) error {
 }
 
 func personBlocked(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.BlockList], error) {
-		page := func(after string) (*client.Answer[apiv1.BlockList], error) { return c.Blocks(s.Ctx(), after, o...) }
-		return command.FetchAllPages(page, func(l *apiv1.BlockList) string { return l.Next })
+	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.BlockList], error) {
+		return c.Blocks(s.Ctx(), after, o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.BlockList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.BlockList) {
 		slices.SortStableFunc(list.Blocks, func(a, b apiv1.Block) int { return strings.Compare(a.Name, b.Name) })
 		command.PrintList(p, noun.BlockColumns, list.Blocks)
 	})
@@ -269,6 +243,6 @@ func personBlocked(s *command.Session) error {
 
 func printWarnings(p *command.Page, warnings []string) {
 	for _, w := range warnings {
-		p.Line("\n%s", command.Sanitise(w))
+		p.SafeLine("\n%s", w)
 	}
 }

@@ -245,37 +245,26 @@ func readQuery(s *command.Session, kind string) (query reports.Question, err err
 		Vendor:        s.String("vendor"),
 		Server:        s.String("server"),
 	}
-	var spanErr, groupingErr, withinErr, idleErr, chartErr, zoneErr error
+	var spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr error
 	query.Span, spanErr = readSpan(s)
-	query.GroupBy, query.SplitBy, groupingErr = readReportGrouping(s, query.Kind)
+	byChoices, perChoices := reports.Choices(kind)
+	// The console uses "all" to get one value for the whole period. The command line doesn't offer it.
+	byChoices = slices.DeleteFunc(byChoices, func(word string) bool { return word == "all" })
+	query.GroupBy, byErr = readChoice(s, "by", byChoices...)
+	query.SplitBy, perErr = readChoice(s, "per", perChoices...)
 	query.AllowedWait, withinErr = s.Duration("within", replay.DefaultAllowedWait, minFlagDuration, maxFlagDuration)
 	query.IdleAfter, idleErr = s.Duration("idle", reports.DefaultIdle, minFlagDuration, maxFlagDuration)
 	// Check the chart's file (--picture) now, so that a bad name fails before the report is computed.
 	_, chartErr = readChartFormat(s)
 	query.Zone, zoneErr = readZone(s)
 	userErr := applyReportUserFlag(s, &query)
-	if err := cmp.Or(userErr, spanErr, groupingErr, withinErr, idleErr, chartErr, zoneErr); err != nil {
+	if err := cmp.Or(userErr, spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr); err != nil {
 		return query, err
 	}
 	if query.Kind == "what-if" {
 		err = applyWhatIfFlags(s, &query)
 	}
 	return query, err
-}
-
-// readReportGrouping reads --by and --per. A result is empty if this kind of report doesn't have the flag.
-func readReportGrouping(s *command.Session, kind string) (by, per string, err error) {
-	byChoices, perChoices := reports.Choices(kind)
-	var byErr, perErr error
-	if byChoices != nil {
-		// The console uses "all" to get one value for the whole period. The command line doesn't offer it.
-		byChoices = slices.DeleteFunc(byChoices, func(word string) bool { return word == "all" })
-		by, byErr = readChoice(s, "by", byChoices...)
-	}
-	if perChoices != nil {
-		per, perErr = readChoice(s, "per", perChoices...)
-	}
-	return by, per, cmp.Or(byErr, perErr)
 }
 
 // applyReportUserFlag checks --user, which implies --by user and --names.
@@ -322,8 +311,8 @@ func readZone(s *command.Session) (zone *time.Location, err error) {
 func readSpan(s *command.Session) (span core.Span, err error) {
 	span = core.Span{Pool: s.String("pool"), Product: s.String("product")}
 	for _, flag := range []string{"pool", "product", "vendor", "server"} {
-		if err := signed.CheckName("--"+flag, s.String(flag)); err != nil && s.IsSet(flag) {
-			return span, s.Usagef("%v", err)
+		if err := s.CheckFlag(flag, signed.CheckName); err != nil {
+			return span, err
 		}
 	}
 	span.From, span.To, err = s.Period()
@@ -427,11 +416,20 @@ func adviseOnReportError(err error) error {
 
 // runQuery computes a report from the files of --dir or --file, or else requests it from the cluster.
 func runQuery(s *command.Session, query reports.Question) (*reports.Answer, error) {
-	path, err := readTrailPath(s)
-	if err != nil {
-		return nil, err
-	}
-	if path != "" {
+	dir, file := s.String("dir"), s.String("file")
+	switch {
+	case dir != "" && file != "":
+		return nil, s.Usagef("use either --dir or --file")
+	case file != "":
+		if _, err := os.Stat(file); err != nil {
+			return nil, s.Usagef("--file: %v", command.ShortenPathError(err))
+		}
+		return runQueryOnFiles(s, query, file)
+	case dir != "":
+		path, err := findAuditDirectory(dir)
+		if err != nil {
+			return nil, s.Usagef("--dir: %v", command.ShortenPathError(err))
+		}
 		return runQueryOnFiles(s, query, path)
 	}
 	return runQueryOnCluster(s, query)
@@ -515,29 +513,12 @@ func checkTrailIntact(path string) error {
 	return nil
 }
 
-// readTrailPath returns the path of the audit files from --dir or --file, or "" if neither flag is set.
-func readTrailPath(s *command.Session) (string, error) {
-	dir, file := s.String("dir"), s.String("file")
-	switch {
-	case dir != "" && file != "":
-		return "", s.Usagef("use either --dir or --file")
-	case file != "":
-		if _, err := os.Stat(file); err != nil {
-			return "", s.Usagef("--file: %v", command.ShortenPathError(err))
-		}
-		return file, nil
-	case dir == "":
+// readChoice reads a flag that has a fixed set of values. The first choice is the default. There are no choices if this
+// kind of report doesn't have the flag.
+func readChoice(s *command.Session, flag string, choices ...string) (string, error) {
+	if len(choices) == 0 {
 		return "", nil
 	}
-	path, err := findAuditDirectory(dir)
-	if err != nil {
-		return "", s.Usagef("--dir: %v", command.ShortenPathError(err))
-	}
-	return path, nil
-}
-
-// readChoice reads a flag that has a fixed set of values. The first choice is the default.
-func readChoice(s *command.Session, flag string, choices ...string) (string, error) {
 	if !s.IsSet(flag) {
 		return choices[0], nil
 	}

@@ -2,7 +2,6 @@ package history
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -71,7 +70,6 @@ func saveRenewalPage(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	scope := reportpages.RenewalSelection{
 		Vendor:   s.String("vendor"),
 		Contract: s.String("contract"),
@@ -92,7 +90,7 @@ func saveRenewalPage(s *command.Session) error {
 		return err
 	}
 	return s.PrintValue(map[string]any{"file": file}, func(p *command.Page) {
-		p.Line("Saved the renewal page to %s. Open it in a browser to print it.", command.Sanitise(file))
+		p.SafeLine("Saved the renewal page to %s. Open it in a browser to print it.", file)
 	})
 }
 
@@ -153,8 +151,8 @@ func reportRecommendations(s *command.Session, _ reports.Question, report *repor
 			printRecommendationParagraphs(p, shown)
 		}
 		if len(omitted) > 0 {
-			p.Line("\nNo decision is due for %s: %s. Use --product to see one, or -o csv for all.",
-				humanize.Plural(len(omitted), "monitored feature"), command.Sanitise(humanize.AbbreviateList(omitted)))
+			p.SafeLine("\nNo decision is due for %s: %s. Use --product to see one, or -o csv for all.",
+				humanize.Plural(len(omitted), "monitored feature"), humanize.AbbreviateList(omitted))
 		}
 		printTotalAndTarget(p, report.Recommendations)
 		if brief {
@@ -169,10 +167,9 @@ func printRecommendationParagraphs(p *command.Page, list []recommend.Recommendat
 		if i > 0 {
 			p.Line("")
 		}
-		p.Line("%s: %s", command.Sanitise(reportnoun.ProductName(recommendation)),
-			command.Sanitise(recommendation.Sentence))
+		p.SafeLine("%s: %s", reportnoun.ProductName(recommendation), recommendation.Sentence)
 		if len(recommendation.Moves) > 0 {
-			p.Line("  Move %s.", command.Sanitise(reportnoun.Moves(recommendation.Moves)))
+			p.SafeLine("  Move %s.", reportnoun.Moves(recommendation.Moves))
 		}
 		for _, sentence := range reportnoun.PoolSentences(recommendation) {
 			p.Line("  %s", strings.ReplaceAll(command.Sanitise(sentence), ". ", ".\n    "))
@@ -188,7 +185,7 @@ func printTotalAndTarget(p *command.Page, all []recommend.Recommendation) {
 	total := reportnoun.TotalOf(all...)
 	if len(all) > 1 && total.Effect() != "" {
 		sum := "In total, following these recommendations " + total.Effect() + " a year."
-		p.Line("\n%s", command.Sanitise(humanize.JoinNonEmpty(" ", sum, total.Parts())))
+		p.SafeLine("\n%s", humanize.JoinNonEmpty(" ", sum, total.Parts()))
 	}
 	hasPoolDetails := func(recommendation recommend.Recommendation) bool {
 		return len(reportnoun.PoolSentences(recommendation)) > 0
@@ -256,10 +253,7 @@ func Price() *cli.Command {
 }
 
 func priceList(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.PriceList], error) {
-		return c.Prices(s.Ctx(), o...)
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, x apiv1.PriceList) {
+	return command.Query(s, (*client.Client).Prices).Print(func(p *command.Page, x apiv1.PriceList) {
 		p.Table(reportnoun.Prices.List(x.Prices))
 	})
 }
@@ -272,16 +266,12 @@ func priceSet(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("PRICE: %v", err)
 	}
-	before, err := command.ReadBeforeUpdate(s, func(c *client.Client) (*client.Answer[apiv1.PriceList], error) {
-		return c.Prices(s.Ctx())
-	})
+	before, err := command.Query(s, (*client.Client).Prices).BeforeUpdate()
 	if err != nil {
 		return err
 	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Price], error) {
-		return c.PutPrice(ctx, s.Args[0], apiv1.PriceChange{Vendor: s.String("vendor"), Cents: cents})
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, price apiv1.Price) {
+	request := command.Change2(s, (*client.Client).PutPrice, s.Args[0], apiv1.PriceChange{Vendor: s.String("vendor"), Cents: cents})
+	return request.Print(func(p *command.Page, price apiv1.Price) {
 		if !p.Brief {
 			p.Table(reportnoun.Prices.List([]apiv1.Price{price}))
 			return

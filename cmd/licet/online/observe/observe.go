@@ -74,18 +74,18 @@ func runObserve(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if len(s.Args) == 1 && inputIsTerminal(s) {
+	if f, ok := s.In.(*os.File); ok && len(s.Args) == 1 && term.IsTerminal(int(f.Fd())) {
 		return s.Usagef("FILE is missing; name one, or use a pipe: lmutil lmstat -a | licet observe %s", s.Args[0])
 	}
-	source := s.In
-	if len(s.Args) > 1 && s.Args[1] != "-" {
-		f, err := os.Open(s.Args[1])
-		if err != nil {
-			return s.Usagef("FILE: %v", command.ShortenPathError(err))
-		}
-		defer func() { _ = f.Close() }() // it was only read
-		source = f
+	name := "-"
+	if len(s.Args) > 1 {
+		name = s.Args[1]
 	}
+	source, err := s.OpenInput("FILE", name)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
 	// A status that can't be read is sent all the same: it has no features, and so makes the pools stale (rule O6).
 	// readErr is reported afterwards.
 	status, readErr := serverstatus.Read(source)
@@ -106,15 +106,7 @@ func runObserve(s *command.Session) error {
 	return upload.logError // set if the status had to be sent without the log
 }
 
-func inputIsTerminal(s *command.Session) bool {
-	f, ok := s.In.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
-}
-
 func parseOptions(s *command.Session) (options serverstatus.Options, err error) {
-	if len(s.Args) > 2 {
-		return options, s.Usagef("expected one FILE, but got %d; put a pattern for --log in quotes", len(s.Args)-1)
-	}
 	options.Server = s.Args[0]
 	if err := signed.CheckName("NAME", options.Server); err != nil {
 		return options, s.Usagef("%v", err)
@@ -309,10 +301,8 @@ func (s *sender) send(ctx context.Context, c *client.Client) (*client.Answer[sum
 		return nil, err
 	}
 	if len(s.logs) > 0 {
-		// sendWithLog sets s.logError if the log can't be sent. In that case, go on to send the status alone, because
-		// queued jobs depend on it.
-		sum, err := s.sendWithLog(ctx, c)
-		if s.logError == nil {
+		// If only the log can't be sent, go on to send the status alone, because queued jobs depend on it.
+		if sum, err := s.sendWithLog(ctx, c); s.logError == nil {
 			return &client.Answer[summary]{Value: sum}, err
 		}
 	}

@@ -22,7 +22,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/humanize"
 )
 
 // maxCostCentre is the maximum length of --cost-centre.
@@ -109,20 +108,20 @@ func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 		}
 	}
 	request = apiv1.Checkout{
-		Pool:    s.Args[0],
-		Product: s.Args[1],
-		User:    s.String("user"),
-		Client:  s.String("client"),
-		Project: s.String("project"),
+		Product:    s.Args[1],
+		User:       s.String("user"),
+		Client:     s.String("client"),
+		Project:    s.String("project"),
+		Vendor:     s.String("vendor"),
+		CostCentre: s.String("cost-centre"),
+		Seat:       s.String("seat"),
+		Job:        s.String("job"),
 	}
-	if request.Pool == command.OmittedArg {
-		request.Pool = ""
+	if s.Args[0] != command.OmittedArg {
+		request.Pool = s.Args[0]
 	}
-	request.Vendor = s.String("vendor")
-	if s.IsSet("vendor") {
-		if err := signed.CheckName("--vendor", request.Vendor); err != nil {
-			return request, s.Usagef("%v", err)
-		}
+	if err := s.CheckFlag("vendor", signed.CheckName); err != nil {
+		return request, err
 	}
 	for _, flag := range []string{"user", "client"} {
 		if s.String(flag) == "" {
@@ -135,42 +134,35 @@ func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 
 // readLeaseFlags reads the optional flags that say how many seats are wanted, for how long and for what.
 func readLeaseFlags(s *command.Session, request *apiv1.Checkout) (err error) {
-	if s.IsSet("count") {
-		if request.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
-			return s.Usagef("--count: %v", err)
-		}
+	if request.Count, err = s.Number("count", 1, signed.MaxQuantity); err != nil {
+		return err
 	}
 	if request.TTL, err = s.ScaledFlag("ttl", noun.InSeconds, 1, MaxTTL); err != nil {
 		return err
 	}
-	request.CostCentre = s.String("cost-centre")
-	if s.IsSet("cost-centre") {
-		if err := signed.CheckText("--cost-centre", request.CostCentre, maxCostCentre); err != nil {
-			return s.Usagef("%v", err)
-		}
+	checkCostCentre := func(label, text string) error { return signed.CheckText(label, text, maxCostCentre) }
+	if err := s.CheckFlag("cost-centre", checkCostCentre); err != nil {
+		return err
 	}
 	if s.IsSet("groups") {
 		request.Groups = strings.Split(s.String("groups"), ",")
 	}
-	if s.IsSet("released") {
-		released, err := humanize.ParseTime(s.String("released"), false)
-		if err != nil {
-			return s.Usagef("--released: %v", err)
-		}
-		request.Released = &released
+	if request.Released, err = command.ParseIfSet(s, "released", s.StartTime); err != nil {
+		return err
 	}
-	borrowErr := readBorrowDays(s, request)
-	jobErr := readJobFlags(s, request)
-	return cmp.Or(borrowErr, jobErr)
-}
-
-func readBorrowDays(s *command.Session, request *apiv1.Checkout) (err error) {
 	if s.IsSet("borrow-days") {
 		if request.BorrowDays, err = ParseBorrowDays(s.String("borrow-days")); err != nil {
 			return s.Usagef("--borrow-days: %v", err)
 		}
 	}
-	return nil
+	if err := s.CheckFlag("seat", signed.CheckName); err != nil {
+		return err
+	}
+	if request.Seat != "" && request.Count > 1 {
+		return s.Usagef("--seat names one seat, so --count can't be %d", request.Count)
+	}
+	request.HeadStart, err = s.ScaledFlag("priority", noun.InSeconds, 0, MaxTTL) // HeadStart is the API's name for it
+	return cmp.Or(s.CheckFlag("job", plain.CheckLine), err)
 }
 
 // ParseBorrowDays parses a number of days, or "longest".
@@ -182,35 +174,12 @@ func ParseBorrowDays(text string) (uint32, error) {
 	return uint32(days), err //nolint:gosec // G115: Parse has checked the range
 }
 
-// readJobFlags reads --seat, --priority and --job.
-func readJobFlags(s *command.Session, request *apiv1.Checkout) error {
-	request.Seat = s.String("seat")
-	if s.IsSet("seat") {
-		if err := signed.CheckName("--seat", request.Seat); err != nil {
-			return s.Usagef("%v", err)
-		}
-		if request.Count > 1 {
-			return s.Usagef("--seat names one seat, so --count can't be %d", request.Count)
-		}
-	}
-	request.Job = s.String("job")
-	if s.IsSet("job") {
-		if err := CheckJob(request.Job); err != nil {
-			return s.Usagef("%v", err)
-		}
-	}
-	var err error
-	request.HeadStart, err = s.ScaledFlag("priority", noun.InSeconds, 0, MaxTTL) // HeadStart is the API's name for it
-	return err
-}
-
 // CheckJob returns an error if the cluster would reject name as the value of --job.
 func CheckJob(name string) error { return plain.CheckLine("--job", name) }
 
 // WaitLimit returns how long to wait for a seat. It is 0 without --wait.
 func WaitLimit(s *command.Session) (time.Duration, error) {
-	const defaultWait, minWait = 0, time.Nanosecond
-	return s.Duration("wait", defaultWait, minWait, maxWait)
+	return s.Duration("wait", 0, time.Nanosecond, maxWait)
 }
 
 // ChooseVendor applies --vendor, which selects either a cluster or a vendor within a cluster. With --vendor acme, the
@@ -219,19 +188,16 @@ func WaitLimit(s *command.Session) (time.Duration, error) {
 func ChooseVendor(s *command.Session, request *apiv1.Checkout) {
 	s.Vendor = s.String("vendor")
 	file, err := s.ConnectionFile()
-	vendorHasOwnFile := err == nil && filepath.Base(file.Path) == s.Vendor+".licet"
-	if vendorHasOwnFile {
+	request.Vendor = s.Vendor
+	if err == nil && filepath.Base(file.Path) == s.Vendor+".licet" {
 		request.Vendor = ""
-	} else {
-		request.Vendor = s.Vendor
 	}
 }
 
 // ForEndUser replaces an error's advice with advice that names no commands, because somebody who starts an
 // application may not know licet.
 func ForEndUser(err error) error {
-	var e *client.Error
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[*client.Error](err); ok {
 		e.Next = e.Advice()
 		// The commands for end users have no --request-id.
 		e.RequestID = ""
@@ -241,8 +207,8 @@ func ForEndUser(err error) error {
 
 // ExplainOlderNode names the flag that a node of an earlier release has rejected as an unknown field.
 func ExplainOlderNode(err error) error {
-	var e *client.Error
-	if !errors.As(err, &e) || e.Code != apiv1.CodeBadRequest {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok || e.Code != apiv1.CodeBadRequest {
 		return err
 	}
 	newFields := []struct{ name, flag string }{{"seat", "--seat"}, {"head_start", "--priority"}, {"job", "--job"}}
@@ -257,9 +223,7 @@ func ExplainOlderNode(err error) error {
 
 // PoolExists reports whether the cluster confirms that a pool exists. It is false after any error.
 func PoolExists(s *command.Session, pool string) bool {
-	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Pool], error) {
-		return c.Pool(s.Ctx(), pool, o...)
-	})
+	_, err := command.Query1(s, (*client.Client).Pool, pool).Send()
 	return err == nil
 }
 

@@ -179,7 +179,16 @@ func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]
 		}
 	}
 	err := command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.CheckoutDone) {
-		showCheckout(p, result)
+		switch {
+		case result.Lease != nil && p.Brief:
+			confirmLease(p, *result.Lease)
+		case result.Lease != nil:
+			showLease(p, *result.Lease)
+		case result.Ticket != nil && p.Brief:
+			p.Confirm("create", "ticket %d in the queue of pool %s", result.Ticket.ID, result.Ticket.Pool)
+		case result.Ticket != nil:
+			showTicket(p, *result.Ticket)
+		}
 		if secret != "" {
 			showSecret(s, p, result)
 		}
@@ -216,19 +225,6 @@ func checkoutSecret(s *command.Session, result apiv1.CheckoutDone) (secret, kind
 	return command.Sanitise(handle.secret), "handle"
 }
 
-func showCheckout(p *command.Page, result apiv1.CheckoutDone) {
-	switch {
-	case result.Lease != nil && p.Brief:
-		confirmLease(p, *result.Lease)
-	case result.Lease != nil:
-		showLease(p, *result.Lease)
-	case result.Ticket != nil && p.Brief:
-		p.Confirm("create", "ticket %d in the queue of pool %s", result.Ticket.ID, result.Ticket.Pool)
-	case result.Ticket != nil:
-		showTicket(p, *result.Ticket)
-	}
-}
-
 // showSecret prints the handle or the token, or says which file has it. For an ordinary lease, brief output shows the
 // command that checks it in instead.
 func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) {
@@ -263,11 +259,8 @@ func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) 
 }
 
 func confirmLease(p *command.Page, lease apiv1.Lease) {
-	granted := humanize.JoinNonEmpty(
-		", seat ",
-		noun.DescribeSeats(lease.Product, lease.Project, lease.Count),
-		noun.SeatNames(lease),
-	)
+	seats := noun.DescribeSeats(lease.Product, lease.Project, lease.Count)
+	granted := humanize.JoinNonEmpty(", seat ", seats, noun.SeatNames(lease))
 	until := humanize.FormatTime(lease.Ends) + " unless it is renewed"
 	if lease.Borrow {
 		until = humanize.FormatTime(lease.Ends) + ", for offline use"
@@ -320,7 +313,17 @@ func checkin(s *command.Session) error {
 	isNumber := humanize.IsDigits(humanize.StripSeparators(s.Args[0]))
 	isTokenFile := statErr == nil && !hasHandle(s)
 	if isNumber && !isTokenFile {
-		return checkinLease(s)
+		lease, err := readLease(s)
+		if err != nil {
+			return err
+		}
+		if !hasHandle(s) {
+			return command.Usagef("Pass the handle with --handle-file or LICET_HANDLE. If you don't have it, "+
+				"an administrator can run `licet lease revoke "+humanize.FormatUint(lease.id)+"`.",
+				"%s: --handle-file is missing; checking in lease %d requires the handle from its checkout",
+				s.Name(), lease.id)
+		}
+		return checkinHandle(s, lease)
 	}
 	return checkinFileOrToken(s)
 }
@@ -345,20 +348,6 @@ func checkinFileOrToken(s *command.Session) error {
 	return checkinHandle(s, savedHandle{kind: kindBorrow, secret: text}) // a mail program may have wrapped the token
 }
 
-func checkinLease(s *command.Session) error {
-	lease, err := readLease(s)
-	if err != nil {
-		return err
-	}
-	if !hasHandle(s) {
-		return command.Usagef("Pass the handle with --handle-file or LICET_HANDLE. If you don't have it, "+
-			"an administrator can run `licet lease revoke "+humanize.FormatUint(lease.id)+"`.",
-			"%s: --handle-file is missing; checking in lease %d requires the handle from its checkout",
-			s.Name(), lease.id)
-	}
-	return checkinHandle(s, lease)
-}
-
 // checkinHandle releases whatever a checkout has got, so that a pipeline needs only one command to clean up.
 func checkinHandle(s *command.Session, handle savedHandle) error {
 	switch handle.kind {
@@ -367,17 +356,12 @@ func checkinHandle(s *command.Session, handle savedHandle) error {
 			p.Line("There is nothing to check in, because the checkout saved no lease or ticket.")
 		})
 	case kindTicket:
-		leave := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
-			return c.LeaveQueue(ctx, handle.id, handle.secret)
-		}
-		answer, err := command.SendChange(s, leave)
-		return printTicketLeft(s, answer, err)
+		return queueLeave(s, handle)
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		return handle.checkIn(ctx, s, c)
 	}
-	answer, err := command.SendChange(s, send)
-	return printLeaseEnded(s, answer, err)
+	return command.ChangeFunc(s, send).Print(showLeaseEnded)
 }
 
 // Project is `licet lease project`.
@@ -388,13 +372,13 @@ func Project() *cli.Command {
 			Usage: "list the open projects of a pool",
 			Args:  []string{"POOL"},
 			Flags: command.ViewFlags(),
-			Run:   projectList,
+			Run:   command.WithArg(poolName, projectList),
 		}.Command(),
 		command.Verb{
 			Name:  "convert",
 			Usage: "switch an open project to a product with another model (mono or team)",
 			Args:  []string{"POOL", "PROJECT", "PRODUCT"},
-			Run:   projectConvert,
+			Run:   command.WithArg(poolName, projectConvert),
 			Flags: command.WriteFlags(
 				&cli.StringFlag{Name: "lease", Usage: "`LEASE` of a connection to the project"},
 				handleFlag(),
@@ -405,42 +389,30 @@ func Project() *cli.Command {
 	)
 }
 
-func projectList(s *command.Session) error {
-	pool, err := poolName(s)
-	if err != nil {
-		return err
+func projectList(s *command.Session, pool string) error {
+	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.ProjectList], error) {
+		return c.Projects(s.Ctx(), pool, after, 0, o...)
 	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.ProjectList], error) {
-		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.ProjectList], error) {
-			return c.Projects(s.Ctx(), pool, after, 0, o...)
-		}, func(l *apiv1.ProjectList) string { return l.Next })
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.ProjectList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.ProjectList) {
 		command.PrintList(p, noun.ProjectColumns, list.Projects)
 	})
 }
 
-func projectConvert(s *command.Session) error {
-	pool, err := poolName(s)
-	if err != nil {
-		return err
-	}
+func projectConvert(s *command.Session, pool string) (err error) {
 	if err := signed.CheckName("PRODUCT", s.Args[2]); err != nil {
 		return s.Usagef("%v", err)
 	}
 	conversion := apiv1.Conversion{Project: s.Args[1], Product: s.Args[2]}
 	if s.IsSet("lease") || s.IsSet("handle-file") {
-		if conversion.Lease, err = humanize.ParseUint(s.String("lease"), 1, humanize.MaxSafeInteger); err != nil {
-			return s.Usagef("--lease: %v", err)
+		if conversion.Lease, err = s.ParseID("--lease", s.String("lease")); err != nil {
+			return err
 		}
 		if conversion.Handle, err = readSecret(s); err != nil {
 			return err
 		}
 	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Project], error) {
-		return c.ConvertProject(ctx, pool, conversion)
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, project apiv1.Project) {
+	request := command.Change2(s, (*client.Client).ConvertProject, pool, conversion)
+	return request.Print(func(p *command.Page, project apiv1.Project) {
 		if p.Brief {
 			p.Confirm("convert", "project %s to product %s", project.Project, project.Product)
 		} else {

@@ -120,16 +120,13 @@ func readBorrowRequest(s *command.Session) (desktop.Request, error) {
 	if s.IsSet("move-from") && request.Checkout.MoveFrom == "" {
 		return request, s.Usagef("--move-from: the host name is empty")
 	}
-	if s.IsSet("count") {
-		if request.Checkout.Count, err = humanize.ParseUint(s.String("count"), 1, signed.MaxQuantity); err != nil {
-			return request, s.Usagef("--count: %v", err)
-		}
-	}
-	return request, nil
+	request.Checkout.Count, err = s.Number("count", 1, signed.MaxQuantity)
+	return request, err
 }
 
 // desktopBorrow borrows a seat. A computer without a network does so in three runs: it writes a request file
 // (--request), a connected computer sends that file (--for), and the first computer loads the response (--load).
+// These files are secret, because their tokens can return a seat.
 func desktopBorrow(s *command.Session) error {
 	switch {
 	case s.IsSet("for"):
@@ -148,7 +145,6 @@ func desktopBorrow(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	store := desktop.Open(s.Getenv)
 	request.Cluster = store.Cluster(c)
 	if err := checkMoveUnambiguous(s, c, request); err != nil {
@@ -206,11 +202,8 @@ func adviseNamingHost(err error) {
 // adviseMove rewrites the advice in a denial if the user could move a seat here that they have borrowed on another
 // host. The cluster's own advice has a command that lacks the user's flags. format has a %s for the flag to add.
 func adviseMove(err error, format string) error {
-	var e *client.Error
-	if !errors.As(err, &e) {
-		return err
-	}
-	if canMoveSeat := e.Facts["movable"] != (apiv1.Fact{}); !canMoveSeat {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok || e.Facts["movable"] == (apiv1.Fact{}) {
 		return err
 	}
 	onSeveralHosts := strings.Contains(e.Facts["machines"].String(), ", ")
@@ -274,7 +267,6 @@ func desktopReturn(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	store := desktop.Open(s.Getenv)
 	request.Cluster = store.Cluster(c).Current()
 	leases, err := store.Return(s.Ctx(), c, request)
@@ -304,9 +296,6 @@ func printReturned(s *command.Session, leases []apiv1.Lease) error {
 	})
 }
 
-// transferFileMode keeps the files from other users, because their tokens can return a seat.
-const transferFileMode = 0o600
-
 // readTransferFile reads the request, response or return file that a flag names. The file identifies the seat, so
 // the flags that describe a seat or another step are rejected, except those in allowed.
 func readTransferFile(s *command.Session, flag string, allowed ...string) ([]byte, error) {
@@ -327,8 +316,7 @@ func readTransferFile(s *command.Session, flag string, allowed ...string) ([]byt
 
 // explainFileError is like seatrequest.ForEndUser. It keeps the advice about a bad file, which names the right command.
 func explainFileError(err error) error {
-	var e *client.Error
-	if errors.As(err, &e) && e.Code == desktop.CodeBadFile {
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == desktop.CodeBadFile {
 		return &command.Failure{Exit: command.ExitRefused, Code: string(e.Code), Detail: e.Detail, Next: e.Next}
 	}
 	return seatrequest.ForEndUser(err)
@@ -340,7 +328,7 @@ func writeRequest(s *command.Session, r desktop.Request) error {
 		return seatrequest.ForEndUser(err)
 	}
 	name := s.String("request")
-	if err := s.Save(name, file, transferFileMode); err != nil {
+	if err := s.Save(name, file, command.SecretMode); err != nil {
 		return err
 	}
 	return s.PrintValue(map[string]string{"file": name}, func(p *command.Page) {
@@ -364,7 +352,6 @@ func sendRequest(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	if err := s.CheckWritable("out"); err != nil {
 		return err
 	}
@@ -372,7 +359,7 @@ func sendRequest(s *command.Session) error {
 	if err != nil {
 		return adviseMove(explainFileError(err), "write the request again, with %s added to that command.")
 	}
-	if err := s.Save(name, response, transferFileMode); err != nil {
+	if err := s.Save(name, response, command.SecretMode); err != nil {
 		return command.Failf(command.ExitInternal,
 			"Send the same request again with another --out file. That recovers the seat, and takes no second one.",
 			"The seat was granted (lease %d), but %v", lease.ID, err)
@@ -388,7 +375,6 @@ func loadResponse(s *command.Session) error {
 	var endpoints []string
 	if c, err := s.Client(); err == nil { // the computer needs no connection file
 		endpoints = c.Endpoints()
-		c.Close()
 	}
 	lease, err := desktop.Open(s.Getenv).Load(s.Ctx(), response, endpoints)
 	if err != nil {
@@ -399,7 +385,7 @@ func loadResponse(s *command.Session) error {
 
 func writeReturn(s *command.Session, r desktop.Request) error {
 	name := s.String("out")
-	write := func(file []byte) error { return s.Save(name, file, transferFileMode) }
+	write := func(file []byte) error { return s.Save(name, file, command.SecretMode) }
 	leases, err := desktop.Open(s.Getenv).WriteReturn(s.Ctx(), r, write)
 	if err != nil {
 		return seatrequest.ForEndUser(err)
@@ -420,7 +406,6 @@ func sendReturn(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	returned, ended, err := desktop.SendReturn(s.Ctx(), c, file)
 	if err != nil {
 		return explainFileError(err)
@@ -451,7 +436,6 @@ func desktopFree(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	principal, err := c.Principal(s.Ctx())
 	if err != nil {
 		return seatrequest.ForEndUser(err)
@@ -488,24 +472,21 @@ func desktopFree(s *command.Session) error {
 func readAccessiblePools(
 	s *command.Session, c *client.Client, principal apiv1.Principal,
 ) (pools []apiv1.Pool, err error) {
-	if len(principal.Pools) > 0 {
-		for _, name := range principal.Pools {
-			answer, err := c.Pool(s.Ctx(), name)
-			if client.CodeOf(err) == apiv1.CodePoolNotFound {
-				continue
-			}
+	if len(principal.Pools) == 0 {
+		for pool, err := range c.AllPools(s.Ctx(), "") {
 			if err != nil {
 				return nil, err
 			}
-			pools = append(pools, answer.Value)
+			pools = append(pools, pool)
 		}
-		return pools, nil
 	}
-	for pool, err := range c.AllPools(s.Ctx(), "") {
-		if err != nil {
+	for _, name := range principal.Pools {
+		answer, err := c.Pool(s.Ctx(), name)
+		if err == nil {
+			pools = append(pools, answer.Value)
+		} else if client.CodeOf(err) != apiv1.CodePoolNotFound {
 			return nil, err
 		}
-		pools = append(pools, pool)
 	}
 	return pools, nil
 }

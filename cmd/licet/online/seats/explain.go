@@ -94,7 +94,7 @@ func showFailures(p *command.Page, request apiv1.Checkout, explanation apiv1.Exp
 	}
 	for _, c := range conditions {
 		if isFailed(c) {
-			p.Line("  %s (%s)", command.Sanitise(c.Detail), command.Sanitise(string(c.Code)))
+			p.SafeLine("  %s (%s)", c.Detail, string(c.Code))
 		}
 	}
 }
@@ -128,8 +128,8 @@ func showPoolAnswers(p *command.Page, explanation apiv1.Explanation) {
 	}
 	p.Table([]string{"POOL", "ANSWER", "CODE", "WHY"}, rows)
 	if explanation.Granted {
-		p.Line("\nThe checkout would be granted by pool %s.", command.Sanitise(explanation.Pool))
+		p.SafeLine("\nThe checkout would be granted by pool %s.", explanation.Pool)
 	} else {
-		p.Line("\nThe checkout would be denied, with the reason from pool %s.", command.Sanitise(explanation.Pool))
+		p.SafeLine("\nThe checkout would be denied, with the reason from pool %s.", explanation.Pool)
 	}
 }

@@ -114,7 +114,7 @@ func readSecret(s *command.Session) (string, error) {
 func readLease(s *command.Session) (lease savedHandle, err error) {
 	if len(s.Args) > 0 {
 		lease.kind = kindLease
-		lease.id, err = readID(s, "LEASE")
+		lease.id, err = s.ParseID("LEASE", s.Args[0])
 		if err == nil && hasHandle(s) {
 			lease.secret, err = readSecret(s)
 		}
@@ -145,15 +145,6 @@ func readNumberedHandle(s *command.Session) (savedHandle, error) {
 	return handle, err
 }
 
-// withHandle adds the handle to a read, if one is given.
-func withHandle(s *command.Session, o []client.ReadOption) ([]client.ReadOption, error) {
-	if !hasHandle(s) {
-		return o, nil
-	}
-	handle, err := readSecret(s)
-	return append(o, client.WithHandle(handle)), err
-}
-
 // prepareHandleFile checks the --handle-file of a checkout, and names the request after the CI job. The file stores
 // the lease's number and secret (its handle), so that a later step of a CI pipeline can check the seat in. A
 // placeholder is written before the request is sent, so that the check-in finds a file even after a denial.
@@ -177,8 +168,7 @@ func prepareHandleFile(s *command.Session, request *apiv1.Checkout) error {
 	switch {
 	case previous.kind == kindBare && !s.Bool("dry-run"):
 		// The file is missing or names no lease or ticket, so it can be overwritten.
-		placeholder := savedHandle{kind: kindNone}
-		return placeholder.save(s)
+		return savedHandle{kind: kindNone}.save(s)
 	case s.IsSet("request-id"):
 		// A retry with the same id gets the same lease or ticket again.
 	case previous.kind == kindLease, previous.kind == kindBorrow:
@@ -208,7 +198,6 @@ func checkLeaseEnded(s *command.Session, lease savedHandle) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	// A dry run of a check-in tells whether the lease has already ended.
 	answer, err := lease.checkIn(client.WithDryRun(s.Ctx()), s, c)
 	if err == nil && !answer.Value.Already {
@@ -242,7 +231,6 @@ func release(s *command.Session, handle savedHandle) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	ctx := context.WithoutCancel(s.Ctx())
 	if handle.kind == kindTicket {
 		_, err = c.LeaveQueue(ctx, handle.id, handle.secret)

@@ -40,11 +40,12 @@ func Lease() *cli.Command {
 			Usage: "show a lease",
 			Args:  []string{"[LEASE]"},
 			Flags: command.ViewFlags(handleFlag()),
-			Run:   leaseShow,
+			Run:   command.WithArg(readLease, leaseShow),
 			About: aboutOptionalLease,
 		}.Command(),
 		command.Verb{
-			Name: "renew", Usage: "renew a lease", Args: []string{"[LEASE]"}, Run: leaseRenew,
+			Name: "renew", Usage: "renew a lease", Args: []string{"[LEASE]"},
+			Run:   command.WithArg(readLease, leaseRenew),
 			About: aboutOptionalLease,
 			Flags: command.WriteFlags(
 				handleFlag(),
@@ -57,15 +58,6 @@ func Lease() *cli.Command {
 		}.Command(),
 		revokeVerb(),
 	)
-}
-
-// readID parses the first argument as the number of a lease or a ticket. argName appears in the error.
-func readID(s *command.Session, argName string) (uint64, error) {
-	n, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger)
-	if err != nil {
-		return 0, s.Usagef("%s: %v", argName, err)
-	}
-	return n, nil
 }
 
 func leaseList(s *command.Session) error {
@@ -122,10 +114,8 @@ func otherSpellingOfUser(s *command.Session) string {
 
 // readLeases reads the leases that --user and --project select. An empty pool means all pools.
 func readLeases(s *command.Session, pool string) (*client.Answer[apiv1.LeaseList], error) {
-	for _, flag := range []string{"pool", "user", "project"} {
-		if s.IsSet(flag) && s.String(flag) == "" {
-			return nil, s.Usagef("--%s is empty", flag)
-		}
+	if err := s.CheckNotEmpty("pool", "user", "project"); err != nil {
+		return nil, err
 	}
 	if err := signed.CheckName("--pool", pool); err != nil && pool != "" {
 		return nil, s.Usagef("%v", err)
@@ -134,12 +124,11 @@ func readLeases(s *command.Session, pool string) (*client.Answer[apiv1.LeaseList
 }
 
 func fetchLeases(s *command.Session, page client.LeasePage) (*client.Answer[apiv1.LeaseList], error) {
-	return command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.LeaseList], error) {
-		return command.FetchAllPages(func(after uint64) (*client.Answer[apiv1.LeaseList], error) {
-			page.After = after
-			return c.Leases(s.Ctx(), page, o...)
-		}, func(l *apiv1.LeaseList) uint64 { return l.Next })
-	})
+	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.LeaseList], error) {
+		page.After = after
+		return c.Leases(s.Ctx(), page, o...)
+	}
+	return command.QueryPages(s, read).Send()
 }
 
 // leasesOfProduct reads the leases of all pools, and keeps those of one product.
@@ -158,25 +147,17 @@ func leasesOfProduct(s *command.Session, product string) (*client.Answer[apiv1.L
 
 func showLease(p *command.Page, x apiv1.Lease) { p.Fields(noun.LeaseColumns.Details(x)...) }
 
-func leaseShow(s *command.Session) error {
-	lease, err := readLease(s)
-	if err != nil {
-		return err
-	}
+func leaseShow(s *command.Session, lease savedHandle) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Lease], error) {
 		if lease.secret != "" {
 			o = append(o, client.WithHandle(lease.secret))
 		}
 		return c.Lease(s.Ctx(), lease.id, o...)
 	}
-	return command.ReadAndPrint(s, read, showLease)
+	return command.QueryFunc(s, read).Print(showLease)
 }
 
-func leaseRenew(s *command.Session) error {
-	lease, err := readLease(s)
-	if err != nil {
-		return err
-	}
+func leaseRenew(s *command.Session, lease savedHandle) error {
 	const maxIdleSeconds = signed.MaxIdleMinutes * 60
 	idle, err := s.ScaledFlag("idle", noun.InSeconds, 0, maxIdleSeconds)
 	if err != nil {
@@ -189,10 +170,8 @@ func leaseRenew(s *command.Session) error {
 	if lease.secret == "" {
 		return s.Usagef("--handle-file is missing")
 	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Renewed], error) {
-		return c.RenewWith(ctx, lease.id, apiv1.Renewal{Handle: lease.secret, TTL: ttl, Idle: idle})
-	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, renewal apiv1.Renewed) {
+	request := command.Change2(s, (*client.Client).RenewWith, lease.id, apiv1.Renewal{Handle: lease.secret, TTL: ttl, Idle: idle})
+	return request.Print(func(p *command.Page, renewal apiv1.Renewed) {
 		if p.Brief {
 			p.Confirm("renew", "lease %d until %s", renewal.Lease, humanize.FormatTime(renewal.Ends))
 		} else {
@@ -209,25 +188,17 @@ func leaseRenew(s *command.Session) error {
 	})
 }
 
-// printLeaseEnded prints the answer to a request that ends a lease. If the request has failed with err, it returns err.
-func printLeaseEnded(s *command.Session, a *client.Answer[apiv1.LeaseEnded], err error) error {
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, a, func(p *command.Page, _ apiv1.LeaseEnded) { showLeaseEnded(p, a) })
-}
-
-func showLeaseEnded(p *command.Page, a *client.Answer[apiv1.LeaseEnded]) {
-	p.Line("%s", describeLeaseEnd(a))
-	if a.Value.Kept {
+func showLeaseEnded(p *command.Page, result apiv1.LeaseEnded) {
+	p.Line("%s", describeLeaseEnd(result, p.DryRun))
+	if result.Kept {
 		p.Line("The seat was shared, and other sessions are still using it.")
 	}
 }
 
 // describeLeaseEnd says whether a lease has ended, or what its seats are still waiting for.
-func describeLeaseEnd(answer *client.Answer[apiv1.LeaseEnded]) string {
-	switch result := answer.Value; {
-	case answer.DryRun:
+func describeLeaseEnd(result apiv1.LeaseEnded, dryRun bool) string {
+	switch {
+	case dryRun:
 		return fmt.Sprintf("Lease %d would end.", result.Lease)
 	case result.EndsBy != nil: // an isolated node may still be extending the lease
 		return fmt.Sprintf("Lease %d will end when %s is reachable again, or at %s at the latest.", result.Lease,
@@ -239,7 +210,7 @@ func describeLeaseEnd(answer *client.Answer[apiv1.LeaseEnded]) string {
 	case result.Already:
 		return fmt.Sprintf("Lease %d had already ended.", result.Lease)
 	}
-	return fmt.Sprintf("Lease %d has ended.", answer.Value.Lease)
+	return fmt.Sprintf("Lease %d has ended.", result.Lease)
 }
 
 // describeTimeout limits a request whose answer is only needed for a message.
@@ -281,7 +252,7 @@ func leaseRevoke(s *command.Session) error {
 	case s.IsSet("user") || s.IsSet("pool"):
 		return s.Usagef("pass either LEASE, or --user with an optional --pool")
 	}
-	id, err := readID(s, "LEASE")
+	id, err := s.ParseID("LEASE", s.Args[0])
 	if err != nil {
 		return err
 	}
@@ -297,12 +268,12 @@ func leaseRevoke(s *command.Session) error {
 		if description != "" && !result.Already {
 			p.Confirm("revoke", "%s", description)
 		}
-		showLeaseEnded(p, answer)
+		showLeaseEnded(p, result)
 	})
 	if err != nil {
 		return err
 	}
-	noteRevocation(s, answer)
+	noteRevocation(s, answer.Value)
 	return nil
 }
 
@@ -315,7 +286,6 @@ func describeLease(s *command.Session, id uint64) string {
 	if err != nil {
 		return ""
 	}
-	defer c.Close()
 	ctx, cancel := context.WithTimeout(s.Ctx(), describeTimeout)
 	defer cancel()
 	answer, err := c.Lease(ctx, id)
@@ -328,8 +298,7 @@ func describeLease(s *command.Session, id uint64) string {
 }
 
 // noteRevocation says which seats a revocation puts at risk, and what --force could not do, or would do.
-func noteRevocation(s *command.Session, answer *client.Answer[apiv1.LeaseEnded]) {
-	result := answer.Value
+func noteRevocation(s *command.Session, result apiv1.LeaseEnded) {
 	s.NoteRisks(result.AtRisk)
 	force := s.Bool("force")
 	waitsForSite := result.EndsBy != nil // the seat may still be in use at an isolated site until then
@@ -351,12 +320,11 @@ func noteRevocation(s *command.Session, answer *client.Answer[apiv1.LeaseEnded])
 }
 
 func revokeLease(s *command.Session, id uint64) (*client.Answer[apiv1.LeaseEnded], error) {
-	return command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
-		if s.Bool("force") {
-			return c.RevokeByForce(ctx, id, s.String("reason"))
-		}
-		return c.Revoke(ctx, id, s.String("reason"))
-	})
+	revoke := (*client.Client).Revoke
+	if s.Bool("force") {
+		revoke = (*client.Client).RevokeByForce
+	}
+	return command.Change2(s, revoke, id, s.String("reason")).Send()
 }
 
 // revokeUserLeases revokes the leases of --user one by one. After a failure, it still prints the leases that it
@@ -390,11 +358,11 @@ func revokeUserLeases(s *command.Session) error {
 	printErr := s.PrintValue(map[string]any{"leases": ended}, func(p *command.Page) {
 		for i, a := range answers {
 			lease := leases.Value.Leases[i]
-			p.Line("%s on %s: %s", command.Sanitise(lease.Product), command.Sanitise(lease.Client), describeLeaseEnd(a))
+			p.Line("%s on %s: %s", command.Sanitise(lease.Product), command.Sanitise(lease.Client), describeLeaseEnd(a.Value, a.DryRun))
 		}
 	})
 	for _, a := range answers {
-		noteRevocation(s, a)
+		noteRevocation(s, a.Value)
 	}
 	return cmp.Or(revokeErr, printErr)
 }

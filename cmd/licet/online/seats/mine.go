@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strconv"
@@ -48,51 +47,27 @@ func runMine(s *command.Session) error {
 	case s.Bool("free"):
 		return mineFree(s)
 	case s.IsSet("return"):
-		return mineReturn(s)
+		return changeOwn(s, "return", (*client.Client).ReturnMine, showLeaseEnded)
 	case s.IsSet("leave"):
-		return mineLeave(s)
+		return changeOwn(s, "leave", (*client.Client).LeaveMine, showTicketLeft)
 	}
 	return mineList(s)
 }
 
-// readOwnID reads the number of a lease or ticket from a flag.
-func readOwnID(s *command.Session, flag string) (uint64, error) {
+// changeOwn calls send with the lease or the ticket that a flag names, and prints the response.
+func changeOwn[T any](
+	s *command.Session, flag string,
+	send func(*client.Client, context.Context, uint64) (*client.Answer[T], error), render func(*command.Page, T),
+) error {
 	id, err := strconv.ParseUint(s.String(flag), 10, idBits)
 	if err != nil || id == 0 {
-		return 0, s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", flag, s.String(flag))
+		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", flag, s.String(flag))
 	}
-	return id, nil
-}
-
-func mineReturn(s *command.Session) error {
-	id, err := readOwnID(s, "return")
-	if err != nil {
-		return err
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
-		return c.ReturnMine(ctx, id)
-	}
-	answer, err := command.SendChange(s, send)
-	return printLeaseEnded(s, answer, err)
-}
-
-func mineLeave(s *command.Session) error {
-	id, err := readOwnID(s, "leave")
-	if err != nil {
-		return err
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.TicketLeft], error) {
-		return c.LeaveMine(ctx, id)
-	}
-	answer, err := command.SendChange(s, send)
-	return printTicketLeft(s, answer, err)
+	return command.Change1(s, send, id).Print(render)
 }
 
 func mineList(s *command.Session) error {
-	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.MySeats], error) {
-		return c.MySeats(s.Ctx(), o...)
-	}
-	answer, err := command.Read(s, fetch)
+	answer, err := command.Query(s, (*client.Client).MySeats).Send()
 	if err != nil {
 		return err
 	}
@@ -115,32 +90,25 @@ func mineList(s *command.Session) error {
 		}
 		// "CLIENT|HOST" has the released heading, which scripts may parse, and the current one for people.
 		header := []string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT|HOST", "STATE", "POSITION", "SINCE"}
-		p.Table(withSeatAndJob(header, rows))
+		p.Table(withSeatAndJob(header, rows), rows)
 	})
 }
 
-// withSeatAndJob takes rows that have two more cells than the header: a seat and a job. It adds their headings, or
-// removes the two cells if they are empty in every row.
-func withSeatAndJob(header []string, rows [][]string) ([]string, [][]string) {
-	seatColumn := len(header)
-	jobColumn := seatColumn + 1
-	hasSeatOrJob := func(row []string) bool { return row[seatColumn] != "" || row[jobColumn] != "" }
+// withSeatAndJob adds the headings of the two cells that follow in each row, a seat and a job. It leaves the headings
+// empty, which hides the columns, if no row has either.
+func withSeatAndJob(header []string, rows [][]string) []string {
+	hasSeatOrJob := func(row []string) bool { return row[len(header)] != "" || row[len(header)+1] != "" }
 	if slices.ContainsFunc(rows, hasSeatOrJob) {
-		return append(header, "SEAT", "JOB"), rows
+		return append(header, "SEAT", "JOB")
 	}
-	for i := range rows {
-		rows[i] = rows[i][:seatColumn]
-	}
-	return header, rows
+	return append(header, "", "")
 }
 
 func mineFree(s *command.Session) error {
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.MyPoolList], error) {
-		return command.FetchAllPages(func(after string) (*client.Answer[apiv1.MyPoolList], error) {
-			return c.MyPools(s.Ctx(), after, 0, o...)
-		}, func(l *apiv1.MyPoolList) string { return l.Next })
+	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.MyPoolList], error) {
+		return c.MyPools(s.Ctx(), after, 0, o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.MyPoolList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.MyPoolList) {
 		var rows [][]string
 		for _, pool := range list.Pools {
 			for _, product := range pool.Products {
@@ -190,7 +158,6 @@ func desktopMine(s *command.Session) error {
 	if err != nil {
 		return desktopMineOffline(s, err)
 	}
-	defer c.Close()
 	principal, err := c.Principal(ctx)
 	if err != nil {
 		return desktopMineOffline(s, err)
@@ -259,13 +226,16 @@ func removeIfEnded(ctx context.Context, c *client.Client, entry desktop.Entry) (
 func listLocalSeats(s *command.Session, cluster *desktop.Cluster, entries []desktop.Entry) error {
 	mySeats := apiv1.MySeats{User: desktop.Login(), Leases: []apiv1.Lease{}, Tickets: []apiv1.Ticket{}}
 	var rows [][]string
-	var remarks []string
+	noteHeading := "" // hides the column unless a seat has a note
 	for _, entry := range entries {
 		lease := withoutSecrets(entry.Lease)
 		if lease.Borrow && time.Now().After(lease.Ends) {
 			continue
 		}
-		remarks = append(remarks, describeOrigin(cluster, entry))
+		note := describeOrigin(cluster, entry)
+		if note != "" {
+			noteHeading = "NOTE"
+		}
 		mySeats.Leases = append(mySeats.Leases, lease)
 		borrowedUntil := ""
 		if lease.Borrow {
@@ -273,18 +243,12 @@ func listLocalSeats(s *command.Session, cluster *desktop.Cluster, entries []desk
 		}
 		rows = append(rows, []string{
 			humanize.FormatUint(lease.ID), lease.Pool, lease.Product, humanize.FormatUint(lease.Count),
-			humanize.FormatTime(lease.Since), borrowedUntil, noun.SeatNames(lease), lease.Job,
+			humanize.FormatTime(lease.Since), borrowedUntil, noun.SeatNames(lease), lease.Job, note,
 		})
 	}
 	return s.PrintValue(mySeats, func(p *command.Page) {
-		header, rows := withSeatAndJob([]string{"LEASE", "POOL", "PRODUCT", "SEATS", "SINCE", "BORROWED UNTIL"}, rows)
-		if cmp.Or(remarks...) != "" {
-			header = append(header, "NOTE")
-			for i, remark := range remarks {
-				rows[i] = append(rows[i], remark)
-			}
-		}
-		p.Table(header, rows)
+		header := withSeatAndJob([]string{"LEASE", "POOL", "PRODUCT", "SEATS", "SINCE", "BORROWED UNTIL"}, rows)
+		p.Table(append(header, noteHeading), rows)
 	})
 }
 
@@ -319,7 +283,10 @@ func returnLocalSeat(s *command.Session, c *client.Client, cluster *desktop.Clus
 			"Lease %s is on another computer, %s, where a program may be using it. Nothing was changed.", id, host)
 	}
 	answer, err := checkInStoredLease(s, c, entries[i])
-	return printLeaseEnded(s, answer, seatrequest.ForEndUser(err))
+	if err != nil {
+		return seatrequest.ForEndUser(err)
+	}
+	return command.PrintAnswer(s, answer, showLeaseEnded)
 }
 
 // checkInStoredLease checks a lease in, and then removes it from this host.

@@ -2,10 +2,12 @@
 package seats
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -29,11 +31,11 @@ func Pool() *cli.Command {
 		command.Verb{
 			Name: "show", Usage: "show a pool and its seat usage, or its pool file with -o yaml",
 			Args:  []string{"POOL"},
-			Flags: command.ViewFlags(), Run: poolShow,
+			Flags: command.ViewFlags(), Run: command.WithArg(poolName, poolShow),
 		}.Command(),
 		updateVerb(), editVerb(), applyVerb(),
 		command.Verb{
-			Name: "delete", Usage: "delete a pool", Args: []string{"POOL"}, Run: poolDelete,
+			Name: "delete", Usage: "delete a pool", Args: []string{"POOL"}, Run: command.WithArg(poolName, poolDelete),
 			Flags: command.WriteFlags(&cli.BoolFlag{
 				Name:  "force",
 				Usage: "also end the pool's leases, offers and tickets",
@@ -43,7 +45,8 @@ func Pool() *cli.Command {
 		poolVerb("deactivate", "stop new checkouts and offers in a pool; existing leases continue",
 			(*client.Client).DeactivatePool).Command(),
 		command.Verb{
-			Name: "usage", Usage: "list peak usage and denials for each hour", Args: []string{"POOL"}, Run: poolUsage,
+			Name: "usage", Usage: "list peak usage and denials for each hour", Args: []string{"POOL"},
+			Run:    command.WithArg(poolName, poolUsage),
 			Hidden: true,
 			Flags: command.ViewFlags(
 				&cli.StringFlag{Name: "product", Usage: "show only `PRODUCT`"},
@@ -66,50 +69,25 @@ func Pool() *cli.Command {
 
 // poolName is the pool that the first argument names.
 func poolName(s *command.Session) (string, error) {
-	if err := signed.CheckName("POOL", s.Args[0]); err != nil {
-		return "", s.Usagef("%v", err)
-	}
-	return s.Args[0], nil
+	return s.Args[0], s.CheckArgs(signed.CheckName("POOL", s.Args[0]))
 }
 
 // poolVerb builds a command whose only argument is a pool. send is the client's method that makes the change.
 func poolVerb(
 	name, usage string, send func(*client.Client, context.Context, string) (*client.Answer[apiv1.PoolChange], error),
 ) command.Verb {
-	run := func(s *command.Session) error {
-		pool, err := poolName(s)
-		if err != nil {
-			return err
-		}
-		change := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-			return send(c, ctx, pool)
-		}
-		answer, err := command.SendChange(s, change)
-		return printPoolChange(s, name, answer, err)
-	}
+	run := command.WithArg(poolName, func(s *command.Session, pool string) error {
+		return changePool(s, name, command.Change1(s, send, pool))
+	})
 	return command.Verb{Name: name, Usage: usage, Args: []string{"POOL"}, Flags: command.WriteFlags(), Run: run}
 }
 
-func poolDelete(s *command.Session) error {
-	pool, err := poolName(s)
-	if err != nil {
-		return err
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		return c.DeletePool(ctx, pool, s.Bool("force"))
-	}
-	a, err := command.SendChange(s, send)
-	return printPoolChange(s, "delete", a, err)
+func poolDelete(s *command.Session, pool string) error {
+	return changePool(s, "delete", command.Change2(s, (*client.Client).DeletePool, pool, s.Bool("force")))
 }
 
-func poolShow(s *command.Session) error {
-	pool, err := poolName(s)
-	if err != nil {
-		return err
-	}
-	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Pool], error) {
-		return c.Pool(s.Ctx(), pool, o...)
-	})
+func poolShow(s *command.Session, pool string) error {
+	answer, err := command.Query1(s, (*client.Client).Pool, pool).Send()
 	if err != nil {
 		return err
 	}
@@ -120,20 +98,13 @@ func poolShow(s *command.Session) error {
 }
 
 func poolList(s *command.Session) error {
-	contract := s.String("contract")
-	if s.IsSet("contract") {
-		if err := signed.CheckContractName("--contract", contract); err != nil {
-			return s.Usagef("%v", err)
-		}
+	if err := s.CheckFlag("contract", signed.CheckContractName); err != nil {
+		return err
 	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.PoolList], error) {
-		fetchPage := func(after string) (*client.Answer[apiv1.PoolList], error) {
-			return c.Pools(s.Ctx(), client.PoolPage{Contract: contract, After: after}, o...)
-		}
-		nextCursor := func(page *apiv1.PoolList) string { return page.Next }
-		return command.FetchAllPages(fetchPage, nextCursor)
+	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.PoolList], error) {
+		return c.Pools(s.Ctx(), client.PoolPage{Contract: s.String("contract"), After: after}, o...)
 	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.PoolList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.PoolList) {
 		command.PrintList(p, noun.PoolColumns, list.Pools)
 		for _, note := range noun.StandbyNotes(list.Pools) {
 			s.Note("%s", note)
@@ -141,27 +112,14 @@ func poolList(s *command.Session) error {
 	})
 }
 
-func poolUsage(s *command.Session) error {
-	pool, err := poolName(s)
-	if err != nil {
+func poolUsage(s *command.Session, pool string) error {
+	from, fromErr := s.StartTime("from")
+	to, toErr := s.EndTime("to")
+	if err := cmp.Or(fromErr, toErr); err != nil {
 		return err
 	}
-	query := client.UsageOf{Pool: pool, Product: s.String("product")}
-	const startOfDay, endOfDay = false, true // what a date without a time means
-	if s.IsSet("from") {
-		if query.From, err = s.TimeFlag("from", startOfDay); err != nil {
-			return err
-		}
-	}
-	if s.IsSet("to") {
-		if query.To, err = s.TimeFlag("to", endOfDay); err != nil {
-			return err
-		}
-	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Usage], error) {
-		return c.Usage(s.Ctx(), query, o...)
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, usage apiv1.Usage) {
+	query := client.UsageOf{Pool: pool, Product: s.String("product"), From: from, To: to}
+	return command.Query1(s, (*client.Client).Usage, query).Print(func(p *command.Page, usage apiv1.Usage) {
 		var rows [][]string
 		for _, hour := range usage.Hours {
 			var denials []string
@@ -181,14 +139,17 @@ func poolUsage(s *command.Session) error {
 	})
 }
 
-// printPoolChange prints the answer to a verb such as create, activate or delete. Brief output confirms the change in a
-// sentence, and other output shows the whole pool. If the request failed, it only returns err.
-func printPoolChange(s *command.Session, verb string, answer *client.Answer[apiv1.PoolChange], err error) error {
+// changePool sends the request of a verb such as create, activate or delete. Brief output confirms the change in a
+// sentence, and other output shows the whole pool.
+func changePool(s *command.Session, verb string, request command.Request[apiv1.PoolChange]) error {
+	answer, err := request.Send()
 	if err != nil {
 		return err
 	}
 	s.NoteRisks(answer.Value.AtRisk)
-	defer noteMissingClientToken(s, answer.Value) // the note follows the answer
+	if answer.Value.NoClient && s.Brief() {
+		defer s.Note("desktops and jobs need a token for this pool; see `licet help token create`")
+	}
 	defer s.PrintWarnings(answer.Value.Warnings)
 	return command.PrintAnswer(s, answer, func(p *command.Page, change apiv1.PoolChange) {
 		switch {
@@ -201,12 +162,6 @@ func printPoolChange(s *command.Session, verb string, answer *client.Answer[apiv
 			showEffects(p, change)
 		}
 	})
-}
-
-func noteMissingClientToken(s *command.Session, change apiv1.PoolChange) {
-	if change.NoClient && s.Brief() {
-		s.Note("desktops and jobs need a token for this pool; see `licet help token create`")
-	}
 }
 
 func showCreated(p *command.Page, change apiv1.PoolChange) {
@@ -255,11 +210,19 @@ func showPoolChange(p *command.Page, change apiv1.PoolChange) {
 // showEffects says what a change does to tickets, leases and other pools.
 func showEffects(p *command.Page, change apiv1.PoolChange) {
 	showDroppedTickets(p, change)
-	showAffectedLeases(p, change)
-	if lines := noun.DescribeLosses(change.Losses); len(lines) > 0 {
-		p.Paragraph("%s", strings.Join(lines, "\n"))
+	leaseEffect := "ended"
+	if p.DryRun && !change.Deleted {
+		leaseEffect = "would not be granted again"
 	}
-	if change.NoClient && !p.Brief { // brief output has noteMissingClientToken instead
+	if change.LeasesTotal > 0 {
+		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), leaseEffect,
+			joinNumbers(change.Leases))
+	}
+	if change.UsersTotal > 0 {
+		p.SafeLine("Held by %s: %s", humanize.Plural(change.UsersTotal, "user"), strings.Join(change.Users, ", "))
+	}
+	showLosses(p, change.Losses)
+	if change.NoClient && !p.Brief { // brief output gets a note from changePool instead
 		p.Paragraph("No client token can use this pool yet. To change a token's pools, run " +
 			"`licet token update TOKEN --pools LIST`.\n" +
 			"To create a token for all pools, run " +
@@ -274,19 +237,9 @@ func showEffects(p *command.Page, change apiv1.PoolChange) {
 	}
 }
 
-// showAffectedLeases lists the leases that a change ends or no longer allows, and their users.
-func showAffectedLeases(p *command.Page, change apiv1.PoolChange) {
-	leaseEffect := "ended"
-	if p.DryRun && !change.Deleted {
-		leaseEffect = "would not be granted again"
-	}
-	if change.LeasesTotal > 0 {
-		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), leaseEffect,
-			joinNumbers(change.Leases))
-	}
-	if change.UsersTotal > 0 {
-		p.Line("Held by %s: %s", humanize.Plural(change.UsersTotal, "user"),
-			command.Sanitise(strings.Join(change.Users, ", ")))
+func showLosses(p *command.Page, losses []apiv1.PoolLoss) {
+	if lines := noun.DescribeLosses(losses); len(lines) > 0 {
+		p.Paragraph("%s", strings.Join(lines, "\n"))
 	}
 }
 
@@ -321,5 +274,11 @@ func showPool(p *command.Page, pool apiv1.Pool) {
 		p.Line("")
 		command.PrintList(p, noun.SeatLimitColumns, limits)
 	}
-	showSupply(p, pool)
+	if pool.Supply != nil {
+		p.Line("")
+		command.PrintList(p, noun.PoolContractColumns, pool.Supply.Contracts)
+	}
+	for _, w := range noun.PoolWarnings(pool, time.Now()) {
+		p.Line("\nWarning: %s. %s", w.What, w.Next)
+	}
 }

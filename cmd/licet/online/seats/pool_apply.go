@@ -75,7 +75,6 @@ func poolApply(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	steps, err := readSteps(s, c, files)
 	if err != nil {
 		return err
@@ -111,8 +110,11 @@ func (step *applyStep) leaveSizeToContracts(s *command.Session) {
 
 // applySteps tries all steps, carries them out unless --dry-run is set, and prints what was done.
 func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error {
-	if err := dryRunSteps(s, c, steps); err != nil {
-		return err
+	// Find out what each step would change on its own.
+	for _, step := range steps {
+		if err := step.dryRun(s.Ctx(), c); err != nil {
+			return step.annotateError(err)
+		}
 	}
 	slices.SortStableFunc(steps, func(a, b *applyStep) int { return cmp.Compare(a.sortRank(), b.sortRank()) })
 	changing := selectChangingSteps(steps)
@@ -134,16 +136,6 @@ func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error 
 			"the earlier ones stay changed", reason)
 	}
 	return applyOneByOne(s, c, steps)
-}
-
-// dryRunSteps finds out what each step would change on its own.
-func dryRunSteps(s *command.Session, c *client.Client, steps []*applyStep) error {
-	for _, step := range steps {
-		if err := step.dryRun(s.Ctx(), c); err != nil {
-			return step.annotateError(err)
-		}
-	}
-	return nil
 }
 
 // selectChangingSteps returns the steps that must be sent. A pool that matches its file can still change, if its size
@@ -202,9 +194,7 @@ func applyOneByOne(s *command.Session, c *client.Client, steps []*applyStep) err
 		}
 		var err error
 		if step.result, err = step.send(s.Ctx(), c); err != nil {
-			done, remaining := steps[:i], steps[i+1:]
-			printErr := printSteps(s, done)
-			return cmp.Or(printErr, step.annotateError(addRetryAdvice(err, len(remaining))))
+			return cmp.Or(printSteps(s, steps[:i]), step.annotateError(addRetryAdvice(err, len(steps[i+1:]))))
 		}
 		step.shortageErr = nil
 	}
@@ -287,7 +277,7 @@ func (step *applyStep) annotateError(err error) error {
 	return err
 }
 
-// addRetryAdvice says how to go on after a step has failed.
+// addRetryAdvice says how to go on after a step has failed. remaining counts the files that were not tried.
 func addRetryAdvice(err error, remaining int) error {
 	e, ok := errors.AsType[*client.Error](err)
 	if !ok {
@@ -305,13 +295,10 @@ func addRetryAdvice(err error, remaining int) error {
 	return err
 }
 
-// This part sends the steps of `licet pool apply` in one request, so that all pools change or none does. Each step
-// makes one pool match its file.
-
 var errTooManyPools = fmt.Errorf("more than %d pools change", plain.MaxPoolsAtOnce)
 
-// applyBatch sends all steps in one request (rule P12), and stores each step's result. With --dry-run, it also returns
-// what other pools would lose through the change.
+// applyBatch sends all steps in one request, so that all pools change or none does (rule P12), and stores each step's
+// result. With --dry-run, it also returns what other pools would lose through the change.
 func applyBatch(s *command.Session, c *client.Client, steps []*applyStep) ([]apiv1.PoolLoss, error) {
 	if len(steps) > plain.MaxPoolsAtOnce {
 		return nil, errTooManyPools
@@ -381,8 +368,7 @@ func annotateBatchError(steps []*applyStep, err error) error {
 			return step.annotateError(err)
 		}
 	}
-	const noFilesLeft = 0
-	return addRetryAdvice(err, noFilesLeft)
+	return addRetryAdvice(err, 0)
 }
 
 // expandPoolFiles replaces directories by their files.
@@ -426,8 +412,7 @@ func readSteps(s *command.Session, c *client.Client, files []string) (steps []*a
 		case err != nil:
 			errs = append(errs, err)
 		case fileByPool[d.Name] != "":
-			errs = append(errs,
-				fmt.Errorf("%s: pool %s is already defined in %s", file, d.Name, fileByPool[d.Name]))
+			errs = append(errs, fmt.Errorf("%s: pool %s is already defined in %s", file, d.Name, fileByPool[d.Name]))
 		default:
 			fileByPool[d.Name] = file
 			steps = append(steps, &applyStep{file: file, desired: *d})
@@ -439,9 +424,6 @@ func readSteps(s *command.Session, c *client.Client, files []string) (steps []*a
 	}
 	return steps, nil
 }
-
-// This part prints the steps of `licet pool apply`. Each step makes one pool match its file. A step has no result if
-// its pool doesn't change, or if its dry run lacked seats that another step may free (shortageErr).
 
 // stepOutput is the JSON output for one step.
 type stepOutput struct {
@@ -471,7 +453,7 @@ func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss
 			output.Action = "update"
 		case step.result != nil:
 			output.Action = "update"
-			output.Changes = updateResult{step.result, step.current.Definition}.changes()
+			output.Changes = poolChanges(step.current.Definition, step.result.Value.Pool.Definition)
 			output.Warnings = step.result.Value.Warnings
 			s.NoteRisks(step.result.Value.AtRisk)
 		}
@@ -486,9 +468,7 @@ func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss
 		for _, step := range steps {
 			step.show(p)
 		}
-		if lines := noun.DescribeLosses(losses); len(lines) > 0 {
-			p.Paragraph("%s", strings.Join(lines, "\n"))
-		}
+		showLosses(p, losses)
 	})
 }
 
@@ -504,7 +484,8 @@ func (step *applyStep) show(p *command.Page) {
 	case step.result == nil:
 		p.ConfirmUpdate("pool "+name, nil)
 	default:
-		showUpdate(p, updateResult{step.result, step.current.Definition})
+		update := updateResult{step.result, step.current.Definition}
+		update.confirm(p, step.result.Value)
 	}
 	if step.poolExists() {
 		showInactive(p, *step.current)

@@ -31,7 +31,9 @@ func createVerb() *cli.Command {
 		Usage: "create a resource pool of `RESOURCES` such as test rigs: a comma-separated list of names, or a count",
 	}
 	// A new pool has no access rules to clear.
-	settings := withoutFlags(poolfile.Flags(), "clear-user", "clear-group", "clear-domain", "clear-guest")
+	settings := slices.DeleteFunc(poolfile.Flags(), func(f cli.Flag) bool {
+		return slices.Contains([]string{"clear-user", "clear-group", "clear-domain", "clear-guest"}, f.Names()[0])
+	})
 	return command.Verb{
 		Name:         "create",
 		Usage:        "create a pool of a vendor's seats, or of shared resources such as test rigs",
@@ -49,15 +51,11 @@ func createVerb() *cli.Command {
 	}.Command()
 }
 
-func withoutFlags(flags []cli.Flag, names ...string) []cli.Flag {
-	return slices.DeleteFunc(flags, func(f cli.Flag) bool { return slices.Contains(names, f.Names()[0]) })
-}
-
 func poolCreate(s *command.Session) error {
 	if len(s.Args) == 0 && !s.IsSet("name") {
 		return s.Usagef("NAME is missing")
 	}
-	if usesLegacyCreate(s) {
+	if !s.IsSet("resources") && (s.IsSet("name") || isPoolFile(s.Args[0])) {
 		s.LegacyOutput = true
 		return createInactive(s)
 	}
@@ -78,12 +76,12 @@ func poolCreate(s *command.Session) error {
 		}
 		return pooldef.Create(ctx, c, d)
 	}
-	answer, err := command.SendChange(s, send)
+	err = changePool(s, "create", command.ChangeFunc(s, send))
 	if s.IsSet("size") {
 		omitSize := func(_, _ string) string { return "Omit --size to get all unallocated seats." }
-		err = adviseOnRemainingSeats(err, omitSize)
+		return adviseOnRemainingSeats(err, omitSize)
 	}
-	return printPoolChange(s, "create", answer, err)
+	return err
 }
 
 // adviseOnRemainingSeats replaces an error's next step if the contract has some seats of a product, but too few. next
@@ -94,11 +92,6 @@ func adviseOnRemainingSeats(err error, next func(product, free string) string) e
 		e.Next = next(e.Facts["product"].String(), e.Facts["free"].String())
 	}
 	return err
-}
-
-func resourcesHint(pool string) string {
-	return "For a vendor's seats, pass --product or --contract. For shared resources such as test rigs, " +
-		"use `licet pool create " + pool + " --resources rig-a,rig-b`."
 }
 
 // completeDefinition completes a definition with the flags, the contract and the defaults.
@@ -199,7 +192,9 @@ func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefin
 			humanize.AbbreviateList(required))
 	case !s.IsSet("product"):
 		// The product was only guessed from the pool's name.
-		return command.Usagef(resourcesHint(d.Name), "%s: --product is missing; %s", s.Name(), availableText)
+		return command.Usagef("For a vendor's seats, pass --product or --contract. For shared resources such as test rigs, "+
+			"use `licet pool create "+d.Name+" --resources rig-a,rig-b`.",
+			"%s: --product is missing; %s", s.Name(), availableText)
 	}
 	return command.Failf(command.ExitNotFound, "Load the vendor's contract with `licet contract apply FILE`.",
 		"no current contract grants %s; %s", humanize.AbbreviateList(required), availableText)
@@ -209,12 +204,7 @@ func chooseContract(s *command.Session, all []apiv1.Contract, d *apiv1.PoolDefin
 // number such as 3x counts too, so that it causes an error instead of becoming a name.
 func isMeantAsResourceCount(value string) bool {
 	firstLetter := strings.IndexFunc(value, unicode.IsLetter)
-	if firstLetter < 0 {
-		return true
-	}
-	startsWithLetter := firstLetter == 0
-	isList := strings.Contains(value, ",")
-	return !startsWithLetter && !isList
+	return firstLetter < 0 || firstLetter > 0 && !strings.Contains(value, ",")
 }
 
 // readResources makes the definition a resource pool, with the number or the names that --resources gives.
@@ -225,10 +215,8 @@ func readResources(s *command.Session, definition *apiv1.PoolDefinition) (err er
 	*definition = client.OwnPool(definition.Name, 0) // a resource pool, whose size is set below
 	value := s.String("resources")
 	if isMeantAsResourceCount(value) {
-		if definition.Size, err = humanize.ParseUint(value, 1, plain.MaxSharedResources); err != nil {
-			return s.Usagef("--resources: %v", err)
-		}
-		return nil
+		definition.Size, err = s.Number("resources", 1, plain.MaxSharedResources)
+		return err
 	}
 	for name := range strings.SplitSeq(value, ",") {
 		if err := signed.CheckName("--resources", name); err != nil {
@@ -238,14 +226,6 @@ func readResources(s *command.Session, definition *apiv1.PoolDefinition) (err er
 		definition.Size++
 	}
 	return nil
-}
-
-// usesLegacyCreate reports whether `licet pool create` was called as in earlier releases: with --name or a file.
-func usesLegacyCreate(s *command.Session) bool {
-	if s.IsSet("resources") {
-		return false
-	}
-	return s.IsSet("name") || isPoolFile(s.Args[0])
 }
 
 // createInactive keeps the behaviour of earlier releases for `licet pool create` with a file or with --name. The
@@ -263,9 +243,7 @@ func createInactive(s *command.Session) (err error) {
 	}
 	lacksSize := definition.Size == 0 && !noun.FollowsContracts(*definition)
 	if definition.Name == "" || definition.Contract == "" || lacksSize || len(definition.Products) == 0 {
-		return s.Usagef(
-			"--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up",
-		)
+		return s.Usagef("--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up")
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		if !fromFile && !s.IsSet("ride-out") {
@@ -281,8 +259,7 @@ func createInactive(s *command.Session) (err error) {
 		}
 		return answer, err
 	}
-	answer, err := command.SendChange(s, send)
-	return printPoolChange(s, "create", answer, err)
+	return changePool(s, "create", command.ChangeFunc(s, send))
 }
 
 // noteGracePeriod warns if a pool has no partition grace period (RideOut), although the cluster's default has one.

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"context"
 	"crypto/rand"
 	"encoding/json"
 	"maps"
@@ -29,7 +28,6 @@ func seatGroup() *cli.Command {
 				"you can repeat the flag" + usageSuffix,
 		}
 	}
-	withUpdateFlags := command.ReplaceFlags // adds the flags of every command that replaces an object
 	poolAndSeat := []string{"POOL", "SEAT"}
 	return command.Group("seat", "manage the individual resources in a resource pool",
 		command.Verb{
@@ -37,14 +35,14 @@ func seatGroup() *cli.Command {
 			Usage: "list a pool's shared resources, and which job is using each",
 			Args:  []string{"POOL"},
 			Flags: command.ViewFlags(),
-			Run:   listSeats,
+			Run:   command.WithArg(poolName, listSeats),
 		}.Command(),
 		command.Verb{
 			Name:         "create",
 			BriefInPipes: true,
 			Usage:        "add a named resource to a pool",
 			Args:         []string{"POOL", "NAME"},
-			Flags:        withUpdateFlags(valueFlag("")),
+			Flags:        command.ReplaceFlags(valueFlag("")),
 			Run:          addSeat,
 			About:        "The resource gets the lowest unused number.",
 		}.Command(),
@@ -54,7 +52,7 @@ func seatGroup() *cli.Command {
 			Usage:        "rename a resource, or change the values that its jobs get",
 			Args:         poolAndSeat,
 			Run:          changeSeat,
-			Flags: withUpdateFlags(&cli.StringFlag{
+			Flags: command.ReplaceFlags(&cli.StringFlag{
 				Name:  "name",
 				Usage: "the resource's new `NAME`; an empty NAME removes the name",
 			},
@@ -66,7 +64,7 @@ func seatGroup() *cli.Command {
 			BriefInPipes: true,
 			Usage:        "remove a resource permanently",
 			Args:         poolAndSeat,
-			Flags:        withUpdateFlags(),
+			Flags:        command.ReplaceFlags(),
 			Run:          removeSeat,
 			About: "SEAT is the resource's name or number. The other resources keep their numbers. A named resource\n" +
 				"can't be removed while a job is using it.",
@@ -77,7 +75,7 @@ func seatGroup() *cli.Command {
 			Usage:        "take a resource out of service",
 			Args:         poolAndSeat,
 			Run:          disableSeat,
-			Flags: withUpdateFlags(&cli.StringFlag{
+			Flags: command.ReplaceFlags(&cli.StringFlag{
 				Name:  "reason",
 				Usage: "`TEXT` shown in lists and to anybody who requests the resource (required)",
 			},
@@ -90,28 +88,17 @@ func seatGroup() *cli.Command {
 			BriefInPipes: true,
 			Usage:        "put a resource back into service",
 			Args:         poolAndSeat,
-			Flags:        withUpdateFlags(),
+			Flags:        command.ReplaceFlags(),
 			Run:          enableSeat,
 		}.Command(),
 	)
 }
 
-func listSeats(s *command.Session) error {
-	pool, err := poolName(s)
-	if err != nil {
-		return err
-	}
-	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[seatList], error) {
+func listSeats(s *command.Session, pool string) error {
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[seatList], error) {
 		return readSeats(s, c, pool, o...)
-	})
-	if err != nil {
-		return err
 	}
-	// JSON output prints Raw, which is still empty because the answer was put together from several responses.
-	if answer.Raw, err = json.Marshal(answer.Value); err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, x seatList) {
+	return command.QueryFunc(s, read).Print(func(p *command.Page, x seatList) {
 		command.PrintList(p, noun.ResourceColumns, x.Seats)
 	})
 }
@@ -137,8 +124,9 @@ func readSeats(
 	if err != nil {
 		return nil, err
 	}
-	resources := noun.ResourcesOf(poolAnswer.Value.Definition, leases.Value.Leases)
-	return &client.Answer[seatList]{Meta: leases.Meta, Value: seatList{resources}}, nil
+	list := seatList{noun.ResourcesOf(poolAnswer.Value.Definition, leases.Value.Leases)}
+	raw, err := json.Marshal(list)
+	return &client.Answer[seatList]{Meta: leases.Meta, Value: list, Raw: raw}, err
 }
 
 func checkResourcePool(s *command.Session, pool apiv1.Pool) error {
@@ -149,16 +137,12 @@ func checkResourcePool(s *command.Session, pool apiv1.Pool) error {
 	return nil
 }
 
-// editSeats updates a pool with the list of seats that edit returns.
-func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, error)) (updateResult, error) {
-	pool, err := poolName(s)
-	if err != nil {
-		return updateResult{}, err
+// editSeats updates a pool with the list of seats that edit returns, and prints the pool's resources.
+func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, error)) error {
+	if err := s.CheckArgs(signed.CheckName("POOL", s.Args[0]), signed.CheckName("SEAT", s.Args[1])); err != nil {
+		return err
 	}
-	if err := signed.CheckName("SEAT", s.Args[1]); err != nil {
-		return updateResult{}, s.Usagef("%v", err)
-	}
-	return updatePool(s, pool, func(_ *client.Client, current apiv1.Pool) (d apiv1.PoolDefinition, err error) {
+	change := func(_ *client.Client, current apiv1.Pool) (d apiv1.PoolDefinition, err error) {
 		d = current.Definition
 		if err := checkResourcePool(s, apiv1.Pool{Definition: d}); err != nil {
 			return d, err
@@ -166,6 +150,10 @@ func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, 
 		d.Seats, err = edit(noun.DefinedResources(d))
 		d.Size = uint64(len(d.Seats))
 		return d, err
+	}
+	return updatePool(s, s.Args[0], change, func(p *command.Page, change apiv1.PoolChange) {
+		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(change.Pool.Definition, nil))
+		showDroppedTickets(p, change)
 	})
 }
 
@@ -183,7 +171,7 @@ func findSeat(s *command.Session, list []apiv1.OwnSeat) (int, error) {
 }
 
 // editSeat is editSeats for the seat that the arguments name.
-func editSeat(s *command.Session, edit func(*apiv1.OwnSeat) error) (updateResult, error) {
+func editSeat(s *command.Session, edit func(*apiv1.OwnSeat) error) error {
 	return editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
 		i, err := findSeat(s, list)
 		if err != nil {
@@ -213,29 +201,27 @@ func setValues(s *command.Session, seat *apiv1.OwnSeat) error {
 }
 
 func addSeat(s *command.Session) error {
-	update, err := editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
+	return editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
 		seat := apiv1.OwnSeat{Name: s.Args[1]}
 		err := setValues(s, &seat)
 		return append(list, seat), err
 	})
-	return printSeats(s, update, err)
 }
 
 func changeSeat(s *command.Session) error {
 	if !s.IsSet("name") && !s.IsSet("value") {
 		return s.Usagef("--name or --value is missing")
 	}
-	update, err := editSeat(s, func(seat *apiv1.OwnSeat) error {
+	return editSeat(s, func(seat *apiv1.OwnSeat) error {
 		if s.IsSet("name") {
 			seat.Name = s.String("name")
 		}
 		return setValues(s, seat)
 	})
-	return printSeats(s, update, err)
 }
 
 func removeSeat(s *command.Session) error {
-	update, err := editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
+	return editSeats(s, func(list []apiv1.OwnSeat) ([]apiv1.OwnSeat, error) {
 		i, err := findSeat(s, list)
 		switch {
 		case err != nil:
@@ -246,15 +232,13 @@ func removeSeat(s *command.Session) error {
 		}
 		return slices.Delete(list, i, i+1), nil
 	})
-	return printSeats(s, update, err)
 }
 
 func enableSeat(s *command.Session) error {
-	update, err := editSeat(s, func(seat *apiv1.OwnSeat) error {
+	return editSeat(s, func(seat *apiv1.OwnSeat) error {
 		seat.OutOfService = new("") // an empty reason enables the resource, while nil would leave it as it is
 		return nil
 	})
-	return printSeats(s, update, err)
 }
 
 func disableSeat(s *command.Session) error {
@@ -266,11 +250,11 @@ func disableSeat(s *command.Session) error {
 	if err := plain.CheckLine("--reason", reason); err != nil {
 		return s.Usagef("%v", err)
 	}
-	update, err := editSeat(s, func(seat *apiv1.OwnSeat) error {
+	err := editSeat(s, func(seat *apiv1.OwnSeat) error {
 		seat.OutOfService = &reason
 		return nil
 	})
-	if err := printSeats(s, update, err); err != nil {
+	if err != nil {
 		return err
 	}
 	return noteOrRevokeLease(s, reason)
@@ -279,42 +263,33 @@ func disableSeat(s *command.Session) error {
 // noteOrRevokeLease reports the lease that is still using a disabled resource, or revokes the lease with --now. The
 // resource is already out of service, so no new lease can follow.
 func noteOrRevokeLease(s *command.Session, reason string) error {
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
-		all, err := readSeats(s, c, s.Args[0])
-		if err != nil {
-			return nil, err
-		}
-		i := slices.IndexFunc(all.Value.Seats, func(resource noun.Resource) bool {
-			return resource.HasNameOrNumber(s.Args[1]) && resource.Lease.ID != 0
-		})
-		if i < 0 {
-			return nil, nil //nolint:nilnil // There is no lease to end.
-		}
-		lease := all.Value.Seats[i].Lease
-		if !s.Bool("now") {
-			s.Note("lease %d of %s is still using the resource; its job is allowed to finish", lease.ID,
-				command.Sanitise(lease.User))
-			return nil, nil //nolint:nilnil // As above.
-		}
-		// The pool's update was sent with the id from --request-id, and two different requests can't share an id.
-		ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), lease.ID, reason)
-		if err == nil {
-			s.Note("%s", describeLeaseEnd(ended))
-			s.NoteRisks(ended.Value.AtRisk)
-		}
-		return ended, err
+	c, err := s.Client()
+	if err != nil {
+		return err
 	}
-	_, err := command.SendChange(s, send)
-	if client.CodeOf(err) == apiv1.CodeLeaseEnded {
-		return nil // the lease has ended in the meantime
+	all, err := readSeats(s, c, s.Args[0])
+	if err != nil {
+		return err
 	}
-	return err
-}
-
-// printSeats takes the results of editSeats, and prints the pool's resources unless the update has failed.
-func printSeats(s *command.Session, u updateResult, err error) error {
-	return printUpdate(s, u, err, func(p *command.Page, change apiv1.PoolChange) {
-		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(change.Pool.Definition, nil))
-		showDroppedTickets(p, change)
+	i := slices.IndexFunc(all.Value.Seats, func(resource noun.Resource) bool {
+		return resource.HasNameOrNumber(s.Args[1]) && resource.Lease.ID != 0
 	})
+	if i < 0 {
+		return nil
+	}
+	lease := all.Value.Seats[i].Lease
+	if !s.Bool("now") {
+		s.Note("lease %d of %s is still using the resource; its job is allowed to finish", lease.ID, lease.User)
+		return nil
+	}
+	ctx, _ := s.WriteContext() // the pool's update has checked the flags
+	// That update was sent with the id from --request-id, and two different requests can't share an id.
+	ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), lease.ID, reason)
+	if err == nil {
+		s.Note("%s", describeLeaseEnd(ended.Value, ended.DryRun))
+		s.NoteRisks(ended.Value.AtRisk)
+	} else if client.CodeOf(err) != apiv1.CodeLeaseEnded { // it may have ended in the meantime
+		return err
+	}
+	return nil
 }

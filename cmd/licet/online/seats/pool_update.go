@@ -55,7 +55,6 @@ func poolToChange(s *command.Session) (string, error) {
 	return s.String("name"), nil
 }
 
-// poolUpdate is the action of `licet pool update`.
 func poolUpdate(s *command.Session) error {
 	// LegacyOutput means that the command was called by its old name, the command "pool change", which also takes a
 	// file.
@@ -82,12 +81,12 @@ func poolUpdate(s *command.Session) error {
 // applyFlagsToPool changes the settings that the flags name, and prints the result.
 func applyFlagsToPool(s *command.Session, pool string) error {
 	capCouldHelp := false
-	update, err := updatePool(s, pool, func(_ *client.Client, current apiv1.Pool) (apiv1.PoolDefinition, error) {
+	err := updatePool(s, pool, func(_ *client.Client, current apiv1.Pool) (apiv1.PoolDefinition, error) {
 		err := poolfile.FromFlags(s, &current.Definition)
 		countsSeats := current.Units == "" // and not units that all of its products draw on
 		capCouldHelp = countsSeats && len(current.Definition.Products) > 1
 		return current.Definition, err
-	})
+	}, showPoolChange)
 	if capCouldHelp {
 		// If err says that the contract has too few seats of one product, suggest limiting only that product. Any
 		// other err, including nil, stays as it is.
@@ -95,7 +94,7 @@ func applyFlagsToPool(s *command.Session, pool string) error {
 			return "Cap the product with `--product " + product + "=" + free + "`, or ask the vendor for more."
 		})
 	}
-	return printUpdate(s, update, err, showPoolChange)
+	return err
 }
 
 // replaceFromFile supports the command "pool change FILE" of earlier releases. Fields that the file omits get the
@@ -117,8 +116,7 @@ func replaceFromFile(s *command.Session) error {
 		update.before = current.Value.Definition
 		return c.ReplacePool(ctx, *definition)
 	}
-	update.Answer, err = command.SendChange(s, send)
-	return printUpdate(s, update, err, showPoolChange)
+	return update.sendAndPrint(s, send, showPoolChange)
 }
 
 // updateResult is the answer to an update of a pool, with the definition that it has replaced.
@@ -127,7 +125,7 @@ type updateResult struct {
 	before apiv1.PoolDefinition
 }
 
-func (u updateResult) changes() []noun.Change { return poolChanges(u.before, u.Value.Pool.Definition) }
+func (u *updateResult) changes() []noun.Change { return poolChanges(u.before, u.Value.Pool.Definition) }
 
 // poolChanges compares two definitions. It first fills in the defaults of optional fields, so that an omitted field
 // doesn't differ from one that is set to its default.
@@ -144,14 +142,17 @@ func poolChanges(before, after apiv1.PoolDefinition) []noun.Change {
 const poolAttempts = 5
 
 // updatePool reads a pool, and replaces its definition with the one that change returns (rule E4). After a
-// concurrent update it tries again, unless the user has given a revision or a request id.
+// concurrent update it tries again, unless the user has given a revision or a request id. details is as for
+// sendAndPrint.
 func updatePool(
 	s *command.Session, pool string, change func(*client.Client, apiv1.Pool) (apiv1.PoolDefinition, error),
-) (update updateResult, err error) {
-	revision, err := s.Revision()
+	details func(*command.Page, apiv1.PoolChange),
+) error {
+	revision, err := s.IDFlag("if-revision")
 	if err != nil {
-		return update, err
+		return err
 	}
+	var update updateResult
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
 		for attempt := 1; ; attempt++ {
 			current, err := c.Pool(ctx, pool)
@@ -175,8 +176,7 @@ func updatePool(
 			}
 		}
 	}
-	update.Answer, err = command.SendChange(s, send)
-	return update, err
+	return update.sendAndPrint(s, send, details)
 }
 
 // deepCopy copies a definition that was decoded from the cluster's response.
@@ -186,27 +186,24 @@ func deepCopy(d apiv1.PoolDefinition) (copied apiv1.PoolDefinition) {
 	return copied
 }
 
-// printUpdate prints the old and the new values. details prints what scripts get instead. err is the update's error;
-// if there is one, printUpdate only returns it.
-func printUpdate(s *command.Session, u updateResult, err error, details func(*command.Page, apiv1.PoolChange)) error {
-	if err != nil {
+// sendAndPrint calls send, which also sets u.before, and prints the old and the new values. details prints what scripts
+// get instead.
+func (u *updateResult) sendAndPrint(
+	s *command.Session, send func(context.Context, *client.Client) (*client.Answer[apiv1.PoolChange], error),
+	details func(*command.Page, apiv1.PoolChange),
+) (err error) {
+	if u.Answer, err = command.SendChange(s, send); err != nil {
 		return err
 	}
 	s.NoteChanges(u.changes())
 	s.NoteRisks(u.Value.AtRisk)
 	defer s.PrintWarnings(u.Value.Warnings)
-	return command.PrintAnswer(s, u.Answer, func(p *command.Page, change apiv1.PoolChange) {
-		if p.Brief {
-			showUpdate(p, u)
-		} else {
-			details(p, change)
-		}
-	})
+	return command.PrintAnswer(s, u.Answer, command.BriefOrDetailed(u.confirm, details))
 }
 
-func showUpdate(p *command.Page, u updateResult) {
-	p.ConfirmUpdate("pool "+u.Value.Pool.Definition.Name, u.changes())
-	showEffects(p, u.Value)
+func (u *updateResult) confirm(p *command.Page, change apiv1.PoolChange) {
+	p.ConfirmUpdate("pool "+change.Pool.Definition.Name, u.changes())
+	showEffects(p, change)
 }
 
 const editHeader = `# Save this file and close the editor to update the pool. Deleting a line removes the rule or restores the default.
@@ -216,7 +213,7 @@ const editHeader = `# Save this file and close the editor to update the pool. De
 func editVerb() *cli.Command {
 	return command.Verb{
 		Name: "edit", Usage: "open a pool's file in your editor, and apply your changes", Args: []string{"POOL"},
-		Flags: []cli.Flag{command.DryRunFlag()}, Run: poolEdit, BriefInPipes: true,
+		Flags: []cli.Flag{command.DryRunFlag()}, Run: command.WithArg(poolName, poolEdit), BriefInPipes: true,
 		About: "The editor is $VISUAL, $EDITOR or vi (on Windows, Notepad). If the changes can't be applied,\n" +
 			"licet keeps the file and tells you where.",
 	}.Command()
@@ -224,16 +221,11 @@ func editVerb() *cli.Command {
 
 // poolEdit writes a pool to a temporary file (the draft), opens the editor, and applies the result. It keeps the draft
 // if it has changes that were not applied.
-func poolEdit(s *command.Session) error {
-	pool, err := poolName(s)
-	if err != nil {
-		return err
-	}
+func poolEdit(s *command.Session, pool string) error {
 	c, err := s.Client()
 	if err != nil {
 		return err
 	}
-	defer c.Close()
 	current, err := c.Pool(s.Ctx(), pool)
 	if err != nil {
 		return err
@@ -329,23 +321,17 @@ func moveSeatsVerb() *cli.Command {
 }
 
 func moveSeats(s *command.Session) error {
-	count, err := humanize.ParseUint(s.Args[0], 1, signed.MaxQuantity)
-	if err != nil {
-		return s.Usagef("N: %v", err)
-	}
+	count, countErr := s.ParseNumber("N", s.Args[0], 1, signed.MaxQuantity)
 	product := s.Args[1]
 	move := apiv1.SeatMove{From: s.String("from"), To: s.Args[2], Seats: count}
-	err = cmp.Or(signed.CheckName("PRODUCT", product), signed.CheckName("POOL", move.To))
-	if err == nil && s.IsSet("from") {
-		err = signed.CheckName("--from", move.From)
-	}
-	if err != nil {
-		return s.Usagef("%v", err)
+	namesErr := s.CheckArgs(signed.CheckName("PRODUCT", product), signed.CheckName("POOL", move.To))
+	if err := cmp.Or(countErr, namesErr, s.CheckFlag("from", signed.CheckName)); err != nil {
+		return err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolList], error) {
 		return c.MoveSeats(ctx, product, move)
 	}
-	return command.ChangeAndPrint(s, send, func(p *command.Page, changed apiv1.PoolList) {
+	return command.ChangeFunc(s, send).Print(func(p *command.Page, changed apiv1.PoolList) {
 		var rows [][]string
 		for _, pool := range changed.Pools {
 			used, size := noun.ProductUsage(pool, product)
@@ -369,20 +355,17 @@ func addContractVerb() *cli.Command {
 		About: "The pool and its caps grow by the contract's seats that are not allocated to other pools.\n" +
 			"If the contract has not started yet, its seats count from its start date. If it starts just as\n" +
 			"the pool expires, it takes over as a renewal, and the pool's size stays the same.",
-		Run: func(s *command.Session) error {
-			change := func(ctx context.Context, c *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
-				if d := pool.Definition; s.IsSet("size") {
-					d.MoreContracts = append(d.MoreContracts, s.Args[1])
-					return d, nil
-				}
-				contract, err := c.Contract(ctx, noun.QualifyContract(pool.Definition.Contract, s.Args[1]))
-				if err != nil {
-					return pool.Definition, err
-				}
-				return noun.WithContract(pool, contract.Value), nil
+		Run: changeContracts(func(s *command.Session, c *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
+			if d := pool.Definition; s.IsSet("size") {
+				d.MoreContracts = append(d.MoreContracts, s.Args[1])
+				return d, nil
 			}
-			return changeContracts(s, change)
-		},
+			contract, err := c.Contract(s.Ctx(), noun.QualifyContract(pool.Definition.Contract, s.Args[1]))
+			if err != nil {
+				return pool.Definition, err
+			}
+			return noun.WithContract(pool, contract.Value), nil
+		}),
 	}.Command()
 }
 
@@ -395,53 +378,26 @@ func removeContractVerb() *cli.Command {
 		}),
 		About: "Seats in use move to the pool's other contracts. If those contracts don't have enough free\n" +
 			"seats, the command fails and changes nothing.",
-		Run: func(s *command.Session) error {
-			change := func(_ context.Context, _ *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
-				d, err := noun.WithoutContract(pool, s.Args[1], time.Now())
-				if err != nil {
-					err = s.Usagef("%v", err)
-				}
-				return d, err
-			}
-			return changeContracts(s, change)
-		},
+		Run: changeContracts(func(s *command.Session, _ *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
+			d, err := noun.WithoutContract(pool, s.Args[1], time.Now())
+			return d, s.CheckArgs(err)
+		}),
 	}.Command()
 }
 
-// changeContracts updates a pool with the definition that change returns, and applies --size. It never overwrites
-// a concurrent update (rule E4).
+// changeContracts returns an action that updates a pool with the definition that change returns, and applies --size.
 func changeContracts(
-	s *command.Session, change func(context.Context, *client.Client, apiv1.Pool) (apiv1.PoolDefinition, error),
-) error {
-	pool, err := poolName(s)
-	if err != nil {
-		return err
-	}
-	if err := signed.CheckContractName("CONTRACT", s.Args[1]); err != nil {
-		return s.Usagef("%v", err)
-	}
-	size := uint64(0)
-	if s.IsSet("size") {
-		if size, err = humanize.ParseUint(s.String("size"), 1, signed.MaxQuantity); err != nil {
-			return s.Usagef("--size: %v", err)
+	change func(*command.Session, *client.Client, apiv1.Pool) (apiv1.PoolDefinition, error),
+) func(*command.Session) error {
+	return command.WithArg(poolName, func(s *command.Session, pool string) error {
+		size, sizeErr := s.Number("size", 1, signed.MaxQuantity)
+		if err := cmp.Or(s.CheckArgs(signed.CheckContractName("CONTRACT", s.Args[1])), sizeErr); err != nil {
+			return err
 		}
-	}
-	update, err := updatePool(s, pool, func(c *client.Client, current apiv1.Pool) (apiv1.PoolDefinition, error) {
-		d, err := change(s.Ctx(), c, current)
-		d.Size = cmp.Or(size, d.Size)
-		return d, err
+		return updatePool(s, pool, func(c *client.Client, current apiv1.Pool) (apiv1.PoolDefinition, error) {
+			d, err := change(s, c, current)
+			d.Size = cmp.Or(size, d.Size)
+			return d, err
+		}, showPoolChange)
 	})
-	return printUpdate(s, update, err, showPoolChange)
-}
-
-// showSupply lists the seats that each contract supplies to a pool with several contracts, and then the pool's
-// warnings.
-func showSupply(p *command.Page, pool apiv1.Pool) {
-	if pool.Supply != nil {
-		p.Line("")
-		command.PrintList(p, noun.PoolContractColumns, pool.Supply.Contracts)
-	}
-	for _, w := range noun.PoolWarnings(pool, time.Now()) {
-		p.Line("\nWarning: %s. %s", w.What, w.Next)
-	}
 }

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"context"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -19,14 +18,14 @@ func Queue() *cli.Command {
 	return command.Group("queue", "see who is waiting for seats, and claim an offer",
 		command.Verb{
 			Name: "list", Usage: "list the tickets of a pool in queue order", Args: []string{"POOL"},
-			Flags: command.ViewFlags(), Run: queueList,
+			Flags: command.ViewFlags(), Run: command.WithArg(poolName, queueList),
 		}.Command(),
 		command.Verb{
 			Name:  "show",
 			Usage: "show a ticket",
 			Args:  []string{"TICKET"},
 			Flags: command.ViewFlags(handleFlag()),
-			Run:   queueShow,
+			Run:   command.WithArg(ticketID, queueShow),
 		}.Command(),
 		command.Verb{
 			Name:  "wait",
@@ -40,7 +39,7 @@ func Queue() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "keep", Usage: "renew a ticket to keep your place in the queue", Args: []string{"TICKET"},
-			Flags: command.WriteFlags(handleFlag()), Run: queueKeep,
+			Flags: command.WriteFlags(handleFlag()), Run: command.WithArg(readTicket, queueKeep),
 		}.Command(),
 		command.Verb{
 			Name: "claim", Usage: "check out the seats that were offered to a ticket", Args: []string{"TICKET"},
@@ -51,100 +50,68 @@ func Queue() *cli.Command {
 			Usage: "leave the queue, or decline an offer",
 			Args:  []string{"TICKET"},
 			Flags: command.WriteFlags(handleFlag()),
-			Run:   queueLeave,
+			Run:   command.WithArg(readTicket, queueLeave),
 		}.Command(),
 	)
 }
 
-func queueList(s *command.Session) error {
-	pool, err := poolName(s)
-	if err != nil {
-		return err
+func queueList(s *command.Session, pool string) error {
+	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.TicketList], error) {
+		return c.Tickets(s.Ctx(), pool, after, 0, o...)
 	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.TicketList], error) {
-		fetchPage := func(after uint64) (*client.Answer[apiv1.TicketList], error) {
-			const defaultPageSize = 0
-			return c.Tickets(s.Ctx(), pool, after, defaultPageSize, o...)
-		}
-		nextCursor := func(page *apiv1.TicketList) uint64 { return page.Next }
-		return command.FetchAllPages(fetchPage, nextCursor)
-	}
-	return command.ReadAndPrint(s, read, func(p *command.Page, list apiv1.TicketList) {
+	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.TicketList) {
 		command.PrintList(p, noun.TicketColumns, list.Tickets)
 	})
 }
 
 func showTicket(p *command.Page, x apiv1.Ticket) { p.Fields(noun.TicketColumns.Details(x)...) }
 
-func queueShow(s *command.Session) error {
-	fetch := func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
-		o, err := withHandle(s, o)
-		if err != nil {
-			return nil, err
+func queueShow(s *command.Session, id uint64) error {
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
+		if hasHandle(s) {
+			handle, err := readSecret(s)
+			if err != nil {
+				return nil, err
+			}
+			o = append(o, client.WithHandle(handle))
 		}
 		return c.Ticket(s.Ctx(), id, o...)
 	}
-	return printTicket(s, fetch)
+	return command.QueryFunc(s, read).Print(showTicket)
 }
 
 func queueWait(s *command.Session) error {
-	const defaultWait, minWait = client.MaxWait, 0
-	wait, err := s.Duration("for", defaultWait, minWait, client.MaxWait)
+	wait, err := s.Duration("for", client.MaxWait, 0, client.MaxWait)
 	if err != nil {
 		return err
 	}
 	if wait%time.Second != 0 {
 		return s.Usagef("--for: %s is not a whole number of seconds", wait)
 	}
-	fetch := func(c *client.Client, id uint64, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
-		return c.WaitTicket(s.Ctx(), id, wait, o...)
-	}
-	return printTicket(s, fetch)
-}
-
-// printTicket reads the ticket that the argument names, using fetch, and prints it.
-func printTicket(
-	s *command.Session,
-	fetch func(*client.Client, uint64, []client.ReadOption) (*client.Answer[apiv1.Ticket], error),
-) error {
-	id, err := readID(s, "TICKET")
+	id, err := ticketID(s)
 	if err != nil {
 		return err
 	}
-	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Ticket], error) {
-		return fetch(c, id, o)
-	}
-	return command.ReadAndPrint(s, read, showTicket)
+	return command.Query2(s, (*client.Client).WaitTicket, id, wait).Print(showTicket)
 }
 
-// changeTicket changes the ticket that the argument names, using the ticket's handle.
-func changeTicket[T any](
-	s *command.Session,
-	send func(c *client.Client, ctx context.Context, id uint64, handle string) (*client.Answer[T], error),
-) (*client.Answer[T], error) {
-	id, err := readID(s, "TICKET")
-	if err != nil {
-		return nil, err
+func ticketID(s *command.Session) (uint64, error) { return s.ParseID("TICKET", s.Args[0]) }
+
+// readTicket returns the ticket that the argument names, with its handle.
+func readTicket(s *command.Session) (ticket savedHandle, err error) {
+	if ticket.id, err = ticketID(s); err != nil {
+		return ticket, err
 	}
-	handle, err := readSecret(s)
-	if err != nil {
-		return nil, err
-	}
-	return command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
-		return send(c, ctx, id, handle)
-	})
+	ticket.secret, err = readSecret(s)
+	return ticket, err
 }
 
-func queueKeep(s *command.Session) error {
-	answer, err := changeTicket(s, (*client.Client).KeepTicket)
-	if err != nil {
-		return err
-	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, ticket apiv1.Ticket) {
+func queueKeep(s *command.Session, handle savedHandle) error {
+	keep := command.Change2(s, (*client.Client).KeepTicket, handle.id, handle.secret)
+	return keep.Print(func(p *command.Page, ticket apiv1.Ticket) {
 		if p.Brief {
 			p.Confirm("renew", "ticket %d until %s; it is %s, with %d ahead of it", ticket.ID,
-				humanize.FormatTime(ticket.Ends),
-				ticket.State, ticket.Ahead)
+				humanize.FormatTime(ticket.Ends), ticket.State, ticket.Ahead)
 		} else {
 			showTicket(p, ticket)
 		}
@@ -162,7 +129,11 @@ func queueClaim(s *command.Session) error {
 	if err := s.CheckWritable(outputs...); err != nil {
 		return err
 	}
-	answer, err := changeTicket(s, (*client.Client).ClaimOffer)
+	ticket, err := readTicket(s)
+	if err != nil {
+		return err
+	}
+	answer, err := command.Change2(s, (*client.Client).ClaimOffer, ticket.id, ticket.secret).Send()
 	if err != nil {
 		return err
 	}
@@ -174,23 +145,17 @@ func queueClaim(s *command.Session) error {
 	return printCheckout(s, answer)
 }
 
-func queueLeave(s *command.Session) error {
-	a, err := changeTicket(s, (*client.Client).LeaveQueue)
-	return printTicketLeft(s, a, err)
+func queueLeave(s *command.Session, ticket savedHandle) error {
+	return command.Change2(s, (*client.Client).LeaveQueue, ticket.id, ticket.secret).Print(showTicketLeft)
 }
 
-func printTicketLeft(s *command.Session, answer *client.Answer[apiv1.TicketLeft], err error) error {
-	if err != nil {
-		return err
+func showTicketLeft(p *command.Page, result apiv1.TicketLeft) {
+	switch {
+	case result.Already:
+		p.Line("Ticket %d had already left the queue.", result.Ticket)
+	case p.DryRun:
+		p.Confirm("remove", "ticket %d from the queue", result.Ticket)
+	default:
+		p.Line("Ticket %d has left the queue.", result.Ticket)
 	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.TicketLeft) {
-		switch {
-		case result.Already:
-			p.Line("Ticket %d had already left the queue.", result.Ticket)
-		case p.DryRun:
-			p.Confirm("remove", "ticket %d from the queue", result.Ticket)
-		default:
-			p.Line("Ticket %d has left the queue.", result.Ticket)
-		}
-	})
 }

@@ -105,10 +105,6 @@ func (c controller) totals() (map[string]uint64, error) {
 	return totals, nil
 }
 
-func (c controller) reservations() (map[string]record, error) {
-	return c.show("reservations", "ReservationName")
-}
-
 func outputError(program, text string) error {
 	return command.Failf(command.ExitInternal, "Check that "+program+" in PATH is Slurm's own command, not a wrapper.",
 		"%s printed %.100q, which licet doesn't understand", program, text)
@@ -180,7 +176,6 @@ func (c controller) jobs(license string) (jobs []job, err error) {
 		if len(fields) != fieldCount {
 			return nil, outputError("squeue", line)
 		}
-		nodeList := fields[2]
 		licenseList := fields[3]
 		j := job{id: fields[0], user: fields[1], requested: requestedCount(licenseList, license)}
 		if j.requested > 0 && strings.Contains(licenseList, "|") {
@@ -194,8 +189,7 @@ func (c controller) jobs(license string) (jobs []job, err error) {
 		if j.requested == 0 {
 			continue
 		}
-		j.nodes, err = c.expandNodeList(nodeList)
-		if err != nil {
+		if j.nodes, err = c.expandNodeList(fields[2]); err != nil {
 			return nil, err
 		}
 		jobs = append(jobs, j)

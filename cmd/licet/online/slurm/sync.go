@@ -6,6 +6,7 @@
 package slurm
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -79,10 +80,7 @@ func run(s *command.Session) error {
 		return syncRepeatedly(s, pools, licenses, interval)
 	}
 	synced, failure := syncAll(s, pools, licenses)
-	if err := printLicenses(s, synced); err != nil {
-		return err
-	}
-	return failure
+	return cmp.Or(printLicenses(s, synced), failure)
 }
 
 // parseLicenses reads arguments of the form LICENSE[=POOL[/PRODUCT]].
@@ -106,27 +104,19 @@ func parseLicense(arg string) (license, error) {
 	name, poolAndProduct, hasPool := strings.Cut(arg, "=")
 	// A license from Slurm's database is called NAME@SERVER.
 	shortName, server, hasServer := strings.Cut(name, "@")
-	if err := signed.CheckName("LICENSE", shortName); err != nil {
-		return license{}, err
-	}
-	if hasServer {
-		if err := signed.CheckName("LICENSE", server); err != nil {
-			return license{}, err
-		}
-	}
 	if !hasPool {
 		poolAndProduct = shortName
 	}
 	pool, product, hasProduct := strings.Cut(poolAndProduct, "/")
-	if err := signed.CheckName("POOL", pool); err != nil {
-		return license{}, err
+	var serverErr, productErr error
+	if hasServer {
+		serverErr = signed.CheckName("LICENSE", server)
 	}
 	if hasProduct {
-		if err := signed.CheckName("PRODUCT", product); err != nil {
-			return license{}, err
-		}
+		productErr = signed.CheckName("PRODUCT", product)
 	}
-	return license{Name: name, Pool: pool, Product: product}, nil
+	err := cmp.Or(signed.CheckName("LICENSE", shortName), serverErr, signed.CheckName("POOL", pool), productErr)
+	return license{Name: name, Pool: pool, Product: product}, err
 }
 
 // syncRepeatedly syncs until the program is stopped. It prints only what differs from the previous sync.
@@ -166,7 +156,7 @@ func syncAll(s *command.Session, pools *poolReader, licenses []license) (synced 
 	if err != nil {
 		return nil, err
 	}
-	reservations, err := slurm.reservations()
+	reservations, err := slurm.show("reservations", "ReservationName")
 	if err != nil {
 		return nil, err
 	}
@@ -227,10 +217,6 @@ func printLicenses(s *command.Session, licenses []license) error {
 	})
 }
 
-// Slurm has a fixed count for each license, and doesn't know about seats that are used outside its jobs. A sync
-// therefore reserves those seats in Slurm, so that Slurm starts only jobs that can get a seat. For example, if 3 of 10
-// seats are free and Slurm's jobs hold 5, the sync reserves 2.
-
 // jobLabel begins the label that `licet run` gives to the lease of a Slurm job. The job's id follows.
 const jobLabel = "Slurm job "
 
@@ -280,7 +266,7 @@ type usage struct {
 
 // countSeats computes how many seats to reserve in Slurm: the total, less the free seats and the seats that Slurm's
 // jobs hold. Seats that a job has requested but not checked out yet are still free in licet, and Slurm subtracts them
-// by itself.
+// by itself. For example, if 3 of 10 seats are free and the jobs hold 5, the sync reserves 2.
 func (l *license) countSeats(pools *poolReader, slurm controller) error {
 	state, err := pools.readUsage(l.Pool, l.Product)
 	if err != nil {
