@@ -140,7 +140,6 @@ func (c completer) completeFlagWithValue(word string) (found []suggestion, wants
 	return found, false
 }
 
-// filterByPrefix keeps the suggestions that start with prefix.
 func filterByPrefix(prefix string, all []suggestion) []suggestion {
 	return slices.DeleteFunc(all, func(x suggestion) bool { return !strings.HasPrefix(x.word, prefix) })
 }

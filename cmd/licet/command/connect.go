@@ -324,7 +324,7 @@ func (s *Session) IgnoreLogin() { s.Program.Login = nil }
 // ProofFlag returns --proof. A proof is the chain of signed documents that links the cluster's signing key to the
 // vendor's key, so that an application can verify a license key or a borrow token with the vendor's key alone.
 func ProofFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "proof", Usage: "also write the proof for programs that trust only their vendor's key"}
+	return BoolFlag("proof", "also write the proof for programs that trust only their vendor's key")
 }
 
 // WithProof puts the proof on the lines before a license key or a borrow token, if --proof is set.

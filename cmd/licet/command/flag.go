@@ -13,6 +13,15 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// StringFlag returns a flag that takes a value. The word in backquotes in usage is the value's placeholder.
+func StringFlag(name, usage string) cli.Flag { return &cli.StringFlag{Name: name, Usage: usage} }
+
+// RepeatedFlag is StringFlag for a flag that may be given several times.
+func RepeatedFlag(name, usage string) cli.Flag { return &cli.StringSliceFlag{Name: name, Usage: usage} }
+
+// BoolFlag returns a flag that takes no value.
+func BoolFlag(name, usage string) cli.Flag { return &cli.BoolFlag{Name: name, Usage: usage} }
+
 // FieldFlags returns the flags that set the fields of an API object, and appends the flags in more.
 func FieldFlags(fields noun.Fields, more ...cli.Flag) (flags []cli.Flag) {
 	for _, f := range fields {
@@ -174,7 +183,7 @@ func (s *Session) IndexFlag(flag string) (uint64, error) {
 
 // FeaturesFlag returns --features, which selects features of a FlexNet or RLM server.
 func FeaturesFlag() cli.Flag {
-	return &cli.StringFlag{Name: "features", Usage: "only the features that match `PATTERNS`, such as 'solver,mesh_*'"}
+	return StringFlag("features", "only the features that match `PATTERNS`, such as 'solver,mesh_*'")
 }
 
 // Features returns the patterns given with --features.

@@ -17,29 +17,16 @@ const defaultEndpoints = "http://127.0.0.1:7001,http://127.0.0.1:7002,http://127
 // which FlagOrEnv reads.
 func globalFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "endpoints", Usage: "comma-separated `URLS` of nodes. Any node can handle any request; " +
-			"if one fails, licet tries the next (LICET_ENDPOINTS; default: from your login or connection file, or else " +
-			defaultEndpoints + ")"},
-		&cli.StringFlag{
-			Name:  "token-file",
-			Usage: "`FILE` with your token (LICET_TOKEN_FILE, or the token itself in LICET_TOKEN)",
-		},
-		&cli.StringFlag{
-			Name:  "ca",
-			Usage: "`FILE` with the certificate authorities (CAs) of https endpoints (LICET_CA; default: the system's)",
-		},
-		&cli.StringFlag{
-			Name:  "client-cert",
-			Usage: "`FILE` with your client certificate, if the nodes require one (LICET_CLIENT_CERT)",
-		},
-		&cli.StringFlag{
-			Name:  "client-key",
-			Usage: "`FILE` with the private key of that certificate (LICET_CLIENT_KEY)",
-		},
-		&cli.StringFlag{
-			Name:  "timeout",
-			Usage: "maximum `DURATION` of a request, including retries, up to 1h (LICET_TIMEOUT; default 15s)",
-		},
+		StringFlag("endpoints", "comma-separated `URLS` of nodes. Any node can handle any request; "+
+			"if one fails, licet tries the next (LICET_ENDPOINTS; default: from your login or connection file, or else "+
+			defaultEndpoints+")"),
+		StringFlag("token-file", "`FILE` with your token (LICET_TOKEN_FILE, or the token itself in LICET_TOKEN)"),
+		StringFlag("ca",
+			"`FILE` with the certificate authorities (CAs) of https endpoints (LICET_CA; default: the system's)"),
+		StringFlag("client-cert", "`FILE` with your client certificate, if the nodes require one (LICET_CLIENT_CERT)"),
+		StringFlag("client-key", "`FILE` with the private key of that certificate (LICET_CLIENT_KEY)"),
+		StringFlag("timeout",
+			"maximum `DURATION` of a request, including retries, up to 1h (LICET_TIMEOUT; default 15s)"),
 		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`FORM` of the output: short, wide, json, " +
 			"or for lists and reports csv or FILE.xlsx (LICET_OUTPUT; default: table, the short form on a terminal)"},
 	}
@@ -180,7 +167,7 @@ func WriteFlags(more ...cli.Flag) []cli.Flag {
 
 // DryRunFlag returns --dry-run. Use it alone for writes that are harmless to repeat, and so need no request id.
 func DryRunFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "dry-run", Usage: "show what would happen, and change nothing"}
+	return BoolFlag("dry-run", "show what would happen, and change nothing")
 }
 
 // RequestIDFlag returns --request-id. Use it alone for writes that have no dry run.
@@ -210,7 +197,7 @@ func (s *Session) WriteContext() (context.Context, error) {
 // WatchFlags adds --watch and --every, for commands whose output can refresh itself.
 func WatchFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
-		&cli.BoolFlag{Name: "watch", Usage: "show every change, until you press q or Ctrl-C"},
+		BoolFlag("watch", "show every change, until you press q or Ctrl-C"),
 		&cli.StringFlag{
 			Name:     "every",
 			Category: SharedFlags,

@@ -38,7 +38,6 @@ licet run sets these variables for the program that it starts:
 // topic in its Category. It is then explained by `licet help TOPIC` instead.
 const SharedFlags = "flags"
 
-// helpCommand shows help on the program, on a command, or on a topic.
 func helpCommand(app *cli.App) *cli.Command {
 	c := Verb{
 		Name: "help", Usage: "show help on a command or a topic", Args: []string{"[COMMAND...]"},
@@ -51,7 +50,6 @@ func helpCommand(app *cli.App) *cli.Command {
 	return c
 }
 
-// writeRequestedHelp prints the help on the topic or command that the arguments name.
 func writeRequestedHelp(s *Session, app *cli.App) error {
 	var p Page
 	topic := strings.Join(s.Args, " ")
@@ -304,7 +302,6 @@ var synonyms = [][]string{
 // similarGroups are groups whose names are easily confused.
 var similarGroups = map[string]string{"vendor": "contract vendor", "contract vendor": "vendor"}
 
-// unknownCommandError is the error for a word that names no command.
 func (a *argParser) unknownCommandError(word string) error {
 	names := visibleNames(a.nextCommands())
 	if guess := a.guessCommand(word, names); guess != "" {

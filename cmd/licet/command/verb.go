@@ -98,7 +98,7 @@ func (v Verb) Command() *cli.Command {
 // WithCustomerFlag adds --customer, with which an operator runs the command on a hosted customer's data.
 func (v Verb) WithCustomerFlag() Verb {
 	run := v.Run
-	customer := &cli.StringFlag{Name: "customer", Usage: "act on the hosted `CUSTOMER`, named as in its contracts"}
+	customer := StringFlag("customer", "act on the hosted `CUSTOMER`, named as in its contracts")
 	v.Flags = append([]cli.Flag{customer}, v.Flags...)
 	v.Run = func(s *Session) error {
 		if err := s.CheckNotEmpty("customer"); err != nil {
@@ -151,7 +151,6 @@ func (v Verb) checkArgs(s *Session) error {
 	return cmp.Or(s.checkOutputForm(), timeoutErr)
 }
 
-// missingArgError is the error for a required argument that is absent or empty.
 func (s *Session) missingArgError(name string, index int) error {
 	// `licet run cad make` is read as the pool cad and the product make, without a program. The user has probably
 	// left out the optional pool, and means `licet run cad -- make`.

@@ -18,25 +18,17 @@ import (
 // Flags returns the flags that select a role and limit its scope, followed by more.
 func Flags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "role", Usage: "`ROLE` to assign, from the list above"},
-		&cli.StringFlag{Name: "site", Usage: "limit a site-operator, or --only reports, to `SITE`"},
-		&cli.StringFlag{Name: "customer", Usage: "limit access to `CUSTOMER`, as named in the customer's contracts"},
-		&cli.StringFlag{
-			Name: "only",
-			Usage: "restrict the role to one `TASK`: reports or slurm (auditor), " +
-				"help-desk (site-operator), observe or shop (operator)",
-		},
-		&cli.BoolFlag{Name: "names", Usage: "allow a site-operator, or --only reports, to see user names in reports"},
-		&cli.StringFlag{
-			Name: "instance", Usage: "`SERIAL` number of the instance; for a token, the instance's name also works",
-		},
-		&cli.StringFlag{
-			Name: "pools",
-			Usage: "comma-separated `LIST` of the pools a client may use; " +
-				"'*' means all pools and 'VENDOR:*' all of one vendor's, including future ones",
-		},
-		&cli.StringFlag{Name: "vendor", Usage: "vendor `NAME` for the vendor role, if the cluster has several vendors"},
-		&cli.StringFlag{Name: "user", Usage: "limit a client to one `USER` (default: any user)"},
+		command.StringFlag("role", "`ROLE` to assign, from the list above"),
+		command.StringFlag("site", "limit a site-operator, or --only reports, to `SITE`"),
+		command.StringFlag("customer", "limit access to `CUSTOMER`, as named in the customer's contracts"),
+		command.StringFlag("only", "restrict the role to one `TASK`: reports or slurm (auditor), "+
+			"help-desk (site-operator), observe or shop (operator)"),
+		command.BoolFlag("names", "allow a site-operator, or --only reports, to see user names in reports"),
+		command.StringFlag("instance", "`SERIAL` number of the instance; for a token, the instance's name also works"),
+		command.StringFlag("pools", "comma-separated `LIST` of the pools a client may use; "+
+			"'*' means all pools and 'VENDOR:*' all of one vendor's, including future ones"),
+		command.StringFlag("vendor", "vendor `NAME` for the vendor role, if the cluster has several vendors"),
+		command.StringFlag("user", "limit a client to one `USER` (default: any user)"),
 	}, more...)
 }
 

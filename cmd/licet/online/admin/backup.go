@@ -30,11 +30,9 @@ import (
 func Backup() *cli.Command {
 	return command.Verb{
 		Name: "backup", Usage: "write a backup of the cluster to a file", Args: []string{"FILE"}, Run: saveBackup,
-		Flags: command.ReadFlags(&cli.BoolFlag{
-			Name: "with-signing-key",
-			Usage: "include the cluster's private signing key; " +
-				"only operators may do this, and the audit trail records it",
-		}),
+		Flags: command.ReadFlags(
+			command.BoolFlag("with-signing-key",
+				"include the cluster's private signing key; only operators may do this, and the audit trail records it")),
 		About: "The cluster keeps running during the backup. licet verifies the backup before it replaces an\n" +
 			"older FILE, and never replaces a backup of another cluster. Only you can read the file.\n" +
 			"If FILE is a directory, licet keeps several generations of backups there, as nodes do.\n" +
@@ -162,23 +160,13 @@ func Restore() *cli.Command {
 		Run: restoreBackup,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "into", Usage: "`CLUSTER-ID` of the cluster to overwrite", Required: true},
-			&cli.StringFlag{
-				Name:  "from",
-				Usage: "`CLUSTER-ID` of the cluster that wrote the backup, if it was another one",
-			},
-			&cli.StringFlag{
-				Name:  "public-key",
-				Usage: "accept the backup only if a key in `FILE` signed it (`licet cluster keys --out FILE`)",
-			},
-			&cli.StringFlag{
-				Name: "recovery-file",
-				Usage: "`FILE` from licet cluster recovery-file: " +
-					"restore a backup of that cluster, and use its signing key again",
-			},
-			&cli.BoolFlag{
-				Name:  "accept-overlap",
-				Usage: "continue even if the restore frees seats that an unreachable site may still be using",
-			},
+			command.StringFlag("from", "`CLUSTER-ID` of the cluster that wrote the backup, if it was another one"),
+			command.StringFlag("public-key",
+				"accept the backup only if a key in `FILE` signed it (`licet cluster keys --out FILE`)"),
+			command.StringFlag("recovery-file", "`FILE` from licet cluster recovery-file: "+
+				"restore a backup of that cluster, and use its signing key again"),
+			command.BoolFlag("accept-overlap",
+				"continue even if the restore frees seats that an unreachable site may still be using"),
 			command.DryRunFlag(),
 			command.RequestIDFlag(),
 		},

@@ -28,7 +28,7 @@ func Customer() *cli.Command {
 			Usage: "list the customers by renewal date",
 			Run:   customerList,
 			Flags: command.ViewFlags(
-				&cli.BoolFlag{Name: "removed", Usage: "also list the customers that were removed"},
+				command.BoolFlag("removed", "also list the customers that were removed"),
 			),
 			About: "RENEWAL DUE is when the customer's next contract or pool expires. DENIALS counts the denials of\n" +
 				"the last 30 days. In a pipe, these columns are called DUE and REFUSALS. REQUESTS counts the open\n" +
@@ -46,10 +46,9 @@ func Customer() *cli.Command {
 			Args:         customerArg,
 			Run:          customerSuspend,
 			BriefInPipes: true,
-			Flags: command.WriteFlags(&cli.StringFlag{
-				Name:  "contact",
-				Usage: "tell users to contact `WHOM`, such as an e-mail address (default: the setting operator_address)",
-			}, eventTimeFlag()),
+			Flags: command.WriteFlags(
+				command.StringFlag("contact",
+					"tell users to contact `WHOM`, such as an e-mail address (default: the setting operator_address)"), eventTimeFlag()),
 			About: "licet denies the customer's checkouts and logins at once. Running programs lose their seats when\n" +
 				"their leases expire. Borrowed seats keep working, and keep counting.",
 		}.Command(),
@@ -64,7 +63,7 @@ func Customer() *cli.Command {
 			Run:          customerExport,
 			BriefInPipes: true,
 			Flags: command.ReadFlags(
-				&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"},
+				command.StringFlag("out", "write to `FILE`, which only you can read"),
 			),
 			About: "The file has the customer's contracts, pools, groups, instances, named users, tokens, leases, requests\n" +
 				"and usage by day. It has no secrets and nothing of other customers, so you can hand it over.",
@@ -87,15 +86,11 @@ func customerUpdateVerb() command.Verb {
 		Name: "update", Usage: "rename a customer, or change its contact address", Args: []string{"CUSTOMER"},
 		Run: customerUpdate, BriefInPipes: true,
 		Flags: command.ReplaceFlags(
-			&cli.StringFlag{Name: "name", Usage: "rename the customer to `NAME`"},
-			&cli.StringFlag{
-				Name:  "contact-address",
-				Usage: "send the customer's notifications to `ADDRESS`; '' restores the address in its contracts",
-			},
-			&cli.BoolFlag{
-				Name:  "recommend-fewer-seats",
-				Usage: "let recommendations suggest giving up seats; turn it off with --recommend-fewer-seats=false",
-			}),
+			command.StringFlag("name", "rename the customer to `NAME`"),
+			command.StringFlag("contact-address",
+				"send the customer's notifications to `ADDRESS`; '' restores the address in its contracts"),
+			command.BoolFlag("recommend-fewer-seats",
+				"let recommendations suggest giving up seats; turn it off with --recommend-fewer-seats=false")),
 		About: "After a rename, the customer's tokens and connections keep working. Further contracts can have\n" +
 			"either the new name or the customer's id, which is the name in its first contract.",
 	}
@@ -143,10 +138,8 @@ func customerUpdate(s *command.Session) error {
 
 // eventTimeFlag lets the cluster ignore an event that a web shop has delivered out of order.
 func eventTimeFlag() cli.Flag {
-	return &cli.StringFlag{
-		Name:  "event-time",
-		Usage: "the `TIME` of the shop's event, such as 2026-12-31T18:00:00Z; licet ignores an overtaken event",
-	}
+	return command.StringFlag("event-time",
+		"the `TIME` of the shop's event, such as 2026-12-31T18:00:00Z; licet ignores an overtaken event")
 }
 
 // eventTime returns the value of --event-time, or nil. It requires a time of day, because a date alone can't put the
@@ -225,31 +218,21 @@ func customerAddVerb() command.Verb {
 		Name: "add", Usage: "sell a license, a trial or a renewal, and set up the customer",
 		Args: []string{"CUSTOMER|FILE"}, Run: customerAdd,
 		Flags: append(saleFlags(), command.WriteFlags(
-			&cli.BoolFlag{
-				Name:  "existing",
-				Usage: "add the contract as another purchase of the existing customer with this name",
-			},
-			&cli.StringFlag{
-				Name:  "pool",
-				Usage: "put the seats into the pool `NAME` (default: the customer's pool, or else the contract's id)",
-			},
-			&cli.StringFlag{Name: "size", Usage: "`N` concurrent seats (default: all seats of the contract)"},
-			&cli.StringFlag{
-				Name:  "valid-until",
-				Usage: "`TIME` when the pool expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day",
-			},
-			&cli.BoolFlag{Name: "fixed", Usage: "allow only operators to change the pool's size and expiry"},
-			&cli.StringFlag{
-				Name:  "person",
-				Usage: "let the administrator sign in with the company account `NAME` instead of a token",
-			},
-			&cli.StringFlag{
-				Name:  "connection",
-				Usage: "write the connection file to `FILE` (default: the contract's id followed by .licet)",
-			},
+			command.BoolFlag("existing",
+				"add the contract as another purchase of the existing customer with this name"),
+			command.StringFlag("pool",
+				"put the seats into the pool `NAME` (default: the customer's pool, or else the contract's id)"),
+			command.StringFlag("size", "`N` concurrent seats (default: all seats of the contract)"),
+			command.StringFlag("valid-until",
+				"`TIME` when the pool expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"),
+			command.BoolFlag("fixed", "allow only operators to change the pool's size and expiry"),
+			command.StringFlag("person",
+				"let the administrator sign in with the company account `NAME` instead of a token"),
+			command.StringFlag("connection",
+				"write the connection file to `FILE` (default: the contract's id followed by .licet)"),
 			oneLineFlag(),
 			licenseKeyFlag(),
-			&cli.StringFlag{Name: "out", Usage: "write the administrator's token to `FILE`, which only you can read"},
+			command.StringFlag("out", "write the administrator's token to `FILE`, which only you can read"),
 		)...),
 		About: "With --product, licet writes a contract for CUSTOMER, an e-mail address or a name, signs it with\n" +
 			"vendor.key or --key, and prints a license key. Later, give only the flags that change.\n" +

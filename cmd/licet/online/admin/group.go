@@ -34,7 +34,7 @@ func Group() *cli.Command {
 			BriefInPipes: true,
 			Flags: append(
 				memberFlags(),
-				&cli.BoolFlag{Name: "replace", Usage: "if the group exists, replace its members"},
+				command.BoolFlag("replace", "if the group exists, replace its members"),
 			),
 			About: "With --replace, removed members keep their current seats. " +
 				"--dry-run shows who would be added and removed.\n" +
@@ -245,28 +245,17 @@ func checkCaseCollisions(s *command.Session, groups []string) error {
 	return nil
 }
 
-// memberFlags returns the flags that name a group's members.
 func memberFlags() []cli.Flag {
 	return command.ReplaceFlags(append([]cli.Flag{
-		&cli.StringSliceFlag{
-			Name: "user",
-			Usage: "`USER`, as a login, an email address or a pasted list of email recipients; " +
-				"you can repeat the flag",
-		},
-		&cli.StringFlag{
-			Name:  "users-from",
-			Usage: "`FILE` of users: a directory export, a workbook, or one user per line; - reads standard input",
-		},
-		&cli.StringFlag{
-			Name:  "name-column",
-			Usage: "`COLUMN` of that file that contains the users: its title, or its number starting at 1",
-		},
-		&cli.StringFlag{Name: "sheet", Usage: "`SHEET` of the workbook that contains the users"},
-		&cli.StringSliceFlag{
-			Name:  "machine",
-			Usage: "`MACHINE`, such as ws-17, lab-* or *.lab.example; you can repeat the flag",
-		},
-		&cli.StringSliceFlag{Name: "network", Usage: "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"},
+		command.RepeatedFlag("user",
+			"`USER`, as a login, an email address or a pasted list of email recipients; you can repeat the flag"),
+		command.StringFlag("users-from",
+			"`FILE` of users: a directory export, a workbook, or one user per line; - reads standard input"),
+		command.StringFlag("name-column",
+			"`COLUMN` of that file that contains the users: its title, or its number starting at 1"),
+		command.StringFlag("sheet", "`SHEET` of the workbook that contains the users"),
+		command.RepeatedFlag("machine", "`MACHINE`, such as ws-17, lab-* or *.lab.example; you can repeat the flag"),
+		command.RepeatedFlag("network", "`NETWORK`, such as 192.0.2.0/24; you can repeat the flag"),
 	}, directory.Flags()...)...)
 }
 

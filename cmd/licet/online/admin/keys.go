@@ -18,10 +18,9 @@ import (
 func Keys() *cli.Command {
 	return command.Verb{
 		Name: "keys", Usage: "show or save the public keys that verify signed documents", Run: showKeys,
-		Flags: command.ReadFlags(&cli.StringFlag{
-			Name:  "out",
-			Usage: "write the cluster's keys to `FILE` (PEM), for `licet verify`; with -, print only the keys",
-		}),
+		Flags: command.ReadFlags(
+			command.StringFlag("out",
+				"write the cluster's keys to `FILE` (PEM), for `licet verify`; with -, print only the keys")),
 	}.Command()
 }
 

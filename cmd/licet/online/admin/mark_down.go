@@ -4,8 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/urfave/cli/v2"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
@@ -18,9 +16,9 @@ func markDownVerb() command.Verb {
 	return command.Verb{
 		Name: "mark-down", Usage: "mark a site as down after it has lost power, and free its seats",
 		Args: []string{"SITE"},
-		Flags: command.WriteFlags(&cli.BoolFlag{
-			Name: "force", Usage: "continue even if a node at the site is isolated but still running",
-		}),
+		Flags: command.WriteFlags(
+			command.BoolFlag("force",
+				"continue even if a node at the site is isolated but still running")),
 		Run: markSiteDown,
 		About: "A pool with a partition grace period (ride_out) keeps the seats of an unreachable site in use;\n" +
 			"`licet status` shows them.\n" +

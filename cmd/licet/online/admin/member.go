@@ -29,10 +29,8 @@ func Cluster() *cli.Command {
 		health.Members(),
 		command.Verb{
 			Name: "transfer", Usage: "move leadership to another voter", Run: clusterTransfer,
-			Flags: []cli.Flag{&cli.StringFlag{
-				Name:  "to",
-				Usage: "`ID` of the new leader (default: the most up-to-date node at the most preferred site)",
-			}},
+			Flags: []cli.Flag{command.StringFlag("to",
+				"`ID` of the new leader (default: the most up-to-date node at the most preferred site)")},
 		}.Command(),
 		command.Verb{
 			Name: "remove", Usage: "remove a member that is permanently gone", Args: []string{"ID"},
@@ -49,8 +47,8 @@ func Cluster() *cli.Command {
 			Name: "join-token", Usage: "let a node join that you configure by hand, without licet join",
 			Args: []string{"ID"}, Run: command.WithArg(nodeID, clusterJoinToken),
 			Flags: []cli.Flag{
-				&cli.StringFlag{Name: "ttl", Usage: "`DURATION` for which it is valid, 1m to 24h (default 1h)"},
-				&cli.StringFlag{Name: "out", Usage: "write the join token to `FILE`, which only you can read"},
+				command.StringFlag("ttl", "`DURATION` for which it is valid, 1m to 24h (default 1h)"),
+				command.StringFlag("out", "write the join token to `FILE`, which only you can read"),
 			},
 			About: "For a machine that runs `licet join`, use `licet cluster invite` instead.\n" +
 				"A node needs a join token if cluster.require_join_token is set. Save it in the file that\n" +

@@ -34,7 +34,7 @@ func replaceVerb() command.Verb {
 		Args:  []string{"ID", "[NEW]"},
 		Run:   clusterReplace,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "wait", Usage: "wait up to `DURATION` until the node has caught up (default 10m)"},
+			command.StringFlag("wait", "wait up to `DURATION` until the node has caught up (default 10m)"),
 		},
 		About: "Use ID alone if the node has lost its data, has left or was removed. Start the node with its\n" +
 			"configuration, its certificate and an empty data directory. It rejoins under the same name.\n" +
@@ -162,7 +162,7 @@ func (r *replacement) replaceNode(wait time.Duration) error {
 	}
 	if old.Leader {
 		r.reportProgress("moving leadership away from " + r.oldID)
-		if _, err := r.client.TransferLeadership(ctx, ""); err != nil {
+		if _, err := r.client.TransferLeadership(ctx, ""); err != nil { // to any node
 			return err
 		}
 	}

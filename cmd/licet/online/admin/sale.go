@@ -37,14 +37,14 @@ const (
 
 func saleFlags() []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "product", Usage: "sell `PRODUCT` to CUSTOMER, without a contract file"},
-		&cli.StringFlag{Name: "seats", Usage: "the customer can activate `N` computers in total (default 1)"},
-		&cli.StringFlag{Name: "expires", Usage: "the license's last `DAY`, such as 2027-12-31, or never"},
-		&cli.StringFlag{Name: "trial-days", Usage: "start a trial of `N` days, instead of --expires"},
-		&cli.StringFlag{Name: "email", Usage: "the customer's e-mail `ADDRESS`, if CUSTOMER is a name"},
-		&cli.StringFlag{Name: "offline-days", Usage: "a computer works for `N` days without a network (default 30)"},
-		&cli.StringFlag{Name: "moves", Usage: "allow `N` moves to another computer a year (default: 3 for each seat)"},
-		&cli.BoolFlag{Name: "reduce", Usage: "allow fewer seats or an earlier expiry than the customer has bought"},
+		command.StringFlag("product", "sell `PRODUCT` to CUSTOMER, without a contract file"),
+		command.StringFlag("seats", "the customer can activate `N` computers in total (default 1)"),
+		command.StringFlag("expires", "the license's last `DAY`, such as 2027-12-31, or never"),
+		command.StringFlag("trial-days", "start a trial of `N` days, instead of --expires"),
+		command.StringFlag("email", "the customer's e-mail `ADDRESS`, if CUSTOMER is a name"),
+		command.StringFlag("offline-days", "a computer works for `N` days without a network (default 30)"),
+		command.StringFlag("moves", "allow `N` moves to another computer a year (default: 3 for each seat)"),
+		command.BoolFlag("reduce", "allow fewer seats or an earlier expiry than the customer has bought"),
 	}, signing.SignerFlags()...)
 }
 

@@ -107,10 +107,9 @@ func showSettings(p *command.Page, settings apiv1.Settings) {
 func setClockVerb() command.Verb {
 	return command.Verb{
 		Name: "set-clock", Usage: "set the cluster's time back to the clocks of its nodes", Run: setClock,
-		Flags: command.WriteFlags(&cli.BoolFlag{
-			Name:  "forward",
-			Usage: "accept node clocks that have jumped ahead, even though contracts expire as a result",
-		}),
+		Flags: command.WriteFlags(
+			command.BoolFlag("forward",
+				"accept node clocks that have jumped ahead, even though contracts expire as a result")),
 		About: "Correct the nodes' clocks first. Contracts and pools that expired only because of the wrong time\n" +
 			"become active again.\n" +
 			"Setting the time back is recorded in the audit trail, and appears in the vendor's signed usage\n" +

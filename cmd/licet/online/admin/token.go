@@ -21,7 +21,7 @@ func Token() *cli.Command {
 		tokenCreateVerb().Command(),
 		command.Verb{
 			Name: "list", Usage: "list the tokens, without their secrets", Run: tokenList,
-			Flags: command.ViewFlags(&cli.BoolFlag{Name: "revoked", Usage: "list revoked tokens instead"}),
+			Flags: command.ViewFlags(command.BoolFlag("revoked", "list revoked tokens instead")),
 			About: "The time of a token's last use is accurate to the hour.",
 		}.WithCustomerFlag().Command(),
 		command.Verb{
@@ -45,7 +45,7 @@ func Token() *cli.Command {
 			Usage: "create the first operator token",
 			Run:   tokenBootstrap,
 			Flags: command.WriteFlags(
-				&cli.StringFlag{Name: "name", Usage: "`NAME` of the token (default bootstrap)"},
+				command.StringFlag("name", "`NAME` of the token (default bootstrap)"),
 				tokenOutFlag(),
 			),
 			About: "You need the token from a node's configuration (auth.operator_token_file), or an operator\n" +
@@ -186,7 +186,8 @@ func searchCreationsAndAccesses(s *command.Session, actor string) (entries apiv1
 	for _, kind := range []string{
 		"create_token", "put_webhook", "create_instance", "put_pool", "put_pools", "put_share", "note_access",
 	} {
-		answer, err := command.Query1(s, (*client.Client).SearchAudit, client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"}).Send()
+		page := client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"}
+		answer, err := command.Query1(s, (*client.Client).SearchAudit, page).Send()
 		if client.CodeOf(err) == apiv1.CodeBadRequest {
 			// An older node doesn't know this kind.
 			continue
@@ -205,17 +206,12 @@ func tokenUpdateVerb() command.Verb {
 		Usage: "change the pools or limits of a client token, without changing its secret", Args: []string{"TOKEN"},
 		Run: command.WithArg(readTokenID, tokenUpdate),
 		Flags: command.ReplaceFlags(
-			&cli.StringFlag{
-				Name: "pools",
-				Usage: "comma-separated `LIST` that replaces the token's pools; " +
-					"'*' means all pools, and 'VENDOR:*' all pools of a vendor",
-			},
-			&cli.StringFlag{Name: "max-leases", Usage: "at most `N` leases at a time; 0 means no limit"},
-			&cli.StringFlag{Name: "max-tickets", Usage: "at most `N` tickets at a time; 0 means no limit"},
-			&cli.StringFlag{
-				Name:  "max-head-start",
-				Usage: "let urgent requests claim a priority of up to `DURATION`; with 0, each pool decides",
-			}),
+			command.StringFlag("pools", "comma-separated `LIST` that replaces the token's pools; "+
+				"'*' means all pools, and 'VENDOR:*' all pools of a vendor"),
+			command.StringFlag("max-leases", "at most `N` leases at a time; 0 means no limit"),
+			command.StringFlag("max-tickets", "at most `N` tickets at a time; 0 means no limit"),
+			command.StringFlag("max-head-start",
+				"let urgent requests claim a priority of up to `DURATION`; with 0, each pool decides")),
 		About: "The token keeps its current leases and tickets. Those that it got while it had no limit at all\n" +
 			"don't count towards a new limit.\n" +
 			"If you remove a pool from the token, programs can't renew their seats in that pool and lose them\n" +

@@ -25,11 +25,8 @@ func tokenCreateVerb() command.Verb {
 	return command.Verb{
 		Name: "create", Usage: "create a token with a role", Args: []string{"NAME"}, Run: tokenCreate,
 		Flags: command.WriteFlags(role.Flags(
-			&cli.StringFlag{
-				Name: "expires",
-				Usage: "`TIME` when the token expires: 2026-12-31T18:00:00Z, " +
-					"or 2026-12-31 for the end of that day (default: never)",
-			},
+			command.StringFlag("expires", "`TIME` when the token expires: 2026-12-31T18:00:00Z, "+
+				"or 2026-12-31 for the end of that day (default: never)"),
 			&cli.Uint64Flag{
 				Name:  "max-leases",
 				Usage: "with the role client: at most `N` leases at a time; 0 means no limit (default 250,000)",
@@ -38,34 +35,20 @@ func tokenCreateVerb() command.Verb {
 				Name:  "max-tickets",
 				Usage: "with the role client: at most `N` tickets at a time; 0 means no limit (default 25,000)",
 			},
-			&cli.StringFlag{
-				Name: "max-head-start",
-				Usage: "with the role client: let urgent requests claim a priority of up to `DURATION`, as if " +
-					"they had been queued that much earlier",
-			},
-			&cli.StringSliceFlag{
-				Name: "group",
-				Usage: "with the role client: treat the token's requests as members of `GROUP`; " +
-					"you can repeat the flag",
-			},
-			&cli.BoolFlag{
-				Name:  "read-only",
-				Usage: "with the role instance: allow reading named users and checking logins, but no changes",
-			},
-			&cli.StringFlag{
-				Name: "person", Usage: "give the role to the company account `NAME` instead of creating a secret",
-			},
-			&cli.StringFlag{
-				Name: "connection",
-				Usage: "write the addresses, CA certificate and token to the connection " +
-					"`FILE`, which only you can read",
-			},
+			command.StringFlag("max-head-start",
+				"with the role client: let urgent requests claim a priority of up to `DURATION`, as if "+
+					"they had been queued that much earlier"),
+			command.RepeatedFlag("group",
+				"with the role client: treat the token's requests as members of `GROUP`; you can repeat the flag"),
+			command.BoolFlag("read-only",
+				"with the role instance: allow reading named users and checking logins, but no changes"),
+			command.StringFlag("person", "give the role to the company account `NAME` instead of creating a secret"),
+			command.StringFlag("connection",
+				"write the addresses, CA certificate and token to the connection `FILE`, which only you can read"),
 			oneLineFlag(),
 			licenseKeyFlag(),
-			&cli.StringFlag{
-				Name:  "proxy",
-				Usage: "with --connection: make desktops use the proxy at `URL`, or none with \"direct\"",
-			},
+			command.StringFlag("proxy",
+				"with --connection: make desktops use the proxy at `URL`, or none with \"direct\""),
 			tokenOutFlag())...),
 		About: role.Help + "\nlicet shows the token only once. " +
 			"To use it, set LICET_TOKEN, LICET_TOKEN_FILE or --token-file.\n" + connectionHelp,
@@ -73,7 +56,7 @@ func tokenCreateVerb() command.Verb {
 }
 
 func tokenOutFlag() cli.Flag {
-	return &cli.StringFlag{Name: "out", Usage: "write the token to `FILE`, which only you can read"}
+	return command.StringFlag("out", "write the token to `FILE`, which only you can read")
 }
 
 func tokenCreate(s *command.Session) error {
@@ -117,7 +100,6 @@ func tokenBootstrap(s *command.Session) error {
 	return printToken(s, a)
 }
 
-// readTokenCreation reads the token to create from the command line.
 func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err error) {
 	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
 		return request, s.Usagef("%v", err)
@@ -251,10 +233,8 @@ type connectionFile struct {
 }
 
 func oneLineFlag() cli.Flag {
-	return &cli.BoolFlag{
-		Name:  "one-line",
-		Usage: "write the connection file as a connection string, which a user can paste into an application",
-	}
+	return command.BoolFlag("one-line",
+		"write the connection file as a connection string, which a user can paste into an application")
 }
 
 func checkConnectionFlags(s *command.Session) error {
@@ -300,7 +280,7 @@ func (f *connectionFile) open(s *command.Session, name string) (err error) {
 }
 
 func licenseKeyFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "license-key", Usage: "print a short license key, which the customer can type"}
+	return command.BoolFlag("license-key", "print a short license key, which the customer can type")
 }
 
 func showLicenseKey(p *command.Page, token apiv1.Token) {

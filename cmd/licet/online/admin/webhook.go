@@ -22,10 +22,8 @@ import (
 // Webhook is `licet settings webhook`.
 func Webhook() *cli.Command {
 	kindsFlag := func(defaultText string) cli.Flag {
-		return &cli.StringFlag{
-			Name:  "kinds",
-			Usage: "send only these notifications: `KIND,...`, or all (default: " + defaultText + ")",
-		}
+		return command.StringFlag("kinds",
+			"send only these notifications: `KIND,...`, or all (default: "+defaultText+")")
 	}
 	kinds := "The kinds of notifications are:"
 	for _, kind := range notices.NoticeKinds() {
@@ -41,7 +39,7 @@ func Webhook() *cli.Command {
 			BriefInPipes: true,
 			Flags: command.ReplaceFlags(
 				kindsFlag("all"),
-				&cli.BoolFlag{Name: "replace", Usage: "if the webhook exists, replace it"},
+				command.BoolFlag("replace", "if the webhook exists, replace it"),
 			),
 			About: "URL must begin with https://. The cluster signs its requests; docs/reference/events.md shows how you verify them.\n" +
 				kinds,
@@ -303,8 +301,8 @@ func Notification() *cli.Command {
 			Name: "deliveries", Usage: "list the deliveries of notifications, and why any failed",
 			Run: listDeliveries,
 			Flags: command.ViewFlags(
-				&cli.StringFlag{Name: "state", Usage: "show only deliveries in `STATE`: waiting, delivered or dead"},
-				&cli.StringFlag{Name: "notice", Usage: "show only deliveries of notification number `NOTICE`"}),
+				command.StringFlag("state", "show only deliveries in `STATE`: waiting, delivered or dead"),
+				command.StringFlag("notice", "show only deliveries of notification number `NOTICE`")),
 			About: "If a delivery fails, licet retries for a day, at increasing intervals. After that, its state is\n" +
 				"dead. `licet settings notification resend` sends it again.",
 		}.Command(),

@@ -26,13 +26,13 @@ import (
 func Account() *cli.Command {
 	oneUser := []string{"INSTANCE", "NAME"}
 	severalUsers := []string{"INSTANCE", "NAME..."}
-	area := func() cli.Flag { return &cli.StringFlag{Name: "area", Usage: "the user's `AREA`"} }
+	area := func() cli.Flag { return command.StringFlag("area", "the user's `AREA`") }
 	return command.Group("account", "add, block, import and move the named users of an instance",
 		command.Verb{
 			Name: "create", Usage: "add named users to an instance", Args: severalUsers,
 			Run: command.WithArg(readSerial, accountCreate),
 			Flags: command.WriteFlags(area(),
-				&cli.BoolFlag{Name: "blocked", Usage: "create the user as blocked, so that they take no seat"}),
+				command.BoolFlag("blocked", "create the user as blocked, so that they take no seat")),
 			About: "NAME is a user name or an e-mail address. Only active users take a seat, so if no seat is free,\n" +
 				"you can only create a blocked user. With several names, licet creates all users or none.",
 		}.Command(),
@@ -51,8 +51,8 @@ func Account() *cli.Command {
 			Name: "update", BriefInPipes: true, Usage: "move users to another area or another instance",
 			Args: severalUsers, Run: accountUpdate,
 			Flags: command.ReplaceFlags(area(),
-				&cli.StringFlag{Name: "to", Usage: "move the users to `INSTANCE`"},
-				&cli.BoolFlag{Name: "with-licenses", Usage: "with --to: also move the users' part of the allocation"}),
+				command.StringFlag("to", "move the users to `INSTANCE`"),
+				command.BoolFlag("with-licenses", "with --to: also move the users' part of the allocation")),
 			About: "An active user needs a free seat in the new area or instance, unless you add --with-licenses.\n" +
 				"--to creates the users in the other instance, all or none, and then deletes them from this one.\n" +
 				"They keep their area and whether they are blocked, but not their last login or an exemption. If a\n" +
@@ -61,10 +61,9 @@ func Account() *cli.Command {
 		command.Verb{
 			Name: "rename", Usage: "rename a user", Args: []string{"INSTANCE", "NAME", "NEW"},
 			Run: command.WithArg(readSerial, accountRename),
-			Flags: command.ReplaceFlags(&cli.BoolFlag{
-				Name:  "merge",
-				Usage: "merge the user with the existing user NEW; the result is active if either was",
-			}),
+			Flags: command.ReplaceFlags(
+				command.BoolFlag("merge",
+					"merge the user with the existing user NEW; the result is active if either was")),
 			About: "The user keeps their state and their seat. If a user named NEW already exists, the command\n" +
 				"fails unless you pass --merge.",
 		}.Command(),
@@ -83,7 +82,7 @@ func Account() *cli.Command {
 		command.Verb{
 			Name: "totals", Usage: "list how many named users an instance or a contract has in each area",
 			Args: []string{"[INSTANCE]"}, Run: accountTotals,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "count all instances of `CONTRACT`"}),
+			Flags: command.ViewFlags(command.StringFlag("contract", "count all instances of `CONTRACT`")),
 		}.Command(),
 		accountImportVerb().Command(),
 		accountExportVerb().Command(),
@@ -163,7 +162,6 @@ func createAccounts(
 	return answer, err
 }
 
-// setAccountState returns the action of `licet account block` or `licet account unblock`.
 func setAccountState(state apiv1.AccountState) func(*command.Session) error {
 	return func(s *command.Session) error { return updateAccounts(s, apiv1.AccountChange{State: &state}) }
 }
@@ -361,10 +359,8 @@ func accountImportVerb() command.Verb {
 		Name: "import", Usage: "import named users from a CSV or Excel file, all or none",
 		Args: []string{"INSTANCE", "FILE"}, Run: command.WithArg(readSerial, accountImport),
 		Flags: command.WriteFlags(append(columnFlags(),
-			&cli.StringFlag{
-				Name:  "area",
-				Usage: "`AREA` for all users (default: the file's area column, or the instance's only area)",
-			})...),
+			command.StringFlag("area",
+				"`AREA` for all users (default: the file's area column, or the instance's only area)"))...),
 		About: "FILE is an unmodified user export from Entra ID, Microsoft 365, Google Workspace, Okta or\n" +
 			"Active Directory, or your own file with the columns \"name\", \"area\" and optionally\n" +
 			"\"account state\" (Yes for active, No for blocked). If FILE is -, licet reads standard input.\n" +
@@ -377,7 +373,7 @@ func accountExportVerb() command.Verb {
 	return command.Verb{
 		Name: "export", Usage: "list the named users in the CSV format that import and sync read",
 		Args: []string{"INSTANCE"}, Run: command.WithArg(readSerial, accountExport),
-		Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
+		Flags: command.ReadFlags(command.StringFlag("out", "write to `FILE`, which only you can read")),
 		About: "The output is CSV, unless -o names a workbook. With --out, the file is ready to open in\n" +
 			"Excel: it is a workbook if its name ends in .xlsx, and otherwise CSV, with a byte-order mark if\n" +
 			"it contains non-ASCII characters.",
@@ -423,8 +419,7 @@ func accountImport(s *command.Session, serial uint64) error {
 	return command.PrintAnswer(s, answer, showImported)
 }
 
-// importAccounts creates all users of a list, or none. A long list is staged: uploaded in parts, and then applied at
-// once.
+// importAccounts creates all users of a list, or none. A long list is staged; see maxUnstagedBytes.
 func importAccounts(
 	s *command.Session, serial uint64, list []accountlist.Account,
 ) (*client.Answer[apiv1.Imported], error) {

@@ -15,7 +15,7 @@ import (
 // days.
 func accountDormant() *cli.Command {
 	instanceArg := []string{"INSTANCE"}
-	days := func() cli.Flag { return &cli.StringFlag{Name: "days", Usage: "`N` whole days (UTC) without a login"} }
+	days := func() cli.Flag { return command.StringFlag("days", "`N` whole days (UTC) without a login") }
 	return command.Group("dormant", "find and block users who have not logged in for a long time",
 		command.Verb{
 			Name: "list", Usage: "list the active users who have not logged in for N days", Args: instanceArg,
@@ -32,7 +32,7 @@ func accountDormant() *cli.Command {
 		command.Verb{
 			Name: "rule", Usage: "block dormant users now, and then automatically every night", Args: instanceArg,
 			Run:   dormantRule,
-			Flags: command.ReplaceFlags(days(), &cli.BoolFlag{Name: "off", Usage: "remove the rule"}),
+			Flags: command.ReplaceFlags(days(), command.BoolFlag("off", "remove the rule")),
 			About: "With --dry-run, the command lists the users it would block today. The rule blocks nobody until\n" +
 				"the application has checked at least one login with licet. `licet instance show` shows the\n" +
 				"current rule.",
@@ -41,12 +41,9 @@ func accountDormant() *cli.Command {
 			Name: "exempt", Usage: "never block a user as dormant, such as a service account or somebody on leave",
 			Args: []string{"INSTANCE", "NAME"}, Run: command.WithArg(readSerial, dormantExempt),
 			Flags: command.ReplaceFlags(
-				&cli.StringFlag{
-					Name: "until",
-					Usage: "`TIME` when the exemption expires, " +
-						"or a date such as 2027-03-31 for the end of that day (default: never)",
-				},
-				&cli.BoolFlag{Name: "off", Usage: "end the exemption now"}),
+				command.StringFlag("until", "`TIME` when the exemption expires, "+
+					"or a date such as 2027-03-31 for the end of that day (default: never)"),
+				command.BoolFlag("off", "end the exemption now")),
 			About: "If the user is dormant now, they get a seat again if one is free. When the exemption ends,\n" +
 				"their days without a login are counted from zero.",
 		}.Command(),

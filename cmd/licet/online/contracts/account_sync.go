@@ -28,17 +28,13 @@ import (
 )
 
 func accountSyncVerb() command.Verb {
-	flags := append(directory.Flags(), &cli.StringSliceFlag{
-		Name: "area",
-		Usage: "`AREA[=FILTER]`: assign the users who match FILTER, or all users in FILE, to the area; " +
-			"if you repeat the flag, the first match wins",
-	})
+	flags := append(directory.Flags(), command.RepeatedFlag("area",
+		"`AREA[=FILTER]`: assign the users who match FILTER, or all users in FILE, to the area; "+
+			"if you repeat the flag, the first match wins"))
 	flags = append(flags, columnFlags()...)
-	flags = append(flags, &cli.StringFlag{
-		Name: "block-missing",
-		Usage: "block active users who are missing from the list, in the areas that it covers; " +
-			"fail without changes if there are more than `N`",
-	})
+	flags = append(flags, command.StringFlag("block-missing",
+		"block active users who are missing from the list, in the areas that it covers; "+
+			"fail without changes if there are more than `N`"))
 	return command.Verb{
 		Name: "sync", Usage: "synchronise the named users of an instance with a directory or a file",
 		Args: []string{"INSTANCE", "[FILE]"}, Run: accountSync,
@@ -53,8 +49,7 @@ func accountSyncVerb() command.Verb {
 	}
 }
 
-// accountSync makes the named users of an instance match a file or an LDAP directory. An instance is one installation
-// of an application, and is identified by its serial number. Each of its users belongs to an area, such as "extranet".
+// accountSync makes the named users of an instance match a file or an LDAP directory.
 func accountSync(s *command.Session) error {
 	hasFile := len(s.Args) > 1 && s.Args[1] != ""
 	if !hasFile && !s.IsSet("ldap") {
@@ -91,6 +86,7 @@ func accountSync(s *command.Session) error {
 		if client.CodeOf(err) != apiv1.CodeBadRequest || !strings.Contains(err.Error(), "external_id") {
 			return answer, err
 		}
+		// Earlier versions reject the permanent ids by which renamed users are recognised.
 		s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
 		for i := range list {
 			list[i].ExternalID = ""
@@ -197,7 +193,6 @@ func selectActiveUsers(
 	return toStagedAccounts(active), emptiedAreas, nil
 }
 
-// checkUniqueUserNames refuses a file that lists a user twice.
 func checkUniqueUserNames(file string, list []accountlist.Account) error {
 	lineByName := map[string]int{}
 	for _, account := range list {
@@ -291,17 +286,12 @@ const (
 // columnFlags returns the flags that select the sheet and the columns of a user list.
 func columnFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{
-			Name:  "name-column",
-			Usage: "`COLUMN` of FILE with the user names: its heading, or its number starting at 1",
-		},
-		&cli.StringFlag{Name: "id-column", Usage: "`COLUMN` of FILE with permanent user ids, or \"none\""},
-		&cli.StringFlag{
-			Name: "state-column",
-			Usage: "`COLUMN[=VALUES]` of FILE with each user's state, or \"none\"; " +
-				"VALUES is a comma-separated list of the values that mean active",
-		},
-		&cli.StringFlag{Name: "sheet", Usage: "`SHEET` of the workbook that contains the list"},
+		command.StringFlag("name-column",
+			"`COLUMN` of FILE with the user names: its heading, or its number starting at 1"),
+		command.StringFlag("id-column", "`COLUMN` of FILE with permanent user ids, or \"none\""),
+		command.StringFlag("state-column", "`COLUMN[=VALUES]` of FILE with each user's state, or \"none\"; "+
+			"VALUES is a comma-separated list of the values that mean active"),
+		command.StringFlag("sheet", "`SHEET` of the workbook that contains the list"),
 	}
 }
 
@@ -388,7 +378,6 @@ func malformedFileError(name string, faults accountlist.Faults) error {
 	return e
 }
 
-// toStagedAccounts converts a file's users for an upload in parts.
 func toStagedAccounts(list []accountlist.Account) []apiv1.StagedAccount {
 	out := make([]apiv1.StagedAccount, len(list))
 	for i, account := range list {
@@ -405,7 +394,6 @@ func toStagedAccounts(list []accountlist.Account) []apiv1.StagedAccount {
 	return out
 }
 
-// toListedAccounts converts users for a sync in a single request.
 func toListedAccounts(list []apiv1.StagedAccount) []apiv1.ListedAccount {
 	out := make([]apiv1.ListedAccount, len(list))
 	for i, a := range list {
@@ -432,7 +420,6 @@ func withRejectedRows(err error, list []accountlist.Account) error {
 	return &detailed
 }
 
-// explainRejectedRow says why an account of the list can't be created.
 func explainRejectedRow(row apiv1.RejectedRow, list []accountlist.Account) string {
 	account, found := accountlist.FindByLine(list, int(row.Line))
 	if !found {

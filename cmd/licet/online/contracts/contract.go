@@ -43,8 +43,8 @@ func Contract() *cli.Command {
 		command.Verb{
 			Name: "contact", Usage: "show or change the contact address that receives a contract's notifications",
 			Args: []string{"CONTRACT"}, Run: command.WithArg(contractName, contractContact), BriefInPipes: true,
-			Flags: command.ReplaceFlags(&cli.StringFlag{Name: "set", Usage: "send notifications to `ADDRESS`"},
-				&cli.BoolFlag{Name: "own", Usage: "go back to the address in the signed contract"}),
+			Flags: command.ReplaceFlags(command.StringFlag("set", "send notifications to `ADDRESS`"),
+				command.BoolFlag("own", "go back to the address in the signed contract")),
 			About: "Without --set or --own, the command shows the address.",
 		}.Command(),
 		requestGroup(),
@@ -59,8 +59,8 @@ func Billing() *cli.Command {
 		Name: "billing", Usage: "show a contract's peaks and overdraft in one month, signed for the vendor",
 		Args: []string{"CONTRACT"}, Run: contractUsage,
 		Flags: command.ViewFlags(
-			&cli.StringFlag{Name: "month", Usage: "`MONTH`, such as 2026-12 (default: last month)"},
-			&cli.StringFlag{Name: "out", Usage: "also write a signed usage report to `FILE`"}),
+			command.StringFlag("month", "`MONTH`, such as 2026-12 (default: last month)"),
+			command.StringFlag("out", "also write a signed usage report to `FILE`")),
 		About: "PEAK is the highest number of seats in use at the same time, across all pools. OVERDRAFT is how\n" +
 			"far the usage exceeded the contract. The report contains no user names. The vendor verifies the\n" +
 			"signed report with `licet verify`.\n" +
@@ -228,15 +228,11 @@ func quotaGroup() *cli.Command {
 		command.Verb{
 			Name: "set", Usage: "create or update the quota of a site", Args: args, Run: quotaSet, BriefInPipes: true,
 			Flags: command.ReplaceFlags(
-				&cli.StringSliceFlag{
-					Name:  "area",
-					Usage: "`AREA=NUMBER` of named users for all of the site's instances; you can repeat the flag",
-				},
-				&cli.StringSliceFlag{
-					Name:  "product",
-					Usage: "`PRODUCT=NUMBER` of seats for all of the site's pools; you can repeat the flag",
-				},
-				&cli.BoolFlag{Name: "replace", Usage: "remove the areas and products that you don't name"}),
+				command.RepeatedFlag("area",
+					"`AREA=NUMBER` of named users for all of the site's instances; you can repeat the flag"),
+				command.RepeatedFlag("product",
+					"`PRODUCT=NUMBER` of seats for all of the site's pools; you can repeat the flag"),
+				command.BoolFlag("replace", "remove the areas and products that you don't name")),
 			About: "A site with a quota can use only the areas and products that the quota lists. If the site\n" +
 				"already has more than its quota, it keeps what it has.",
 		}.Command(),

@@ -24,14 +24,11 @@ import (
 // users in each area (category of users) of its contract.
 func Instance() *cli.Command {
 	outFlag := func() cli.Flag {
-		return &cli.StringFlag{Name: "out", Usage: "write the license key to `FILE`, which only you can read"}
+		return command.StringFlag("out", "write the license key to `FILE`, which only you can read")
 	}
 	allocateFlag := func() cli.Flag {
-		return &cli.StringSliceFlag{
-			Name: "allocate",
-			Usage: "`[AREA=]NUMBER` of named users; omit the area if there is only one, " +
-				"or repeat the flag for several areas",
-		}
+		return command.RepeatedFlag("allocate",
+			"`[AREA=]NUMBER` of named users; omit the area if there is only one, or repeat the flag for several areas")
 	}
 	return command.Group("instance", "divide named-user licenses among the installations of an application",
 		command.Verb{
@@ -43,7 +40,7 @@ func Instance() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the instances", Run: instanceList,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "list only the instances of `CONTRACT`"}),
+			Flags: command.ViewFlags(command.StringFlag("contract", "list only the instances of `CONTRACT`")),
 		}.Command(),
 		command.Verb{
 			Name:  "show",
@@ -136,7 +133,6 @@ func instanceCreate(s *command.Session) error {
 	return createInstance(s, creation)
 }
 
-// createInstance sends the request for one instance, and prints the result.
 func createInstance(s *command.Session, creation apiv1.InstanceCreation) error {
 	request := command.Change1(s, (*client.Client).CreateInstanceFor, creation)
 	return changeAndPrintInstance(s, request, func(p *command.Page, instance apiv1.Instance) {
@@ -301,12 +297,9 @@ func activateVerb() command.Verb {
 		Name: "activate", Usage: "activate an instance with its license key, and report its active users",
 		Run: instanceActivate,
 		Flags: command.WriteFlags(
-			&cli.StringFlag{
-				Name: "key", Usage: "the license key, or a `FILE` that contains it; - reads standard input",
-			},
-			&cli.StringSliceFlag{
-				Name: "active", Usage: "`AREA=NUMBER` of active users; repeat the flag, or separate areas with commas",
-			}),
+			command.StringFlag("key", "the license key, or a `FILE` that contains it; - reads standard input"),
+			command.RepeatedFlag("active",
+				"`AREA=NUMBER` of active users; repeat the flag, or separate areas with commas")),
 		About: "If the instance has more active users than its allocation, the output says how many to remove.\n" +
 			"Areas that you don't report keep their last reported count.\n" +
 			"You don't need a token, because the license key authenticates the request.",

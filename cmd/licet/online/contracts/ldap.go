@@ -195,7 +195,6 @@ func (builder *userListBuilder) addEntries(area string, people []directory.Perso
 	}
 }
 
-// addExistingAccounts records accounts that the instance already has.
 func (builder *userListBuilder) addExistingAccounts(accounts []apiv1.Account) {
 	for _, a := range accounts {
 		builder.byName[names.Key(a.Name)] = &a

@@ -14,7 +14,7 @@ import (
 
 // requestGroup is `licet contract request`.
 func requestGroup() *cli.Command {
-	note := func() cli.Flag { return &cli.StringFlag{Name: "note", Usage: "add a one-line note with `TEXT`"} }
+	note := func() cli.Flag { return command.StringFlag("note", "add a one-line note with `TEXT`") }
 	return command.Group("request", "ask a vendor for more seats, and track your requests",
 		command.Verb{
 			Name:         "create",
@@ -23,12 +23,11 @@ func requestGroup() *cli.Command {
 			Args:         []string{"CONTRACT"},
 			Run:          command.WithArg(contractName, requestOpen),
 			Flags: command.WriteFlags(
-				&cli.StringFlag{Name: "area", Usage: "`AREA` that needs the seats"},
-				&cli.StringFlag{Name: "product", Usage: "`PRODUCT` that needs the seats"},
-				&cli.StringFlag{
-					Name: "seats", Usage: "`NUMBER` of seats; at least 5 for an area, unless you move them with --from",
-				},
-				&cli.StringFlag{Name: "from", Usage: "`AREA` to move the seats from"},
+				command.StringFlag("area", "`AREA` that needs the seats"),
+				command.StringFlag("product", "`PRODUCT` that needs the seats"),
+				command.StringFlag("seats",
+					"`NUMBER` of seats; at least 5 for an area, unless you move them with --from"),
+				command.StringFlag("from", "`AREA` to move the seats from"),
 				note(),
 			),
 			About: "licet notifies your vendor only if they host it. Otherwise, give them the request's number.\n" +
@@ -36,7 +35,7 @@ func requestGroup() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the requests, oldest first", Run: requestList,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "list only the requests for `CONTRACT`"}),
+			Flags: command.ViewFlags(command.StringFlag("contract", "list only the requests for `CONTRACT`")),
 		}.Command(),
 		command.Verb{
 			Name:  "show",
@@ -112,7 +111,8 @@ func requestList(s *command.Session) error {
 	if err := s.CheckFlag("contract", signed.CheckContractName); err != nil {
 		return err
 	}
-	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.LicenseRequestList], error) {
+	type answer = client.Answer[apiv1.LicenseRequestList]
+	read := func(c *client.Client, after uint64, o []client.ReadOption) (*answer, error) {
 		return c.LicenseRequests(s.Ctx(), s.String("contract"), client.NumberPage{After: after}, o...)
 	}
 	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.LicenseRequestList) {

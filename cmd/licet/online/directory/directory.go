@@ -315,22 +315,15 @@ func permanentID(entry *ldap.Entry) string {
 // Flags returns the flags for connecting to an LDAP directory and searching it.
 func Flags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{
-			Name:  "ldap",
-			Usage: "`URL` of an LDAP directory: ldaps://HOST[:PORT], or ldap:// with StartTLS",
-		},
-		&cli.StringFlag{Name: "base", Usage: "base `DN` of the search"},
-		&cli.StringFlag{Name: "filter", Usage: "LDAP `FILTER` that selects people (default (objectClass=person))"},
-		&cli.StringFlag{Name: "name-attribute", Usage: "`ATTRIBUTE` with the user's name (default mail)"},
-		&cli.StringFlag{Name: "bind-dn", Usage: "`DN` to bind as (default: anonymous)"},
-		&cli.StringFlag{Name: "bind-password-file", Usage: "`FILE` with the password for --bind-dn"},
-		&cli.StringFlag{
-			Name: "ldap-ca", Usage: "`FILE` with the CA certificates for the directory (default: the system's)",
-		},
-		&cli.BoolFlag{
-			Name:  "ldap-insecure",
-			Usage: "use ldap:// without TLS; others on the network can then read and change the names and the password",
-		},
+		command.StringFlag("ldap", "`URL` of an LDAP directory: ldaps://HOST[:PORT], or ldap:// with StartTLS"),
+		command.StringFlag("base", "base `DN` of the search"),
+		command.StringFlag("filter", "LDAP `FILTER` that selects people (default (objectClass=person))"),
+		command.StringFlag("name-attribute", "`ATTRIBUTE` with the user's name (default mail)"),
+		command.StringFlag("bind-dn", "`DN` to bind as (default: anonymous)"),
+		command.StringFlag("bind-password-file", "`FILE` with the password for --bind-dn"),
+		command.StringFlag("ldap-ca", "`FILE` with the CA certificates for the directory (default: the system's)"),
+		command.BoolFlag("ldap-insecure",
+			"use ldap:// without TLS; others on the network can then read and change the names and the password"),
 	}
 }
 

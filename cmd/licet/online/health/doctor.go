@@ -66,10 +66,9 @@ func Doctor() *cli.Command {
 			"To measure the disk, the command writes a temporary file to the data directory.\n" +
 			"With -o json the output is {\"checks\": [{\"result\", \"check\", \"detail\", \"next\"}]}.",
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration of this machine's node"},
-			&cli.StringSliceFlag{
-				Name: "set", Usage: "override a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag",
-			},
+			command.StringFlag("config", "`FILE` with the configuration of this machine's node"),
+			command.RepeatedFlag("set",
+				"override a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag"),
 		},
 		Run: runDoctor,
 	}.Command()

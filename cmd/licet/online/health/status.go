@@ -24,7 +24,7 @@ import (
 func Status() *cli.Command {
 	return command.Verb{
 		Name: "status", Usage: "show the health of the cluster", Run: showStatus,
-		Flags: command.WatchFlags(&cli.BoolFlag{Name: "all", Usage: "query all members, not only the endpoints"}),
+		Flags: command.WatchFlags(command.BoolFlag("all", "query all members, not only the endpoints")),
 		About: "The command also shows broken links between nodes, what the loss of each site would mean, how many\n" +
 			"seats would be lost in a network partition and, after an upgrade, whether you can still roll back.\n" +
 			"Exit code 6: no leader was found. Exit code 1: the nodes are inconsistent with each other.\n" +

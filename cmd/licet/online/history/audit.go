@@ -28,20 +28,17 @@ func Audit() *cli.Command {
 			Usage: "list the newest audit entries, or search them",
 			Run:   auditList,
 			Flags: command.ViewFlags(
-				&cli.StringFlag{Name: "limit", Usage: "show at most `N` entries, 1 to 1000"},
-				&cli.StringFlag{Name: "after", Usage: "only entries after entry `N`"},
-				&cli.StringFlag{Name: "before", Usage: "only entries before entry `N`"},
-				&cli.StringFlag{Name: "from", Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31"},
-				&cli.StringFlag{Name: "user", Usage: "only entries about the seats and named-user licenses of `USER`"},
-				&cli.StringFlag{Name: "pool", Usage: "only entries about `POOL` and its seats"},
-				&cli.StringFlag{Name: "lease", Usage: "only entries about lease `N`"},
-				&cli.StringFlag{Name: "actor", Usage: "only changes made by `ACTOR`"},
-				&cli.StringFlag{Name: "kind", Usage: "only changes of `KIND`, such as create_instance"},
-				&cli.StringFlag{
-					Name:  "outcome",
-					Usage: "only changes with `OUTCOME`: ok, or a code such as contract_exhausted",
-				},
-				&cli.StringFlag{Name: "request-id", Usage: "only the change with request `ID`"},
+				command.StringFlag("limit", "show at most `N` entries, 1 to 1000"),
+				command.StringFlag("after", "only entries after entry `N`"),
+				command.StringFlag("before", "only entries before entry `N`"),
+				command.StringFlag("from", "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31"),
+				command.StringFlag("user", "only entries about the seats and named-user licenses of `USER`"),
+				command.StringFlag("pool", "only entries about `POOL` and its seats"),
+				command.StringFlag("lease", "only entries about lease `N`"),
+				command.StringFlag("actor", "only changes made by `ACTOR`"),
+				command.StringFlag("kind", "only changes of `KIND`, such as create_instance"),
+				command.StringFlag("outcome", "only changes with `OUTCOME`: ok, or a code such as contract_exhausted"),
+				command.StringFlag("request-id", "only the change with request `ID`"),
 			),
 			About: "Each change has an audit entry that says who requested what, and the outcome. Older entries, which the\n" +
 				"cluster no longer keeps in its state, come from the files of the node that responds. A note lists any\n" +
@@ -76,7 +73,6 @@ func auditList(s *command.Session) error {
 	return nil
 }
 
-// readAuditPage builds the search from the flags of `licet audit list`.
 func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 	page = client.AuditPage{
 		Actor:     s.String("actor"),
@@ -161,7 +157,8 @@ func showShortAudit(p *command.Page, list apiv1.AuditList) {
 	for _, row := range list.Rows {
 		summary := cmp.Or(noun.SummariseEntry(row, humanize.FormatTime), string(row.Subject))
 		rows = append(rows, []string{
-			humanize.FormatUint(row.Seq), humanize.FormatTime(row.Time), noun.Actor(row), row.Kind, row.Outcome, summary,
+			humanize.FormatUint(row.Seq), humanize.FormatTime(row.Time),
+			noun.Actor(row), row.Kind, row.Outcome, summary,
 		})
 	}
 	p.Table([]string{"ENTRY", "TIME", "ACTOR", "KIND", "OUTCOME", "WHAT HAPPENED"}, rows)
@@ -266,13 +263,13 @@ func Events() *cli.Command {
 		Usage: "show audit entries as they happen",
 		Run:   showEvents,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "pool", Usage: "only events of `POOL`"},
-			&cli.StringFlag{Name: "user", Usage: "only events about the seats of `USER`"},
-			&cli.StringFlag{Name: "ticket", Usage: "only ticket `N`"},
-			&cli.StringFlag{Name: "actor", Usage: "only changes made by `ACTOR`"},
-			&cli.StringFlag{Name: "kind", Usage: "only changes of `KIND`, such as create_instance"},
-			&cli.StringFlag{Name: "outcome", Usage: "only changes with `OUTCOME`: ok, or a code such as pool_full"},
-			&cli.StringFlag{Name: "since", Usage: "begin after event `N`, 0 for the first (default: now)"},
+			command.StringFlag("pool", "only events of `POOL`"),
+			command.StringFlag("user", "only events about the seats of `USER`"),
+			command.StringFlag("ticket", "only ticket `N`"),
+			command.StringFlag("actor", "only changes made by `ACTOR`"),
+			command.StringFlag("kind", "only changes of `KIND`, such as create_instance"),
+			command.StringFlag("outcome", "only changes with `OUTCOME`: ok, or a code such as pool_full"),
+			command.StringFlag("since", "begin after event `N`, 0 for the first (default: now)"),
 		},
 		About: "Each event is an entry of `licet audit list`. You get every event once and in order, even if nodes fail.\n" +
 			"Press Ctrl-C to stop.\n" +

@@ -8,8 +8,6 @@ import (
 	"io"
 	"time"
 
-	"github.com/urfave/cli/v2"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
@@ -29,14 +27,12 @@ func auditExportVerb() command.Verb {
 		Usage: "write the audit trail to a file, as JSON lines",
 		Run:   auditExport,
 		Flags: command.ReadFlags(
-			&cli.StringFlag{
-				Name:  "dir",
-				Usage: "read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster",
-			},
-			&cli.StringFlag{Name: "after", Usage: "only entries after entry `N`"},
-			&cli.StringFlag{Name: "from", Usage: "only entries from `TIME` on: 2026-12-31T18:00:00Z, or 2026-12-31"},
-			&cli.StringFlag{Name: "to", Usage: "only entries before `TIME`, or up to the end of a date"},
-			&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"},
+			command.StringFlag("dir",
+				"read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster"),
+			command.StringFlag("after", "only entries after entry `N`"),
+			command.StringFlag("from", "only entries from `TIME` on: 2026-12-31T18:00:00Z, or 2026-12-31"),
+			command.StringFlag("to", "only entries before `TIME`, or up to the end of a date"),
+			command.StringFlag("out", "write to `FILE`, which only you can read"),
 		),
 		About: "Each line is one audit entry: seq, time, index, actor, request_id, kind, outcome, the numbers behind a denial\n" +
 			"(facts), the request without secrets (subject), the hash (chain), and the original entry (row). The export\n" +
@@ -178,7 +174,6 @@ func (e *exporter) encodeAndWrite(entry *trail.Write, previousHash *auditfile.Ha
 	return err
 }
 
-// printSummary says what was exported, and what could not be.
 func (e *exporter) printSummary(s *command.Session) {
 	if e.first == 0 {
 		s.Note("no entries match")

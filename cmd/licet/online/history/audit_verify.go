@@ -26,24 +26,14 @@ func auditVerifyVerb() command.Verb {
 		Usage: "check that nobody altered the audit trail",
 		Run:   auditVerify,
 		Flags: []cli.Flag{
-			&cli.StringSliceFlag{
-				Name: "dir",
-				Usage: "data `DIRECTORY` of a node, or a copy of its audit directory; " +
-					"repeat the flag to compare several",
-			},
-			&cli.StringSliceFlag{
-				Name:  "file",
-				Usage: "`FILE` with exported or copied entries; repeat the flag for consecutive files",
-			},
-			&cli.StringFlag{
-				Name:  "public-key",
-				Usage: "check the nodes' signatures, with the keys in `FILE` (`licet cluster keys --out FILE`)",
-			},
-			&cli.StringFlag{
-				Name:  "checkpoints",
-				Usage: "also check `FILE`, a copy of audit/checkpoints that you kept elsewhere",
-			},
-			&cli.BoolFlag{Name: "server", Usage: "also compare with the nodes in --endpoints"},
+			command.RepeatedFlag("dir",
+				"data `DIRECTORY` of a node, or a copy of its audit directory; repeat the flag to compare several"),
+			command.RepeatedFlag("file",
+				"`FILE` with exported or copied entries; repeat the flag for consecutive files"),
+			command.StringFlag("public-key",
+				"check the nodes' signatures, with the keys in `FILE` (`licet cluster keys --out FILE`)"),
+			command.StringFlag("checkpoints", "also check `FILE`, a copy of audit/checkpoints that you kept elsewhere"),
+			command.BoolFlag("server", "also compare with the nodes in --endpoints"),
 		},
 		About: "Every audit entry contains a hash of all entries before it. The command follows this hash chain through the\n" +
 			"files of nodes (--dir), which may keep running, or through exported files and continuous copies (--file).\n" +

@@ -29,17 +29,12 @@ func Denials() *cli.Command {
 		Name: "denials", Usage: "list who was denied a seat and why, or count the denials of a period",
 		Run: denials, BriefInPipes: true,
 		Flags: reportFlags(command.WatchFlags(
-			&cli.StringFlag{Name: "user", Usage: "only the denials of `USER`; in a summary, this implies --names"},
-			&cli.BoolFlag{Name: "unserved", Usage: "list only the people who still need a seat"},
-			&cli.BoolFlag{Name: "summary", Usage: "count the denials of any period, instead of listing the latest"},
-			&cli.StringFlag{
-				Name:  "by",
-				Usage: "one row for each `UNIT`: reason, user, pool, product, site, hour or day (default: reason)",
-			},
-			&cli.StringFlag{
-				Name:  "within",
-				Usage: "not a true denial if the user gets a seat within `DURATION` (default: 10m)",
-			},
+			command.StringFlag("user", "only the denials of `USER`; in a summary, this implies --names"),
+			command.BoolFlag("unserved", "list only the people who still need a seat"),
+			command.BoolFlag("summary", "count the denials of any period, instead of listing the latest"),
+			command.StringFlag("by",
+				"one row for each `UNIT`: reason, user, pool, product, site, hour or day (default: reason)"),
+			command.StringFlag("within", "not a true denial if the user gets a seat within `DURATION` (default: 10m)"),
 			namesFlag(), pictureFlag())...),
 		About: "The list covers the last 24 hours, and you can narrow it with --pool, --product, --user and --unserved.\n" +
 			"To be notified when seats run out, run `licet settings webhook create NAME URL --kinds seats_denied`.\n\n" +

@@ -31,10 +31,9 @@ func Person() *cli.Command {
 			Name:  "block",
 			Usage: "end somebody's access to all pools and instances, now or on a date",
 			Args:  []string{"NAME"},
-			Flags: command.WriteFlags(&cli.StringFlag{
-				Name:  "after",
-				Usage: "let them work until `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day in UTC",
-			}),
+			Flags: command.WriteFlags(
+				command.StringFlag("after",
+					"let them work until `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day in UTC")),
 			Run:          personBlock,
 			BriefInPipes: true,
 			About: "This ends the person's seats, queued requests and reservations, blocks them as a named user, revokes\n" +
@@ -55,7 +54,7 @@ func Person() *cli.Command {
 		command.Verb{
 			Name: "show", Usage: "export all data that is stored about a person, as JSON", Args: []string{"NAME"},
 			Run:   personShow,
-			Flags: command.ReadFlags(&cli.StringFlag{Name: "out", Usage: "write to `FILE`, which only you can read"}),
+			Flags: command.ReadFlags(command.StringFlag("out", "write to `FILE`, which only you can read")),
 			About: "NAME is a login or an e-mail address. The file lists no other users, so you can hand it over. " +
 				"docs/privacy.md explains it.",
 		}.WithCustomerFlag().Command(),

@@ -28,7 +28,6 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// defaultExtraSeats is the default of `licet report what-if --seats`.
 const defaultExtraSeats = "1,2,5,10"
 
 // Report is `licet report`.
@@ -39,14 +38,9 @@ func Report() *cli.Command {
 			Usage: "show the peak and the average of seats in use, for each hour, day or month",
 			Run:   reportAction("usage", reportUsage),
 			Flags: reportFlags(command.WatchFlags(
-				&cli.StringFlag{
-					Name:  "by",
-					Usage: "one row for each `UNIT`: hour, day or month, in UTC (default: day)",
-				},
-				&cli.StringFlag{
-					Name:  "per",
-					Usage: "one row for each `UNIT`: pool, product, pool-product, site or total (default: pool)",
-				},
+				command.StringFlag("by", "one row for each `UNIT`: hour, day or month, in UTC (default: day)"),
+				command.StringFlag("per",
+					"one row for each `UNIT`: pool, product, pool-product, site or total (default: pool)"),
 				pictureFlag())...),
 			About: "PEAK is the highest number of seats in use at the same time, including offered and lingering seats. AVERAGE is the\n" +
 				"average around the clock. A product's row covers all its pools; pool-product shows them separately.\n" +
@@ -56,11 +50,9 @@ func Report() *cli.Command {
 		command.Verb{
 			Name: "idle", Usage: "find seats that seem idle or forgotten", Run: reportAction("holders", reportIdle),
 			Flags: reportFlags(
-				&cli.StringFlag{
-					Name:  "idle",
-					Usage: "a seat seems idle if somebody holds it for `DURATION` without a break (default: 12h)",
-				},
-				&cli.BoolFlag{Name: "all", Usage: "also show the other seats, such as to see who had one at --to"},
+				command.StringFlag("idle",
+					"a seat seems idle if somebody holds it for `DURATION` without a break (default: 12h)"),
+				command.BoolFlag("all", "also show the other seats, such as to see who had one at --to"),
 				&cli.BoolFlag{Name: "idle-only", Hidden: true}, // undoes the --all that the old name implies
 				namesFlag()),
 			About: "WHY IDLE (IDLE in CSV) shows why a seat seems idle:\n" +
@@ -75,7 +67,7 @@ func Report() *cli.Command {
 			Usage: "predict when pools run out of seats",
 			Run:   reportAction("forecast", reportForecast),
 			Flags: reportFlags(
-				&cli.StringFlag{Name: "per", Usage: "one row for each `UNIT`: pool or product (default: pool)"},
+				command.StringFlag("per", "one row for each `UNIT`: pool or product (default: pool)"),
 				pictureFlag(),
 			),
 			About: "The forecast follows the trend of daily peaks, and needs three weeks of data. RECENT PEAK and\n" +
@@ -93,12 +85,9 @@ func whatIfCommand() *cli.Command {
 		Usage: "show how many denials more or fewer seats would have caused",
 		Run:   reportAction("what-if", reportWhatIf),
 		Flags: reportFlags(
-			&cli.StringFlag{
-				Name: "seats",
-				Usage: "try `N` more seats, or fewer if N is negative; " +
-					"separate several with commas (default: " + defaultExtraSeats + ")",
-			},
-			&cli.StringFlag{Name: "within", Usage: "requests may wait for up to `DURATION` (default: 10m)"},
+			command.StringFlag("seats", "try `N` more seats, or fewer if N is negative; "+
+				"separate several with commas (default: "+defaultExtraSeats+")"),
+			command.StringFlag("within", "requests may wait for up to `DURATION` (default: 10m)"),
 			pictureFlag()),
 		About: "The command simulates the recorded demand of --pool under the pool's current rules, " +
 			"with different numbers\n" +
@@ -111,29 +100,24 @@ func whatIfCommand() *cli.Command {
 }
 
 func namesFlag() cli.Flag {
-	return &cli.BoolFlag{
-		Name:  "names",
-		Usage: "show names instead of pseudonyms; this needs permission, and is recorded in the audit trail",
-	}
+	return command.BoolFlag("names",
+		"show names instead of pseudonyms; this needs permission, and is recorded in the audit trail")
 }
 
 func pictureFlag() cli.Flag {
-	return &cli.StringFlag{Name: "picture", Usage: "also draw a chart into `FILE`, .svg or .png"}
+	return command.StringFlag("picture", "also draw a chart into `FILE`, .svg or .png")
 }
 
 // reportFlags returns the flags that all reports share, followed by extra.
 func reportFlags(extra ...cli.Flag) []cli.Flag {
 	return command.ReadFlags(append([]cli.Flag{
-		&cli.StringFlag{Name: "pool", Usage: "only `POOL`"},
-		&cli.StringFlag{Name: "product", Usage: "only `PRODUCT`"},
-		&cli.StringFlag{Name: "vendor", Usage: "only the pools of `VENDOR`"},
-		&cli.StringFlag{Name: "server", Usage: "only the pools of the monitored server `NAME`"},
-		&cli.StringFlag{
-			Name: "from",
-			Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 " +
-				"(default: the oldest data; for recommend, what-if and forecast, a year before the end)",
-		},
-		&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: the newest data)"},
+		command.StringFlag("pool", "only `POOL`"),
+		command.StringFlag("product", "only `PRODUCT`"),
+		command.StringFlag("vendor", "only the pools of `VENDOR`"),
+		command.StringFlag("server", "only the pools of the monitored server `NAME`"),
+		command.StringFlag("from", "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 "+
+			"(default: the oldest data; for recommend, what-if and forecast, a year before the end)"),
+		command.StringFlag("to", "end at `TIME`, or at the end of a date (default: the newest data)"),
 		&cli.StringFlag{
 			Name: "dir", Category: "report-flags",
 			Usage: "read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster",
@@ -237,7 +221,6 @@ const (
 	maxFlagDuration = 366 * 24 * time.Hour
 )
 
-// readQuery builds the query of a report from the flags.
 func readQuery(s *command.Session, kind string) (query reports.Question, err error) {
 	query = reports.Question{
 		Kind:          kind,

@@ -25,13 +25,11 @@ import (
 
 func recommendCommand() *cli.Command {
 	flags := reportFlags(
-		&cli.BoolFlag{Name: "details", Usage: "give all reasons for each product, as the output into a pipe does"},
-		&cli.BoolFlag{Name: "curve", Usage: "list the simulated results for each pool and number of seats"},
-		&cli.StringFlag{
-			Name:  "html",
-			Usage: "save the console's renewal page to `FILE` instead, with charts and named users, ready to print",
-		},
-		&cli.StringFlag{Name: "contract", Usage: "with --html: only the products and named users of `CONTRACT`"})
+		command.BoolFlag("details", "give all reasons for each product, as the output into a pipe does"),
+		command.BoolFlag("curve", "list the simulated results for each pool and number of seats"),
+		command.StringFlag("html",
+			"save the console's renewal page to `FILE` instead, with charts and named users, ready to print"),
+		command.StringFlag("contract", "with --html: only the products and named users of `CONTRACT`"))
 	isPoolFlag := func(f cli.Flag) bool { return f.Names()[0] == "pool" }
 	return command.Verb{
 		Name:  "recommend",
@@ -100,10 +98,7 @@ func weekCommand() *cli.Command {
 		Usage: "show seat usage by weekday and hour",
 		Run:   reportAction("week", reportWeek),
 		Flags: reportFlags(
-			&cli.StringFlag{
-				Name:  "zone",
-				Usage: "weekdays and hours are in `ZONE`, such as Europe/Paris (default: UTC)",
-			},
+			command.StringFlag("zone", "weekdays and hours are in `ZONE`, such as Europe/Paris (default: UTC)"),
 		),
 		About: "The table shows the average number of seats in use. A star marks hours in which checkouts were denied. JSON, CSV and\n" +
 			"workbooks also have the peak and the number of denials. Dates in --from and --to are in UTC.",
@@ -116,11 +111,8 @@ func seatHoursCommand() *cli.Command {
 		Usage: "show who used seats for how long, for chargeback, or how much reservations were used",
 		Run:   reportAction("seat-hours", reportSeatHours),
 		Flags: reportFlags(
-			&cli.StringFlag{
-				Name: "by",
-				Usage: "one row for each product and `UNIT`: site, group, user, cost-centre or reservation " +
-					"(default: site)",
-			},
+			command.StringFlag("by",
+				"one row for each product and `UNIT`: site, group, user, cost-centre or reservation (default: site)"),
 			namesFlag(),
 		),
 		About: "Offered and lingering seats count as in use. Groups are those of the access rules. A seat is split\n" +
@@ -244,7 +236,7 @@ func Price() *cli.Command {
 			Run:          priceSet,
 			BriefInPipes: true,
 			Flags: command.WriteFlags(
-				&cli.StringFlag{Name: "vendor", Usage: "the product of `VENDOR`, if several vendors use that name"},
+				command.StringFlag("vendor", "the product of `VENDOR`, if several vendors use that name"),
 			),
 			About: "PRICE is a number such as 4200 or 4200.50, in the currency of the setting `currency`. 0 removes the price.\n" +
 				"If products cost units, set the price of one unit on the product that provides the units.",
@@ -270,7 +262,8 @@ func priceSet(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	request := command.Change2(s, (*client.Client).PutPrice, s.Args[0], apiv1.PriceChange{Vendor: s.String("vendor"), Cents: cents})
+	change := apiv1.PriceChange{Vendor: s.String("vendor"), Cents: cents}
+	request := command.Change2(s, (*client.Client).PutPrice, s.Args[0], change)
 	return request.Print(func(p *command.Page, price apiv1.Price) {
 		if !p.Brief {
 			p.Table(reportnoun.Prices.List([]apiv1.Price{price}))

@@ -32,15 +32,11 @@ func Command() *cli.Command {
 		Name: "observe", Usage: "monitor a FlexNet or RLM server",
 		Args: []string{"NAME", "[FILE]"}, Run: runObserve,
 		Flags: command.WriteFlags(
-			&cli.StringSliceFlag{
-				Name:  "log",
-				Usage: "also send the new lines of the server's debug log, whose files match `PATTERN`; you can repeat the flag",
-			},
+			command.RepeatedFlag("log",
+				"also send the new lines of the server's debug log, whose files match `PATTERN`; you can repeat the flag"),
 			command.FeaturesFlag(),
-			&cli.StringFlag{
-				Name:  "valid-for",
-				Usage: "mark the pools as stale after `DURATION` without a new observation (default 5m)",
-			}),
+			command.StringFlag("valid-for",
+				"mark the pools as stale after `DURATION` without a new observation (default 5m)")),
 		About: "Reads the output of `lmutil lmstat -a -i` or `rlmutil rlmstat -a` from FILE or from a pipe, and\n" +
 			"sends it to the cluster. Run it once a minute:\n\n" +
 			"  lmutil lmstat -a -i | licet observe ansys --log /var/log/lmgrd.log\n\n" +

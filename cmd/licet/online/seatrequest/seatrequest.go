@@ -40,12 +40,10 @@ const checkoutTopic = "checkout-flags"
 // Flags returns the flags that describe a checkout, apart from --borrow-days.
 func Flags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{
-			Name:  "user",
-			Usage: "`USER` who gets the seats; use an e-mail address if the pool's rules do (default: your login)",
-		},
-		&cli.StringFlag{Name: "client", Usage: "`NAME` of the host or device (default: this host)"},
-		&cli.StringFlag{Name: "count", Usage: "check out `N` seats, all or none (default 1)"},
+		command.StringFlag("user",
+			"`USER` who gets the seats; use an e-mail address if the pool's rules do (default: your login)"),
+		command.StringFlag("client", "`NAME` of the host or device (default: this host)"),
+		command.StringFlag("count", "check out `N` seats, all or none (default 1)"),
 		&cli.StringFlag{
 			Name: "ttl", Category: checkoutTopic,
 			Usage: "lease time: keep the seats for `DURATION` without a renewal (default: the pool's setting)",
@@ -72,7 +70,7 @@ func Flags() []cli.Flag {
 			Name: "released", Category: checkoutTopic,
 			Usage: "release `DATE` of the program, for a contract that covers only releases up to a date",
 		},
-		&cli.StringFlag{Name: "seat", Usage: "check out the shared resource `SEAT`, by name or number"},
+		command.StringFlag("seat", "check out the shared resource `SEAT`, by name or number"),
 		&cli.StringFlag{
 			Name: "priority", Category: checkoutTopic,
 			Usage: "queue as if you had arrived `DURATION` earlier, such as 30m; the pool or your token must allow it",
@@ -174,9 +172,6 @@ func ParseBorrowDays(text string) (uint32, error) {
 	return uint32(days), err //nolint:gosec // G115: Parse has checked the range
 }
 
-// CheckJob returns an error if the cluster would reject name as the value of --job.
-func CheckJob(name string) error { return plain.CheckLine("--job", name) }
-
 // WaitLimit returns how long to wait for a seat. It is 0 without --wait.
 func WaitLimit(s *command.Session) (time.Duration, error) {
 	return s.Duration("wait", 0, time.Nanosecond, maxWait)
@@ -267,7 +262,7 @@ func CIJob(getenv func(string) string) string {
 			// Shorten the middle, because the build's number is at the end.
 			name = strings.ToValidUTF8(name[:half]+"…"+name[len(name)-half:], "")
 		}
-		if complete && CheckJob(name) == nil {
+		if complete && plain.CheckLine("--job", name) == nil {
 			return name
 		}
 	}

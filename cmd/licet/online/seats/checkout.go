@@ -22,10 +22,8 @@ import (
 
 func checkoutFlags() []cli.Flag {
 	return append(seatrequest.Flags(),
-		&cli.StringFlag{
-			Name:  "borrow-days",
-			Usage: "borrow the seats for offline use for `N` days, or \"longest\" for the maximum allowed",
-		})
+		command.StringFlag("borrow-days",
+			"borrow the seats for offline use for `N` days, or \"longest\" for the maximum allowed"))
 }
 
 // Checkout is `licet checkout`.
@@ -35,19 +33,13 @@ func Checkout() *cli.Command {
 		Run: checkout,
 		Flags: command.WriteFlags(append(
 			checkoutFlags(),
-			&cli.BoolFlag{Name: "queue", Usage: "join the queue if no seats are free"},
-			&cli.StringFlag{
-				Name:  "wait",
-				Usage: "join the queue, wait up to `DURATION` (such as 10m) for seats, and check them out",
-			},
-			&cli.StringFlag{
-				Name:  "handle-file",
-				Usage: "write the secret handle to `FILE`, which is all that `licet checkin` needs",
-			},
-			&cli.StringFlag{
-				Name:  "env-file",
-				Usage: "write the seat's variables, such as LICET_SEAT_NAME, to `FILE` as a script for sh",
-			},
+			command.BoolFlag("queue", "join the queue if no seats are free"),
+			command.StringFlag("wait",
+				"join the queue, wait up to `DURATION` (such as 10m) for seats, and check them out"),
+			command.StringFlag("handle-file",
+				"write the secret handle to `FILE`, which is all that `licet checkin` needs"),
+			command.StringFlag("env-file",
+				"write the seat's variables, such as LICET_SEAT_NAME, to `FILE` as a script for sh"),
 			outFlag(),
 			command.ProofFlag(),
 		)...),
@@ -380,7 +372,7 @@ func Project() *cli.Command {
 			Args:  []string{"POOL", "PROJECT", "PRODUCT"},
 			Run:   command.WithArg(poolName, projectConvert),
 			Flags: command.WriteFlags(
-				&cli.StringFlag{Name: "lease", Usage: "`LEASE` of a connection to the project"},
+				command.StringFlag("lease", "`LEASE` of a connection to the project"),
 				handleFlag(),
 			),
 			About: "A project with more than one connection can't switch to a mono product.\n" +

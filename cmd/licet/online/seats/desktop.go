@@ -19,18 +19,16 @@ import (
 )
 
 func connectionFileFlag() cli.Flag {
-	return &cli.StringFlag{
-		Name: "vendor", Usage: "use the connection file `NAME`.licet, if there is one, instead of default.licet",
-	}
+	return command.StringFlag("vendor",
+		"use the connection file `NAME`.licet, if there is one, instead of default.licet")
 }
 
 func borrowFlags(more ...cli.Flag) []cli.Flag {
 	return append(more, connectionFileFlag(),
-		&cli.StringFlag{Name: "pool", Usage: "`POOL` of the seats (default: any that has the product)"},
-		&cli.StringFlag{
-			Name: "user", Usage: "`USER` who has the seats (default: your login, or the name that your program uses)",
-		},
-		&cli.StringFlag{Name: "client", Usage: "`NAME` of the host or device (default: this machine's)"})
+		command.StringFlag("pool", "`POOL` of the seats (default: any that has the product)"),
+		command.StringFlag("user",
+			"`USER` who has the seats (default: your login, or the name that your program uses)"),
+		command.StringFlag("client", "`NAME` of the host or device (default: this machine's)"))
 }
 
 // DesktopBorrow is `licet-seat borrow`.
@@ -39,20 +37,16 @@ func DesktopBorrow() *cli.Command {
 		Name: "borrow", Usage: "borrow a seat to work offline",
 		Args: []string{"[PRODUCT]"}, Run: desktopBorrow,
 		Flags: borrowFlags(
-			&cli.StringFlag{Name: "days", Usage: "borrow for `N` days, or \"longest\" for the maximum allowed"},
-			&cli.StringFlag{
-				Name: "count", Usage: "borrow `N` seats, all or none (default: as many as you already have, or 1)",
-			},
-			&cli.StringFlag{Name: "groups", Usage: "comma-separated `GROUPS` of the user"},
-			&cli.StringFlag{Name: "cost-centre", Usage: "charge the seats to `COST-CENTRE` in reports"},
-			&cli.BoolFlag{
-				Name: "move", Usage: "move your borrowed seat here from another machine (counts as an early return)",
-			},
-			&cli.StringFlag{Name: "move-from", Usage: "like --move, and take the seat from the machine `HOST`"},
-			&cli.StringFlag{Name: "request", Usage: "on the offline computer: write a request to `FILE`"},
-			&cli.StringFlag{Name: "for", Usage: "on a connected computer: send the request in `FILE`"},
-			&cli.StringFlag{Name: "out", Usage: "with --for: write the response to `FILE`"},
-			&cli.StringFlag{Name: "load", Usage: "on the offline computer: load the response from `FILE`"}),
+			command.StringFlag("days", "borrow for `N` days, or \"longest\" for the maximum allowed"),
+			command.StringFlag("count", "borrow `N` seats, all or none (default: as many as you already have, or 1)"),
+			command.StringFlag("groups", "comma-separated `GROUPS` of the user"),
+			command.StringFlag("cost-centre", "charge the seats to `COST-CENTRE` in reports"),
+			command.BoolFlag("move", "move your borrowed seat here from another machine (counts as an early return)"),
+			command.StringFlag("move-from", "like --move, and take the seat from the machine `HOST`"),
+			command.StringFlag("request", "on the offline computer: write a request to `FILE`"),
+			command.StringFlag("for", "on a connected computer: send the request in `FILE`"),
+			command.StringFlag("out", "with --for: write the response to `FILE`"),
+			command.StringFlag("load", "on the offline computer: load the response from `FILE`")),
 		About: "The borrowed seat is stored in your user directory. Applications and `licet-seat run` use it\n" +
 			"until it expires or you return it.\n" +
 			"If one of your programs already has a seat on this machine, that seat becomes the borrowed\n" +
@@ -66,10 +60,8 @@ func DesktopReturn() *cli.Command {
 	return command.Verb{
 		Name: "return", Usage: "return a borrowed seat early", Args: []string{"[PRODUCT]"}, Run: desktopReturn,
 		Flags: borrowFlags(
-			&cli.StringFlag{
-				Name: "out", Usage: "on an offline computer: stop using the seat, and write a return `FILE`",
-			},
-			&cli.StringFlag{Name: "for", Usage: "on a connected computer: send the return `FILE`"}),
+			command.StringFlag("out", "on an offline computer: stop using the seat, and write a return `FILE`"),
+			command.StringFlag("for", "on a connected computer: send the return `FILE`")),
 		About: "PRODUCT is required, except with --for.",
 	}.Command()
 }
@@ -206,8 +198,7 @@ func adviseMove(err error, format string) error {
 	if !ok || e.Facts["movable"] == (apiv1.Fact{}) {
 		return err
 	}
-	onSeveralHosts := strings.Contains(e.Facts["machines"].String(), ", ")
-	if onSeveralHosts {
+	if strings.Contains(e.Facts["machines"].String(), ", ") {
 		e.Next = "If one of them no longer needs its seat, " + fmt.Sprintf(format, "--move-from HOST")
 	} else {
 		e.Next = "If you no longer need it there, " + fmt.Sprintf(format, "--move")

@@ -20,7 +20,7 @@ func Explain() *cli.Command {
 		Name: "explain", Usage: "show why a checkout is granted or denied", Args: []string{"[POOL]", "PRODUCT"},
 		Run: explain,
 		Flags: command.ReadFlags(append(checkoutFlags(),
-			&cli.StringFlag{Name: "address", Usage: "assume that the request comes from the address `IP`"})...),
+			command.StringFlag("address", "assume that the request comes from the address `IP`"))...),
 		About: "Shows the conditions that would deny the checkout now, without changing anything. -o wide also\n" +
 			"shows the conditions that are met.\n" +
 			"With --user but without --client, licet assumes the host of that user's last checkout, if your\n" +

@@ -70,10 +70,8 @@ func (h savedHandle) save(s *command.Session) error {
 // handleFlag returns --handle-file. The handle itself is never an argument, because other users of a machine can
 // see arguments.
 func handleFlag() cli.Flag {
-	return &cli.StringFlag{
-		Name:  "handle-file",
-		Usage: "`FILE` with the secret handle; - reads standard input (or set LICET_HANDLE to the handle)",
-	}
+	return command.StringFlag("handle-file",
+		"`FILE` with the secret handle; - reads standard input (or set LICET_HANDLE to the handle)")
 }
 
 // outFlag returns --out, which --handle-file has replaced. It writes only the secret.

@@ -31,9 +31,9 @@ func Lease() *cli.Command {
 			Name: "list", Usage: "list who has seats, in all pools or for one pool or product",
 			Args: []string{"[POOL]"}, Run: leaseList,
 			Flags: command.ViewFlags(
-				&cli.StringFlag{Name: "pool", Usage: "list only the leases in `POOL`"},
-				&cli.StringFlag{Name: "user", Usage: "list only the leases of `USER`"},
-				&cli.StringFlag{Name: "project", Usage: "list only the connections to `PROJECT`"}),
+				command.StringFlag("pool", "list only the leases in `POOL`"),
+				command.StringFlag("user", "list only the leases of `USER`"),
+				command.StringFlag("project", "list only the connections to `PROJECT`")),
 		}.Command(),
 		command.Verb{
 			Name:  "show",
@@ -49,11 +49,8 @@ func Lease() *cli.Command {
 			About: aboutOptionalLease,
 			Flags: command.WriteFlags(
 				handleFlag(),
-				&cli.StringFlag{
-					Name:  "ttl",
-					Usage: "keep the seats for `DURATION` without a renewal (default: as before)",
-				},
-				&cli.StringFlag{Name: "idle", Usage: "report that the program has been idle for `DURATION`"},
+				command.StringFlag("ttl", "keep the seats for `DURATION` without a renewal (default: as before)"),
+				command.StringFlag("idle", "report that the program has been idle for `DURATION`"),
 			),
 		}.Command(),
 		revokeVerb(),
@@ -170,7 +167,8 @@ func leaseRenew(s *command.Session, lease savedHandle) error {
 	if lease.secret == "" {
 		return s.Usagef("--handle-file is missing")
 	}
-	request := command.Change2(s, (*client.Client).RenewWith, lease.id, apiv1.Renewal{Handle: lease.secret, TTL: ttl, Idle: idle})
+	change := apiv1.Renewal{Handle: lease.secret, TTL: ttl, Idle: idle}
+	request := command.Change2(s, (*client.Client).RenewWith, lease.id, change)
 	return request.Print(func(p *command.Page, renewal apiv1.Renewed) {
 		if p.Brief {
 			p.Confirm("renew", "lease %d until %s", renewal.Lease, humanize.FormatTime(renewal.Ends))
@@ -221,15 +219,11 @@ func revokeVerb() *cli.Command {
 		Name: "revoke", Usage: "end any user's session, and take back its seat",
 		Args: []string{"[LEASE]"}, Run: leaseRevoke,
 		Flags: command.WriteFlags(
-			&cli.StringFlag{Name: "user", Usage: "revoke all leases of `USER`, instead of one LEASE"},
-			&cli.StringFlag{Name: "pool", Usage: "with --user: revoke only the leases in `POOL`"},
-			&cli.StringFlag{
-				Name: "reason", Usage: "`TEXT` that tells the user why, and is recorded in the audit trail",
-			},
-			&cli.BoolFlag{
-				Name:  "force",
-				Usage: "free a shared resource immediately, even if its job may still be running at an isolated site",
-			}),
+			command.StringFlag("user", "revoke all leases of `USER`, instead of one LEASE"),
+			command.StringFlag("pool", "with --user: revoke only the leases in `POOL`"),
+			command.StringFlag("reason", "`TEXT` that tells the user why, and is recorded in the audit trail"),
+			command.BoolFlag("force",
+				"free a shared resource immediately, even if its job may still be running at an isolated site")),
 		About: "LEASE is a number from `licet lease list`. The user's program finds out when it next renews the\n" +
 			"lease.\n" +
 			"A shared resource goes to the next job only after the current job has stopped or its lease has\n" +
@@ -358,7 +352,7 @@ func revokeUserLeases(s *command.Session) error {
 	printErr := s.PrintValue(map[string]any{"leases": ended}, func(p *command.Page) {
 		for i, a := range answers {
 			lease := leases.Value.Leases[i]
-			p.Line("%s on %s: %s", command.Sanitise(lease.Product), command.Sanitise(lease.Client), describeLeaseEnd(a.Value, a.DryRun))
+			p.SafeLine("%s on %s: %s", lease.Product, lease.Client, describeLeaseEnd(a.Value, a.DryRun))
 		}
 	})
 	for _, a := range answers {

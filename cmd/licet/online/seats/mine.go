@@ -27,16 +27,15 @@ func Mine() *cli.Command {
 	return command.Verb{
 		Name: "mine", Usage: "list your own seats, or check one in", Run: runMine,
 		Flags: []cli.Flag{
-			&cli.BoolFlag{Name: "free", Usage: "show which products have a free seat for you"},
-			&cli.StringFlag{Name: "return", Usage: "check in your `LEASE`"},
-			&cli.StringFlag{Name: "leave", Usage: "remove your `TICKET` from the queue"},
+			command.BoolFlag("free", "show which products have a free seat for you"),
+			command.StringFlag("return", "check in your `LEASE`"),
+			command.StringFlag("leave", "remove your `TICKET` from the queue"),
 		},
 		About: "You don't need a handle, but your token must identify you: either sign in through OpenID\n" +
 			"Connect, or use a client token that is limited to one user.",
 	}.Command()
 }
 
-// runMine lists the caller's own seats, or carries out --free, --return or --leave.
 func runMine(s *command.Session) error {
 	setFlags := slices.DeleteFunc([]string{"free", "return", "leave"}, func(name string) bool { return !s.IsSet(name) })
 	switch {
@@ -125,7 +124,7 @@ func mineFree(s *command.Session) error {
 // DesktopMine is `licet-seat mine`.
 func DesktopMine() *cli.Command {
 	c := Mine()
-	host := &cli.StringFlag{Name: "client", Usage: "with --return: confirm that the seat is on the other host `NAME`"}
+	host := command.StringFlag("client", "with --return: confirm that the seat is on the other host `NAME`")
 	return command.Verb{
 		Name: c.Name, Usage: c.Usage, Flags: append(c.Flags, host, connectionFileFlag()), Run: desktopMine,
 		About: "If your token identifies you as a user, the command lists your seats on all machines.\n" +

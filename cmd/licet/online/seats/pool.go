@@ -26,7 +26,7 @@ func Pool() *cli.Command {
 		createVerb(),
 		command.Verb{
 			Name: "list", Usage: "list the pools", Run: poolList,
-			Flags: command.ViewFlags(&cli.StringFlag{Name: "contract", Usage: "list only the pools of `CONTRACT`"}),
+			Flags: command.ViewFlags(command.StringFlag("contract", "list only the pools of `CONTRACT`")),
 		}.Command(),
 		command.Verb{
 			Name: "show", Usage: "show a pool and its seat usage, or its pool file with -o yaml",
@@ -36,10 +36,7 @@ func Pool() *cli.Command {
 		updateVerb(), editVerb(), applyVerb(),
 		command.Verb{
 			Name: "delete", Usage: "delete a pool", Args: []string{"POOL"}, Run: command.WithArg(poolName, poolDelete),
-			Flags: command.WriteFlags(&cli.BoolFlag{
-				Name:  "force",
-				Usage: "also end the pool's leases, offers and tickets",
-			}),
+			Flags: command.WriteFlags(command.BoolFlag("force", "also end the pool's leases, offers and tickets")),
 		}.Command(),
 		poolVerb("activate", "let an inactive pool grant seats", (*client.Client).ActivatePool).Command(),
 		poolVerb("deactivate", "stop new checkouts and offers in a pool; existing leases continue",
@@ -49,12 +46,10 @@ func Pool() *cli.Command {
 			Run:    command.WithArg(poolName, poolUsage),
 			Hidden: true,
 			Flags: command.ViewFlags(
-				&cli.StringFlag{Name: "product", Usage: "show only `PRODUCT`"},
-				&cli.StringFlag{
-					Name:  "from",
-					Usage: "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: 24 hours ago)",
-				},
-				&cli.StringFlag{Name: "to", Usage: "end at `TIME`, or at the end of a date (default: now)"},
+				command.StringFlag("product", "show only `PRODUCT`"),
+				command.StringFlag("from",
+					"begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: 24 hours ago)"),
+				command.StringFlag("to", "end at `TIME`, or at the end of a date (default: now)"),
 			),
 			About: "This command is kept for scripts, and shows at most 1,000 hours at a time. Otherwise, use\n" +
 				"`licet report usage --pool POOL --by hour`, and `licet denials --by hour` for the reasons of denials.",

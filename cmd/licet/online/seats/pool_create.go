@@ -26,10 +26,8 @@ import (
 )
 
 func createVerb() *cli.Command {
-	resources := &cli.StringFlag{
-		Name:  "resources",
-		Usage: "create a resource pool of `RESOURCES` such as test rigs: a comma-separated list of names, or a count",
-	}
+	resources := command.StringFlag("resources",
+		"create a resource pool of `RESOURCES` such as test rigs: a comma-separated list of names, or a count")
 	// A new pool has no access rules to clear.
 	settings := slices.DeleteFunc(poolfile.Flags(), func(f cli.Flag) bool {
 		return slices.Contains([]string{"clear-user", "clear-group", "clear-domain", "clear-guest"}, f.Names()[0])
@@ -55,7 +53,7 @@ func poolCreate(s *command.Session) error {
 	if len(s.Args) == 0 && !s.IsSet("name") {
 		return s.Usagef("NAME is missing")
 	}
-	if !s.IsSet("resources") && (s.IsSet("name") || isPoolFile(s.Args[0])) {
+	if !s.IsSet("resources") && (s.IsSet("name") || isPoolFile(s.Args[0])) { // as in earlier releases
 		s.LegacyOutput = true
 		return createInactive(s)
 	}
@@ -147,7 +145,6 @@ func completeContractAndProducts(s *command.Session, c *client.Client, definitio
 	return chooseContract(s, all.Value.Contracts, definition)
 }
 
-// fillProductsFromContract gives a pool the products of its contract.
 func fillProductsFromContract(s *command.Session, c *client.Client, definition *apiv1.PoolDefinition) error {
 	answer, err := c.Contract(s.Ctx(), definition.Contract)
 	if err != nil {

@@ -22,11 +22,9 @@ import (
 // V6, V7). The API calls such a seat an OwnSeat.
 func seatGroup() *cli.Command {
 	valueFlag := func(usageSuffix string) cli.Flag {
-		return &cli.StringSliceFlag{
-			Name: "value",
-			Usage: "`KEY=TEXT` to pass to jobs that get the resource, such as address=192.0.2.5; " +
-				"you can repeat the flag" + usageSuffix,
-		}
+		return command.RepeatedFlag("value",
+			"`KEY=TEXT` to pass to jobs that get the resource, such as address=192.0.2.5; "+
+				"you can repeat the flag"+usageSuffix)
 	}
 	poolAndSeat := []string{"POOL", "SEAT"}
 	return command.Group("seat", "manage the individual resources in a resource pool",
@@ -52,10 +50,9 @@ func seatGroup() *cli.Command {
 			Usage:        "rename a resource, or change the values that its jobs get",
 			Args:         poolAndSeat,
 			Run:          changeSeat,
-			Flags: command.ReplaceFlags(&cli.StringFlag{
-				Name:  "name",
-				Usage: "the resource's new `NAME`; an empty NAME removes the name",
-			},
+			Flags: command.ReplaceFlags(
+				command.StringFlag("name",
+					"the resource's new `NAME`; an empty NAME removes the name"),
 				valueFlag(". An empty TEXT removes the value")),
 			About: "SEAT is the resource's name or number. A running job keeps the values that it started with.",
 		}.Command(),
@@ -75,11 +72,10 @@ func seatGroup() *cli.Command {
 			Usage:        "take a resource out of service",
 			Args:         poolAndSeat,
 			Run:          disableSeat,
-			Flags: command.ReplaceFlags(&cli.StringFlag{
-				Name:  "reason",
-				Usage: "`TEXT` shown in lists and to anybody who requests the resource (required)",
-			},
-				&cli.BoolFlag{Name: "now", Usage: "also revoke the current lease, which stops the running job"}),
+			Flags: command.ReplaceFlags(
+				command.StringFlag("reason",
+					"`TEXT` shown in lists and to anybody who requests the resource (required)"),
+				command.BoolFlag("now", "also revoke the current lease, which stops the running job")),
 			About: "SEAT is the resource's name or number. No job gets the resource until you run\n" +
 				"`licet pool seat enable`. Without --now, a running job is allowed to finish.",
 		}.Command(),

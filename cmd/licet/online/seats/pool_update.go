@@ -29,7 +29,7 @@ func updateVerb() *cli.Command {
 		Run:          poolUpdate,
 		BriefInPipes: true,
 		Flags: command.ReplaceFlags(append(poolfile.Flags(),
-			&cli.StringSliceFlag{Name: "remove-product", Usage: "stop serving `PRODUCT`"},
+			command.RepeatedFlag("remove-product", "stop serving `PRODUCT`"),
 			&cli.BoolFlag{
 				Name:     "replace-products",
 				Category: poolfile.Topic,
@@ -78,7 +78,6 @@ func poolUpdate(s *command.Session) error {
 	return applyFlagsToPool(s, pool)
 }
 
-// applyFlagsToPool changes the settings that the flags name, and prints the result.
 func applyFlagsToPool(s *command.Session, pool string) error {
 	capCouldHelp := false
 	err := updatePool(s, pool, func(_ *client.Client, current apiv1.Pool) (apiv1.PoolDefinition, error) {
@@ -310,10 +309,9 @@ func moveSeatsVerb() *cli.Command {
 	return command.Verb{
 		Name: "move-seats", Usage: "move seats of a product to another pool of the same contract",
 		Args: []string{"N", "PRODUCT", "POOL"}, Run: moveSeats,
-		Flags: command.WriteFlags(&cli.StringFlag{
-			Name:  "from",
-			Usage: "take the seats from `POOL` (default: the contract's unallocated seats)",
-		}),
+		Flags: command.WriteFlags(
+			command.StringFlag("from",
+				"take the seats from `POOL` (default: the contract's unallocated seats)")),
 		About: "Either both pools change or neither does, and nobody loses a seat that is in use. In a pool\n" +
 			"with several products, licet sets caps so that the other products keep their number of seats.\n" +
 			"For pools that count units, PRODUCT is the product that grants the units.",
@@ -348,10 +346,9 @@ func moveSeats(s *command.Session) error {
 func addContractVerb() *cli.Command {
 	return command.Verb{
 		Name: "add-contract", Usage: "add the seats of another purchase to a pool", Args: []string{"POOL", "CONTRACT"},
-		Flags: command.ReplaceFlags(&cli.StringFlag{
-			Name:  "size",
-			Usage: "set the pool's size to `N` seats, and leave its caps unchanged",
-		}),
+		Flags: command.ReplaceFlags(
+			command.StringFlag("size",
+				"set the pool's size to `N` seats, and leave its caps unchanged")),
 		About: "The pool and its caps grow by the contract's seats that are not allocated to other pools.\n" +
 			"If the contract has not started yet, its seats count from its start date. If it starts just as\n" +
 			"the pool expires, it takes over as a renewal, and the pool's size stays the same.",
@@ -372,10 +369,9 @@ func addContractVerb() *cli.Command {
 func removeContractVerb() *cli.Command {
 	return command.Verb{
 		Name: "remove-contract", Usage: "remove a contract from a pool", Args: []string{"POOL", "CONTRACT"},
-		Flags: command.ReplaceFlags(&cli.StringFlag{
-			Name:  "size",
-			Usage: "set the pool's size to `N` seats (default: the current size)",
-		}),
+		Flags: command.ReplaceFlags(
+			command.StringFlag("size",
+				"set the pool's size to `N` seats (default: the current size)")),
 		About: "Seats in use move to the pool's other contracts. If those contracts don't have enough free\n" +
 			"seats, the command fails and changes nothing.",
 		Run: changeContracts(func(s *command.Session, _ *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {

@@ -33,7 +33,7 @@ func Queue() *cli.Command {
 			Args:  []string{"TICKET"},
 			Run:   queueWait,
 			Flags: command.ReadFlags(
-				&cli.StringFlag{Name: "for", Usage: "wait up to `DURATION`, at most 60s (default 60s)"},
+				command.StringFlag("for", "wait up to `DURATION`, at most 60s (default 60s)"),
 			),
 			About: "This command doesn't renew the ticket. To keep your place, run `licet queue keep`.",
 		}.Command(),

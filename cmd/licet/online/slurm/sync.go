@@ -31,7 +31,7 @@ func Command() *cli.Command {
 		Name: "sync", Usage: "tell Slurm how many seats are free", BriefInPipes: true,
 		Args: []string{"LICENSE..."}, Run: run,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "interval", Usage: "keep running, and sync every `DURATION`, 1s to 1h"},
+			command.StringFlag("interval", "keep running, and sync every `DURATION`, 1s to 1h"),
 			command.DryRunFlag(),
 		},
 		About: "Each LICENSE is a license in Slurm that stands for the pool of the same name. Write\n" +
