@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"strings"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/pages/auditpages"
 	"github.com/licet/licet/internal/console/pages/clusterpages"
@@ -36,29 +37,25 @@ type Options = web.Options
 
 // New returns a handler that serves the pages, and passes everything else to the API.
 func New(options Options) http.Handler {
-	handlers := &router{server: web.NewServer(options), mux: http.NewServeMux()}
+	server := web.NewServer(options)
+	mux := http.NewServeMux()
 	for _, route := range routes {
-		handler := handlers.server.Handle(route.serve)
-		handlers.server.RouteRights[route.path] = route.right
-		handlers.mux.Handle("GET "+route.path, handler)
+		handler := server.Handle(route.serve)
+		server.RouteRights[route.path] = route.right
+		mux.Handle("GET "+route.path, handler)
 		if route.form != nil {
-			handlers.mux.Handle("POST "+route.path, handler)
+			mux.Handle("POST "+route.path, handler)
 		}
 	}
-	sessionRoutes := map[string]func(*web.Request) (*ui.Page, error){
-		"GET /sign-in":                web.SignIn,
-		"POST /sign-in":               web.SignIn,
-		"GET /sign-in/issuer":         web.StartIssuerSignIn,
-		"GET " + web.SignInReturnPath: web.FinishIssuerSignIn,
-		"POST /sign-out":              web.SignOut,
-	}
-	for pattern, serve := range sessionRoutes {
-		handlers.mux.Handle(pattern, handlers.server.Handle(serve))
-	}
+	mux.Handle("GET /sign-in", server.Handle(web.SignIn))
+	mux.Handle("POST /sign-in", server.Handle(web.SignIn))
+	mux.Handle("GET /sign-in/issuer", server.Handle(web.StartIssuerSignIn))
+	mux.Handle("GET "+web.SignInReturnPath, server.Handle(web.FinishIssuerSignIn))
+	mux.Handle("POST /sign-out", server.Handle(web.SignOut))
 	for _, name := range []string{"console.css", "chart.css", "console.js"} {
-		handlers.mux.Handle("GET /"+name, http.FileServerFS(ui.Files))
+		mux.Handle("GET /"+name, http.FileServerFS(ui.Files))
 	}
-	return handlers
+	return &router{server: server, mux: mux}
 }
 
 // router sends each request either to a page or to the API.
@@ -119,12 +116,12 @@ var routes = []route{
 	{path: "/contracts/{contract}/shares/remove", right: roles.MayAdminister, form: contractpages.RemoveQuotaForm},
 	{path: "/new/contract", right: roles.MayLoadContracts, form: contractpages.LoadContractForm},
 	{path: "/customers", right: roles.MayRead, page: contractpages.CustomersPage},
-	{path: "/customers/{customer}", right: roles.MayReadContracts, page: contractpages.CustomerPage},
-	{path: "/customers/{customer}/change", right: roles.MayAdminister, form: contractpages.EditCustomerForm},
-	{path: "/customers/{customer}/suspend", right: roles.MaySell, form: contractpages.SuspendCustomerForm},
-	{path: "/customers/{customer}/resume", right: roles.MaySell, form: contractpages.ResumeCustomerForm},
+	{path: "/customers/{customer}", right: roles.MayReadContracts, page: load(contractpages.CustomerPage)},
+	{path: "/customers/{customer}/change", right: roles.MayAdminister, form: load(contractpages.EditCustomerForm)},
+	{path: "/customers/{customer}/suspend", right: roles.MaySell, form: load(contractpages.SuspendCustomerForm)},
+	{path: "/customers/{customer}/resume", right: roles.MaySell, form: load(contractpages.ResumeCustomerForm)},
 	{path: "/customers/{customer}/export", right: roles.MayReadPeople, page: contractpages.DownloadCustomer},
-	{path: "/customers/{customer}/remove", right: roles.MayAdminister, form: contractpages.RemoveCustomerForm},
+	{path: "/customers/{customer}/remove", right: roles.MayAdminister, form: load(contractpages.RemoveCustomerForm)},
 	{path: "/new/customer", right: roles.MayAdminister, form: contractpages.AddCustomerForm},
 	{path: "/vendors", right: roles.MayReadVendorKeys, page: contractpages.VendorsPage},
 	{path: "/vendors/{vendor}", right: roles.MayReadVendorKeys, page: contractpages.VendorPage},
@@ -136,44 +133,44 @@ var routes = []route{
 	{path: "/new/request", right: roles.MayOpenRequests, form: contractpages.OpenRequestForm},
 
 	{path: "/instances", right: roles.MayList, page: instancepages.InstancesPage},
-	{path: "/instances/{id}", right: roles.MayReadInstance, page: instancepages.InstancePage},
+	{path: "/instances/{id}", right: roles.MayReadInstance, page: load(instancepages.InstancePage)},
 	{path: "/instances/{id}/key", right: roles.MayReadKey, page: instancepages.KeyPage},
-	{path: "/instances/{id}/replace-key", right: roles.MayManageInstances, form: instancepages.ReplaceKeyForm},
-	{path: "/instances/{id}/change", right: roles.MayManageInstances, form: instancepages.EditForm},
-	{path: "/instances/{id}/admit", right: roles.MayManageInstances, form: instancepages.AllocateMoreForm},
-	{path: "/instances/{id}/remove", right: roles.MayManageInstances, form: instancepages.RemoveForm},
+	{path: "/instances/{id}/replace-key", right: roles.MayManageInstances, form: load(instancepages.ReplaceKeyForm)},
+	{path: "/instances/{id}/change", right: roles.MayManageInstances, form: load(instancepages.EditForm)},
+	{path: "/instances/{id}/admit", right: roles.MayManageInstances, form: load(instancepages.AllocateMoreForm)},
+	{path: "/instances/{id}/remove", right: roles.MayManageInstances, form: load(instancepages.RemoveForm)},
 	{path: "/new/instance", right: roles.MayManageInstances, form: instancepages.CreateForm},
 	{path: "/instances/{id}/accounts.xlsx", right: roles.MayReadInstance, page: instancepages.DownloadAccounts},
-	{path: "/instances/{id}/add", right: roles.MayManageAccounts, form: instancepages.AddAccountForm},
-	{path: "/instances/{id}/import", right: roles.MayManageAccounts, form: instancepages.ImportAccountsForm},
+	{path: "/instances/{id}/add", right: roles.MayManageAccounts, form: load(instancepages.AddAccountForm)},
+	{path: "/instances/{id}/import", right: roles.MayManageAccounts, form: load(instancepages.ImportAccountsForm)},
 	{path: "/instances/{id}/block", right: roles.MayManageAccounts, form: instancepages.BlockAccountForm},
 	{path: "/instances/{id}/unblock", right: roles.MayManageAccounts, form: instancepages.UnblockAccountForm},
 	{path: "/instances/{id}/delete", right: roles.MayManageAccounts, form: instancepages.DeleteAccountForm},
-	{path: "/instances/{id}/dormant", right: roles.MayReadInstance, page: instancepages.DormantPage},
-	{path: "/instances/{id}/dormant/block", right: roles.MayManageAccounts, form: instancepages.BlockDormantForm},
+	{path: "/instances/{id}/dormant", right: roles.MayReadInstance, page: load(instancepages.DormantPage)},
+	{path: "/instances/{id}/dormant/block", right: roles.MayManageAccounts, form: load(instancepages.BlockDormantForm)},
 	{path: "/instances/{id}/dormant/exempt", right: roles.MayManageAccounts, form: instancepages.ExemptAccountForm},
 	{path: "/instances/{id}/dormant/remove-rule", right: roles.MayManageAccounts, form: instancepages.RemoveRuleForm},
 
 	{path: "/pools", right: roles.MayList, page: poolpages.ListPage},
 	{path: "/choice", right: roles.MayReadSeats, page: poolpages.ChoicePage},
-	{path: "/pools/{pool}", right: roles.MayReadPool, page: poolpages.TabPage(poolpages.SeatsTab)},
-	{path: "/pools/{pool}/usage", right: roles.MayReport, page: poolpages.TabPage(reportpages.PoolUsageTab)},
-	{path: "/pools/{pool}/settings", right: roles.MayReadPool, page: poolpages.TabPage(poolpages.SettingsTab)},
-	{path: "/pools/{pool}/access", right: roles.MayReadPool, page: poolpages.TabPage(poolpages.AccessTab)},
-	{path: "/pools/{pool}/access/change", right: roles.MayManagePools, form: poolpages.AccessForm},
-	{path: "/pools/{pool}/guest", right: roles.MayManagePools, form: poolpages.GuestForm},
-	{path: "/pools/{pool}/reserve", right: roles.MayManagePools, form: poolpages.ReservationForm},
-	{path: "/pools/{pool}/limit", right: roles.MayManagePools, form: poolpages.LimitForm},
-	{path: "/pools/{pool}/trust", right: roles.MayManagePools, form: poolpages.TrustForm},
-	{path: "/pools/{pool}/change", right: roles.MayManagePools, form: poolpages.EditForm},
-	{path: "/pools/{pool}/add-contract", right: roles.MayManagePools, form: poolpages.AddContractForm},
-	{path: "/pools/{pool}/remove-contract", right: roles.MayManagePools, form: poolpages.RemoveContractForm},
-	{path: "/pools/{pool}/disable-seat", right: roles.MayManagePools, form: poolpages.DisableSeatForm},
-	{path: "/pools/{pool}/enable-seat", right: roles.MayManagePools, form: poolpages.EnableSeatForm},
-	{path: "/pools/{pool}/start", right: roles.MayManagePools, form: poolpages.ActivateForm},
+	{path: "/pools/{pool}", right: roles.MayReadPool, page: load(poolpages.TabPage(poolpages.SeatsTab))},
+	{path: "/pools/{pool}/usage", right: roles.MayReport, page: load(poolpages.TabPage(reportpages.PoolUsageTab))},
+	{path: "/pools/{pool}/settings", right: roles.MayReadPool, page: load(poolpages.TabPage(poolpages.SettingsTab))},
+	{path: "/pools/{pool}/access", right: roles.MayReadPool, page: load(poolpages.TabPage(poolpages.AccessTab))},
+	{path: "/pools/{pool}/access/change", right: roles.MayManagePools, form: load(poolpages.AccessForm)},
+	{path: "/pools/{pool}/guest", right: roles.MayManagePools, form: load(poolpages.GuestForm)},
+	{path: "/pools/{pool}/reserve", right: roles.MayManagePools, form: load(poolpages.ReservationForm)},
+	{path: "/pools/{pool}/limit", right: roles.MayManagePools, form: load(poolpages.LimitForm)},
+	{path: "/pools/{pool}/trust", right: roles.MayManagePools, form: load(poolpages.TrustForm)},
+	{path: "/pools/{pool}/change", right: roles.MayManagePools, form: load(poolpages.EditForm)},
+	{path: "/pools/{pool}/add-contract", right: roles.MayManagePools, form: load(poolpages.AddContractForm)},
+	{path: "/pools/{pool}/remove-contract", right: roles.MayManagePools, form: load(poolpages.RemoveContractForm)},
+	{path: "/pools/{pool}/disable-seat", right: roles.MayManagePools, form: load(poolpages.DisableSeatForm)},
+	{path: "/pools/{pool}/enable-seat", right: roles.MayManagePools, form: load(poolpages.EnableSeatForm)},
+	{path: "/pools/{pool}/start", right: roles.MayManagePools, form: load(poolpages.ActivateForm)},
 	{path: "/pools/{pool}/stop", right: roles.MayManagePools, form: poolpages.DeactivateForm},
 	{path: "/pools/{pool}/delete", right: roles.MayManagePools, form: poolpages.DeleteForm},
-	{path: "/pools/{pool}/convert", right: roles.MayManagePools, form: poolpages.ConvertProjectForm},
+	{path: "/pools/{pool}/convert", right: roles.MayManagePools, form: load(poolpages.ConvertProjectForm)},
 	{path: "/new/pool", right: roles.MayManagePools, form: poolpages.CreateForm},
 	{path: "/new/own-pool", right: roles.MayManagePools, form: poolpages.CreateResourcePoolForm},
 	{path: "/groups", right: roles.MayReadGroups, page: peoplepages.GroupsPage},
@@ -232,6 +229,28 @@ var routes = []route{
 	{path: "/mine/seats/{id}", form: peoplepages.ReleaseSeatForm},
 	{path: "/mine/tickets/{id}", form: peoplepages.LeaveQueueForm},
 	{path: "/free", page: peoplepages.AvailableSeatsPage},
+}
+
+// load reads the pool, instance or customer that the path names, and passes it to a page or a form.
+func load[Object *apiv1.Pool | apiv1.Instance | apiv1.Customer, Result ui.Page | ui.Form](
+	serve func(*web.Request, Object) (*Result, error),
+) func(*web.Request) (*Result, error) {
+	return func(req *web.Request) (_ *Result, err error) {
+		var object Object
+		switch into := any(&object).(type) {
+		case **apiv1.Pool:
+			*into = new(apiv1.Pool)
+			**into, err = web.Read(req, req.Client.Pool, req.HTTP.PathValue("pool"))
+		case *apiv1.Instance:
+			*into, err = web.Read(req, req.Client.Instance, req.PathID())
+		case *apiv1.Customer:
+			*into, err = web.Read(req, req.Client.Customer, req.HTTP.PathValue("customer"))
+		}
+		if err != nil {
+			return nil, err
+		}
+		return serve(req, object)
+	}
 }
 
 // serve shows the route's page, or shows or submits its form, if the user may open the route.

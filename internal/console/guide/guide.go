@@ -52,8 +52,7 @@ var markdown = sync.OnceValue(func() goldmark.Markdown {
 func Contents() (parts []Part) {
 	site, _ := licet.Manual.ReadFile("mkdocs.yml") // it is embedded
 	for _, line := range navLinePattern().FindAllStringSubmatch(string(site), -1) {
-		partTitle := line[1]
-		pageName := line[2]
+		partTitle, pageName := line[1], line[2]
 		if partTitle != "" {
 			parts = append(parts, Part{Title: partTitle})
 		} else if title, _, err := readSource(pageName); err == nil && parts != nil {

@@ -68,6 +68,15 @@ func (f *Field) Require() *Field {
 // SetHint sets the help text below the field.
 func (f *Field) SetHint(text string) { f.Hint = text }
 
+// AddOption adds a choice to a drop-down list.
+func (f *Field) AddOption(value, label string) {
+	if f.Labels == nil {
+		f.Labels = map[string]string{}
+	}
+	f.Options = append(f.Options, value)
+	f.Labels[value] = label
+}
+
 // ShowErrors shows the API errors with these codes beside the field.
 func (f *Field) ShowErrors(codes ...apiv1.Code) *Field {
 	f.ErrorCodes = codes
@@ -150,7 +159,12 @@ func (f *Form) AddList(name, label string, into *[]string) *Field {
 		before := *into
 		*into = nil
 		for line := range strings.Lines(input) {
-			for _, entry := range splitListLine(line, before) {
+			// Mail programs put commas and semicolons between addresses. An existing entry stays whole anyway.
+			entries := strings.FieldsFunc(line, func(r rune) bool { return r == ',' || r == ';' })
+			if slices.Contains(before, strings.TrimSpace(line)) {
+				entries = []string{line}
+			}
+			for _, entry := range entries {
 				entry = strings.TrimSpace(entry)
 				if entry != "" {
 					*into = append(*into, entry)
@@ -159,15 +173,6 @@ func (f *Form) AddList(name, label string, into *[]string) *Field {
 		}
 		return ""
 	})
-}
-
-// splitListLine splits a line at commas and semicolons, which mail programs put between addresses. A line that is one
-// of the list's existing entries stays whole, even if it contains such a character.
-func splitListLine(line string, existing []string) []string {
-	if entry := strings.TrimSpace(line); slices.Contains(existing, entry) {
-		return []string{entry}
-	}
-	return strings.FieldsFunc(line, func(r rune) bool { return r == ',' || r == ';' })
 }
 
 // AddCheckbox adds a checkbox.
@@ -190,9 +195,8 @@ func AddNumber[N uint32 | uint64](form *Form, name, label string, into *N) *Fiel
 	}
 	return form.AddField("number", name, label, value, func(input string) string {
 		n, err := strconv.ParseUint(cmp.Or(input, "0"), 10, 64)
-		fitsType := uint64(N(n)) == n
 		switch {
-		case errors.Is(err, strconv.ErrRange) || !fitsType:
+		case errors.Is(err, strconv.ErrRange) || uint64(N(n)) != n:
 			return "This number is too big."
 		case err != nil:
 			return "Enter a whole number with digits only, such as 15."
@@ -253,11 +257,9 @@ func AddAmount[N uint32 | uint64](form *Form, spec *noun.Field, into *N) (field 
 	field = form.AddField("text", spec.Name, spec.Label, shown, func(input string) string {
 		n, ok := scale.ParseWithUnit(input, spec.Max)
 		// Zero needs no unit. An empty input means zero too, except in a field that accepts "never".
-		emptyMeansZero := input == "" && !scale.Never
-		wellFormed := ok || input == "0" || emptyMeansZero
-		optionalZero := n == 0 && !field.Required
-		inRange := n >= spec.Min && n <= spec.Max
-		if wellFormed && (inRange || optionalZero) {
+		wellFormed := ok || input == "0" || input == "" && !scale.Never
+		inRange := n >= spec.Min && n <= spec.Max || n == 0 && !field.Required
+		if wellFormed && inRange {
 			*into = N(n)
 			return ""
 		}
@@ -311,10 +313,8 @@ func (f *Field) ReceiveFile(r *http.Request, limit int64) {
 // AddDocument adds inputs for a signed document of one of the kinds, as a file or as pasted text. It returns a
 // function that reads the document. If a contract comes with a binding to a cluster, the result includes both.
 func (f *Form) AddDocument(kinds []string, codes ...apiv1.Code) func() (string, error) {
-	var (
-		file   []byte
-		pasted string
-	)
+	var file []byte
+	var pasted string
 	fileField := f.AddUpload("File", &file)
 	textField := f.AddText("document", "Or paste its text", &pasted)
 	textField.Kind = "lines"
@@ -339,7 +339,7 @@ func extractSubmittedDocument(content string, kinds []string, source *Field) (st
 		binding, err = signed.ReceivedBeside(content, signed.BindingKind)
 	}
 	if err != nil {
-		return "", FieldError(source.Name, "%s", Sentence(err.Error()))
+		return "", InvalidInput(source.Name, err)
 	}
 	// If signed.Received finds no document, it returns the text itself.
 	if !strings.HasPrefix(document, "licet-") {
@@ -381,7 +381,7 @@ func (f *Form) AddColumnFields(options *accountlist.Options) {
 // AddPeopleUploads adds a file input for each list of people among the fields, and inputs that select the file's
 // column and sheet.
 func (f *Form) AddPeopleUploads(fields []*Field) {
-	lists := slices.DeleteFunc(slices.Clone(fields), func(x *Field) bool { return x.PeopleUpload == nil })
+	lists := Filter(fields, func(x *Field) bool { return x.PeopleUpload != nil })
 	if len(lists) == 0 {
 		return
 	}
@@ -429,7 +429,6 @@ func (f *Form) AddName(name, label string, into *string) *Field {
 
 // SuggestNames makes the field replace invalid names with valid ones, and ask the user to submit the form again.
 func (f *Field) SuggestNames() *Field {
-	// A Parse function returns the error message for an input, or "" if it accepts the input.
 	parse := f.Parse
 	f.Parse = func(input string) string {
 		entries := []string{input}

@@ -95,6 +95,25 @@ type Form struct {
 	SearchAsYouType bool
 }
 
+// NewForm returns a form without fields. back is the target of Cancel.
+func NewForm(title, button, back string) *Form {
+	return &Form{Title: title, Button: button, Back: back}
+}
+
+// NewConfirmation returns a form that shows its dry run as soon as it opens.
+func NewConfirmation(title, button, back string) *Form {
+	return &Form{Title: title, Button: button, Back: back, DryRunOnOpen: true}
+}
+
+// PreviewAndApply makes change both the form's DryRun and its Apply, which returns the confirmation message.
+func (f *Form) PreviewAndApply(confirmation string, change func(context.Context) (preview []string, err error)) {
+	f.DryRun = change
+	f.Apply = func(ctx context.Context) (string, error) {
+		_, err := change(ctx)
+		return confirmation, err
+	}
+}
+
 // Class returns the CSS classes of the form's button.
 func (f *Form) Class() string { return Link{Text: f.Button, Primary: true}.Class() }
 
@@ -183,21 +202,8 @@ func (f *Form) PreviewDryRun(ctx context.Context) (err error) {
 	if f.ListEdits != nil {
 		f.Edits = f.ListEdits()
 	}
-	f.PreviewDigest = f.digestOfPreview(outcome)
-	// Also show the notes on how the input was parsed. They must not be in the digest: when the user confirms, the
-	// form submits input that is already parsed and so yields no notes, and the digest must still be the same.
-	for _, field := range f.Fields {
-		for _, note := range field.Notes {
-			outcome = append(outcome, field.Label+": "+note+".")
-		}
-	}
-	f.Outcome = outcome
-	return nil
-}
-
-// digestOfPreview hashes what the user confirms: the dry run's outcome and warnings, the edits, and any files and
-// lists of people.
-func (f *Form) digestOfPreview(outcome []string) string {
+	// The digest covers what the user confirms, including files and lists of people. It must leave out the notes on how
+	// the input was parsed, because the confirmed form submits input that is already parsed, and so yields no notes.
 	sum := sha256.New()
 	fmt.Fprintf(sum, "%q %q", slices.Concat(outcome, f.Warnings), f.Edits)
 	for _, field := range f.Fields {
@@ -207,8 +213,13 @@ func (f *Form) digestOfPreview(outcome []string) string {
 		if field.PeopleUpload != nil {
 			fmt.Fprintf(sum, "%q", field.Value)
 		}
+		for _, note := range field.Notes {
+			outcome = append(outcome, field.Label+": "+note+".")
+		}
 	}
-	return hex.EncodeToString(sum.Sum(nil))
+	f.PreviewDigest = hex.EncodeToString(sum.Sum(nil))
+	f.Outcome = outcome
+	return nil
 }
 
 // ShowError puts each of the joined errors next to the field that it is about, or else above the form.
@@ -219,16 +230,15 @@ func (f *Form) ShowError(err error) {
 		}
 		return
 	}
-	apiErr := AsAPIError(err)
 	text := ErrorMessage(err)
-	field, pathLength := f.findFieldForError(apiErr, text)
-	if field == nil {
-		f.showErrorAbove(text)
-		return
+	field, pathLength := f.findFieldForError(AsAPIError(err), text)
+	if field != nil {
+		field.Error = cmp.Or(field.Error, Sentence(text[pathLength:]))
+		text = ErrInvalidFields.Detail
 	}
-	withoutPath := text[pathLength:]
-	field.Error = cmp.Or(field.Error, Sentence(withoutPath))
-	f.showErrorAbove(ErrInvalidFields.Detail)
+	if !strings.Contains(f.Error, text) {
+		f.Error = humanize.JoinNonEmpty(" ", f.Error, text)
+	}
 }
 
 // findFieldForError returns the field that an error is about, or nil. The error's text may start with the path of a
@@ -249,23 +259,18 @@ func (f *Form) findFieldForError(apiErr *client.Error, text string) (found *Fiel
 	return found, pathLength
 }
 
-// showErrorAbove adds a text to the error above the form, unless it is already there.
-func (f *Form) showErrorAbove(text string) {
-	if !strings.Contains(f.Error, text) {
-		f.Error = humanize.JoinNonEmpty(" ", f.Error, text)
-	}
-}
-
 // Edit is a change that the user is asked to confirm. For a list, Before has the removed entries and After the added
 // ones.
 type Edit struct{ Label, Before, After string }
 
+// visibleInputs returns the fields that the user fills in.
+func (f *Form) visibleInputs() []*Field {
+	return Filter(f.Fields, func(x *Field) bool { return x.Parse != nil && x.Kind != "hidden" })
+}
+
 // ChangedFields compares the submitted values with the form's initial values.
 func (f *Form) ChangedFields() (edits []Edit) {
-	for _, field := range f.Fields {
-		if field.Parse == nil || field.Kind == "hidden" {
-			continue
-		}
+	for _, field := range f.visibleInputs() {
 		before := field.DisplayValue(field.initialValue)
 		after := field.DisplayValue(field.Value)
 		if field.Kind == "lines" {
@@ -314,8 +319,8 @@ func (f *Form) AddRevisionFields() {
 		return
 	}
 	initialValues := url.Values{}
-	for _, field := range f.Fields {
-		if field.Parse != nil && field.Kind != "hidden" && field.Value != "" {
+	for _, field := range f.visibleInputs() {
+		if field.Value != "" {
 			initialValues.Set(field.Name, field.Value)
 		}
 	}
@@ -337,12 +342,8 @@ func (f *Form) UpdateRevision(values url.Values) {
 func (f *Form) MergeConcurrentChanges(values url.Values) (merged url.Values, saved bool) {
 	initialValues, _ := url.ParseQuery(values.Get(initialValuesField)) // a malformed value counts as empty
 	merged = maps.Clone(values)
-	userEdited := false
-	needsSaving := false
-	for _, field := range f.Fields {
-		if field.Parse == nil || field.Kind == "hidden" {
-			continue
-		}
+	var userEdited, needsSaving bool
+	for _, field := range f.visibleInputs() {
 		initial := initialValues.Get(field.Name)
 		input := strings.ReplaceAll(strings.TrimSpace(values.Get(field.Name)), "\r", "")
 		value := input
@@ -392,16 +393,20 @@ func (f *Field) describeChange(initial string) string {
 }
 
 func (f *Field) describeListChange(initial string) string {
-	describe := func(verb string, lines []string) string {
-		if len(lines) == 0 {
-			return ""
-		}
-		return verb + humanize.AbbreviateList(lines)
-	}
-	added := describe("added ", subtractLines(f.Value, initial))
-	removed := describe("removed ", subtractLines(initial, f.Value))
-	changes := humanize.JoinNonEmpty(", and ", added, removed)
+	changes := DescribeListChange(subtractLines(f.Value, initial), subtractLines(initial, f.Value), ", and ")
 	return fmt.Sprintf("%s: they %s.", f.Label, cmp.Or(changes, "changed the order"))
+}
+
+// DescribeListChange returns a text such as "added ann and removed bob", or "" if both lists are empty.
+func DescribeListChange(added, removed []string, conjunction string) string {
+	var parts []string
+	if len(added) > 0 {
+		parts = append(parts, "added "+humanize.AbbreviateList(added))
+	}
+	if len(removed) > 0 {
+		parts = append(parts, "removed "+humanize.AbbreviateList(removed))
+	}
+	return strings.Join(parts, conjunction)
 }
 
 // mergeLines adds to the present lines those that the user added, and drops those they removed.
@@ -442,6 +447,9 @@ func FieldError(name, format string, args ...any) error {
 	return apiErr
 }
 
+// InvalidInput shows an error from parsing or reading a field's input beside that field.
+func InvalidInput(name string, err error) error { return FieldError(name, "%s", Sentence(err.Error())) }
+
 // NoQuorumMessage explains that the node can't reach a quorum.
 const NoQuorumMessage = "This license server can't reach enough of the other sites, so nothing was changed. " +
 	"Try again in a moment, or use another site's server."
@@ -468,14 +476,10 @@ var ErrorMessages = map[apiv1.Code]string{
 
 // AsAPIError converts any error to one with an HTTP status and a message.
 func AsAPIError(err error) *client.Error {
-	var (
-		apiErr    *client.Error
-		signInErr *oidc.Error
-	)
-	switch {
-	case errors.As(err, &apiErr):
+	if apiErr, ok := errors.AsType[*client.Error](err); ok {
 		return apiErr
-	case errors.As(err, &signInErr):
+	}
+	if signInErr, ok := errors.AsType[*oidc.Error](err); ok {
 		status := http.StatusUnauthorized
 		if signInErr.Code() == string(apiv1.CodeForbidden) {
 			status = http.StatusForbidden
@@ -491,8 +495,14 @@ func ErrorMessage(err error) string {
 	if apiErr.Code == apiv1.CodeBadRequest || apiErr.Code == apiv1.CodeInvalid {
 		return Sentence(strings.TrimPrefix(apiErr.Detail, "The request is malformed: "))
 	}
-	return cmp.Or(ErrorMessages[apiErr.Code],
-		AppendNextStep(formatContractDays(apiErr.Code, apiErr.Detail), apiErr.Next))
+	detail := apiErr.Detail
+	switch apiErr.Code {
+	case apiv1.CodeContractEnded:
+		detail = FormatTimestamps(detail, humanize.LastDay)
+	case apiv1.CodeContractNotStarted:
+		detail = FormatTimestamps(detail, humanize.FirstDay)
+	}
+	return cmp.Or(ErrorMessages[apiErr.Code], AppendNextStep(detail, apiErr.Next))
 }
 
 // AppendNextStep appends an error's next step, unless it names a command or an API route.
@@ -512,26 +522,17 @@ func ErrorStatus(err error) int {
 	return cmp.Or(apiErr.Status, http.StatusServiceUnavailable)
 }
 
-// formatContractDays replaces the timestamps in an error about a contract's term with the contract's first or last
-// day.
-func formatContractDays(code apiv1.Code, detail string) string {
-	if code != apiv1.CodeContractEnded && code != apiv1.CodeContractNotStarted {
-		return detail
-	}
-	return TimestampPattern().ReplaceAllStringFunc(detail, func(stamp string) string {
-		t, err := time.Parse(time.RFC3339, stamp)
-		if err != nil {
-			return stamp
+var timestampPattern = lazy.Regexp(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
+
+// FormatTimestamps rewrites the timestamps in a message of the API.
+func FormatTimestamps(message string, format func(time.Time) string) string {
+	return timestampPattern().ReplaceAllStringFunc(message, func(stamp string) string {
+		if t, err := time.Parse(time.RFC3339, stamp); err == nil {
+			return format(t)
 		}
-		if code == apiv1.CodeContractEnded {
-			return humanize.LastDay(t)
-		}
-		return humanize.FirstDay(t)
+		return stamp
 	})
 }
-
-// TimestampPattern matches the timestamps in the API's messages.
-var TimestampPattern = lazy.Regexp(`\d{4}-\d\d-\d\dT[\d:.]+Z`)
 
 // NameTakenError turns the error that a new object already exists into an error beside a field. It returns other
 // errors unchanged.

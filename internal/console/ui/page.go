@@ -11,6 +11,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/system/lazy"
@@ -84,10 +85,23 @@ func (p *Page) AddNote(level string, actions []Link, format string, args ...any)
 	p.Notes = append(p.Notes, Note{Level: level, Text: fmt.Sprintf(format, args...), Actions: actions})
 }
 
+// AddNotes adds a note without buttons for each text.
+func (p *Page) AddNotes(level string, texts ...string) {
+	for _, text := range texts {
+		p.Notes = append(p.Notes, Note{Level: level, Text: text})
+	}
+}
+
+// AddWarnings adds a note for each warning, with its next step and optional buttons.
+func (p *Page) AddWarnings(level string, actions []Link, warnings []noun.Warning) {
+	for _, warning := range warnings {
+		p.AddNote(level, actions, "%s %s", Sentence(warning.What), warning.Next)
+	}
+}
+
 // AddProblem adds a note about a problem and its fix. Text between backticks in the fix is shown as code.
 func (p *Page) AddProblem(level, problem, fix string) {
-	note := Note{Level: level, Text: Sentence(problem) + " ", Parts: MarkCommands(fix)}
-	p.Notes = append(p.Notes, note)
+	p.Notes = append(p.Notes, Note{Level: level, Text: Sentence(problem) + " ", Parts: MarkCommands(fix)})
 }
 
 // HasFailure reports whether any note has the level fail.
@@ -100,15 +114,8 @@ func (p *Page) AppendUnderHeading(title string, other *Page) {
 	if other.Callout != nil || len(other.Notes)+len(other.Tiles) > 0 {
 		table := p.AddTable(title, "")
 		table.Callout = other.Callout
-		table.Notes = other.Notes
+		table.Notes = moveToEnd(other.Notes, func(note Note) bool { return note.Level != "fail" })
 		table.Tiles = other.Tiles
-		rank := func(note Note) int {
-			if note.Level == "fail" {
-				return 0
-			}
-			return 1
-		}
-		slices.SortStableFunc(table.Notes, func(a, b Note) int { return rank(a) - rank(b) })
 	}
 	p.Sections = append(p.Sections, other.Sections...)
 }
@@ -121,13 +128,12 @@ func (p *Page) OrderActions() {
 	case p.Form == nil && len(p.Actions) > 0 && strings.HasPrefix(p.Actions[0].URL, "/new/"):
 		p.Actions[0].Primary = true
 	}
-	rank := func(link Link) int {
-		if destructiveLabel().MatchString(link.Text) {
-			return 1
-		}
-		return 0
-	}
-	slices.SortStableFunc(p.Actions, func(a, b Link) int { return rank(a) - rank(b) })
+	p.Actions = moveToEnd(p.Actions, func(link Link) bool { return destructiveLabel().MatchString(link.Text) })
+}
+
+// moveToEnd returns the items with those that match at the end, and otherwise in the same order.
+func moveToEnd[T any](items []T, matches func(T) bool) []T {
+	return append(slices.DeleteFunc(slices.Clone(items), matches), Filter(items, matches)...)
 }
 
 // Download is a connection file that is embedded in its page, so that the node needn't store its secret.
@@ -186,6 +192,9 @@ type Link struct {
 	// IsPagination is true if the link leads to another page of the same list.
 	IsPagination bool
 }
+
+// LinkTo returns a list with one link.
+func LinkTo(text, target string) []Link { return []Link{{Text: text, URL: target}} }
 
 // destructiveLabel matches the labels of buttons that remove data or access.
 var destructiveLabel = lazy.Regexp(

@@ -69,14 +69,22 @@ type Cell struct {
 	Actions    []Link
 }
 
+// NameCell returns an object's name, linked to its page. list is the first part of the page's path, such as "pools".
+func NameCell(list, name string) Cell { return Cell{Text: name, URL: Path(list, name)} }
+
+// AddLink adds a link to a cell that lists links with commas.
+func (c *Cell) AddLink(text, target string) {
+	var separator Link
+	if c.Parts != nil {
+		separator.Text = ", "
+	}
+	c.Parts = append(c.Parts, separator, Link{Text: text, URL: target})
+}
+
 // Class returns the CSS classes of the cell. They keep a date or a short name on one line, and give a sentence the
 // full width of a narrow screen.
 func (c Cell) Class() string {
-	const (
-		maxShortText  = 45
-		maxShortParts = 3
-		maxName       = 30
-	)
+	const maxShortText, maxShortParts, maxName = 45, 3, 30
 	kind := ""
 	text := c.PlainText()
 	switch {
@@ -174,8 +182,7 @@ func (s *Section) NameInURL() string { return cmp.Or(s.originalTitle, s.Title) }
 
 // IsSortable reports whether the user may sort the table. Sorting only one of several pages would be misleading.
 func (s *Section) IsSortable() bool {
-	paged := slices.ContainsFunc(s.Actions, func(x Link) bool { return x.IsPagination })
-	if paged {
+	if slices.ContainsFunc(s.Actions, func(x Link) bool { return x.IsPagination }) {
 		return !s.FixedOrder && s.SortsAllPages
 	}
 	return !s.FixedOrder && len(s.Rows) > 1
@@ -201,19 +208,14 @@ func (s *Section) IsBlankColumn(i int) bool {
 func (s *Section) SpreadsheetRows() [][]string {
 	rows := [][]string{s.Head}
 	for _, cells := range s.Rows {
-		var row []string
-		for _, cell := range cells {
-			row = append(row, cell.Text)
-		}
-		rows = append(rows, row)
+		rows = append(rows, Map(cells, func(cell Cell) string { return cell.Text }))
 	}
 	footnote := ""
 	if s.Footnote != "" {
 		footnote = "Note: " + s.Footnote
 	}
 	if note := humanize.JoinNonEmpty(" ", s.Lead, footnote); note != "" {
-		var emptyRow []string
-		rows = append(rows, emptyRow, []string{note})
+		rows = append(rows, nil, []string{note}) // after an empty row
 	}
 	return rows
 }

@@ -16,6 +16,27 @@ import (
 // SortedKeys returns the keys of a map in ascending order.
 func SortedKeys[M ~map[string]V, V any](m M) []string { return slices.Sorted(maps.Keys(m)) }
 
+// Filter returns the items that match.
+func Filter[T any](items []T, matches func(T) bool) []T {
+	return slices.DeleteFunc(slices.Clone(items), func(item T) bool { return !matches(item) })
+}
+
+// Find returns the first item that matches.
+func Find[T any](items []T, matches func(T) bool) (item T, found bool) {
+	if i := slices.IndexFunc(items, matches); i >= 0 {
+		return items[i], true
+	}
+	return item, false
+}
+
+// Map converts each item. The result is nil if there are none.
+func Map[T, R any](items []T, convert func(T) R) (results []R) {
+	for _, item := range items {
+		results = append(results, convert(item))
+	}
+	return results
+}
+
 // GroupThousands inserts thousands separators into a whole number.
 func GroupThousands(digits string) string {
 	for i := len(digits) - 3; i > 0; i -= 3 {
@@ -24,7 +45,8 @@ func GroupThousands(digits string) string {
 	return digits
 }
 
-func capitalise(s string) string {
+// Capitalise turns the first letter of a text into a capital.
+func Capitalise(s string) string {
 	if s == "" {
 		return ""
 	}
@@ -37,7 +59,7 @@ func Sentence(s string) string {
 	if s == "" {
 		return ""
 	}
-	return capitalise(strings.TrimSuffix(s, ".")) + "."
+	return Capitalise(strings.TrimSuffix(s, ".")) + "."
 }
 
 // GroupBy puts together the items that have the same key, in the order of each key's first item.
@@ -113,8 +135,7 @@ func ExpandTemplate(template string, fill func(placeholder string) Phrase) (out 
 			parts = append(parts, filled...)
 			complete = complete && len(filled) > 0
 		}
-		optional := clause[0] == '['
-		if complete || !optional {
+		if complete || clause[0] != '[' {
 			out = append(out, parts...)
 		}
 	}
@@ -144,16 +165,14 @@ func (c Cell) AsBadge() Cell {
 		return c
 	}
 	// The state is the first word if that is a known state, or else the text before a colon or a comma.
-	state := c.Text
-	rest := ""
+	state, rest := c.Text, ""
 	if first, more, _ := strings.Cut(state, " "); stateLevels[first] != "" {
-		state = first
-		rest = more
+		state, rest = first, more
 	} else if i := strings.IndexAny(state, ":,"); i > 0 {
 		state = c.Text[:i]
 		rest = strings.TrimSpace(c.Text[i+1:])
 	}
-	return Cell{Badges: []Badge{{capitalise(state), cmp.Or(c.Level, stateLevels[state])}}, Text: rest}
+	return Cell{Badges: []Badge{{Capitalise(state), cmp.Or(c.Level, stateLevels[state])}}, Text: rest}
 }
 
 // BadgeCell returns a cell with one badge.

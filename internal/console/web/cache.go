@@ -1,12 +1,15 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
 	"sync"
 	"time"
+
+	lru "github.com/hashicorp/golang-lru/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -52,13 +55,22 @@ type cacheEntry struct {
 // wait is true, they may be slightly old or not ready. If there are none, it explains why on the page.
 func (req *Request) CachedRecommendations(page *ui.Page, product string, wait bool) []recommend.Recommendation {
 	inputsVersion := req.InputsVersion(req.User.Customer)
-	entry := req.recommendationCacheEntry(product)
+	key := fmt.Sprintln(req.User.Role, req.User.Site, "/", req.User.Customer, "/",
+		req.User.Only, "/", req.User.Vendor, "/", product)
+	entry := peekOrAdd(req.recommendationCache, key, new(cacheEntry))
 	entry.mu.Lock()
 	defer entry.mu.Unlock()
 	if wait {
-		entry.refreshAndWait(req, product, inputsVersion)
-	} else {
-		entry.refreshInBackground(req, product, inputsVersion)
+		req.ExtendDeadline(3 * ReportTimeout) // enough for both waits and the rest of the page
+		// Let a running computation finish first. Its inputs may be old, in which case another one is needed.
+		entry.await(req.Ctx, ReportTimeout)
+	}
+	switch started := entry.startIfOutdated(req, product, inputsVersion); {
+	case started && wait:
+		entry.await(req.Ctx, ReportTimeout)
+	case started && entry.inputsVersion != inputsVersion && entry.lastComputeTime < overviewWait:
+		// An expired result can be shown meanwhile, but one from other inputs can't, so wait briefly.
+		entry.await(req.Ctx, overviewWait)
 	}
 	switch {
 	case entry.inputsVersion != inputsVersion: // there is no result for the current inputs yet
@@ -74,31 +86,10 @@ func (req *Request) CachedRecommendations(page *ui.Page, product string, wait bo
 	return nil
 }
 
-// refreshAndWait brings the entry up to date, and waits for the result. The caller holds the lock.
-func (e *cacheEntry) refreshAndWait(req *Request, product string, inputsVersion uint64) {
-	req.ExtendDeadline(3 * ReportTimeout) // enough for both waits and the rest of the page
-	// Let a running computation finish first. Its inputs may be old, in which case another one is needed.
-	e.await(req.Ctx, ReportTimeout)
-	if started := e.startIfOutdated(req, product, inputsVersion); started {
-		e.await(req.Ctx, ReportTimeout)
-	}
-}
-
-// refreshInBackground starts to bring the entry up to date. An expired result can be shown meanwhile, but one from
-// other inputs can't. In that case it waits briefly, if the computation is usually quick. The caller holds the lock.
-func (e *cacheEntry) refreshInBackground(req *Request, product string, inputsVersion uint64) {
-	inputsChanged := e.inputsVersion != inputsVersion
-	started := e.startIfOutdated(req, product, inputsVersion)
-	if started && inputsChanged && e.lastComputeTime < overviewWait {
-		e.await(req.Ctx, overviewWait)
-	}
-}
-
 // startIfOutdated starts a computation, unless the result is up to date or a computation is already running.
 func (e *cacheEntry) startIfOutdated(req *Request, product string, inputsVersion uint64) (started bool) {
 	upToDate := e.inputsVersion == inputsVersion && time.Now().Before(e.expires)
-	running := e.done != nil
-	if upToDate || running {
+	if upToDate || e.done != nil {
 		return false
 	}
 	e.done = make(chan struct{})
@@ -106,15 +97,10 @@ func (e *cacheEntry) startIfOutdated(req *Request, product string, inputsVersion
 	return true
 }
 
-// recommendationCacheEntry returns the entry for a product and the user's scope. It adds an empty one if there is none.
-func (req *Request) recommendationCacheEntry(product string) *cacheEntry {
-	key := fmt.Sprintln(req.User.Role, req.User.Site, "/", req.User.Customer, "/",
-		req.User.Only, "/", req.User.Vendor, "/", product)
-	created := new(cacheEntry)
-	if existing, found, _ := req.recommendationCache.PeekOrAdd(key, created); found {
-		return existing
-	}
-	return created
+// peekOrAdd returns a cache's value for a key. If there is none, it adds and returns created.
+func peekOrAdd[T any](cache *lru.Cache[string, *T], key string, created *T) *T {
+	existing, _, _ := cache.PeekOrAdd(key, created)
+	return cmp.Or(existing, created)
 }
 
 // await waits for a running computation. The caller holds the lock, which is released during the wait.
@@ -136,8 +122,7 @@ func (e *cacheEntry) await(ctx context.Context, limit time.Duration) {
 // vendor hosts on its cluster skip that lock. Their reports may have to wait for a quota, and would hold up everybody
 // else.
 func (e *cacheEntry) recompute(req *Request, product string, inputsVersion uint64) {
-	allProducts := product == ""
-	if allProducts && req.User.Customer == "" {
+	if product == "" && req.User.Customer == "" {
 		req.allProductsReportMu.Lock()
 		defer req.allProductsReportMu.Unlock()
 	}
@@ -145,8 +130,7 @@ func (e *cacheEntry) recompute(req *Request, product string, inputsVersion uint6
 	defer cancel()
 	began := time.Now()
 	question := report.Question{Kind: "verdict", Span: core.Span{Product: product}}
-	ignoreProgress := func(int) {}
-	result, err := remote.Ask(ctx, req.Client, question, ignoreProgress, LocalRead)
+	result, err := req.Report(ctx, question)
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	close(e.done)
@@ -159,10 +143,14 @@ func (e *cacheEntry) recompute(req *Request, product string, inputsVersion uint6
 	e.done = nil
 	e.lastComputeTime = time.Since(began)
 	e.expires = time.Now() // by default, the next request computes again
-	worthCaching := err == nil && (allProducts || e.lastComputeTime > quickComputation)
-	if worthCaching {
+	if err == nil && (product == "" || e.lastComputeTime > quickComputation) {
 		e.expires = e.expires.Add(min(CacheTimeFactor*e.lastComputeTime, Day))
 	}
+}
+
+// Report runs a report on this node's state.
+func (req *Request) Report(ctx context.Context, question report.Question) (*report.Answer, error) {
+	return remote.Ask(ctx, req.Client, question, func(int) {}, LocalRead)
 }
 
 // PoolChart is the recent usage of a pool, or of one of its products if that is closer to its limit.
@@ -185,11 +173,11 @@ func (req *Request) ReadContract(id string) (*apiv1.Contract, error) {
 	if !req.HasRight(roles.MayReadContracts) {
 		return &apiv1.Contract{ID: id}, nil
 	}
-	resp, err := req.Client.Contract(req.Ctx, id, LocalRead)
+	contract, err := Read(req, req.Client.Contract, id)
 	if err != nil {
 		return nil, err
 	}
-	return &resp.Value, nil
+	return &contract, nil
 }
 
 // ContractOrShowChooser returns the contract in the query, for a form that creates something. If there is none, it
@@ -205,23 +193,27 @@ func (req *Request) ContractOrShowChooser() (*apiv1.Contract, error) {
 		req.Render(page)
 		return nil, nil
 	}
-	query := client.ContractPage{After: req.Query.Get("after"), Limit: RowsPerPage}
-	resp, err := req.Client.Contracts(req.Ctx, query, LocalRead)
+	list, err := req.ContractsAfter(req.Query.Get("after"), RowsPerPage)
 	if err != nil {
 		return nil, err
 	}
-	if all := resp.Value.Contracts; len(all) == 1 && !req.Query.Has("after") {
+	if all := list.Contracts; len(all) == 1 && !req.Query.Has("after") {
 		_, err = req.Redirect(req.URLWith("contract", all[0].ID))
 		return nil, err
 	}
 
 	table := page.AddTable("Contracts", "No contract is loaded yet.", "Contract", "Customer")
-	for _, contract := range resp.Value.Contracts {
+	for _, contract := range list.Contracts {
 		table.AddRow(ui.Cell{Text: contract.ID, URL: req.URLWith("contract", contract.ID)}, contract.Customer)
 	}
-	table.Actions = slices.Concat(pagingLinks(req, "after", resp.Value.Next), req.LoadContractLink())
+	table.Actions = slices.Concat(pagingLinks(req, "after", list.Next), req.LoadContractLink())
 	req.Render(page)
 	return nil, nil
+}
+
+// ContractsAfter returns one page of the list of contracts.
+func (req *Request) ContractsAfter(after string, limit int) (apiv1.ContractList, error) {
+	return Read(req, req.Client.Contracts, client.ContractPage{After: after, Limit: limit})
 }
 
 // AllContracts returns the contracts that the user may read.
@@ -229,18 +221,10 @@ func (req *Request) AllContracts() (all []apiv1.Contract, err error) {
 	if !req.HasRight(roles.MayReadContracts) {
 		return nil, nil
 	}
-	page := client.ContractPage{Limit: MaxListLimit}
-	for {
-		resp, err := req.Client.Contracts(req.Ctx, page, LocalRead)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, resp.Value.Contracts...)
-		page.After = resp.Value.Next
-		if page.After == "" {
-			return all, nil
-		}
-	}
+	return ReadAll(func(after string, limit int) ([]apiv1.Contract, string, error) {
+		list, err := req.ContractsAfter(after, limit)
+		return list.Contracts, list.Next, err
+	})
 }
 
 // AllPools returns the pools that the user may list.
@@ -248,19 +232,43 @@ func (req *Request) AllPools() (all []apiv1.Pool, err error) {
 	if !req.HasRight(roles.MayList) {
 		return nil, nil
 	}
-	page := client.PoolPage{Limit: MaxListLimit}
-	for {
-		resp, err := req.Client.Pools(req.Ctx, page, LocalRead)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, resp.Value.Pools...)
-		page.After = resp.Value.Next
-		if page.After == "" {
-			return all, nil
-		}
-	}
+	return ReadAll(func(after string, limit int) ([]apiv1.Pool, string, error) {
+		list, err := Read(req, req.Client.Pools, client.PoolPage{After: after, Limit: limit})
+		return list.Pools, list.Next, err
+	})
 }
 
 // MaxListLimit is the largest number of items that the API returns at once.
 const MaxListLimit = 1000
+
+// ReadAll returns a whole list from the API. read returns the items after a cursor, and the next cursor.
+func ReadAll[T any, K comparable](read func(after K, limit int) (items []T, next K, err error)) (all []T, err error) {
+	var after, none K
+	for {
+		items, next, err := read(after, MaxListLimit)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, items...)
+		if next == none {
+			return all, nil
+		}
+		after = next
+	}
+}
+
+// Read makes an API call with one argument on this node's state, as in Read(req, req.Client.Pool, "lab"). After an
+// error, the value is empty.
+func Read[A, T any](
+	req *Request, call func(context.Context, A, ...client.ReadOption) (*client.Answer[T], error), arg A,
+) (T, error) {
+	return Value(call(req.Ctx, arg, LocalRead))
+}
+
+// Value unwraps the result of an API call. After an error, the value is empty.
+func Value[T any](resp *client.Answer[T], err error) (value T, _ error) {
+	if err != nil {
+		return value, err
+	}
+	return resp.Value, nil
+}

@@ -126,18 +126,15 @@ func (req *Request) readPeopleFile(field *ui.Field) (people, notes []string, err
 	}
 	defer release()
 	if people, notes, err = accountlist.People(file, req.peopleOptions()); err != nil {
-		return nil, nil, ui.FieldError(field.Name, "%s", ui.Sentence(err.Error()))
+		return nil, nil, ui.InvalidInput(field.Name, err)
 	}
 	return people, append([]string{"the file adds " + humanize.Plural(len(people), "name")}, notes...), nil
 }
 
 func (req *Request) peopleOptions() accountlist.Options {
-	submittedValue := func(option accountlist.Option) string {
-		return strings.TrimSpace(req.HTTP.PostForm.Get(string(option)))
-	}
 	return accountlist.Options{
-		NameColumn:  submittedValue(accountlist.OptionName),
-		Sheet:       submittedValue(accountlist.OptionSheet),
+		NameColumn:  strings.TrimSpace(req.HTTP.PostForm.Get(string(accountlist.OptionName))),
+		Sheet:       strings.TrimSpace(req.HTTP.PostForm.Get(string(accountlist.OptionSheet))),
 		DisplayName: ui.DescribeImportOption,
 	}
 }

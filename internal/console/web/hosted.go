@@ -1,10 +1,8 @@
 package web
 
 import (
-	"context"
 	"encoding/base64"
 	"html/template"
-	"net/url"
 	"slices"
 	"strings"
 
@@ -91,7 +89,7 @@ func (req *Request) HostsCustomers() bool {
 }
 
 // connectionFile returns a file with a token, the cluster's addresses and its CA. It returns nil for an empty token.
-func (req *Request) connectionFile(ctx context.Context, token string) *ui.Download {
+func (req *Request) connectionFile(token string) *ui.Download {
 	if token == "" {
 		return nil
 	}
@@ -99,7 +97,7 @@ func (req *Request) connectionFile(ctx context.Context, token string) *ui.Downlo
 	if req.CAPEM != nil {
 		ca = req.CAPEM()
 	}
-	file := connection.New(req.desktopEndpoints(ctx), nil, ca, token)
+	file := connection.New(req.desktopEndpoints(), nil, ca, token)
 	return &ui.Download{
 		Label: "Download the connection file", Name: connection.DefaultName, Line: file.ConnectionString(),
 		Hint: "The file contains the token and the addresses to connect to: " +
@@ -112,13 +110,10 @@ func (req *Request) connectionFile(ctx context.Context, token string) *ui.Downlo
 
 // desktopEndpoints returns the cluster's public address. Without one, it returns the address at which the browser
 // has reached this node, followed by the members' addresses.
-func (req *Request) desktopEndpoints(ctx context.Context) []string {
-	browserURL := url.URL{Scheme: "http", Host: req.HTTP.Host}
-	if req.usesTLS() {
-		browserURL.Scheme = "https"
-	}
+func (req *Request) desktopEndpoints() []string {
+	browserURL := req.browserURL("")
 	endpoints := []string{browserURL.String()}
-	if status, err := req.Client.Status(ctx); err == nil {
+	if status, err := req.Client.Status(req.Ctx); err == nil {
 		if status.Value.PublicURL != "" {
 			return []string{status.Value.PublicURL}
 		}
@@ -127,7 +122,7 @@ func (req *Request) desktopEndpoints(ctx context.Context) []string {
 			endpoints = []string{status.Value.HTTP}
 		}
 	}
-	if members, err := req.Client.MemberEndpoints(ctx); err == nil {
+	if members, err := req.Client.MemberEndpoints(req.Ctx); err == nil {
 		endpoints = append(endpoints, members.Value.Endpoints...)
 	}
 	return endpoints

@@ -59,13 +59,7 @@ func (req *Request) allowedMenu() (allowed []menuEntry) {
 		allowed = append(allowed, menuEntry{{Text: "Named users", URL: ui.Path("instances", req.User.Instance)}})
 	}
 	for _, entry := range mainMenu {
-		var tabs []ui.Link
-		for _, tab := range entry {
-			if req.CanOpen(tab.URL) {
-				tabs = append(tabs, tab)
-			}
-		}
-		if len(tabs) > 0 {
+		if tabs := ui.Filter(entry, func(tab ui.Link) bool { return req.CanOpen(tab.URL) }); len(tabs) > 0 {
 			allowed = append(allowed, tabs)
 		}
 	}
@@ -96,15 +90,15 @@ func (req *Request) isUnusedFeature(link ui.Link) bool {
 	case link.Current:
 		return false
 	case link.URL == "/instances":
-		resp, err := req.Client.Instances(req.Ctx, client.InstancePage{Limit: 1}, LocalRead)
+		list, err := Read(req, req.Client.Instances, client.InstancePage{Limit: 1})
 		// Users who can't read contracts have no other way to create their first instance.
 		onlyWay := req.HasRight(roles.MayManageInstances) && !req.HasRight(roles.MayReadContracts)
-		return err == nil && len(resp.Value.Instances) == 0 && !onlyWay
+		return err == nil && len(list.Instances) == 0 && !onlyWay
 	case link.URL == "/requests" && req.HasRight(roles.MayReadContracts):
-		resp, err := req.Client.Contracts(req.Ctx, client.ContractPage{Limit: 1}, LocalRead)
-		return err == nil && len(resp.Value.Contracts) == 0
+		list, err := req.ContractsAfter("", 1)
+		return err == nil && len(list.Contracts) == 0
 	}
-	return req.isUnusedCustomersTab(link)
+	return link.URL == CustomersPath && !req.HostsCustomers()
 }
 
 // Menu returns the entries of the menu, and the tabs of the one that this page belongs to.
@@ -124,11 +118,6 @@ func (req *Request) Menu() (entries, tabs []ui.Link) {
 		}
 	}
 	return slices.DeleteFunc(entries, req.isUnusedFeature), slices.DeleteFunc(tabs, req.isUnusedFeature)
-}
-
-// isUnusedCustomersTab reports whether a tab is the customers' tab in a cluster that hosts no customers.
-func (req *Request) isUnusedCustomersTab(tab ui.Link) bool {
-	return tab.URL == CustomersPath && !tab.Current && !req.HostsCustomers()
 }
 
 const (
@@ -229,7 +218,7 @@ func GuidePage(req *Request) (*ui.Page, error) {
 	}
 	page := &ui.Page{Title: article.Title, Article: article.Body}
 	if !req.IsHostedCustomer() {
-		page.Actions = []ui.Link{{Text: "All guides", URL: ManualPath}}
+		page.Actions = ui.LinkTo("All guides", ManualPath)
 	}
 	return page, err
 }
@@ -261,6 +250,11 @@ func (req *Request) LinksIf(right roles.Right, links ...ui.Link) []ui.Link {
 	return nil
 }
 
+// LinkIf is LinksIf for one plain link.
+func (req *Request) LinkIf(right roles.Right, text, target string) []ui.Link {
+	return req.LinksIf(right, ui.Link{Text: text, URL: target})
+}
+
 // LinkCellIf returns a cell with a name, which is a link if the user has the right.
 func (req *Request) LinkCellIf(right roles.Right, name, target string) ui.Cell {
 	if req.HasRight(right) {
@@ -271,26 +265,23 @@ func (req *Request) LinkCellIf(right roles.Right, name, target string) ui.Cell {
 
 // PersonLink returns a person's name, linked to their page if the user may open it.
 func (req *Request) PersonLink(name string) ui.Link {
-	mayOpen := req.HasRight(roles.MayListSeats) || req.IsSelf(name)
-	if name == "" || !mayOpen {
-		return ui.Link{Text: name}
+	if name != "" && (req.HasRight(roles.MayListSeats) || req.IsSelf(name)) {
+		return ui.Link{Text: name, URL: ui.PersonPath(name)}
 	}
-	return ui.Link{Text: name, URL: ui.PersonPath(name)}
+	return ui.Link{Text: name}
 }
 
 // PersonCell is PersonLink as a cell.
 func (req *Request) PersonCell(name string) ui.Cell {
-	link := req.PersonLink(name)
-	return ui.Cell{Text: link.Text, URL: link.URL}
+	return ui.Cell{Text: name, URL: req.PersonLink(name).URL}
 }
 
 // ProductLink returns a product's name, linked to its page if the user may see products.
 func (req *Request) ProductLink(name string) ui.Link {
-	target := ""
 	if req.CanSeeProducts() {
-		target = ui.Path("products", name)
+		return ui.Link{Text: name, URL: ui.Path("products", name)}
 	}
-	return ui.Link{Text: name, URL: target}
+	return ui.Link{Text: name}
 }
 
 // PoolPath is the most detailed page about a pool that the user's scope allows.
@@ -308,7 +299,7 @@ func (req *Request) PoolPath(name string) string {
 
 // LoadContractLink returns the button that loads a contract, if the user may do so.
 func (req *Request) LoadContractLink() []ui.Link {
-	return req.LinksIf(roles.MayLoadContracts, ui.Link{Text: "Load a contract", URL: "/new/contract"})
+	return req.LinkIf(roles.MayLoadContracts, "Load a contract", "/new/contract")
 }
 
 // RenewalLink leads to the renewal report.

@@ -117,8 +117,8 @@ func (s *Server) Handle(serve func(*Request) (*ui.Page, error)) http.Handler {
 			Now:    time.Now().UTC(),
 		}
 		if s.crossOrigin.Check(r) != nil {
-			req.Render(req.errorPage(
-				ui.Errorf(http.StatusForbidden, "This form was submitted from another website, so it was rejected.")))
+			err := ui.Errorf(http.StatusForbidden, "This form was submitted from another website, so it was rejected.")
+			req.Render(req.errorPage(err))
 			return
 		}
 		page, err := serve(req)
@@ -137,18 +137,16 @@ func (req *Request) errorPage(err error) *ui.Page {
 		Title:      "That didn't work",
 		Lead:       ui.ErrorMessage(err),
 		HTTPStatus: ui.ErrorStatus(err),
-		Actions:    []ui.Link{{Text: "Go to the home page", URL: "/"}},
+		Actions:    ui.LinkTo("Go to the home page", "/"),
 	}
 	if client.CodeOf(err) != apiv1.CodeShuttingDown {
 		return page
 	}
 	page.Title = "This server is shutting down"
-	if resp, err := req.Client.Status(req.Ctx); err == nil {
-		page.Lead += " Its data was last updated on " + req.FormatTime(resp.Value.State.Clock) + "."
-		if resp.Value.LeaderHTTP != "" && resp.Value.Leader != resp.Value.ID && !req.IsHostedCustomer() {
-			page.Actions = []ui.Link{
-				{Text: "Continue on " + resp.Value.Leader, URL: resp.Value.LeaderHTTP + req.HTTP.URL.RequestURI()},
-			}
+	if node, err := Value(req.Client.Status(req.Ctx)); err == nil {
+		page.Lead += " Its data was last updated on " + req.FormatTime(node.State.Clock) + "."
+		if node.LeaderHTTP != "" && node.Leader != node.ID && !req.IsHostedCustomer() {
+			page.Actions = ui.LinkTo("Continue on "+node.Leader, node.LeaderHTTP+req.HTTP.URL.RequestURI())
 		}
 	}
 	return page
@@ -267,20 +265,11 @@ func (req *Request) prepareLayout(page *ui.Page) {
 // RenderFile renders a page as a self-contained HTML file. Its tables must not be sortable.
 func (req *Request) RenderFile(page *ui.Page) ([]byte, error) {
 	req.prepareLayout(page)
-	style, err := ui.Files.ReadFile("console.css")
-	if err != nil {
-		return nil, err
-	}
-	charts, err := ui.Files.ReadFile("chart.css")
-	if err != nil {
-		return nil, err
-	}
-	frame := ui.Frame{
-		Page:  page,
-		Style: template.CSS(append(style, charts...)), //nolint:gosec // G203: they are our own files
-	}
+	style, _ := ui.Files.ReadFile("console.css") // both files are embedded
+	charts, _ := ui.Files.ReadFile("chart.css")
+	css := template.CSS(append(style, charts...)) //nolint:gosec // G203: they are our own files
 	var out bytes.Buffer
-	err = ui.Templates().ExecuteTemplate(&out, "page.html", frame)
+	err := ui.Templates().ExecuteTemplate(&out, "page.html", ui.Frame{Page: page, Style: css})
 	return out.Bytes(), err
 }
 
@@ -296,7 +285,7 @@ func (req *Request) Render(page *ui.Page) {
 	if !req.IsHostedCustomer() {
 		frame.Node = req.Meta.Node
 	}
-	if signedIn := frame.UserName != ""; signedIn {
+	if frame.UserName != "" {
 		frame.Guide = req.GuideURL()
 	}
 	frame.Menu, frame.Tabs = req.Menu()
@@ -336,11 +325,10 @@ func (req *Request) describeUser() string {
 	name := cmp.Or(req.User.Person, req.User.Subject, fallbackName)
 	// If the role is limited to one task, such as the help desk, show the task instead.
 	role := cmp.Or(strings.ReplaceAll(req.User.Only, "-", " "), req.RoleName(req.User.Role))
-	label := role
 	if role == name && req.IsHostedCustomer() {
-		label = req.User.Customer // the role would only repeat the name
+		role = req.User.Customer // the role would only repeat the name
 	}
-	return humanize.JoinNonEmpty(" · ", name, label, req.User.Site)
+	return humanize.JoinNonEmpty(" · ", name, role, req.User.Site)
 }
 
 // inProcessTransport passes the client's requests to the API's handler without a network. The requests carry the
@@ -432,18 +420,28 @@ func (req *Request) SendSpreadsheet(name string, rows [][]string) (*ui.Page, err
 	return req.SendFile(name+".xlsx", content)
 }
 
-// Attachment streams a download. It sets the headers at the first write, so that an earlier error can still be shown
-// as a page.
-type Attachment struct {
-	*Request
-	Name        string
-	HeadersSent bool
+// StreamFile responds with a download that write produces. A page function can return its results directly.
+func (req *Request) StreamFile(name string, write func(io.Writer) (*client.Answer[struct{}], error)) (*ui.Page, error) {
+	out := &attachment{Request: req, name: name}
+	_, err := write(out)
+	if err != nil && out.headersSent {
+		// Abort the connection, so that the browser doesn't save a truncated file as complete.
+		panic(http.ErrAbortHandler)
+	}
+	return nil, err
 }
 
-func (a *Attachment) Write(p []byte) (int, error) {
-	if !a.HeadersSent {
-		a.HeadersSent = true
-		a.setDownloadHeaders(a.Name)
+// attachment sets a download's headers at the first write, so that an earlier error can still be shown as a page.
+type attachment struct {
+	*Request
+	name        string
+	headersSent bool
+}
+
+func (a *attachment) Write(p []byte) (int, error) {
+	if !a.headersSent {
+		a.headersSent = true
+		a.setDownloadHeaders(a.name)
 	}
 	a.ExtendDeadline(time.Minute)
 	return a.Writer.Write(p)
@@ -464,10 +462,7 @@ func AwaitChange(req *Request) (*ui.Page, error) {
 	req.ExtendDeadline(2 * refreshInterval)
 	ctx, cancel := req.WithTimeoutOrStop(req.Ctx, refreshInterval)
 	defer cancel()
-	changed := false
-	if req.HasRight(roles.MayRead) && !req.NodeIsolated {
-		changed = req.awaitEvent(ctx)
-	}
+	changed := req.HasRight(roles.MayRead) && !req.NodeIsolated && req.awaitEvent(ctx)
 	if !changed {
 		// Without an event, the page refreshes anyway: after pollInterval, or at once if refreshInterval is over.
 		select {
@@ -498,10 +493,7 @@ func (req *Request) awaitEvent(ctx context.Context) bool {
 }
 
 // WithTimeoutOrStop returns a context that also ends when the node is about to stop.
-func (req *Request) WithTimeoutOrStop(
-	parent context.Context,
-	timeout time.Duration,
-) (context.Context, context.CancelFunc) {
+func (req *Request) WithTimeoutOrStop(parent context.Context, timeout time.Duration) (context.Context, func()) {
 	ctx, cancel := context.WithTimeout(parent, timeout)
 	go func() {
 		select {

@@ -10,6 +10,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"sync"
@@ -70,8 +71,7 @@ func (s *Server) signOutsOf(customer string) *lru.Cache[string, struct{}] {
 		return s.signOuts
 	}
 	created, _ := lru.New[string, struct{}](maxCustomerSignOuts) // it fails only for sizes below one
-	existing, _, _ := s.customerSignOuts.PeekOrAdd(customer, created)
-	return cmp.Or(existing, created)
+	return peekOrAdd(s.customerSignOuts, customer, created)
 }
 
 // startSession checks the session's token with the API, gives the session an ID, and writes its cookie.
@@ -79,8 +79,7 @@ func (req *Request) startSession(sess session) error {
 	if err := req.authenticate(sess); err != nil {
 		return err
 	}
-	looksLikeJWT := strings.Count(sess.Token, ".") == 2
-	if sess.Identity == nil && req.Issuer != nil && looksLikeJWT {
+	if sess.Identity == nil && req.Issuer != nil && strings.Count(sess.Token, ".") == 2 {
 		// A pasted JWT may be an ID token of the issuer. If it isn't, Identity stays nil.
 		sess.Identity, _ = req.Issuer.Identify(req.Ctx, sess.Token)
 	}
@@ -173,11 +172,7 @@ func (req *Request) isRenewalDue(s session) bool {
 // renewOnce renews a session at the issuer, unless another request has already done so. In that case it returns that
 // request's result.
 func (req *Request) renewOnce(sess session) session {
-	renewal := new(sessionRenewal)
-	existing, found, _ := req.renewals.PeekOrAdd(sess.ID, renewal)
-	if found {
-		renewal = existing
-	}
+	renewal := peekOrAdd(req.renewals, sess.ID, new(sessionRenewal))
 	renewal.mu.Lock()
 	defer renewal.mu.Unlock()
 	// Due is the time of the next renewal, so the state with the later Due is the newer one.
@@ -344,6 +339,14 @@ func (req *Request) usesTLS() bool {
 	return req.HTTP.TLS != nil || req.HTTP.Header.Get("X-Forwarded-Proto") == "https"
 }
 
+// browserURL returns the URL of a path, at the address through which the browser has reached this node.
+func (req *Request) browserURL(path string) *url.URL {
+	if req.usesTLS() {
+		return &url.URL{Scheme: "https", Host: req.HTTP.Host, Path: path}
+	}
+	return &url.URL{Scheme: "http", Host: req.HTTP.Host, Path: path}
+}
+
 // setFlash shows a message once, at the top of the next page.
 func (req *Request) setFlash(sentence string) {
 	_ = req.setSealedCookie(flashCookie, sentence, time.Minute) // the message is not essential
@@ -371,7 +374,7 @@ type Secret struct {
 // ShowSecretOnce makes a form redirect to a page with its secret. The form's own response would show the secret
 // at each reload, because the API repeats its answer to a repeated request.
 func (req *Request) ShowSecretOnce(form *ui.Form, secret Secret) error {
-	secret.Form = cmp.Or(req.HTTP.PostForm.Get(ui.RequestIDField), form.ID)
+	secret.Form = req.formID(form)
 	secret.Back = form.Back
 	form.SuccessURL = "/secret"
 	return req.setSealedCookie(secretCookie, secret, 5*time.Minute)
@@ -384,26 +387,30 @@ func SecretPage(req *Request) (*ui.Page, error) {
 		return &ui.Page{
 			Title:   "A secret is shown only once",
 			Lead:    "If you didn't copy it, create a new one, and revoke or delete the old one.",
-			Actions: []ui.Link{{Text: "Go to the home page", URL: "/"}},
+			Actions: ui.LinkTo("Go to the home page", "/"),
 		}, nil
 	}
 	page := &ui.Page{
 		Title:   secret.Title,
 		Lead:    "Copy it now. It won't be shown again.",
-		Actions: []ui.Link{{Text: "Back to the list", URL: secret.Back}},
+		Actions: ui.LinkTo("Back to the list", secret.Back),
 	}
 	if secret.Back == "/" {
 		// The user came from the overview's getting-started steps.
 		page.Lead = "Download the connection file now. You won't be able to download it again."
 		page.Actions = nil
 		next := page.AddTable("Then run a job", "The overview page shows the command.")
-		next.Actions = []ui.Link{{Text: "Continue to the next step", URL: secret.Back}}
+		next.Actions = ui.LinkTo("Continue to the next step", secret.Back)
 	}
 	if secret.Value != "" {
 		page.Copy = &ui.Field{Label: secret.Label, Value: secret.Value}
 	}
 	page.Lead = cmp.Or(secret.Lead, page.Lead)
-	page.Download = req.connectionFile(req.Ctx, secret.connectionToken())
+	token := secret.Desktops
+	if secret.Connects {
+		token = secret.Value
+	}
+	page.Download = req.connectionFile(token)
 	return page, nil
 }
 
@@ -417,12 +424,4 @@ func (req *Request) takeSecret() (secret Secret, ok bool) {
 	}
 	alreadyShown, _ := req.shownSecrets.ContainsOrAdd(secret.Form, struct{}{})
 	return secret, !alreadyShown
-}
-
-// connectionToken returns the token for the connection file, or "" if the page offers no such file.
-func (s Secret) connectionToken() string {
-	if s.Connects {
-		return s.Value
-	}
-	return s.Desktops
 }

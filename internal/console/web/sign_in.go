@@ -18,8 +18,7 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// A user signs in either with a token, or through their company's OpenID Connect identity provider, which the code
-// calls the issuer. req.Issuer is nil if no identity provider is configured.
+// A user signs in either with a token, or through their company's OpenID Connect identity provider (the issuer).
 
 // signInAttempt is a sign-in in progress at the identity provider. Next is the page to open afterwards.
 type signInAttempt struct {
@@ -46,13 +45,10 @@ func SignIn(req *Request) (*ui.Page, error) {
 	}
 	var token string
 
-	form := &ui.Form{
-		Title:           "Sign in",
-		Lead:            "Your license administrator can give you a token.",
-		Button:          "Sign in",
-		SuccessURL:      req.nextURL(),
-		MaxRequestBytes: 32 << 10,
-	}
+	form := ui.NewForm("Sign in", "Sign in", "")
+	form.Lead = "Your license administrator can give you a token."
+	form.SuccessURL = req.nextURL()
+	form.MaxRequestBytes = 32 << 10
 	input := form.AddText("token", "Token", &token).Require().ShowErrors(apiv1.CodeUnauthorized, apiv1.CodeForbidden)
 	input.Kind = "password"
 
@@ -66,22 +62,17 @@ func SignIn(req *Request) (*ui.Page, error) {
 	}
 	page, err := req.ServeForm(form)
 	if page != nil && req.Issuer != nil {
-		req.offerIssuerSignIn(page)
+		target := "/sign-in/issuer" + ui.QueryString("next", req.nextURL())
+		page.Lead = "Use your company account, or a token from your license administrator."
+		page.Actions = []ui.Link{{Text: "Sign in with your company account", URL: target, Primary: true}}
+		// When a session has ended, the URL has "renew". The identity provider then usually signs the user in again
+		// without a prompt. This needs the Refresh header, because the content security policy blocks a redirect to
+		// another site after a form was submitted.
+		if req.Query.Has("renew") && req.HTTP.Method == http.MethodGet {
+			req.Writer.Header().Set("Refresh", "0; url="+target)
+		}
 	}
 	return page, err
-}
-
-// offerIssuerSignIn adds the link to the identity provider to the sign-in page.
-func (req *Request) offerIssuerSignIn(page *ui.Page) {
-	target := "/sign-in/issuer" + ui.QueryString("next", req.nextURL())
-	page.Lead = "Use your company account, or a token from your license administrator."
-	page.Actions = []ui.Link{{Text: "Sign in with your company account", URL: target, Primary: true}}
-	// When a session has ended, the console sends the browser here with "renew" in the URL. Forward it to the identity
-	// provider, which usually signs the user in again without a prompt. This needs the Refresh header, because the
-	// content security policy blocks a redirect to another site after a form was submitted.
-	if req.Query.Has("renew") && req.HTTP.Method == http.MethodGet {
-		req.Writer.Header().Set("Refresh", "0; url="+target)
-	}
 }
 
 // signInByLink accepts a token in the URL, for `licet dev`. URLs end up in histories and logs, so this works only on
@@ -121,15 +112,10 @@ func StartIssuerSignIn(req *Request) (*ui.Page, error) {
 	if req.Issuer == nil {
 		return nil, ui.ErrNoPage
 	}
-	returnURL := url.URL{Scheme: "http", Host: req.HTTP.Host, Path: SignInReturnPath}
-	if req.usesTLS() {
-		returnURL.Scheme = "https"
-	}
 	// After a sign-out, Anew makes the provider ask for credentials even if the browser still has a session there.
 	signedOut := len(req.HTTP.CookiesNamed(signedOutCookie)) > 0
-	return req.sendToIssuer(
-		signInAttempt{Attempt: oidc.Attempt{Return: returnURL.String(), Anew: signedOut}, Next: req.nextURL()},
-	)
+	attempt := oidc.Attempt{Return: req.browserURL(SignInReturnPath).String(), Anew: signedOut}
+	return req.sendToIssuer(signInAttempt{attempt, req.nextURL()})
 }
 
 // sendToIssuer redirects to the identity provider. It keeps the attempt in an encrypted cookie, against which
@@ -206,8 +192,7 @@ func SignOut(req *Request) (*ui.Page, error) {
 	if req.Issuer != nil {
 		req.markSignedOut(true) // makes the next sign-in ask for credentials
 	}
-	signedInAtIssuer := sess.Identity != nil
-	if req.Issuer != nil && signedInAtIssuer {
+	if req.Issuer != nil && sess.Identity != nil {
 		token := req.idToken(sess)
 		if target := req.Issuer.SignOutURL(req.Ctx, token); target != "" {
 			return req.issuerSignOutPage(target, token != ""), nil
@@ -234,19 +219,13 @@ func (req *Request) issuerSignOutPage(signOutURL string, hasIDToken bool) *ui.Pa
 	}
 }
 
-// These values tell redirectToSignIn whether the browser continues to the identity provider by itself.
-const (
-	signInAutomatically = true
-	signInManually      = false
-)
-
 // ServeSignedIn identifies the user, and calls serve if they have the right that a route requires. It sends
 // users without a valid session to the sign-in page.
 func (req *Request) ServeSignedIn(route string, right roles.Right, serve func() (*ui.Page, error)) (*ui.Page, error) {
 	req.Route = route
 	sess, ok := req.readSession()
 	if !ok {
-		return req.redirectToSignIn("", signInManually)
+		return req.redirectToSignIn("", "")
 	}
 	// Set the customer now, so that the error page hides the cluster from a hosted customer even if authenticate fails.
 	req.User.Customer = sess.Customer
@@ -255,10 +234,10 @@ func (req *Request) ServeSignedIn(route string, right roles.Right, serve func() 
 	case client.CodeOf(err) == apiv1.CodeUnauthorized && req.isRenewable(sess):
 		// Keep the cookie. This may be a background refresh, after which the script reloads the page, and that
 		// request needs the cookie to find out that the session can be renewed.
-		return req.redirectToSignIn("Your session has ended. Sign in again.", signInAutomatically)
+		return req.redirectToSignIn("Your session has ended. Sign in again.", "&renew")
 	case client.CodeOf(err) == apiv1.CodeUnauthorized:
 		req.deleteCookie(sessionCookie)
-		return req.redirectToSignIn("Your token has expired or was revoked. Sign in again.", signInManually)
+		return req.redirectToSignIn("Your token has expired or was revoked. Sign in again.", "")
 	case err != nil:
 		return nil, err
 	case right != "" && !req.HasRight(right):

@@ -68,9 +68,13 @@ func (req *Request) limitFormMemory(form *ui.Form) (release func(), err error) {
 	return release, nil
 }
 
-// openForm restores the form's draft, if there is one, and runs an initial preview.
+// openForm restores the form's draft, if there is one, and runs an initial preview. It doesn't submit the draft,
+// because a different user may have signed in.
 func (req *Request) openForm(page *ui.Page, form *ui.Form) error {
-	if req.restoreDraft(form) {
+	var saved draft
+	if req.readSealedCookie(draftCookie, &saved) && saved.Address == req.HTTP.URL.RequestURI() {
+		req.deleteCookie(draftCookie)
+		form.Parse(saved.Typed)
 		page.AddNote("warn", nil, "This is what you entered before your session ended. Nothing has changed yet.")
 	}
 	if !form.DryRunOnOpen || req.NodeIsolated { // a node that is isolated from the cluster can't make a dry run
@@ -98,11 +102,10 @@ func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
 	if err := form.ParseAndValidate(values); err != nil {
 		return false, err
 	}
-	id := cmp.Or(values.Get(ui.RequestIDField), form.ID)
+	id := req.formID(form)
 	// A resubmission skips the preview, whose dry run could fail if the first attempt was applied after all.
 	confirmedDigest := values.Get(ui.DigestField)
-	isResubmission := confirmedDigest == id
-	if form.DryRun != nil && !isResubmission {
+	if form.DryRun != nil && confirmedDigest != id {
 		if err := form.PreviewDryRun(req.Ctx); err != nil {
 			return false, err
 		}
@@ -118,7 +121,9 @@ func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
 	confirmation, err := form.Apply(ctx)
 	confirmation = strings.TrimSpace(confirmation + " " + strings.Join(unseen, " "))
 	if client.CodeOf(err) == apiv1.CodeOutcomeUnknown {
-		markForResubmission(form, id)
+		// Keep the request ID, and mark the next submission as a resubmission.
+		form.ID = id
+		form.PreviewDigest = id
 	}
 	if err == nil && confirmation != "" {
 		req.setFlash(confirmation)
@@ -129,13 +134,12 @@ func (req *Request) submitForm(form *ui.Form) (done bool, err error) {
 // WithFormID gives a dry run the form's request ID. DryRun also runs before each Apply, so a second click then gets the
 // first click's response, instead of an error that the change has been made.
 func (req *Request) WithFormID(ctx context.Context, form *ui.Form) context.Context {
-	return client.WithRequestID(ctx, cmp.Or(req.HTTP.PostForm.Get(ui.RequestIDField), form.ID))
+	return client.WithRequestID(ctx, req.formID(form))
 }
 
-// markForResubmission makes the form keep its request ID, and marks its next submission as a resubmission.
-func markForResubmission(form *ui.Form, requestID string) {
-	form.ID = requestID
-	form.PreviewDigest = requestID
+// formID returns the request ID of a submitted form.
+func (req *Request) formID(form *ui.Form) string {
+	return cmp.Or(req.HTTP.PostForm.Get(ui.RequestIDField), form.ID)
 }
 
 // receiveForm reads the request's body, all in memory: a node may have no place for temporary files.
@@ -253,12 +257,13 @@ type draft struct {
 }
 
 // redirectToSignIn sends the user to the sign-in page, which leads back here. Submitted input is kept in a cookie, so
-// any node can restore it, and none stores data for anonymous users. With renew, the browser continues to the
-// identity provider automatically.
-func (req *Request) redirectToSignIn(reason string, renew bool) (*ui.Page, error) {
+// any node can restore it, and none stores data for anonymous users. With the querySuffix "&renew", the browser
+// continues to the identity provider automatically.
+func (req *Request) redirectToSignIn(reason, querySuffix string) (*ui.Page, error) {
 	saved := draft{req.HTTP.URL.RequestURI(), req.submittedValues()}
 	if len(saved.Typed) > 0 {
-		if stored := req.storeDraft(saved); !stored {
+		encoded, err := json.Marshal(saved)
+		if err != nil || len(encoded) > maxDraftBytes || req.setSealedCookie(draftCookie, saved, draftLifetime) != nil {
 			return longDraftPage(saved), nil
 		}
 		reason = "Your session has ended. Your input has been kept. Sign in to continue."
@@ -266,20 +271,7 @@ func (req *Request) redirectToSignIn(reason string, renew bool) (*ui.Page, error
 	if reason != "" {
 		req.setFlash(reason)
 	}
-	target := "/sign-in" + ui.QueryString("next", saved.Address)
-	if renew {
-		target += "&renew"
-	}
-	return req.Redirect(target)
-}
-
-// storeDraft puts a draft into a cookie, and reports whether that was possible.
-func (req *Request) storeDraft(saved draft) bool {
-	encoded, err := json.Marshal(saved)
-	if err != nil || len(encoded) > maxDraftBytes {
-		return false
-	}
-	return req.setSealedCookie(draftCookie, saved, draftLifetime) == nil
+	return req.Redirect("/sign-in" + ui.QueryString("next", saved.Address) + querySuffix)
 }
 
 // submittedValues returns the values of a posted form, without its file.
@@ -288,11 +280,9 @@ func (req *Request) submittedValues() url.Values {
 		return nil
 	}
 	const maxBodyBytes = 2 * ui.MaxTextSize
-	// All users who are not signed in share one budget for the memory that their uploads take.
-	const anonymousSender = ""
 	var release func()
-	limitedBody := http.MaxBytesReader(req.Writer, req.HTTP.Body, maxBodyBytes)
-	req.HTTP.Body, release = req.uploadBudget.Count(anonymousSender, limitedBody)
+	// All users who are not signed in share one budget for the memory that their uploads take.
+	req.HTTP.Body, release = req.uploadBudget.Count("", http.MaxBytesReader(req.Writer, req.HTTP.Body, maxBodyBytes))
 	defer release()
 	// This parses URL-encoded forms too. After an error, keep whatever has arrived.
 	_ = req.HTTP.ParseMultipartForm(maxBodyBytes)
@@ -318,16 +308,4 @@ func longDraftPage(saved draft) *ui.Page {
 		Actions: []ui.Link{{Text: "Sign in", URL: "/sign-in", NewTab: true}}, Form: form,
 		HTTPStatus: http.StatusUnauthorized,
 	}
-}
-
-// restoreDraft fills a form with its draft, and reports whether there is one. It doesn't submit the form, because a
-// different user may have signed in.
-func (req *Request) restoreDraft(form *ui.Form) bool {
-	var saved draft
-	if !req.readSealedCookie(draftCookie, &saved) || saved.Address != req.HTTP.URL.RequestURI() {
-		return false
-	}
-	req.deleteCookie(draftCookie)
-	form.Parse(saved.Typed)
-	return true
 }

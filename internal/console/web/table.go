@@ -36,21 +36,16 @@ func (req *Request) sortColumn(table *ui.Section) int {
 // returns the next cursor. cursorParam is the query parameter that holds the page's cursor. The API can't sort, so a
 // sorted table reads the whole list. If read fails, the table shows the error.
 func FillTable[K string | uint64](
-	req *Request,
-	table *ui.Section,
-	cursorParam string,
-	pageSize int,
-	read func(after K, limit int) (next K, err error),
+	req *Request, table *ui.Section, cursorParam string, read func(after K, limit int) (next K, err error),
 ) {
 	if req.sortColumn(table) >= 0 {
 		complete, err := readAllTableRows(table, read)
-		if err != nil {
-			table.ShowError(err)
+		if table.ShowError(err) {
 			table.Rows = nil
 			return
 		}
 		if complete {
-			req.PaginateBy(table, pageSize)
+			req.Paginate(table)
 			return
 		}
 		// The list is too long to sort, so start again and read only one page.
@@ -59,10 +54,15 @@ func FillTable[K string | uint64](
 		table.Lead = humanize.JoinNonEmpty(" ", table.Lead,
 			"This list is too long to sort: it has more than 10,000 rows.")
 	}
-	after := cursorInQuery[K](req, cursorParam)
-	next, err := read(after, pageSize)
-	if err != nil {
-		table.ShowError(err)
+	var after K
+	switch cursor := any(&after).(type) {
+	case *string:
+		*cursor = req.Query.Get(cursorParam)
+	case *uint64:
+		*cursor = req.QueryNumber(cursorParam)
+	}
+	next, err := read(after, RowsPerPage)
+	if table.ShowError(err) {
 		return
 	}
 	table.Actions = append(pagingLinks(req, cursorParam, next), table.Actions...)
@@ -74,25 +74,11 @@ func readAllTableRows[K comparable](table *ui.Section, read func(K, int) (K, err
 	var after, noCursor K
 	for len(table.Rows) < maxSortedRows {
 		after, err = read(after, MaxListLimit)
-		if err != nil {
-			return false, err
-		}
-		if after == noCursor {
-			return true, nil
+		if err != nil || after == noCursor {
+			return err == nil, err
 		}
 	}
 	return false, nil
-}
-
-// cursorInQuery reads a query parameter as a text or as a number, depending on K.
-func cursorInQuery[K string | uint64](req *Request, name string) (after K) {
-	switch cursor := any(&after).(type) {
-	case *string:
-		*cursor = req.Query.Get(name)
-	case *uint64:
-		*cursor = req.QueryNumber(name)
-	}
-	return after
 }
 
 // Paginate sorts a complete table, and keeps only the rows of the requested page.
@@ -124,6 +110,10 @@ func (req *Request) prepareTable(table *ui.Section) {
 		req.sortRows(table)
 	}
 	sortedColumn := req.sortColumn(table)
+	order := "ascending"
+	if req.Query.Has("down") {
+		order = "descending"
+	}
 	for i, head := range table.Head {
 		if i != sortedColumn && table.IsBlankColumn(i) {
 			table.Columns = append(table.Columns, ui.Column{Blank: true})
@@ -136,19 +126,12 @@ func (req *Request) prepareTable(table *ui.Section) {
 		heading := ui.Column{Text: head, Number: slices.ContainsFunc(table.Rows, hasNumber)}
 		if sortable && head != "" {
 			if sortedColumn == i {
-				heading.Order = req.requestedSortOrder()
+				heading.Order = order
 			}
 			heading.URL = req.sortURL(table, heading)
 		}
 		table.Columns = append(table.Columns, heading)
 	}
-}
-
-func (req *Request) requestedSortOrder() string {
-	if req.Query.Has("down") {
-		return "descending"
-	}
-	return "ascending"
 }
 
 // sortURL returns the URL that sorts a table by a column, or reverses its order, starting at the first page.
@@ -225,7 +208,7 @@ func (req *Request) AddRow(table *ui.Section, values []any) *ui.Cell {
 		case time.Time:
 			values[i] = req.FormatTime(x)
 		case noun.Since:
-			values[i] = req.formatSince(time.Time(x))
+			values[i] = req.FormatTime(time.Time(x)) + " (" + humanize.FormatElapsed(req.Now.Sub(time.Time(x))) + ")"
 		case noun.Day:
 			values[i] = time.Time(x).In(req.Zone).Format("2 Jan 2006")
 		case noun.AtTheLatest:
@@ -253,19 +236,13 @@ func (req *Request) SearchOption() client.ReadOption {
 // MaxNotes is how many things of one kind a summary names.
 const MaxNotes = 5
 
-// AddFirstNotes copies up to MaxNotes notes, such as warnings, from another page into a summary page. It links to the
-// full list if there are more notes, or if the caller checked only a part of the list (truncated). kind names what the
-// list has, such as "pools", and target is its URL.
-func AddFirstNotes(page *ui.Page, other *ui.Page, truncated bool, kind, target string) {
-	page.Notes = append(page.Notes, other.Notes[:min(len(other.Notes), MaxNotes)]...)
-	viewAll := []ui.Link{{Text: "View all " + kind, URL: target}}
-	switch {
-	case len(other.Notes) > MaxNotes:
-		firstOmitted := other.Notes[MaxNotes]
-		page.AddNote(firstOmitted.Level, viewAll,
-			"And %d more like this. See the list of %s.", len(other.Notes)-MaxNotes, kind)
-	case truncated:
-		page.AddNote("warn", viewAll, "This page checks only the first %d %s.", MaxListLimit, kind)
+// AddFirstNotes copies up to MaxNotes notes from a scratch page into a summary page, and links to the full list if
+// there are more. kind names what the list has, such as "pools", and target is its URL.
+func AddFirstNotes(page, scratch *ui.Page, kind, target string) {
+	page.Notes = append(page.Notes, scratch.Notes[:min(len(scratch.Notes), MaxNotes)]...)
+	if more := len(scratch.Notes) - MaxNotes; more > 0 {
+		page.AddNote(scratch.Notes[MaxNotes].Level, ui.LinkTo("View all "+kind, target),
+			"And %d more like this. See the list of %s.", more, kind)
 	}
 }
 
@@ -288,7 +265,7 @@ func readTimeZone(r *http.Request) *time.Location {
 // TimeZoneForm lets the user choose the time zone of all pages.
 func TimeZoneForm(req *Request) (*ui.Form, error) {
 	name := req.Zone.String()
-	form := &ui.Form{Title: "Choose your time zone", Button: "Use this time zone", Back: "/"}
+	form := ui.NewForm("Choose your time zone", "Use this time zone", "/")
 	form.AddText("zone", "Time zone", &name).Require().SetHint("For example Europe/Paris, America/New_York or UTC.")
 	form.Apply = func(context.Context) (string, error) {
 		if _, err := time.LoadLocation(name); err != nil {
@@ -323,10 +300,6 @@ func (req *Request) FormatTimeOr(t *time.Time, fallback string) string {
 		return fallback
 	}
 	return req.FormatTime(*t)
-}
-
-func (req *Request) formatSince(t time.Time) string {
-	return req.FormatTime(t) + " (" + humanize.FormatElapsed(req.Now.Sub(t)) + ")"
 }
 
 const (

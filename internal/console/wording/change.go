@@ -2,7 +2,6 @@ package wording
 
 import (
 	"cmp"
-	"maps"
 	"regexp"
 	"slices"
 	"strconv"
@@ -11,6 +10,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/lazy"
@@ -35,30 +35,28 @@ type fieldChange struct {
 }
 
 func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
-	isContractOrQuota := e.row.Kind == "put_contract" || e.row.Kind == "put_share"
-	label, field := describeField(change.Field, isContractOrQuota)
+	label, field := describeField(change.Field)
+	// In a contract or a quota, a product has no fields, and "products.cad" is its number of seats.
+	product, isProduct := strings.CutPrefix(change.Field, "products.")
+	if isProduct && (e.row.Kind == "put_contract" || e.row.Kind == "put_share") {
+		label, field = "seats of "+product, "seats"
+	}
 	if listFieldPattern().MatchString(field) {
 		return fieldChange{label: label, before: change.Before, after: change.After, isList: true}
 	}
-	return fieldChange{
-		label:  label,
-		before: e.formatValue(field, change.Before),
-		after:  e.formatValue(field, change.After),
-	}
+	before, after := e.formatValue(field, change.Before), e.formatValue(field, change.After)
+	return fieldChange{label: label, before: before, after: after}
 }
 
 func (c fieldChange) String() string {
 	if c.isList {
-		abbreviate := func(list string) string { return humanize.AbbreviateList(strings.Split(list, ", ")) }
-		added := ""
-		if c.after != "" {
-			added = "added " + abbreviate(c.after)
+		split := func(list string) []string {
+			if list == "" {
+				return nil
+			}
+			return strings.Split(list, ", ")
 		}
-		removed := ""
-		if c.before != "" {
-			removed = "removed " + abbreviate(c.before)
-		}
-		return humanize.JoinNonEmpty(": ", c.label, humanize.JoinNonEmpty(" and ", added, removed))
+		return humanize.JoinNonEmpty(": ", c.label, ui.DescribeListChange(split(c.after), split(c.before), " and "))
 	}
 	return c.label + " from " + c.before + " to " + c.after
 }
@@ -125,7 +123,11 @@ func scaleOf(field string) (scale noun.Scale, ok bool) {
 // formatDate formats a time that an entry has in RFC 3339 or in Unix milliseconds. A contract's dates don't depend on
 // the user's time zone.
 func (e *Entry) formatDate(field, value string) string {
-	t, err := parseMillisOrRFC3339(value)
+	ms, err := strconv.ParseInt(value, 10, 64)
+	t := time.UnixMilli(ms)
+	if err != nil {
+		t, err = time.Parse(time.RFC3339, value)
+	}
 	if err != nil {
 		return value
 	}
@@ -139,47 +141,29 @@ func (e *Entry) formatDate(field, value string) string {
 	return e.FormatTime(t)
 }
 
-func parseMillisOrRFC3339(value string) (time.Time, error) {
-	if ms, err := strconv.ParseInt(value, 10, 64); err == nil {
-		return time.UnixMilli(ms), nil
-	}
-	return time.Parse(time.RFC3339, value)
-}
-
 // describeField returns the label for a field path, and the name of the field, which decides how values are formatted.
-// For example, "products.cad.cap" gives "cap of cad" and "cap". In a contract or a quota, a product has no fields, and
-// "products.cad" is its number of seats.
-func describeField(path string, isContractOrQuota bool) (label, field string) {
-	if product, ok := strings.CutPrefix(path, "products."); ok && isContractOrQuota {
-		return "seats of " + product, "seats"
-	}
+// For example, "products.cad.cap" gives "cap of cad" and "cap".
+func describeField(path string) (label, field string) {
 	if path == "seat" {
 		// At the top level, "seat" is the seat that a checkout asked for, not a product's setting. Its value is
 		// formatted like any name.
 		return "requested seat", "name"
 	}
 	if found := poolFieldPattern().FindStringSubmatch(path); found != nil {
-		pool, pathInPool := found[1], found[2]
-		const poolIsContractOrQuota = false
-		label, field = describeField(pathInPool, poolIsContractOrQuota)
-		return label + " in pool " + pool, field
+		label, field = describeField(found[2])
+		return label + " in pool " + found[1], field
 	}
-	field, suffix := splitFieldPath(path)
-	fallbackLabel := strings.ReplaceAll(humanize.CodeToWords(field), ".", " ")
-	return cmp.Or(fieldLabels[field], fallbackLabel) + suffix, field
-}
-
-// splitFieldPath applies the first of fieldPaths that matches. If none does, the whole path is the field.
-func splitFieldPath(path string) (field, suffix string) {
+	field, suffix := path, ""
 	for _, candidate := range fieldPaths {
 		pattern := candidate.pattern()
 		if match := pattern.FindStringSubmatchIndex(path); match != nil {
 			field = string(pattern.ExpandString(nil, "$field", path, match))
 			suffix = string(pattern.ExpandString(nil, candidate.suffix, path, match))
-			return field, suffix
+			break
 		}
 	}
-	return path, ""
+	fallbackLabel := strings.ReplaceAll(humanize.CodeToWords(field), ".", " ")
+	return cmp.Or(fieldLabel(field), fallbackLabel) + suffix, field
 }
 
 // fieldPaths split a path such as "products.cad.cap" into its field and a suffix that names the owner (" of cad").
@@ -202,42 +186,32 @@ var fieldPaths = []struct {
 	{lazy.Regexp(`^(?P<field>prices)\.(?P<name>.+)$`), " of $name"},
 }
 
-// fieldLabels has a readable label for each field that an audit entry can contain.
-var fieldLabels = func() map[string]string {
-	all := maps.Clone(otherFieldLabels)
-	maps.Copy(all, noun.FieldWords)
-	return all
-}()
+// fieldLabel returns a readable label for a field that an audit entry can contain, or "" for any other field.
+func fieldLabel(field string) string {
+	if slices.Contains(plainFields, field) {
+		return cmp.Or(noun.FieldWords[field], humanize.CodeToWords(field))
+	}
+	return cmp.Or(noun.FieldWords[field], otherFieldLabels[field])
+}
+
+// plainFields are the fields whose names serve as their labels.
+var plainFields = []string{
+	"active", "address", "area", "cap", "contract", "cost_centre", "currency", "domains", "groups", "job", "limits",
+	"login_domain", "name", "networks", "note", "number", "pool", "product", "products", "project", "reason",
+	"reservations", "revision", "role", "seats", "server", "site", "user", "users", "value", "values",
+}
 
 // otherFieldLabels has the labels that are missing from noun.FieldWords, which is generated from the API's spec.
 var otherFieldLabels = map[string]string{
-	"name":                "name",
-	"note":                "note",
-	"site":                "site",
-	"contract":            "contract",
 	"more_contracts":      "additional contracts",
-	"revision":            "revision",
-	"active":              "active",
 	"valid_until":         "expiry",
 	"observed":            "status on the monitored server",
-	"server":              "server",
-	"login_domain":        "login domain",
-	"products":            "products",
-	"cap":                 "cap",
 	"max_checkout_days":   "maximum borrow period",
 	"low_water":           "seats that can't be borrowed",
 	"seat":                "seat counting",
 	"sessions":            "sessions per seat",
-	"reservations":        "reservations",
-	"limits":              "limits",
-	"seats":               "seats",
-	"product":             "product",
 	"each":                "counted per",
-	"users":               "users",
-	"domains":             "domains",
-	"groups":              "groups",
 	"machines":            "hosts",
-	"networks":            "networks",
 	"include_domains":     "allowed domains",
 	"include_emails":      "allowed e-mail addresses",
 	"include_users":       "allowed logins",
@@ -252,18 +226,15 @@ var otherFieldLabels = map[string]string{
 	"exclude_networks":    "excluded networks",
 	"allocation":          "users",
 	"areas":               "users",
-	"area":                "area",
 	"blocked":             "state",
 	"dormant_days":        "time until a dormant user is blocked",
 	"start":               "first day",
 	"expiry":              "last day",
 	"grace_days":          "grace period",
-	"address":             "address",
 	"url":                 "address",
 	"kinds":               "notification types",
 	"max_leases":          "maximum leases",
 	"max_tickets":         "maximum queued requests",
-	"role":                "role",
 	"request_ttl_seconds": "time that requests are remembered",
 	"request_limit":       "maximum remembered requests",
 	"request_bytes":       "memory for remembered requests",
@@ -277,23 +248,13 @@ var otherFieldLabels = map[string]string{
 	"pseudonym_days":      "time after which reports show pseudonyms",
 	"missed_per_thousand": "target for unserved users per thousand",
 	"job_wait_minutes":    "target for job wait in minutes",
-	"currency":            "currency",
 	"prices":              "price in cents",
-	"pool":                "pool",
-	"user":                "user",
 	"client":              "host",
 	"count":               "seats",
-	"project":             "project",
-	"cost_centre":         "cost centre",
 	"borrow_days":         "borrow period",
 	"queue":               "willing to wait",
 	"ttl":                 "lease time",
-	"reason":              "reason",
 	"lease":               "lease number",
-	"number":              "number",
-	"values":              "values",
-	"value":               "value",
 	"out_of_service":      "out-of-service reason",
-	"job":                 "job",
 	"force":               "forced",
 }

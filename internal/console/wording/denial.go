@@ -3,7 +3,6 @@ package wording
 import (
 	"cmp"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/console/ui"
@@ -82,27 +81,33 @@ var (
 	codePattern = lazy.Regexp(` \([a-z]+(_[a-z]+)+\)`)
 )
 
-// ExplainDenial returns a denial as a sentence, in the past or the present tense.
-func ExplainDenial(req *web.Request, denial Denial, past bool) string {
-	template := denialTemplates[denial.Code]
-	if template == "" || len(denial.Facts) == 0 {
-		return RewordDetail(req, denial)
-	}
-	fill := func(placeholder string) ui.Phrase { return ui.PlainPhrase(denial.placeholderText(placeholder, past)) }
-	return ui.Sentence(ui.ExpandTemplate(chooseTense(template, past), fill).String())
+// tense selects one form of each <present|past> in a template, as a replacement for tensePattern.
+type tense string
+
+const present, past tense = "$1", "$2"
+
+func (t tense) apply(template string) string {
+	return tensePattern().ReplaceAllString(template, string(t))
 }
 
-// chooseTense replaces each <present|past> in a template with one of its two forms.
-func chooseTense(template string, past bool) string {
-	if past {
-		return tensePattern().ReplaceAllString(template, "$2")
+// ExplainDenial returns a past denial as a sentence.
+func ExplainDenial(req *web.Request, denial Denial) string { return denial.explain(req, past) }
+
+// PredictDenial is ExplainDenial in the present tense.
+func PredictDenial(req *web.Request, denial Denial) string { return denial.explain(req, present) }
+
+func (d Denial) explain(req *web.Request, tense tense) string {
+	template := denialTemplates[d.Code]
+	if template == "" || len(d.Facts) == 0 {
+		return RewordDetail(req, d)
 	}
-	return tensePattern().ReplaceAllString(template, "$1")
+	fill := func(placeholder string) ui.Phrase { return ui.PlainPhrase(d.placeholderText(placeholder, tense)) }
+	return ui.Sentence(ui.ExpandTemplate(tense.apply(template), fill).String())
 }
 
 // placeholderText returns the text for a placeholder of denialTemplates. Most placeholders stand for the value of the
 // fact with that name. {offered} and {asked} are whole clauses, which are left out if they would add nothing.
-func (d Denial) placeholderText(placeholder string, past bool) string {
+func (d Denial) placeholderText(placeholder string, tense tense) string {
 	fact := d.Facts[placeholder].String()
 	switch placeholder {
 	case "seats":
@@ -116,9 +121,9 @@ func (d Denial) placeholderText(placeholder string, past bool) string {
 		if fact == "0" || fact == "1" {
 			return ""
 		}
-		return chooseTense("; the request <is|was> for ", past) + fact
+		return tense.apply("; the request <is|was> for ") + fact
 	case "rule":
-		return chooseTense(cmp.Or(exclusionReasons[fact], "an access rule <excludes|excluded> them"), past)
+		return tense.apply(cmp.Or(exclusionReasons[fact], "an access rule <excludes|excluded> them"))
 	}
 	return fact
 }
@@ -145,18 +150,13 @@ func RewordDetail(req *web.Request, denial Denial) string {
 	}
 	detail := codePattern().ReplaceAllString(denial.Detail, "")
 	// A contract's dates are shown as calendar days, and other times in the user's time zone.
-	return ui.TimestampPattern().ReplaceAllStringFunc(detail, func(stamp string) string {
-		t, err := time.Parse(time.RFC3339, stamp)
-		switch {
-		case err != nil:
-			return stamp
-		case denial.Code == apiv1.CodeContractEnded:
-			return humanize.LastDay(t)
-		case strings.HasPrefix(string(denial.Code), "contract_"), denial.Code == apiv1.CodeReleaseNotCovered:
-			return humanize.FirstDay(t)
-		}
-		return req.FormatTime(t)
-	})
+	switch {
+	case denial.Code == apiv1.CodeContractEnded:
+		return ui.FormatTimestamps(detail, humanize.LastDay)
+	case strings.HasPrefix(string(denial.Code), "contract_"), denial.Code == apiv1.CodeReleaseNotCovered:
+		return ui.FormatTimestamps(detail, humanize.FirstDay)
+	}
+	return ui.FormatTimestamps(detail, req.FormatTime)
 }
 
 // BlockReasons has the words for each reason why a named user is blocked. The reason "no" means not blocked.

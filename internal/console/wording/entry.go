@@ -51,8 +51,7 @@ func (e *Entry) Summary() (out ui.Phrase) {
 		}
 		out = append(out, e.describeSeat(seat)...)
 	}
-	notShown := e.row.Seats[len(seats):]
-	if more := uint64(len(notShown)) + e.row.SeatsOmitted; more > 0 {
+	if more := uint64(len(e.row.Seats)-len(seats)) + e.row.SeatsOmitted; more > 0 {
 		out = out.Append(" And " + humanize.FormatUint(more) + " more.")
 	}
 	return out
@@ -61,8 +60,7 @@ func (e *Entry) Summary() (out ui.Phrase) {
 // IsRoutine reports whether an entry is only bookkeeping: a run of the scheduled tasks ("expire") that did nothing
 // noteworthy, or the record that somebody read entries of the audit trail.
 func IsRoutine(row apiv1.AuditRow) bool {
-	mayBeRoutine := row.Kind == "expire" || row.Kind == "note_access"
-	if !mayBeRoutine || len(row.Seats) > 0 {
+	if row.Kind != "expire" && row.Kind != "note_access" || len(row.Seats) > 0 {
 		return false
 	}
 	entry := Entry{values: decodeValues(row)}
@@ -92,8 +90,7 @@ func (e *Entry) describeSeat(seat apiv1.AuditSeat) ui.Phrase {
 	if e.row.Actor != "" && !isSeatKind(e.row.Kind) {
 		actor = e.Actor()
 	}
-	const withName = true
-	return e.DescribeSeatEvent(event, actor, withName)
+	return e.expandSeatTemplate(seatTemplate(seat, actor), event, actor)
 }
 
 // isOnlyAboutSeats reports whether the entry's seat events describe it completely.
@@ -111,20 +108,28 @@ func (e *Entry) isOnlyAboutSeats() bool {
 // isSeatKind reports whether a kind of entry is one of SeatKinds.
 func isSeatKind(kind string) bool { return slices.Contains(strings.Split(SeatKinds, ","), kind) }
 
-// This part writes the main sentence about an audit entry, which says who did what. Each kind of entry has a template
-// with a verb in two forms, such as "created/create", and an object, such as "{pool:pool.name}". The placeholders in
-// braces are filled with values from the entry's JSON.
-
 // describeAction says who did what, or tried to. It names at most limit changes.
 func (e *Entry) describeAction(limit int) ui.Phrase {
-	template := e.findTemplate()
+	template, known := ui.Find(entryTemplates, func(t entryTemplate) bool {
+		return t.kind == e.row.Kind && e.meetsCondition(t.condition)
+	})
+	if !known {
+		template = entryTemplate{verb: "made/make", object: "a change that this version of licet doesn't know"}
+	}
 	past, infinitive, _ := strings.Cut(template.verb, "/")
 	object := ui.ExpandTemplate(template.object, e.fillPlaceholder)
 	if e.row.Outcome != "ok" {
-		rejection := e.rejectionClause()
+		reason := ExplainDenial(e.Request, Denial{apiv1.Code(e.row.Outcome), e.row.Detail, e.row.Facts})
+		rejection := ", but the request was rejected" + times(e.row.Repeats+1) + ". " + reason
 		return append(e.Actor().Append(" tried to "+infinitive+" "), object...).Append(rejection)
 	}
-	changed := e.describeFirstChanges(limit)
+	var changed []string
+	for _, change := range e.row.Changes[:min(len(e.row.Changes), limit)] {
+		changed = append(changed, e.describeChange(change).String())
+	}
+	if more := len(e.row.Changes) - limit; more > 0 {
+		changed = append(changed, "and "+humanize.Plural(more, "more change"))
+	}
 	details := ""
 	if len(changed) != 0 && !template.omitChanges {
 		details = ": " + strings.Join(changed, "; ")
@@ -132,18 +137,15 @@ func (e *Entry) describeAction(limit int) ui.Phrase {
 	return append(e.Actor().Append(" "+past+" "), object...).Append(details + ".")
 }
 
-// findTemplate returns the first template that fits the entry, or a general one for an unknown kind of entry.
-func (e *Entry) findTemplate() entryTemplate {
-	for _, template := range entryTemplates {
-		if template.kind == e.row.Kind && e.meetsCondition(template.condition) {
-			return template
-		}
+// times returns a text such as " 3 times", or "" for something that happened once.
+func times(n uint64) string {
+	if n <= 1 {
+		return ""
 	}
-	return entryTemplate{verb: "made/make", object: "a change that this version of licet doesn't know"}
+	return " " + humanize.Plural(n, "time")
 }
 
-// meetsCondition reports whether a template's condition holds. An empty condition always holds, "changes" requires that
-// the entry lists changes, PATH requires a non-empty value, and PATH=VALUE requires that value.
+// meetsCondition reports whether an entryTemplate's condition holds.
 func (e *Entry) meetsCondition(condition string) bool {
 	path, want, hasValue := strings.Cut(condition, "=")
 	switch {
@@ -187,29 +189,6 @@ func (e *Entry) fillPlaceholder(placeholder string) ui.Phrase {
 	return ui.PlainPhrase(e.formatValue(kind, text))
 }
 
-// rejectionClause ends the sentence about a rejected request. It says how often the request was rejected, and why.
-func (e *Entry) rejectionClause() string {
-	const pastTense = true
-	reason := ExplainDenial(e.Request, Denial{apiv1.Code(e.row.Outcome), e.row.Detail, e.row.Facts}, pastTense)
-	times := ""
-	if e.row.Repeats > 0 {
-		times = " " + humanize.Plural(e.row.Repeats+1, "time")
-	}
-	return ", but the request was rejected" + times + ". " + reason
-}
-
-// describeFirstChanges describes up to limit of the entry's changes, and says how many more there are.
-func (e *Entry) describeFirstChanges(limit int) []string {
-	var changed []string
-	for _, change := range e.row.Changes[:min(len(e.row.Changes), limit)] {
-		changed = append(changed, e.describeChange(change).String())
-	}
-	if more := len(e.row.Changes) - limit; more > 0 {
-		changed = append(changed, "and "+humanize.Plural(more, "more change"))
-	}
-	return changed
-}
-
 // EntryHeadings are the column headings of the audit trail.
 var EntryHeadings = []string{"When", "Event", "User", "Pool", "Product", "Host", "Details", ""}
 
@@ -234,74 +213,47 @@ var simpleEventBadges = map[string]ui.Badge{
 
 // TableRow returns the entry's values for the columns in EntryHeadings.
 func (e *Entry) TableRow() []any {
-	seat := e.singleSeatEvent()
 	event := e.kindBadge()
 	details := e.Summary()
 	user := e.Actor()
 	pool := e.firstText("pool.name|result.pool.pool.name|pool")
 	var product ui.Phrase
 	var host string
-	if seat != nil {
+	if (e.isOnlyAboutSeats() || e.row.Kind == "observe") && len(e.row.Seats) == 1 && e.row.SeatsOmitted == 0 {
+		seat := e.row.Seats[0]
 		user = ui.Phrase{e.PersonLink(seat.User)}
 		pool = seat.Pool
-		const asProduct = false // "cad" instead of "seat of cad"
-		product = e.describeSeats(*seat, asProduct)
+		product = e.describeSeats(seat, "")
 		host = seat.Client
+		badge := cmp.Or(simpleEventBadges[seat.Event+" "+seat.Cause], simpleEventBadges[seat.Event])
+		if badge.Text != "" && e.row.Kind != "revoke" {
+			event = badge
+			details = e.simpleEventDetails(seat)
+		}
 	}
-	if badge, ok := e.simpleEventBadge(seat); ok {
-		event = badge
-		details = e.simpleEventDetails(*seat)
-	}
-	label := "Why?"
+	link := ui.Link{Text: "Why?", URL: ui.Path("audit", e.row.Seq), Subject: fmt.Sprint("entry ", e.row.Seq)}
 	if e.row.Outcome == "ok" {
-		label = "Details"
-	}
-	detailsLink := ui.Link{
-		Text:    label,
-		URL:     ui.Path("audit", e.row.Seq),
-		Subject: fmt.Sprint("entry ", e.row.Seq),
+		link.Text = "Details"
 	}
 	var poolCell ui.Cell
 	if pool != "" {
 		poolCell = ui.Phrase{e.ObjectLink("pool", pool)}.Cell()
 	}
-	eventCell := ui.Cell{Badges: []ui.Badge{event}}
 	return []any{
-		e.FormatTime(e.row.Time), eventCell, user.Cell(), poolCell, product.Cell(),
+		e.FormatTime(e.row.Time), ui.BadgeCell(event.Text, event.Level), user.Cell(), poolCell, product.Cell(),
 		host, details.Cell(),
-		[]ui.Link{detailsLink},
+		[]ui.Link{link},
 	}
-}
-
-// singleSeatEvent returns the entry's seat event if the entry consists of just that one, or else nil.
-func (e *Entry) singleSeatEvent() *apiv1.AuditSeat {
-	aboutSeats := e.isOnlyAboutSeats() || e.row.Kind == "observe"
-	if !aboutSeats || len(e.row.Seats) != 1 || e.row.SeatsOmitted > 0 {
-		return nil
-	}
-	return &e.row.Seats[0]
-}
-
-func (e *Entry) simpleEventBadge(seat *apiv1.AuditSeat) (event ui.Badge, ok bool) {
-	if seat == nil || e.row.Kind == "revoke" {
-		return event, false
-	}
-	event, ok = simpleEventBadges[seat.Event+" "+seat.Cause]
-	if !ok {
-		event, ok = simpleEventBadges[seat.Event]
-	}
-	return event, ok
 }
 
 // simpleEventDetails says why a seat was denied, and how often.
 func (e *Entry) simpleEventDetails(seat apiv1.AuditSeat) (out ui.Phrase) {
 	if seat.Event == "refused" {
 		denial := Denial{apiv1.Code(seat.Cause), e.row.Detail, e.row.Facts}
-		const pastTense = true
-		out = e.LinkPoolIn(ExplainDenial(e.Request, denial, pastTense), seat.Pool)
+		out = e.LinkPoolIn(ExplainDenial(e.Request, denial), seat.Pool)
 	}
 	if e.row.Repeats > 0 {
-		out = out.Append(" This happened " + humanize.Plural(e.row.Repeats+1, "time") + ".")
+		out = out.Append(" This happened" + times(e.row.Repeats+1) + ".")
 	}
 	return out
 }
@@ -321,7 +273,7 @@ func (e *Entry) kindBadge() ui.Badge {
 		return ui.Badge{Text: "Monitoring"}
 	case slices.Contains(strings.Split(InternalKinds, ","), kind):
 		return ui.Badge{Text: "Internal"}
-	case slices.Contains(strings.Split(SeatKinds, ","), kind):
+	case isSeatKind(kind):
 		return ui.Badge{Text: "Seats"}
 	}
 	return ui.Badge{Text: "Change"}
@@ -357,15 +309,15 @@ func (n *Narrator) lookUpName(kind, key string) string {
 	var err error
 	switch kind {
 	case "pool":
-		_, err = n.Client.Pool(n.Ctx, key, web.LocalRead)
+		_, err = web.Read(n.Request, n.Client.Pool, key)
 	case "group":
-		_, err = n.Client.Group(n.Ctx, key, web.LocalRead)
+		_, err = web.Read(n.Request, n.Client.Group, key)
 	case "contract":
-		_, err = n.Client.Contract(n.Ctx, key, web.LocalRead)
+		_, err = web.Read(n.Request, n.Client.Contract, key)
 	case "instance":
 		serial, _ := strconv.ParseUint(key, 10, 64) // there is no instance 0
-		if resp, err := n.Client.Instance(n.Ctx, serial, web.LocalRead); err == nil {
-			return resp.Value.Name
+		if instance, err := web.Read(n.Request, n.Client.Instance, serial); err == nil {
+			return instance.Name
 		}
 		return ""
 	}
@@ -377,14 +329,13 @@ func (n *Narrator) lookUpName(kind, key string) string {
 
 // describeObject returns a phrase such as "pool lab", or "a pool" if the key is empty.
 func (n *Narrator) describeObject(kind, key string) ui.Phrase {
-	if key == "" {
-		article := "a "
-		if kind == "instance" {
-			article = "an "
-		}
-		return ui.PlainPhrase(article + kind)
+	switch {
+	case key != "":
+		return ui.Phrase{{Text: kind + " "}, n.ObjectLink(kind, key)}
+	case kind == "instance":
+		return ui.PlainPhrase("an instance")
 	}
-	return ui.Phrase{{Text: kind + " "}, n.ObjectLink(kind, key)}
+	return ui.PlainPhrase("a " + kind)
 }
 
 // LinkPoolIn links the name after "pool" or "Pool" in a sentence to the pool's page.
@@ -439,26 +390,27 @@ var seatEventTemplates = map[string]string{
 	"project_converted": "{user} {swapped} a token of {what}",
 }
 
-// DescribeSeatEvent returns the sentence for an event. actor is who caused it, if known. withName is false on the
-// page about the person, where their name is left out.
-func (n *Narrator) DescribeSeatEvent(event apiv1.PersonEvent, actor ui.Phrase, withName bool) ui.Phrase {
-	seat := event.Seat
-	template := cmp.Or(seatEventTemplates[seat.Event+" "+seat.Cause],
-		seatEventTemplates[seat.Event], "{whose} {seat} changed")
+// DescribeSeatEvent returns the sentence for an event on the page about its user, so it leaves out their name. actor is
+// who caused the event, if known.
+func (n *Narrator) DescribeSeatEvent(event apiv1.PersonEvent, actor ui.Phrase) ui.Phrase {
+	template := seatTemplateWithoutName(seatTemplate(event.Seat, actor), n.IsSelf(event.Seat.User))
+	return n.expandSeatTemplate(template, event, actor)
+}
+
+func seatTemplate(seat apiv1.AuditSeat, actor ui.Phrase) string {
+	template := cmp.Or(seatEventTemplates[seat.Event+" "+seat.Cause], seatEventTemplates[seat.Event])
 	if strings.HasPrefix(template, "{by}") && actor == nil {
-		template = "{whose} {seat} on {machine} was revoked"
+		return "{whose} {seat} on {machine} was revoked"
 	}
-	if !withName {
-		template = seatTemplateWithoutName(template, n.IsSelf(seat.User))
-	}
-	sentence := ui.ExpandTemplate(template, func(placeholder string) ui.Phrase {
-		return n.fillSeatPlaceholder(placeholder, event, actor)
-	}).Append(".")
-	if seat.Event == "refused" {
-		denial := Denial{apiv1.Code(seat.Cause), event.Detail, event.Facts}
-		const pastTense = true
-		reason := ExplainDenial(n.Request, denial, pastTense)
-		sentence = append(sentence.Append(" "), n.LinkPoolIn(reason, seat.Pool)...)
+	return cmp.Or(template, "{whose} {seat} changed")
+}
+
+func (n *Narrator) expandSeatTemplate(template string, event apiv1.PersonEvent, actor ui.Phrase) ui.Phrase {
+	fill := func(placeholder string) ui.Phrase { return n.fillSeatPlaceholder(placeholder, event, actor) }
+	sentence := ui.ExpandTemplate(template, fill).Append(".")
+	if event.Seat.Event == "refused" {
+		reason := ExplainDenial(n.Request, Denial{apiv1.Code(event.Seat.Cause), event.Detail, event.Facts})
+		sentence = append(sentence.Append(" "), n.LinkPoolIn(reason, event.Seat.Pool)...)
 	}
 	return sentence
 }
@@ -479,8 +431,7 @@ func seatTemplateWithoutName(template string, isSelf bool) string {
 	if isSelf {
 		possessive = "your"
 	}
-	capitalised := ui.Sentence(strings.ReplaceAll(template, "{whose}", possessive))
-	return strings.TrimSuffix(capitalised, ".")
+	return ui.Capitalise(strings.ReplaceAll(template, "{whose}", possessive))
 }
 
 // fillSeatPlaceholder returns the text for a placeholder of seatEventTemplates.
@@ -495,31 +446,27 @@ func (n *Narrator) fillSeatPlaceholder(placeholder string, event apiv1.PersonEve
 		return actor
 	case "pool":
 		return n.describeObject("pool", seat.Pool)
-	case "what", "seat":
-		return n.describeSeats(seat, placeholder == "seat")
+	case "what":
+		return n.describeSeats(seat, "")
+	case "seat":
+		return n.describeSeats(seat, "seat of ")
 	case "heard":
 		return ui.PlainPhrase(n.FormatTimeOr(seat.LastHeard, ""))
+	case "swapped": // converting a project releases one token (a negative number of seats) and checks out another
+		if seat.Seats < 0 {
+			return ui.PlainPhrase("released")
+		}
+		return ui.PlainPhrase("checked out")
 	}
-	// Converting a project releases one token (a negative number of seats) and checks out another.
-	conversionVerb := "checked out"
-	if seat.Seats < 0 {
-		conversionVerb = "released"
-	}
-	times := ""
-	if event.Times > 1 {
-		times = " " + humanize.Plural(event.Times, "time")
-	}
-	texts := map[string]string{"machine": seat.Client, "note": event.Note, "swapped": conversionVerb, "times": times}
+	texts := map[string]string{"machine": seat.Client, "note": event.Note, "times": times(event.Times)}
 	return ui.PlainPhrase(texts[placeholder])
 }
 
-// describeSeats returns a phrase such as "cad", "seat of cad" or "4 seats of cad".
-func (n *Narrator) describeSeats(seat apiv1.AuditSeat, asSeat bool) (out ui.Phrase) {
+// describeSeats returns a phrase such as "4 seats of cad". For a single seat, prefix precedes the product.
+func (n *Narrator) describeSeats(seat apiv1.AuditSeat, prefix string) ui.Phrase {
 	// Seats is negative if the event has released them.
 	if seats := max(seat.Seats, -seat.Seats); seats > 1 {
-		out = ui.PlainPhrase(humanize.Plural(int(seats), "seat") + " of ")
-	} else if asSeat {
-		out = ui.PlainPhrase("seat of ")
+		prefix = humanize.Plural(int(seats), "seat") + " of "
 	}
 	product := n.ProductLink(seat.Product)
 	// A program may ask for a product that doesn't exist.
@@ -527,9 +474,9 @@ func (n *Narrator) describeSeats(seat apiv1.AuditSeat, asSeat bool) (out ui.Phra
 	if code == apiv1.CodeNoPool || code == apiv1.CodeProductNotInPool || code == apiv1.CodePoolNotFound {
 		product.URL = ""
 	}
-	project := ""
+	out := append(ui.PlainPhrase(prefix), product)
 	if seat.Project != "" {
-		project = " for project " + seat.Project
+		return out.Append(" for project " + seat.Project)
 	}
-	return append(out, product).Append(project)
+	return out
 }

@@ -303,14 +303,10 @@ func (e *Entry) AddSeatTable(page *ui.Page) {
 	}
 	table := page.AddTable("Affected seats", "", "What", "Cost centre", "")
 	for _, seat := range e.row.Seats {
-		history := ui.Link{
-			Text:    "Lease history",
-			URL:     "/audit" + ui.QueryString("lease", humanize.FormatUint(seat.Lease)),
-			Subject: fmt.Sprint("lease ", seat.Lease),
-		}
 		var actions []ui.Link
-		if seat.Lease != 0 {
-			actions = []ui.Link{history}
+		if lease := humanize.FormatUint(seat.Lease); seat.Lease != 0 {
+			target := "/audit" + ui.QueryString("lease", lease)
+			actions = []ui.Link{{Text: "Lease history", URL: target, Subject: "lease " + lease}}
 		}
 		table.AddRow(e.describeSeat(seat).Cell(), seat.CostCentre, actions)
 	}
@@ -351,19 +347,14 @@ func (e *Entry) addRequestField(table *ui.Section, path string, value any) {
 			itemsHaveRows = true
 		}
 	}
-	if value != nil && !itemsHaveRows {
-		e.addRequestRow(table, path, value)
+	if value == nil || itemsHaveRows {
+		return
 	}
-}
-
-// addRequestRow adds one row for a value, if its field has a label.
-func (e *Entry) addRequestRow(table *ui.Section, path string, value any) {
-	const productsAreNotQuantities = false
 	path = strings.TrimSuffix(path, "_ms")
-	label, field := describeField(strings.TrimPrefix(path, "pool."), productsAreNotQuantities)
+	label, field := describeField(strings.TrimPrefix(path, "pool."))
 	// A nested object's name is already part of the labels of its other fields.
 	isNestedName := field == "name" && strings.Count(path, ".") >= 2
-	if fieldLabels[field] != "" && !isNestedName {
+	if fieldLabel(field) != "" && !isNestedName {
 		table.AddFact(strings.TrimSuffix(ui.Sentence(label), "."), e.formatValue(field, formatJSON(value)))
 	}
 }
@@ -414,8 +405,7 @@ func (e *Entry) firstValue(paths string) any {
 			inner, _ := value.(map[string]any)
 			value = inner[step]
 		}
-		isEmpty := value == nil || value == "" || value == any(false)
-		if !isEmpty {
+		if value != nil && value != "" && value != any(false) {
 			return value
 		}
 	}
@@ -430,11 +420,7 @@ func formatJSON(value any) string {
 	case nil:
 		return ""
 	case []any:
-		list := make([]string, len(x))
-		for i, item := range x {
-			list[i] = formatJSON(item)
-		}
-		return humanize.AbbreviateList(list)
+		return humanize.AbbreviateList(ui.Map(x, formatJSON))
 	case map[string]any:
 		return formatJSONObject(x)
 	}
@@ -445,16 +431,14 @@ func formatJSON(value any) string {
 func formatJSONObject(object map[string]any) string {
 	field := func(name string) string { return formatJSON(object[name]) }
 	_, hasSeats := object["seats"]
-	isMove := hasSeats && object["to"] != nil
-	isQuantity := object["name"] != nil
 	switch {
-	case isMove: // "3 from pool a to pool b", or "3 unused to pool b"
+	case hasSeats && object["to"] != nil: // "3 from pool a to pool b", or "3 unused to pool b"
 		source := "unused"
 		if object["from"] != nil {
 			source = "from pool " + field("from")
 		}
 		return humanize.JoinNonEmpty(" ", field("seats"), source, "to pool "+field("to"))
-	case isQuantity: // "5 in primary"
+	case object["name"] != nil: // "5 in primary"
 		return cmp.Or(field("n"), "0") + " in " + field("name")
 	}
 	return humanize.JoinNonEmpty(", ", field("users"), field("machines"), field("networks"))

@@ -20,7 +20,8 @@ const (
 	// maxSearchRequests is how many API calls a page makes before it offers to search further back.
 	maxSearchRequests = 20
 	// maxSheetLines is the most lines of the audit that a download has.
-	maxSheetLines = 50_000
+	maxSheetLines  = 50_000
+	incompleteNote = "Some older audit entries are missing on this node, so the list may be incomplete."
 )
 
 // ListPage lists the audit entries that match the filter.
@@ -51,19 +52,15 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 	}
 	page.Sections = append(page.Sections, table)
 	if progress.incomplete {
-		page.AddNote("warn", nil, "Some older audit entries are missing on this node, so the list may be incomplete.")
+		page.AddNote("warn", nil, incompleteNote)
 	}
 	if progress.resumeBefore > 0 {
-		table.Actions = []ui.Link{
-			{Text: "Search further back", URL: req.URLWith("before", fmt.Sprint(progress.resumeBefore))},
-		}
+		table.Actions = ui.LinkTo("Search further back", req.URLWith("before", fmt.Sprint(progress.resumeBefore)))
 	}
 	if len(table.Rows) > 0 {
 		query := maps.Clone(req.Query)
 		query.Del("before")
-		page.Actions = []ui.Link{
-			{Text: "Download as a spreadsheet", URL: strings.TrimSuffix("/audit.xlsx?"+query.Encode(), "?")},
-		}
+		page.Actions = ui.LinkTo("Download as a spreadsheet", strings.TrimSuffix("/audit.xlsx?"+query.Encode(), "?"))
 	}
 	return page, nil
 }
@@ -88,8 +85,8 @@ func Download(req *web.Request) (*ui.Page, error) {
 		"Time (" + req.Zone.String() + ")",
 		"Asked by", "What happened", "Person", "Pool", "Product", "Refused", "Decision",
 	}}
-	const maxRequests = maxSheetLines // enough even if each API call finds only one line
-	progress, err := selection.scan(req, maxRequests, func(row apiv1.AuditRow) (enough bool) {
+	// The limit on API calls is enough even if each call finds only one line.
+	progress, err := selection.scan(req, maxSheetLines, func(row apiv1.AuditRow) (enough bool) {
 		lines = append(lines, narrator.NewEntry(row).SpreadsheetRows()...)
 		return len(lines) > maxSheetLines
 	})
@@ -101,44 +98,39 @@ func Download(req *web.Request) (*ui.Page, error) {
 			"Choose an earlier last day to get the rest."})
 	}
 	if progress.incomplete {
-		lines = append(lines,
-			[]string{"", "", "Some older audit entries are missing on this node, so the list may be incomplete."})
+		lines = append(lines, []string{"", "", incompleteNote})
 	}
 	return req.SendSpreadsheet("audit", lines)
 }
 
 // EntryPage shows one audit entry in full.
 func EntryPage(req *web.Request) (*ui.Page, error) {
-	resp, err := req.Client.AuditRow(req.Ctx, req.PathID(), web.LocalRead)
+	row, err := web.Read(req, req.Client.AuditRow, req.PathID())
 	if err != nil {
 		return nil, err
 	}
-	row := resp.Value
 	// Only the list route returns the command's result, which has the names that the entry of a long request
 	// omits. So also fetch the entry as a list of one.
 	query := client.AuditPage{Before: row.Seq + 1, Limit: 1, Results: true}
-	listed, err := req.Client.Audit(req.Ctx, query, web.LocalRead)
-	if err == nil && len(listed.Value.Rows) == 1 {
-		row.Result = listed.Value.Rows[0].Result
+	listed, err := web.Read(req, req.Client.Audit, query)
+	if err == nil && len(listed.Rows) == 1 {
+		row.Result = listed.Rows[0].Result
 	}
 	entry := wording.NewNarrator(req).NewEntry(row)
 	page := &ui.Page{
 		Title: fmt.Sprint("Audit entry ", row.Seq),
 		Lead:  fmt.Sprintf("Requested by %s on %s.", entry.Actor(), req.FormatTime(row.Time)),
 	}
-	level := "fail"
-	if row.Outcome == "ok" {
-		level = "ok"
-	}
-	summary := ui.Note{Level: level, Parts: entry.Summary()}
+	summary := ui.Note{Level: "ok", Parts: entry.Summary()}
 	if row.Outcome != "ok" {
+		summary.Level = "fail"
 		page.Title = "Why this request was rejected"
 		summary.Parts = ui.Phrase(summary.Parts).Append(ui.AppendNextStep("", row.Next))
 	}
 	if row.Outcome != "ok" && len(row.Seats) == 1 {
 		page.Title = "Why " + row.Seats[0].User + " was denied a seat"
 		explain := ui.PersonPath(row.Seats[0].User) + ui.QueryString("product", row.Seats[0].Product)
-		summary.Actions = []ui.Link{{Text: "Would it work now?", URL: explain}}
+		summary.Actions = ui.LinkTo("Would it work now?", explain)
 	}
 	page.Notes = append(page.Notes, summary)
 	entry.AddChangeTable(page)
@@ -163,8 +155,6 @@ type search struct {
 	// firstDayEnd and lastDayEnd are the ends of the first and the last selected day, or nil. Both are ends because the
 	// date input, Form.AddLastDay, always stores the midnight after the chosen day.
 	firstDayEnd, lastDayEnd *time.Time
-	// includeInternal includes licet's own bookkeeping.
-	includeInternal bool
 }
 
 // parseSearch builds the filter, and reads it from the query.
@@ -175,12 +165,11 @@ func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool
 	form.AddText("pool", "Pool", &selection.query.Pool)
 	form.AddLastDay("from", "First day", req.Zone, &selection.firstDayEnd)
 	last := form.AddLastDay("to", "Last day", req.Zone, &selection.lastDayEnd)
-	show := form.AddSelect("show", "Show", &selection.show, showDefault, showChanges, ShowDenials,
-		showAll)
-	show.Labels = map[string]string{
-		showDefault: "checkouts and changes", showChanges: "changes only",
-		ShowDenials: "denials and rejections only", showAll: "all, including internal events",
-	}
+	show := form.AddSelect("show", "Show", &selection.show)
+	show.AddOption(showDefault, "checkouts and changes")
+	show.AddOption(showChanges, "changes only")
+	show.AddOption(ShowDenials, "denials and rejections only")
+	show.AddOption(showAll, "all, including internal events")
 	if req.Query.Has("lease") {
 		ui.AddNumber(form, "lease", "Lease number", &selection.query.Lease)
 	}
@@ -192,58 +181,45 @@ func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool
 	}
 	selection.query.Before = req.QueryNumber("before")
 	selection.query.Results = true
-	selection.applyShowChoice()
-	return selection, form, valid
-}
-
-// applyShowChoice translates s.show into the kinds of entries that the query leaves out.
-func (s *search) applyShowChoice() {
-	s.includeInternal = s.show == showAll
-	s.query.WithoutRenewals = !s.includeInternal
-	switch s.show {
-	case showAll:
-	// Nothing is left out.
-	case showChanges:
-		s.query.Without = wording.InternalKinds + "," + wording.SeatKinds
-	case ShowDenials:
-		s.query.Without = wording.InternalKinds
-		s.query.Outcome = "refused"
-	default:
-		s.query.Without = wording.InternalKinds
+	if selection.show != showAll {
+		selection.query.WithoutRenewals = true
+		selection.query.Without = wording.InternalKinds
 	}
+	switch selection.show {
+	case showChanges:
+		selection.query.Without += "," + wording.SeatKinds
+	case ShowDenials:
+		selection.query.Outcome = "refused"
+	}
+	return selection, form, valid
 }
 
 // firstEntrySince returns the number of the first entry at or after t. That entry may not exist yet.
 func firstEntrySince(req *web.Request, t time.Time) (uint64, error) {
-	resp, err := req.Client.Audit(req.Ctx, client.AuditPage{From: t, Limit: 1}, web.LocalRead)
+	list, err := web.Read(req, req.Client.Audit, client.AuditPage{From: t, Limit: 1})
 	switch {
 	case err != nil:
 		return 0, err
-	case len(resp.Value.Rows) == 0:
-		return resp.Value.Last + 1, nil
+	case len(list.Rows) == 0:
+		return list.Last + 1, nil
 	}
-	return resp.Value.Rows[0].Seq, nil
+	return list.Rows[0].Seq, nil
 }
 
 // entryRange converts the selected days to entry numbers. before is exclusive, and 0 means no limit. If the
 // user has paged back to older entries, s.query.Before limits the range too.
 func (s *search) entryRange(req *web.Request) (first, before uint64, err error) {
 	if s.firstDayEnd != nil {
-		firstDayStart := s.firstDayEnd.In(req.Zone).AddDate(0, 0, -1)
-		if first, err = firstEntrySince(req, firstDayStart); err != nil {
-			return first, s.query.Before, err
-		}
+		first, err = firstEntrySince(req, s.firstDayEnd.In(req.Zone).AddDate(0, 0, -1))
 	}
-	if s.lastDayEnd == nil {
-		return first, s.query.Before, nil
-	}
-	if before, err = firstEntrySince(req, *s.lastDayEnd); err != nil {
+	if err != nil || s.lastDayEnd == nil {
 		return first, s.query.Before, err
 	}
+	before, err = firstEntrySince(req, *s.lastDayEnd)
 	if s.query.Before != 0 {
 		before = min(before, s.query.Before)
 	}
-	return first, before, nil
+	return first, before, err
 }
 
 // searchProgress says how far a search got. resumeBefore is the entry before which it would continue, or 0.
@@ -256,30 +232,27 @@ type searchProgress struct {
 // scan passes the matching entries to visit, the newest first. It stops when visit returns true, or after the given
 // number of API requests.
 func (s *search) scan(
-	req *web.Request,
-	maxRequests int,
-	visit func(apiv1.AuditRow) (enough bool),
+	req *web.Request, maxRequests int, visit func(apiv1.AuditRow) (enough bool),
 ) (progress searchProgress, err error) {
 	first, before, err := s.entryRange(req)
 	if err != nil {
-		return searchProgress{resumeBefore: before}, err
+		return progress, err
 	}
 	reachesPeriod := func(missing apiv1.AuditRange) bool { return missing.To >= first }
 	query := s.query
 	for range maxRequests {
 		query.Before = before
-		resp, err := req.Client.Audit(req.Ctx, query, web.LocalRead)
+		list, err := web.Read(req, req.Client.Audit, query)
 		if err != nil {
-			progress.resumeBefore = before
 			return progress, err
 		}
 		// A download sets Whole, which makes the API record it in the audit trail. Record only its first request.
 		query.Whole = false
-		if slices.ContainsFunc(resp.Value.Missing, reachesPeriod) {
+		if slices.ContainsFunc(list.Missing, reachesPeriod) {
 			progress.incomplete = true
 		}
 		var enough bool
-		before, enough = s.visitPage(&resp.Value, first, visit)
+		before, enough = s.visitPage(&list, first, visit)
 		// Entries are numbered from 1. The search is complete once it has reached the start of the period.
 		if before <= max(first, 1) {
 			return progress, nil
@@ -298,10 +271,7 @@ func (s *search) visitPage(
 	page *apiv1.AuditList, first uint64, visit func(apiv1.AuditRow) (enough bool),
 ) (resumeBefore uint64, enough bool) {
 	for _, row := range slices.Backward(page.Rows) {
-		if row.Seq < first {
-			continue
-		}
-		if !s.includeInternal && wording.IsRoutine(row) {
+		if row.Seq < first || s.show != showAll && wording.IsRoutine(row) {
 			continue
 		}
 		if visit(row) {

@@ -7,9 +7,11 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"math"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -37,37 +39,34 @@ const (
 
 // ClusterPage shows the cluster's sites, nodes and settings.
 func ClusterPage(req *web.Request) (*ui.Page, error) {
-	resp, err := req.Client.Status(req.Ctx)
+	node, err := web.Value(req.Client.Status(req.Ctx))
 	if err != nil {
 		return nil, err
 	}
 	page := &ui.Page{Title: "Cluster", Live: true}
-	page.Lead = "The leader is " + resp.Value.Leader + "."
-	if resp.Value.Leader == "" {
+	page.Lead = "The leader is " + node.Leader + "."
+	if node.Leader == "" {
 		page.Lead = "This node knows of no leader, so changes aren't possible."
 	}
-	page.Lead += " The cluster ID is " + resp.Value.Cluster + "."
-	restore := req.LinksIf(roles.MayAdminister, ui.Link{Text: "Restore a backup", URL: "/cluster/restore"})
-	page.Actions = append([]ui.Link{{Text: "Download a backup", URL: "/cluster/backup"}}, restore...)
-	NoteIsolatedSites(req, page, resp.Value)
-	var members []apiv1.Member
-	list, err := req.Client.Members(req.Ctx)
+	page.Lead += " The cluster ID is " + node.Cluster + "."
+	restore := req.LinkIf(roles.MayAdminister, "Restore a backup", "/cluster/restore")
+	page.Actions = append(ui.LinkTo("Download a backup", "/cluster/backup"), restore...)
+	NoteIsolatedSites(req, page, node)
+	list, err := web.Value(req.Client.Members(req.Ctx))
 	if err == nil {
-		members = list.Value.Members
-		addSiteTable(req, page, members)
+		addSiteTable(req, page, list.Members)
 	}
 
 	table := page.AddTable("Nodes", "", noun.MemberColumns.Titles()...)
 	if err != nil || req.NodeIsolated {
 		table.ShowError(membersUnknown(req))
-		members = nil
+		list.Members = nil
 	}
-	for _, member := range members {
-		row := req.AddRow(table, noun.MemberColumns.Values(member))
-		row.URL = member.HTTP
+	for _, member := range list.Members {
+		req.AddRow(table, noun.MemberColumns.Values(member)).URL = member.HTTP
 	}
-	if history := resp.Value.History; history != nil && history.Since != nil {
-		outlook, _ := noun.AuditCoverage(resp.Value.ID, history)
+	if history := node.History; history != nil && history.Since != nil {
+		outlook, _ := noun.AuditCoverage(node.ID, history)
 		table = page.AddTable("History", "")
 		table.AddFact("Oldest audit entry", req.FormatTime(*history.Since))
 		table.AddFact("Outlook", outlook)
@@ -80,10 +79,9 @@ func ClusterPage(req *web.Request) (*ui.Page, error) {
 // addClusterSettingsTable lists the settings, with the labels and values of the form that edits them.
 func addClusterSettingsTable(req *web.Request, page *ui.Page) {
 	table := page.AddTable("Settings", "")
-	table.Actions = req.LinksIf(roles.MayAdminister, ui.Link{Text: "Edit the settings", URL: "/cluster/settings"})
+	table.Actions = req.LinkIf(roles.MayAdminister, "Edit the settings", "/cluster/settings")
 	form, err := SettingsForm(req)
-	if err != nil {
-		table.ShowError(err)
+	if table.ShowError(err) {
 		return
 	}
 	for _, field := range form.Fields {
@@ -140,8 +138,7 @@ func HealthPage(req *web.Request) (*ui.Page, error) {
 	for _, check := range checks {
 		state := ui.BadgeCell(labels[check.Result], string(check.Result))
 		// A finding is worded for the command line. Reword it for the console in the same way as a denial.
-		detail := check.Title() + ": " + check.Detail
-		finding := ui.Sentence(wording.RewordDetail(req, wording.Denial{Detail: detail}))
+		finding := ui.Sentence(wording.RewordDetail(req, wording.Denial{Detail: check.Title() + ": " + check.Detail}))
 		var fix []ui.Link
 		if check.Next != "" {
 			fix = ui.MarkCommands(ui.Sentence(check.Next))
@@ -163,7 +160,8 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 	}
 	initial := resp.Value
 	settings := &resp.Value // the form writes the user's input here
-	form := &ui.Form{Title: "Edit the settings", Button: "Save", Back: "/cluster", Revision: resp.Revision}
+	form := ui.NewForm("Edit the settings", "Save", "/cluster")
+	form.Revision = resp.Revision
 	for _, spec := range noun.SettingsChangeFields {
 		if spec.Name == "usage_limit" {
 			form.BeginCollapsedGroup("Memory limits")
@@ -192,7 +190,16 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 // addSiteTable draws the sites and their links. The table below the chart says the same in words.
 func addSiteTable(req *web.Request, page *ui.Page, cluster topology.Cluster) {
 	sites := noun.Sites(cluster)
-	noteLinks(page, cluster)
+	for _, finding := range cluster.BrokenLinks() {
+		page.AddProblem("warn", "A link is broken: "+finding.What, finding.Next)
+	}
+	for _, finding := range cluster.SpeedFindings() {
+		if finding.Next == "" {
+			page.AddNotes("ok", ui.Sentence(finding.What))
+		} else {
+			page.AddProblem("warn", finding.What, finding.Next)
+		}
+	}
 
 	table := page.AddTable("Sites", "", "Site", "Nodes", "Links and round trips", "If this site is lost")
 	table.Figure = chart.Network(sites, cluster.LinkState)
@@ -204,33 +211,13 @@ func addSiteTable(req *web.Request, page *ui.Page, cluster topology.Cluster) {
 			}
 		}
 		effect, remedy := cluster.DescribeSiteLoss(site)
-		level := ""
-		if remedy != "" {
-			level = "warn"
-		}
-		loss := ui.Cell{Text: ui.Sentence(effect), Level: level}
+		loss := ui.Cell{Text: ui.Sentence(effect)}
 		if req.NodeIsolated {
-			loss = ui.Cell{Text: "Unknown during a network outage."}
+			loss.Text = "Unknown during a network outage."
+		} else if remedy != "" {
+			loss.Level = "warn"
 		}
-		table.AddRow(
-			site,
-			humanize.AbbreviateList(cluster.AtSite(site).IDs()),
-			humanize.JoinNonEmpty(", ", links...),
-			loss,
-		)
-	}
-}
-
-func noteLinks(page *ui.Page, cluster topology.Cluster) {
-	for _, finding := range cluster.BrokenLinks() {
-		page.AddProblem("warn", "A link is broken: "+finding.What, finding.Next)
-	}
-	for _, finding := range cluster.SpeedFindings() {
-		if finding.Next == "" {
-			page.AddNote("ok", nil, "%s", ui.Sentence(finding.What))
-		} else {
-			page.AddProblem("warn", finding.What, finding.Next)
-		}
+		table.AddRow(site, cluster.AtSite(site).IDs(), strings.Join(links, ", "), loss)
 	}
 }
 
@@ -245,44 +232,33 @@ func NoteIsolatedSites(req *web.Request, page *ui.Page, status apiv1.NodeStatus)
 			page.AddNote("fail", nil, "%s Its license server is still running.", req.DescribeIsolatedSite(site))
 			continue
 		}
-		markLink := ui.Link{
-			Text:    "Mark as down",
-			URL:     ui.Path("cluster", "sites", site.Site, "dark"),
-			Subject: site.Site,
-		}
-		page.AddNote("fail", req.LinksIf(roles.MayAdminister, markLink), "%s", req.DescribeIsolatedSite(site))
+		link := ui.Link{Text: "Mark as down", URL: ui.Path("cluster", "sites", site.Site, "dark"), Subject: site.Site}
+		page.AddNote("fail", req.LinksIf(roles.MayAdminister, link), "%s", req.DescribeIsolatedSite(site))
 	}
 }
 
 // MarkSiteDownForm frees the seats of a site that has lost power (rule S5). The API calls such a site dark.
 func MarkSiteDownForm(req *web.Request) (*ui.Form, error) {
 	site := req.HTTP.PathValue("site")
-	return &ui.Form{
-		Title: "Mark site " + site + " as down?", Button: "Mark as down", Back: "/cluster", DryRunOnOpen: true,
-		Lead: "Do this only if no programs are running at the site, for example after a power failure. " +
-			"If only its network connection is down, people there are still using their seats.",
-		DryRun: func(ctx context.Context) ([]string, error) {
-			resp, err := req.Client.DeclareDark(ctx, site)
-			if err != nil {
-				return nil, err
-			}
-			return append([]string{
-				fmt.Sprintf("Site %s will lose %s, which the other sites can then use.",
-					site, humanize.Plural(resp.Value.Seats, "seat")),
-				"Programs that are still running at the site won't be notified. " +
-					"More seats may then be in use than your contract allows.",
-				"This action is recorded in the audit trail, and the vendor sees it in the signed usage report.",
-			}, noun.DescribeRisks(resp.Value.AtRisk, req.FormatTime)...), nil
-		},
-		Apply: func(ctx context.Context) (string, error) {
-			resp, err := req.Client.DeclareDark(ctx, site)
-			if err != nil {
-				return "", err
-			}
-			return fmt.Sprintf("Site %s is marked as down. This frees %s within one lease time.",
-				site, humanize.Plural(resp.Value.Seats, "seat")), nil
-		},
-	}, nil
+	form := ui.NewConfirmation("Mark site "+site+" as down?", "Mark as down", "/cluster")
+	form.Lead = "Do this only if no programs are running at the site, for example after a power failure. " +
+		"If only its network connection is down, people there are still using their seats."
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		dark, err := web.Value(req.Client.DeclareDark(ctx, site))
+		return append([]string{
+			fmt.Sprintf("Site %s will lose %s, which the other sites can then use.",
+				site, humanize.Plural(dark.Seats, "seat")),
+			"Programs that are still running at the site won't be notified. " +
+				"More seats may then be in use than your contract allows.",
+			"This action is recorded in the audit trail, and the vendor sees it in the signed usage report.",
+		}, noun.DescribeRisks(dark.AtRisk, req.FormatTime)...), err
+	}
+	form.Apply = func(ctx context.Context) (string, error) {
+		dark, err := web.Value(req.Client.DeclareDark(ctx, site))
+		return fmt.Sprintf("Site %s is marked as down. This frees %s within one lease time.",
+			site, humanize.Plural(dark.Seats, "seat")), err
+	}
+	return form, nil
 }
 
 // maxBackupSize limits the backups that the console restores, because it holds them in memory.
@@ -290,41 +266,33 @@ const maxBackupSize = 64 << 20
 
 // DownloadBackup streams a backup of the cluster.
 func DownloadBackup(req *web.Request) (*ui.Page, error) {
-	out := &web.Attachment{Request: req, Name: req.Now.In(req.Zone).Format("licet-2006-01-02-1504.backup")}
-	_, err := req.Client.Backup(req.Ctx, out)
-	if err != nil && out.HeadersSent {
-		// Abort the connection, so that the browser doesn't save a truncated backup as complete.
-		panic(http.ErrAbortHandler)
-	}
-	return nil, err
+	name := req.Now.In(req.Zone).Format("licet-2006-01-02-1504.backup")
+	return req.StreamFile(name, func(w io.Writer) (*client.Answer[struct{}], error) {
+		return req.Client.Backup(req.Ctx, w)
+	})
 }
 
 // RestoreForm restores an uploaded backup. Other nodes than the leader only link to the leader.
 func RestoreForm(req *web.Request) (*ui.Form, error) {
-	resp, err := req.Client.Status(req.Ctx)
+	node, err := web.Value(req.Client.Status(req.Ctx))
 	if err != nil {
 		return nil, err
 	}
-	node := resp.Value
 	if node.Role != apiv1.RoleLeader {
 		page := &ui.Page{
 			Title: "Only the leader can restore a backup", Lead: "This node isn't the leader. Nothing was changed.",
 		}
 		if node.LeaderHTTP != "" {
-			page.Actions = []ui.Link{{Text: "Continue on " + node.Leader, URL: node.LeaderHTTP + "/cluster/restore"}}
+			page.Actions = ui.LinkTo("Continue on "+node.Leader, node.LeaderHTTP+"/cluster/restore")
 		}
 		req.Render(page)
 		return nil, nil
 	}
 	var file []byte
 
-	form := &ui.Form{
-		Title:           "Restore a backup",
-		Lead:            "You can review the backup's contents before anything changes.",
-		Button:          "Restore",
-		Back:            "/cluster",
-		MaxRequestBytes: maxBackupSize,
-	}
+	form := ui.NewForm("Restore a backup", "Restore", "/cluster")
+	form.Lead = "You can review the backup's contents before anything changes."
+	form.MaxRequestBytes = maxBackupSize
 	form.AddUpload("File", &file).Require().ShowErrors(apiv1.CodeBackupInvalid).
 		SetHint("Up to 64 MB. If the file is larger than 4 MB, you have to select it again when you confirm.")
 
@@ -366,7 +334,7 @@ func describeBackup(req *web.Request, file []byte, clusterID string) ([]string, 
 	contents, err := backup.Read(bytes.NewReader(file))
 	switch {
 	case err != nil:
-		return nil, ui.FieldError("file", "%s", ui.Sentence(err.Error()))
+		return nil, ui.InvalidInput("file", err)
 	case contents.Cluster != clusterID:
 		return nil, ui.FieldError("file", "This backup is from another cluster, %s. "+
 			"An operator can restore it here with licet cluster restore --from.", contents.Cluster)
@@ -415,45 +383,39 @@ func KeysPage(req *web.Request) (*ui.Page, error) {
 				ui.Link{Text: "Retire", URL: keysPath + "/retire" + ui.QueryString("key", key.ID), Subject: key.ID}))
 		}
 	}
-	table.Actions = []ui.Link{{Text: "Download the public keys", URL: req.URLWith("download", "true")}}
+	table.Actions = ui.LinkTo("Download the public keys", req.URLWith("download", "true"))
 	return page, nil
 }
 
 func addVendorKeyTable(req *web.Request, page *ui.Page) {
 	table := page.AddTable("Vendor keys", "There are no vendor keys.", "Key", "Name", "State", "Added")
-	if resp, err := req.Client.VendorKeys(req.Ctx, web.LocalRead); !table.ShowError(err) {
-		for _, key := range resp.Value.VendorKeys {
-			state := humanize.CodeToWords(key.State)
-			if key.State == apiv1.VendorKeyStateInForce {
-				state = "active"
-			}
-			limits := ""
-			if key.Limits != nil {
-				limits = ", with limits"
-			}
-			// A key without a date came when its vendor was added, or when the cluster was created.
-			origin := "with the vendor"
-			if key.Vendor == "" {
-				origin = "with the cluster"
-			}
-			table.AddRow(key.ID, humanize.JoinNonEmpty(": ", key.Vendor, key.Name), state+limits,
-				req.FormatTimeOr(key.Added, origin))
+	list, err := web.Value(req.Client.VendorKeys(req.Ctx, web.LocalRead))
+	table.ShowError(err)
+	for _, key := range list.VendorKeys {
+		state := humanize.CodeToWords(key.State)
+		if key.State == apiv1.VendorKeyStateInForce {
+			state = "active"
 		}
+		if key.Limits != nil {
+			state += ", with limits"
+		}
+		// A key without a date came when its vendor was added, or when the cluster was created.
+		origin := "with the vendor"
+		if key.Vendor == "" {
+			origin = "with the cluster"
+		}
+		name := humanize.JoinNonEmpty(": ", key.Vendor, key.Name)
+		table.AddRow(key.ID, name, state, req.FormatTimeOr(key.Added, origin))
 	}
-	addLink := ui.Link{Text: "Add or revoke a key", URL: keysPath + "/vendor"}
-	table.Actions = req.LinksIf(roles.MayChangeVendorKeys, addLink)
+	table.Actions = req.LinkIf(roles.MayChangeVendorKeys, "Add or revoke a key", keysPath+"/vendor")
 }
 
 // VendorKeysForm applies a vendor's key rotation record.
 func VendorKeysForm(req *web.Request) (*ui.Form, error) {
-	form := &ui.Form{
-		Title:  "Add or revoke a vendor's key",
-		Lead:   "You need a key rotation record that the vendor has signed.",
-		Button: "Apply the record",
-		Back:   keysPath,
-	}
+	form := ui.NewForm("Add or revoke a vendor's key", "Apply the record", keysPath)
+	form.Lead = "You need a key rotation record that the vendor has signed."
 	readDocument := form.AddDocument([]string{signed.StatementKind, signed.LimitedKind})
-	applyRecord := func(ctx context.Context) ([]string, error) {
+	form.PreviewAndApply("The key rotation record was applied.", func(ctx context.Context) ([]string, error) {
 		record, err := readDocument()
 		if err != nil {
 			return nil, err
@@ -470,43 +432,30 @@ func VendorKeysForm(req *web.Request) (*ui.Form, error) {
 			lines = append(lines, "The cluster will reject new contracts signed with key "+key.ID+".")
 		}
 		return append(lines, noun.RevokedRevisionNotes(resp.Value)...), nil
-	}
-	form.DryRun = applyRecord
-	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := applyRecord(ctx)
-		return "The key rotation record was applied.", err
-	}
+	})
 	return form, nil
 }
 
 // RotateKeyForm replaces the cluster's signing key.
 func RotateKeyForm(req *web.Request) (*ui.Form, error) {
-	return &ui.Form{
-		Title: "Replace the signing key?", Button: "Replace the key", Back: keysPath,
-		Lead: "Everything that the current key has signed stays valid. Programs that " +
-			"verify signatures with this cluster's public key, rather than their vendor's, need the new public key.",
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := req.Client.RotateSigningKey(ctx)
-			return "The cluster now signs with a new key.", err
-		},
-	}, nil
+	form := ui.NewForm("Replace the signing key?", "Replace the key", keysPath)
+	form.Lead = "Everything that the current key has signed stays valid. Programs that " +
+		"verify signatures with this cluster's public key, rather than their vendor's, need the new public key."
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.RotateSigningKey(ctx)
+		return "The cluster now signs with a new key.", err
+	}
+	return form, nil
 }
 
 // RetireKeyForm invalidates the signatures of a replaced key.
 func RetireKeyForm(req *web.Request) (*ui.Form, error) {
 	key := req.Query.Get("key")
-	return &ui.Form{
-		Title: "Retire this key?", Button: "Retire the key", Back: keysPath, DryRunOnOpen: true,
-		DryRun: func(ctx context.Context) ([]string, error) {
-			_, err := req.Client.RetireSigningKey(ctx, key)
-			return []string{
-				"The cluster will reject license keys and borrowed seats signed with key " +
-					key + ". This can't be undone.",
-			}, err
-		},
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := req.Client.RetireSigningKey(ctx, key)
-			return "The key was retired.", err
-		},
-	}, nil
+	form := ui.NewConfirmation("Retire this key?", "Retire the key", keysPath)
+	form.PreviewAndApply("The key was retired.", func(ctx context.Context) ([]string, error) {
+		_, err := req.Client.RetireSigningKey(ctx, key)
+		effect := "The cluster will reject license keys and borrowed seats signed with key " + key + "."
+		return []string{effect + " This can't be undone."}, err
+	})
+	return form, nil
 }

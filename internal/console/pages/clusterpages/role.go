@@ -3,9 +3,7 @@ package clusterpages
 import (
 	"context"
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -36,7 +34,6 @@ var colleagueRoles = []colleagueRole{
 		name:        "Auditor (read-only)",
 		permissions: "read everything except license keys, and change nothing",
 		role:        roles.Auditor,
-		task:        "",
 	},
 	{
 		key: "help-desk", name: "Help desk", permissions: "find people and seats, explain a denial, and revoke a seat",
@@ -54,31 +51,27 @@ var colleagueRoles = []colleagueRole{
 		name:        "Site operator",
 		permissions: "manage instances and pools, with their users and seats",
 		role:        roles.SiteOperator,
-		task:        "",
 	},
 	{
 		key:         "operator",
 		name:        "Operator",
 		permissions: "change everything, and assign roles to others",
 		role:        roles.Operator,
-		task:        "",
 	},
 }
 
 // roleOf returns the role that a token assigns.
 func roleOf(token apiv1.Token) colleagueRole {
-	i := slices.IndexFunc(colleagueRoles, func(r colleagueRole) bool {
-		return string(r.role) == string(token.Role) && r.task == token.Only
-	})
-	if i < 0 {
-		return colleagueRole{name: humanize.CodeToWords(string(token.Role))}
+	for _, role := range colleagueRoles {
+		if string(role.role) == string(token.Role) && role.task == token.Only {
+			return role
+		}
 	}
-	return colleagueRoles[i]
+	return colleagueRole{name: humanize.CodeToWords(token.Role)}
 }
 
 const noIssuerWarning = "Sign-in with a company account isn't set up on this node, " +
-	"so these roles have no effect here. " +
-	"Until it is set up, give your colleague a token."
+	"so these roles have no effect here. Until it is set up, give your colleague a token."
 
 // RolesPage lists the roles that are assigned to company accounts.
 func RolesPage(req *web.Request) (*ui.Page, error) {
@@ -89,26 +82,27 @@ func RolesPage(req *web.Request) (*ui.Page, error) {
 	}
 	page.Actions = req.LinksIf(roles.MayManageTokens, ui.Link{Text: "Assign a role", URL: "/new/role", Primary: true})
 	if req.Issuer == nil {
-		createLink := ui.Link{Text: "Create a token", URL: "/new/token"}
-		page.AddNote("warn", req.LinksIf(roles.MayManageTokens, createLink), noIssuerWarning)
+		page.AddNote("warn", req.LinkIf(roles.MayManageTokens, "Create a token", "/new/token"), noIssuerWarning)
 	}
 
 	table := page.AddTable("Assigned roles", "No roles have been assigned here.",
 		"User", "Role", "Only for", "Until", "Last used", "")
-	for after := uint64(0); ; {
-		resp, err := req.Client.Tokens(req.Ctx, client.NumberPage{After: after, Limit: web.MaxListLimit}, web.LocalRead)
-		if err != nil {
-			return nil, err
+	tokens, err := web.ReadAll(func(after uint64, limit int) ([]apiv1.Token, uint64, error) {
+		list, err := web.Read(req, req.Client.Tokens, client.NumberPage{After: after, Limit: limit})
+		return ui.Filter(list.Tokens, func(token apiv1.Token) bool { return token.Person != "" }), list.Next, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, token := range tokens {
+		until := ui.Cell{Text: req.FormatTimeOr(token.Expires, "further notice")}
+		if token.State == apiv1.TokenStateExpired {
+			until.Level = "warn"
 		}
-		for _, token := range resp.Value.Tokens {
-			if token.Person != "" {
-				addRoleAssignmentRow(req, table, token)
-			}
-		}
-		after = resp.Value.Next
-		if after == 0 {
-			break
-		}
+		remove := ui.Link{Text: "Remove", URL: ui.Path("cluster", "roles", token.ID, "remove"), Subject: token.Person}
+		onlyFor := humanize.JoinNonEmpty(", ", token.Site, token.Customer)
+		table.AddRow(req.PersonCell(token.Person), roleOf(token).name, onlyFor, until,
+			req.FormatTimeOr(token.Used, "not yet"), req.LinksIf(roles.MayManageTokens, remove))
 	}
 	req.Paginate(table)
 
@@ -119,40 +113,18 @@ func RolesPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-func addRoleAssignmentRow(req *web.Request, table *ui.Section, token apiv1.Token) {
-	level := ""
-	if token.State == apiv1.TokenStateExpired {
-		level = "warn"
-	}
-	until := ui.Cell{Text: req.FormatTimeOr(token.Expires, "further notice"), Level: level}
-	removeLink := ui.Link{
-		Text:    "Remove",
-		URL:     ui.Path("cluster", "roles", token.ID, "remove"),
-		Subject: token.Person,
-	}
-	onlyFor := humanize.JoinNonEmpty(", ", token.Site, token.Customer)
-	table.AddRow(req.PersonCell(token.Person), roleOf(token).name, onlyFor, until,
-		req.FormatTimeOr(token.Used, "not yet"), req.LinksIf(roles.MayManageTokens, removeLink))
-}
-
 // AssignRoleForm assigns a role to a company account.
 func AssignRoleForm(req *web.Request) (*ui.Form, error) {
 	creation := apiv1.TokenCreation{Person: req.Query.Get("person"), Name: colleagueRoles[0].key}
-	lead := ""
+	form := ui.NewForm("Assign a role", "Assign the role", rolesPath)
 	if req.Issuer == nil {
-		lead = noIssuerWarning
-	}
-
-	form := &ui.Form{
-		Title: "Assign a role", Lead: lead, Button: "Assign the role", Back: rolesPath,
+		form.Lead = noIssuerWarning
 	}
 	form.AddText("person", "Person", &creation.Person).Require().
 		SetHint("The name of their company account, usually the e-mail address.")
 	choice := form.AddSelect("role", "Role", &creation.Name).Require()
-	choice.Labels = map[string]string{}
 	for _, role := range colleagueRoles {
-		choice.Options = append(choice.Options, role.key)
-		choice.Labels[role.key] = role.name
+		choice.AddOption(role.key, role.name)
 	}
 	form.AddText("site", "Only at this site", &creation.Site).SuggestNames().
 		SetHint("Required for a site operator. Optional for the help desk and for a report reader.")
@@ -161,8 +133,8 @@ func AssignRoleForm(req *web.Request) (*ui.Form, error) {
 
 	form.Validate = func() error { return resolveRole(&creation) }
 
-	assign := func(ctx context.Context) ([]string, error) {
-		resp, err := req.Client.CreateToken(ctx, creation)
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		created, err := web.Value(req.Client.CreateToken(ctx, creation))
 		if client.CodeOf(err) == apiv1.CodePersonHasRole {
 			return nil, ui.FieldError("person",
 				"This person already has a role. Remove it from the list of roles first.")
@@ -170,19 +142,11 @@ func AssignRoleForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return nil, err
 		}
-		created := resp.Value
-		atSite := ""
-		if created.Site != "" {
-			atSite = ", at site " + created.Site
-		}
-		text := created.Person + " can " + roleOf(created).permissions + atSite +
-			", until " + req.FormatTimeOr(created.Expires, "you remove the role") + "."
-		return []string{text}, nil
+		grant := humanize.JoinNonEmpty(", at site ", created.Person+" can "+roleOf(created).permissions, created.Site)
+		return []string{grant + ", until " + req.FormatTimeOr(created.Expires, "you remove the role") + "."}, nil
 	}
-
-	form.DryRun = assign
 	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := assign(ctx)
+		_, err := form.DryRun(ctx) // with this context, it makes the change
 		return "The role was assigned to " + creation.Person + ".", err
 	}
 	return form, nil
@@ -191,11 +155,10 @@ func AssignRoleForm(req *web.Request) (*ui.Form, error) {
 // resolveRole sets the token's role and task from the key that the form has put into creation.Name. It also checks
 // that the site suits the role.
 func resolveRole(creation *apiv1.TokenCreation) error {
-	i := slices.IndexFunc(colleagueRoles, func(r colleagueRole) bool { return r.key == creation.Name })
-	if i < 0 {
+	role, found := ui.Find(colleagueRoles, func(r colleagueRole) bool { return r.key == creation.Name })
+	if !found {
 		return ui.FieldError("role", "Choose one of the roles.")
 	}
-	role := colleagueRoles[i]
 	creation.Role = apiv1.AccessRole(role.role)
 	creation.Only = role.task
 	if role.task != "" {
@@ -213,29 +176,21 @@ func resolveRole(creation *apiv1.TokenCreation) error {
 
 // RemoveRoleForm removes a role assignment.
 func RemoveRoleForm(req *web.Request) (*ui.Form, error) {
-	resp, err := req.Client.Token(req.Ctx, req.PathID(), web.LocalRead)
-	isOrdinaryToken := err == nil && resp.Value.Person == ""
-	if client.CodeOf(err) == apiv1.CodeTokenNotFound || isOrdinaryToken {
+	token, err := web.Read(req, req.Client.Token, req.PathID())
+	if client.CodeOf(err) == apiv1.CodeTokenNotFound || err == nil && token.Person == "" {
 		return nil, ui.Errorf(http.StatusNotFound, "This role assignment no longer exists.")
 	}
 	if err != nil {
 		return nil, err
 	}
-	token := resp.Value
-	return &ui.Form{
-		Title: "Remove the role of " + token.Person + "?", Button: "Remove the role",
-		Back: rolesPath, DryRunOnOpen: true,
-		DryRun: func(ctx context.Context) ([]string, error) {
-			_, err := req.Client.RevokeToken(ctx, token.ID)
-			text := token.Person + " will lose the role “" + roleOf(token).name + "” immediately. " +
-				"They keep any role that they get from their groups, and tokens that they created keep working."
-			return []string{text}, err
-		},
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := req.Client.RevokeToken(ctx, token.ID)
-			return "The role of " + token.Person + " was removed.", err
-		},
-	}, nil
+	form := ui.NewConfirmation("Remove the role of "+token.Person+"?", "Remove the role", rolesPath)
+	form.PreviewAndApply("The role of "+token.Person+" was removed.", func(ctx context.Context) ([]string, error) {
+		_, err := req.Client.RevokeToken(ctx, token.ID)
+		text := token.Person + " will lose the role “" + roleOf(token).name + "” immediately. " +
+			"They keep any role that they get from their groups, and tokens that they created keep working."
+		return []string{text}, err
+	})
+	return form, nil
 }
 
 // TokensPage lists the access tokens.
@@ -243,56 +198,31 @@ func TokensPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{
 		Title:   "Tokens",
 		Lead:    "A token gives a person or a program access, with a role.",
-		Actions: req.LinksIf(roles.MayManageTokens, ui.Link{Text: "Create a token", URL: "/new/token"}),
+		Actions: req.LinkIf(roles.MayManageTokens, "Create a token", "/new/token"),
 	}
 	table := page.AddTable("All tokens", "There are no tokens yet.", noun.TokenColumns.Titles("")...)
-	web.FillTable(req, table, "after", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
-		resp, err := req.Client.Tokens(req.Ctx, client.NumberPage{After: after, Limit: limit}, web.LocalRead)
-		if err != nil {
-			return 0, err
-		}
-		for _, token := range resp.Value.Tokens {
-			links := []ui.Link{
-				{Text: "Revoke", URL: ui.Path("cluster", "tokens", token.ID, "revoke"), Subject: token.Name},
-			}
+	web.FillTable(req, table, "after", func(after uint64, limit int) (uint64, error) {
+		list, err := web.Read(req, req.Client.Tokens, client.NumberPage{After: after, Limit: limit})
+		for _, token := range list.Tokens {
+			base := ui.Path("cluster", "tokens", token.ID)
+			links := []ui.Link{{Text: "Revoke", URL: base + "/revoke", Subject: token.Name}}
 			if len(token.Pools) > 0 {
-				editLink := ui.Link{
-					Text:    "Edit pools",
-					URL:     ui.Path("cluster", "tokens", token.ID, "pools"),
-					Subject: token.Name,
-				}
-				links = append(links, editLink)
+				links = append(links, ui.Link{Text: "Edit pools", URL: base + "/pools", Subject: token.Name})
 			}
 			token.Role = apiv1.AccessRole(req.RoleName(string(token.Role)))
 			req.AddRow(table, noun.TokenColumns.Values(token, req.LinksIf(roles.MayManageTokens, links...)))
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 	return page, nil
 }
 
-// tokenKinds has the labels of the choices in the Role field. A choice is either a role or a task (roles.Only...). A
-// task stands for a role with only the rights that one job needs, such as the help desk's.
-var tokenKinds = map[string]string{
-	"client":           "Client: checks out seats",
-	"instance":         "Instance: manages its named users",
-	roles.OnlyHelpDesk: "Help desk: finds people and revokes seats",
-	"site-operator":    "Site operator: manages one site",
-	roles.OnlyReports:  "Report reader",
-	"auditor":          "Auditor: reads everything",
-	"operator":         "Operator: manages everything",
-	roles.OnlyObserve:  "Observer: runs licet observe",
-	roles.OnlySlurm:    "Slurm sync: reads pools and leases",
-	roles.OnlyShop:     "Shop: sells to hosted customers",
-	"vendor":           "Vendor: loads contracts",
-}
-
-// CreateTokenForm creates a token, and shows its secret once. If a vendor hosts several customers in the cluster, a
-// user may belong to one of them (User.Customer), and can then create tokens only for that customer.
+// CreateTokenForm creates a token, and shows its secret once. A user who belongs to a hosted customer can create tokens
+// only for that customer.
 func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 	var creation apiv1.TokenCreation
 
-	form := &ui.Form{Title: "Create a token", Button: "Create the token", Back: "/cluster/tokens"}
+	form := ui.NewForm("Create a token", "Create the token", "/cluster/tokens")
 	if req.FromGettingStarted() {
 		creation.Name = "jobs"
 		creation.Pools = req.Query["pool"]
@@ -330,15 +260,9 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return "", err
 		}
-		return "", req.ShowSecretOnce(
-			form,
-			web.Secret{
-				Title:    "Token " + creation.Name + " was created",
-				Label:    "Token",
-				Value:    resp.Value.Token,
-				Connects: true, // also offer a connection file with the token
-			},
-		)
+		secret := web.Secret{Label: "Token", Value: resp.Value.Token, Connects: true}
+		secret.Title = "Token " + creation.Name + " was created"
+		return "", req.ShowSecretOnce(form, secret)
 	}
 	return form, nil
 }
@@ -369,16 +293,25 @@ func addTokenScopeFields(req *web.Request, form *ui.Form, creation *apiv1.TokenC
 	}
 }
 
-// addTokenRoleField adds the choice among tokenKinds. A user who belongs to a customer gets only some of them.
+// addTokenRoleField adds the choice of a role or a task (roles.Only...). A task stands for a role with only the rights
+// that one job needs, such as the help desk's.
 func addTokenRoleField(req *web.Request, form *ui.Form, into *apiv1.AccessRole) {
-	kinds := []string{"client", "instance", roles.OnlyHelpDesk, "site-operator", roles.OnlyReports}
-	labels := maps.Clone(tokenKinds)
-	if req.User.Customer == "" {
-		kinds = append(kinds, "auditor", "operator", "vendor", roles.OnlyObserve, roles.OnlySlurm, roles.OnlyShop)
-	} else {
-		labels["site-operator"] = "Administrator, like you"
+	field := form.AddSelect("role", "Role", (*string)(into))
+	field.AddOption("client", "Client: checks out seats")
+	field.AddOption("instance", "Instance: manages its named users")
+	field.AddOption(roles.OnlyHelpDesk, "Help desk: finds people and revokes seats")
+	field.AddOption("site-operator", "Site operator: manages one site")
+	field.AddOption(roles.OnlyReports, "Report reader")
+	if req.User.Customer != "" {
+		field.Labels["site-operator"] = "Administrator, like you"
+		return
 	}
-	form.AddSelect("role", "Role", (*string)(into), kinds...).Labels = labels
+	field.AddOption("auditor", "Auditor: reads everything")
+	field.AddOption("operator", "Operator: manages everything")
+	field.AddOption("vendor", "Vendor: loads contracts")
+	field.AddOption(roles.OnlyObserve, "Observer: runs licet observe")
+	field.AddOption(roles.OnlySlurm, "Slurm sync: reads pools and leases")
+	field.AddOption(roles.OnlyShop, "Shop: sells to hosted customers")
 }
 
 func addPoolsField(form *ui.Form, into *[]string) *ui.Field {
@@ -390,16 +323,14 @@ func addPoolsField(form *ui.Form, into *[]string) *ui.Field {
 
 // TokenPoolsForm edits which pools a client token may use.
 func TokenPoolsForm(req *web.Request) (*ui.Form, error) {
-	resp, err := req.Client.Token(req.Ctx, req.PathID(), web.LocalRead)
+	token, err := web.Read(req, req.Client.Token, req.PathID())
 	if err != nil {
 		return nil, err
 	}
-	token := resp.Value
-	form := &ui.Form{
-		Title: "Pools of token " + token.Name, Button: "Save", Back: "/cluster/tokens", Revision: token.Revision,
-		Lead: "The token keeps its secret, so connection files keep working. " +
-			"If you remove a pool, programs that use this token lose their seats in that pool.",
-	}
+	form := ui.NewForm("Pools of token "+token.Name, "Save", "/cluster/tokens")
+	form.Revision = token.Revision
+	form.Lead = "The token keeps its secret, so connection files keep working. " +
+		"If you remove a pool, programs that use this token lose their seats in that pool."
 	addPoolsField(form, &token.Pools).Require()
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := req.Client.LimitToken(ctx, token.ID, apiv1.TokenLimits{Pools: &token.Pools})
@@ -410,24 +341,19 @@ func TokenPoolsForm(req *web.Request) (*ui.Form, error) {
 
 // RevokeTokenForm revokes a token.
 func RevokeTokenForm(req *web.Request) (*ui.Form, error) {
-	return &ui.Form{
-		Title: "Revoke this token?", Button: "Revoke", Back: "/cluster/tokens", DryRunOnOpen: true,
-		DryRun: func(ctx context.Context) ([]string, error) {
-			resp, err := req.Client.RevokeToken(ctx, req.PathID())
-			if err != nil {
-				return nil, err
-			}
-			lines := []string{fmt.Sprintf("Anybody who uses token %s (%s) will lose access immediately.",
-				resp.Value.Name, req.RoleName(string(resp.Value.Role)))}
-			for _, created := range resp.Value.Made {
-				lines = append(lines, fmt.Sprintf("It was used to create token %s (%s), "+
-					"which keeps working until you revoke that token too.", created.Name, req.RoleName(created.Role)))
-			}
-			return lines, nil
-		},
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := req.Client.RevokeToken(ctx, req.PathID())
-			return "The token was revoked.", err
-		},
-	}, nil
+	form := ui.NewConfirmation("Revoke this token?", "Revoke", "/cluster/tokens")
+	form.PreviewAndApply("The token was revoked.", func(ctx context.Context) ([]string, error) {
+		token, err := web.Value(req.Client.RevokeToken(ctx, req.PathID()))
+		if err != nil {
+			return nil, err
+		}
+		lines := []string{fmt.Sprintf("Anybody who uses token %s (%s) will lose access immediately.",
+			token.Name, req.RoleName(string(token.Role)))}
+		for _, created := range token.Made {
+			lines = append(lines, fmt.Sprintf("It was used to create token %s (%s), "+
+				"which keeps working until you revoke that token too.", created.Name, req.RoleName(created.Role)))
+		}
+		return lines, nil
+	})
+	return form, nil
 }

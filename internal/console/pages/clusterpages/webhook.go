@@ -41,34 +41,23 @@ func WebhooksPage(req *web.Request) (*ui.Page, error) {
 
 	table := page.AddTable("All webhooks", "There are no webhooks yet.", "Webhook", "Sends to", "When", "State", "")
 	for _, webhook := range resp.Value.Webhooks {
-		state := ui.Cell{Text: "active"}
+		state := "active"
 		if webhook.Ended != nil {
-			state = ui.Cell{Text: "stopped: since " + req.FormatTime(*webhook.Ended)}
+			state = "stopped: since " + req.FormatTime(*webhook.Ended)
 			page.AddNote("warn", nil, "Webhook %s isn't receiving notifications. "+
 				"It resumes when you save its URL again, or when a test notification is delivered.", webhook.Name)
 		}
-		destination := strings.TrimPrefix(webhook.URL, "https://")
-		table.AddRow(webhook.Name, destination, describeWebhookKinds(webhook), state, webhookActions(req, webhook.Name))
+		kinds := ui.Map(webhook.Kinds, func(kind string) string { return ui.Sentence(describeNotificationKind(kind)) })
+		when := cmp.Or(strings.Join(kinds, " "), "All notifications.")
+		base := ui.Path("cluster", "webhooks", webhook.Name)
+		actions := req.LinksIf(roles.MayAdminister,
+			ui.Link{Text: "Test", URL: base + "/test", Subject: webhook.Name},
+			ui.Link{Text: "Edit", URL: base + "/change", Subject: webhook.Name},
+			ui.Link{Text: "Remove", URL: base + "/remove", Subject: webhook.Name})
+		table.AddRow(webhook.Name, strings.TrimPrefix(webhook.URL, "https://"), when, state, actions)
 	}
-	table.Actions = []ui.Link{{Text: "Download the keys for verifying notifications", URL: keysPath + "?download=true"}}
+	table.Actions = ui.LinkTo("Download the keys for verifying notifications", keysPath+"?download=true")
 	return page, nil
-}
-
-// describeWebhookKinds says which notifications a webhook receives.
-func describeWebhookKinds(webhook apiv1.Webhook) string {
-	var kinds []string
-	for _, kind := range webhook.Kinds {
-		kinds = append(kinds, ui.Sentence(describeNotificationKind(kind)))
-	}
-	return cmp.Or(strings.Join(kinds, " "), "All notifications.")
-}
-
-func webhookActions(req *web.Request, name string) []ui.Link {
-	base := ui.Path("cluster", "webhooks", name)
-	return req.LinksIf(roles.MayAdminister,
-		ui.Link{Text: "Test", URL: base + "/test", Subject: name},
-		ui.Link{Text: "Edit", URL: base + "/change", Subject: name},
-		ui.Link{Text: "Remove", URL: base + "/remove", Subject: name})
 }
 
 var errNoWebhook = ui.Errorf(http.StatusNotFound, "There is no such webhook. Somebody may have removed it.")
@@ -77,16 +66,13 @@ var errNoWebhook = ui.Errorf(http.StatusNotFound, "There is no such webhook. Som
 // placeholder, with which EditWebhookForm can continue.
 func webhookInPath(req *web.Request) (apiv1.Webhook, error) {
 	webhook := apiv1.Webhook{Name: req.HTTP.PathValue("webhook"), Revision: client.AbsentRevision}
-	resp, err := req.Client.Webhooks(req.Ctx, web.LocalRead)
-	if err != nil {
-		return webhook, err
-	}
-	for _, existing := range resp.Value.Webhooks {
+	list, err := web.Value(req.Client.Webhooks(req.Ctx, web.LocalRead))
+	for _, existing := range list.Webhooks {
 		if existing.Name == webhook.Name {
 			return existing, nil
 		}
 	}
-	return webhook, errNoWebhook
+	return webhook, cmp.Or(err, error(errNoWebhook))
 }
 
 // AddWebhookForm adds a webhook.
@@ -107,13 +93,11 @@ func EditWebhookForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 	form := &ui.Form{Title: "Edit webhook " + webhook.Name, Button: "Save"}
-	currentURL := ""
+	hint := "Enter the whole URL again. It is a secret, so licet never shows it."
 	if webhook.URL != "" {
-		currentURL = "The current URL starts with " + webhook.URL + "."
+		hint += " The current URL starts with " + webhook.URL + "."
 	}
-	return webhookForm(req, form, &webhook,
-		humanize.JoinNonEmpty(" ", "Enter the whole URL again. It is a secret, so licet never shows it.",
-			currentURL)), nil
+	return webhookForm(req, form, &webhook, hint), nil
 }
 
 // webhookForm completes a form with the fields and the action that adding and editing a webhook share.
@@ -150,14 +134,13 @@ func webhookForm(req *web.Request, form *ui.Form, webhook *apiv1.Webhook, addres
 // WebhookTestForm sends a test notification.
 func WebhookTestForm(req *web.Request) (*ui.Form, error) {
 	webhook, err := webhookInPath(req)
-	return &ui.Form{
-		Title: "Test webhook " + webhook.Name + "?", Lead: "licet will send a test notification to this webhook.",
-		Button: "Send the test", Back: webhooksPath,
-		Apply: func(ctx context.Context) (string, error) {
-			err := sendTestNotification(ctx, req, webhook.Name)
-			return "The test notification was delivered to webhook " + webhook.Name + ".", err
-		},
-	}, err
+	form := ui.NewForm("Test webhook "+webhook.Name+"?", "Send the test", webhooksPath)
+	form.Lead = "licet will send a test notification to this webhook."
+	form.Apply = func(ctx context.Context) (string, error) {
+		err := sendTestNotification(ctx, req, webhook.Name)
+		return "The test notification was delivered to webhook " + webhook.Name + ".", err
+	}
+	return form, err
 }
 
 // sendTestNotification sends a test notification to a webhook, and waits for the result.
@@ -183,16 +166,15 @@ func sendTestNotification(ctx context.Context, req *web.Request, webhook string)
 // RemoveWebhookForm removes a webhook.
 func RemoveWebhookForm(req *web.Request) (*ui.Form, error) {
 	webhook, err := webhookInPath(req)
-	return &ui.Form{
-		Title: "Remove webhook " + webhook.Name + "?", Button: "Remove the webhook",
-		Back: webhooksPath, Revision: webhook.Revision,
-		Lead: strings.TrimPrefix(webhook.URL, "https://") +
-			" won't receive any more notifications, including pending ones.",
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := req.Client.DeleteWebhook(ctx, webhook.Name)
-			return "Webhook " + webhook.Name + " was removed.", err
-		},
-	}, err
+	form := ui.NewForm("Remove webhook "+webhook.Name+"?", "Remove the webhook", webhooksPath)
+	form.Revision = webhook.Revision
+	form.Lead = strings.TrimPrefix(webhook.URL, "https://") +
+		" won't receive any more notifications, including pending ones."
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.DeleteWebhook(ctx, webhook.Name)
+		return "Webhook " + webhook.Name + " was removed.", err
+	}
+	return form, err
 }
 
 // DeliveriesPage lists failed, pending and delivered notifications.
@@ -206,28 +188,20 @@ func DeliveriesPage(req *web.Request) (*ui.Page, error) {
 	sections := []struct{ state, title string }{{"dead", "Failed"}, {"waiting", "Pending"}, {"delivered", "Delivered"}}
 	for _, section := range sections {
 		table := page.AddTable(section.title, "None.", noun.DeliveryColumns.Titles("")...)
-		web.FillTable(req, table, section.state, web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
-			query := client.DeliveryPage{
-				State:      section.state,
-				NumberPage: client.NumberPage{After: after, Limit: limit},
-			}
-			resp, err := req.Client.Deliveries(req.Ctx, query, web.LocalRead)
-			if err != nil {
-				return 0, err
-			}
-			for _, delivery := range resp.Value.Deliveries {
-				req.AddRow(table, noun.DeliveryColumns.Values(delivery,
-					req.LinksIf(roles.MayAdminister, ui.Link{
-						Text:    "Send again",
-						URL:     ui.Path("cluster", "deliveries", delivery.ID, "resend"),
-						Subject: fmt.Sprint("notification ", delivery.ID),
-					})))
-				if row := table.Rows[len(table.Rows)-1]; delivery.Reason != "" {
-					reasonColumn := len(row) - 2 // the last column has the link
-					row[reasonColumn] = ui.Cell{Parts: ui.MarkCommands(delivery.Reason)}
+		web.FillTable(req, table, section.state, func(after uint64, limit int) (uint64, error) {
+			query := client.DeliveryPage{State: section.state}
+			query.NumberPage = client.NumberPage{After: after, Limit: limit}
+			list, err := web.Read(req, req.Client.Deliveries, query)
+			for _, delivery := range list.Deliveries {
+				resend := ui.Link{Text: "Send again", URL: ui.Path("cluster", "deliveries", delivery.ID, "resend")}
+				resend.Subject = fmt.Sprint("notification ", delivery.ID)
+				row := noun.DeliveryColumns.Values(delivery, req.LinksIf(roles.MayAdminister, resend))
+				if delivery.Reason != "" {
+					row[len(row)-2] = ui.Cell{Parts: ui.MarkCommands(delivery.Reason)} // the last column has the link
 				}
+				req.AddRow(table, row)
 			}
-			return resp.Value.Next, nil
+			return list.Next, err
 		})
 	}
 	return page, nil
@@ -235,12 +209,10 @@ func DeliveriesPage(req *web.Request) (*ui.Page, error) {
 
 // ResendForm queues a notification again.
 func ResendForm(req *web.Request) (*ui.Form, error) {
-	return &ui.Form{
-		Title: fmt.Sprintf("Send notification %d again?", req.PathID()), Button: "Send again",
-		Back: "/cluster/deliveries",
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := req.Client.ResendDelivery(ctx, req.PathID())
-			return "The notification is queued for delivery.", err
-		},
-	}, nil
+	form := ui.NewForm(fmt.Sprintf("Send notification %d again?", req.PathID()), "Send again", "/cluster/deliveries")
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.ResendDelivery(ctx, req.PathID())
+		return "The notification is queued for delivery.", err
+	}
+	return form, nil
 }

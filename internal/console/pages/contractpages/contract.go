@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -27,24 +28,19 @@ func ContractsPage(req *web.Request) (*ui.Page, error) {
 		Title: "Contracts",
 		Lead:  "A contract specifies how many users and seats you have bought, and when they expire.",
 	}
-	vendorLink := ui.Link{Text: "Vendor keys", URL: "/cluster/keys"}
-	page.Actions = append(req.LoadContractLink(), req.LinksIf(roles.MayReadVendorKeys, vendorLink)...)
-	hostLink := ui.Link{Text: "Host a customer", URL: "/new/customer"}
-	page.Actions = append(page.Actions, req.LinksIf(roles.MayAdminister, hostLink)...)
+	page.Actions = slices.Concat(req.LoadContractLink(),
+		req.LinkIf(roles.MayReadVendorKeys, "Vendor keys", "/cluster/keys"),
+		req.LinkIf(roles.MayAdminister, "Host a customer", "/new/customer"))
 	const stateColumn = 1
 	table := page.AddTable("All contracts", "No contract is loaded yet.",
 		slices.Insert(noun.ContractColumns.Titles(), stateColumn, ui.StateHeading)...)
-	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
-		resp, err := req.Client.Contracts(req.Ctx, client.ContractPage{After: after, Limit: limit}, web.LocalRead)
-		if err != nil {
-			return "", err
-		}
-		for _, contract := range resp.Value.Contracts {
+	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+		list, err := req.ContractsAfter(after, limit)
+		for _, contract := range list.Contracts {
 			row := slices.Insert(noun.ContractColumns.Values(contract), stateColumn, any(contractState(req, contract)))
-			nameCell := req.AddRow(table, row)
-			nameCell.URL = ui.Path("contracts", contract.ID)
+			req.AddRow(table, row).URL = ui.Path("contracts", contract.ID)
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 	return page, nil
 }
@@ -83,29 +79,27 @@ func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 
 // ContractPage shows a contract with its named users, products and license requests.
 func ContractPage(req *web.Request) (*ui.Page, error) {
-	resp, err := req.Client.Contract(req.Ctx, req.HTTP.PathValue("contract"), web.LocalRead)
+	contract, err := web.Read(req, req.Client.Contract, req.HTTP.PathValue("contract"))
 	if err != nil {
 		return nil, err
 	}
-	contract := resp.Value
-	query := ui.QueryString("contract", resp.Value.ID)
-	page := &ui.Page{
-		Title:  "Contract " + contract.ID,
-		Badges: contractState(req, contract).Badges,
-		Lead:   describeTerm(contract),
-		Live:   true,
-	}
-	page.Lead = humanize.JoinNonEmpty(" ", append([]string{page.Lead}, noun.SharedUserNotes(contract)...)...)
+	query := ui.QueryString("contract", contract.ID)
+	page := &ui.Page{Title: "Contract " + contract.ID, Badges: contractState(req, contract).Badges, Live: true}
+	page.Lead = strings.Join(append([]string{describeTerm(contract)}, noun.SharedUserNotes(contract)...), " ")
 	NoteContracts(req, page, contract)
 	noteWaitingUsers(req, page, &contract)
-	requestLink := ui.Link{Text: "Request more", URL: "/new/request" + query}
 	page.Actions = slices.Concat(req.LoadContractLink(),
-		req.LinksIf(roles.MayOpenRequests, requestLink), contractLinks(req, contract.ID))
+		req.LinkIf(roles.MayOpenRequests, "Request more", "/new/request"+query), contractLinks(req, contract.ID))
 	if len(contract.Areas) > 0 {
 		addContractUserTable(req, page, contract, query)
 	}
 	if len(contract.Products) > 0 {
-		addContractProductTable(req, page, contract, query)
+		table := page.AddTable("Products", "", noun.ContractProductColumns.Titles()...)
+		for _, product := range noun.ContractProductsOf(contract) {
+			req.AddRow(table, noun.ContractProductColumns.Values(product)).URL = ui.Path("products", product.Name)
+		}
+		table.Actions = slices.Concat(req.LinkIf(roles.MayList, "View pools", "/pools"+query),
+			req.LinkIf(roles.MayManagePools, "Create a pool", "/new/pool"+query))
 	}
 	if lines := noun.ContractTerms(contract); len(lines) > 0 {
 		table := page.AddTable("Terms", "", "Signed by the vendor")
@@ -113,7 +107,12 @@ func ContractPage(req *web.Request) (*ui.Page, error) {
 			req.AddRow(table, []any{line})
 		}
 	}
-	addContractContactTable(req, page, contract)
+	table := page.AddTable("Contact address", "")
+	if contact, err := web.Read(req, req.Client.Responsible, contract.ID); !table.ShowError(err) {
+		table.AddFact("Notifications go to", contact.Address)
+	}
+	editLink := ui.Link{Text: "Edit the address", URL: ui.Path("contracts", contract.ID, "responsible")}
+	table.Actions = req.LinksIf(roles.MayAdminister, editLink)
 	addRequestTable(req, page, contract.ID)
 	return page, nil
 }
@@ -121,42 +120,20 @@ func ContractPage(req *web.Request) (*ui.Page, error) {
 // addContractUserTable lists the named-user licenses by area. query selects the contract in the table's links.
 func addContractUserTable(req *web.Request, page *ui.Page, contract apiv1.Contract, query string) {
 	table := page.AddTable("Users", "", noun.ContractAreaColumns.Titles()...)
-	totals, err := req.Client.ContractTotals(req.Ctx, contract.ID, web.LocalRead)
-	if failed := table.ShowError(err); !failed {
-		for _, area := range noun.ContractAreasOf(contract, totals.Value.Areas) {
+	totals, err := web.Read(req, req.Client.ContractTotals, contract.ID)
+	if !table.ShowError(err) {
+		for _, area := range noun.ContractAreasOf(contract, totals.Areas) {
 			if contract.Ended {
 				area.Free = 0
 			}
 			req.AddRow(table, noun.ContractAreaColumns.Values(area))
 		}
 	}
-	table.Actions = req.LinksIf(roles.MayList, ui.Link{Text: "View instances", URL: "/instances" + query})
+	table.Actions = req.LinkIf(roles.MayList, "View instances", "/instances"+query)
 	if !contract.Ended {
 		create := ui.Link{Text: "Create an instance", URL: "/new/instance" + query}
 		table.Actions = append(table.Actions, req.LinksIf(roles.MayManageInstances, create)...)
 	}
-}
-
-// addContractProductTable lists the contract's products. query selects the contract in the table's links.
-func addContractProductTable(req *web.Request, page *ui.Page, contract apiv1.Contract, query string) {
-	table := page.AddTable("Products", "", noun.ContractProductColumns.Titles()...)
-	for _, product := range noun.ContractProductsOf(contract) {
-		nameCell := req.AddRow(table, noun.ContractProductColumns.Values(product))
-		nameCell.URL = ui.Path("products", product.Name)
-	}
-	table.Actions = slices.Concat(req.LinksIf(roles.MayList, ui.Link{Text: "View pools", URL: "/pools" + query}),
-		req.LinksIf(roles.MayManagePools, ui.Link{Text: "Create a pool", URL: "/new/pool" + query}))
-}
-
-// addContractContactTable shows where the contract's notifications go.
-func addContractContactTable(req *web.Request, page *ui.Page, contract apiv1.Contract) {
-	table := page.AddTable("Contact address", "")
-	contact, err := req.Client.Responsible(req.Ctx, contract.ID, web.LocalRead)
-	if failed := table.ShowError(err); !failed {
-		table.AddFact("Notifications go to", contact.Value.Address)
-	}
-	editLink := ui.Link{Text: "Edit the address", URL: ui.Path("contracts", contract.ID, "responsible")}
-	table.Actions = req.LinksIf(roles.MayAdminister, editLink)
 }
 
 // describeTerm gives the first and last days of a contract and its future revisions, regardless of the user's time
@@ -178,76 +155,50 @@ func noteWaitingUsers(req *web.Request, page *ui.Page, contract *apiv1.Contract)
 		return
 	}
 	query := client.InstancePage{Contract: contract.ID, Limit: web.MaxListLimit}
-	resp, err := req.Client.Instances(req.Ctx, query, web.LocalRead)
-	if err != nil {
-		return
-	}
-	var notes ui.Page // only collects the notes, of which the real page shows the first few
-	for _, instance := range resp.Value.Instances {
+	list, _ := web.Read(req, req.Client.Instances, query) // the page works without these notes
+	var notes ui.Page
+	for _, instance := range list.Instances {
 		instancepages.NoteShortages(req, &notes, instance, map[string]*apiv1.Contract{contract.ID: contract})
 	}
-	const truncated = false
-	web.AddFirstNotes(page, &notes, truncated, "instances", "/instances"+ui.QueryString("contract", contract.ID))
+	web.AddFirstNotes(page, &notes, "instances", "/instances"+ui.QueryString("contract", contract.ID))
 }
 
 // contractLinks lead from a contract to its quotas and its usage report.
-func contractLinks(req *web.Request, id string) []ui.Link {
-	siteLink := ui.Link{Text: "Site quotas", URL: ui.Path("contracts", id, "shares"), Subject: id}
-	quotas := req.LinksIf(roles.MayReadSiteQuotas, siteLink)
-	if req.IsHostedCustomer() {
-		quotas = nil
+func contractLinks(req *web.Request, id string) (links []ui.Link) {
+	base := ui.Path("contracts", id)
+	if !req.IsHostedCustomer() {
+		links = req.LinksIf(roles.MayReadSiteQuotas, ui.Link{Text: "Site quotas", URL: base + "/shares", Subject: id})
 	}
-	return append(quotas,
-		req.LinksIf(roles.MayReadContracts,
-			ui.Link{Text: "Signed usage report", URL: ui.Path("contracts", id, "usage"), Subject: id})...)
+	usage := ui.Link{Text: "Signed usage report", URL: base + "/usage", Subject: id}
+	return append(links, req.LinksIf(roles.MayReadContracts, usage)...)
 }
 
 // LoadContractForm loads a signed contract, after showing what it changes.
 func LoadContractForm(req *web.Request) (*ui.Form, error) {
-	form := &ui.Form{
-		Title:  "Load a contract",
-		Lead:   "You can review the changes before they take effect.",
-		Button: "Load the contract",
-		Back:   "/contracts",
-	}
+	form := ui.NewForm("Load a contract", "Load the contract", "/contracts")
+	form.Lead = "You can review the changes before they take effect."
 	readDocument := form.AddDocument(signed.ContractKinds(), apiv1.CodeRevisionStale,
 		apiv1.CodeRevisionConflict, apiv1.CodeContractElsewhere)
-	put := func(ctx context.Context) (*client.Answer[apiv1.Contract], error) {
+	form.PreviewAndApply("The contract was loaded.", func(ctx context.Context) ([]string, error) {
 		content, err := readDocument()
 		if err != nil {
 			return nil, err
 		}
-		return req.Client.PutContract(ctx, content)
-	}
-
-	form.DryRun = func(ctx context.Context) ([]string, error) {
-		resp, err := put(ctx)
+		contract, err := web.Value(req.Client.PutContract(ctx, content))
 		if err != nil {
 			return nil, err
 		}
-		var before apiv1.Contract
-		if old, err := req.Client.Contract(req.Ctx, resp.Value.ID, web.LocalRead); err == nil {
-			before = old.Value
-		}
-		heading := "Contract " + resp.Value.ID + ": " + describeTerm(resp.Value)
-		lines := slices.Concat([]string{heading},
-			noun.ReplacedRevisionNotes(resp.Value), compareQuantities(before, resp.Value),
-			noun.DescribeLosses(resp.Value.Losses), noun.UsersToRemove(resp.Value),
-			ui.DropCommandAdvice(noun.SharedUserNotes(resp.Value)))
-		for _, line := range noun.ContractTerms(resp.Value) {
+		form.SuccessURL = ui.Path("contracts", contract.ID)
+		before, _ := web.Read(req, req.Client.Contract, contract.ID) // empty for a new contract
+		lines := slices.Concat([]string{"Contract " + contract.ID + ": " + describeTerm(contract)},
+			noun.ReplacedRevisionNotes(contract), compareQuantities(before, contract),
+			noun.DescribeLosses(contract.Losses), noun.UsersToRemove(contract),
+			ui.DropCommandAdvice(noun.SharedUserNotes(contract)))
+		for _, line := range noun.ContractTerms(contract) {
 			lines = append(lines, "Terms: "+line+".")
 		}
 		return lines, nil
-	}
-
-	form.Apply = func(ctx context.Context) (string, error) {
-		resp, err := put(ctx)
-		if err != nil {
-			return "", err
-		}
-		form.SuccessURL = ui.Path("contracts", resp.Value.ID)
-		return "The contract was loaded.", nil
-	}
+	})
 	return form, nil
 }
 
@@ -255,15 +206,14 @@ func LoadContractForm(req *web.Request) (*ui.Form, error) {
 // before is empty if the contract is new.
 func compareQuantities(before, after apiv1.Contract) (list []string) {
 	describe := func(what, unit string, old, current, overAllocated uint64) {
-		previous := ""
+		text := what + " has " + humanize.Plural(current, unit)
 		if before.ID != "" && old != current {
-			previous = fmt.Sprint(" instead of ", old)
+			text += fmt.Sprint(" instead of ", old)
 		}
-		excess := ""
 		if overAllocated > 0 {
-			excess = fmt.Sprintf(" You have allocated %d too many.", overAllocated)
+			text += fmt.Sprintf(". You have allocated %d too many", overAllocated)
 		}
-		list = append(list, fmt.Sprintf("%s has %s%s.%s", what, humanize.Plural(current, unit), previous, excess))
+		list = append(list, text+".")
 	}
 	union := func(a, b []string) []string { return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b)))) }
 	for _, name := range union(ui.SortedKeys(before.Areas), ui.SortedKeys(after.Areas)) {
@@ -278,17 +228,12 @@ func compareQuantities(before, after apiv1.Contract) (list []string) {
 
 // ContactAddressForm edits the address that receives a contract's notifications.
 func ContactAddressForm(req *web.Request) (*ui.Form, error) {
-	resp, err := req.Client.Responsible(req.Ctx, req.HTTP.PathValue("contract"), web.LocalRead)
+	contact, err := web.Read(req, req.Client.Responsible, req.HTTP.PathValue("contract"))
 	if err != nil {
 		return nil, err
 	}
-	contact := resp.Value
-	form := &ui.Form{
-		Title:    "Contact address for " + contact.Contract,
-		Button:   "Save",
-		Back:     ui.Path("contracts", contact.Contract),
-		Revision: contact.Revision,
-	}
+	form := ui.NewForm("Contact address for "+contact.Contract, "Save", ui.Path("contracts", contact.Contract))
+	form.Revision = contact.Revision
 	form.AddText("address", "E-mail address", &contact.Address).
 		SetHint("Leave empty to use the address in the contract.")
 	form.Apply = func(ctx context.Context) (confirmation string, err error) {
@@ -302,9 +247,6 @@ func ContactAddressForm(req *web.Request) (*ui.Form, error) {
 	return form, nil
 }
 
-// This part warns of contracts that need attention. A contract expires at Expiry, but keeps working during a grace
-// period until Ends. A vendor renews it either with a new revision (Next), or with another contract (Replaced).
-
 // NoteContracts adds a note (a banner on the page) for each problem of the contracts. Contracts that will expire on
 // the same day without a renewal share one note.
 func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract) {
@@ -317,7 +259,19 @@ func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract)
 			expiring = append(expiring, contract)
 		}
 		noteLapsedTerm(req, page, contract)
-		noteContractDefects(req, page, contract)
+		if contract.OverAllocated {
+			totalsLink := ui.Link{Text: "View totals", URL: ui.Path("contracts", contract.ID), Subject: contract.ID}
+			page.AddNote("fail", []ui.Link{totalsLink}, "More is allocated than contract %s allows. "+
+				"Reduce the allocations of its instances or the sizes of its pools.", contract.ID)
+		}
+		if needsNewCopy(contract) {
+			fault := "is signed with a revoked key"
+			if contract.Unproven {
+				fault = "was issued for another license server"
+			}
+			page.AddNote("warn", req.LoadContractLink(), "Contract %s %s. Ask the vendor for a new copy.",
+				contract.ID, fault)
+		}
 	}
 	slices.SortStableFunc(expiring, func(a, b apiv1.Contract) int { return a.Expiry.Compare(b.Expiry) })
 	lastDay := func(x apiv1.Contract) string { return humanize.LastDayWithGrace(x.Expiry, x.Ends) }
@@ -333,12 +287,8 @@ func gracePeriodClause(contract apiv1.Contract) string {
 	return ""
 }
 
-// noteExpiring adds one note for contracts that expire on the same day.
 func noteExpiring(req *web.Request, page *ui.Page, expiring []apiv1.Contract) {
-	var ids []string
-	for _, contract := range expiring {
-		ids = append(ids, contract.ID)
-	}
+	ids := ui.Map(expiring, func(contract apiv1.Contract) string { return contract.ID })
 	contract := expiring[0]
 	target := web.RenewalLink.URL
 	if len(expiring) == 1 {
@@ -376,22 +326,5 @@ func noteLapsedTerm(req *web.Request, page *ui.Page, contract apiv1.Contract) {
 		page.AddNote("fail", req.LoadContractLink(),
 			"Contract %s expired on %s. It keeps working until its grace period ends on %s.",
 			contract.ID, humanize.LastDay(contract.Expiry), humanize.LastDay(contract.Ends))
-	}
-}
-
-// noteContractDefects adds notes if a contract is over-allocated or needs a new copy.
-func noteContractDefects(req *web.Request, page *ui.Page, contract apiv1.Contract) {
-	if contract.OverAllocated {
-		totalsLink := ui.Link{Text: "View totals", URL: ui.Path("contracts", contract.ID), Subject: contract.ID}
-		page.AddNote("fail", []ui.Link{totalsLink}, "More is allocated than contract %s allows. "+
-			"Reduce the allocations of its instances or the sizes of its pools.", contract.ID)
-	}
-	if needsNewCopy(contract) {
-		fault := "is signed with a revoked key"
-		if contract.Unproven {
-			fault = "was issued for another license server"
-		}
-		page.AddNote("warn", req.LoadContractLink(), "Contract %s %s. Ask the vendor for a new copy.",
-			contract.ID, fault)
 	}
 }

@@ -1,8 +1,9 @@
 package contractpages
 
 import (
+	"cmp"
 	"context"
-	"net/http"
+	"io"
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
@@ -20,7 +21,7 @@ import (
 const maxOverviewCustomers = 5
 
 func newCustomerLinkIfAllowed(req *web.Request) []ui.Link {
-	return req.LinksIf(roles.MayAdminister, ui.Link{Text: "Add a customer", URL: "/new/customer"})
+	return req.LinkIf(roles.MayAdminister, "Add a customer", "/new/customer")
 }
 
 // CustomersPage lists the customers whose licenses a vendor hosts on this cluster.
@@ -40,15 +41,12 @@ func CustomersPage(req *web.Request) (*ui.Page, error) {
 	}
 
 	table := page.AddTable("All customers", empty, noun.CustomerColumns().Titles()...)
-	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
-		resp, err := req.Client.Customers(req.Ctx, after, limit, options...)
-		if err != nil {
-			return "", err
-		}
-		for _, customer := range resp.Value.Customers {
+	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+		list, err := web.Value(req.Client.Customers(req.Ctx, after, limit, options...))
+		for _, customer := range list.Customers {
 			req.AddRow(table, noun.CustomerColumns().Values(customer)).URL = ui.Path("customers", customer.ID)
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 	return page, nil
 }
@@ -72,14 +70,14 @@ var overviewSections = []struct {
 
 // AddDueCustomers adds the hosted customers who need attention to a vendor's overview.
 func AddDueCustomers(req *web.Request, page *ui.Page) error {
-	for _, section := range overviewSections {
+	for i, section := range overviewSections {
 		resp, err := req.Client.Customers(req.Ctx, "", maxOverviewCustomers,
 			client.OnlyCustomers(section.filter), web.LocalRead)
 		if err != nil {
 			return err
 		}
 		// The first section has the general links, so it appears even if it is empty.
-		isFirstSection := section.filter == overviewSections[0].filter
+		isFirstSection := i == 0
 		if len(resp.Value.Customers) == 0 && !isFirstSection {
 			continue
 		}
@@ -93,8 +91,7 @@ func AddDueCustomers(req *web.Request, page *ui.Page) error {
 			usage := noun.Usage{Used: customer.Used + customer.Active, Size: customer.Seats + customer.Accounts}
 			table.AddRow(name, section.value(req, customer), usage)
 		}
-		hasMoreCustomers := resp.Value.Next != ""
-		if isFirstSection || hasMoreCustomers {
+		if isFirstSection || resp.Value.Next != "" {
 			table.Actions = []ui.Link{{Text: "All customers", URL: web.CustomersPath, Subject: section.title}}
 		}
 		if isFirstSection {
@@ -107,29 +104,17 @@ func AddDueCustomers(req *web.Request, page *ui.Page) error {
 // dueDateCell shows the last day before a customer must renew, and highlights a day that is near or past.
 func dueDateCell(req *web.Request, customer apiv1.Customer) any {
 	cell := ui.Cell{Text: humanize.LastDay(customer.Due)}
-	if timeLeft := customer.Due.Sub(req.Now); timeLeft < web.ExpiryWarningPeriod {
+	switch timeLeft := customer.Due.Sub(req.Now); {
+	case timeLeft < 0:
+		cell.Level = "fail"
+	case timeLeft < web.ExpiryWarningPeriod:
 		cell.Level = "warn"
-		if timeLeft < 0 {
-			cell.Level = "fail"
-		}
 	}
 	return cell
 }
 
-func customerInPath(req *web.Request) (apiv1.Customer, error) {
-	resp, err := req.Client.Customer(req.Ctx, req.HTTP.PathValue("customer"), web.LocalRead)
-	if err != nil {
-		return apiv1.Customer{}, err
-	}
-	return resp.Value, nil
-}
-
 // CustomerPage shows a hosted customer.
-func CustomerPage(req *web.Request) (*ui.Page, error) {
-	customer, err := customerInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func CustomerPage(req *web.Request, customer apiv1.Customer) (*ui.Page, error) {
 	page := &ui.Page{
 		Title:   customer.Name,
 		Badges:  ui.Cell{Text: customer.State}.AsBadge().Badges,
@@ -158,7 +143,7 @@ func CustomerPage(req *web.Request) (*ui.Page, error) {
 
 func customerActions(req *web.Request, customer apiv1.Customer) []ui.Link {
 	linkIf := func(right roles.Right, text, verb string) []ui.Link {
-		return req.LinksIf(right, ui.Link{Text: text, URL: ui.Path("customers", customer.ID, verb)})
+		return req.LinkIf(right, text, ui.Path("customers", customer.ID, verb))
 	}
 	actions := linkIf(roles.MayAdminister, "Edit", "change")
 	actions = append(actions, linkIf(roles.MayReadPeople, "Export the data", "export")...)
@@ -173,74 +158,37 @@ func customerActions(req *web.Request, customer apiv1.Customer) []ui.Link {
 
 // addCustomerTables lists a customer's contracts with their pools, and its open requests.
 func addCustomerTables(req *web.Request, page *ui.Page, customer apiv1.Customer) error {
-	pools, err := req.AllPools()
-	if err != nil {
+	pools, poolsErr := req.AllPools()
+	contracts, err := req.AllContracts()
+	if err := cmp.Or(poolsErr, err); err != nil {
 		return err
 	}
-	contracts, err := addCustomerContracts(req, page, customer, pools)
-	if err != nil {
-		return err
+	contracts = ui.Filter(contracts, func(x apiv1.Contract) bool { return x.CustomerID == customer.ID })
+	table := page.AddTable("Contracts", "The customer has no contract.", "Contract", "Valid until", "Pools")
+	for _, contract := range contracts {
+		name := ui.NameCell("contracts", contract.ID)
+		if contract.TrialDays > 0 {
+			name.Text += " (trial)"
+		}
+		var poolLinks ui.Cell
+		for _, pool := range pools {
+			if pool.Definition.Contract == contract.ID || slices.Contains(pool.Definition.MoreContracts, contract.ID) {
+				poolLinks.AddLink(pool.Definition.Name, ui.Path("pools", pool.Definition.Name))
+			}
+		}
+		table.AddRow(name, humanize.LastDay(contract.Expiry), poolLinks)
 	}
 	return addOpenRequests(req, page, contracts)
 }
 
-// addCustomerContracts adds the table of a customer's contracts, and returns their ids.
-func addCustomerContracts(
-	req *web.Request, page *ui.Page, customer apiv1.Customer, pools []apiv1.Pool,
-) ([]string, error) {
-	table := page.AddTable("Contracts", "The customer has no contract.", "Contract", "Valid until", "Pools")
-	var contracts []string
-	after := ""
-	for {
-		query := client.ContractPage{After: after, Limit: web.MaxListLimit}
-		resp, err := req.Client.Contracts(req.Ctx, query, web.LocalRead)
-		if err != nil {
-			return nil, err
-		}
-		for _, contract := range resp.Value.Contracts {
-			if contract.CustomerID != customer.ID {
-				continue
-			}
-			contracts = append(contracts, contract.ID)
-			suffix := ""
-			if contract.TrialDays > 0 {
-				suffix = " (trial)"
-			}
-			name := ui.Cell{Text: contract.ID + suffix, URL: ui.Path("contracts", contract.ID)}
-			table.AddRow(name, humanize.LastDay(contract.Expiry), poolLinks(pools, contract.ID))
-		}
-		after = resp.Value.Next
-		if after == "" {
-			return contracts, nil
-		}
-	}
-}
-
-// poolLinks returns a cell with comma-separated links to the pools that use a contract.
-func poolLinks(pools []apiv1.Pool, contract string) (cell ui.Cell) {
-	for _, pool := range pools {
-		definition := pool.Definition
-		if definition.Contract == contract || slices.Contains(definition.MoreContracts, contract) {
-			separator := ""
-			if cell.Parts != nil {
-				separator = ", "
-			}
-			comma := ui.Link{Text: separator} // without a URL, this is plain text
-			link := ui.Link{Text: definition.Name, URL: ui.Path("pools", definition.Name)}
-			cell.Parts = append(cell.Parts, comma, link)
-		}
-	}
-	return cell
-}
-
 // addOpenRequests adds a table of the open license requests of some contracts, if there are any.
-func addOpenRequests(req *web.Request, page *ui.Page, contracts []string) error {
+func addOpenRequests(req *web.Request, page *ui.Page, contracts []apiv1.Contract) error {
 	var table *ui.Section
 	closeText := closeLabel(req)
 	for _, contract := range contracts {
 		// A contract never has more requests than this, so one page is enough.
 		query := client.NumberPage{Limit: accounts.MaxOpenRequests + accounts.MaxClosedRequests}
-		resp, err := req.Client.LicenseRequests(req.Ctx, contract, query, web.LocalRead)
+		resp, err := req.Client.LicenseRequests(req.Ctx, contract.ID, query, web.LocalRead)
 		if err != nil {
 			return err
 		}
@@ -260,24 +208,18 @@ func addOpenRequests(req *web.Request, page *ui.Page, contracts []string) error 
 // DownloadCustomer streams the same data as `licet customer export`.
 func DownloadCustomer(req *web.Request) (*ui.Page, error) {
 	req.ExtendDeadline(web.ReportTimeout)
-	out := &web.Attachment{Request: req, Name: "customer.json"}
-	_, err := req.Client.ExportCustomer(req.Ctx, req.HTTP.PathValue("customer"), out, web.LocalRead)
-	if err != nil && out.HeadersSent {
-		// Abort the connection, so that the browser doesn't save a truncated file as complete.
-		panic(http.ErrAbortHandler)
-	}
-	return nil, err
+	return req.StreamFile("customer.json", func(w io.Writer) (*client.Answer[struct{}], error) {
+		return req.Client.ExportCustomer(req.Ctx, req.HTTP.PathValue("customer"), w, web.LocalRead)
+	})
 }
 
 // AddCustomerForm sets up a hosted customer from a signed contract, and shows their new tokens once.
 func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 	var order apiv1.CustomerOrder
 
-	form := &ui.Form{
-		Title: "Add a customer", Button: "Add the customer", Back: web.CustomersPath,
-		Lead: "Choose the contract that you signed, or its renewal. A new customer gets a pool, a sign-in and a " +
-			"connection file. A further order adds its seats to the customer's pool.",
-	}
+	form := ui.NewForm("Add a customer", "Add the customer", web.CustomersPath)
+	form.Lead = "Choose the contract that you signed, or its renewal. A new customer gets a pool, a sign-in and a " +
+		"connection file. A further order adds its seats to the customer's pool."
 	readDocument := form.AddDocument(signed.ContractKinds(),
 		apiv1.CodeRevisionStale, apiv1.CodeRevisionConflict, apiv1.CodeContractElsewhere, apiv1.CodeCustomerDiffers)
 	form.AddCheckbox("existing", "This is an additional purchase by an existing customer", &order.Existing)
@@ -296,15 +238,12 @@ func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 		if order.Document, err = readDocument(); err != nil {
 			return setup, err
 		}
-		resp, err := req.Client.AddCustomer(ctx, order)
+		setup, err = web.Value(req.Client.AddCustomer(ctx, order))
 		if client.CodeOf(err) == apiv1.CodeCustomerExists {
 			err = ui.FieldError("existing", "%s Tick this if they are the same company. "+
 				"If not, sign the contract with a different customer name.", ui.AsAPIError(err).Detail)
 		}
-		if err != nil {
-			return setup, err
-		}
-		return resp.Value, nil
+		return setup, err
 	}
 
 	form.DryRun = func(ctx context.Context) ([]string, error) {
@@ -341,18 +280,10 @@ func secretOf(token *apiv1.Token) string {
 }
 
 // EditCustomerForm edits a hosted customer's name, contact address and options.
-func EditCustomerForm(req *web.Request) (*ui.Form, error) {
-	initial, err := customerInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func EditCustomerForm(req *web.Request, initial apiv1.Customer) (*ui.Form, error) {
 	customer := initial
-	form := &ui.Form{
-		Title:    "Edit customer " + customer.Name,
-		Button:   "Save",
-		Back:     ui.Path("customers", customer.ID),
-		Revision: customer.Revision,
-	}
+	form := ui.NewForm("Edit customer "+customer.Name, "Save", ui.Path("customers", customer.ID))
+	form.Revision = customer.Revision
 	form.AddText("name", "Name", &customer.Name).Require().ShowErrors(apiv1.CodeCustomerNameTaken).
 		SetHint("Further contracts can have this name, or the customer's id: " + customer.ID)
 	form.AddText("contact_address", "Contact address", &customer.ContactAddress).
@@ -372,17 +303,10 @@ func EditCustomerForm(req *web.Request) (*ui.Form, error) {
 }
 
 // SuspendCustomerForm denies a customer's checkouts and logins until further notice.
-func SuspendCustomerForm(req *web.Request) (*ui.Form, error) {
-	customer, err := customerInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func SuspendCustomerForm(req *web.Request, customer apiv1.Customer) (*ui.Form, error) {
 	var suspension apiv1.CustomerSuspension
-	form := &ui.Form{
-		Title: "Suspend " + customer.Name + "?", Button: "Suspend the customer",
-		Back: ui.Path("customers", customer.ID),
-		Lead: "Checkouts and logins are denied until you resume the customer. " + noun.SuspensionNote,
-	}
+	form := ui.NewForm("Suspend "+customer.Name+"?", "Suspend the customer", ui.Path("customers", customer.ID))
+	form.Lead = "Checkouts and logins are denied until you resume the customer. " + noun.SuspensionNote
 	form.AddText("contact", "Whom should the users contact?", &suspension.Contact).
 		SetHint("For example, an e-mail address. If you leave this empty, they see the operators' address, " +
 			"if there is one.")
@@ -394,16 +318,8 @@ func SuspendCustomerForm(req *web.Request) (*ui.Form, error) {
 }
 
 // ResumeCustomerForm ends a suspension.
-func ResumeCustomerForm(req *web.Request) (*ui.Form, error) {
-	customer, err := customerInPath(req)
-	if err != nil {
-		return nil, err
-	}
-	form := &ui.Form{
-		Title:  "Resume " + customer.Name + "?",
-		Button: "Resume the customer",
-		Back:   ui.Path("customers", customer.ID),
-	}
+func ResumeCustomerForm(req *web.Request, customer apiv1.Customer) (*ui.Form, error) {
+	form := ui.NewForm("Resume "+customer.Name+"?", "Resume the customer", ui.Path("customers", customer.ID))
 	form.Lead = "The customer's users can check out seats and log in again at once."
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := req.Client.ResumeCustomer(ctx, customer.ID)
@@ -413,19 +329,11 @@ func ResumeCustomerForm(req *web.Request) (*ui.Form, error) {
 }
 
 // RemoveCustomerForm deletes a customer and their data.
-func RemoveCustomerForm(req *web.Request) (*ui.Form, error) {
-	customer, err := customerInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func RemoveCustomerForm(req *web.Request, customer apiv1.Customer) (*ui.Form, error) {
+	form := ui.NewConfirmation("Remove "+customer.Name+"?", "Remove the customer", ui.Path("customers", customer.ID))
+	form.Lead = "You can't undo this, so export the customer's data first."
 
-	form := &ui.Form{
-		Title: "Remove " + customer.Name + "?", Button: "Remove the customer",
-		Back: ui.Path("customers", customer.ID), DryRunOnOpen: true,
-		Lead: "You can't undo this, so export the customer's data first.",
-	}
-
-	form.DryRun = func(ctx context.Context) ([]string, error) {
+	form.PreviewAndApply(customer.Name+" was removed.", func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.RemoveCustomer(ctx, customer.ID)
 		if err != nil {
 			return nil, err
@@ -435,11 +343,6 @@ func RemoveCustomerForm(req *web.Request) (*ui.Form, error) {
 			lines = append(lines, "What remains: "+remainder.What+". "+remainder.Why)
 		}
 		return lines, nil
-	}
-
-	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := req.Client.RemoveCustomer(ctx, customer.ID)
-		return customer.Name + " was removed.", err
-	}
+	})
 	return form, nil
 }

@@ -25,7 +25,7 @@ func RequestsPage(req *web.Request) (*ui.Page, error) {
 		page.Title = "Requests from customers"
 		page.Lead = "To grant a request, sign a revision of its contract that lists the request's number under answers."
 	}
-	page.Actions = req.LinksIf(roles.MayOpenRequests, ui.Link{Text: "Request more", URL: "/new/request"})
+	page.Actions = req.LinkIf(roles.MayOpenRequests, "Request more", "/new/request")
 	contract, err := instanceContract(req)
 	if err != nil {
 		return nil, err
@@ -34,20 +34,19 @@ func RequestsPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-// instanceContract is for a user who signed in with the token of an instance, which is one installation of an
-// application. It returns the instance's contract, with only its ID and the names of its areas. For other users, the
-// contract is empty.
+// instanceContract returns the contract of a user who signed in with an instance's token, with only its ID and the
+// names of its areas. For other users, the contract is empty.
 func instanceContract(req *web.Request) (*apiv1.Contract, error) {
 	contract := &apiv1.Contract{Areas: map[string]apiv1.ContractArea{}}
 	if req.User.Instance == 0 {
 		return contract, nil
 	}
-	resp, err := req.Client.Instance(req.Ctx, req.User.Instance, web.LocalRead)
+	instance, err := web.Read(req, req.Client.Instance, req.User.Instance)
 	if err != nil {
 		return nil, err
 	}
-	contract.ID = resp.Value.Contract
-	for name := range resp.Value.Areas {
+	contract.ID = instance.Contract
+	for name := range instance.Areas {
 		contract.Areas[name] = apiv1.ContractArea{}
 	}
 	return contract, nil
@@ -56,20 +55,17 @@ func instanceContract(req *web.Request) (*apiv1.Contract, error) {
 func addRequestTable(req *web.Request, page *ui.Page, contract string) {
 	table := page.AddTable("Requests", "There are no requests.", noun.RequestColumns.Titles("")...)
 	closeText := closeLabel(req)
-	web.FillTable(req, table, "requests", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
+	web.FillTable(req, table, "requests", func(after uint64, limit int) (uint64, error) {
 		query := client.NumberPage{After: after, Limit: limit}
-		resp, err := req.Client.LicenseRequests(req.Ctx, contract, query, web.LocalRead)
-		if err != nil {
-			return 0, err
-		}
-		for _, request := range resp.Value.Requests {
+		list, err := web.Value(req.Client.LicenseRequests(req.Ctx, contract, query, web.LocalRead))
+		for _, request := range list.Requests {
 			var actions []ui.Link
 			if request.State == "open" {
 				actions = closeLink(req, request, closeText)
 			}
 			req.AddRow(table, noun.RequestColumns.Values(request, actions))
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 }
 
@@ -90,8 +86,7 @@ func closeLabel(req *web.Request) string {
 	return "Withdraw"
 }
 
-// A request is either for named users in an area (a part of an application), or for seats of a product. The form
-// offers both in one list, and an option's prefix says which of the two it is.
+// The form offers named users in areas and seats of products in one list. An option's prefix says which it is.
 const (
 	areaOptionPrefix    = "users in "
 	productOptionPrefix = "seats of "
@@ -99,11 +94,20 @@ const (
 
 // OpenRequestForm records a license request.
 func OpenRequestForm(req *web.Request) (*ui.Form, error) {
-	contract, err := contractForNewRequest(req)
+	contract, err := instanceContract(req)
+	if err == nil && contract.ID == "" {
+		contract, err = req.ContractOrShowChooser()
+	}
 	if contract == nil {
 		return nil, err
 	}
-	options := licenseRequestOptions(contract)
+	var options []string
+	for _, name := range ui.SortedKeys(contract.Areas) {
+		options = append(options, areaOptionPrefix+name)
+	}
+	for _, name := range ui.SortedKeys(contract.Products) {
+		options = append(options, productOptionPrefix+name)
+	}
 	newRequest := apiv1.LicenseRequestOpening{Contract: contract.ID}
 	// A link to this form can preselect an area or a product.
 	selected := areaOptionPrefix + req.Query.Get("area")
@@ -119,12 +123,8 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 		button = "Send the request"
 	}
 
-	form := &ui.Form{
-		Title:  "Request more from the vendor",
-		Lead:   "The request is for contract " + contract.ID + ". " + deliveryNote,
-		Button: button,
-		Back:   "/requests",
-	}
+	form := ui.NewForm("Request more from the vendor", button, "/requests")
+	form.Lead = "The request is for contract " + contract.ID + ". " + deliveryNote
 	form.AddSelect("area", "What do you need?", &selected, options...).Require()
 	ui.AddNumber(form, "seats", "How many?", &newRequest.Seats).Require().
 		ShowErrors(apiv1.CodeRequestTooSmall, apiv1.CodeRequestTooLarge).
@@ -143,56 +143,24 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 			newRequest.Product = strings.TrimPrefix(selected, productOptionPrefix)
 		}
 		newRequest.From = strings.TrimPrefix(newRequest.From, buyMoreOption) // the API expects "" for a purchase
-		resp, err := req.Client.OpenRequest(ctx, newRequest)
-		if err != nil {
-			return "", err
-		}
-		return "Request " + humanize.FormatUint(resp.Value.ID) + " is recorded. " + deliveryNote, nil
+		request, err := web.Value(req.Client.OpenRequest(ctx, newRequest))
+		return "Request " + humanize.FormatUint(request.ID) + " is recorded. " + deliveryNote, err
 	}
 	return form, nil
 }
 
-// contractForNewRequest returns the contract of the user's instance, or else the one that the user has chosen. If they
-// have yet to choose, it responds with a list of contracts or a redirect, and returns nil without an error.
-func contractForNewRequest(req *web.Request) (*apiv1.Contract, error) {
-	contract, err := instanceContract(req)
-	if err != nil {
-		return nil, err
-	}
-	if contract.ID == "" {
-		return req.ContractOrShowChooser()
-	}
-	return contract, nil
-}
-
-// licenseRequestOptions lists what a customer can request under a contract.
-func licenseRequestOptions(contract *apiv1.Contract) []string {
-	var options []string
-	for _, name := range ui.SortedKeys(contract.Areas) {
-		options = append(options, areaOptionPrefix+name)
-	}
-	for _, name := range ui.SortedKeys(contract.Products) {
-		options = append(options, productOptionPrefix+name)
-	}
-	return options
-}
-
 // CloseRequestForm rejects or withdraws a license request.
 func CloseRequestForm(req *web.Request) (*ui.Form, error) {
-	resp, err := req.Client.LicenseRequest(req.Ctx, req.PathID(), web.LocalRead)
+	request, err := web.Read(req, req.Client.LicenseRequest, req.PathID())
 	if err != nil {
 		return nil, err
 	}
-	outcome := "withdrawn"
+	closing := apiv1.LicenseRequestClosing{As: "withdrawn"}
 	if isVendor(req) {
-		outcome = "rejected"
+		closing.As = "rejected"
 	}
-	closing := apiv1.LicenseRequestClosing{As: outcome}
-	form := &ui.Form{
-		Title:  closeLabel(req) + " the request for " + noun.DescribeRequest(resp.Value) + "?",
-		Button: closeLabel(req),
-		Back:   "/requests",
-	}
+	form := ui.NewForm(closeLabel(req)+" the request for "+noun.DescribeRequest(request)+"?", closeLabel(req),
+		"/requests")
 	form.AddText("note", "Reason", &closing.Note)
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := req.Client.CloseRequest(ctx, req.PathID(), closing)

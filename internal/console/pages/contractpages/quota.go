@@ -28,7 +28,7 @@ func QuotasPage(req *web.Request) (*ui.Page, error) {
 		return nil, ui.ErrNoPage
 	}
 	contract := req.HTTP.PathValue("contract")
-	resp, err := req.Client.Shares(req.Ctx, contract, web.LocalRead)
+	list, err := web.Read(req, req.Client.Shares, contract)
 	if err != nil {
 		return nil, err
 	}
@@ -41,29 +41,24 @@ func QuotasPage(req *web.Request) (*ui.Page, error) {
 	}
 	addLink := ui.Link{Text: "Add a quota", URL: base + "/change", Primary: true}
 	page.Actions = slices.Concat(req.LinksIf(roles.MayAdminister, addLink),
-		req.LinksIf(roles.MayReadContracts, ui.Link{Text: "Back to the contract", URL: ui.Path("contracts", contract)}))
-	for _, quota := range resp.Value.Shares {
+		req.LinkIf(roles.MayReadContracts, "Back to the contract", ui.Path("contracts", contract)))
+	for _, quota := range list.Shares {
 		table := page.AddTable("Site "+quota.Site, "This site can't use anything from this contract.", "Quota", "Used")
 		for _, line := range quota.Lines {
-			label := ui.Cell{
-				Text:  "Seats of ",
-				Parts: []ui.Link{{Text: line.Name, URL: ui.Path("products", line.Name)}},
-			}
+			label := ui.Cell{Text: "Seats of ", Parts: ui.LinkTo(line.Name, ui.Path("products", line.Name))}
 			if line.Of == areaLine {
 				label = ui.Cell{Text: "Users in " + line.Name}
 			}
 			table.AddRow(label, noun.Usage{Used: line.Taken, Size: line.Share})
 		}
-		for _, text := range noun.QuotaExcess(quota) {
-			page.AddNote("warn", nil, "%s", text)
-		}
+		page.AddNotes("warn", noun.QuotaExcess(quota)...)
 		site := ui.QueryString("site", quota.Site)
 		table.HalfWidth = true
 		table.Actions = req.LinksIf(roles.MayAdminister,
 			ui.Link{Text: "Edit", URL: base + "/change" + site, Subject: quota.Site},
 			ui.Link{Text: "Remove", URL: base + "/remove" + site, Subject: quota.Site})
 	}
-	if len(resp.Value.Shares) == 0 {
+	if len(list.Shares) == 0 {
 		page.AddTable("Sites", "No site has a quota.")
 	}
 	return page, nil
@@ -72,19 +67,12 @@ func QuotasPage(req *web.Request) (*ui.Page, error) {
 // quotaInURL returns the quota of the site in the URL. If the site has none, its revision is
 // client.AbsentRevision.
 func quotaInURL(req *web.Request) (apiv1.Share, error) {
-	quota := apiv1.Share{
-		Contract: req.HTTP.PathValue("contract"),
-		Site:     req.Query.Get("site"),
-		Revision: client.AbsentRevision,
+	contract, site := req.HTTP.PathValue("contract"), req.Query.Get("site")
+	list, err := web.Read(req, req.Client.Shares, contract)
+	if quota, found := ui.Find(list.Shares, func(s apiv1.Share) bool { return s.Site == site }); found {
+		return quota, nil
 	}
-	resp, err := req.Client.Shares(req.Ctx, quota.Contract, web.LocalRead)
-	if err != nil {
-		return quota, err
-	}
-	if i := slices.IndexFunc(resp.Value.Shares, func(s apiv1.Share) bool { return s.Site == quota.Site }); i >= 0 {
-		quota = resp.Value.Shares[i]
-	}
-	return quota, nil
+	return apiv1.Share{Contract: contract, Site: site, Revision: client.AbsentRevision}, err
 }
 
 // EditQuotaForm adds or edits a site's quota.
@@ -98,12 +86,8 @@ func EditQuotaForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 
-	form := &ui.Form{
-		Title:    "Edit the quota of site " + quota.Site,
-		Button:   "Save",
-		Back:     ui.Path("contracts", contract.ID, "shares"),
-		Revision: quota.Revision,
-	}
+	form := ui.NewForm("Edit the quota of site "+quota.Site, "Save", ui.Path("contracts", contract.ID, "shares"))
+	form.Revision = quota.Revision
 	form.Lead = "Enter how much of contract " + contract.ID + " the site's instances and pools may use in total. " +
 		"An empty field means a quota of 0."
 	if quota.Site == "" {
@@ -171,13 +155,12 @@ func addQuotaFields(form *ui.Form, contract *apiv1.Contract, quota apiv1.Share) 
 		}
 	}
 	// The quota may also limit areas and products that the contract no longer has.
-	const nonePurchased = 0
 	for _, line := range quota.Lines {
 		switch {
 		case line.Of == areaLine && areas[line.Name] == nil:
-			areas[line.Name] = addQuotaField(form, quota, areaLine, line.Name, nonePurchased)
+			areas[line.Name] = addQuotaField(form, quota, areaLine, line.Name, 0)
 		case line.Of != areaLine && products[line.Name] == nil:
-			products[line.Name] = addQuotaField(form, quota, productLine, line.Name, nonePurchased)
+			products[line.Name] = addQuotaField(form, quota, productLine, line.Name, 0)
 		}
 	}
 	return areas, products
@@ -186,35 +169,27 @@ func addQuotaFields(form *ui.Form, contract *apiv1.Contract, quota apiv1.Share) 
 // addQuotaField adds the field for one area or product, filled in with its current limit. It returns the number that
 // the field writes into.
 func addQuotaField(form *ui.Form, quota apiv1.Share, kind, name string, purchased uint64) *uint64 {
-	var limit uint64
-	isThisLine := func(l apiv1.ShareLine) bool { return l.Of == kind && l.Name == name }
-	if i := slices.IndexFunc(quota.Lines, isThisLine); i >= 0 {
-		limit = quota.Lines[i].Share
-	}
+	line, _ := ui.Find(quota.Lines, func(l apiv1.ShareLine) bool { return l.Of == kind && l.Name == name })
 	fieldPrefix, labelPrefix := "products.", "Seats of "
 	if kind == areaLine {
-		fieldPrefix = "areas."
-		labelPrefix = "Users in "
+		fieldPrefix, labelPrefix = "areas.", "Users in "
 	}
-	ui.AddNumber(form, fieldPrefix+name, labelPrefix+name, &limit).LimitRange(0, signed.MaxQuantity).
+	ui.AddNumber(form, fieldPrefix+name, labelPrefix+name, &line.Share).LimitRange(0, signed.MaxQuantity).
 		SetHint(fmt.Sprintf("The contract has %d.", purchased))
-	return &limit
+	return &line.Share
 }
 
 // suggestSites suggests the sites that have pools or instances of a contract.
 func suggestSites(req *web.Request, contract string) []string {
 	sites := map[string]bool{}
 	query := client.PoolPage{Contract: contract, Limit: web.MaxListLimit}
-	if resp, err := req.Client.Pools(req.Ctx, query, web.LocalRead); err == nil {
-		for _, pool := range resp.Value.Pools {
-			sites[pool.Definition.Site] = true
-		}
+	pools, _ := web.Read(req, req.Client.Pools, query) // the form works without suggestions
+	for _, pool := range pools.Pools {
+		sites[pool.Definition.Site] = true
 	}
-	firstPage := client.InstancePage{Contract: contract, Limit: web.MaxListLimit}
-	if resp, err := req.Client.Instances(req.Ctx, firstPage, web.LocalRead); err == nil {
-		for _, instance := range resp.Value.Instances {
-			sites[instance.Site] = true
-		}
+	instances, _ := web.Read(req, req.Client.Instances, client.InstancePage{Contract: contract, Limit: query.Limit})
+	for _, instance := range instances.Instances {
+		sites[instance.Site] = true
 	}
 	delete(sites, "")
 	return ui.SortedKeys(sites)
@@ -226,13 +201,13 @@ func RemoveQuotaForm(req *web.Request) (*ui.Form, error) {
 	if err == nil && quota.Revision == client.AbsentRevision {
 		err = ui.Errorf(http.StatusNotFound, "This site has no quota. Somebody may have removed it.")
 	}
-	return &ui.Form{
-		Title:  "Remove the quota of site " + quota.Site + "?",
-		Lead:   "The site can then use all of contract " + quota.Contract + ".",
-		Button: "Remove the quota", Back: ui.Path("contracts", quota.Contract, "shares"), Revision: quota.Revision,
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := req.Client.RemoveShare(ctx, quota.Contract, quota.Site)
-			return "Site " + quota.Site + " no longer has a quota.", err
-		},
-	}, err
+	form := ui.NewForm("Remove the quota of site "+quota.Site+"?", "Remove the quota",
+		ui.Path("contracts", quota.Contract, "shares"))
+	form.Lead = "The site can then use all of contract " + quota.Contract + "."
+	form.Revision = quota.Revision
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.RemoveShare(ctx, quota.Contract, quota.Site)
+		return "Site " + quota.Site + " no longer has a quota.", err
+	}
+	return form, err
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"net/http"
-	"slices"
 	"strings"
 	"time"
 
@@ -43,8 +42,7 @@ func VendorsPage(req *web.Request) (*ui.Page, error) {
 // isFirstVendor reports whether the cluster was created with this vendor. Only the first vendor can be renamed. Until
 // then it has the placeholder name contracts.FirstVendor, which keeps working in URLs afterwards.
 func isFirstVendor(vendor apiv1.Vendor) bool {
-	wasAddedLater := vendor.Admitted != nil
-	return vendor.Name == contracts.FirstVendor || !wasAddedLater
+	return vendor.Name == contracts.FirstVendor || vendor.Admitted == nil
 }
 
 func vendorLinks(req *web.Request, vendor apiv1.Vendor) (links []ui.Link) {
@@ -53,15 +51,12 @@ func vendorLinks(req *web.Request, vendor apiv1.Vendor) (links []ui.Link) {
 			ui.Link{Text: "Add again", URL: "/new/vendor" + ui.QueryString("name", vendor.Name), Subject: vendor.Name})
 	}
 	if isFirstVendor(vendor) {
-		label := "Rename"
+		target := ui.Path("vendors", contracts.FirstVendor, "rename")
+		rename := ui.Link{Text: "Rename", URL: target, Subject: vendor.Name}
 		if vendor.Name == contracts.FirstVendor {
-			label = "Set a name"
+			rename.Text = "Set a name"
 		}
-		links = append(links, ui.Link{
-			Text:    label,
-			URL:     ui.Path("vendors", contracts.FirstVendor, "rename"),
-			Subject: vendor.Name,
-		})
+		links = append(links, rename)
 	}
 	removeLink := ui.Link{Text: "Remove", URL: ui.Path("vendors", vendor.Name, "remove"), Subject: vendor.Name}
 	return req.LinksIf(roles.MayAdminister, append(links, removeLink)...)
@@ -75,8 +70,7 @@ func vendorInPath(req *web.Request) (apiv1.Vendor, error) {
 	}
 	name := req.HTTP.PathValue("vendor")
 	for _, vendor := range resp.Value.Vendors {
-		matchesAsFirst := name == contracts.FirstVendor && isFirstVendor(vendor)
-		if vendor.Name == name || matchesAsFirst {
+		if vendor.Name == name || name == contracts.FirstVendor && isFirstVendor(vendor) {
 			return vendor, nil
 		}
 	}
@@ -89,11 +83,10 @@ func VendorPage(req *web.Request) (*ui.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	title := "Vendor " + vendor.Name
+	page := &ui.Page{Title: "Vendor " + vendor.Name, Actions: vendorLinks(req, vendor)}
 	if vendor.Name == contracts.FirstVendor {
-		title = "Your first vendor"
+		page.Title = "Your first vendor"
 	}
-	page := &ui.Page{Title: title, Actions: vendorLinks(req, vendor)}
 	if vendor.Removed != nil {
 		return removedVendorPage(req, page, vendor)
 	}
@@ -101,10 +94,16 @@ func VendorPage(req *web.Request) (*ui.Page, error) {
 		strings.Join(vendor.Keys, " or ") + "."
 	page.Actions = append(req.LoadContractLink(), page.Actions...)
 
-	if err := addVendorContractTable(req, page, vendor); err != nil {
-		return nil, err
+	all, err := req.AllContracts()
+	table := page.AddTable("Contracts", "No contract of this vendor is loaded yet.", "Contract", "Customer", "")
+	for _, contract := range all {
+		// A contract without a vendor belongs to the first vendor.
+		if contract.Vendor == vendor.Name || contract.Vendor == "" && isFirstVendor(vendor) {
+			table.AddRow(ui.NameCell("contracts", contract.ID), contract.Customer, contractLinks(req, contract.ID))
+		}
 	}
-	return page, nil
+	req.Paginate(table)
+	return page, err
 }
 
 // removedVendorPage asks for a contract's ID, and then redirects to that contract's usage. The user has to enter the ID
@@ -123,43 +122,14 @@ func removedVendorPage(req *web.Request, page *ui.Page, vendor apiv1.Vendor) (*u
 	return page, nil
 }
 
-// addVendorContractTable reads all contracts from the API, and lists those of one vendor.
-func addVendorContractTable(req *web.Request, page *ui.Page, vendor apiv1.Vendor) error {
-	table := page.AddTable("Contracts", "No contract of this vendor is loaded yet.", "Contract", "Customer", "")
-	for after := ""; ; {
-		query := client.ContractPage{After: after, Limit: web.MaxListLimit}
-		resp, err := req.Client.Contracts(req.Ctx, query, web.LocalRead)
-		if err != nil {
-			return err
-		}
-		for _, contract := range resp.Value.Contracts {
-			// A contract without a vendor belongs to the first vendor.
-			matchesAsFirst := contract.Vendor == "" && isFirstVendor(vendor)
-			if contract.Vendor == vendor.Name || matchesAsFirst {
-				table.AddRow(ui.Cell{Text: contract.ID, URL: ui.Path("contracts", contract.ID)},
-					contract.Customer, contractLinks(req, contract.ID))
-			}
-		}
-		after = resp.Value.Next
-		if after == "" {
-			req.Paginate(table)
-			return nil
-		}
-	}
-}
-
 // AddVendorForm adds a vendor with its public keys.
 func AddVendorForm(req *web.Request) (*ui.Form, error) {
 	var keys []byte
 	var pasted string
 	name := req.Query.Get("name")
 
-	form := &ui.Form{
-		Title:  "Add a vendor",
-		Lead:   "After you add a vendor, only the vendor can change its keys.",
-		Button: "Add the vendor",
-		Back:   vendorsPath,
-	}
+	form := ui.NewForm("Add a vendor", "Add the vendor", vendorsPath)
+	form.Lead = "After you add a vendor, only the vendor can change its keys."
 	form.AddName("name", "Name", &name).ShowErrors(apiv1.CodeVendorExists)
 	form.AddUpload("Public key file", &keys).ShowErrors(apiv1.CodeVendorKeyTaken).
 		SetHint("You get this file from the vendor. It is usually called vendor.pub.")
@@ -171,7 +141,14 @@ func AddVendorForm(req *web.Request) (*ui.Form, error) {
 			field = "keys"
 			keys = []byte(pasted)
 		}
-		return checkVendorKeysField(field, keys)
+		switch _, err := client.ParsePublicKeys(keys); {
+		case err == nil:
+			return nil
+		case len(keys) == 0:
+			return ui.FieldError(field, "Choose the vendor's file, or paste its text below.")
+		default:
+			return ui.InvalidInput(field, err)
+		}
 	}
 
 	form.DryRun = func(ctx context.Context) ([]string, error) {
@@ -189,18 +166,6 @@ func AddVendorForm(req *web.Request) (*ui.Form, error) {
 	return form, nil
 }
 
-// checkVendorKeysField returns an error for a form's field, unless it holds valid public keys.
-func checkVendorKeysField(field string, keys []byte) error {
-	_, err := client.ParsePublicKeys(keys)
-	if err == nil {
-		return nil
-	}
-	if len(keys) == 0 {
-		return ui.FieldError(field, "Choose the vendor's file, or paste its text below.")
-	}
-	return ui.FieldError(field, "%s", ui.Sentence(err.Error()))
-}
-
 // RenameVendorForm names the cluster's first vendor.
 func RenameVendorForm(req *web.Request) (*ui.Form, error) {
 	vendor, err := vendorInPath(req)
@@ -211,7 +176,8 @@ func RenameVendorForm(req *web.Request) (*ui.Form, error) {
 	if vendor.Name != contracts.FirstVendor {
 		name = vendor.Name
 	}
-	form := &ui.Form{Title: "Set the vendor's name", Button: "Save", Back: vendorsPath, Revision: vendor.Revision}
+	form := ui.NewForm("Set the vendor's name", "Save", vendorsPath)
+	form.Revision = vendor.Revision
 	form.AddName("name", "Name", &name).ShowErrors(apiv1.CodeVendorExists)
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := req.Client.RenameVendor(ctx, req.HTTP.PathValue("vendor"), name)
@@ -227,30 +193,28 @@ func RemoveVendorForm(req *web.Request) (*ui.Form, error) {
 	if name == contracts.FirstVendor {
 		title = "Remove your first vendor?"
 	}
-	return &ui.Form{
-		Title:  title,
-		Lead:   "You can remove a vendor only if its contracts have no pools or instances.",
-		Button: "Remove the vendor", Back: vendorsPath, DryRunOnOpen: true,
-		DryRun: func(ctx context.Context) ([]string, error) {
-			resp, err := req.Client.RemoveVendor(ctx, name)
-			if client.CodeOf(err) == apiv1.CodeVendorInUse {
-				return nil, ui.Errorf(http.StatusConflict, "%s Delete the vendor's pools and instances first.",
-					ui.ErrorMessage(err))
-			}
-			if err != nil {
-				return nil, err
-			}
-			return []string{
-				noun.DescribeVendorChange(resp.Value),
-				"The vendor's license requests and quotas will be deleted. " +
-					"If you add the vendor again, its contracts are restored.",
-			}, nil
-		},
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := req.Client.RemoveVendor(ctx, name)
-			return "The vendor was removed.", err
-		},
-	}, nil
+	form := ui.NewConfirmation(title, "Remove the vendor", vendorsPath)
+	form.Lead = "You can remove a vendor only if its contracts have no pools or instances."
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		resp, err := req.Client.RemoveVendor(ctx, name)
+		if client.CodeOf(err) == apiv1.CodeVendorInUse {
+			return nil, ui.Errorf(http.StatusConflict, "%s Delete the vendor's pools and instances first.",
+				ui.ErrorMessage(err))
+		}
+		if err != nil {
+			return nil, err
+		}
+		return []string{
+			noun.DescribeVendorChange(resp.Value),
+			"The vendor's license requests and quotas will be deleted. " +
+				"If you add the vendor again, its contracts are restored.",
+		}, nil
+	}
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.RemoveVendor(ctx, name)
+		return "The vendor was removed.", err
+	}
+	return form, nil
 }
 
 // usageMonths is how many months the usage report offers.
@@ -276,7 +240,12 @@ func UsageReportPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{
 		Title:  "Usage report for contract " + contract,
 		Lead:   "The vendor uses this report for billing. It contains no names of people.",
-		Filter: monthFilter(currentMonth, month),
+		Filter: &ui.Form{Button: "Show"},
+	}
+	months := page.Filter.AddSelect("month", "Month", new(month.Format(monthLayout)))
+	for i := range usageMonths {
+		option := currentMonth.AddDate(0, -i, 0)
+		months.AddOption(option.Format(monthLayout), option.Format("January 2006"))
 	}
 	// The API rejects the parameter "month" if the cluster has no records of that month.
 	monthRejected := client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "month: ")
@@ -300,18 +269,6 @@ func UsageReportPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-func monthFilter(currentMonth, chosen time.Time) *ui.Form {
-	form := &ui.Form{Button: "Show"}
-	field := form.AddSelect("month", "Month", new(chosen.Format(monthLayout)))
-	field.Labels = map[string]string{}
-	for i := range usageMonths {
-		month := currentMonth.AddDate(0, -i, 0)
-		field.Options = append(field.Options, month.Format(monthLayout))
-		field.Labels[month.Format(monthLayout)] = month.Format("January 2006")
-	}
-	return form
-}
-
 // addUsageNotes points out gaps in the data. The report's months are in UTC.
 func addUsageNotes(page *ui.Page, usage apiv1.ContractUsage, month time.Time) {
 	formatUTC := func(t time.Time) string { return t.UTC().Format("2 Jan 2006, 15:04 UTC") }
@@ -332,8 +289,7 @@ func addUsageNotes(page *ui.Page, usage apiv1.ContractUsage, month time.Time) {
 
 func addUsageTables(page *ui.Page, usage apiv1.ContractUsage, month time.Time) {
 	period := " in " + month.Format("January 2006")
-	onlyNamedUsers := len(usage.Products) == 0 && len(usage.Areas) > 0
-	if !onlyNamedUsers {
+	if len(usage.Products) > 0 || len(usage.Areas) == 0 {
 		addSeatUsageTable(page, "Seats"+period, usage)
 	}
 	if len(usage.Areas) > 0 {
@@ -352,32 +308,25 @@ func addSeatUsageTable(page *ui.Page, title string, usage apiv1.ContractUsage) {
 		if usage.DetailedFrom != nil {
 			seatHours = roundedUsageHours(product.SeatSeconds)
 		}
-		nameCell := ui.Cell{Text: name, URL: ui.Path("products", name)}
-		table.AddRow(nameCell, product.Peak, product.Overdraft, seatHours, productUsageNotes(product))
+		var notes []string
+		if product.PeakUnits != 0 {
+			notes = append(notes, fmt.Sprintf("A peak of %s, and %.1f unit hours.",
+				humanize.Plural(product.PeakUnits, "unit"), roundedUsageHours(product.UnitSeconds)))
+		}
+		if product.EarlyReturns != 0 {
+			notes = append(notes, humanize.Plural(product.EarlyReturns, "borrowed seat")+" returned early.")
+		}
+		nameCell := ui.NameCell("products", name)
+		table.AddRow(nameCell, product.Peak, product.Overdraft, seatHours, strings.Join(notes, " "))
 	}
 	// Drop the last column if no product has a note.
 	const notesColumn = 4
-	hasNote := func(row []ui.Cell) bool { return row[notesColumn].Text != "" }
-	if !slices.ContainsFunc(table.Rows, hasNote) {
+	if table.IsBlankColumn(notesColumn) {
 		table.Head = table.Head[:notesColumn]
 		for i := range table.Rows {
 			table.Rows[i] = table.Rows[i][:notesColumn]
 		}
 	}
-}
-
-// productUsageNotes describes the units that a product used and its borrowed seats that were returned early, if any.
-func productUsageNotes(product apiv1.PeakUsage) string {
-	units := ""
-	if product.PeakUnits != 0 {
-		units = fmt.Sprintf("A peak of %s, and %.1f unit hours.",
-			humanize.Plural(product.PeakUnits, "unit"), roundedUsageHours(product.UnitSeconds))
-	}
-	earlyReturns := ""
-	if product.EarlyReturns != 0 {
-		earlyReturns = humanize.Plural(product.EarlyReturns, "borrowed seat") + " returned early."
-	}
-	return humanize.JoinNonEmpty(" ", units, earlyReturns)
 }
 
 // roundedUsageHours converts seconds to hours, with one decimal place.

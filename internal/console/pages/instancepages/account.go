@@ -30,22 +30,27 @@ func addAccountTable(req *web.Request, page *ui.Page, serial uint64) {
 		empty = "This instance has no users yet."
 	}
 
-	const buttonsHeading = ""
-	table := page.AddTable("Named users", empty, noun.AccountColumns.Titles(buttonsHeading)...)
+	table := page.AddTable("Named users", empty, noun.AccountColumns.Titles("")...)
 	instancePath := ui.Path("instances", serial)
 	// Some applications tell licet only how many users they have. Listing their users fails with a specific code.
 	reportsOnlyCounts := false
-	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
-		resp, err := req.Client.Accounts(req.Ctx, serial, client.AccountPage{After: after, Limit: limit},
-			req.SearchOption(), web.LocalRead)
+	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+		list, err := web.Value(req.Client.Accounts(req.Ctx, serial, client.AccountPage{After: after, Limit: limit},
+			req.SearchOption(), web.LocalRead))
 		reportsOnlyCounts = client.CodeOf(err) == apiv1.CodeInstanceReports
-		if err != nil {
-			return "", err
+		for _, account := range list.Accounts {
+			query := ui.QueryString("account", account.Name)
+			verb := "Unblock"
+			if account.State == apiv1.AccountStateActive {
+				verb = "Block"
+			}
+			actions := req.LinksIf(roles.MayManageAccounts,
+				ui.Link{Text: verb, URL: instancePath + "/" + strings.ToLower(verb) + query, Subject: account.Name},
+				ui.Link{Text: "Delete", URL: instancePath + "/delete" + query, Subject: account.Name})
+			nameCell := req.AddRow(table, noun.AccountColumns.Values(account, actions))
+			*nameCell = req.PersonCell(account.Name)
 		}
-		for _, account := range resp.Value.Accounts {
-			addNamedUserRow(req, table, instancePath, account)
-		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 	if reportsOnlyCounts {
 		table.Empty = "The application manages its own users and reports only their number. " +
@@ -64,28 +69,13 @@ func addAccountTable(req *web.Request, page *ui.Page, serial uint64) {
 	)
 }
 
-// addNamedUserRow adds a user with the buttons that change them. instancePath is the path of the instance's page.
-func addNamedUserRow(req *web.Request, table *ui.Section, instancePath string, account apiv1.Account) {
-	query := ui.QueryString("account", account.Name)
-	verb := "Unblock"
-	if account.State == apiv1.AccountStateActive {
-		verb = "Block"
-	}
-	actions := req.LinksIf(roles.MayManageAccounts,
-		ui.Link{Text: verb, URL: instancePath + "/" + strings.ToLower(verb) + query, Subject: account.Name},
-		ui.Link{Text: "Delete", URL: instancePath + "/delete" + query, Subject: account.Name})
-	// AddRow returns the row's first cell. Replace the plain name in it with a link to the person.
-	nameCell := req.AddRow(table, noun.AccountColumns.Values(account, actions))
-	*nameCell = req.PersonCell(account.Name)
-}
-
 // DownloadAccounts sends an instance's named users as a spreadsheet.
 func DownloadAccounts(req *web.Request) (*ui.Page, error) {
-	resp, err := req.Client.ExportAccounts(req.Ctx, req.PathID(), web.LocalRead)
+	export, err := web.Read(req, req.Client.ExportAccounts, req.PathID())
 	if err != nil {
 		return nil, err
 	}
-	rows, err := csv.NewReader(bytes.NewReader(resp.Value)).ReadAll()
+	rows, err := csv.NewReader(bytes.NewReader(export)).ReadAll()
 	if err != nil {
 		return nil, err
 	}
@@ -93,17 +83,9 @@ func DownloadAccounts(req *web.Request) (*ui.Page, error) {
 }
 
 // AddAccountForm adds a named user to an instance.
-func AddAccountForm(req *web.Request) (*ui.Form, error) {
-	instance, err := instanceInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func AddAccountForm(req *web.Request, instance apiv1.Instance) (*ui.Form, error) {
 	var account apiv1.AccountCreation
-	form := &ui.Form{
-		Title:  "Add a user to " + instance.Name,
-		Button: "Add the user",
-		Back:   ui.Path("instances", instance.Serial),
-	}
+	form := ui.NewForm("Add a user to "+instance.Name, "Add the user", ui.Path("instances", instance.Serial))
 	form.AddText("name", "Name", &account.Name).Require().ShowErrors(apiv1.CodeAccountExists).
 		SetHint("The name that the user logs in with.")
 	form.AddSelect("area", "Area", &account.Area, ui.SortedKeys(instance.Areas)...).
@@ -145,29 +127,22 @@ func changeStateTo(req *web.Request, state apiv1.AccountState) accountChange {
 // completes "NAME was ...", and effect follows the name in the preview.
 func accountForm(req *web.Request, verb, pastTense, effect string, change accountChange) *ui.Form {
 	name := req.Query.Get("account")
-	return &ui.Form{
-		Title: verb + " " + name + "?", Button: verb, Back: ui.Path("instances", req.PathID()), DryRunOnOpen: true,
-		DryRun: func(ctx context.Context) ([]string, error) {
-			resp, err := change(ctx, req.PathID(), name)
-			if err != nil {
-				return nil, err
-			}
-			result := resp.Value
-			return []string{
-				name + " " + effect + ".",
-				fmt.Sprintf("Area %s will have %d of %d users active.", result.Account.Area,
-					result.Totals.Active, result.Totals.Maximum),
-			}, nil
-		},
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := change(ctx, req.PathID(), name)
-			return name + " was " + pastTense + ".", err
-		},
-	}
+	form := ui.NewConfirmation(verb+" "+name+"?", verb, ui.Path("instances", req.PathID()))
+	form.PreviewAndApply(name+" was "+pastTense+".", func(ctx context.Context) ([]string, error) {
+		result, err := web.Value(change(ctx, req.PathID(), name))
+		if err != nil {
+			return nil, err
+		}
+		return []string{
+			name + " " + effect + ".",
+			fmt.Sprintf("Area %s will have %d of %d users active.", result.Account.Area,
+				result.Totals.Active, result.Totals.Maximum),
+		}, nil
+	})
+	return form
 }
 
-// A named user is dormant if they haven't logged in to an instance (an installation of an application) for some days.
-// Blocking them frees their license. An administrator can do that once, or set a rule that does it every night.
+// Blocking a dormant user frees their license. An administrator can do that once, or set a rule for every night.
 
 // defaultDormantDays is the default number of days without a login, for an instance without a dormancy rule.
 const defaultDormantDays = 90
@@ -179,8 +154,7 @@ func addDaysField(form *ui.Form, into *uint32) {
 	field := ui.AddNumber(form, "days", "Days without a login", into).Require()
 	parseNumber := field.Parse
 	field.Parse = func(input string) (problem string) {
-		numberProblem := parseNumber(input) // stores the number in *into
-		if numberProblem != "" || *into == 0 || *into > accounts.MaxDormantDays {
+		if parseNumber(input) != "" || *into == 0 || *into > accounts.MaxDormantDays {
 			return fmt.Sprintf("Enter a whole number from 1 to %d.", accounts.MaxDormantDays)
 		}
 		return ""
@@ -188,11 +162,7 @@ func addDaysField(form *ui.Form, into *uint32) {
 }
 
 // DormantPage lists the named users who haven't logged in for some days.
-func DormantPage(req *web.Request) (*ui.Page, error) {
-	instance, err := instanceInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func DormantPage(req *web.Request, instance apiv1.Instance) (*ui.Page, error) {
 	base := ui.Path("instances", instance.Serial)
 	days := cmp.Or(instance.DormantDays, defaultDormantDays)
 	page := &ui.Page{
@@ -200,7 +170,7 @@ func DormantPage(req *web.Request) (*ui.Page, error) {
 		Lead:   "No rule is set, so dormant users aren't blocked automatically.",
 		Filter: &ui.Form{Button: "Show"},
 	}
-	page.Actions = []ui.Link{{Text: "Back to the instance", URL: base}}
+	page.Actions = ui.LinkTo("Back to the instance", base)
 	if instance.DormantDays != 0 {
 		page.Lead = "A rule blocks users after " + humanize.Plural(instance.DormantDays, "day") +
 			" without a login. " + dormantEffect
@@ -208,51 +178,36 @@ func DormantPage(req *web.Request) (*ui.Page, error) {
 		page.Actions = append(req.LinksIf(roles.MayManageAccounts, removeLink), page.Actions...)
 	}
 	addDaysField(page.Filter, &days)
-	isValid := page.Filter.ParseQuery(req.Query) // sets days
-	if !isValid {
+	if !page.Filter.ParseQuery(req.Query) {
 		return page, nil // the filter shows the error
 	}
 	userActions := req.LinksIf(roles.MayManageAccounts,
 		ui.Link{Text: "Block dormant users", URL: base + "/dormant/block" + ui.QueryString("days", fmt.Sprint(days))},
 		ui.Link{Text: "Exempt a user", URL: base + "/dormant/exempt"})
 	page.Actions = append(userActions, page.Actions...)
-	addDormantUserTable(req, page, instance.Serial, days)
-	return page, nil
-}
-
-func addDormantUserTable(req *web.Request, page *ui.Page, serial uint64, days uint32) {
 	table := page.AddTable("Active users who haven't logged in for "+humanize.Plural(days, "day"),
 		"No users found.", noun.AccountColumns.Titles()...)
-	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
+	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
 		query := client.AccountPage{After: after, Limit: limit}
-		resp, err := req.Client.Accounts(req.Ctx, serial, query, client.DormantFor(days), web.LocalRead)
-		if err != nil {
-			return "", err
-		}
-		for _, account := range resp.Value.Accounts {
+		list, err := web.Value(req.Client.Accounts(req.Ctx, instance.Serial, query,
+			client.DormantFor(days), web.LocalRead))
+		for _, account := range list.Accounts {
 			nameCell := req.AddRow(table, noun.AccountColumns.Values(account))
 			*nameCell = req.PersonCell(account.Name)
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
+	return page, nil
 }
 
 // BlockDormantForm blocks dormant users, either once or every night as a rule.
-func BlockDormantForm(req *web.Request) (*ui.Form, error) {
-	instance, err := instanceInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func BlockDormantForm(req *web.Request, instance apiv1.Instance) (*ui.Form, error) {
 	queryDays, _ := strconv.ParseUint(req.Query.Get("days"), 10, 16) // 0 if missing or invalid
 	days := cmp.Or(uint32(queryDays), instance.DormantDays, defaultDormantDays)
 	saveAsRule := false
-	form := &ui.Form{
-		Title:    "Block dormant users of " + instance.Name,
-		Lead:     "You can review the result before anything changes.",
-		Button:   "Block",
-		Back:     ui.Path("instances", instance.Serial),
-		Revision: instance.Revision,
-	}
+	form := ui.NewForm("Block dormant users of "+instance.Name, "Block", ui.Path("instances", instance.Serial))
+	form.Lead = "You can review the result before anything changes."
+	form.Revision = instance.Revision
 	if instance.DormantDays != 0 {
 		form.Lead += " The current rule blocks users after " + humanize.Plural(instance.DormantDays, "day") + "."
 	}
@@ -264,9 +219,8 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 			return req.Client.SetDormancyRule(ctx, instance.Serial, days)
 		}
 		// ctx makes a request fail if the instance has changed since the form was opened. Blocking once doesn't edit
-		// the instance, so turn that check off.
-		const anyRevision = 0
-		return req.Client.BlockDormant(client.WithRevision(ctx, anyRevision), instance.Serial, days)
+		// the instance, so turn that check off with revision 0.
+		return req.Client.BlockDormant(client.WithRevision(ctx, 0), instance.Serial, days)
 	}
 	describeRule := func() string {
 		if saveAsRule {
@@ -276,22 +230,16 @@ func BlockDormantForm(req *web.Request) (*ui.Form, error) {
 	}
 
 	form.DryRun = func(ctx context.Context) ([]string, error) {
-		resp, err := send(ctx)
-		if err != nil {
-			return nil, err
-		}
+		dormant, err := web.Value(send(ctx))
 		return []string{
-			humanize.JoinNonEmpty(" ", describeDormant(resp.Value), describeRule(), noun.DormancyWarning(resp.Value)),
-		}, nil
+			humanize.JoinNonEmpty(" ", describeDormant(dormant), describeRule(), noun.DormancyWarning(dormant)),
+		}, err
 	}
 
 	form.Apply = func(ctx context.Context) (string, error) {
-		resp, err := send(ctx)
-		if err != nil {
-			return "", err
-		}
-		confirmation := "Blocked " + humanize.Plural(resp.Value.Total, "dormant user") + "."
-		return humanize.JoinNonEmpty(" ", confirmation, describeRule()), nil
+		dormant, err := web.Value(send(ctx))
+		confirmation := "Blocked " + humanize.Plural(dormant.Total, "dormant user") + "."
+		return humanize.JoinNonEmpty(" ", confirmation, describeRule()), err
 	}
 	return form, nil
 }
@@ -317,11 +265,9 @@ func ExemptAccountForm(req *web.Request) (*ui.Form, error) {
 	var name string
 	var change apiv1.AccountChange
 	exempt := true
-	form := &ui.Form{
-		Title: "Exempt a user", Button: "Save", Back: ui.Path("instances", req.PathID(), "dormant"),
-		Lead: "An exempt user, such as a service account or somebody on leave, isn't blocked as dormant. " +
-			"When the exemption ends, the count of days without a login starts again.",
-	}
+	form := ui.NewForm("Exempt a user", "Save", ui.Path("instances", req.PathID(), "dormant"))
+	form.Lead = "An exempt user, such as a service account or somebody on leave, isn't blocked as dormant. " +
+		"When the exemption ends, the count of days without a login starts again."
 	form.AddText("account", "User", &name).Require().ShowErrors(apiv1.CodeAccountNotFound)
 	form.AddCheckbox("exempt", "Don't block this user as dormant", &exempt).
 		SetHint("Clear this box to end an exemption now.")
@@ -344,15 +290,14 @@ func ExemptAccountForm(req *web.Request) (*ui.Form, error) {
 
 // RemoveRuleForm stops the nightly blocking of dormant users.
 func RemoveRuleForm(req *web.Request) (*ui.Form, error) {
-	instance, err := instanceInPath(req)
+	instance, err := web.Read(req, req.Client.Instance, req.PathID())
 	if err != nil {
 		return nil, err
 	}
-	form := &ui.Form{
-		Title:  "Remove the rule for dormant users?",
-		Lead:   "Users whom the rule has blocked stay blocked until their next login.",
-		Button: "Remove the rule", Back: ui.Path("instances", req.PathID(), "dormant"), Revision: instance.Revision,
-	}
+	form := ui.NewForm("Remove the rule for dormant users?", "Remove the rule",
+		ui.Path("instances", req.PathID(), "dormant"))
+	form.Lead = "Users whom the rule has blocked stay blocked until their next login."
+	form.Revision = instance.Revision
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := req.Client.RemoveDormancyRule(ctx, req.PathID())
 		return "The rule was removed.", err
@@ -366,11 +311,7 @@ const maxShownRows = 20
 // ImportAccountsForm imports named users from a file, or synchronises an instance with the file. An import only adds
 // users. A sync also accepts existing users, and can block "leavers": users who are missing from the file, or whom it
 // marks as inactive.
-func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
-	instance, err := instanceInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func ImportAccountsForm(req *web.Request, instance apiv1.Instance) (*ui.Form, error) {
 	var (
 		file        []byte
 		synchronise bool
@@ -383,12 +324,8 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 		}
 	)
 
-	form := &ui.Form{
-		Title:  "Import users into " + instance.Name,
-		Lead:   "You can review the result before anything changes.",
-		Button: "Import",
-		Back:   ui.Path("instances", instance.Serial),
-	}
+	form := ui.NewForm("Import users into "+instance.Name, "Import", ui.Path("instances", instance.Serial))
+	form.Lead = "You can review the result before anything changes."
 	form.AddUpload("File", &file).Require().SetHint("An Excel or CSV file of up to 4 MB. " +
 		"Use an unedited export from Entra ID, Microsoft 365, Google Workspace, Okta or Active Directory, " +
 		"or your own list with the columns “name”, “area” and optionally “state”.")
@@ -404,9 +341,7 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 			"who are missing from it or marked as inactive. If there are more leavers than this, nothing is changed.")
 	form.AddColumnFields(&options)
 
-	// importFile imports the file and describes the result. As the preview, it gets a context that makes the import a
-	// dry run.
-	importFile := func(ctx context.Context) ([]string, error) {
+	form.DryRun = func(ctx context.Context) ([]string, error) {
 		// Limit how many imports run at once, because a parsed list takes far more memory than its file.
 		release, err := req.AcquireWorkSlot()
 		if err != nil {
@@ -420,9 +355,8 @@ func ImportAccountsForm(req *web.Request) (*ui.Form, error) {
 		return importOrSyncFile(ctx, req, file, options, synchronise, maxLeavers)
 	}
 
-	form.DryRun = importFile
 	form.Apply = func(ctx context.Context) (string, error) {
-		lines, err := importFile(ctx)
+		lines, err := form.DryRun(ctx) // with this context, it makes the change
 		if err != nil {
 			return "", err
 		}
@@ -440,23 +374,18 @@ func importOrSyncFile(
 ) ([]string, error) {
 	list, err := accountlist.ReadAny(file, options)
 	if err != nil {
-		return nil, ui.FieldError("file", "%s", ui.Sentence(err.Error()))
+		return nil, ui.InvalidInput("file", err)
 	}
 	var lines []string
 	if synchronise || maxLeavers > 0 {
 		lines, err = syncList(ctx, req, list.Accounts, maxLeavers)
 	} else {
-		lines, err = importList(ctx, req, list.Accounts)
+		var imported apiv1.Imported
+		imported, err = withStagedList(ctx, req, list.Accounts, req.Client.ImportStaged)
+		lines = []string{fmt.Sprintf("New users: %d active, %d blocked.", imported.Active, imported.Blocked)}
 	}
-	return append(lines, describeParsing(list.ColumnSummary, list.Notes)...), explainRejectedRows(err, list.Accounts)
-}
-
-func describeParsing(columns string, notes []string) []string {
-	lines := []string{"Read from the file: " + columns + "."}
-	for _, note := range notes {
-		lines = append(lines, ui.Sentence(note))
-	}
-	return lines
+	lines = append(lines, "Read from the file: "+list.ColumnSummary+".")
+	return append(lines, ui.Map(list.Notes, ui.Sentence)...), explainRejectedRows(err, list.Accounts)
 }
 
 // areaFromFile is the option that takes each user's area from the file. It can't clash with an area, whose name has
@@ -464,12 +393,10 @@ func describeParsing(columns string, notes []string) []string {
 const areaFromFile = "as given in the file"
 
 // withStagedList uploads a list to the cluster's staging area, calls use, and then drops the list.
-func withStagedList(
-	ctx context.Context,
-	req *web.Request,
-	list []accountlist.Account,
-	use func(apiv1.StagedList) error,
-) (err error) {
+func withStagedList[T any](
+	ctx context.Context, req *web.Request, list []accountlist.Account,
+	use func(ctx context.Context, serial uint64, staged apiv1.StagedList) (*client.Answer[T], error),
+) (result T, err error) {
 	rows := make([]apiv1.StagedAccount, len(list))
 	for i, account := range list {
 		rows[i] = apiv1.StagedAccount{
@@ -493,32 +420,15 @@ func withStagedList(
 		}
 	}()
 	if err != nil {
-		return err
+		return result, err
 	}
-	return use(staged)
-}
-
-// importList adds all users of the list to the instance, or none, and describes the result.
-func importList(ctx context.Context, req *web.Request, list []accountlist.Account) (lines []string, err error) {
-	err = withStagedList(ctx, req, list, func(staged apiv1.StagedList) error {
-		resp, err := req.Client.ImportStaged(ctx, req.PathID(), staged)
-		if err == nil {
-			lines = []string{fmt.Sprintf("New users: %d active, %d blocked.", resp.Value.Active, resp.Value.Blocked)}
-		}
-		return err
-	})
-	return lines, err
+	return web.Value(use(ctx, req.PathID(), staged))
 }
 
 // syncList synchronises the instance with the list's active users. It blocks the other users, unless there are more
 // of them than maxLeavers. If maxLeavers is 0, it blocks nobody.
-func syncList(
-	ctx context.Context,
-	req *web.Request,
-	list []accountlist.Account,
-	maxLeavers uint32,
-) (lines []string, err error) {
-	active := slices.DeleteFunc(slices.Clone(list), func(a accountlist.Account) bool { return a.Blocked })
+func syncList(ctx context.Context, req *web.Request, list []accountlist.Account, maxLeavers uint32) ([]string, error) {
+	active := ui.Filter(list, func(a accountlist.Account) bool { return !a.Blocked })
 	if len(active) == 0 {
 		return nil, ui.FieldError("file", "The file lists no active users.")
 	}
@@ -532,13 +442,11 @@ func syncList(
 		}
 		options = append(options, client.EmptiedAreas(ui.SortedKeys(areas)...))
 	}
-	err = withStagedList(ctx, req, active, func(staged apiv1.StagedList) error {
-		resp, err := req.Client.SyncStaged(ctx, req.PathID(), staged, options...)
-		if err == nil {
-			lines = describeSync(resp.Value)
-		}
-		return err
-	})
+	sync := func(ctx context.Context, serial uint64, staged apiv1.StagedList) (*client.Answer[apiv1.Synced], error) {
+		return req.Client.SyncStaged(ctx, serial, staged, options...)
+	}
+	outcome, err := withStagedList(ctx, req, active, sync)
+	lines := describeSync(outcome)
 	if inactive := len(list) - len(active); inactive > 0 && maxLeavers == 0 {
 		lines = append(lines, fmt.Sprintf("Inactive users in the file: %d. "+
 			"They stay unchanged unless you enter a maximum number of leavers to block.", inactive))
@@ -589,8 +497,8 @@ var rowErrorWords = map[apiv1.Code]string{
 
 // explainRejectedRows adds to an error the rows of the list that caused it.
 func explainRejectedRows(err error, list []accountlist.Account) error {
-	var apiErr *client.Error
-	if !errors.As(err, &apiErr) || len(apiErr.Rows) == 0 {
+	apiErr, ok := errors.AsType[*client.Error](err)
+	if !ok || len(apiErr.Rows) == 0 {
 		return err
 	}
 	lines := []string{apiErr.Detail}

@@ -30,97 +30,59 @@ func InstancesPage(req *web.Request) (*ui.Page, error) {
 	table := page.AddTable(humanize.JoinNonEmpty(" of ", "All instances", contract),
 		"There are no instances yet.", noun.InstanceColumns.Titles()...)
 	contractCache := map[string]*apiv1.Contract{}
-	web.FillTable(req, table, "after", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
+	web.FillTable(req, table, "after", func(after uint64, limit int) (uint64, error) {
 		query := client.InstancePage{Contract: contract, After: after, Limit: limit}
-		resp, err := req.Client.Instances(req.Ctx, query, web.LocalRead)
-		if err != nil {
-			return 0, err
-		}
-		for _, instance := range resp.Value.Instances {
+		list, err := web.Read(req, req.Client.Instances, query)
+		for _, instance := range list.Instances {
 			if len(page.Notes) < web.RowsPerPage {
 				NoteShortages(req, page, instance, contractCache)
 			}
 			req.AddRow(table, noun.InstanceColumns.Values(instance)).URL = ui.Path("instances", instance.Serial)
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 	return page, nil
 }
 
-// instanceInPath returns the instance that the URL names.
-func instanceInPath(req *web.Request) (apiv1.Instance, error) {
-	resp, err := req.Client.Instance(req.Ctx, req.PathID(), web.LocalRead)
-	if err != nil {
-		return apiv1.Instance{}, err
-	}
-	return resp.Value, nil
-}
-
 // InstancePage shows an instance with its allocation and its named users.
-func InstancePage(req *web.Request) (*ui.Page, error) {
-	instance, err := instanceInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func InstancePage(req *web.Request, instance apiv1.Instance) (*ui.Page, error) {
 	page := &ui.Page{Title: instance.Name, Live: true}
 	base := ui.Path("instances", instance.Serial)
 	page.Lead = humanize.JoinNonEmpty(" ", fmt.Sprintf("Instance %d of %s is %s. It is licensed until %s.",
 		instance.Serial, describeContracts(req, instance), noun.InstanceState(instance).Words,
 		humanize.LastDayWithGrace(instance.Expiry, instance.Ends)), instance.Note)
 	page.Badges = ui.Cell{Text: noun.InstanceState(instance).Words}.AsBadge().Badges
-	for _, text := range noun.ShrinkingAreas(instance, req.Now) {
-		page.AddNote("warn", nil, "%s", text)
-	}
-	for _, text := range noun.ExcessUsers(instance) {
-		page.AddNote("fail", nil, "%s", text)
-	}
-	page.Actions = slices.Concat(req.LinksIf(roles.MayReadKey, ui.Link{Text: "License key", URL: base + "/key"}),
+	page.AddNotes("warn", noun.ShrinkingAreas(instance, req.Now)...)
+	page.AddNotes("fail", noun.ExcessUsers(instance)...)
+	page.Actions = slices.Concat(req.LinkIf(roles.MayReadKey, "License key", base+"/key"),
 		req.LinksIf(roles.MayManageInstances, ui.Link{Text: "Edit", URL: base + "/change"},
 			ui.Link{Text: "Remove", URL: base + "/remove"}))
 
-	addInstanceAllocationTable(req, page, instance)
-	for _, text := range noun.InstanceWarnings(instance) {
-		page.AddNote("warn", nil, "%s", text)
-	}
-	addInstanceSenderTable(req, page, instance)
-	addAccountTable(req, page, instance.Serial)
-	return page, nil
-}
-
-// addInstanceAllocationTable lists an instance's licenses by area. It adds a note for each area that is full or has
-// users who wait for a license.
-func addInstanceAllocationTable(req *web.Request, page *ui.Page, instance apiv1.Instance) {
 	table := page.AddTable("Allocation", "No users are allocated to this instance.",
 		noun.InstanceAreaColumns.Titles()...)
 	contractCache := map[string]*apiv1.Contract{}
 	for _, area := range noun.AreasOf(instance) {
 		req.AddRow(table, noun.InstanceAreaColumns.Values(area))
-		isFull := area.Allocation > 0 && area.ActiveUsers() == area.AllowedUsers()
-		if area.Waiting > 0 || isFull {
+		if area.Waiting > 0 || area.Allocation > 0 && area.ActiveUsers() == area.AllowedUsers() {
 			noteAreaShortage(req, page, instance, area, contractCache)
 		}
 	}
-}
-
-// addInstanceSenderTable lists the senders, which are the running copies of the application that report their numbers
-// of users.
-func addInstanceSenderTable(req *web.Request, page *ui.Page, instance apiv1.Instance) {
-	if len(instance.Senders) == 0 {
-		return
+	page.AddNotes("warn", noun.InstanceWarnings(instance)...)
+	if len(instance.Senders) > 0 {
+		table := page.AddTable("Copies of the application that report users", "", noun.SenderColumns.Titles()...)
+		for _, sender := range instance.Senders {
+			req.AddRow(table, noun.SenderColumns.Values(sender))
+		}
 	}
-	table := page.AddTable("Copies of the application that report users", "", noun.SenderColumns.Titles()...)
-	for _, sender := range instance.Senders {
-		req.AddRow(table, noun.SenderColumns.Values(sender))
-	}
+	addAccountTable(req, page, instance.Serial)
+	return page, nil
 }
 
 // describeContracts names the contracts that currently supply an instance's named-user licenses.
 func describeContracts(req *web.Request, instance apiv1.Instance) string {
 	var ids []string
 	if contract, err := req.ReadContract(instance.Contract); err == nil {
-		for _, current := range combinedContracts(req, contract) {
-			ids = append(ids, current.ID)
-		}
+		ids = ui.Map(combinedContracts(req, contract), func(current *apiv1.Contract) string { return current.ID })
 	}
 	if ids == nil {
 		return "contract " + instance.Contract
@@ -136,11 +98,7 @@ func combinedContracts(req *web.Request, contract *apiv1.Contract) (list []*apiv
 		return nil
 	}
 	for _, id := range append([]string{contract.ID}, contract.AddsUpWith...) {
-		member, err := req.ReadContract(id)
-		if err != nil {
-			continue
-		}
-		if hasStarted := !member.Waits; hasStarted && !member.Ended {
+		if member, err := req.ReadContract(id); err == nil && !member.Waits && !member.Ended {
 			list = append(list, member)
 		}
 	}
@@ -149,12 +107,12 @@ func combinedContracts(req *web.Request, contract *apiv1.Contract) (list []*apiv
 
 // KeyPage shows or downloads an instance's license key.
 func KeyPage(req *web.Request) (*ui.Page, error) {
-	resp, err := req.Client.InstanceKey(req.Ctx, req.PathID(), web.LocalRead)
+	key, err := web.Read(req, req.Client.InstanceKey, req.PathID())
 	if err != nil {
 		return nil, err
 	}
 	if req.Query.Has("download") {
-		return req.SendFile(fmt.Sprintf("instance-%d.key", req.PathID()), []byte(resp.Value.Key+"\n"))
+		return req.SendFile(fmt.Sprintf("instance-%d.key", req.PathID()), []byte(key.Key+"\n"))
 	}
 	replace := ui.Link{Text: "Replace the key", URL: ui.Path("instances", req.PathID(), "replace-key")}
 	return &ui.Page{
@@ -164,7 +122,7 @@ func KeyPage(req *web.Request) (*ui.Page, error) {
 			{Text: "Download", URL: req.URLWith("download", "true")},
 			{Text: "Back to the instance", URL: ui.Path("instances", req.PathID())},
 		}, req.LinksIf(roles.MayManageInstances, replace)...),
-		Copy: &ui.Field{Label: "License key", Value: resp.Value.Key},
+		Copy: &ui.Field{Label: "License key", Value: key.Key},
 	}, nil
 }
 
@@ -185,16 +143,10 @@ func withCombinedLicenses(req *web.Request, contract *apiv1.Contract) *apiv1.Con
 	return sum
 }
 
-// An instance is an installation of an application. It gets an allocation of its contract's named users in each area,
-// which is a separately licensed part of the application. Several contracts can license an instance together, and
-// withCombinedLicenses adds up their named users.
-
 // addAllocationFields adds a field for the named users in each area. Call the returned function after the form was
 // submitted, to get the numbers that differ from current.
 func addAllocationFields(
-	form *ui.Form,
-	contract *apiv1.Contract,
-	current map[string]apiv1.InstanceArea,
+	form *ui.Form, contract *apiv1.Contract, current map[string]apiv1.InstanceArea,
 ) func() apiv1.Quantities {
 	users := map[string]*uint64{}
 	for _, name := range slices.Concat(ui.SortedKeys(contract.Areas), ui.SortedKeys(current)) {
@@ -212,8 +164,7 @@ func addAllocationFields(
 	// A user who may not read the contract gets no list of its areas, and types an area's name instead.
 	otherArea := ""
 	otherUsers := uint64(0)
-	contractIsHidden := contract.Revision == 0
-	if contractIsHidden {
+	if !hasContractDetails(contract) {
 		label := "Area"
 		if len(current) > 0 {
 			label = "Another area"
@@ -240,17 +191,12 @@ func addAllocationFields(
 func CreateForm(req *web.Request) (*ui.Form, error) {
 	contract, err := req.ContractOrShowChooser()
 	if contract == nil {
-		// Unless it has failed, ContractOrShowChooser has responded with a choice of contracts or a redirect.
 		return nil, err
 	}
 	contract = withCombinedLicenses(req, contract)
 	creation := apiv1.InstanceCreation{Contract: contract.ID, Site: req.User.Site}
-	form := &ui.Form{
-		Title:  "Create an instance",
-		Lead:   "Its users are allocated from contract " + contract.ID + ".",
-		Button: "Create the instance",
-		Back:   "/instances",
-	}
+	form := ui.NewForm("Create an instance", "Create the instance", "/instances")
+	form.Lead = "Its users are allocated from contract " + contract.ID + "."
 	form.AddName("name", "Name", &creation.Name).ShowErrors(apiv1.CodeInstanceExists)
 	firstAreaField := len(form.Fields)
 	enteredAllocation := addAllocationFields(form, contract, nil)
@@ -265,33 +211,22 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 			}
 			return "", ui.FieldError(fieldName, "Allocate at least one of the contract's users to the instance.")
 		}
-		resp, err := req.Client.CreateInstanceFor(ctx, creation)
-		if err != nil {
-			return "", err
-		}
-		form.SuccessURL = ui.Path("instances", resp.Value.Serial)
-		return creation.Name + " was created. Enter its license key in the application.", nil
+		instance, err := web.Value(req.Client.CreateInstanceFor(ctx, creation))
+		form.SuccessURL = ui.Path("instances", instance.Serial)
+		return creation.Name + " was created. Enter its license key in the application.", err
 	}
 	return form, nil
 }
 
 // EditForm edits an instance and its allocation.
-func EditForm(req *web.Request) (*ui.Form, error) {
-	instance, err := instanceInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func EditForm(req *web.Request, instance apiv1.Instance) (*ui.Form, error) {
 	contract, err := req.ReadContract(instance.Contract)
 	if err != nil {
 		return nil, err
 	}
 
-	form := &ui.Form{
-		Title:    "Edit " + instance.Name,
-		Button:   "Save",
-		Back:     ui.Path("instances", instance.Serial),
-		Revision: instance.Revision,
-	}
+	form := ui.NewForm("Edit "+instance.Name, "Save", ui.Path("instances", instance.Serial))
+	form.Revision = instance.Revision
 	initial := instance // a copy, because the form writes the submitted values into instance
 	changedAllocation := addAllocationFields(form, withCombinedLicenses(req, contract), instance.Areas)
 	visibleFields := req.AddInputs(form, noun.InstanceChangeFields, &instance)
@@ -315,31 +250,21 @@ func EditForm(req *web.Request) (*ui.Form, error) {
 	form.Apply = func(ctx context.Context) (string, error) {
 		change := buildChange()
 		_, err := req.Client.ChangeInstance(ctx, instance.Serial, change)
-		keyNote := ""
 		if len(change.Allocation) > 0 {
-			keyNote = " It has a new license key."
+			return instance.Name + " was updated. It has a new license key.", err
 		}
-		return instance.Name + " was updated." + keyNote, err
+		return instance.Name + " was updated.", err
 	}
 	return form, nil
 }
 
 // RemoveForm removes an instance, and returns its allocation to the contract.
-func RemoveForm(req *web.Request) (*ui.Form, error) {
-	instance, err := instanceInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func RemoveForm(req *web.Request, instance apiv1.Instance) (*ui.Form, error) {
+	form := ui.NewConfirmation("Remove "+instance.Name+"?", "Remove the instance",
+		ui.Path("instances", instance.Serial))
+	form.SuccessURL = "/instances"
 
-	form := &ui.Form{
-		Title:        "Remove " + instance.Name + "?",
-		Button:       "Remove the instance",
-		Back:         ui.Path("instances", instance.Serial),
-		SuccessURL:   "/instances",
-		DryRunOnOpen: true,
-	}
-
-	form.DryRun = func(ctx context.Context) ([]string, error) {
+	form.PreviewAndApply(instance.Name+" was removed.", func(ctx context.Context) ([]string, error) {
 		lines := []string{"The instance's license key will stop working permanently."}
 		for _, area := range noun.AreasOf(instance) {
 			lines = append(lines, fmt.Sprintf("Contract %s will get back %s in %s, where the instance has %s.",
@@ -348,37 +273,21 @@ func RemoveForm(req *web.Request) (*ui.Form, error) {
 		}
 		_, err := req.Client.RemoveInstance(ctx, instance.Serial)
 		return lines, err
-	}
-
-	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := req.Client.RemoveInstance(ctx, instance.Serial)
-		return instance.Name + " was removed.", err
-	}
+	})
 	return form, nil
 }
 
 // ReplaceKeyForm gives an instance a new license key, and invalidates the earlier ones.
-func ReplaceKeyForm(req *web.Request) (*ui.Form, error) {
-	instance, err := instanceInPath(req)
-	if err != nil {
-		return nil, err
-	}
-	form := &ui.Form{
-		Title:        "Replace the license key of " + instance.Name + "?",
-		Button:       "Replace the key",
-		Back:         ui.Path("instances", instance.Serial, "key"),
-		DryRunOnOpen: true,
-	}
-	form.DryRun = func(ctx context.Context) ([]string, error) {
+func ReplaceKeyForm(req *web.Request, instance apiv1.Instance) (*ui.Form, error) {
+	form := ui.NewConfirmation("Replace the license key of "+instance.Name+"?", "Replace the key",
+		ui.Path("instances", instance.Serial, "key"))
+	confirmation := "The key was replaced. Enter the new one before the application's offline permit expires."
+	form.PreviewAndApply(confirmation, func(ctx context.Context) ([]string, error) {
 		_, err := req.Client.ReplaceInstanceKey(ctx, instance.Serial)
 		return []string{
 			"All earlier keys will stop working. The instance will keep its users.",
 			"The instance's tokens can read the new key. If one has leaked too, revoke it first.",
 		}, err
-	}
-	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := req.Client.ReplaceInstanceKey(ctx, instance.Serial)
-		return "The key was replaced. Enter the new one before the application's offline permit expires.", err
-	}
+	})
 	return form, nil
 }

@@ -14,9 +14,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// An instance is one installation of an application. A contract grants named-user licenses for each area of the
-// application, and an instance has an allocation of them. This file adds notes about full areas to a page.
-
 // NoteShortages adds a note for each area of an instance that has too few named-user licenses (rules A3, A6).
 // It also warns if the running copies of the application (the senders) report different numbers of users. contracts is
 // a cache that calls can share.
@@ -28,8 +25,7 @@ func NoteShortages(req *web.Request, page *ui.Page, instance apiv1.Instance, con
 	}
 	for _, area := range noun.AreasOf(instance) {
 		deniesUsers := area.ShortSince != nil && freeLicenses(area) == 0
-		isShort := area.Waiting > 0 || deniesUsers
-		if instance.State != apiv1.InstanceStateEnded && isShort {
+		if instance.State != apiv1.InstanceStateEnded && (area.Waiting > 0 || deniesUsers) {
 			noteAreaShortage(req, page, instance, area, contracts)
 		}
 	}
@@ -42,16 +38,17 @@ func freeLicenses(area noun.InstanceArea) uint64 {
 // noteAreaShortage says that an area is full or has waiting users, and offers the cheapest fix: to use the area's free
 // licenses, or else to allocate more from the contract, or else to request more licenses.
 func noteAreaShortage(
-	req *web.Request,
-	page *ui.Page,
-	instance apiv1.Instance,
-	area noun.InstanceArea,
-	contracts map[string]*apiv1.Contract,
+	req *web.Request, page *ui.Page, instance apiv1.Instance, area noun.InstanceArea, cache map[string]*apiv1.Contract,
 ) {
-	contract := cachedCombinedContract(req, instance.Contract, contracts)
+	if cache[instance.Contract] == nil {
+		// Ignore an error: the form that the note links to finds out how many licenses are free.
+		contract, _ := req.ReadContract(instance.Contract)
+		cache[instance.Contract] = cmp.Or(contract, new(apiv1.Contract))
+	}
+	contract := withCombinedLicenses(req, cache[instance.Contract])
+	cache[instance.Contract] = contract
 	contractHidden := !hasContractDetails(contract)
 	unallocated := contract.Areas[area.Name].Free
-	cappedByContracts := area.Limit != nil // set only if the contracts can't cover the area's whole allocation
 	button := ui.Link{
 		URL:     ui.Path("instances", instance.Serial, "admit") + ui.QueryString("area", area.Name),
 		Subject: instance.Name + ", " + area.Name,
@@ -61,7 +58,7 @@ func noteAreaShortage(
 	switch {
 	case freeLicenses(area) > 0:
 		button.Text = "Activate waiting users"
-	case cappedByContracts:
+	case area.Limit != nil: // set only if the contracts can't cover the area's whole allocation
 		text += " All licenses of the contract are in use, here or in other instances."
 	case unallocated > 0 && !contract.Ended:
 		text += " The contract has " + humanize.Plural(unallocated, "unallocated user") + "."
@@ -89,18 +86,6 @@ func noteAreaShortage(
 	page.AddNote(level, actions, "%s", text)
 }
 
-// cachedCombinedContract returns a contract for counting free licenses. Several contracts can share their
-// named users (rule I8), so its areas include the licenses of those others. If reading fails, the contract is empty.
-func cachedCombinedContract(req *web.Request, id string, cache map[string]*apiv1.Contract) *apiv1.Contract {
-	if cache[id] == nil {
-		// Ignore an error: the form that the note links to finds out how many licenses are free.
-		contract, _ := req.ReadContract(id)
-		cache[id] = cmp.Or(contract, new(apiv1.Contract))
-	}
-	cache[id] = withCombinedLicenses(req, cache[id])
-	return cache[id]
-}
-
 // hasContractDetails reports whether a contract was read in full. A user who may not read contracts gets only the ID.
 func hasContractDetails(contract *apiv1.Contract) bool { return contract.Revision != 0 }
 
@@ -122,11 +107,7 @@ func describeShortage(req *web.Request, instance apiv1.Instance, area noun.Insta
 }
 
 // AllocateMoreForm allocates more named users to an area, and activates waiting users.
-func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
-	instance, err := instanceInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func AllocateMoreForm(req *web.Request, instance apiv1.Instance) (*ui.Form, error) {
 	name := req.Query.Get("area")
 	area, ok := instance.Areas[name]
 	if !ok {
@@ -150,12 +131,8 @@ func AllocateMoreForm(req *web.Request) (*ui.Form, error) {
 		verb = "Activate waiting users"
 	}
 
-	form := &ui.Form{
-		Title:    "More users for " + instance.Name,
-		Button:   verb,
-		Back:     ui.Path("instances", instance.Serial),
-		Revision: instance.Revision,
-	}
+	form := ui.NewForm("More users for "+instance.Name, verb, ui.Path("instances", instance.Serial))
+	form.Revision = instance.Revision
 	form.DryRun = increase.preview
 	form.Apply = increase.apply
 	// Preview at once only if the suggestion is known to fit: the contract is readable, and no site quota applies.
@@ -204,15 +181,14 @@ func (a *areaIncrease) apply(ctx context.Context) (string, error) {
 	if err := a.resize(ctx); err != nil {
 		return "", err
 	}
-	newKey := ""
+	confirmation := fmt.Sprintf("%s has %d users in %s", a.instance.Name, a.newAllocation, a.area.Name)
 	if a.newAllocation > a.area.Allocation {
-		newKey = ", and a new license key"
+		confirmation += ", and a new license key"
 	}
-	confirmation := fmt.Sprintf("%s has %d users in %s%s.", a.instance.Name, a.newAllocation, a.area.Name, newKey)
 	if len(list) == 0 {
-		return confirmation, nil
+		return confirmation + ".", nil
 	}
-	return confirmation + " " + a.activateUsers(list), nil
+	return confirmation + ". " + a.activateUsers(list), nil
 }
 
 // resize raises the allocation to the number that the user entered.
@@ -238,11 +214,11 @@ func (a *areaIncrease) usersToActivate() (list []apiv1.ListedAccount, names []st
 		return nil, nil, nil
 	}
 	query := client.AccountPage{Limit: int(limit)}
-	waiting, err := a.Client.Accounts(a.Ctx, a.instance.Serial, query, client.WaitingIn(a.area.Name), web.LocalRead)
+	resp, err := a.Client.Accounts(a.Ctx, a.instance.Serial, query, client.WaitingIn(a.area.Name), web.LocalRead)
 	if err != nil {
 		return nil, nil, err
 	}
-	for _, account := range waiting.Value.Accounts {
+	for _, account := range resp.Value.Accounts {
 		list = append(list, apiv1.ListedAccount{Name: account.Name, Area: account.Area})
 		names = append(names, account.Name)
 	}
@@ -265,8 +241,5 @@ func (a *areaIncrease) activateUsers(list []apiv1.ListedAccount) string {
 			activated++
 		}
 	}
-	if activated == 1 {
-		return "1 user was activated."
-	}
-	return fmt.Sprint(activated, " users were activated.")
+	return humanize.Plural(activated, "user") + humanize.PluralWord(activated, " was", " were") + " activated."
 }

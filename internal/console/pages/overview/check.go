@@ -2,7 +2,6 @@ package overview
 
 import (
 	"cmp"
-	"net/url"
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
@@ -21,39 +20,35 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Each collect method checks one subject, such as the pools, and adds notes to parts of the overview page:
-//
-//   - b.blockedUsers: people can't get a seat or a license now.
-//   - b.dueSoon: something needs attention soon.
-//   - b.hostedCustomers: the hosted customers, for whom a vendor runs this cluster.
-//
-// A check that may find many notes collects them on a scratch page, from which web.AddFirstNotes copies the first few.
-// AddFirstNotes can also warn that the check has read only the beginning of a long list.
-
-// noTruncationWarning turns that warning off, so that a check that calls AddFirstNotes twice warns only once.
-const noTruncationWarning = false
+// noteDueSoon adds the first notes about the list of contracts or instances (kind). truncated is true if the check has
+// read only the beginning of the list.
+func (b *builder) noteDueSoon(notes *ui.Page, kind string, truncated bool) {
+	web.AddFirstNotes(&b.dueSoon, notes, kind, "/"+kind)
+	if truncated && !b.isHostingVendor && len(notes.Notes) <= web.MaxNotes {
+		b.dueSoon.AddNote("warn", ui.LinkTo("View all "+kind, "/"+kind),
+			"This page checks only the first %d %s.", web.MaxListLimit, kind)
+	}
+}
 
 // collectContracts notes contracts that need attention, and records which ones belong to hosted customers.
 func (b *builder) collectContracts() error {
 	if !b.HasRight(roles.MayReadContracts) {
 		return nil
 	}
-	resp, err := b.Client.Contracts(b.Ctx, client.ContractPage{Limit: web.MaxListLimit}, web.LocalRead)
+	list, err := b.ContractsAfter("", web.MaxListLimit)
 	if err != nil {
 		return err
 	}
 	var current []apiv1.Contract
 	var currentNotes, endedNotes ui.Page
-	for _, contract := range resp.Value.Contracts {
+	for _, contract := range list.Contracts {
 		// A contract counts as hosted only for the vendor's staff, who may read everything. To the customer, it is
 		// their own contract.
 		hosted := contract.CustomerID != "" && b.HasRight(roles.MayRead)
 		b.ownContracts[contract.ID] = !hosted
 		b.isHostingVendor = b.isHostingVendor || hosted
-		superseded := contract.Ended && contract.Replaced
-		endedLongAgo := b.Now.Sub(contract.Ends) >= web.RecentExpiryPeriod
 		switch {
-		case hosted || superseded || endedLongAgo:
+		case hosted, contract.Ended && contract.Replaced, b.Now.Sub(contract.Ends) >= web.RecentExpiryPeriod:
 			// These contracts need no note.
 		case contract.Ended:
 			// This is only a warning, because the contract may have been left to expire on purpose.
@@ -62,11 +57,10 @@ func (b *builder) collectContracts() error {
 			current = append(current, contract)
 		}
 	}
-	b.noteShortfalls(resp.Value)
-	web.AddFirstNotes(&b.blockedUsers, &endedNotes, noTruncationWarning, "contracts", "/contracts")
+	b.noteShortfalls(list)
+	web.AddFirstNotes(&b.blockedUsers, &endedNotes, "contracts", "/contracts")
 	contractpages.NoteContracts(b.Request, &currentNotes, current...)
-	truncated := resp.Value.Next != ""
-	web.AddFirstNotes(&b.dueSoon, &currentNotes, truncated && !b.isHostingVendor, "contracts", "/contracts")
+	b.noteDueSoon(&currentNotes, "contracts", list.Next != "")
 	if b.isHostingVendor {
 		return contractpages.AddDueCustomers(b.Request, &b.hostedCustomers)
 	}
@@ -78,20 +72,8 @@ func (b *builder) collectPools() (err error) {
 	if b.pools, err = b.AllPools(); err != nil {
 		return err
 	}
-	b.ownPools = slices.DeleteFunc(slices.Clone(b.pools), func(pool apiv1.Pool) bool {
-		return b.isCustomerContract(pool.Definition.Contract)
-	})
-	for _, warning := range noun.StaleServerWarnings(b.ownPools) {
-		b.blockedUsers.AddNote("fail", []ui.Link{{Text: "View pools", URL: "/pools"}},
-			"%s %s", ui.Sentence(warning.What), warning.Next)
-	}
-	b.noteRecentlyExpiredPools()
-	b.addFullPoolTable()
-	poolpages.NoteExpiringPools(b.Request, &b.dueSoon, b.ownPools)
-	return nil
-}
-
-func (b *builder) noteRecentlyExpiredPools() {
+	b.ownPools = ui.Filter(b.pools, func(x apiv1.Pool) bool { return !b.isCustomerContract(x.Definition.Contract) })
+	b.blockedUsers.AddWarnings("fail", ui.LinkTo("View pools", "/pools"), noun.StaleServerWarnings(b.ownPools))
 	var ended []string
 	for _, pool := range b.ownPools {
 		end := pool.Definition.ValidUntil
@@ -100,10 +82,13 @@ func (b *builder) noteRecentlyExpiredPools() {
 		}
 	}
 	if ended != nil {
-		b.blockedUsers.AddNote("warn", []ui.Link{{Text: "View pools", URL: "/pools"}},
+		b.blockedUsers.AddNote("warn", ui.LinkTo("View pools", "/pools"),
 			humanize.PluralWord(len(ended), "Pool %s has expired.", "Pools %s have expired."),
 			humanize.AbbreviateList(ended))
 	}
+	b.addFullPoolTable()
+	poolpages.NoteExpiringPools(b.Request, &b.dueSoon, b.ownPools)
+	return nil
 }
 
 // fullPools returns the pools that deny checkouts, the worst first (rule P9). It leaves out monitored pools (those
@@ -112,8 +97,7 @@ func fullPools(pools []apiv1.Pool) []apiv1.Pool {
 	byLevel := map[string][]apiv1.Pool{}
 	for _, pool := range pools {
 		level := poolpages.AlertLevel(pool)
-		isStale := pool.Watch != nil && pool.Watch.Stale
-		if level != "" && !isStale {
+		if level != "" && (pool.Watch == nil || !pool.Watch.Stale) {
 			byLevel[level] = append(byLevel[level], pool)
 		}
 	}
@@ -126,9 +110,7 @@ func fullPools(pools []apiv1.Pool) []apiv1.Pool {
 // countWaiting counts queued requests. One person may have several (rule Q5).
 func countWaiting(pools []apiv1.Pool) (n uint64) {
 	for _, pool := range pools {
-		// Watch is set for a pool of another license server. IsMonitored is false if that pool is inactive or ignored.
-		noLongerMonitored := pool.Watch != nil && !noun.IsMonitored(pool)
-		if !noLongerMonitored {
+		if pool.Watch == nil || noun.IsMonitored(pool) { // skip a pool that is no longer monitored
 			n += pool.Use.Waiting
 		}
 	}
@@ -144,12 +126,12 @@ func (b *builder) addFullPoolTable() {
 		"In use", "Waiting", "First in the queue")
 	table.FixedOrder = true
 	for _, pool := range full[:min(len(full), web.MaxNotes)] {
-		name := ui.Cell{Text: pool.Definition.Name, URL: ui.Path("pools", pool.Definition.Name)}
+		name := ui.NameCell("pools", pool.Definition.Name)
 		table.AddRow(name, poolpages.StateCell(pool), noun.Usage{Used: pool.Use.Used, Size: noun.PoolCapacity(pool)},
 			pool.Use.Waiting, firstInQueueCell(b.Request, pool))
 	}
 	if len(full) > web.MaxNotes {
-		table.Actions = []ui.Link{{Text: "View all " + humanize.Plural(len(full), "pool"), URL: "/pools?full=true"}}
+		table.Actions = ui.LinkTo("View all "+humanize.Plural(len(full), "pool"), "/pools?full=true")
 	}
 }
 
@@ -159,11 +141,8 @@ func firstInQueueCell(req *web.Request, pool apiv1.Pool) ui.Cell {
 	if pool.Use.Waiting == 0 {
 		return ui.Cell{}
 	}
-	resp, err := req.Client.Tickets(req.Ctx, pool.Definition.Name, 0, web.MaxNotes, web.LocalRead)
-	if err != nil {
-		return ui.Cell{}
-	}
-	for _, ticket := range resp.Value.Tickets {
+	list, _ := web.Value(req.Client.Tickets(req.Ctx, pool.Definition.Name, 0, web.MaxNotes, web.LocalRead))
+	for _, ticket := range list.Tickets {
 		if ticket.State == apiv1.TicketStateWaiting {
 			return ui.Phrase{req.PersonLink(ticket.User)}.Append(", for " +
 				humanize.FormatElapsed(req.Now.Sub(ticket.Since))).Cell()
@@ -174,52 +153,44 @@ func firstInQueueCell(req *web.Request, pool apiv1.Pool) ui.Cell {
 
 // collectInstances notes the instances that are short of named-user licenses, or have more users than allowed.
 func (b *builder) collectInstances() error {
-	resp, err := b.Client.Instances(b.Ctx, client.InstancePage{Limit: web.MaxListLimit}, web.LocalRead)
+	list, err := web.Read(b.Request, b.Client.Instances, client.InstancePage{Limit: web.MaxListLimit})
 	if err != nil {
 		return err
 	}
 	var shortageNotes, excessNotes ui.Page
 	contractCache := map[string]*apiv1.Contract{}
-	for _, instance := range resp.Value.Instances {
+	for _, instance := range list.Instances {
 		if b.isCustomerContract(instance.Contract) {
 			continue
 		}
 		for _, text := range noun.ExcessUsers(instance) {
-			excessNotes.AddNote(
-				"fail",
-				[]ui.Link{{Text: "View users", URL: ui.Path("instances", instance.Serial), Subject: instance.Name}},
-				"%s",
-				text,
-			)
+			link := ui.Link{Text: "View users", URL: ui.Path("instances", instance.Serial), Subject: instance.Name}
+			excessNotes.AddNote("fail", []ui.Link{link}, "%s", text)
 		}
 		instancepages.NoteShortages(b.Request, &shortageNotes, instance, contractCache)
 	}
-	web.AddFirstNotes(&b.blockedUsers, &shortageNotes, noTruncationWarning, "instances", "/instances")
-	truncated := resp.Value.Next != 0
-	web.AddFirstNotes(&b.dueSoon, &excessNotes, truncated && !b.isHostingVendor, "instances", "/instances")
+	web.AddFirstNotes(&b.blockedUsers, &shortageNotes, "instances", "/instances")
+	b.noteDueSoon(&excessNotes, "instances", list.Next != 0)
 	return nil
 }
 
 // collectDenials lists the last few people who were denied and still have no seat.
-func (b *builder) collectDenials() error {
+func (b *builder) collectDenials() (err error) {
 	if !b.HasRight(roles.MayListSeats) {
 		return nil
 	}
-	resp, err := b.Client.Denials(b.Ctx, client.DenialQuery{Unserved: true, Limit: web.MaxNotes}, web.LocalRead)
-	if err != nil {
-		return err
-	}
-	b.denials = resp.Value
-	if resp.Value.Total > 0 || resp.Value.Unavailable {
+	query := client.DenialQuery{Unserved: true, Limit: web.MaxNotes}
+	b.denials, err = web.Read(b.Request, b.Client.Denials, query)
+	if b.denials.Total > 0 || b.denials.Unavailable {
 		target := &b.blockedUsers
 		if b.isHostingVendor {
 			target = &b.hostedCustomers
 		}
-		table := peoplepages.AddDenialTable(b.Request, target, "Denied, and still without a seat", resp.Value)
+		table := peoplepages.AddDenialTable(b.Request, target, "Denied, and still without a seat", b.denials)
 		table.FixedOrder = true
-		table.Actions = []ui.Link{{Text: "View all denials", URL: "/people"}}
+		table.Actions = ui.LinkTo("View all denials", "/people")
 	}
-	return nil
+	return err
 }
 
 // collectClusterHealth reports a network partition, the essential health checks, and failed notifications. A hosted
@@ -241,7 +212,7 @@ func (b *builder) collectClusterHealth() error {
 		return nil
 	}
 	if snapshot.Members, err = clusterpages.ListMembers(b.Request); err != nil {
-		b.clusterAlarms.AddNote("fail", nil, "%s", ui.ErrorMessage(err))
+		b.clusterAlarms.AddNotes("fail", ui.ErrorMessage(err))
 	} else {
 		b.nodeTiles = []ui.Tile{countHealthyNodes(snapshot.Members)}
 	}
@@ -274,16 +245,13 @@ func (b *builder) noteHealth(snapshot *health.Snapshot) {
 	report.CheckEssentials(snapshot, b.HasRight(roles.MayAdminister))
 	problems := slices.DeleteFunc(report.Findings, func(f health.Finding) bool { return f.Result == health.Passed })
 	for _, group := range ui.GroupBy(problems, func(f health.Finding) string { return f.Next }) {
-		var details []string
-		for _, finding := range group {
-			details = append(details, finding.Detail)
-		}
+		details := ui.Map(group, func(finding health.Finding) string { return finding.Detail })
 		first := group[0]
 		level := string(first.Result)
 		text := healthHeadings[first.Check] + humanize.JoinNonEmpty("; ", details...)
 		switch first.Check {
 		case "members":
-			b.clusterAlarms.AddNote(level, []ui.Link{{Text: "View health checks", URL: "/cluster/checks"}},
+			b.clusterAlarms.AddNote(level, ui.LinkTo("View health checks", "/cluster/checks"),
 				"%s The other sites keep working.", ui.Sentence(text))
 		case "time", "links":
 			b.clusterAlarms.AddProblem(level, text, first.Next)
@@ -298,15 +266,14 @@ func (b *builder) noteFailedDelivery() error {
 	// licet has given up on a dead delivery, and will retry a waiting one. Reason is set once an attempt has failed.
 	for _, state := range []string{"dead", "waiting"} {
 		query := client.DeliveryPage{State: state, NumberPage: client.NumberPage{Limit: web.RowsPerPage}}
-		resp, err := b.Client.Deliveries(b.Ctx, query, web.LocalRead)
+		list, err := web.Read(b.Request, b.Client.Deliveries, query)
 		if err != nil {
 			return err
 		}
 		// Ignore test notifications, because their sender has already seen the failure.
 		failed := func(x apiv1.Delivery) bool { return x.Reason != "" && x.Kind != "test" }
-		if i := slices.IndexFunc(resp.Value.Deliveries, failed); i >= 0 {
-			delivery := resp.Value.Deliveries[i]
-			b.dueSoon.AddNote("warn", []ui.Link{{Text: "View notifications", URL: "/cluster/deliveries"}},
+		if delivery, found := ui.Find(list.Deliveries, failed); found {
+			b.dueSoon.AddNote("warn", ui.LinkTo("View notifications", "/cluster/deliveries"),
 				"A notification to %s couldn't be delivered.", cmp.Or(delivery.Address, delivery.Webhook))
 			break
 		}
@@ -335,11 +302,10 @@ func (b *builder) noteShortfalls(list apiv1.ContractList) {
 		}
 	}
 	// Show the first few notes. For the rest, link to the health checks if the user may read them.
-	const notTruncated = false
 	if b.HasRight(roles.MayRead) {
-		web.AddFirstNotes(&b.unusableSeats, &notes, notTruncated, "health checks", "/cluster/checks")
+		web.AddFirstNotes(&b.unusableSeats, &notes, "health checks", "/cluster/checks")
 	} else {
-		web.AddFirstNotes(&b.unusableSeats, &notes, notTruncated, "pools", "/pools")
+		web.AddFirstNotes(&b.unusableSeats, &notes, "pools", "/pools")
 	}
 }
 
@@ -347,8 +313,8 @@ func shortfallLinks(req *web.Request, contract apiv1.Contract, shortfall apiv1.S
 	remedy := ui.Link{Text: "Edit the pool", URL: ui.Path("pools", shortfall.Pool, "change"), Subject: shortfall.Pool}
 	switch shortfall.Cause {
 	case "no_pool":
-		query := url.Values{"contract": {contract.ID}, "product": {shortfall.Product}}
-		remedy = ui.Link{Text: "Create a pool", URL: "/new/pool?" + query.Encode(), Subject: shortfall.Product}
+		query := ui.QueryString("contract", contract.ID, "product", shortfall.Product)
+		remedy = ui.Link{Text: "Create a pool", URL: "/new/pool" + query, Subject: shortfall.Product}
 	case "inactive":
 		remedy.Text = "Activate the pool"
 		remedy.URL = ui.Path("pools", shortfall.Pool, "start")

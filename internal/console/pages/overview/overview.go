@@ -23,7 +23,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/remote"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -87,7 +86,7 @@ func (b *builder) assemblePage() *ui.Page {
 		page.Notes = append(page.Notes, b.blockedUsers.Notes...)
 		page.Sections = b.blockedUsers.Sections
 	}
-	if showsGuide := addFirstSeatGuide(b.Request, page); showsGuide {
+	if addFirstSeatGuide(b.Request, page) {
 		// The cluster is still being set up, so the guide takes the place of the usage statistics.
 		page.AppendUnderHeading("Before you go into production", &b.dueSoon)
 		return page
@@ -159,11 +158,7 @@ func countAre(n uint64, thing string) string {
 
 // isCustomerContract reports whether a contract belongs to a customer whom the user hosts.
 func (b *builder) isCustomerContract(contract string) bool {
-	if !b.isHostingVendor {
-		return false
-	}
-	isForSharedResources := contracts.IsResourceContract(contract)
-	return !isForSharedResources && !b.ownContracts[contract]
+	return b.isHostingVendor && !contracts.IsResourceContract(contract) && !b.ownContracts[contract]
 }
 
 // fallbackHomePage is the home page for users who may not see the overview. It redirects to the first page of their
@@ -196,31 +191,30 @@ func addFirstSeatGuide(req *web.Request, page *ui.Page) (listed bool) {
 	}
 	// Leases are numbered from 1, and an ended lease has its own error code. So "not found" for lease 1 means
 	// that nobody has ever checked out a seat.
-	first, err := req.Client.Lease(req.Ctx, 1, web.LocalRead)
-	justCheckedOut := err == nil && !first.Value.Outside && req.Now.Sub(first.Value.Since) < announceFirstSeatFor
+	first, err := web.Read(req, req.Client.Lease, 1)
+	justCheckedOut := err == nil && !first.Outside && req.Now.Sub(first.Since) < announceFirstSeatFor
 	if !justCheckedOut && client.CodeOf(err) != apiv1.CodeLeaseNotFound {
 		return false
 	}
-	query := client.ContractPage{Limit: 1}
-	if resp, err := req.Client.Contracts(req.Ctx, query, web.LocalRead); err != nil || len(resp.Value.Contracts) > 0 {
+	if list, err := req.ContractsAfter("", 1); err != nil || len(list.Contracts) > 0 {
 		return false
 	}
 	if !justCheckedOut {
 		return addFirstSteps(req, page)
 	}
-	lease := first.Value
+	lease := first
 	page.Callout = &ui.Callout{
 		Level: "ok", Title: "Your first seat is in use.",
 		Text: fmt.Sprintf("%s checked it out on %s. The seat is released when the job ends.",
 			lease.User, lease.Client),
-		Actions: []ui.Link{{Text: "View the pool", URL: ui.Path("pools", lease.Pool)}},
+		Actions: ui.LinkTo("View the pool", ui.Path("pools", lease.Pool)),
 	}
 	return false
 }
 
 // addFirstSteps lists the steps, unless the cluster has pools and none of them can grant a seat.
 func addFirstSteps(req *web.Request, page *ui.Page) (listed bool) {
-	resp, err := req.Client.Pools(req.Ctx, client.PoolPage{Limit: maxFirstSeatPools}, web.LocalRead)
+	list, err := web.Read(req, req.Client.Pools, client.PoolPage{Limit: maxFirstSeatPools})
 	if err != nil {
 		return false
 	}
@@ -231,9 +225,12 @@ func addFirstSteps(req *web.Request, page *ui.Page) (listed bool) {
 		poolActions: req.LinksIf(roles.MayManagePools,
 			ui.Link{Text: "Create a resource pool", URL: "/new/own-pool?guide=1", Primary: true}),
 	}
-	if i := slices.IndexFunc(resp.Value.Pools, grantsSeats); i >= 0 {
-		steps.continueWithPool(req, resp.Value.Pools[i])
-	} else if len(resp.Value.Pools) > 0 {
+	grantsSeats := func(pool apiv1.Pool) bool {
+		return pool.Watch == nil && pool.State == apiv1.PoolStateActive && len(pool.Definition.Products) > 0
+	}
+	if pool, found := ui.Find(list.Pools, grantsSeats); found {
+		steps.continueWithPool(req, pool)
+	} else if len(list.Pools) > 0 {
 		return false
 	}
 	var guide ui.Page
@@ -263,10 +260,7 @@ type firstSeatSteps struct {
 // it also shows the command that runs a job.
 func (steps *firstSeatSteps) continueWithPool(req *web.Request, pool apiv1.Pool) {
 	definition := pool.Definition
-	steps.pool = ui.Cell{
-		Text:  "Done: ",
-		Parts: []ui.Link{{Text: "pool " + definition.Name, URL: ui.Path("pools", definition.Name)}},
-	}
+	steps.pool = ui.Cell{Text: "Done: ", Parts: ui.LinkTo("pool "+definition.Name, ui.Path("pools", definition.Name))}
 	steps.poolActions = nil
 	fileLink := ui.Link{
 		Text:    "Get the connection file",
@@ -285,15 +279,10 @@ func (steps *firstSeatSteps) continueWithPool(req *web.Request, pool apiv1.Pool)
 	steps.fileActions = req.LinksIf(roles.MayManageTokens, fileLink)
 }
 
-func grantsSeats(pool apiv1.Pool) bool {
-	monitored := pool.Watch != nil
-	return !monitored && pool.State == apiv1.PoolStateActive && len(pool.Definition.Products) > 0
-}
-
 // hasClientToken reports whether there is a token with which anybody's job can use a pool.
 func hasClientToken(req *web.Request, pool string) bool {
-	resp, err := req.Client.Tokens(req.Ctx, client.NumberPage{Limit: web.MaxListLimit}, web.LocalRead)
-	return err == nil && slices.ContainsFunc(resp.Value.Tokens, func(token apiv1.Token) bool {
+	list, err := web.Read(req, req.Client.Tokens, client.NumberPage{Limit: web.MaxListLimit})
+	return err == nil && slices.ContainsFunc(list.Tokens, func(token apiv1.Token) bool {
 		coversPool := func(entry string) bool { return entry == pool || entry == "*" || entry == "own:*" }
 		return token.Role == "client" && token.User == "" && slices.ContainsFunc(token.Pools, coversPool)
 	})
@@ -302,8 +291,7 @@ func hasClientToken(req *web.Request, pool string) bool {
 // maxFirstSeatPools is how many pools the steps to a first seat look at.
 const maxFirstSeatPools = 15
 
-// This part adds usage to the console's overview page: tiles with the current numbers, and charts of the "tightest"
-// pools, which are those that have recently come closest to running out of seats.
+// The overview charts the "tightest" pools, which have recently come closest to running out of seats.
 
 const (
 	// minChartCacheTime is the shortest time that the overview's charts are cached.
@@ -375,9 +363,14 @@ func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, 
 	}
 	// Concurrent requests with the same key share one computation.
 	result := req.ChartSingleflight.DoChan(key, func() (any, error) {
-		charts := computePoolCharts(req, pools)
-		req.ChartCache.Add(key, charts)
-		return charts, nil
+		ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), web.ReportTimeout)
+		defer cancel()
+		charts, err := tightestPools(ctx, req, pools)
+		// The longer the charts took to compute, the longer they are cached.
+		cacheTime := max(minChartCacheTime, web.CacheTimeFactor*time.Since(req.Now))
+		entry := web.PoolCharts{Charts: charts, Err: err, Expires: time.Now().Add(cacheTime)}
+		req.ChartCache.Add(key, entry)
+		return entry, nil
 	})
 	select {
 	case done := <-result:
@@ -387,52 +380,13 @@ func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, 
 	}
 }
 
-// computePoolCharts computes an entry for the cache. It carries on after the page has been sent.
-func computePoolCharts(req *web.Request, pools []apiv1.Pool) web.PoolCharts {
-	ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), web.ReportTimeout)
-	defer cancel()
-	charts, err := tightestPools(ctx, req, pools)
-	// The longer the charts took to compute, the longer they are cached.
-	cacheTime := max(minChartCacheTime, web.CacheTimeFactor*time.Since(req.Now))
-	return web.PoolCharts{Charts: charts, Err: err, Expires: time.Now().Add(cacheTime)}
-}
-
 // tightestPools returns the hourly usage of the maxCharts pools that came closest to their limits.
 func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (charts []web.PoolChart, err error) {
 	uncharted := map[string]*apiv1.Pool{}
 	for i, pool := range pools {
 		uncharted[pool.Definition.Name] = &pools[i]
 	}
-	totals, err := totalsByTightness(ctx, req)
-	if err != nil {
-		return nil, err
-	}
-	for _, total := range totals {
-		if len(charts) == maxCharts {
-			break
-		}
-		pool := uncharted[total.Pool]
-		if pool == nil {
-			continue // the pool already has a chart, or is not among the current pools
-		}
-		delete(uncharted, total.Pool)
-		question := report.Question{
-			GroupBy: "hour",
-			SplitBy: stats.Total,
-			Span:    core.Span{Pool: total.Pool, Product: total.Product},
-		}
-		hours, err := recentPoints(ctx, req, question)
-		if err != nil {
-			return nil, err
-		}
-		charts = append(charts, web.PoolChart{Total: total, Hours: hours, Unit: noun.UnitName(*pool)})
-	}
-	return charts, nil
-}
-
-// totalsByTightness returns one total of the charts' period for each pool, and for each product in a pool, the
-// tightest first. Products are included because one can reach its cap in a pool that is half empty.
-func totalsByTightness(ctx context.Context, req *web.Request) ([]stats.Point, error) {
+	// Include each product of a pool, because one can reach its cap in a pool that is half empty.
 	var totals []stats.Point
 	for _, split := range []string{stats.ByPool, stats.ByPoolProduct} {
 		points, err := recentPoints(ctx, req, report.Question{GroupBy: "all", SplitBy: split})
@@ -442,7 +396,23 @@ func totalsByTightness(ctx context.Context, req *web.Request) ([]stats.Point, er
 		totals = append(totals, points...)
 	}
 	slices.SortStableFunc(totals, func(a, b stats.Point) int { return slices.Compare(tightness(b), tightness(a)) })
-	return totals, nil
+	for _, total := range totals {
+		if len(charts) == maxCharts {
+			break
+		}
+		pool := uncharted[total.Pool]
+		if pool == nil {
+			continue // the pool already has a chart, or is not among the current pools
+		}
+		delete(uncharted, total.Pool)
+		span := core.Span{Pool: total.Pool, Product: total.Product}
+		hours, err := recentPoints(ctx, req, report.Question{GroupBy: "hour", SplitBy: stats.Total, Span: span})
+		if err != nil {
+			return nil, err
+		}
+		charts = append(charts, web.PoolChart{Total: total, Hours: hours, Unit: noun.UnitName(*pool)})
+	}
+	return charts, nil
 }
 
 // tightness returns a sort key whose most important criterion comes first: a pool that was full and denied requests is
@@ -460,8 +430,7 @@ func tightness(point stats.Point) []float64 {
 func recentPoints(ctx context.Context, req *web.Request, question report.Question) ([]stats.Point, error) {
 	question.Kind = "usage"
 	question.From = req.Now.Add(-reportpages.ChartDays * web.Day).Truncate(time.Hour)
-	ignoreProgress := func(int) {}
-	result, err := remote.Ask(ctx, req.Client, question, ignoreProgress, web.LocalRead)
+	result, err := req.Report(ctx, question)
 	if fault, ok := errors.AsType[*core.Fault](err); ok && fault.Code == core.NoEntries {
 		return nil, nil
 	}

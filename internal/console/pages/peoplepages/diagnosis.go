@@ -3,7 +3,6 @@ package peoplepages
 import (
 	"cmp"
 	"context"
-	"fmt"
 	"math"
 	"net/http"
 	"slices"
@@ -38,12 +37,12 @@ func (v *personView) diagnose(askedAboutProduct bool) *ui.Callout {
 	if len(v.Tickets) > 0 {
 		return v.describeWaiting(v.Tickets[0])
 	}
-	if i := slices.IndexFunc(v.Events, v.isUnresolved); i >= 0 {
-		return v.describeDenialOrLoss(v.Events[i])
+	if event, found := ui.Find(v.Events, v.isUnresolved); found {
+		return v.describeDenialOrLoss(event)
 	}
 	waitsForLicense := func(a apiv1.PersonAccount) bool { return a.Account.Reason == "limit" }
-	if i := slices.IndexFunc(v.Accounts, waitsForLicense); i >= 0 {
-		return v.describeFullArea(v.Accounts[i])
+	if account, found := ui.Find(v.Accounts, waitsForLicense); found {
+		return v.describeFullArea(account)
 	}
 	if len(v.Leases)+len(v.Events)+len(v.Accounts)+len(v.Groups) == 0 && v.BlockedFrom == nil && !v.viewingSelf {
 		return &ui.Callout{
@@ -56,23 +55,15 @@ func (v *personView) diagnose(askedAboutProduct bool) *ui.Callout {
 
 // describePrediction says whether a checkout would succeed now, and why.
 func (v *personView) describePrediction(chance apiv1.PersonChance) *ui.Callout {
-	who := v.Name
-	if v.viewingSelf {
-		who = "you"
+	who := v.address("you", v.Name)
+	callout := &ui.Callout{Level: "ok", Text: v.explainPrediction(chance)}
+	callout.Title = "Yes, " + who + " would get a seat of " + chance.Product + "."
+	if !chance.Granted {
+		callout.Level = "fail"
+		callout.Title = "No, " + who + " wouldn't get a seat of " + chance.Product + "."
+		callout.Actions = v.remedyLinks(chance.Pool, chance.Code)
 	}
-	if chance.Granted {
-		return &ui.Callout{
-			Level: "ok",
-			Title: "Yes, " + who + " would get a seat of " + chance.Product + ".",
-			Text:  v.explainPrediction(chance),
-		}
-	}
-	return &ui.Callout{
-		Level:   "fail",
-		Title:   "No, " + who + " wouldn't get a seat of " + chance.Product + ".",
-		Text:    v.explainPrediction(chance),
-		Actions: v.remedyLinks(chance.Pool, chance.Code),
-	}
+	return callout
 }
 
 // isUnresolved reports whether an event of the last week left the person without a seat, and they
@@ -91,11 +82,7 @@ func (v *personView) isUnresolved(event apiv1.PersonEvent) bool {
 }
 
 func (v *personView) predictionFor(product string) (chance apiv1.PersonChance, known bool) {
-	i := slices.IndexFunc(v.Chances, func(c apiv1.PersonChance) bool { return c.Product == product })
-	if i < 0 {
-		return chance, false
-	}
-	return v.Chances[i], true
+	return ui.Find(v.Chances, func(c apiv1.PersonChance) bool { return c.Product == product })
 }
 
 func (v *personView) describeWaiting(ticket apiv1.Ticket) *ui.Callout {
@@ -106,15 +93,12 @@ func (v *personView) describeWaiting(ticket apiv1.Ticket) *ui.Callout {
 			Text:  "The program on " + ticket.Client + " can claim it until " + v.FormatTime(ticket.Ends) + ".",
 		}
 	}
-	subject := v.Name + " is"
-	if v.viewingSelf {
-		subject = "You are"
+	position := "number " + humanize.FormatUint(ticket.Position)
+	if words := []string{"next", "first", "second", "third"}; ticket.Position < uint64(len(words)) {
+		position = words[ticket.Position]
 	}
-	callout := &ui.Callout{
-		Level: "warn",
-		Title: fmt.Sprint(subject,
-			" waiting for ", ticket.Product, ", ", ordinal(ticket.Position), " in the queue."),
-	}
+	title := v.address("You are", v.Name+" is") + " waiting for " + ticket.Product + ", " + position + " in the queue."
+	callout := &ui.Callout{Level: "warn", Title: title}
 	chance, known := v.predictionFor(ticket.Product)
 	if known && !chance.Granted {
 		callout.Text = v.explainPrediction(chance)
@@ -128,21 +112,20 @@ func (v *personView) describeWaiting(ticket apiv1.Ticket) *ui.Callout {
 	return callout
 }
 
-// ordinal words a position in the queue. Positions start at 1, and a ticket with an offer has position 0.
-func ordinal(n uint64) string {
-	if words := []string{"next", "first", "second", "third"}; n < uint64(len(words)) {
-		return words[n]
-	}
-	return "number " + humanize.FormatUint(n)
-}
-
 // describeDenialOrLoss reports a denial or a lost seat, and whether it would work now.
 func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
 	callout := &ui.Callout{Level: "fail"}
+	when := " on " + v.FormatTime(event.Time) + "."
 	if event.Seat.Event == "refused" {
-		callout.Title, callout.Text = v.describePastDenial(event)
+		if event.Times > 1 {
+			when = " " + humanize.Plural(event.Times, "time") + ", most recently" + when
+		}
+		callout.Title = v.address("You were", v.Name+" was") + " denied " + event.Seat.Product + when
+		denial := wording.Denial{Code: apiv1.Code(event.Seat.Cause), Detail: event.Detail, Facts: event.Facts}
+		callout.Text = wording.ExplainDenial(v.Request, denial)
 	} else {
-		callout.Title, callout.Text = v.describeLostSeat(event)
+		callout.Title = v.address("You", v.Name) + " lost a seat of " + event.Seat.Product + when
+		callout.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By)).String()
 	}
 	switch chance, known := v.predictionFor(event.Seat.Product); {
 	case known && chance.Granted:
@@ -155,47 +138,16 @@ func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
 	return callout
 }
 
-func (v *personView) describePastDenial(event apiv1.PersonEvent) (title, text string) {
-	subject := v.Name + " was"
-	if v.viewingSelf {
-		subject = "You were"
-	}
-	times := ""
-	if event.Times > 1 {
-		times = " " + humanize.Plural(event.Times, "time") + ", most recently"
-	}
-	title = subject + " denied " + event.Seat.Product + times + " on " + v.FormatTime(event.Time) + "."
-	denial := wording.Denial{Code: apiv1.Code(event.Seat.Cause), Detail: event.Detail, Facts: event.Facts}
-	const pastTense = true
-	return title, wording.ExplainDenial(v.Request, denial, pastTense)
-}
-
-func (v *personView) describeLostSeat(event apiv1.PersonEvent) (title, text string) {
-	subject := v.Name
-	if v.viewingSelf {
-		subject = "You"
-	}
-	title = subject + " lost a seat of " + event.Seat.Product + " on " + v.FormatTime(event.Time) + "."
-	const withoutName = false // the title has the name
-	return title, v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), withoutName).String()
-}
-
 // describeFullArea reports that a named user is waiting, because their area (class of users) has no free license.
 func (v *personView) describeFullArea(account apiv1.PersonAccount) *ui.Callout {
-	subject := v.Name
-	if v.viewingSelf {
-		subject = "You"
-	}
 	callout := &ui.Callout{
 		Level: "warn",
-		Title: subject + " can't log in to " + account.Instance + ".",
+		Title: v.address("You", v.Name) + " can't log in to " + account.Instance + ".",
 		Text:  "All named-user licenses in area " + account.Account.Area + " are in use.",
 	}
 	if v.CanOpen("/instances/{id}/admit") {
-		callout.Actions = []ui.Link{{
-			Text: "Activate waiting users",
-			URL:  ui.Path("instances", account.Account.Serial, "admit") + ui.QueryString("area", account.Account.Area),
-		}}
+		target := ui.Path("instances", account.Account.Serial, "admit") + ui.QueryString("area", account.Account.Area)
+		callout.Actions = ui.LinkTo("Activate waiting users", target)
 	}
 	return callout
 }
@@ -207,19 +159,16 @@ func (v *personView) remedyLinks(pool string, code apiv1.Code) []ui.Link {
 		return nil
 	}
 	poolURL := v.ObjectLink("pool", pool).URL // empty if the viewer may not open the pool's page
+	seeAccess := refusals.Code(code).Is(refusals.SeeAccess)
 	switch {
-	case refusals.Code(code).Is(refusals.SeeAccess):
-		if poolURL == "" {
-			return nil
-		}
-		return []ui.Link{{Text: "View access rules", URL: poolURL + "/access"}}
-	case refusals.Code(code).Is(refusals.SeeHolders):
-		return []ui.Link{{Text: "View seats in use", URL: cmp.Or(poolURL, "/seats"+ui.QueryString("pool", pool))}}
-	}
-	if poolURL == "" {
+	case !seeAccess && refusals.Code(code).Is(refusals.SeeHolders):
+		return ui.LinkTo("View seats in use", cmp.Or(poolURL, "/seats"+ui.QueryString("pool", pool)))
+	case poolURL == "":
 		return nil
+	case seeAccess:
+		return ui.LinkTo("View access rules", poolURL+"/access")
 	}
-	return []ui.Link{{Text: "View the pool", URL: poolURL}}
+	return ui.LinkTo("View the pool", poolURL)
 }
 
 // AddRecentDenials adds the list of recent denials to a page, if the user may see it. An empty pool means all.
@@ -227,24 +176,22 @@ func AddRecentDenials(req *web.Request, page *ui.Page, pool string) error {
 	if !req.HasRight(roles.MayListSeats) {
 		return nil
 	}
-	resp, err := req.Client.Denials(req.Ctx, client.DenialQuery{Pool: pool, Limit: web.MaxListLimit}, web.LocalRead)
+	list, err := web.Read(req, req.Client.Denials, client.DenialQuery{Pool: pool, Limit: web.MaxListLimit})
 	if err != nil {
 		return err
 	}
-	table := AddDenialTable(req, page, "Denied in the last 24 hours", resp.Value)
-	table.Actions = req.LinksIf(roles.MayAdminister,
-		ui.Link{Text: "Get notified of denials", URL: "/new/webhook?kind=seats_denied"})
+	table := AddDenialTable(req, page, "Denied in the last 24 hours", list)
+	table.Actions = req.LinkIf(roles.MayAdminister, "Get notified of denials", "/new/webhook?kind=seats_denied")
 	req.Paginate(table)
 	return nil
 }
 
 // AddDenialTable lists denied requests with their reasons.
 func AddDenialTable(req *web.Request, page *ui.Page, title string, list apiv1.DenialList) *ui.Section {
-	empty := ""
+	table := page.AddTable(title, "", noun.DenialColumns.Titles()...)
 	if !list.Unavailable {
-		empty = "Nobody was denied a seat."
+		table.Empty = "Nobody was denied a seat."
 	}
-	table := page.AddTable(title, empty, noun.DenialColumns.Titles()...)
 	table.Lead = noun.MissingDenialsNote(list)
 	for _, denial := range list.Denials {
 		const userColumn, poolColumn, reasonColumn = 0, 2, 3
@@ -255,9 +202,8 @@ func AddDenialTable(req *web.Request, page *ui.Page, title string, list apiv1.De
 		if denial.Pool != "" {
 			row[poolColumn] = ui.Cell{Text: denial.Pool, URL: req.PoolPath(denial.Pool)}
 		}
-		const pastTense = true
 		row[reasonColumn] = wording.ExplainDenial(req,
-			wording.Denial{Code: apiv1.Code(denial.Code), Detail: denial.Detail, Facts: denial.Facts}, pastTense)
+			wording.Denial{Code: apiv1.Code(denial.Code), Detail: denial.Detail, Facts: denial.Facts})
 		req.AddRow(table, row)
 	}
 	return table
@@ -282,12 +228,9 @@ func AvailableSeatsPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Available seats", Lead: "To check out a seat, start the program.", Live: true}
 	table := page.AddTable("Programs that you may use",
 		"You don't have access to any pool.", "Program", "Pool", "For you", "In use", "Requests waiting")
-	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
-		resp, err := req.Client.MyPools(req.Ctx, after, limit, web.LocalRead)
-		if err != nil {
-			return "", err
-		}
-		for _, pool := range resp.Value.Pools {
+	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+		list, err := web.Value(req.Client.MyPools(req.Ctx, after, limit, web.LocalRead))
+		for _, pool := range list.Pools {
 			for _, product := range pool.Products {
 				availability := ui.BadgeCell("No seat free", "warn")
 				if product.Free {
@@ -297,7 +240,7 @@ func AvailableSeatsPage(req *web.Request) (*ui.Page, error) {
 					availability, product.Used, product.Waiting)
 			}
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 	return page, nil
 }
@@ -308,37 +251,33 @@ func ReleaseSeatForm(req *web.Request) (*ui.Form, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := slices.IndexFunc(resp.Value.Leases, func(x apiv1.Lease) bool { return x.ID == req.PathID() })
-	if i < 0 {
+	lease, found := ui.Find(resp.Value.Leases, func(x apiv1.Lease) bool { return x.ID == req.PathID() })
+	if !found {
 		return nil, ui.Errorf(http.StatusNotFound, "You don't hold this seat. It may already have been released.")
 	}
-	lease := resp.Value.Leases[i]
-	return &ui.Form{
-		Title: "Release your seat of " + lease.Product + "?", Button: "Release", Back: "/mine", DryRunOnOpen: true,
-		DryRun: func(ctx context.Context) ([]string, error) {
-			_, err := req.Client.ReturnMine(ctx, lease.ID)
-			return []string{
-				lease.Product + " on " + lease.Client + " will lose its seat. " +
-					"The program may close, and unsaved work may be lost.",
-			}, err
-		},
-		Apply: func(ctx context.Context) (string, error) {
-			resp, err := req.Client.ReturnMine(ctx, lease.ID)
-			if err == nil && resp.Value.WaitsFor != "" {
-				return "You have given up the seat. It " + req.DescribeDelayedRelease(resp.Value) + ".", nil
-			}
-			return "You have released the seat.", err
-		},
-	}, nil
+	form := ui.NewConfirmation("Release your seat of "+lease.Product+"?", "Release", "/mine")
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		_, err := req.Client.ReturnMine(ctx, lease.ID)
+		loss := lease.Product + " on " + lease.Client + " will lose its seat."
+		return []string{loss + " The program may close, and unsaved work may be lost."}, err
+	}
+	form.Apply = func(ctx context.Context) (string, error) {
+		resp, err := req.Client.ReturnMine(ctx, lease.ID)
+		if err == nil && resp.Value.WaitsFor != "" {
+			return "You have given up the seat. It " + req.DescribeDelayedRelease(resp.Value) + ".", nil
+		}
+		return "You have released the seat.", err
+	}
+	return form, nil
 }
 
 // LeaveQueueForm cancels one of the user's own queued requests.
 func LeaveQueueForm(req *web.Request) (*ui.Form, error) {
-	return &ui.Form{
-		Title: "Stop waiting?", Lead: "You will lose your place in the queue.", Button: "Stop waiting", Back: "/mine",
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := req.Client.LeaveMine(ctx, req.PathID())
-			return "You have left the queue.", err
-		},
-	}, nil
+	form := ui.NewForm("Stop waiting?", "Stop waiting", "/mine")
+	form.Lead = "You will lose your place in the queue."
+	form.Apply = func(ctx context.Context) (string, error) {
+		_, err := req.Client.LeaveMine(ctx, req.PathID())
+		return "You have left the queue.", err
+	}
+	return form, nil
 }

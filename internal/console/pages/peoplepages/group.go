@@ -19,39 +19,29 @@ func GroupsPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Groups", Lead: "Pools can allow, limit and reserve seats by group."}
 	page.Actions = req.LinksIf(roles.MayManageGroups, ui.Link{Text: "Create a group", URL: "/new/group", Primary: true})
 	table := page.AddTable("All groups", "There are no groups yet.", noun.GroupColumns.Titles()...)
-	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
-		resp, err := req.Client.Groups(req.Ctx, client.GroupPage{After: after, Limit: limit}, web.LocalRead)
-		if err != nil {
-			return "", err
-		}
-		for _, group := range resp.Value.Groups {
+	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+		list, err := web.Read(req, req.Client.Groups, client.GroupPage{After: after, Limit: limit})
+		for _, group := range list.Groups {
 			req.AddRow(table, noun.GroupColumns.Values(group)).URL = ui.Path("groups", group.Name)
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 	return page, nil
 }
 
 // GroupPage shows a group's members, and the pools that use it.
 func GroupPage(req *web.Request) (*ui.Page, error) {
-	resp, err := req.Client.Group(req.Ctx, req.HTTP.PathValue("group"), web.LocalRead)
+	group, err := web.Read(req, req.Client.Group, req.HTTP.PathValue("group"))
 	if err != nil {
 		return nil, err
 	}
-	group := resp.Value
-	base := ui.Path("groups", resp.Value.Name)
-	lead := ""
-	if len(group.Pools) == 0 {
-		lead = "No pool uses this group yet. " +
-			"To use it, open a pool and choose “Access rules”."
-	}
-	page := &ui.Page{
-		Title: "Group " + group.Name,
-		Lead:  lead,
-	}
+	base := ui.Path("groups", group.Name)
+	page := &ui.Page{Title: "Group " + group.Name}
 	page.Actions = req.LinksIf(roles.MayManageGroups, ui.Link{Text: "Edit", URL: base + "/change", Primary: true},
 		ui.Link{Text: "Delete", URL: base + "/delete"})
-	if len(group.Pools) > 0 {
+	if len(group.Pools) == 0 {
+		page.Lead = "No pool uses this group yet. To use it, open a pool and choose “Access rules”."
+	} else {
 		table := page.AddTable("Pools that use this group", "", "Pool")
 		for _, pool := range group.Pools {
 			table.AddRow(ui.Cell{Text: pool, URL: ui.Path("pools", pool, "access")})
@@ -59,11 +49,6 @@ func GroupPage(req *web.Request) (*ui.Page, error) {
 		req.Paginate(table)
 	}
 
-	addGroupMemberTable(req, page, group)
-	return page, nil
-}
-
-func addGroupMemberTable(req *web.Request, page *ui.Page, group apiv1.Group) {
 	table := page.AddTable(humanize.Plural(group.Size, "member"), "The group is empty.", "Member", "Kind")
 	members := cmp.Or(group.Members, new(apiv1.GroupMembers))
 	for _, name := range members.Users {
@@ -76,6 +61,7 @@ func addGroupMemberTable(req *web.Request, page *ui.Page, group apiv1.Group) {
 		table.AddRow(name, "network")
 	}
 	req.Paginate(table)
+	return page, nil
 }
 
 // CreateGroupForm creates a group.
@@ -93,23 +79,16 @@ func CreateGroupForm(req *web.Request) (*ui.Form, error) {
 
 // EditGroupForm edits a group's members.
 func EditGroupForm(req *web.Request) (*ui.Form, error) {
-	group := apiv1.Group{Name: req.HTTP.PathValue("group"), Revision: client.AbsentRevision}
-	resp, err := req.Client.Group(req.Ctx, group.Name, web.LocalRead)
-	switch {
-	case err == nil:
-		group = resp.Value
-	case client.CodeOf(err) == apiv1.CodeGroupNotFound && req.HTTP.Method == http.MethodPost:
-		// The group was deleted while the user was editing it. Continue with an empty group, so that the submitted
-		// input isn't lost.
-	default:
+	name := req.HTTP.PathValue("group")
+	group, err := web.Read(req, req.Client.Group, name)
+	if client.CodeOf(err) == apiv1.CodeGroupNotFound && req.HTTP.Method == http.MethodPost {
+		// The group was deleted while the user was editing it. Continue, so that the submitted input isn't lost.
+		group = apiv1.Group{Name: name, Revision: client.AbsentRevision}
+	} else if err != nil {
 		return nil, err
 	}
-	form := &ui.Form{
-		Title:    "Edit group " + group.Name,
-		Button:   "Save",
-		Back:     ui.Path("groups", group.Name),
-		Revision: group.Revision,
-	}
+	form := ui.NewForm("Edit group "+group.Name, "Save", ui.Path("groups", group.Name))
+	form.Revision = group.Revision
 	return groupForm(req, form, &group.Name, cmp.Or(group.Members, new(apiv1.GroupMembers))), nil
 }
 
@@ -139,33 +118,22 @@ func groupForm(req *web.Request, form *ui.Form, name *string, members *apiv1.Gro
 // DeleteGroupForm deletes a group.
 func DeleteGroupForm(req *web.Request) (*ui.Form, error) {
 	name := req.HTTP.PathValue("group")
-	group, err := req.Client.Group(req.Ctx, name, web.LocalRead)
+	group, err := web.Read(req, req.Client.Group, name)
 	if err != nil {
 		return nil, err
 	}
-	return &ui.Form{
-		Title:        "Delete group " + name + "?",
-		Button:       "Delete",
-		Back:         ui.Path("groups", name),
-		SuccessURL:   "/groups",
-		DryRunOnOpen: true,
-		Revision:     group.Value.Revision,
-		DryRun: func(ctx context.Context) ([]string, error) {
-			resp, err := req.Client.DeleteGroup(ctx, name)
-			if err != nil {
-				return nil, err
-			}
-			subject := "The list of " + humanize.Plural(resp.Value.RemovedTotal, "member")
-			if resp.Value.RemovedTotal == 0 {
-				subject = "The empty group"
-			}
-			return []string{
-				subject + " will be permanently deleted.",
-			}, nil
-		},
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := req.Client.DeleteGroup(ctx, name)
-			return "Group " + name + " was deleted.", err
-		},
-	}, nil
+	form := ui.NewConfirmation("Delete group "+name+"?", "Delete", ui.Path("groups", name))
+	form.SuccessURL = "/groups"
+	form.Revision = group.Revision
+	form.PreviewAndApply("Group "+name+" was deleted.", func(ctx context.Context) ([]string, error) {
+		resp, err := req.Client.DeleteGroup(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		if n := resp.Value.RemovedTotal; n > 0 {
+			return []string{"The list of " + humanize.Plural(n, "member") + " will be permanently deleted."}, nil
+		}
+		return []string{"The empty group will be permanently deleted."}, nil
+	})
+	return form, nil
 }

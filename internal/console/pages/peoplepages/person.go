@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -31,6 +32,14 @@ type personView struct {
 	viewingSelf bool
 }
 
+// address chooses between the words for the person themselves and those for somebody else who views their page.
+func (v *personView) address(self, other string) string {
+	if v.viewingSelf {
+		return self
+	}
+	return other
+}
+
 // PersonPage shows a person's seats, queued requests and history.
 func PersonPage(req *web.Request) (*ui.Page, error) {
 	return buildPersonPage(req, req.HTTP.PathValue("name"))
@@ -38,26 +47,32 @@ func PersonPage(req *web.Request) (*ui.Page, error) {
 
 // buildPersonPage builds the page about a person. With the parameter "before", it shows only older history.
 func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
-	isSelf := req.IsSelf(name)
+	view := &personView{Narrator: wording.NewNarrator(req), viewingSelf: req.IsSelf(name)}
 	query := client.PersonQuery{Name: name, Before: req.QueryNumber("before")}
-	showsPresent := query.Before == 0
-	form, summary, err := readSummaryWithProductForm(req, &query, isSelf)
+	form := &ui.Form{Button: view.address("Would I get a seat?", "Would they get a seat?")}
+	product := form.AddText("product", "Product", &query.Product)
+	form.ParseQuery(req.Query)
+	summary, err := web.Read(req, req.Client.PersonSummary, query)
+	if err != nil && query.Product != "" {
+		// Assume that the product caused the error, and show the page without it.
+		product.Error = "This isn't a valid product name."
+		query.Product = ""
+		summary, err = web.Read(req, req.Client.PersonSummary, query)
+	}
 	if err != nil {
 		return nil, err
 	}
-	view := &personView{
-		Narrator:      wording.NewNarrator(req),
-		PersonSummary: summary,
-		page:          &ui.Page{Title: summary.Name, Live: showsPresent},
-		viewingSelf:   isSelf,
-	}
+	view.PersonSummary = summary
+	product.Options = view.Products
+
+	showsPresent := query.Before == 0
+	view.page = &ui.Page{Title: view.Name, Live: showsPresent}
 	if view.DisplayName != "" {
 		view.page.Title = view.DisplayName + " (" + view.Name + ")"
 	}
 	if showsPresent {
 		view.page.Filter = form
-		askedAboutProduct := query.Product != ""
-		view.page.Callout = view.diagnose(askedAboutProduct)
+		view.page.Callout = view.diagnose(query.Product != "")
 		view.addSeatTables()
 		view.addPredictionTable()
 	}
@@ -74,46 +89,13 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	return view.page, nil
 }
 
-// readSummaryWithProductForm builds the form that asks whether the person would get a seat of a product. It copies the
-// entered product into query, and fetches the person's summary, which includes the answer.
-func readSummaryWithProductForm(
-	req *web.Request, query *client.PersonQuery, isSelf bool,
-) (*ui.Form, apiv1.PersonSummary, error) {
-	question := "Would they get a seat?"
-	if isSelf {
-		question = "Would I get a seat?"
-	}
-
-	form := &ui.Form{Button: question}
-	product := form.AddText("product", "Product", &query.Product)
-	form.ParseQuery(req.Query)
-	resp, err := req.Client.PersonSummary(req.Ctx, *query, web.LocalRead)
-	if err != nil && query.Product != "" {
-		// Assume that the product caused the error, and show the page without it.
-		product.Error = "This isn't a valid product name."
-		query.Product = ""
-		resp, err = req.Client.PersonSummary(req.Ctx, *query, web.LocalRead)
-	}
-	if err != nil {
-		return nil, apiv1.PersonSummary{}, err
-	}
-	product.Options = resp.Value.Products
-	return form, resp.Value, nil
-}
-
-func (v *personView) adminLinks() (list []ui.Link) {
+func (v *personView) adminLinks() []ui.Link {
 	base := ui.PersonPath(v.Name)
-	viewLink := ui.Link{Text: "View in the audit trail", URL: "/audit" + ui.QueryString("user", v.Name)}
-	list = v.LinksIf(roles.MayRead, viewLink)
-	downloadLink := ui.Link{Text: "Download personal data", URL: base + "/stored"}
-	list = append(list, v.LinksIf(roles.MayReadPeople, downloadLink)...)
-	if v.CanOpen("/new/role") {
-		list = append(list, ui.Link{Text: "Assign a role", URL: "/new/role" + ui.QueryString("person", v.Name)})
-	}
-	if v.CanOpen("/people/{name}/forget") {
-		list = append(list, ui.Link{Text: "Erase personal data", URL: base + "/forget"})
-	}
-	return list
+	return slices.Concat(
+		v.LinkIf(roles.MayRead, "View in the audit trail", "/audit"+ui.QueryString("user", v.Name)),
+		v.LinkIf(roles.MayReadPeople, "Download personal data", base+"/stored"),
+		v.LinkIf(roles.MayAdminister, "Assign a role", "/new/role"+ui.QueryString("person", v.Name)),
+		v.LinkIf(roles.MayForget, "Erase personal data", base+"/forget"))
 }
 
 // seatsTitle says how many seats the person has. If sessions may share seats, it counts sessions, because a lease
@@ -131,11 +113,7 @@ func (v *personView) seatsTitle() string {
 	if len(v.Leases) > 1 && slices.ContainsFunc(v.Leases, mayShareSeat) {
 		amount = humanize.Plural(len(v.Leases), "session")
 	}
-	prefix := "Holds "
-	if v.viewingSelf {
-		prefix = "You have "
-	}
-	return prefix + amount
+	return v.address("You have ", "Holds ") + amount
 }
 
 func (v *personView) addSeatTables() {
@@ -160,19 +138,16 @@ func (v *personView) addQueuedRequestTable() {
 	if !v.viewingSelf && len(v.Tickets) == 0 {
 		return
 	}
-	title := "Queued requests"
-	if v.viewingSelf {
-		title = "Your queued requests"
-	}
+	title := v.address("Your queued requests", "Queued requests")
 	table := v.page.AddTable(title, "You aren't waiting for a seat.", noun.MyTicketColumns.Titles("")...)
 	if !v.viewingSelf {
 		table.Head = []string{"Program", "Position", "Estimated wait", ""}
 	}
 	for _, ticket := range v.Tickets {
-		leave := ui.Link{Text: "Stop waiting", URL: ui.Path("mine", "tickets", ticket.ID), Subject: ticket.Product}
 		var actions []ui.Link
 		if v.viewingSelf {
-			actions = []ui.Link{leave}
+			target := ui.Path("mine", "tickets", ticket.ID)
+			actions = []ui.Link{{Text: "Stop waiting", URL: target, Subject: ticket.Product}}
 		}
 		v.AddRow(table, noun.MyTicketColumns.Values(ticket, actions))
 		v.LinkProduct(table, ticket.Product)
@@ -200,11 +175,7 @@ func (v *personView) seatActions(lease apiv1.Lease) []ui.Link {
 
 func (v *personView) addHistoryTable() {
 	since := v.Since.In(v.Zone).Format("2 Jan 2006")
-	prefix := "Nothing since "
-	if v.Query.Has("before") {
-		prefix = "Nothing else since "
-	}
-	table := v.page.AddTable("History", prefix+since+".", "When", "What")
+	table := v.page.AddTable("History", "Nothing since "+since+".", "When", "What")
 	table.FixedOrder = true
 	if v.Incomplete {
 		table.Lead = "Some audit entries for this period are missing on this server, so the list may be incomplete."
@@ -216,15 +187,14 @@ func (v *personView) addHistoryTable() {
 		if strings.Contains(event.By, "@") {
 			actor = ui.Phrase{v.PersonLink(event.By)}
 		}
-		const includeName = false
-		table.AddRow(when, v.DescribeSeatEvent(event, actor, includeName).Cell())
+		table.AddRow(when, v.DescribeSeatEvent(event, actor).Cell())
 	}
 	if v.Query.Has("before") {
-		table.Actions = []ui.Link{{Text: "Back to today", URL: v.URLWith("before", "")}}
+		table.Empty = "Nothing else since " + since + "."
+		table.Actions = ui.LinkTo("Back to today", v.URLWith("before", ""))
 	}
 	if v.Previous != 0 {
-		earlierLink := ui.Link{Text: "Earlier", URL: v.URLWith("before", fmt.Sprint(v.Previous))}
-		table.Actions = append(table.Actions, earlierLink)
+		table.Actions = append(table.Actions, ui.LinkTo("Earlier", v.URLWith("before", fmt.Sprint(v.Previous)))...)
 	}
 }
 
@@ -242,11 +212,13 @@ func (v *personView) addAccountsAndGroups() {
 		for _, account := range v.Accounts {
 			instances = append(instances, account.Instance)
 			user := account.Account
-			instanceURL := v.ObjectLink("instance", humanize.FormatUint(user.Serial)).URL
-			row := []any{account.Instance, user.Area, describeAccountState(user), noun.LastLogin(user)}
-			firstCell := v.AddRow(table, row)
-			if instanceURL != "" {
-				firstCell.URL = instanceURL + ui.QueryString("find", user.Name)
+			state := cmp.Or(wording.BlockReasons[user.Reason], string(user.State))
+			if user.Dormant {
+				state = "blocked as dormant until the next login"
+			}
+			firstCell := v.AddRow(table, []any{account.Instance, user.Area, state, noun.LastLogin(user)})
+			if target := v.ObjectLink("instance", humanize.FormatUint(user.Serial)).URL; target != "" {
+				firstCell.URL = target + ui.QueryString("find", user.Name)
 			}
 		}
 		summary = append(summary, "Named user on "+humanize.AbbreviateList(instances))
@@ -254,46 +226,27 @@ func (v *personView) addAccountsAndGroups() {
 	v.page.Lead = strings.Join(summary, " · ")
 }
 
-func describeAccountState(account apiv1.Account) string {
-	if account.Dormant {
-		return "blocked as dormant until the next login"
-	}
-	return cmp.Or(wording.BlockReasons[account.Reason], string(account.State))
-}
-
 // DownloadPerson streams the same data as `licet person show`.
 func DownloadPerson(req *web.Request) (*ui.Page, error) {
 	req.ExtendDeadline(web.ReportTimeout)
-	out := &web.Attachment{Request: req, Name: "person.json"}
-	_, err := req.Client.Person(req.Ctx, req.HTTP.PathValue("name"), out, web.LocalRead)
-	if err != nil && out.HeadersSent {
-		// Abort the connection, so that the browser doesn't save a truncated file as complete.
-		panic(http.ErrAbortHandler)
-	}
-	return nil, err
+	return req.StreamFile("person.json", func(w io.Writer) (*client.Answer[struct{}], error) {
+		return req.Client.Person(req.Ctx, req.HTTP.PathValue("name"), w, web.LocalRead)
+	})
 }
 
 // addPredictionTable shows for each product whether a checkout would succeed now.
 func (v *personView) addPredictionTable() {
-	title := "Would they get a seat now?"
-	if v.viewingSelf {
-		title = "Would you get a seat now?"
-	}
+	title := "Would " + v.address("you", "they") + " get a seat now?"
 	table := v.page.AddTable(title, "Enter a product above to find out.", "Product", "Answer", "Why", "Last request")
 	for _, chance := range v.Chances {
-		notInPool := chance.Pool == "" || chance.Code == apiv1.CodeProductNotInPool ||
-			chance.Code == apiv1.CodePoolNotFound
-		target := ""
-		if !notInPool {
-			target = v.ProductLink(chance.Product).URL
+		product := ui.Cell{Text: chance.Product}
+		if chance.Pool != "" && chance.Code != apiv1.CodeProductNotInPool && chance.Code != apiv1.CodePoolNotFound {
+			product.URL = v.ProductLink(chance.Product).URL
 		}
-		product := ui.Cell{Text: chance.Product, URL: target}
 		answer := ui.BadgeCell("No", "fail")
 		if chance.Granted {
 			answer = ui.BadgeCell("Yes", "ok")
-		}
-		sameProduct := func(l apiv1.Lease) bool { return l.Product == chance.Product }
-		if !chance.Granted && slices.ContainsFunc(v.Leases, sameProduct) {
+		} else if slices.ContainsFunc(v.Leases, func(l apiv1.Lease) bool { return l.Product == chance.Product }) {
 			answer = ui.BadgeCell("No additional seat", "")
 		}
 		table.AddRow(product, answer, v.LinkPoolIn(v.explainPrediction(chance), chance.Pool).Cell(),
@@ -307,19 +260,14 @@ func (v *personView) explainPrediction(chance apiv1.PersonChance) string {
 	case chance.Granted:
 		return "Pool " + chance.Pool + " has a free seat."
 	case chance.Pool == "":
-		scope := "that you manage"
-		if v.viewingSelf {
-			scope = "that you may use"
-		}
-		return "No pool " + scope + " has this product."
-	}
-	otherPool := ""
-	if chance.OtherPool != "" {
-		otherPool = " Pool " + chance.OtherPool + " has a free seat, but the program doesn't use that pool."
+		return "No pool that you " + v.address("may use", "manage") + " has this product."
 	}
 	denial := wording.Denial{Code: chance.Code, Detail: chance.Detail, Facts: chance.Facts}
-	const pastTense = false
-	return wording.ExplainDenial(v.Request, denial, pastTense) + otherPool
+	text := wording.PredictDenial(v.Request, denial)
+	if chance.OtherPool != "" {
+		text += " Pool " + chance.OtherPool + " has a free seat, but the program doesn't use that pool."
+	}
+	return text
 }
 
 // describeLastRequest lists the details of the person's last request for a product.
@@ -343,23 +291,16 @@ func describeLastRequest(chance apiv1.PersonChance) string {
 // BlockForm blocks somebody who leaves (rule R7).
 func BlockForm(req *web.Request) (*ui.Form, error) {
 	name := req.HTTP.PathValue("name")
-	form := &ui.Form{
-		Title:        "Block " + name + "?",
-		Button:       "Block this person",
-		Back:         ui.PersonPath(name),
-		DryRunOnOpen: true,
-	}
+	form := ui.NewConfirmation("Block "+name+"?", "Block this person", ui.PersonPath(name))
 	form.Lead = "Do this when somebody leaves. Only an administrator can lift the block, and a directory sync can't."
-	form.DryRun = func(ctx context.Context) ([]string, error) { return previewBlock(ctx, req, name, nil) }
-	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := req.Client.BlockPerson(ctx, name)
-		return "Blocked " + name + ".", err
-	}
+	form.PreviewAndApply("Blocked "+name+".", func(ctx context.Context) ([]string, error) {
+		return blockPerson(ctx, req, name, nil)
+	})
 	return form, nil
 }
 
-// previewBlock describes a block from a time, or at once if starts is nil. ctx must be that of a dry run.
-func previewBlock(ctx context.Context, req *web.Request, name string, starts *time.Time) (lines []string, err error) {
+// blockPerson blocks a person from a time, or at once if starts is nil, and returns the lines for a preview.
+func blockPerson(ctx context.Context, req *web.Request, name string, starts *time.Time) (lines []string, err error) {
 	resp, err := req.Client.BlockPersonFrom(ctx, name, starts)
 	if err != nil {
 		return nil, err
@@ -373,17 +314,13 @@ func previewBlock(ctx context.Context, req *web.Request, name string, starts *ti
 // EndAccessForm sets or moves the date on which a person's access ends (rule R8).
 func EndAccessForm(req *web.Request) (*ui.Form, error) {
 	name := req.HTTP.PathValue("name")
-	resp, err := req.Client.PersonSummary(req.Ctx, client.PersonQuery{Name: name}, web.LocalRead)
+	summary, err := web.Read(req, req.Client.PersonSummary, client.PersonQuery{Name: name})
 	if err != nil {
 		return nil, err
 	}
-	form := &ui.Form{
-		Title:  "When does the access of " + name + " end?",
-		Lead:   "After their last day, licet blocks them in all pools and instances.",
-		Button: "Set the last day",
-		Back:   ui.PersonPath(name),
-	}
-	starts := resp.Value.BlockedFrom
+	form := ui.NewForm("When does the access of "+name+" end?", "Set the last day", ui.PersonPath(name))
+	form.Lead = "After their last day, licet blocks them in all pools and instances."
+	starts := summary.BlockedFrom
 	lastDay := form.AddLastDay("last_day", "Last day", time.UTC, &starts).Require()
 	lastDay.SetHint("The day ends at midnight UTC, as a contract's last day does.")
 	form.Validate = func() error {
@@ -393,34 +330,23 @@ func EndAccessForm(req *web.Request) (*ui.Form, error) {
 		}
 		return nil
 	}
-	form.DryRun = func(ctx context.Context) ([]string, error) { return previewBlock(ctx, req, name, starts) }
-	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := req.Client.BlockPersonFrom(ctx, name, starts)
-		return "Set the last day of " + name + ".", err
-	}
+	form.PreviewAndApply("Set the last day of "+name+".", func(ctx context.Context) ([]string, error) {
+		return blockPerson(ctx, req, name, starts)
+	})
 	return form, nil
 }
 
 // UnblockForm lifts a person's block.
 func UnblockForm(req *web.Request) (*ui.Form, error) {
 	name := req.HTTP.PathValue("name")
-	form := &ui.Form{
-		Title:        "Unblock " + name + "?",
-		Button:       "Unblock this person",
-		Back:         ui.PersonPath(name),
-		DryRunOnOpen: true,
-	}
-	form.DryRun = func(ctx context.Context) ([]string, error) {
+	form := ui.NewConfirmation("Unblock "+name+"?", "Unblock this person", ui.PersonPath(name))
+	form.PreviewAndApply("Lifted the block of "+name+".", func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.UnblockPerson(ctx, name)
 		if err != nil || resp.Value.FormerStart == nil {
 			return nil, err
 		}
 		return []string{"Their access will no longer end on " + req.FormatTime(*resp.Value.FormerStart) + "."}, nil
-	}
-	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := req.Client.UnblockPerson(ctx, name)
-		return "Lifted the block of " + name + ".", err
-	}
+	})
 	return form, nil
 }
 
@@ -428,7 +354,7 @@ func UnblockForm(req *web.Request) (*ui.Form, error) {
 // Nobody gets the buttons on their own page.
 func (v *personView) blockButtons() []ui.Link {
 	link := func(text, name, action string) []ui.Link {
-		return v.LinksIf(roles.MayBlockPeople, ui.Link{Text: text, URL: ui.PersonPath(name) + action})
+		return v.LinkIf(roles.MayBlockPeople, text, ui.PersonPath(name)+action)
 	}
 	switch {
 	case v.viewingSelf:
@@ -449,17 +375,12 @@ func addBlockedTable(req *web.Request, page *ui.Page) {
 	}
 	table := page.AddTable("Blocked people", "Nobody has been blocked. To block somebody who leaves, open their page.",
 		noun.BlockColumns.Titles()...)
-	web.FillTable(req, table, "blocked", web.RowsPerPage, func(after string, _ int) (string, error) {
-		resp, err := req.Client.Blocks(req.Ctx, after, web.LocalRead)
-		if err != nil {
-			return "", err
+	web.FillTable(req, table, "blocked", func(after string, _ int) (string, error) {
+		list, err := web.Read(req, req.Client.Blocks, after)
+		for _, block := range list.Blocks {
+			*req.AddRow(table, noun.BlockColumns.Values(block)) = req.PersonCell(block.Name)
 		}
-		for _, block := range resp.Value.Blocks {
-			row := noun.BlockColumns.Values(block)
-			row[0] = req.PersonCell(block.Name)
-			req.AddRow(table, row)
-		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 }
 
@@ -469,13 +390,8 @@ func EraseForm(req *web.Request) (*ui.Form, error) {
 	// The node searches its whole history for the person's machines and former names.
 	req.ExtendDeadline(ui.UploadTimeout)
 
-	form := &ui.Form{
-		Title:        "Erase the personal data of " + name + "?",
-		Lead:         "Do this when somebody has left and asks for their data to be erased. This can't be undone.",
-		Button:       "Erase personal data",
-		Back:         ui.Path("people", name),
-		DryRunOnOpen: true,
-	}
+	form := ui.NewConfirmation("Erase the personal data of "+name+"?", "Erase personal data", ui.Path("people", name))
+	form.Lead = "Do this when somebody has left and asks for their data to be erased. This can't be undone."
 
 	form.DryRun = func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.ForgetPerson(ctx, name)
@@ -502,16 +418,11 @@ func EraseForm(req *web.Request) (*ui.Form, error) {
 // describeErasure says what a dry run would erase.
 func describeErasure(name string, erasure apiv1.PersonForgotten) []string {
 	records := "The name will also be erased from " + humanize.Plural(erasure.Records, "other place") +
-		". The person " +
-		"will be deleted from all instances, lose their role, and be removed from groups and lists."
+		". The person will be deleted from all instances, lose their role, and be removed from groups and lists."
 	if erasure.Records == 0 {
-		records = "No named user, list, role or token has this name. " +
-			"If you expected one, check the spelling."
+		records = "No named user, list, role or token has this name. If you expected one, check the spelling."
 	}
-	lines := []string{
-		"The name " + name + " will be erased from the audit trail and the reports.",
-		records,
-	}
+	lines := []string{"The name " + name + " will be erased from the audit trail and the reports.", records}
 	if len(erasure.Customers) > 0 {
 		lines = append(lines, noun.SameNameWarning(erasure.Customers)+" To erase the data at only one customer, "+
 			"ask that customer's administrator, or use licet person forget with --customer.")
@@ -524,14 +435,11 @@ func describeErasure(name string, erasure apiv1.PersonForgotten) []string {
 		lines = append(lines, "Their user records contain other names, which are kept until you erase them too: "+
 			strings.Join(erasure.OtherNames, ", ")+".")
 	}
-	for _, kept := range erasure.KeptMachines {
-		lines = append(lines, noun.KeptHostNote(kept))
-	}
-	backups := noun.ScheduledBackupsNote
+	lines = append(lines, ui.Map(erasure.KeptMachines, noun.KeptHostNote)...)
 	if erasure.BackupsWithheld {
-		backups = noun.HostedBackupsNote
+		return append(lines, noun.HostedBackupsNote)
 	}
-	return append(lines, backups)
+	return append(lines, noun.ScheduledBackupsNote)
 }
 
 // erasedPage says what is left to do.
@@ -568,7 +476,7 @@ func erasedPage(req *web.Request, erasure apiv1.PersonForgotten) *ui.Page {
 		page.Lead = noun.HostedBackupsNote
 		return page
 	}
-	page.AddNote("warn", nil, "%s", noun.ScheduledBackupsNote)
+	page.AddNotes("warn", noun.ScheduledBackupsNote)
 
 	table := page.AddTable("Backups that may still contain the name",
 		"The cluster knows of no other backup.", "Taken", "By", "Node")
@@ -577,7 +485,7 @@ func erasedPage(req *web.Request, erasure apiv1.PersonForgotten) *ui.Page {
 	}
 	if len(erasure.Backups) > 0 {
 		table.Lead = "Take a new backup, and delete these."
-		table.Actions = []ui.Link{{Text: "Download a backup", URL: "/cluster/backup"}}
+		table.Actions = ui.LinkTo("Download a backup", "/cluster/backup")
 	}
 	return page
 }

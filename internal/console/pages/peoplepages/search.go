@@ -12,14 +12,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// searchScope says which kinds of results a page shows.
-type searchScope int
-
-const (
-	searchPeopleAndHosts searchScope = iota
-	searchEverything                 // also pools and products
-)
-
 // SearchPage shows the results for the search box in the page header.
 func SearchPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{
@@ -28,7 +20,7 @@ func SearchPage(req *web.Request) (*ui.Page, error) {
 	if term := strings.TrimSpace(req.Query.Get("q")); term != "" {
 		page.Title = "Results for “" + term + "”"
 		page.Lead = ""
-		return page, addSearchResults(req, page, term, searchEverything)
+		return page, addSearchResults(req, page, term)
 	}
 	return page, nil
 }
@@ -41,17 +33,17 @@ func PeoplePage(req *web.Request) (*ui.Page, error) {
 		Filter: req.SearchFilter("Part of a user or host name"),
 	}
 	if term := strings.TrimSpace(req.Query.Get("find")); term != "" {
-		return page, addSearchResults(req, page, term, searchPeopleAndHosts)
+		return page, addSearchResults(req, page, term)
 	}
-	const allPools = ""
-	err := AddRecentDenials(req, page, allPools)
+	err := AddRecentDenials(req, page, "")
 	addBlockedTable(req, page)
 	return page, err
 }
 
-// addSearchResults adds a table for each kind of result in the scope, or explains why there are no results.
-func addSearchResults(req *web.Request, page *ui.Page, term string, scope searchScope) error {
-	resp, err := req.Client.Find(req.Ctx, term, web.LocalRead)
+// addSearchResults adds a table for each kind of result, or explains why there are none. Only the search in the page
+// header shows pools and products.
+func addSearchResults(req *web.Request, page *ui.Page, term string) error {
+	found, err := web.Read(req, req.Client.Find, term)
 	if client.CodeOf(err) == apiv1.CodeBadRequest {
 		page.Title = "Search"
 		page.AddTable("No results", "The search text is too long, or contains characters that aren't allowed in names.")
@@ -59,27 +51,21 @@ func addSearchResults(req *web.Request, page *ui.Page, term string, scope search
 	} else if err != nil {
 		return err
 	}
-	found := resp.Value
 	addPeopleResults(req, page, found.People)
 	addHostResults(req, page, found.Machines)
-	if scope == searchEverything {
+	if req.Route == "/search" {
 		addProductAndPoolResults(req, page, found)
 	}
 	if len(page.Sections) == 0 {
-		explainEmptySearch(req, page, term)
+		table := page.AddTable("No results", "The search covers only what your role has access to. "+
+			"A person without a seat or a named-user license can be found for a month after their last request.")
+		if req.HasRight(roles.MayListSeats) {
+			table.Actions = ui.LinkTo("Open the page of "+term+" anyway", ui.PersonPath(term))
+		}
 	} else if found.More {
 		page.Sections[0].Lead = "These are the best matches. Type more of the name to find others."
 	}
 	return nil
-}
-
-// explainEmptySearch adds a table without rows, which shows its explanatory text instead.
-func explainEmptySearch(req *web.Request, page *ui.Page, term string) {
-	table := page.AddTable("No results", "The search covers only what your role has access to. "+
-		"A person without a seat or a named-user license can be found for a month after their last request.")
-	if req.HasRight(roles.MayListSeats) {
-		table.Actions = []ui.Link{{Text: "Open the page of " + term + " anyway", URL: ui.PersonPath(term)}}
-	}
 }
 
 func addPeopleResults(req *web.Request, page *ui.Page, people []apiv1.FoundPerson) {
@@ -93,9 +79,8 @@ func addPeopleResults(req *web.Request, page *ui.Page, people []apiv1.FoundPerso
 			// The viewer is limited to one instance and has no link to the person's page, so link to the instance.
 			name.URL = ui.Path("instances", req.User.Instance) + ui.QueryString("find", person.Name)
 		}
-		name.Text = person.DisplayName + " (" + person.Name + ")"
-		if person.DisplayName == "" {
-			name.Text = person.Name
+		if person.DisplayName != "" {
+			name.Text = person.DisplayName + " (" + person.Name + ")"
 		}
 		table.AddRow(name, describeActivity(person), req.FormatTimeOr(person.LastSeen, ""))
 	}
@@ -127,11 +112,9 @@ func addHostResults(req *web.Request, page *ui.Page, machines []apiv1.FoundMachi
 	for _, host := range machines {
 		var people ui.Phrase
 		for i, name := range host.People {
-			separator := ""
-			if i != 0 {
-				separator = ", "
+			if i > 0 {
+				people = people.Append(", ")
 			}
-			people = people.Append(separator) // plain text between the links
 			people = append(people, req.PersonLink(name))
 		}
 		table.AddRow(req.LinkCellIf(roles.MayListSeats, host.Name, "/seats"+ui.QueryString("find", host.Name)),

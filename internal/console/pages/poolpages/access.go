@@ -17,8 +17,8 @@ import (
 )
 
 const accessRuleHelp = "An exclusion overrides an allow rule, but a rule for an address overrides a rule for " +
-	"its domain. " +
-	"As soon as you allow anybody, everybody else is excluded. *.acme.example matches the subdomains of acme.example."
+	"its domain. As soon as you allow anybody, everybody else is excluded. " +
+	"*.acme.example matches the subdomains of acme.example."
 
 // AccessTab shows a pool's access rules, reservations and limits.
 func AccessTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
@@ -28,8 +28,23 @@ func AccessTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	}
 	addCheckoutTest(req, page, definition)
 	addAccessRuleTable(req, page, definition)
-	addReservedSeatsTable(req, page, pool)
-	addLimitTable(req, page, *pool)
+
+	base := ui.Path("pools", definition.Name)
+	table := page.AddTable("Reserved seats", "No seats are reserved.", noun.ReservationColumns.Titles("")...)
+	table.Actions = req.LinkIf(roles.MayManagePools, "Reserve seats", base+"/reserve")
+	for _, reservation := range noun.ReservationsOf(*pool) {
+		query := ui.QueryString("product", reservation.Product, "name", reservation.Name)
+		edit := ui.Link{Text: "Edit", URL: base + "/reserve" + query, Subject: reservation.Name}
+		req.AddRow(table, noun.ReservationColumns.Values(reservation, req.LinksIf(roles.MayManagePools, edit)))
+	}
+
+	table = page.AddTable("Limits", "There are no limits, so one user can check out all seats.",
+		noun.SeatLimitColumns.Titles("")...)
+	table.Actions = req.LinkIf(roles.MayManagePools, "Add a limit", base+"/limit")
+	for _, limit := range noun.LimitsOf(*pool) {
+		edit := ui.Link{Text: "Edit", URL: base + "/limit" + ui.QueryString("name", limit.Name), Subject: limit.Name}
+		req.AddRow(table, noun.SeatLimitColumns.Values(limit, req.LinksIf(roles.MayManagePools, edit)))
+	}
 	return nil
 }
 
@@ -39,9 +54,9 @@ func addAccessRuleTable(req *web.Request, page *ui.Page, definition apiv1.PoolDe
 	table := page.AddTable("Allow and exclude lists", "", "Applies to", "Allowed", "Excluded", "")
 	table.Lead = accessRuleHelp
 	table.Actions = slices.Concat(
-		req.LinksIf(roles.MayManagePools, ui.Link{Text: "Add a guest", URL: base + "/guest"}),
-		req.LinksIf(roles.MayManagePools, ui.Link{Text: "Logins and groups", URL: base + "/trust"}),
-		req.LinksIf(roles.MayReadGroups, ui.Link{Text: "Groups", URL: "/groups"}))
+		req.LinkIf(roles.MayManagePools, "Add a guest", base+"/guest"),
+		req.LinkIf(roles.MayManagePools, "Logins and groups", base+"/trust"),
+		req.LinkIf(roles.MayReadGroups, "Groups", "/groups"))
 	// editQuery tells AccessForm which rule to edit. defaultAllowed is shown if the rule has no allow list.
 	addRuleRow := func(label, editQuery, defaultAllowed string, restriction *apiv1.Restriction) {
 		restriction = cmp.Or(restriction, new(apiv1.Restriction))
@@ -60,23 +75,10 @@ func addAccessRuleTable(req *web.Request, page *ui.Page, definition apiv1.PoolDe
 	}
 }
 
-func addReservedSeatsTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
-	base := ui.Path("pools", pool.Definition.Name)
-	table := page.AddTable("Reserved seats", "No seats are reserved.", noun.ReservationColumns.Titles("")...)
-	table.Actions = req.LinksIf(roles.MayManagePools, ui.Link{Text: "Reserve seats", URL: base + "/reserve"})
-	for _, reservation := range noun.ReservationsOf(*pool) {
-		query := ui.QueryString("product", reservation.Product, "name", reservation.Name)
-		edit := ui.Link{Text: "Edit", URL: base + "/reserve" + query, Subject: reservation.Name}
-		actions := req.LinksIf(roles.MayManagePools, edit)
-		req.AddRow(table, noun.ReservationColumns.Values(reservation, actions))
-	}
-}
-
 // addCheckoutTest adds a form that tests whether somebody would get a seat, without checking one out.
 func addCheckoutTest(req *web.Request, page *ui.Page, definition apiv1.PoolDefinition) {
 	checkout := apiv1.Checkout{Pool: definition.Name}
-	group := ""
-	ip := ""
+	var group, ip string
 	form := &ui.Form{Title: "Test a checkout", Button: "Would they get a seat?"}
 	form.AddText("user", "User", &checkout.User)
 	form.AddSelect("product", "Product", &checkout.Product, ui.SortedKeys(definition.Products)...)
@@ -116,64 +118,43 @@ func addCheckoutTest(req *web.Request, page *ui.Page, definition apiv1.PoolDefin
 
 // AccessForm edits who may use a pool. With the query ?product=NAME it edits who may use that product instead, and
 // with ?borrow=NAME who may borrow it.
-func AccessForm(req *web.Request) (*ui.Form, error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func AccessForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	definition := &pool.Definition
 	name := cmp.Or(req.Query.Get("borrow"), req.Query.Get("product"))
 	product, forProduct := definition.Products[name]
 	if name != "" && !forProduct {
 		return nil, ui.ErrNoPage
 	}
-	borrow := req.Query.Get("borrow") != ""
-	restriction := definition.Restriction
+	restriction := &definition.Restriction
 	titlePrefix := "Who may use "
 	switch {
-	case borrow:
-		restriction = product.BorrowRestriction
+	case req.Query.Get("borrow") != "":
+		restriction = &product.BorrowRestriction
 		titlePrefix = "Who may borrow "
 	case forProduct:
-		restriction = product.Restriction
+		restriction = &product.Restriction
 	}
-	restriction = cmp.Or(restriction, new(apiv1.Restriction))
+	*restriction = cmp.Or(*restriction, new(apiv1.Restriction))
 
-	form := &ui.Form{
-		Title: titlePrefix + humanize.JoinNonEmpty(" of ", name, "pool "+definition.Name),
-		Lead:  accessRuleHelp + " Enter one entry per line.",
-		Back:  ui.Path("pools", definition.Name, "access"),
-	}
-	req.AddInputs(form, noun.RestrictionFields, restriction)
+	form := ui.NewForm(titlePrefix+humanize.JoinNonEmpty(" of ", name, "pool "+definition.Name), "Save",
+		ui.Path("pools", definition.Name, "access"))
+	form.Lead = accessRuleHelp + " Enter one entry per line."
+	req.AddInputs(form, noun.RestrictionFields, *restriction)
 	return saveOnSubmit(req, form, pool, func() error {
-		switch {
-		case borrow:
-			product.BorrowRestriction = restriction
+		if forProduct {
 			definition.Products[name] = product
-		case forProduct:
-			product.Restriction = restriction
-			definition.Products[name] = product
-		default:
-			definition.Restriction = restriction
 		}
 		return nil
 	}), nil
 }
 
 // ReservationForm adds, edits or removes a reservation.
-func ReservationForm(req *web.Request) (*ui.Form, error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func ReservationForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	definition := &pool.Definition
 	productName := req.Query.Get("product")
 	reservation := apiv1.Reservation{}
-	form := &ui.Form{
-		Title: "Reserve seats in pool " + definition.Name,
-		Lead:  "Nobody else gets these seats, even while they are free.",
-		Back:  ui.Path("pools", definition.Name, "access"),
-	}
+	form := ui.NewForm("Reserve seats in pool "+definition.Name, "Save", ui.Path("pools", definition.Name, "access"))
+	form.Lead = "Nobody else gets these seats, even while they are free."
 	existing := definition.Products[productName].Reservations
 	i := slices.IndexFunc(existing, func(r apiv1.Reservation) bool { return r.Name == req.Query.Get("name") })
 	isNew := i < 0
@@ -187,11 +168,10 @@ func ReservationForm(req *web.Request) (*ui.Form, error) {
 	if pool.Units != "" { // the pool's size is counted in units, of which a seat can take several
 		label = "Units"
 	}
-	hint := ""
+	seats := ui.AddNumber(form, "seats", label, &reservation.Seats).Require()
 	if !isNew {
-		hint = "Enter 0 to remove the reservation."
+		seats.Hint = "Enter 0 to remove the reservation."
 	}
-	ui.AddNumber(form, "seats", label, &reservation.Seats).Require().SetHint(hint)
 	req.AddInputs(form, noun.ReservationFields, &reservation)
 	return saveOnSubmit(req, form, pool, func() error {
 		product := definition.Products[productName]
@@ -211,32 +191,15 @@ func ReservationForm(req *web.Request) (*ui.Form, error) {
 // splitGroups splits a comma-separated list of groups.
 func splitGroups(line string) (groups []string) {
 	for name := range strings.SplitSeq(line, ",") {
-		name = strings.TrimSpace(name)
-		if name != "" {
+		if name := strings.TrimSpace(name); name != "" {
 			groups = append(groups, name)
 		}
 	}
 	return groups
 }
 
-// addLimitTable lists the limits on how many seats a user, host or group may hold.
-func addLimitTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
-	base := ui.Path("pools", pool.Definition.Name, "limit")
-	table := page.AddTable("Limits", "There are no limits, so one user can check out all seats.",
-		noun.SeatLimitColumns.Titles("")...)
-	table.Actions = req.LinksIf(roles.MayManagePools, ui.Link{Text: "Add a limit", URL: base})
-	for _, limit := range noun.LimitsOf(pool) {
-		editLink := ui.Link{Text: "Edit", URL: base + ui.QueryString("name", limit.Name), Subject: limit.Name}
-		req.AddRow(table, noun.SeatLimitColumns.Values(limit, req.LinksIf(roles.MayManagePools, editLink)))
-	}
-}
-
 // LimitForm adds, edits or removes a limit.
-func LimitForm(req *web.Request) (*ui.Form, error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func LimitForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	// These labels can't clash with real values, which have no spaces.
 	const allProducts, together = "all products", "all together"
 	definition := &pool.Definition
@@ -248,17 +211,13 @@ func LimitForm(req *web.Request) (*ui.Form, error) {
 	}
 	product := cmp.Or(limit.Product, allProducts)
 	countedPer := cmp.Or(limit.Each, together)
-	form := &ui.Form{
-		Title: "Limit seats in pool " + definition.Name,
-		Lead:  "If you don't list anybody, the limit applies to everybody.",
-		Back:  ui.Path("pools", definition.Name, "access"),
-	}
+	form := ui.NewForm("Limit seats in pool "+definition.Name, "Save", ui.Path("pools", definition.Name, "access"))
+	form.Lead = "If you don't list anybody, the limit applies to everybody."
 	form.AddName("name", "Limit name", &limit.Name)
-	hint := ""
+	maximum := ui.AddNumber(form, "seats", "Maximum "+noun.UnitName(*pool)+"s", &limit.Seats).Require()
 	if !isNew {
-		hint = "Enter 0 to remove the limit."
+		maximum.Hint = "Enter 0 to remove the limit."
 	}
-	ui.AddNumber(form, "seats", "Maximum "+noun.UnitName(*pool)+"s", &limit.Seats).Require().SetHint(hint)
 	form.AddSelect("product", "Product", &product,
 		append([]string{allProducts}, ui.SortedKeys(definition.Products)...)...)
 	form.AddSelect("each", "Counted per", &countedPer, seats.EachPerson, seats.EachMachine, seats.EachGroup, together)
@@ -286,12 +245,9 @@ func LimitForm(req *web.Request) (*ui.Form, error) {
 
 // insertSeatLimit adds a limit before any limit for everybody, because the first limit that matches applies.
 func insertSeatLimit(limits []apiv1.SeatLimit, added apiv1.SeatLimit) []apiv1.SeatLimit {
-	appliesToEverybody := func(limit apiv1.SeatLimit) bool {
-		people := len(limit.Users) + len(limit.Domains) + len(limit.Groups)
-		hosts := len(limit.Machines) + len(limit.Networks)
-		return people+hosts == 0
-	}
-	position := slices.IndexFunc(limits, appliesToEverybody)
+	position := slices.IndexFunc(limits, func(x apiv1.SeatLimit) bool {
+		return len(x.Users)+len(x.Domains)+len(x.Groups)+len(x.Machines)+len(x.Networks) == 0
+	})
 	if position < 0 {
 		position = len(limits)
 	}
@@ -299,17 +255,11 @@ func insertSeatLimit(limits []apiv1.SeatLimit, added apiv1.SeatLimit) []apiv1.Se
 }
 
 // TrustForm edits how a pool matches logins, and whether it trusts the groups that clients send (rules W1, W2).
-func TrustForm(req *web.Request) (*ui.Form, error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func TrustForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	definition := &pool.Definition
 	trusts := noun.TrustsClientGroups(pool.Definition)
-	form := &ui.Form{
-		Title: "Logins and groups in pool " + definition.Name,
-		Back:  ui.Path("pools", definition.Name, "access"),
-	}
+	form := ui.NewForm("Logins and groups in pool "+definition.Name, "Save",
+		ui.Path("pools", definition.Name, "access"))
 	form.AddText("login_domain", "Login domain", &definition.LoginDomain).
 		SetHint("With acme.example, the login ann counts as ann@acme.example. " +
 			"If you leave this empty, ann matches any address that starts with ann@.")

@@ -16,20 +16,13 @@ import (
 )
 
 // AddContractForm lets a pool use the seats of another contract.
-func AddContractForm(req *web.Request) (*ui.Form, error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func AddContractForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	name := pool.Definition.Name
 	id := ""
 	size := uint64(0)
-	form := &ui.Form{
-		Title: "Add a contract to pool " + name,
-		Lead: "The pool will also use the seats of this contract, such as an additional purchase. " +
-			"Load the contract first.",
-		Back: ui.Path("pools", name, "settings"),
-	}
+	form := ui.NewForm("Add a contract to pool "+name, "Save", ui.Path("pools", name, "settings"))
+	form.Lead = "The pool will also use the seats of this contract, such as an additional purchase. " +
+		"Load the contract first."
 	form.AddText("contract", "Contract", &id).Require().
 		ShowErrors(apiv1.CodeContractNotFound, apiv1.CodeContractEnded, apiv1.CodeProductNotGranted).
 		SetHint("The contract's ID, as shown in the list of contracts.")
@@ -40,39 +33,24 @@ func AddContractForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return err
 		}
-		addContractToPool(pool, *contract, size)
+		if size != 0 {
+			pool.Definition.Size = size
+			contract.Products = nil // without products, WithContract finds no seats to add to the size and the caps
+		}
+		pool.Definition = noun.WithContract(*pool, *contract)
+		// Set the size again, because WithContract clears it for a pool that takes its size from its contracts.
+		pool.Definition.Size = cmp.Or(size, pool.Definition.Size)
 		return nil
 	}), nil
 }
 
-// addContractToPool adds a contract to a pool's definition. If newSize is 0, the pool's size and its products' caps
-// grow by the contract's unallocated seats. Otherwise the pool gets that size, and the caps stay.
-func addContractToPool(pool *apiv1.Pool, contract apiv1.Contract, newSize uint64) {
-	if newSize == 0 {
-		pool.Definition = noun.WithContract(*pool, contract)
-		return
-	}
-	pool.Definition.Size = newSize
-	contract.Products = nil // without products, WithContract finds no seats to add
-	pool.Definition = noun.WithContract(*pool, contract)
-	// Set the size again, because WithContract clears it for a pool that takes its size from its contracts.
-	pool.Definition.Size = newSize
-}
-
 // RemoveContractForm removes one of a pool's contracts.
-func RemoveContractForm(req *web.Request) (*ui.Form, error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func RemoveContractForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	name := pool.Definition.Name
 	id := ""
 	size := uint64(0)
-	form := &ui.Form{
-		Title: "Remove a contract from pool " + name,
-		Lead:  "Seats in use move to the pool's other contracts.",
-		Back:  ui.Path("pools", name, "settings"),
-	}
+	form := ui.NewForm("Remove a contract from pool "+name, "Save", ui.Path("pools", name, "settings"))
+	form.Lead = "Seats in use move to the pool's other contracts."
 	form.AddText("contract", "Contract", &id).Require().ShowErrors(apiv1.CodeContractInUse).
 		SetHint("The pool uses " + strings.Join(noun.ContractsOf(pool.Definition), ", ") + ".")
 	addSizeField(form, pool, &size).SetHint("Leave empty to keep the current size.")
@@ -128,8 +106,7 @@ func addContractTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	if noun.IsFixed(pool.Definition) {
 		right = roles.MayAdminister // only operators may change this pool's size (rule M5)
 	}
-	table.Actions = req.LinksIf(right,
-		ui.Link{Text: "Add a contract", URL: base + "/add-contract"})
+	table.Actions = req.LinkIf(right, "Add a contract", base+"/add-contract")
 	if pool.Supply == nil { // the pool has only one contract
 		table.HalfWidth = true
 		return
@@ -139,32 +116,25 @@ func addContractTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 		*nameCell = req.LinkCellIf(roles.MayReadContracts, contract.Contract, ui.Path("contracts", contract.Contract))
 	}
 	table.Actions = append(table.Actions,
-		req.LinksIf(roles.MayManagePools, ui.Link{Text: "Remove a contract", URL: base + "/remove-contract"})...)
+		req.LinkIf(roles.MayManagePools, "Remove a contract", base+"/remove-contract")...)
 }
 
 // NoteExpiringPools warns of pools that will soon shrink or end.
 func NoteExpiringPools(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
-	var notes ui.Page // collects all warnings, of which the page shows only the first few
-	for _, warning := range noun.LicenseExpiryWarnings(pools, req.Now) {
-		notes.AddNote("warn", []ui.Link{{Text: "View pools", URL: "/pools"}}, "%s %s",
-			ui.Sentence(warning.What), warning.Next)
-	}
+	var notes ui.Page
+	notes.AddWarnings("warn", ui.LinkTo("View pools", "/pools"), noun.LicenseExpiryWarnings(pools, req.Now))
 	for _, pool := range pools {
 		definition := pool.Definition
 		nearExpiry := definition.ValidUntil != nil && definition.ValidUntil.Sub(req.Now).Abs() < web.RecentExpiryPeriod
 		// A customer on a vendor's cluster can't change the end of a fixed pool.
-		onlyVendorCanExtend := req.User.Customer != "" && noun.IsFixed(definition)
-		if onlyVendorCanExtend && nearExpiry {
+		if req.User.Customer != "" && noun.IsFixed(definition) && nearExpiry {
 			notes.AddNote("warn", nil, "The last day of pool %s is %s. Ask the vendor to extend it.",
 				definition.Name, humanize.LastDay(*definition.ValidUntil))
 		}
-		for _, warning := range noun.PoolWarnings(pool, time.Now()) {
-			link := ui.Link{Text: "View the pool", URL: ui.Path("pools", definition.Name), Subject: definition.Name}
-			notes.AddNote("warn", []ui.Link{link}, "%s %s", ui.Sentence(warning.What), warning.Next)
-		}
+		link := ui.Link{Text: "View the pool", URL: ui.Path("pools", definition.Name), Subject: definition.Name}
+		notes.AddWarnings("warn", []ui.Link{link}, noun.PoolWarnings(pool, time.Now()))
 	}
-	const notTruncated = false // all the pools were checked
-	web.AddFirstNotes(page, &notes, notTruncated, "pools", "/pools")
+	web.AddFirstNotes(page, &notes, "pools", "/pools")
 }
 
 // mergedContract returns a pool's first contract, with the products of its further contracts added.
@@ -195,9 +165,8 @@ func mergedContract(req *web.Request, pool *apiv1.Pool) (*apiv1.Contract, error)
 // ChoicePage shows which pool a program would get a seat from if it named only its product (rule
 // K8). It takes no seat.
 func ChoicePage(req *web.Request) (*ui.Page, error) {
-	allLink := ui.Link{Text: "All pools", URL: "/pools"}
 	page := &ui.Page{
-		Title: "Which pool serves a product?", Actions: req.LinksIf(roles.MayList, allLink),
+		Title: "Which pool serves a product?", Actions: req.LinkIf(roles.MayList, "All pools", "/pools"),
 		Lead: "A program that doesn't specify a pool gets its seat from the first pool with a free one. " +
 			"To change the order, edit the pools.",
 	}
@@ -215,21 +184,21 @@ func ChoicePage(req *web.Request) (*ui.Page, error) {
 	}
 	checkout.User = cmp.Or(checkout.User, "anybody")
 	checkout.Groups = splitGroups(groups)
-	resp, err := req.Client.Explain(req.Ctx, checkout, web.LocalRead)
+	answer, err := web.Read(req, req.Client.Explain, checkout)
 	if err != nil {
 		form.ShowError(err)
 		return page, nil
 	}
-	if resp.Value.Granted {
+	if answer.Granted {
 		page.AddNote("ok", nil, "Yes, %s would get a seat of %s from pool %s.",
-			checkout.User, checkout.Product, resp.Value.Pool)
+			checkout.User, checkout.Product, answer.Pool)
 	} else {
 		page.AddNote("fail", nil, "No, %s wouldn't get a seat of %s. %s",
-			checkout.User, checkout.Product, firstFailure(req, resp.Value.Conditions))
+			checkout.User, checkout.Product, firstFailure(req, answer.Conditions))
 	}
 
 	table := page.AddTable("Pools, in the order that licet tries them", "", "Pool", "Answer")
-	for _, candidate := range resp.Value.Pools {
+	for _, candidate := range answer.Pools {
 		answer := firstFailure(req, candidate.Conditions)
 		if candidate.Granted {
 			answer = "A seat is free."

@@ -36,13 +36,14 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 	definition.Contract = contract.ID
 	definition.Site = req.User.Site
 
-	form := &ui.Form{Title: "Create a pool", Button: "Create the pool", Back: "/pools"}
-	gracePeriod := ""
-	if !req.IsHostedCustomer() {
-		gracePeriod = describeGracePeriod(definition.RideOut)
+	form := ui.NewForm("Create a pool", "Create the pool", "/pools")
+	form.Lead = "The pool gets its seats from contract " + contract.ID + " and is active immediately."
+	if !req.IsHostedCustomer() && definition.RideOut > 0 {
+		form.Lead += " During a network outage, people at an isolated site keep working for " +
+			ui.FormatSeconds(definition.RideOut) + ", unless you change that below. " +
+			"The trade-off: if a whole site loses power, " +
+			"its seats stay in use for that long, or until an operator marks the site as down."
 	}
-	form.Lead = humanize.JoinNonEmpty(" ",
-		"The pool gets its seats from contract "+contract.ID+" and is active immediately.", gracePeriod)
 	form.AddName("name", "Name", &definition.Name).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	inputs := addPoolFields(req, form, contract, definition)
 	preview := func(dryRunCtx context.Context, definition apiv1.PoolDefinition) ([]string, error) {
@@ -63,10 +64,7 @@ func CreateForm(req *web.Request) (*ui.Form, error) {
 			inputs.updateDefinition()
 			return nil
 		}
-		return inputs.markInvalidFields(func(dryRunCtx context.Context, definition apiv1.PoolDefinition) error {
-			_, err := preview(dryRunCtx, definition)
-			return err
-		})
+		return inputs.markInvalidFields(preview)
 	}
 
 	form.DryRun = func(ctx context.Context) ([]string, error) { return preview(req.WithFormID(ctx, form), *definition) }
@@ -94,13 +92,17 @@ func missingTokenWarning(resp *client.Answer[apiv1.PoolChange]) string {
 // markInvalidFields marks all invalid fields of a new pool. It calls create with a context that makes the request a dry
 // run. The API reports only one error at a time, so markInvalidFields replaces each invalid value with a harmless one,
 // and tries again until no new error appears.
-func (in *poolInputs) markInvalidFields(create func(ctx context.Context, d apiv1.PoolDefinition) error) error {
+func (in *poolInputs) markInvalidFields(create func(context.Context, apiv1.PoolDefinition) ([]string, error)) error {
 	if err := in.validate(); err != nil {
 		in.form.ShowError(err)
 	}
 	invalid := in.fieldsWithErrors()
 	for {
-		err := create(in.dryRunContext(invalid), in.withHarmlessValues(invalid))
+		ctx := client.WithDryRun(in.Ctx)
+		if len(invalid) == 0 { // no value is replaced, so this is the form's own request
+			ctx = in.WithFormID(ctx, in.form)
+		}
+		_, err := create(ctx, in.withHarmlessValues(invalid))
 		if err == nil && len(invalid) == 0 {
 			return nil
 		}
@@ -121,17 +123,8 @@ func (in *poolInputs) markInvalidFields(create func(ctx context.Context, d apiv1
 	}
 }
 
-// dryRunContext returns the context for one dry run. If no field was replaced, the dry run has the form's own request
-// ID.
-func (in *poolInputs) dryRunContext(replaced []*ui.Field) context.Context {
-	if len(replaced) > 0 {
-		return client.WithDryRun(in.Ctx)
-	}
-	return in.WithFormID(client.WithDryRun(in.Ctx), in.form)
-}
-
 func (in *poolInputs) fieldsWithErrors() []*ui.Field {
-	return slices.DeleteFunc(slices.Clone(in.form.Fields), func(x *ui.Field) bool { return x.Error == "" })
+	return ui.Filter(in.form.Fields, func(x *ui.Field) bool { return x.Error != "" })
 }
 
 // withHarmlessValues returns the definition with valid placeholders in the given fields.
@@ -166,20 +159,13 @@ func (in *poolInputs) withHarmlessValues(fields []*ui.Field) apiv1.PoolDefinitio
 }
 
 // EditForm edits a pool's settings.
-func EditForm(req *web.Request) (*ui.Form, error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func EditForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	contract, err := mergedContract(req, pool)
 	if err != nil {
 		return nil, err
 	}
 
-	form := &ui.Form{
-		Title: "Edit pool " + pool.Definition.Name,
-		Back:  ui.Path("pools", pool.Definition.Name, "settings"),
-	}
+	form := ui.NewForm("Edit pool "+pool.Definition.Name, "Save", ui.Path("pools", pool.Definition.Name, "settings"))
 	inputs := addPoolFields(req, form, contract, &pool.Definition)
 	form.Validate = inputs.validate
 	fixed := noun.IsFixed(pool.Definition)
@@ -201,14 +187,13 @@ func EditForm(req *web.Request) (*ui.Form, error) {
 // saveOnSubmit makes a form save a pool's definition, after collect has copied the user's input into it.
 // The form doesn't overwrite a change that somebody else has made in the meantime.
 func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect func() error) *ui.Form {
-	form.Button = "Save"
 	form.Revision = pool.Revision
 	// By default, the user confirms a list of the changed fields. A form with DryRunOnOpen has no input to list.
 	if form.ListEdits == nil && !form.DryRunOnOpen {
 		form.ListEdits = form.ChangedFields
 	}
 	collect = sync.OnceValue(collect) // one submission can run both DryRun and Apply
-	replacePool := func(ctx context.Context) ([]string, error) {
+	form.PreviewAndApply("Pool "+pool.Definition.Name+" was updated.", func(ctx context.Context) ([]string, error) {
 		if err := collect(); err != nil {
 			return nil, err
 		}
@@ -216,40 +201,18 @@ func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect fun
 		if err != nil {
 			return nil, explainTermsError(err, pool.Definition)
 		}
-		excluded := describeAffected(resp.Value, "The new rules would no longer allow")
-		return slices.Concat(describeFollowing(pool.Definition, resp.Value),
-			noun.DescribeLosses(resp.Value.Losses), excluded,
-			noun.DescribeRisks(resp.Value.AtRisk, req.FormatTime)), nil
-	}
-	form.DryRun = replacePool
-	form.Apply = func(ctx context.Context) (string, error) {
-		_, err := replacePool(ctx)
-		return "Pool " + pool.Definition.Name + " was updated.", err
-	}
-	return form
-}
-
-// describeFollowing returns the preview's lines about a pool that "follows" its contracts, which means that it grows
-// and shrinks with them. If the form leaves the size to the contracts, the lines give the resulting size.
-func describeFollowing(sent apiv1.PoolDefinition, change apiv1.PoolChange) []string {
-	if definition := change.Pool.Definition; sent.Size == 0 && noun.FollowsContracts(definition) {
-		size := humanize.Plural(definition.Size, noun.UnitName(change.Pool))
-		return []string{
-			"The pool will have " + size + " of " + humanize.AbbreviateList(ui.SortedKeys(definition.Products)) + ".",
+		var lines []string
+		// If the form leaves the size to the contracts that the pool follows, give the resulting size.
+		if result := resp.Value.Pool; pool.Definition.Size == 0 && noun.FollowsContracts(result.Definition) {
+			size := humanize.Plural(result.Definition.Size, noun.UnitName(result))
+			products := humanize.AbbreviateList(ui.SortedKeys(result.Definition.Products))
+			lines = []string{"The pool will have " + size + " of " + products + "."}
 		}
-	}
-	return nil
-}
-
-// describeGracePeriod explains the partition grace period of a new pool, if it has one.
-func describeGracePeriod(seconds uint32) string {
-	if seconds == 0 {
-		return ""
-	}
-	return "During a network outage, people at an isolated site keep working for " +
-		ui.FormatSeconds(seconds) + ", unless you change that below. " +
-		"The trade-off: if a whole site loses power, " +
-		"its seats stay in use for that long, or until an operator marks the site as down."
+		return slices.Concat(lines, noun.DescribeLosses(resp.Value.Losses),
+			describeAffected(resp.Value, "The new rules would no longer allow"),
+			noun.DescribeRisks(resp.Value.AtRisk, req.FormatTime)), nil
+	})
+	return form
 }
 
 // poolInputs builds and validates the fields of the forms that create and edit a pool. The fields write into its
@@ -279,10 +242,7 @@ type productInputs struct {
 
 // addPoolFields adds the fields for products and size, and the other settings in collapsed groups.
 func addPoolFields(
-	req *web.Request,
-	form *ui.Form,
-	contract *apiv1.Contract,
-	definition *apiv1.PoolDefinition,
+	req *web.Request, form *ui.Form, contract *apiv1.Contract, definition *apiv1.PoolDefinition,
 ) *poolInputs {
 	inputs := &poolInputs{Request: req, form: form, contract: contract, definition: definition}
 	inputs.addProductCheckboxes()
@@ -305,22 +265,17 @@ func addPoolFields(
 	if isNew {
 		inputs.addFollowField()
 	}
-	inputs.addGroupedSettings()
-	form.EndCollapsedGroup()
-	return inputs
-}
-
-// addGroupedSettings adds the pool's settings other than its size. Each heading begins a collapsed group.
-func (in *poolInputs) addGroupedSettings() {
 	for _, spec := range noun.PoolDefinitionFields {
-		if spec.Heading != "" && in.ShowsField(&spec) {
-			in.form.BeginCollapsedGroup(spec.Heading)
+		if spec.Heading != "" && req.ShowsField(&spec) {
+			form.BeginCollapsedGroup(spec.Heading)
 		}
 		spec.Heading = "" // or addField would repeat it inside the group
 		if spec.Name != "size" {
-			in.addField(&spec, in.definition)
+			inputs.addField(&spec, definition)
 		}
 	}
+	form.EndCollapsedGroup()
+	return inputs
 }
 
 // mayReadContract reports whether the user may read the pool's contract. If not, in.contract has only an ID.
@@ -359,23 +314,18 @@ func (in *poolInputs) addField(spec *noun.Field, into any) *ui.Field {
 	field := in.AddInput(in.form, spec, into)
 	switch {
 	case field == nil: // this user can't fill in the field
-	case spec.Name == "seat":
-		makeSeatSharingSelect(field)
+	case spec.Name == "seat": // who needs a seat of their own
+		field.Kind = "select"
+		field.Hint = "A pool can only be stricter than its contract."
+		field.AddOption("", "as in the contract")
+		field.AddOption("session", "each session")
+		field.AddOption("person_machine", "each user on each host")
+		field.AddOption("person", "each user")
+		field.AddOption("machine", "each host")
 	case field.Kind == "text" && spec.Kind != noun.KindNumber && spec.Kind != noun.KindName:
 		field.ValidateAs(spec) // numbers and names already have their own checks
 	}
 	return field
-}
-
-// makeSeatSharingSelect turns the field "seat", which says who needs a seat of their own, into a drop-down list.
-func makeSeatSharingSelect(field *ui.Field) {
-	field.Kind = "select"
-	field.Hint = "A pool can only be stricter than its contract."
-	field.Options = []string{"", "session", "person_machine", "person", "machine"}
-	field.Labels = map[string]string{
-		"": "as in the contract", "session": "each session",
-		"person_machine": "each user on each host", "person": "each user", "machine": "each host",
-	}
 }
 
 // addStandbyField adds the input for a product's standby seats, which a site can grant while it is isolated. It returns
@@ -402,15 +352,14 @@ func (in *poolInputs) addProductCheckboxes() {
 	maps.Copy(offered, in.definition.Products)
 	for _, name := range ui.SortedKeys(offered) {
 		settings, included := in.definition.Products[name]
-		in.products = append(in.products, &productInputs{PoolProduct: settings, name: name, included: included})
-	}
-	for _, product := range in.products {
 		// In a pool without products, tick the only product, or the one that the URL names.
 		if len(in.definition.Products) == 0 {
-			product.included = len(in.products) == 1 || product.name == in.Query.Get("product")
+			included = len(offered) == 1 || name == in.Query.Get("product")
 		}
-		checkbox := in.form.AddCheckbox("products."+product.name, "Include "+product.name, &product.included)
-		checkbox.Hint = in.describeContractQuantity(product.name)
+		product := &productInputs{PoolProduct: settings, name: name, included: included}
+		in.products = append(in.products, product)
+		in.form.AddCheckbox("products."+name, "Include "+name, &product.included).
+			SetHint(in.describeContractQuantity(name))
 	}
 	if !in.mayReadContract() {
 		in.form.AddList("others", "Products to add", &in.typedProducts).SuggestNames().
@@ -466,8 +415,8 @@ func (in *poolInputs) addProductFields(product *productInputs) {
 // file.
 func (in *poolInputs) validate() error {
 	in.updateDefinition()
-	errs := append(validateTimes(in.definition), in.validateSize())
 	definition := in.definition
+	errs := append(validateTimes(definition), in.validateSize())
 	hasIdleTimeout := definition.IdleAfter != 0
 	for _, product := range in.products {
 		if product.included && product.IdleAfter != 0 {
@@ -511,9 +460,8 @@ func (in *poolInputs) updateDefinition() {
 	}
 }
 
-// validateSize requires a size unless the pool's contracts supply it.
+// validateSize requires a size unless the pool's contracts supply it. A size that isn't a number already has its error.
 func (in *poolInputs) validateSize() error {
-	// A size that isn't a number already has its error.
 	if in.followsContracts || in.sizeHasDefault || in.definition.Size != 0 || in.sizeField.Error != "" {
 		return nil
 	}
@@ -544,14 +492,11 @@ func explainTermsError(err error, definition apiv1.PoolDefinition) error {
 	facts := ui.AsAPIError(err).Facts
 	product := facts["product"].String()
 	// A contract restricts two things: who may share a seat ("seat"), and the idle timeout ("idle_after").
-	var name string
-	switch {
-	case facts["field"].String() != "idle_after":
+	name := "idle_after" // the pool's, unless the product has its own
+	if facts["field"].String() != "idle_after" {
 		name = "products." + product + ".seat"
-	case definition.Products[product].IdleAfter != 0:
+	} else if definition.Products[product].IdleAfter != 0 {
 		name = "products." + product + ".idle_after"
-	default:
-		name = "idle_after" // the product uses the pool's idle timeout
 	}
 	return ui.FieldError(name, "A pool can only be stricter than its contract. For %s, the contract allows %s.",
 		product, humanize.CodeToWords(facts["allowed"].String()))

@@ -3,6 +3,7 @@ package poolpages
 import (
 	"net/http"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
@@ -11,17 +12,10 @@ import (
 )
 
 // GuestForm lets one user have one product of a pool. It leads on to the form that ends their access on a date.
-func GuestForm(req *web.Request) (*ui.Form, error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func GuestForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	definition := &pool.Definition
-	form := &ui.Form{
-		Title: "Add a guest to pool " + definition.Name,
-		Lead:  "A guest, such as a contractor, may use only one product of the pool. Nobody else's access changes.",
-		Back:  ui.Path("pools", definition.Name, "access"),
-	}
+	form := ui.NewForm("Add a guest to pool "+definition.Name, "Save", ui.Path("pools", definition.Name, "access"))
+	form.Lead = "A guest, such as a contractor, may use only one product of the pool. Nobody else's access changes."
 	setsDate := req.HasRight(roles.MayBlockPeople)
 	if setsDate {
 		form.Lead += " In the next step, you can choose when their access ends."

@@ -28,69 +28,42 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 		Filter: req.SearchFilter("Find a pool"),
 		Live:   true,
 	}
-	createLink := ui.Link{
-		Text: "Create a pool",
-		URL:  "/new/pool" + ui.QueryString("contract", req.Query.Get("contract")),
-	}
-	page.Actions = req.LinksIf(roles.MayManagePools, createLink)
-	if req.User.Customer == "" { // the user is not limited to one customer
+	contract := req.Query.Get("contract")
+	page.Actions = req.LinkIf(roles.MayManagePools, "Create a pool", "/new/pool"+ui.QueryString("contract", contract))
+	if req.User.Customer == "" {
 		page.Actions = append(page.Actions,
-			req.LinksIf(roles.MayManagePools, ui.Link{Text: "Create a resource pool", URL: "/new/own-pool"})...)
+			req.LinkIf(roles.MayManagePools, "Create a resource pool", "/new/own-pool")...)
 	}
-	choiceLink := ui.Link{Text: "Which pool serves a product?", URL: "/choice"}
-	page.Actions = append(page.Actions, req.LinksIf(roles.MayReadSeats, choiceLink)...)
-	title := "All pools"
-	if req.Query.Has("full") {
-		title = "Pools that are full or have a queue"
-	}
-	if contract := req.Query.Get("contract"); contract != "" {
-		title += " of " + contract
-	}
-	table := addPoolTable(req, page)
-	table.Title = title // URLs still identify the table by its original title
-	return page, nil
-}
+	page.Actions = append(page.Actions, req.LinkIf(roles.MayReadSeats, "Which pool serves a product?", "/choice")...)
 
-func addPoolTable(req *web.Request, page *ui.Page) *ui.Section {
 	table := page.AddTable("Pools", "No pools found.", noun.PoolColumns.Titles()...)
+	title := "All pools"
 	options := []client.ReadOption{req.SearchOption(), web.LocalRead}
 	if req.Query.Has("full") {
+		title = "Pools that are full or have a queue"
 		options = append(options, client.OnlyFull())
 	}
-	web.FillTable(req, table, "after", web.RowsPerPage, func(after string, limit int) (string, error) {
-		query := client.PoolPage{Contract: req.Query.Get("contract"), After: after, Limit: limit}
-		resp, err := req.Client.Pools(req.Ctx, query, options...)
-		if err != nil {
-			return "", err
+	table.Title = humanize.JoinNonEmpty(" of ", title, contract) // URLs still identify the table by its original title
+	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+		query := client.PoolPage{Contract: contract, After: after, Limit: limit}
+		list, err := web.Value(req.Client.Pools(req.Ctx, query, options...))
+		for _, pool := range list.Pools {
+			row := noun.PoolColumns.Values(pool)
+			row[slices.Index(table.Head, ui.StateHeading)] = StateCell(pool)
+			row[slices.Index(table.Head, "Products")] = productLinks(pool)
+			req.AddRow(table, row).URL = ui.Path("pools", pool.Definition.Name)
 		}
-		for _, pool := range resp.Value.Pools {
-			addPoolListRow(req, table, pool)
-		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
-	return table
-}
-
-// addPoolListRow adds a pool's row, and replaces the plain text of its name, state and products with links and badges.
-func addPoolListRow(req *web.Request, table *ui.Section, pool apiv1.Pool) {
-	nameCell := req.AddRow(table, noun.PoolColumns.Values(pool))
-	nameCell.URL = ui.Path("pools", pool.Definition.Name)
-	row := table.Rows[len(table.Rows)-1]
-	row[slices.Index(table.Head, ui.StateHeading)] = StateCell(pool)
-	row[slices.Index(table.Head, "Products")] = productLinks(pool)
+	return page, nil
 }
 
 // productLinks names the first products of a pool.
 func productLinks(pool apiv1.Pool) (cell ui.Cell) {
 	const maxProducts = 8
 	all := noun.ProductsOf(pool)
-	for i, product := range all[:min(len(all), maxProducts)] {
-		separator := ""
-		if i > 0 {
-			separator = ", "
-		}
-		link := ui.Link{Text: product.Title(), URL: ui.Path("products", product.Name)}
-		cell.Parts = append(cell.Parts, ui.Link{Text: separator}, link) // a part without a URL is plain text
+	for _, product := range all[:min(len(all), maxProducts)] {
+		cell.AddLink(product.Title(), ui.Path("products", product.Name))
 	}
 	if len(all) > maxProducts {
 		cell.Parts = append(cell.Parts, ui.Link{Text: fmt.Sprintf(" and %d more", len(all)-maxProducts)})
@@ -118,17 +91,14 @@ func describeExpiry(req *web.Request, pool *apiv1.Pool) string {
 	return req.FormatTime(*validUntil)
 }
 
-// noteMonitoring adds the warnings about a monitored pool, which mirrors another license server. Only such a pool has
-// a Watch.
+// noteMonitoring adds the warnings about a monitored pool.
 func noteMonitoring(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	for _, warning := range noun.StaleServerWarnings([]apiv1.Pool{*pool}) {
 		page.AddNote("fail",
 			nil, "This pool's data is stale: the page shows the last known state, and jobs can't get seats. %s",
 			warning.Next)
 	}
-	for _, warning := range noun.LicenseExpiryWarnings([]apiv1.Pool{*pool}, req.Now) {
-		page.AddNote("warn", nil, "%s %s", ui.Sentence(warning.What), warning.Next)
-	}
+	page.AddWarnings("warn", nil, noun.LicenseExpiryWarnings([]apiv1.Pool{*pool}, req.Now))
 	if pool.Watch != nil && pool.Watch.Ignored {
 		page.AddNote("warn", nil,
 			"licet no longer monitors this feature, because --features of licet observe leaves it out.")
@@ -142,8 +112,8 @@ func noteDenialCauses(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 		return // noteMonitoring has already said why nobody gets a seat
 	}
 	actions := contractPoolsLinks(req, pool)
-	// Each text below may end with ": REASON". For a pool with one product and some capacity left, noteReducedCapacity
-	// gives the same reason with numbers, so cut it off here.
+	// Each text below may end with ": REASON". For a pool with one product and some capacity left, the last note gives
+	// the same reason with numbers, so cut it off here.
 	repeatedReason := ""
 	if noun.PoolCapacity(*pool) > 0 && len(pool.Definition.Products) == 1 {
 		repeatedReason = ": " + noun.CapacityReason(pool.Use.LimitedBy)
@@ -153,27 +123,6 @@ func noteDenialCauses(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 		page.AddNote(cmp.Or(AlertLevel(*pool), "warn"), actions, "This pool %s.", text)
 		actions = nil // only the first note gets the link
 	}
-	noteReducedCapacity(page, pool, actions)
-}
-
-// contractPoolsLinks links to all pools of the same contract, if they may explain why this pool lacks seats.
-func contractPoolsLinks(req *web.Request, pool *apiv1.Pool) []ui.Link {
-	// LimitedBy says why the pool can grant less than its size. All causes but its own caps lie in the contract.
-	limitedByContract := pool.Use.LimitedBy != "" && pool.Use.LimitedBy != "caps"
-	// The level "fail" means that the pool denies requests although some of its seats are free.
-	deniesWithoutQueue := AlertLevel(*pool) == "fail" && pool.Use.Waiting == 0
-	if !limitedByContract && !deniesWithoutQueue {
-		return nil
-	}
-	return req.LinksIf(roles.MayList, ui.Link{
-		Text: "View the contract's pools",
-		URL:  "/pools" + ui.QueryString("contract", pool.Definition.Contract),
-	})
-}
-
-// noteReducedCapacity adds a note for each product of which a pool can grant fewer seats than it defines.
-// Only the first note gets the actions.
-func noteReducedCapacity(page *ui.Page, pool *apiv1.Pool, actions []ui.Link) {
 	for _, product := range noun.ProductsOf(*pool) {
 		limit := product.PoolSize
 		if product.Cap != 0 {
@@ -188,13 +137,17 @@ func noteReducedCapacity(page *ui.Page, pool *apiv1.Pool, actions []ui.Link) {
 	}
 }
 
-// poolInPath returns the pool that the URL names.
-func poolInPath(req *web.Request) (*apiv1.Pool, error) {
-	resp, err := req.Client.Pool(req.Ctx, req.HTTP.PathValue("pool"), web.LocalRead)
-	if err != nil {
-		return nil, err
+// contractPoolsLinks links to all pools of the same contract, if they may explain why this pool lacks seats.
+func contractPoolsLinks(req *web.Request, pool *apiv1.Pool) []ui.Link {
+	// LimitedBy says why the pool can grant less than its size. All causes but its own caps lie in the contract.
+	limitedByContract := pool.Use.LimitedBy != "" && pool.Use.LimitedBy != "caps"
+	// The level "fail" means that the pool denies requests although some of its seats are free.
+	deniesWithoutQueue := AlertLevel(*pool) == "fail" && pool.Use.Waiting == 0
+	if !limitedByContract && !deniesWithoutQueue {
+		return nil
 	}
-	return &resp.Value, nil
+	query := ui.QueryString("contract", pool.Definition.Contract)
+	return req.LinkIf(roles.MayList, "View the contract's pools", "/pools"+query)
 }
 
 // DescribeMonitoring says which server a monitored pool belongs to, and how old its data is.
@@ -207,35 +160,21 @@ func DescribeMonitoring(req *web.Request, monitor *apiv1.Watch) string {
 }
 
 // TabPage returns the page function for one tab of a pool. It adds the title and the tabs, and fill adds the content.
-func TabPage(fill func(*web.Request, *ui.Page, *apiv1.Pool) error) func(*web.Request) (*ui.Page, error) {
-	return func(req *web.Request) (*ui.Page, error) {
-		pool, err := poolInPath(req)
-		if err != nil {
-			return nil, err
+func TabPage(fill func(*web.Request, *ui.Page, *apiv1.Pool) error) func(*web.Request, *apiv1.Pool) (*ui.Page, error) {
+	return func(req *web.Request, pool *apiv1.Pool) (*ui.Page, error) {
+		name := pool.Definition.Name
+		page := &ui.Page{Title: "Pool " + name, Badges: StateCell(*pool).Badges, Lead: describePool(req, pool)}
+		addTab := func(title, suffix string) {
+			if route := "/pools/{pool}" + suffix; req.CanOpen(route) {
+				tab := ui.Link{Text: title, URL: ui.Path("pools", name) + suffix, Current: req.Route == route}
+				page.Views = append(page.Views, tab)
+			}
 		}
-		page := &ui.Page{
-			Title:  "Pool " + pool.Definition.Name,
-			Badges: StateCell(*pool).Badges,
-			Lead:   describePool(req, pool),
-		}
-		addPoolTabLinks(req, page, pool.Definition.Name)
+		addTab("Seats and queue", "")
+		addTab("Usage", "/usage")
+		addTab("Access rules", "/access")
+		addTab("Settings", "/settings")
 		return page, fill(req, page, pool)
-	}
-}
-
-// addPoolTabLinks adds a link for each tab that the user may open.
-func addPoolTabLinks(req *web.Request, page *ui.Page, pool string) {
-	tabs := []struct{ title, pathSuffix string }{
-		{"Seats and queue", ""},
-		{"Usage", "/usage"},
-		{"Access rules", "/access"},
-		{"Settings", "/settings"},
-	}
-	for _, tab := range tabs {
-		if route := "/pools/{pool}" + tab.pathSuffix; req.CanOpen(route) {
-			url := ui.Path("pools", pool) + tab.pathSuffix
-			page.Views = append(page.Views, ui.Link{Text: tab.title, URL: url, Current: req.Route == route})
-		}
 	}
 }
 
@@ -262,8 +201,7 @@ func SeatsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	switch pool.State {
 	case apiv1.PoolStateActive:
 	case apiv1.PoolStateInactive:
-		activateLink := ui.Link{Text: "Activate", URL: ui.Path("pools", name, "start")}
-		page.AddNote("warn", req.LinksIf(roles.MayManagePools, activateLink),
+		page.AddNote("warn", req.LinkIf(roles.MayManagePools, "Activate", ui.Path("pools", name, "start")),
 			"This pool is inactive and grants no seats.")
 	default:
 		page.AddNote("fail", nil, "This pool %s.", noun.PoolState(*pool).Words)
@@ -272,31 +210,23 @@ func SeatsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 		page.Lead += " Standby seats of " + state + "."
 	}
 	noteDenialCauses(req, page, pool)
-	for _, warning := range noun.PoolWarnings(*pool, req.Now) {
-		page.AddNote("warn", nil, "%s %s", ui.Sentence(warning.What), warning.Next)
-	}
+	page.AddWarnings("warn", nil, noun.PoolWarnings(*pool, req.Now))
 	if req.HasRight(roles.MayReadUse) {
-		addSeatTables(req, page, *pool)
+		page.Filter = req.SearchFilter("Find a user or host")
+		addLeaseTable(req, page, name)
+		addQueueTable(req, page, *pool)
+		if pool.Use.Waiting > 0 {
+			slices.Reverse(page.Sections) // the queue comes first, so that a long list of seats doesn't hide it
+		}
+		addProjectTable(req, page, name)
+		addResourceTable(req, page, *pool)
 	}
 
 	table := page.AddTable("Products", "", noun.PoolProductColumns.Titles()...)
 	for _, product := range noun.ProductsOf(*pool) {
-		nameCell := req.AddRow(table, noun.PoolProductColumns.Values(product))
-		nameCell.URL = req.ProductLink(product.Name).URL
+		req.AddRow(table, noun.PoolProductColumns.Values(product)).URL = req.ProductLink(product.Name).URL
 	}
 	return nil
-}
-
-func addSeatTables(req *web.Request, page *ui.Page, pool apiv1.Pool) {
-	page.Filter = req.SearchFilter("Find a user or host")
-	addLeaseTable(req, page, pool.Definition.Name)
-	addQueueTable(req, page, pool)
-	// A long list of seats must not hide who is waiting.
-	if pool.Use.Waiting > 0 {
-		slices.Reverse(page.Sections) // puts the queue above the seats
-	}
-	addProjectTable(req, page, pool.Definition.Name)
-	addResourceTable(req, page, pool)
 }
 
 // SettingsTab shows a pool's settings. It takes them from the edit form, so the two can't differ.
@@ -316,36 +246,25 @@ func SettingsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	editLink := ui.Link{Text: "Edit the settings", URL: base + "/change", Primary: true}
 	page.Actions = req.LinksIf(roles.MayManagePools, editLink)
 	for _, set := range form.FieldSets() {
-		if len(set.Fields) > 0 {
-			page.Sections = append(page.Sections, settingsTableOf(set))
+		if len(set.Fields) == 0 {
+			continue
+		}
+		table := page.AddTable(cmp.Or(set.Label, "Size and products"), "Nothing is set.") // the first has no label
+		table.HalfWidth = true
+		for _, field := range set.Fields {
+			// A pool can have hundreds of products, so their empty fields are left out.
+			isProductField := field.Name == "others" || strings.HasPrefix(field.Name, "products.")
+			if field.Parse != nil && (field.Value != "" || !isProductField) {
+				table.AddFact(field.Label, field.DisplayValue(field.Value))
+			}
 		}
 	}
 	if noun.IsFixed(pool.Definition) {
-		sizeTable := page.Sections[0]
-		sizeTable.AddFact("Only operators may change the size and expiry date", "yes")
+		page.Sections[0].AddFact("Only operators may change the size and expiry date", "yes")
 	}
 	addContractTable(req, page, pool)
 	addClosingTable(req, page, pool)
 	return nil
-}
-
-// settingsTableOf shows the values of one group of the form's fields. Only the first group has no label of its own.
-func settingsTableOf(set *ui.FieldSet) *ui.Section {
-	table := &ui.Section{Title: cmp.Or(set.Label, "Size and products"), HalfWidth: true, Empty: "Nothing is set."}
-	for _, field := range set.Fields {
-		takesInput := field.Parse != nil
-		// A pool can have hundreds of products, so their empty fields are left out.
-		if takesInput && !isEmptyProductField(field) {
-			table.AddFact(field.Label, field.DisplayValue(field.Value))
-		}
-	}
-	return table
-}
-
-func isEmptyProductField(field *ui.Field) bool {
-	const productsToAddField = "others"
-	isProductField := field.Name == productsToAddField || strings.HasPrefix(field.Name, "products.")
-	return isProductField && field.Value == ""
 }
 
 // addClosingTable puts the buttons that deactivate and delete a pool at the end of its settings.
@@ -355,22 +274,15 @@ func addClosingTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	}
 	base := ui.Path("pools", pool.Definition.Name)
 	table := page.AddTable("Close the pool", "")
-	addButton := func(right roles.Right, verb, path, effect string) {
-		if req.HasRight(right) {
-			table.AddRow(effect, []ui.Link{{Text: verb, URL: base + path}})
-		}
-	}
 	switch pool.State {
 	case apiv1.PoolStateActive:
-		addButton(roles.MayManagePools, "Deactivate", "/stop", "Deny new checkouts, and keep the settings.")
+		table.AddRow("Deny new checkouts, and keep the settings.", ui.LinkTo("Deactivate", base+"/stop"))
 	case apiv1.PoolStateInactive:
-		addButton(roles.MayManagePools, "Activate", "/start", "Grant seats again.")
+		table.AddRow("Grant seats again.", ui.LinkTo("Activate", base+"/start"))
 	}
-	deleteRight := roles.MayManagePools
-	if noun.IsFixed(pool.Definition) {
-		deleteRight = roles.MayAdminister
+	if !noun.IsFixed(pool.Definition) || req.HasRight(roles.MayAdminister) {
+		table.AddRow("End all leases, and delete the pool permanently.", ui.LinkTo("Delete", base+"/delete"))
 	}
-	addButton(deleteRight, "Delete", "/delete", "End all leases, and delete the pool permanently.")
 	if len(table.Rows) == 0 {
 		table.Empty = "Only an operator can delete this pool."
 	}
@@ -379,8 +291,7 @@ func addClosingTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 // AlertLevel is "fail" for an active pool that denies requests although some of its seats are free. It is "warn" for a
 // pool that is merely full, or has a queue.
 func AlertLevel(pool apiv1.Pool) (level string) {
-	noLongerMonitored := pool.Watch != nil && pool.Watch.Ignored
-	if pool.State != apiv1.PoolStateActive || noLongerMonitored {
+	if pool.State != apiv1.PoolStateActive || pool.Watch != nil && pool.Watch.Ignored {
 		return ""
 	}
 	for _, product := range noun.CurrentProducts(pool) {
@@ -415,8 +326,7 @@ func allReserved(pool apiv1.Pool, product noun.PoolProduct) bool {
 			reservedForProduct += reservation.Seats
 		}
 	}
-	capIsReserved := product.Cap != 0 && reservedForProduct >= product.Cap
-	return reservedInPool >= pool.Definition.Size || capIsReserved
+	return reservedInPool >= pool.Definition.Size || product.Cap != 0 && reservedForProduct >= product.Cap
 }
 
 // StateCell returns a pool's badges, with an explanation if they need one (rule P9).
@@ -450,18 +360,18 @@ func stateBadge(pool apiv1.Pool) (state ui.Badge, reason string) {
 func availabilityBadge(pool apiv1.Pool) (state ui.Badge, reason string) {
 	level := AlertLevel(pool)
 	current := noun.CurrentProducts(pool)
-	unavailable := slices.DeleteFunc(slices.Clone(current), func(p noun.PoolProduct) bool { return p.NoneFree == "" })
+	unavailable := ui.Filter(current, func(p noun.PoolProduct) bool { return p.NoneFree != "" })
 	switch {
 	case len(current) == 0 && len(pool.Definition.Products) > 0:
 		return ui.Badge{Text: "Empty"}, "its products are no longer in a contract"
 	case len(unavailable) == 0 && pool.Watch != nil && pool.Watch.NoRoom:
 		return ui.Badge{Text: "Full", Level: cmp.Or(level, "warn")}, "its free seats are too few for a request"
 	case len(unavailable) == 0 && pool.Use.Waiting > 0:
-		advice := ""
+		reason = "seats are free"
 		if len(pool.Definition.Limits) > 0 {
-			advice = ": check its limits"
+			reason += ": check its limits"
 		}
-		return ui.Badge{Text: "Queue", Level: level}, "seats are free" + advice
+		return ui.Badge{Text: "Queue", Level: level}, reason
 	case len(unavailable) == 0:
 		return ui.Badge{Text: "Active", Level: "ok"}, ""
 	case unavailable[0].NoneFree == "suspended":
@@ -499,22 +409,17 @@ func stateChangeForm(
 	change func(context.Context, string) (*client.Answer[apiv1.PoolChange], error),
 ) *ui.Form {
 	name := req.HTTP.PathValue("pool")
-	return &ui.Form{
-		Title: verb + " pool " + name + "?", Button: verb, DryRunOnOpen: true,
-		Back: ui.Path("pools", name, "settings"), SuccessURL: ui.Path("pools", name),
-		DryRun: func(ctx context.Context) ([]string, error) {
-			resp, err := change(ctx, name)
-			if err != nil {
-				return nil, err
-			}
-			return slices.Concat([]string{effect}, describeAffected(resp.Value, "This affects"),
-				noun.DescribeRisks(resp.Value.AtRisk, req.FormatTime)), nil
-		},
-		Apply: func(ctx context.Context) (string, error) {
-			_, err := change(ctx, name)
-			return "Pool " + name + " " + outcome + ".", err
-		},
-	}
+	form := ui.NewConfirmation(verb+" pool "+name+"?", verb, ui.Path("pools", name, "settings"))
+	form.SuccessURL = ui.Path("pools", name)
+	form.PreviewAndApply("Pool "+name+" "+outcome+".", func(ctx context.Context) ([]string, error) {
+		resp, err := change(ctx, name)
+		if err != nil {
+			return nil, err
+		}
+		return slices.Concat([]string{effect}, describeAffected(resp.Value, "This affects"),
+			noun.DescribeRisks(resp.Value.AtRisk, req.FormatTime)), nil
+	})
+	return form
 }
 
 // describeAffected says which leases and queued requests a change to a pool affects.
@@ -531,11 +436,7 @@ func describeAffected(change apiv1.PoolChange, prefix string) (lines []string) {
 }
 
 // ActivateForm lets a pool grant seats.
-func ActivateForm(req *web.Request) (*ui.Form, error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func ActivateForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	effect := "Everybody who has access to the pool will be able to check out seats."
 	outcome := "is active"
 	if noun.PoolCapacity(*pool) == 0 {
@@ -555,15 +456,14 @@ func DeactivateForm(req *web.Request) (*ui.Form, error) {
 // DeleteForm deletes a pool and ends its leases.
 func DeleteForm(req *web.Request) (*ui.Form, error) {
 	effect := "The pool will be permanently deleted, and all its leases will end."
-	// Watch is set for a monitored pool. An error is ignored here, because the form's preview reports it.
-	if pool, err := poolInPath(req); err == nil && pool.Watch != nil {
+	// An error is ignored here, because the form's preview reports it.
+	if pool, _ := web.Read(req, req.Client.Pool, req.HTTP.PathValue("pool")); pool.Watch != nil {
 		effect = "The pool's settings will be lost, and its jobs will end. " +
 			"The pool is recreated if the monitored server reports its feature again."
 	}
 	form := stateChangeForm(req, "Delete", effect, "was deleted",
 		func(ctx context.Context, name string) (*client.Answer[apiv1.PoolChange], error) {
-			const force = true // even if seats are in use
-			return req.Client.DeletePool(ctx, name, force)
+			return req.Client.DeletePool(ctx, name, true) // by force, even if seats are in use
 		})
 	form.SuccessURL = "/pools"
 	return form, nil

@@ -1,6 +1,7 @@
 package poolpages
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -17,9 +18,6 @@ import (
 	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
 )
-
-// untitledButtonColumn is the heading of a table's last column, which has each row's button.
-const untitledButtonColumn = ""
 
 // SeatsPage is where a help desk finds a stuck seat.
 func SeatsPage(req *web.Request) (*ui.Page, error) {
@@ -41,29 +39,24 @@ func addLeaseTable(req *web.Request, page *ui.Page, pool string) {
 	if req.Query.Get("find") == "" {
 		empty = "No seats are in use."
 	}
-	table := page.AddTable("Seats in use", empty, noun.LeaseColumns.Titles(untitledButtonColumn)...)
-	web.FillTable(req, table, "seats", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
+	table := page.AddTable("Seats in use", empty, noun.LeaseColumns.Titles("")...)
+	web.FillTable(req, table, "seats", func(after uint64, limit int) (uint64, error) {
 		query := client.LeasePage{Pool: pool, After: after, Limit: limit}
-		resp, err := req.Client.Leases(req.Ctx, query, req.SearchOption(), web.LocalRead)
-		if err != nil {
-			return 0, err
-		}
-		for _, lease := range resp.Value.Leases {
+		list, err := web.Value(req.Client.Leases(req.Ctx, query, req.SearchOption(), web.LocalRead))
+		for _, lease := range list.Leases {
 			req.AddRow(table, noun.LeaseColumns.Values(req.RedactLease(lease), RevokeLink(req, lease)))
 			req.LinkProduct(table, lease.Product)
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 	if term := req.Query.Get("find"); len(table.Rows) == 0 && term != "" {
-		table.Actions = []ui.Link{{Text: "Search all people", URL: "/people" + ui.QueryString("find", term)}}
+		table.Actions = ui.LinkTo("Search all people", "/people"+ui.QueryString("find", term))
 	}
 }
 
 // RevokeLink returns the button that revokes a lease. It returns nil if licet can't revoke the lease.
 func RevokeLink(req *web.Request, lease apiv1.Lease) []ui.Link {
-	alreadyEnding := lease.Lingering || lease.Revoked
-	grantedByOtherServer := lease.Outside
-	if alreadyEnding || grantedByOtherServer {
+	if lease.Lingering || lease.Revoked || lease.Outside { // it is already ending, or another server has granted it
 		return nil
 	}
 	return req.LinksIf(roles.MayEndSeats,
@@ -81,8 +74,7 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 
 	table := page.AddTable("Queue", empty, noun.TicketColumns.Titles()...)
 	inServerQueue := QueuedAtServer(pool)
-	const anyProduct = ""
-	if people, err := CountWaitingPeople(req, anyProduct, pool); err == nil && people > 0 {
+	if people, err := CountWaitingPeople(req, "", pool); err == nil && people > 0 {
 		inLicetQueue := pool.Use.Waiting - inServerQueue
 		table.Lead = fmt.Sprintf("%d %s waiting, with %s.",
 			people, humanize.PluralWord(people, "person is", "people are"), humanize.Plural(inLicetQueue, "request"))
@@ -92,16 +84,13 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 			"The monitored server has "+humanize.Plural(inServerQueue, "request")+" in its own queue.")
 		table.Empty = "No job is waiting in licet's queue."
 	}
-	web.FillTable(req, table, "queue", web.RowsPerPage, func(after uint64, limit int) (uint64, error) {
-		resp, err := req.Client.Tickets(req.Ctx, definition.Name, after, limit, web.LocalRead)
-		if err != nil {
-			return 0, err
-		}
-		for _, ticket := range resp.Value.Tickets {
+	web.FillTable(req, table, "queue", func(after uint64, limit int) (uint64, error) {
+		list, err := web.Value(req.Client.Tickets(req.Ctx, definition.Name, after, limit, web.LocalRead))
+		for _, ticket := range list.Tickets {
 			req.AddRow(table, noun.TicketColumns.Values(ticket))
 			req.LinkProduct(table, ticket.Product)
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 }
 
@@ -124,22 +113,17 @@ func CountWaitingPeople(req *web.Request, product string, pools ...apiv1.Pool) (
 		if pool.Use.Waiting == 0 {
 			continue
 		}
-		var after uint64
-		for {
-			resp, err := req.Client.Tickets(req.Ctx, pool.Definition.Name, after, web.MaxListLimit, web.LocalRead)
-			if err != nil {
-				return 0, err
-			}
-			for _, ticket := range resp.Value.Tickets {
-				if ticket.State == apiv1.TicketStateWaiting && (product == "" || ticket.Product == product) {
-					// The login ann and the address ann@LoginDomain are the same person.
-					login := strings.TrimSuffix(strings.ToLower(ticket.User), "@"+pool.Definition.LoginDomain)
-					people[login] = true
-				}
-			}
-			after = resp.Value.Next
-			if after == 0 {
-				break
+		tickets, err := web.ReadAll(func(after uint64, limit int) ([]apiv1.Ticket, uint64, error) {
+			list, err := web.Value(req.Client.Tickets(req.Ctx, pool.Definition.Name, after, limit, web.LocalRead))
+			return list.Tickets, list.Next, err
+		})
+		if err != nil {
+			return 0, err
+		}
+		for _, ticket := range tickets {
+			if ticket.State == apiv1.TicketStateWaiting && (product == "" || ticket.Product == product) {
+				// The login ann and the address ann@LoginDomain are the same person.
+				people[strings.TrimSuffix(strings.ToLower(ticket.User), "@"+pool.Definition.LoginDomain)] = true
 			}
 		}
 	}
@@ -147,46 +131,32 @@ func CountWaitingPeople(req *web.Request, product string, pools ...apiv1.Pool) (
 }
 
 func addProjectTable(req *web.Request, page *ui.Page, pool string) {
-	table := page.AddTable("Open projects", "", noun.ProjectColumns.Titles(untitledButtonColumn)...)
-	web.FillTable(req, table, "projects", web.RowsPerPage, func(after string, limit int) (string, error) {
-		resp, err := req.Client.Projects(req.Ctx, pool, after, limit, web.LocalRead)
-		if err != nil {
-			return "", err
-		}
-		for _, project := range resp.Value.Projects {
-			convertURL := ui.Path("pools", pool, "convert") +
-				ui.QueryString("project", project.Project, "from", project.Product)
-			convertLink := ui.Link{Text: "Convert", URL: convertURL, Subject: project.Project}
-			actions := req.LinksIf(roles.MayManagePools, convertLink)
-			req.AddRow(table, noun.ProjectColumns.Values(project, actions))
+	table := page.AddTable("Open projects", "", noun.ProjectColumns.Titles("")...)
+	web.FillTable(req, table, "projects", func(after string, limit int) (string, error) {
+		list, err := web.Value(req.Client.Projects(req.Ctx, pool, after, limit, web.LocalRead))
+		for _, project := range list.Projects {
+			query := ui.QueryString("project", project.Project, "from", project.Product)
+			link := ui.Link{Text: "Convert", URL: ui.Path("pools", pool, "convert") + query, Subject: project.Project}
+			req.AddRow(table, noun.ProjectColumns.Values(project, req.LinksIf(roles.MayManagePools, link)))
 			req.LinkProduct(table, project.Product)
 		}
-		return resp.Value.Next, nil
+		return list.Next, err
 	})
 	// Remove the table again if it has nothing to show. FillTable puts an error's message into table.Empty.
-	showsError := table.Empty != ""
-	if len(table.Rows) == 0 && !showsError {
+	if len(table.Rows) == 0 && table.Empty == "" {
 		page.Sections = page.Sections[:len(page.Sections)-1]
 	}
 }
 
 // ConvertProjectForm exchanges a project's token for one of another type. Some products are licensed per project: each
 // open project holds a token, which admits either one user or a whole team.
-func ConvertProjectForm(req *web.Request) (*ui.Form, error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, err
-	}
+func ConvertProjectForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	definition := pool.Definition
 	conversion := apiv1.Conversion{Project: req.Query.Get("project")}
 	// Each product of the pool is a type of token. Don't offer the type that the project already has.
 	delete(definition.Products, req.Query.Get("from"))
-	form := &ui.Form{
-		Title:  "Convert project " + conversion.Project,
-		Lead:   "The project exchanges its token for a token of another type. Nobody is disconnected.",
-		Button: "Convert",
-		Back:   ui.Path("pools", definition.Name),
-	}
+	form := ui.NewForm("Convert project "+conversion.Project, "Convert", ui.Path("pools", definition.Name))
+	form.Lead = "The project exchanges its token for a token of another type. Nobody is disconnected."
 	form.AddSelect("product", "New token", &conversion.Product, ui.SortedKeys(definition.Products)...).Require().
 		ShowErrors(apiv1.CodeCapReached, apiv1.CodeProjectShared, apiv1.CodeQuantityReached)
 	form.Apply = func(ctx context.Context) (string, error) {
@@ -198,101 +168,69 @@ func ConvertProjectForm(req *web.Request) (*ui.Form, error) {
 
 // RevokeSeatForm revokes a lease.
 func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
-	resp, err := req.Client.Lease(req.Ctx, req.PathID(), web.LocalRead)
+	lease, err := web.Read(req, req.Client.Lease, req.PathID())
 	if err != nil {
 		return nil, err
 	}
-	lease := resp.Value
 	reason := ""
-	back := "/seats"
-	if req.HasRight(roles.MayReadPool) {
-		back = ui.Path("pools", lease.Pool)
-	}
-
-	form := &ui.Form{
-		Title:        "Revoke the seat of " + lease.User + "?",
-		Button:       "Revoke the seat",
-		Back:         back,
-		DryRunOnOpen: true,
-	}
+	form := ui.NewConfirmation("Revoke the seat of "+lease.User+"?", "Revoke the seat", "/seats")
 	if req.Query.Get("back") == "person" { // the user came from a person's page
 		form.Back = ui.PersonPath(lease.User)
+	} else if req.HasRight(roles.MayReadPool) {
+		form.Back = ui.Path("pools", lease.Pool)
 	}
 	form.AddText("reason", "Reason", &reason).
 		SetHint("Optional. The reason is sent to the program and recorded in the audit trail.")
 
-	// Here ctx marks the request as a dry run, so Revoke only reports what would happen.
 	form.DryRun = func(ctx context.Context) ([]string, error) {
-		revocation, err := req.Client.Revoke(ctx, lease.ID, reason)
-		if err != nil {
-			return describeSeatLoss(req, lease), err
-		}
-		if seatIsShared := revocation.Value.Kept; seatIsShared {
-			return []string{
-				"This program may close, and unsaved work may be lost.",
-				"Other programs share the seat, so it stays in use.",
-			}, nil
-		}
-		return slices.Concat(describeSeatLoss(req, lease), describeHeldSeat(req, lease, revocation.Value),
-			noun.DescribeRisks(revocation.Value.AtRisk, req.FormatTime)), nil
+		ended, err := web.Value(req.Client.Revoke(ctx, lease.ID, reason))
+		return describeRevocation(req, lease, ended), err
 	}
-
 	form.Apply = func(ctx context.Context) (string, error) {
-		resp, err := req.Client.Revoke(ctx, lease.ID, reason)
-		if err != nil {
-			return "", err
-		}
-		if willBeReleased := req.DescribeDelayedRelease(resp.Value); willBeReleased != "" {
-			return "The seat of " + lease.User + " " + willBeReleased + ".", nil
-		}
-		return "The seat of " + lease.User + " was revoked.", nil
+		ended, err := web.Value(req.Client.Revoke(ctx, lease.ID, reason))
+		return "The seat of " + lease.User + " " + cmp.Or(req.DescribeDelayedRelease(ended), "was revoked") + ".", err
 	}
 	return form, nil
 }
 
-// describeSeatLoss says what revoking a lease means for its user.
-func describeSeatLoss(req *web.Request, lease apiv1.Lease) []string {
+// describeRevocation says what revoking a lease means for its user, and until when the seat stays taken.
+func describeRevocation(req *web.Request, lease apiv1.Lease, ended apiv1.LeaseEnded) []string {
+	if ended.Kept {
+		return []string{
+			"This program may close, and unsaved work may be lost.",
+			"Other programs share the seat, so it stays in use.",
+		}
+	}
 	effect := "The program may close, and unsaved work may be lost."
 	if lease.Borrow {
 		effect = "The seat is borrowed: the program on that host may still run until " +
 			req.FormatTime(lease.Ends) + ". Another host can borrow the seat immediately."
 	}
 	seats := noun.DescribeSeats(lease.Product, lease.Project, lease.Count)
-	return []string{fmt.Sprintf("%s will lose %s on %s.", lease.User, seats, lease.Client), effect}
+	lines := []string{fmt.Sprintf("%s will lose %s on %s.", lease.User, seats, lease.Client), effect}
+	if willBeReleased := req.DescribeDelayedRelease(ended); willBeReleased != "" {
+		lines = append(lines, "The seat stays taken for now, and "+willBeReleased+".")
+		if lease.SeatNumbers != nil { // the seat is a shared resource
+			lines = append(lines, fmt.Sprintf("To free it at once, run “licet lease revoke %d --force”. "+
+				"A job that is still running then shares the resource with the next one.", lease.ID))
+		}
+	}
+	return append(lines, noun.DescribeRisks(ended.AtRisk, req.FormatTime)...)
 }
 
-// describeHeldSeat says until when a revoked seat stays taken, and how to free a shared resource earlier.
-func describeHeldSeat(req *web.Request, lease apiv1.Lease, ended apiv1.LeaseEnded) []string {
-	willBeReleased := req.DescribeDelayedRelease(ended) // such as "will be released by 14:00 at the latest"
-	if willBeReleased == "" {
-		return nil
-	}
-	lines := []string{"The seat stays taken for now, and " + willBeReleased + "."}
-	if isSharedResource := lease.SeatNumbers != nil; isSharedResource {
-		lines = append(lines, fmt.Sprintf("To free it at once, run “licet lease revoke %d --force”. "+
-			"A job that is still running then shares the resource with the next one.", lease.ID))
-	}
-	return lines
-}
-
-// This part has the table and the forms for resource pools. Each seat of such a pool is one shared resource, such as a
-// test rig, so "seat" and "resource" mean the same here.
+// Each seat of a resource pool is one shared resource, such as a test rig, so the two words mean the same here.
 
 // listResources returns the seats of a resource pool, with their leases.
 func listResources(req *web.Request, definition apiv1.PoolDefinition) ([]noun.Resource, error) {
 	var leases []apiv1.Lease
 	page := client.LeasePage{Pool: definition.Name, Limit: seats.MaxListedSeats}
-	for {
-		resp, err := req.Client.Leases(req.Ctx, page, web.LocalRead)
+	for lease, err := range req.Client.AllLeases(req.Ctx, page, web.LocalRead) {
 		if err != nil {
 			return nil, err
 		}
-		leases = append(leases, resp.Value.Leases...)
-		page.After = resp.Value.Next
-		if page.After == 0 {
-			return noun.ResourcesOf(definition, leases), nil
-		}
+		leases = append(leases, lease)
 	}
+	return noun.ResourcesOf(definition, leases), nil
 }
 
 // addResourceTable shows which job has each of a pool's resources, and which are out of service (rules V6, V7).
@@ -302,14 +240,9 @@ func addResourceTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 		return
 	}
 
-	const linksTitle = "" // the last column has no heading
-	table := page.AddTable("Resources", "", noun.ResourceColumns.Titles(linksTitle)...)
-	const cursorParam = "own" // the query parameter with the last resource number of the previous page
-	web.FillTable(req, table, cursorParam, web.RowsPerPage, func(after uint64, limit int) (next uint64, err error) {
+	table := page.AddTable("Resources", "", noun.ResourceColumns.Titles("")...)
+	web.FillTable(req, table, "own", func(after uint64, limit int) (next uint64, err error) {
 		resources, err := listResources(req, definition)
-		if err != nil {
-			return 0, err
-		}
 		resources = slices.DeleteFunc(resources, func(x noun.Resource) bool { return uint64(x.Number) <= after })
 		if len(resources) > limit {
 			resources = resources[:limit]
@@ -322,33 +255,26 @@ func addResourceTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 			}
 			req.AddRow(table, noun.ResourceColumns.Values(resource, links))
 		}
-		return next, nil
+		return next, err
 	})
 }
 
 // serviceFormLink links to the form that takes a resource out of service, or returns it to service.
 func serviceFormLink(pool string, resource noun.Resource) ui.Link {
-	link := ui.Link{
-		Text:    "Take out of service",
-		URL:     ui.Path("pools", pool, "disable-seat"),
-		Subject: "seat " + resource.Title(),
+	text, action := "Take out of service", "disable-seat"
+	if resource.Reason() != "" {
+		text, action = "Return to service", "enable-seat"
 	}
-	if outOfService := resource.Reason() != ""; outOfService {
-		link.Text = "Return to service"
-		link.URL = ui.Path("pools", pool, "enable-seat")
-	}
-	link.URL += ui.QueryString("seat", fmt.Sprint(resource.Number))
-	return link
+	target := ui.Path("pools", pool, action) + ui.QueryString("seat", fmt.Sprint(resource.Number))
+	return ui.Link{Text: text, URL: target, Subject: "seat " + resource.Title()}
 }
 
 // serviceForm returns a form that sets the out-of-service reason of the seat in the query. The form reads *reason only
 // when it is submitted, so an input field can fill it in. An empty reason returns the seat to service. title has a %s
 // for the seat, and verb labels the button.
-func serviceForm(req *web.Request, title, verb string, reason *string) (form *ui.Form, seat noun.Resource, err error) {
-	pool, err := poolInPath(req)
-	if err != nil {
-		return nil, seat, err
-	}
+func serviceForm(
+	req *web.Request, pool *apiv1.Pool, title, verb string, reason *string,
+) (form *ui.Form, seat noun.Resource, err error) {
 	definition := &pool.Definition
 	resources, err := listResources(req, *definition)
 	if err != nil {
@@ -367,21 +293,14 @@ func serviceForm(req *web.Request, title, verb string, reason *string) (form *ui
 	// order as resources.
 	definition.Seats = noun.DefinedResources(*definition)
 	definition.Seats[i].OutOfService = reason
-	form = &ui.Form{
-		Title:        fmt.Sprintf(title, resources[i].Title()),
-		Back:         ui.Path("pools", definition.Name),
-		DryRunOnOpen: true,
-	}
-	nothingToCollect := func() error { return nil } // the definition already points to the reason
-	form = saveOnSubmit(req, form, pool, nothingToCollect)
-	form.Button = verb
+	form = ui.NewConfirmation(fmt.Sprintf(title, resources[i].Title()), verb, ui.Path("pools", definition.Name))
+	saveOnSubmit(req, form, pool, func() error { return nil }) // the definition already points to the reason
 	return form, resources[i], nil
 }
 
 // EnableSeatForm returns a shared resource to service.
-func EnableSeatForm(req *web.Request) (*ui.Form, error) {
-	noReason := ""
-	form, seat, err := serviceForm(req, "Return seat %s to service?", "Return to service", &noReason)
+func EnableSeatForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
+	form, seat, err := serviceForm(req, pool, "Return seat %s to service?", "Return to service", new(""))
 	if err != nil {
 		return nil, err
 	}
@@ -390,9 +309,9 @@ func EnableSeatForm(req *web.Request) (*ui.Form, error) {
 }
 
 // DisableSeatForm takes a shared resource out of service.
-func DisableSeatForm(req *web.Request) (*ui.Form, error) {
+func DisableSeatForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	reason := ""
-	form, seat, err := serviceForm(req, "Take seat %s out of service?", "Take out of service", &reason)
+	form, seat, err := serviceForm(req, pool, "Take seat %s out of service?", "Take out of service", &reason)
 	if err != nil {
 		return nil, err
 	}
@@ -408,20 +327,12 @@ func DisableSeatForm(req *web.Request) (*ui.Form, error) {
 
 // CreateResourcePoolForm creates a pool of shared resources, which needs no contract.
 func CreateResourcePoolForm(req *web.Request) (*ui.Form, error) {
-	var (
-		name  string
-		seats uint64
-	)
-	back := "/pools"
+	var name string
+	var seats uint64
+	form := ui.NewForm("Create a resource pool", "Create the pool", "/pools")
+	form.Lead = "For resources that jobs share, such as test rigs or a tool's licenses. You don't need a contract."
 	if req.FromGettingStarted() {
-		back = "/"
-	}
-
-	form := &ui.Form{
-		Title:  "Create a resource pool",
-		Lead:   "For resources that jobs share, such as test rigs or a tool's licenses. You don't need a contract.",
-		Button: "Create the pool",
-		Back:   back,
+		form.Back = "/"
 	}
 	form.AddName("name", "Name", &name).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
 	ui.AddNumber(form, "size", "Seats", &seats).Require()
@@ -436,7 +347,6 @@ func CreateResourcePoolForm(req *web.Request) (*ui.Form, error) {
 		definition.QueueLimit = defaults.QueueLimit
 		definition.RideOut = defaults.RideOut // the partition grace period
 		resp, err := req.Client.CreatePool(ctx, definition)
-		// The message is shown only if err is nil.
 		if req.FromGettingStarted() {
 			return "Pool " + name + " was created.", err
 		}

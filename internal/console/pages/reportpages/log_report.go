@@ -24,8 +24,7 @@ func LogReport(summary *logreport.Report) ([]byte, error) {
 		Lead:  fmt.Sprintf("From %s lines of the license server's log.", ui.GroupThousands(fmt.Sprint(summary.Lines))),
 	}
 	// A package's entry already covers its components.
-	isComponent := func(x *logreport.FeatureUsage) bool { return x.Package != "" }
-	features := slices.DeleteFunc(slices.Clone(summary.Features), isComponent)
+	features := ui.Filter(summary.Features, func(x *logreport.FeatureUsage) bool { return x.Package == "" })
 	order := addLogOrder(page, features)
 	order.Lead = strings.Join(reportnoun.LogCaveats(summary), " ")
 	for _, note := range summary.Notes {

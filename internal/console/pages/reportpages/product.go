@@ -51,11 +51,10 @@ func (p *productInfo) unitName() string {
 func (p *productInfo) purchasedProduct() string { return cmp.Or(p.unitProduct, p.name) }
 
 func (p *productInfo) pageURL() string {
-	query := ""
 	if p.nameIsAmbiguous {
-		query = ui.QueryString("vendor", p.vendor)
+		return p.siblingLink(p.name).URL
 	}
-	return ui.Path("products", p.name) + query
+	return ui.Path("products", p.name)
 }
 
 // vendorName returns the words for the product's source. For a product of another license server, which licet monitors
@@ -91,9 +90,8 @@ func (p *productInfo) purchasedSeats(req *web.Request) (total, unpooled uint64) 
 			continue
 		}
 		line := contract.Products[p.purchasedProduct()]
-		allocatedToPools := min(line.Quantity, line.Promised)
 		total += line.Quantity
-		unpooled += line.Quantity - allocatedToPools
+		unpooled += line.Quantity - min(line.Quantity, line.Promised)
 	}
 	return total, unpooled
 }
@@ -126,14 +124,10 @@ type poolUse struct {
 func usageInPool(pool apiv1.Pool, product string) poolUse {
 	for _, p := range noun.ProductsOf(pool) {
 		if p.Name == product {
-			var free uint64
-			if p.Free != nil {
-				free = *p.Free
-			}
 			return poolUse{
 				Usage:          noun.Usage{Used: p.Used, Size: p.CurrentCapacity()},
 				waiting:        p.Waiting,
-				freeText:       humanize.Plural(free, "seat"),
+				freeText:       humanize.Plural(*cmp.Or(p.Free, new(uint64)), "seat"),
 				noneFreeReason: noun.NoneFreeReason(p.ProductUse),
 			}
 		}
@@ -150,10 +144,6 @@ func usageInPool(pool apiv1.Pool, product string) poolUse {
 // rather than from that server's log.
 func (p *productInfo) isPolled() bool {
 	return slices.ContainsFunc(p.pools, func(p apiv1.Pool) bool { return p.Watch != nil && !p.Watch.Logged })
-}
-
-func (p *productInfo) needsDecision() bool {
-	return p.recommendation != nil && p.recommendation.NeedsDecision()
 }
 
 // sortByUrgency puts the urgent products first if the list is long, as a monitored server's often is.
@@ -177,8 +167,7 @@ func ProductsPage(req *web.Request) (*ui.Page, error) {
 		Title: "Products",
 		Lead:  "The seats that you own, how many are in use, and whether they were enough over the last 12 months.",
 	}
-	const allProducts = ""
-	products, err := listProductsWithRecommendations(req, page, allProducts)
+	products, err := listProductsWithRecommendations(req, page, "")
 	if err != nil {
 		return nil, err
 	}
@@ -196,9 +185,8 @@ func ProductsPage(req *web.Request) (*ui.Page, error) {
 // listProductsWithRecommendations lists each vendor's product with the given name, or all products if name is empty.
 // It waits until their recommendations are up to date.
 func listProductsWithRecommendations(req *web.Request, page *ui.Page, name string) ([]*productInfo, error) {
-	const wait = true
 	return listProducts(req, name, func() []recommend.Recommendation {
-		return req.CachedRecommendations(page, name, wait)
+		return req.CachedRecommendations(page, name, true)
 	})
 }
 
@@ -216,25 +204,28 @@ func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *
 	}
 	for _, product := range products {
 		level, advice := product.recommendationSummary()
-		highlight := ""
-		if level != "ok" {
-			highlight = level
+		if level == "ok" {
+			level = ""
+		}
+		// A product that is priced in units has no peak, cost or trade-off of its own.
+		var peak any = ""
+		if product.hasOwnRecommendation() {
+			peak = product.recommendation.Peak
+			advice = humanize.JoinNonEmpty(". ", advice, recommend.TradeOff(*product.recommendation))
 		}
 		row := []any{
 			ui.Cell{Text: product.name, URL: product.pageURL()},
-			ui.Cell{Text: humanize.JoinNonEmpty(". ", advice, product.tradeOff()), Level: highlight},
+			ui.Cell{Text: advice, Level: level},
 			ui.Cell{Text: product.yearlyEffect(), Number: true},
-			product.peakOrBlank(),
+			peak,
 		}
 		if showPools {
 			use, waiting := product.totalUsage(req)
-			suffix := ""
+			inUse := ui.Cell{Text: fmt.Sprintf("%d of %d", use.Used, use.Size), Used: use.Used, Size: use.Size}
 			if product.unitProduct != "" {
-				suffix = " units"
+				inUse.Text += " units"
 			}
-			inUse := fmt.Sprintf("%d of %d%s", use.Used, use.Size, suffix)
-			usageCell := ui.Cell{Text: inUse, Used: use.Used, Size: use.Size}
-			row = append(row, usageCell, waiting, len(product.pools))
+			row = append(row, inUse, waiting, len(product.pools))
 		}
 		if showVendors {
 			row = append(row, product.vendorName())
@@ -242,15 +233,6 @@ func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *
 		table.AddRow(row...)
 	}
 	return table
-}
-
-// peakOrBlank returns the value for the Peak column. A product that is priced in units has no peak of its own, because
-// its recommendation is about the product that grants the units.
-func (p *productInfo) peakOrBlank() any {
-	if p.recommendation == nil || p.recommendation.Product != p.name {
-		return ""
-	}
-	return p.recommendation.Peak
 }
 
 // ProductPage shows a product's recommendation and usage.
@@ -298,24 +280,12 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 		}
 		product.noteBusyNow(page, use.Used)
 		page.AddTile(fmt.Sprintf("%d of %d", use.Used, use.Size), product.unitName()+"s in use now")
-		waitingAtMonitoredServers := poolpages.QueuedAtServer(product.pools...)
-		page.AddTile(fmt.Sprint(uint64(max(waiting, 0))+waitingAtMonitoredServers), "waiting now")
+		page.AddTile(fmt.Sprint(uint64(max(waiting, 0))+poolpages.QueuedAtServer(product.pools...)), "waiting now")
 	}
-	hasHistory := len(product.pools) > 0 || product.recommendation != nil
-	if !req.HasRight(roles.MayReport) || !hasHistory {
+	if !req.HasRight(roles.MayReport) || len(product.pools) == 0 && product.recommendation == nil {
 		return page, nil
 	}
 	return addProductHistory(req, page, product)
-}
-
-// noteUnits explains pricing in units. With such pricing, a contract grants a number of units as a product of its own,
-// and each seat of the other products costs some of these units.
-func noteUnits(page *ui.Page, product *productInfo) {
-	if product.unitsPerSeat > 0 {
-		noteOwnUnitCost(page, product)
-	} else {
-		noteUnitCostsInPools(page, product)
-	}
 }
 
 // siblingLink links to another product of the same vendor.
@@ -323,17 +293,16 @@ func (p *productInfo) siblingLink(name string) ui.Link {
 	return ui.Link{Text: name, URL: ui.Path("products", name) + ui.QueryString("vendor", p.vendor)}
 }
 
-// noteOwnUnitCost says how many units a seat of the product costs, and links to the product that grants them.
-func noteOwnUnitCost(page *ui.Page, product *productInfo) {
-	text := fmt.Sprintf("A seat costs %s. The recommendation covers all products that share the units of ",
-		humanize.Plural(product.unitsPerSeat, "unit"))
-	page.Notes = append(page.Notes,
-		ui.Note{Level: "ok", Text: text, Parts: []ui.Link{product.siblingLink(product.unitProduct), {Text: "."}}})
-}
-
-// noteUnitCostsInPools is for a product that grants units. It lists what a seat of each product in its pools costs. It
-// adds no note if the pools don't count units.
-func noteUnitCostsInPools(page *ui.Page, product *productInfo) {
+// noteUnits says how many units a seat of the product costs. For the product that grants the units, it lists what a
+// seat of each product in its pools costs.
+func noteUnits(page *ui.Page, product *productInfo) {
+	if product.unitsPerSeat > 0 {
+		text := fmt.Sprintf("A seat costs %s. The recommendation covers all products that share the units of ",
+			humanize.Plural(product.unitsPerSeat, "unit"))
+		parts := ui.Phrase{product.siblingLink(product.unitProduct)}.Append(".")
+		page.Notes = append(page.Notes, ui.Note{Level: "ok", Text: text, Parts: parts})
+		return
+	}
 	costs := map[string]uint64{}
 	for _, pool := range product.pools {
 		for name, use := range pool.Use.Products {
@@ -397,12 +366,10 @@ func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, 
 		if usage.noneFreeReason == "" {
 			free = usage.freeText
 		}
-		queued := ""
 		if usage.waiting > 0 {
-			queued = humanize.Plural(usage.waiting, "request") + " waiting"
+			free = humanize.JoinNonEmpty("; ", free, humanize.Plural(usage.waiting, "request")+" waiting")
 		}
-		availability := humanize.JoinNonEmpty("; ", free, queued)
-		row := []any{ui.Cell{Text: name, URL: ui.Path("pools", name)}, usage.Usage, availability}
+		row := []any{ui.NameCell("pools", name), usage.Usage, free}
 		if len(fullDays) > 0 {
 			row = append(row, fullDays[name])
 		}
@@ -432,15 +399,12 @@ func PoolUsageTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	query := ui.QueryString("pool", pool.Definition.Name)
 	reports := &reportQuery{Request: req, Span: core.Span{Pool: name, From: ChartStart(req)}}
 	table := page.AddTable(fmt.Sprintf("Usage in the last %d days", ChartDays), "No usage was recorded in this period.")
-	denialsLink := ui.Link{
-		Text: "Denials",
-		URL:  "/audit" + ui.QueryString("pool", name, "show", auditpages.ShowDenials),
-	}
+	denialsURL := "/audit" + ui.QueryString("pool", name, "show", auditpages.ShowDenials)
 	table.Actions = append([]ui.Link{
 		{Text: "Choose another period", URL: "/reports/usage" + query},
 		{Text: "Forecast", URL: "/reports/forecast" + query},
 		{Text: "Try another size", URL: "/reports/what-if" + query},
-	}, req.LinksIf(roles.MayRead, denialsLink)...)
+	}, req.LinkIf(roles.MayRead, "Denials", denialsURL)...)
 	result, err := reports.run(report.Question{Kind: "usage", GroupBy: "hour"})
 	if table.ShowError(err) || len(result.Points) == 0 {
 		return nil

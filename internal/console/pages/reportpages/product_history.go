@@ -37,26 +37,16 @@ func listPeriods(req *web.Request) []period {
 	date := func(year int, month time.Month, day int) time.Time {
 		return time.Date(year, month, day, 0, 0, 0, 0, req.Zone)
 	}
-	lastMonth := date(year, month-1, 1).Format("January 2006")
+	thisMonth, lastMonth := date(year, month, 1), date(year, month-1, 1)
+	thisYear, previousYear := date(year, time.January, 1), date(year-1, time.January, 1)
+	monthName, yearName := lastMonth.Format("January 2006"), fmt.Sprint(year-1)
 	return []period{
 		{key: "year", label: "Last 12 months", titleSuffix: "in the last 12 months", from: core.YearBefore(req.Now)},
 		{key: "30-days", label: "Last 30 days", titleSuffix: "in the last 30 days", from: date(year, month, today-29)},
 		{key: "week", label: "Last 7 days", titleSuffix: "in the last 7 days", from: date(year, month, today-6)},
 		{key: "today", label: "Today", titleSuffix: "today", from: date(year, month, today)},
-		{
-			key:         "last-month",
-			label:       lastMonth,
-			titleSuffix: "in " + lastMonth,
-			from:        date(year, month-1, 1),
-			to:          date(year, month, 1),
-		},
-		{
-			key:         "last-year",
-			label:       fmt.Sprint(year - 1),
-			titleSuffix: fmt.Sprint("in ", year-1),
-			from:        date(year-1, time.January, 1),
-			to:          date(year, time.January, 1),
-		},
+		{key: "last-month", label: monthName, titleSuffix: "in " + monthName, from: lastMonth, to: thisMonth},
+		{key: "last-year", label: yearName, titleSuffix: "in " + yearName, from: previousYear, to: thisYear},
 	}
 }
 
@@ -120,12 +110,16 @@ func (h *productHistory) parseFilter() bool {
 	periods := listPeriods(h.Request)
 	key := periods[0].key
 	periodField := form.AddSelect("time", "Period", &key)
-	periodField.Labels = map[string]string{}
 	for _, period := range periods {
-		periodField.Options = append(periodField.Options, period.key)
-		periodField.Labels[period.key] = period.label
+		periodField.AddOption(period.key, period.label)
 	}
-	h.addPoolSelect(form, h.selectablePools(), "All pools")
+	pools := ui.Map(h.pools, func(pool apiv1.Pool) string { return pool.Definition.Name })
+	if h.recommendation != nil {
+		for _, pool := range h.recommendation.Pools {
+			pools = append(pools, pool.Pool)
+		}
+	}
+	h.addPoolSelect(form, pools, "All pools")
 	h.chargeBy = "cost-centre"
 	chargeBy := form.AddSelect("by", h.hoursLabel()+" by", &h.chargeBy, "cost-centre", "site", "group", "user")
 	chargeBy.Labels = chargeLabels
@@ -150,19 +144,6 @@ func (h *productHistory) parseFilter() bool {
 	return true
 }
 
-// selectablePools returns the names of the product's current pools, and of those in its recommendation.
-func (h *productHistory) selectablePools() (pools []string) {
-	for _, pool := range h.pools {
-		pools = append(pools, pool.Definition.Name)
-	}
-	if h.recommendation != nil {
-		for _, pool := range h.recommendation.Pools {
-			pools = append(pools, pool.Pool)
-		}
-	}
-	return pools
-}
-
 // hoursLabel names the measure of usage. Some products are counted in units, of which one seat takes several.
 func (h *productHistory) hoursLabel() string {
 	if h.unitProduct == "" {
@@ -175,39 +156,31 @@ var chargeLabels = map[string]string{"cost-centre": "Cost centre", "site": "Site
 
 // footnote returns the notes of the last report, except the one about units, which the page already explains.
 func (h *productHistory) footnote() string {
-	return formatNotes(slices.DeleteFunc(h.notes, func(note string) bool {
-		isAboutUnits := strings.Contains(note, ", not seats")
-		return isAboutUnits
-	}))
+	isAboutUnits := func(note string) bool { return strings.Contains(note, ", not seats") }
+	return formatNotes(slices.DeleteFunc(h.notes, isAboutUnits))
 }
 
 // countFullDays returns the number of days on which each pool was full in the selected period.
 func (h *productHistory) countFullDays() map[string]int {
+	// The product's own recommendation covers a year. Other periods need a new one, for all pools.
+	var recommendations []recommend.Recommendation
+	if h.period.key != "year" {
+		query := h.reportQuery
+		query.Pool = ""
+		// After an error, the page omits the full days.
+		if result, _ := query.run(report.Question{Kind: "verdict"}); result != nil {
+			recommendations = result.Recommendations
+		}
+	} else if h.recommendation != nil {
+		recommendations = append(recommendations, *h.recommendation)
+	}
 	fullDays := map[string]int{}
-	for _, recommendation := range h.recommendationsForPeriod() {
+	for _, recommendation := range recommendations {
 		for _, pool := range recommendation.Pools {
 			fullDays[pool.Pool] = pool.FullDays
 		}
 	}
 	return fullDays
-}
-
-// recommendationsForPeriod returns the recommendations for all of the product's pools in the selected period.
-func (h *productHistory) recommendationsForPeriod() []recommend.Recommendation {
-	// The product's own recommendation covers a year. Other periods need a new one, from the report "verdict".
-	if h.period.key == "year" {
-		if h.recommendation == nil {
-			return nil
-		}
-		return []recommend.Recommendation{*h.recommendation}
-	}
-	query := h.reportQuery
-	query.Pool = ""
-	result, _ := query.run(report.Question{Kind: "verdict"}) // after an error, the page omits the full days
-	if result == nil {
-		return nil
-	}
-	return result.Recommendations
 }
 
 // addSeatHoursTable lists the seat hours for chargeback, the largest share first.
@@ -221,74 +194,47 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	if err != nil {
 		return table, err
 	}
-	sums := sumChargesByPayer(result.Charges)
-	hasCosts := len(sums.costs) > 0
-	if hasCosts {
-		heading := "Cost"
-		if h.Query.Has("download") {
-			heading = result.Currency // a spreadsheet's cells are plain numbers
+	// If several products share units, a payer has a charge for each.
+	hours, costs := map[string]float64{}, map[string]float64{}
+	var total, largest float64
+	for _, charge := range result.Charges {
+		hours[charge.Payer] += charge.SeatHours
+		if charge.Amount > 0 {
+			costs[charge.Payer] += charge.Amount
 		}
-		table.Head = append(table.Head, heading)
+		total += charge.SeatHours
+		largest = max(largest, hours[charge.Payer])
 	}
-	names := ui.SortedKeys(sums.hours)
-	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(sums.hours[b], sums.hours[a]) })
+	costHeading := "Cost"
+	formatCost := func(amount float64) string { return recommend.Money(amount, result.Currency) }
+	if h.Query.Has("download") { // a spreadsheet's cells are plain numbers
+		costHeading = result.Currency
+		formatCost = func(amount float64) string { return fmt.Sprintf("%.2f", amount) }
+	}
+	if len(costs) > 0 {
+		table.Head = append(table.Head, costHeading)
+	}
+	names := ui.SortedKeys(hours)
+	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(hours[b], hours[a]) })
 	for _, name := range names {
 		payerCell := ui.Cell{Text: cmp.Or(name, "not specified")}
 		if h.chargeBy == "user" {
 			payerCell = reportedPersonCell(h.Request, name)
 		}
-		hoursCell := ui.Cell{Text: h.formatHours(sums.hours[name]), Number: true}
-		shareCell := shareOfHoursCell(sums.hours[name], sums.totalHours, sums.largestHours)
-		if hasCosts {
-			table.AddRow(payerCell, hoursCell, shareCell, h.chargebackCostCell(sums.costs[name], result.Currency))
-		} else {
-			table.AddRow(payerCell, hoursCell, shareCell)
+		// The largest payer's bar stays short of full, which would look like a shortage.
+		bar := uint64(math.Round(99 * hours[name] / largest))
+		share := ui.Cell{Text: fmt.Sprintf("%.1f %%", 100*hours[name]/total), Used: bar, Size: 100}
+		row := []any{payerCell, ui.Cell{Text: h.formatHours(hours[name]), Number: true}, share}
+		if len(costs) > 0 {
+			row = append(row, ui.Cell{Text: formatCost(costs[name]), Number: true})
 		}
+		table.AddRow(row...)
 	}
 	if len(names) > 0 {
-		table.Lead = "Total for chargeback: " + h.formatHours(sums.totalHours) + " hours."
+		table.Lead = "Total for chargeback: " + h.formatHours(total) + " hours."
 		table.Footnote = h.footnote()
 	}
 	return table, nil
-}
-
-// payerSums has the seat hours and the costs of each payer. Payers without costs are missing from costs.
-type payerSums struct {
-	hours, costs             map[string]float64
-	totalHours, largestHours float64
-}
-
-// sumChargesByPayer adds up each payer's charges. If several products share units, a payer has a charge for each.
-func sumChargesByPayer(charges []report.Charge) payerSums {
-	sums := payerSums{hours: map[string]float64{}, costs: map[string]float64{}}
-	for _, charge := range charges {
-		sums.hours[charge.Payer] += charge.SeatHours
-		if charge.Amount > 0 {
-			sums.costs[charge.Payer] += charge.Amount
-		}
-		sums.totalHours += charge.SeatHours
-		sums.largestHours = max(sums.largestHours, sums.hours[charge.Payer])
-	}
-	return sums
-}
-
-// shareOfHoursCell shows a payer's hours as a percentage of the total, with a bar that is scaled to the largest payer.
-func shareOfHoursCell(hours, total, largest float64) ui.Cell {
-	// The longest bar stays short of full, which would look like a shortage.
-	const longestBar, fullBar = 99, 100
-	return ui.Cell{
-		Text: fmt.Sprintf("%.1f %%", 100*hours/total),
-		Used: uint64(math.Round(longestBar * hours / largest)),
-		Size: fullBar,
-	}
-}
-
-// chargebackCostCell shows an amount with its currency on the page, and as a plain number in a spreadsheet.
-func (h *productHistory) chargebackCostCell(amount float64, currency string) ui.Cell {
-	if h.Query.Has("download") {
-		return ui.Cell{Text: fmt.Sprintf("%.2f", amount), Number: true}
-	}
-	return ui.Cell{Text: recommend.Money(amount, currency), Number: true}
 }
 
 // formatHours formats a number of hours: exact in a spreadsheet, and easy to read on the page.
@@ -299,17 +245,10 @@ func (h *productHistory) formatHours(hours float64) string {
 	return ui.GroupThousands(fmt.Sprintf("%.0f", hours))
 }
 
-// This part adds the charts to a product's page: usage over time, the weekly pattern, and a simulation of other pool
-// sizes. AddTable creates any section of a page, including one that shows only a chart (Figure).
-
 // addTimeline adds a chart of the hourly usage, and a tile with its peak. It returns the section with the chart.
 func (h *productHistory) addTimeline() *ui.Section {
-	ofPool := ""
-	if h.Pool != "" {
-		ofPool = "of " + h.Pool
-	}
-	table := h.page.AddTable(humanize.JoinNonEmpty(" ", "Usage", ofPool, h.period.titleSuffix),
-		"No usage was recorded in this period.")
+	title := humanize.JoinNonEmpty(" ", humanize.JoinNonEmpty(" of ", "Usage", h.Pool), h.period.titleSuffix)
+	table := h.page.AddTable(title, "No usage was recorded in this period.")
 	result, err := h.run(report.Question{Kind: "usage", GroupBy: "hour", SplitBy: stats.Total})
 	if table.ShowError(err) || len(result.Points) == 0 {
 		return table
@@ -329,11 +268,8 @@ func (h *productHistory) addTimeline() *ui.Section {
 	h.explainTimeline(table, result.Points[0].From)
 	table.Footnote = h.footnote()
 	table.Figure = chart.Timeline(result.Points, h.Zone, h.unitName())
-	inPool := ""
-	if h.Pool != "" {
-		inPool = "in " + h.Pool
-	}
-	h.page.AddTile(fmt.Sprint(peak), humanize.JoinNonEmpty(" ", "at peak", inPool, h.period.titleSuffix))
+	label := humanize.JoinNonEmpty(" in ", "at peak", h.Pool)
+	h.page.AddTile(fmt.Sprint(peak), humanize.JoinNonEmpty(" ", label, h.period.titleSuffix))
 	return table
 }
 
@@ -347,7 +283,7 @@ func (h *productHistory) explainTimeline(table *ui.Section, first time.Time) {
 		table.Lead = humanize.JoinNonEmpty(" ", "The chart shows all pools combined. The shortage is in "+pool+".",
 			table.Lead)
 		if h.page.Filter != nil {
-			table.Actions = []ui.Link{{Text: "Show only " + pool, URL: h.URLWith("pool", pool)}}
+			table.Actions = ui.LinkTo("Show only "+pool, h.URLWith("pool", pool))
 		}
 	}
 }
@@ -369,8 +305,7 @@ func (h *productHistory) addWeeklyPattern() {
 // addSimulation charts the simulated pool sizes. It adds a table for the selected pool, or else for the pool with the
 // largest shortage, or else for the first pool.
 func (h *productHistory) addSimulation() {
-	charted := h.addSimulationCharts(h.page, h.Pool)
-	for _, pool := range charted {
+	for _, pool := range h.addSimulationCharts(h.page, h.Pool) {
 		wanted := cmp.Or(h.Pool, h.poolWithLargestShortage())
 		if wanted == "" || pool.Pool == wanted {
 			h.addSimulatedSizesTable(pool)
@@ -400,14 +335,11 @@ func (h *productHistory) addSimulatedSizesTable(pool recommend.PoolResult) {
 				jobWait, reportnoun.Mark(pool, scenario))
 		}
 	}
-	table.Actions = h.LinksIf(roles.MayAdminister, ui.Link{Text: "Edit the target", URL: "/cluster/settings"})
+	table.Actions = h.LinkIf(roles.MayAdminister, "Edit the target", "/cluster/settings")
 	if len(table.Rows) < len(pool.Simulation.Curve) {
 		table.Actions = append(table.Actions, ui.Link{Text: "Show all sizes", URL: h.URLWith("pool", pool.Pool)})
 	}
 }
-
-// This part adds the table of denials to a product's page. A true denial is a request that got no seat within ten
-// minutes.
 
 // addDenialTable lists the people who were denied or had to wait, ordered by their true denials. It also adds a tile
 // with the number of unserved requests.

@@ -21,9 +21,7 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-// Most products are counted in seats. Others draw on a common supply of units: for example, a seat of "cad" may cost 5
-// units of the product "tokens". Such products share one recommendation, which names the product that grants the units.
-// productInfo.unitName returns the word for what is counted, and purchasedProduct the product that is bought.
+// Products that draw on the same units share one recommendation, which names the product that grants the units.
 
 // recommendationSummary returns the recommendation in a few words. level says how much attention it needs: "fail",
 // "warn", "ok", or "" for a neutral statement. An uncertain recommendation is at least a warning.
@@ -55,11 +53,11 @@ func (p *productInfo) describeAction() (level, text string) {
 	case recommendation == nil:
 		return "", ""
 	case recommendation.Advice == recommend.Move:
-		drop := ""
+		text = p.describeMoves()
 		if recommendation.SeatsToDrop > 0 {
-			drop = fmt.Sprint(", and drop ", recommendation.SeatsToDrop)
+			text += fmt.Sprint(", and drop ", recommendation.SeatsToDrop)
 		}
-		return "warn", p.describeMoves() + drop
+		return "warn", text
 	case recommendation.Advice == recommend.Buy && len(recommendation.Moves) > 0:
 		return "fail", fmt.Sprintf("%s, and buy %d more", p.describeMoves(), recommendation.SeatsToBuy)
 	case recommendation.Advice == recommend.Buy:
@@ -105,14 +103,6 @@ func (p *productInfo) yearlyEffect() string {
 		return ""
 	}
 	return reportnoun.TotalOf(*p.recommendation).Effect()
-}
-
-// tradeOff describes the additional waiting that dropping seats would cause.
-func (p *productInfo) tradeOff() string {
-	if !p.hasOwnRecommendation() {
-		return ""
-	}
-	return recommend.TradeOff(*p.recommendation)
 }
 
 // noteBusyNow explains why more seats can be in use than the recommendation keeps.
@@ -211,11 +201,10 @@ func (p *productInfo) poolWithLargestShortage() string {
 	return ""
 }
 
-func (p *productInfo) findPool(name string) *apiv1.Pool {
-	if i := slices.IndexFunc(p.pools, func(p apiv1.Pool) bool { return p.Definition.Name == name }); i >= 0 {
-		return &p.pools[i]
-	}
-	return nil
+// findPool returns one of the product's pools, or an empty pool if there is none with this name.
+func (p *productInfo) findPool(name string) apiv1.Pool {
+	pool, _ := ui.Find(p.pools, func(p apiv1.Pool) bool { return p.Definition.Name == name })
+	return pool
 }
 
 // addRecommendation begins a product's page with its recommendation, and with what the user may do about it.
@@ -223,7 +212,13 @@ func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 	level, text := product.recommendationSummary()
 	if product.recommendation == nil {
 		if len(product.pools) == 0 && len(product.contracts) > 0 && req.HasRight(roles.MayList) {
-			page.Callout = createPoolCallout(req, product, text+".")
+			query := ui.QueryString("contract", product.contracts[0].ID, "product", product.name)
+			page.Callout = &ui.Callout{
+				Level:   "warn",
+				Title:   text + ".",
+				Text:    "Nobody can check out this product until you add it to a pool.",
+				Actions: req.LinkIf(roles.MayManagePools, "Create a pool", "/new/pool"+query),
+			}
 		}
 		return
 	}
@@ -234,8 +229,7 @@ func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 		page.Callout.Title = fmt.Sprintf("You don't need more %ss. %s.", product.unitName(), text)
 	}
 	if len(product.recommendation.Moves) > 0 {
-		link := ui.Link{Text: product.describeMoves(), URL: product.moveURL()}
-		page.Callout.Actions = req.LinksIf(roles.MayManagePools, link)
+		page.Callout.Actions = req.LinkIf(roles.MayManagePools, product.describeMoves(), product.moveURL())
 	}
 	// The callout's first action becomes its main button. "Request more" may be that button only if a purchase is
 	// recommended. If it would be first without one, it goes below the table of pools instead.
@@ -247,32 +241,16 @@ func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) {
 	}
 }
 
-// createPoolCallout suggests creating a pool for a product that has a contract but no pool.
-func createPoolCallout(req *web.Request, product *productInfo, title string) *ui.Callout {
-	create := ui.Link{
-		Text: "Create a pool",
-		URL:  "/new/pool" + ui.QueryString("contract", product.contracts[0].ID, "product", product.name),
-	}
-	return &ui.Callout{
-		Level:   "warn",
-		Title:   title,
-		Text:    "Nobody can check out this product until you add it to a pool.",
-		Actions: req.LinksIf(roles.MayManagePools, create),
-	}
-}
-
 // addSeatPrice shows what a seat costs, if that is known, and adds a button to set the price.
 func addSeatPrice(req *web.Request, page *ui.Page, product *productInfo) {
-	link := ui.Link{
-		Text: "Set the price",
-		URL:  ui.Path("products", product.purchasedProduct(), "price") + ui.QueryString("vendor", product.vendor),
-	}
+	text := "Set the price"
 	if product.recommendation.Price > 0 {
-		link.Text = "Edit the price"
+		text = "Edit the price"
 		amount := recommend.Money(product.recommendation.Price, product.recommendation.Currency)
 		page.Lead = humanize.JoinNonEmpty(" ", page.Lead, "A "+product.unitName()+" costs "+amount+" a year.")
 	}
-	page.Actions = req.LinksIf(roles.MayAdminister, link)
+	target := ui.Path("products", product.purchasedProduct(), "price") + ui.QueryString("vendor", product.vendor)
+	page.Actions = req.LinkIf(roles.MayAdminister, text, target)
 }
 
 // requestMoreLink links to a license request for the recommended purchase. It adds a note about open requests.
@@ -280,41 +258,26 @@ func requestMoreLink(req *web.Request, page *ui.Page, product *productInfo) []ui
 	if len(product.contracts) == 0 || !req.HasRight(roles.MayReadRequests) {
 		return nil
 	}
-	contract := product.contractToExtend()
-	noteRequestsToVendor(req, page, product, contract)
+	// Extend the contract of the pool with the largest shortage, or else the product's first.
+	contract := product.findPool(product.poolWithLargestShortage()).Definition.Contract
+	if !product.hasContract(contract) {
+		contract = product.contracts[0].ID
+	}
+	// Ignore an error, because the note is only a reminder.
+	firstPage := client.NumberPage{Limit: web.MaxListLimit}
+	list, _ := web.Value(req.Client.LicenseRequests(req.Ctx, contract, firstPage, web.LocalRead))
+	for _, request := range list.Requests {
+		if request.State == "open" && request.Product == product.purchasedProduct() {
+			page.AddNote("ok", ui.LinkTo("View requests", "/requests"),
+				"You have already asked the vendor for %s.", humanize.Plural(request.Seats, "more "+product.unitName()))
+		}
+	}
 	seats := ""
 	if product.recommendation.SeatsToBuy > 0 {
 		seats = fmt.Sprint(product.recommendation.SeatsToBuy)
 	}
 	query := ui.QueryString("contract", contract, "product", product.purchasedProduct(), "seats", seats)
-	return req.LinksIf(roles.MayOpenRequests, ui.Link{Text: "Request more", URL: "/new/request" + query})
-}
-
-// contractToExtend returns the contract under which to request more seats: that of the pool with the largest shortage,
-// or else the product's first.
-func (p *productInfo) contractToExtend() string {
-	if pool := p.findPool(p.poolWithLargestShortage()); pool != nil {
-		id := pool.Definition.Contract
-		if slices.ContainsFunc(p.contracts, func(c apiv1.Contract) bool { return c.ID == id }) {
-			return id
-		}
-	}
-	return p.contracts[0].ID
-}
-
-// noteRequestsToVendor adds a note for each open license request for the product under a contract.
-func noteRequestsToVendor(req *web.Request, page *ui.Page, product *productInfo, contract string) {
-	firstPage := client.NumberPage{Limit: web.MaxListLimit}
-	resp, err := req.Client.LicenseRequests(req.Ctx, contract, firstPage, web.LocalRead)
-	if err != nil {
-		return // the note is only a reminder
-	}
-	for _, request := range resp.Value.Requests {
-		if request.State == "open" && request.Product == product.purchasedProduct() {
-			page.AddNote("ok", []ui.Link{{Text: "View requests", URL: "/requests"}},
-				"You have already asked the vendor for %s.", humanize.Plural(request.Seats, "more "+product.unitName()))
-		}
-	}
+	return req.LinkIf(roles.MayOpenRequests, "Request more", "/new/request"+query)
 }
 
 // SummariseRecommendations says what following the recommendations saves or costs, and adds one note for each kind.
@@ -322,16 +285,12 @@ func SummariseRecommendations(req *web.Request, page *ui.Page) {
 	if !req.HasRight(roles.MayReport) {
 		return
 	}
-	const allProducts, noWaiting = "", false
-	all := slices.Clone(req.CachedRecommendations(page, allProducts, noWaiting))
+	all := slices.Clone(req.CachedRecommendations(page, "", false))
 	slices.SortStableFunc(all, func(a, b recommend.Recommendation) int { return recommend.ByUrgency(&a, &b) })
-	filter := func(matches func(recommend.Recommendation) bool) []recommend.Recommendation {
-		return slices.DeleteFunc(slices.Clone(all), func(x recommend.Recommendation) bool { return !matches(x) })
-	}
-	buy := filter(func(x recommend.Recommendation) bool { return x.SeatsToBuy > 0 })
-	move := filter(func(x recommend.Recommendation) bool { return len(x.Moves) > 0 })
-	check := filter(func(x recommend.Recommendation) bool { return x.Advice == recommend.Check })
-	drop := filter(func(x recommend.Recommendation) bool { return x.SeatsToDrop > 0 })
+	buy := ui.Filter(all, func(x recommend.Recommendation) bool { return x.SeatsToBuy > 0 })
+	move := ui.Filter(all, func(x recommend.Recommendation) bool { return len(x.Moves) > 0 })
+	check := ui.Filter(all, func(x recommend.Recommendation) bool { return x.Advice == recommend.Check })
+	drop := ui.Filter(all, func(x recommend.Recommendation) bool { return x.SeatsToDrop > 0 })
 
 	noteProducts(page, "fail", "Buy more: ", buy, describeYearlyEffect(buy), func(product *productInfo) string {
 		return humanize.Plural(product.recommendation.SeatsToBuy, product.unitName())
@@ -361,10 +320,7 @@ func describeYearlyEffect(list []recommend.Recommendation) string {
 
 // noteProducts adds one note that links to the first few products, each with its detail in parentheses.
 func noteProducts(
-	page *ui.Page,
-	level, lead string,
-	list []recommend.Recommendation,
-	closingText string,
+	page *ui.Page, level, lead string, list []recommend.Recommendation, closing string,
 	detail func(*productInfo) string,
 ) {
 	if len(list) == 0 {
@@ -390,25 +346,24 @@ func noteProducts(
 			ui.Link{Text: " (" + detail(product) + product.uncertaintyClause() + ")" + separator})
 	}
 	if more := len(list) - web.MaxNotes; more > 0 {
-		andLink := ui.Link{Text: "and "}
-		parts = append(parts, andLink, ui.Link{Text: humanize.Plural(more, "more product"), URL: "/products"})
+		parts = append(parts, ui.Link{Text: "and "},
+			ui.Link{Text: humanize.Plural(more, "more product"), URL: "/products"})
 	}
-	parts = append(parts, ui.Link{Text: humanize.JoinNonEmpty(" ", ".", closingText)})
+	parts = append(parts, ui.Link{Text: humanize.JoinNonEmpty(" ", ".", closing)})
 	page.Notes = append(page.Notes, ui.Note{Level: level, Text: lead, Parts: parts})
 }
 
 // totalCallout states the net yearly saving or cost, which matches the renewal page. If there is neither, its title
 // says how many products have too few or too many seats.
 func totalCallout(total reportnoun.Total, tooFew, tooMany int) *ui.Callout {
-	shortage := ""
+	var parts []string
 	if tooFew > 0 {
-		shortage = "too few seats of " + humanize.Plural(tooFew, "product")
+		parts = append(parts, "too few seats of "+humanize.Plural(tooFew, "product"))
 	}
-	surplus := ""
 	if tooMany > 0 {
-		surplus = "too many seats of " + humanize.Plural(tooMany, "product")
+		parts = append(parts, "too many seats of "+humanize.Plural(tooMany, "product"))
 	}
-	counts := "You have " + humanize.JoinNonEmpty(", and ", shortage, surplus) + "."
+	counts := "You have " + strings.Join(parts, ", and ") + "."
 	callout := &ui.Callout{Title: counts, Text: total.Parts(), Actions: []ui.Link{web.RenewalLink}}
 	switch {
 	case total.Saving > total.Cost:
@@ -418,11 +373,10 @@ func totalCallout(total reportnoun.Total, tooFew, tooMany int) *ui.Callout {
 	default:
 		return callout
 	}
-	unpriced := ""
+	callout.Text = cmp.Or(callout.Text, counts)
 	if total.Unpriced {
-		unpriced = "Some products have no price yet, so these amounts leave them out."
+		callout.Text += " Some products have no price yet, so these amounts leave them out."
 	}
-	callout.Text = humanize.JoinNonEmpty(" ", cmp.Or(callout.Text, counts), unpriced)
 	return callout
 }
 
@@ -433,16 +387,10 @@ const moveFormat = "%d %s %d %s %d"
 // moveURL encodes the recommended moves with the revisions of their pools, so that the form applies exactly what the
 // user has read, or nothing (rule E4).
 func (p *productInfo) moveURL() string {
-	revision := func(name string) uint64 {
-		if pool := p.findPool(name); pool != nil {
-			return pool.Revision
-		}
-		return 0
-	}
 	query := url.Values{}
 	for _, transfer := range p.recommendation.Moves {
 		query.Add("move", fmt.Sprintf(moveFormat, transfer.Seats, cmp.Or(transfer.From, "-"),
-			revision(transfer.From), transfer.To, revision(transfer.To)))
+			p.findPool(transfer.From).Revision, transfer.To, p.findPool(transfer.To).Revision))
 	}
 	if p.nameIsAmbiguous {
 		query.Set("vendor", p.vendor)
@@ -472,13 +420,8 @@ func MoveSeatsForm(req *web.Request) (*ui.Form, error) {
 		return nil, err
 	}
 
-	form := &ui.Form{
-		Title:        "Move " + product.name + " between pools?",
-		Lead:         "All these pools are changed in one step, and nobody loses a seat that is in use.",
-		Button:       "Move the seats",
-		Back:         product.pageURL(),
-		DryRunOnOpen: true,
-	}
+	form := ui.NewConfirmation("Move "+product.name+" between pools?", "Move the seats", product.pageURL())
+	form.Lead = "All these pools are changed in one step, and nobody loses a seat that is in use."
 	sendMoves := func(ctx context.Context) ([]string, error) {
 		resp, err := req.Client.MoveSeats(ctx, product.name, moves...)
 		switch {

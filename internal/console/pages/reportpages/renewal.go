@@ -76,7 +76,10 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalSelection) er
 		return ErrNoProducts
 	}
 	if selection.Server != "" {
-		narrowProductsToServer(products, selection.Server)
+		for _, product := range products {
+			product.pools = ui.Filter(product.pools, selection.isOnServer)
+			product.contracts = nil
+		}
 	}
 	sortByUrgency(products)
 	page.Title = renewalTitle(selection, products)
@@ -117,19 +120,14 @@ func addRenewalDetails(req *web.Request, page *ui.Page, products []*productInfo,
 		if product.recommendation == nil {
 			continue
 		}
-		if isLongList && !product.hasUnmonitoredPool() {
+		if isLongList && !slices.ContainsFunc(product.pools, func(pool apiv1.Pool) bool { return pool.Watch == nil }) {
 			featuresSeen++
-			if featuresSeen > maxChartedFeatures || !product.needsDecision() {
+			if featuresSeen > maxChartedFeatures || !product.recommendation.NeedsDecision() {
 				continue
 			}
 		}
 		addProductRenewalDetails(req, page, product, from, server)
 	}
-}
-
-// hasUnmonitoredPool reports whether licet itself grants any seats of the product.
-func (p *productInfo) hasUnmonitoredPool() bool {
-	return slices.ContainsFunc(p.pools, func(pool apiv1.Pool) bool { return pool.Watch == nil })
 }
 
 // addProductRenewalDetails explains one recommendation. It charts the product's usage since from, and how its pools
@@ -150,8 +148,7 @@ func addProductRenewalDetails(req *web.Request, page *ui.Page, product *productI
 	if len(product.recommendation.Moves) > 0 {
 		table.Lead += " Move " + reportnoun.Moves(product.recommendation.Moves) + "."
 	}
-	const anyPool = ""
-	product.addSimulationCharts(page, anyPool)
+	product.addSimulationCharts(page, "")
 }
 
 // isFromEarlierVersion reports whether a recommendation comes from an older version of licet, which didn't simulate
@@ -169,8 +166,7 @@ type RenewalSelection struct{ Vendor, Contract, Server string }
 
 // addRenewalFilters lets the user choose a vendor, a contract and a monitored server, and returns the current choice.
 func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalSelection, error) {
-	noRecommendations := func() []recommend.Recommendation { return nil }
-	products, err := listProducts(req, "", noRecommendations)
+	products, err := listProducts(req, "", func() []recommend.Recommendation { return nil })
 	userContracts, usersErr := namedUserContracts(req)
 	if err := cmp.Or(err, usersErr); err != nil {
 		return RenewalSelection{}, err
@@ -192,8 +188,7 @@ func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalSelection, error
 		vendors[cmp.Or(contract.Vendor, contracts.FirstVendor)] = true
 		seenContracts[contract.ID] = true
 	}
-	vendor := req.Query.Get("vendor")
-	contract := req.Query.Get("contract")
+	vendor, contract, server := req.Query.Get("vendor"), req.Query.Get("contract"), req.Query.Get("server")
 	page.Filter.AddSelect("vendor", "Vendor", &vendor, ui.SortedKeys(vendors)...).Labels = map[string]string{
 		"":                    "All vendors",
 		contracts.FirstVendor: "Your first vendor",
@@ -201,7 +196,6 @@ func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalSelection, error
 	}
 	contractField := page.Filter.AddSelect("contract", "Contract", &contract, ui.SortedKeys(seenContracts)...)
 	contractField.Labels = map[string]string{"": "All contracts"}
-	server := req.Query.Get("server")
 	if len(servers) > 1 {
 		choice := page.Filter.AddSelect("server", "Monitored server", &server, ui.SortedKeys(servers)...)
 		choice.Labels = map[string]string{"": "All products"}
@@ -224,35 +218,19 @@ func (p *productInfo) isSelectedBy(selection RenewalSelection) bool {
 	if p.purchasedProduct() != p.name {
 		return false
 	}
-	return p.passesServerFilter(selection.Server) && p.passesVendorFilter(selection.Vendor) &&
-		p.passesContractFilter(selection.Contract)
-}
-
-func (p *productInfo) passesServerFilter(server string) bool {
-	// The report with the recommendations is already filtered by server.
-	inReport := p.recommendation != nil
-	onServer := func(pool apiv1.Pool) bool { return monitoredServerOf(pool) == server }
-	return server == "" || inReport || slices.ContainsFunc(p.pools, onServer)
-}
-
-func (p *productInfo) passesVendorFilter(vendor string) bool {
-	// A product without pools and contracts is known only from the report, which is already filtered by vendor.
+	// The report with the recommendations is already filtered by server and by vendor.
 	onlyInReport := len(p.pools) == 0 && len(p.contracts) == 0
-	return vendor == "" || vendor == p.vendor || onlyInReport
+	return (selection.Server == "" || p.recommendation != nil || slices.ContainsFunc(p.pools, selection.isOnServer)) &&
+		(selection.Vendor == "" || selection.Vendor == p.vendor || onlyInReport) &&
+		(selection.Contract == "" || p.hasContract(selection.Contract))
 }
 
-func (p *productInfo) passesContractFilter(id string) bool {
-	return id == "" || slices.ContainsFunc(p.contracts, func(c apiv1.Contract) bool { return c.ID == id })
+func (r RenewalSelection) isOnServer(pool apiv1.Pool) bool {
+	return monitoredServerOf(pool) == r.Server
 }
 
-// narrowProductsToServer leaves each product only its pools on one monitored server, and no contracts.
-func narrowProductsToServer(products []*productInfo, server string) {
-	for _, product := range products {
-		product.pools = slices.DeleteFunc(product.pools, func(pool apiv1.Pool) bool {
-			return monitoredServerOf(pool) != server
-		})
-		product.contracts = nil
-	}
+func (p *productInfo) hasContract(id string) bool {
+	return slices.ContainsFunc(p.contracts, func(c apiv1.Contract) bool { return c.ID == id })
 }
 
 // monitoredServerOf returns the name of a monitored pool's server, or "".
@@ -273,7 +251,13 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 	var recommendations []recommend.Recommendation
 	var unpriced []string
 	for _, product := range products {
-		expiries := product.describeRenewalExpiries()
+		var expiries []string
+		for _, contract := range product.contracts {
+			expiries = append(expiries, contract.ID+": "+noun.DescribeRenewalDue(contract))
+		}
+		for _, pool := range product.pools {
+			expiries = append(expiries, noun.LicenseExpiries(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
+		}
 		name := product.title()
 		recommendation := product.recommendation
 		if recommendation == nil {
@@ -295,40 +279,20 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 		}
 	}
 	if currentCost > 0 {
-		addRenewalCostTiles(page, currentCost, recommendations, currency)
+		total := reportnoun.TotalOf(recommendations...)
+		total.Currency = currency
+		page.AddTile(recommend.Money(currentCost, currency), "per year now")
+		page.AddTile(recommend.Money(max(0, currentCost+total.Cost-total.Saving), currency), "per year as recommended")
+		direction := "saved"
+		if total.Cost > total.Saving {
+			direction = "more"
+		}
+		page.AddTile(total.Net(), direction+" per year")
 	}
-	isHostedCustomer := req.User.Customer != ""
-	if len(unpriced) > 0 && !isHostedCustomer {
+	if len(unpriced) > 0 && req.User.Customer == "" {
 		page.Lead += " No price is set for " + humanize.AbbreviateList(unpriced) + "."
 	}
 	return table
-}
-
-// describeRenewalExpiries says when the product's contracts, and its licenses on monitored servers, expire.
-func (p *productInfo) describeRenewalExpiries() (expiries []string) {
-	for _, contract := range p.contracts {
-		expiries = append(expiries, contract.ID+": "+noun.DescribeRenewalDue(contract))
-	}
-	for _, pool := range p.pools {
-		// Only a monitored pool has a Watch. An empty one has no expiries.
-		expiries = append(expiries, noun.LicenseExpiries(cmp.Or(pool.Watch, new(apiv1.Watch)))...)
-	}
-	return expiries
-}
-
-// addRenewalCostTiles shows the yearly cost now, the cost as recommended, and the difference.
-func addRenewalCostTiles(
-	page *ui.Page, currentCost float64, recommendations []recommend.Recommendation, currency string,
-) {
-	total := reportnoun.TotalOf(recommendations...)
-	total.Currency = currency
-	page.AddTile(recommend.Money(currentCost, currency), "per year now")
-	page.AddTile(recommend.Money(max(0, currentCost+total.Cost-total.Saving), currency), "per year as recommended")
-	direction := "saved"
-	if total.Cost > total.Saving {
-		direction = "more"
-	}
-	page.AddTile(total.Net(), direction+" per year")
 }
 
 // priceCell shows a price, or nothing if none is set.
@@ -339,7 +303,6 @@ func priceCell(price float64, currency string) ui.Cell {
 	return ui.Cell{Number: true}
 }
 
-// contractAreaKey identifies an area of a contract. An area is a part of an application that has its own named users.
 type contractAreaKey struct{ contract, area string }
 
 // namedUserContracts returns the contracts that grant named users, in the order of their ends.
@@ -367,7 +330,7 @@ func namedUserRows(req *web.Request, selection RenewalSelection) (rows [][]any, 
 		peakMonths = 12
 	}
 	for _, contract := range userContracts {
-		totals, totalsErr := req.Client.ContractTotals(req.Ctx, contract.ID, web.LocalRead)
+		totals, totalsErr := web.Read(req, req.Client.ContractTotals, contract.ID)
 		peaks, peaksErr := userPeaks(req, contract.ID, peakMonths)
 		if err := cmp.Or(totalsErr, peaksErr); err != nil {
 			return nil, err
@@ -375,14 +338,13 @@ func namedUserRows(req *web.Request, selection RenewalSelection) (rows [][]any, 
 		expiry := noun.DescribeRenewalDue(contract)
 		for _, area := range ui.SortedKeys(contract.Areas) {
 			owned := contract.Areas[area].Max
-			active := totals.Value.Areas[area].Active
+			active := totals.Areas[area].Active
 			waiting := waitingIn[contractAreaKey{contract.ID, area}]
 			var peak any = ""
 			if len(peaks) > 0 {
 				peak = peaks[area]
 			}
-			hasStarted := !contract.Waits
-			inForce := hasStarted && !contract.Ended
+			inForce := !contract.Waits && !contract.Ended
 			if inForce || selection.Contract != "" || active > 0 {
 				rows = append(rows, []any{contract.ID, area, expiry, owned, peak, active, waiting, active + waiting})
 			}
@@ -395,8 +357,7 @@ func namedUserRows(req *web.Request, selection RenewalSelection) (rows [][]any, 
 func (r RenewalSelection) excludesUsersOf(contract apiv1.Contract) bool {
 	otherVendor := r.Vendor != "" && r.Vendor != cmp.Or(contract.Vendor, contracts.FirstVendor)
 	otherContract := r.Contract != "" && r.Contract != contract.ID
-	onlyMonitoredServer := r.Server != ""
-	return otherVendor || otherContract || onlyMonitoredServer
+	return otherVendor || otherContract || r.Server != ""
 }
 
 // countWaitingUsers counts the users who wait for a license, by contract and area.
@@ -405,31 +366,24 @@ func countWaitingUsers(req *web.Request, userContracts []apiv1.Contract) (map[co
 	if !req.HasRight(roles.MayList) {
 		return waiting, nil
 	}
-	page := client.InstancePage{Limit: web.MaxListLimit}
-	for {
-		resp, err := req.Client.Instances(req.Ctx, page, web.LocalRead)
-		if err != nil {
-			return nil, err
-		}
-		for _, instance := range resp.Value.Instances {
-			for name, area := range instance.Areas {
-				contract := contractToCharge(userContracts, instance, name)
-				waiting[contractAreaKey{contract, name}] += area.Waiting
-			}
-		}
-		page.After = resp.Value.Next
-		if page.After == 0 {
-			return waiting, nil
+	instances, err := web.ReadAll(func(after uint64, limit int) ([]apiv1.Instance, uint64, error) {
+		query := client.InstancePage{After: after, Limit: limit}
+		list, err := web.Read(req, req.Client.Instances, query)
+		return list.Instances, list.Next, err
+	})
+	for _, instance := range instances {
+		for name, area := range instance.Areas {
+			waiting[contractAreaKey{contractToCharge(userContracts, instance, name), name}] += area.Waiting
 		}
 	}
+	return waiting, err
 }
 
 // contractToCharge picks the one contract to which an area's waiting users are charged: the started one that ends last.
 func contractToCharge(sortedByEnd []apiv1.Contract, instance apiv1.Instance, area string) string {
 	for _, contract := range slices.Backward(sortedByEnd) {
 		suppliesInstance := contract.ID == instance.Contract || slices.Contains(contract.AddsUpWith, instance.Contract)
-		hasStarted := !contract.Waits
-		if suppliesInstance && hasStarted && contract.Areas[area].Max > 0 {
+		if suppliesInstance && !contract.Waits && contract.Areas[area].Max > 0 {
 			return contract.ID
 		}
 	}
@@ -484,12 +438,8 @@ func PriceForm(req *web.Request) (*ui.Form, error) {
 		input = fmt.Sprintf("%.2f", price)
 	}
 
-	form := &ui.Form{
-		Title:  "Price of " + name,
-		Lead:   "licet uses the price to show costs in recommendations and for seat hours.",
-		Button: "Save",
-		Back:   ui.Path("products", name) + ui.QueryString("vendor", change.Vendor),
-	}
+	form := ui.NewForm("Price of "+name, "Save", ui.Path("products", name)+ui.QueryString("vendor", change.Vendor))
+	form.Lead = "licet uses the price to show costs in recommendations and for seat hours."
 	form.AddText("price", "Price per seat or unit per year, in "+settings.Value.Currency, &input).
 		SetHint("Leave empty for no price. You can change the currency in the cluster's settings.")
 
@@ -505,12 +455,10 @@ func PriceForm(req *web.Request) (*ui.Form, error) {
 
 // priceOf returns a product's yearly price, or 0 if the user can see none. An empty vendor matches any vendor.
 func priceOf(req *web.Request, product, vendor string) float64 {
-	if resp, err := req.Client.Prices(req.Ctx, web.LocalRead); err == nil {
-		for _, price := range resp.Value.Prices {
-			vendorMatches := vendor == "" || price.Vendor == vendor
-			if price.Product == product && vendorMatches {
-				return float64(price.Cents) / 100
-			}
+	list, _ := web.Value(req.Client.Prices(req.Ctx, web.LocalRead))
+	for _, price := range list.Prices {
+		if price.Product == product && (vendor == "" || price.Vendor == vendor) {
+			return float64(price.Cents) / 100
 		}
 	}
 	return 0

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"math"
 	"net/http"
 	"slices"
@@ -26,10 +27,251 @@ import (
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/recommend"
-	"github.com/licet/licet/internal/report/remote"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
+
+// IndexPage lists the reports.
+func IndexPage(*web.Request) (*ui.Page, error) {
+	page := &ui.Page{Title: "Reports", Lead: "The more days a report covers, the longer it takes."}
+	table := page.AddTable("Choose a report", "", "Report", "Question")
+	table.FixedOrder = true
+	table.AddRow(ui.Cell{Text: "Products", URL: "/products"},
+		"Do we need to buy more, when is it busy, and who pays for what?")
+	table.AddRow(ui.Cell{Text: "Renewal", URL: "/reports/renewal"},
+		"What should we buy, move or drop? A summary and a section for each product, laid out for printing.")
+	for _, kind := range reportKinds {
+		table.AddRow(ui.Cell{Text: kind.title, URL: ui.Path("reports", kind.path)}, kind.question)
+	}
+	return page, nil
+}
+
+// reportQuery holds the user's selection for a report, and runs it through the API.
+type reportQuery struct {
+	*web.Request
+	core.Span
+	// whatIfSize is an additional pool size for the what-if report.
+	whatIfSize uint32
+	showNames  bool
+	// vendorFilter chooses the vendor, if several have a product with the same name.
+	vendorFilter string
+	// serverFilter chooses the pools of a monitored server.
+	serverFilter string
+	// poolCountsUnits has the pools that count units, of which a seat may take several, instead of seats.
+	poolCountsUnits map[string]bool
+	// notes are the caveats of the last report that was run.
+	notes []string
+}
+
+// ReportPage shows or downloads one of the reports in reportKinds.
+func ReportPage(req *web.Request) (*ui.Page, error) {
+	kind, found := ui.Find(reportKinds, func(x reportKind) bool { return x.path == req.HTTP.PathValue("report") })
+	if !found {
+		return nil, ui.ErrNoPage
+	}
+	query := &reportQuery{Request: req}
+	table := &ui.Section{Title: "Result", Empty: "There is no data for this selection."}
+	page := &ui.Page{Title: kind.title, Lead: kind.question, Filter: &ui.Form{Button: "Show"}}
+	pools, err := query.loadPoolNames()
+	if err != nil {
+		return nil, err
+	}
+	placeholder := "All pools"
+	if kind.path == "what-if" {
+		placeholder = "Choose a pool"
+	}
+	query.addPoolSelect(page.Filter, pools, placeholder)
+	if !query.parseFilter(page.Filter, kind) {
+		return page, nil
+	}
+
+	err = kind.fill(query, table)
+	if client.CodeOf(err) == apiv1.CodeForbidden {
+		return nil, err
+	} else if err != nil {
+		page.Filter.ShowError(err)
+		return page, nil
+	}
+	table.Footnote = formatNotes(query.notes)
+	if req.Query.Has("download") {
+		return req.SendSpreadsheet(kind.path, spreadsheetOf(table, kind.path))
+	}
+	table.Actions = ui.LinkTo("Download as a spreadsheet", req.URLWith("download", "true"))
+	req.Paginate(table)
+	page.Sections = []*ui.Section{table}
+	if kind.path == "refusals" {
+		return page, peoplepages.AddRecentDenials(req, page, query.Pool)
+	}
+	return page, nil
+}
+
+// formatNotes joins a report's caveats into a footnote.
+func formatNotes(notes []string) string {
+	var sentences []string
+	for _, note := range notes {
+		text := ui.Sentence(note)
+		if strings.HasPrefix(note, "licet ") {
+			text = note + "." // the name licet is never capitalised
+		}
+		sentences = append(sentences, text)
+	}
+	return ui.FormatDatesIn(strings.Join(sentences, " "))
+}
+
+// reportedPersonCell links a name in a report to the person's page, unless it is a pseudonym.
+func reportedPersonCell(req *web.Request, name string) ui.Cell {
+	if report.IsPseudonym(name) {
+		return ui.Cell{Text: name}
+	}
+	return req.PersonCell(name)
+}
+
+// run makes a report for the user's selection, and rewords its errors for the console.
+func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
+	r.ExtendDeadline(2 * web.ReportTimeout) // the HTTP response must outlast the report
+	timeout := web.ReportTimeout
+	if r.Writer == nil {
+		timeout = web.Day // called from the command line, where no browser is waiting
+	}
+	ctx, cancel := context.WithTimeout(r.Ctx, timeout)
+	defer cancel()
+	question.Span = r.Span
+	question.ShowRealNames = r.showNames
+	question.Vendor = r.vendorFilter
+	question.Server = r.serverFilter
+	result, err := r.Report(ctx, question)
+	if err == nil {
+		r.notes = result.Notes
+		return result, nil
+	}
+	if ctx.Err() != nil {
+		return result, ui.Errorf(http.StatusGatewayTimeout,
+			"This report takes more than two minutes. Choose fewer days, or ask an operator to run licet report.")
+	}
+	fault, isFault := errors.AsType[*core.Fault](err)
+	if !isFault {
+		return result, err
+	}
+	switch fault.Code {
+	case core.NoEntries: // a lack of data is shown as an empty report with a note
+		r.notes = []string{fault.Detail}
+		return new(report.Answer), nil
+	case core.NoPool:
+		return result, ui.FieldError("pool", "No pool with this name existed in that period.")
+	case core.TooLong:
+		return result, ui.FieldError("pool", "This report would be too long. Choose a pool, or fewer days.")
+	default:
+		return result, err
+	}
+}
+
+// parseFilter adds the report's fields to the form, each bound to a variable, and then fills the variables from the
+// URL's query. It reports whether the report can be run.
+func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
+	year, month, today := r.Now.In(r.Zone).Date()
+	endOfToday := time.Date(year, month, today+1, 0, 0, 0, 0, r.Zone)
+	end := &endOfToday // the default; parsing replaces the pointer if the user has chosen a day
+	var days uint32
+	if kind.defaultDays != presentOnly {
+		label := "Days (default: one year)"
+		if kind.defaultDays != lastYear {
+			label = "Days"
+			days = kind.defaultDays
+		}
+		ui.AddNumber(form, "days", label, &days).Required = kind.defaultDays != lastYear
+		form.AddLastDay("to", "Up to", r.Zone, &end).Require()
+	}
+	if kind.path == "what-if" {
+		ui.AddNumber(form, "seats", "Also try this many seats", &r.whatIfSize)
+	}
+	if kind.path == "idle" && r.HasRight(roles.MaySeeNames) {
+		form.AddCheckbox("names", "Show names instead of pseudonyms (recorded in the audit trail)", &r.showNames)
+	}
+	if !form.ParseQuery(r.Query) {
+		return false
+	}
+	return r.setPeriod(form, kind, days, *end, endOfToday) && (kind.path != "what-if" || r.Pool != "")
+}
+
+// setPeriod makes the report cover the days before end. It returns false if their number is invalid.
+func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end, endOfToday time.Time) bool {
+	const maxDays = 3660 // ten years
+	switch {
+	case kind.defaultDays == presentOnly:
+		// A report about the present has no period.
+	case kind.defaultDays == lastYear && days == 0:
+		// Leave the start to the node, and also the end unless the user chose another day than today.
+		r.To = end.UTC()
+		if end.Equal(endOfToday) {
+			r.To = time.Time{}
+		}
+	case days < 1 || days > maxDays:
+		form.ShowError(ui.FieldError("days", "Choose 1 to %d days.", maxDays))
+		return false
+	default:
+		r.From = end.In(r.Zone).AddDate(0, 0, -int(days)).UTC()
+		r.To = end.UTC()
+	}
+	return true
+}
+
+// loadPoolNames returns the pools that the user can choose from. A user who may not list pools gets the
+// pools that occur in the last week's reports. For other users, loadPoolNames also fills in r.poolCountsUnits.
+func (r *reportQuery) loadPoolNames() (names []string, err error) {
+	if !r.HasRight(roles.MayList) {
+		lastWeek := &reportQuery{Request: r.Request, Span: core.Span{From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}}
+		result, err := lastWeek.run(report.Question{Kind: "usage", GroupBy: "all"})
+		if err != nil {
+			return nil, err
+		}
+		return ui.Map(result.Points, func(point stats.Point) string { return point.Pool }), nil
+	}
+	pools, err := r.AllPools()
+	r.poolCountsUnits = map[string]bool{}
+	for _, pool := range pools {
+		names = append(names, pool.Definition.Name)
+		r.poolCountsUnits[pool.Definition.Name] = pool.Units != ""
+	}
+	return names, err
+}
+
+// addPoolSelect offers the given pools and the one in the query, because reports also cover deleted pools.
+func (r *reportQuery) addPoolSelect(form *ui.Form, names []string, emptyLabel string) {
+	names = append(names, "", r.Query.Get("pool"))
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = map[string]string{"": emptyLabel}
+}
+
+// spreadsheetOf returns the section as the spreadsheet of the named report.
+func spreadsheetOf(table *ui.Section, name string) [][]string {
+	rows := table.SpreadsheetRows()
+	rows[0] = slices.Clone(table.Head)
+	for i, heading := range table.Head {
+		rows[0][i] = cmp.Or(releasedHeadings[name][heading], heading)
+	}
+	return rows
+}
+
+// releasedHeadings maps the headings on a report's page to those in its spreadsheet, where the two differ.
+// Formulas and scripts find a column by its heading, so a spreadsheet keeps the headings that were released.
+var releasedHeadings = map[string]map[string]string{
+	"usage": {"Peak": "Most in use", "Denials": "Refusals"},
+	"refusals": {
+		"Denials": "Requests", "True denials": "Missed", "Served within 10 minutes": "Got one within 10 minutes",
+		"Undecided": "Too early to say", "Users": "People", "Seat shortage": "For want of seats", "User": "Person",
+	},
+	"idle": {"User": "Person", "Host": "Machine"},
+	"forecast": {
+		"Forecast": "Outlook", "Recent peak": "Most in use lately", "Recent days at capacity": "Days full lately",
+		"Weekly growth": "Growth a week", "Runs out on": "Runs out",
+	},
+	"what-if": {
+		"Change": "Difference", "Requests": "Needed a seat", "Unserved": "Missed", "Denials": "Refusals",
+		"Served from the queue": "Waited", "Hours that users wait": "Hours that people wait",
+		"Blocked by rules": "Missed by a rule", "Average job wait in minutes": "Minutes that a job waits",
+	},
+	"seat-hours": {"User": "Person"},
+}
 
 // reportKind describes one report.
 type reportKind struct {
@@ -82,251 +324,11 @@ var reportKinds = []reportKind{
 	},
 }
 
-// IndexPage lists the reports.
-func IndexPage(*web.Request) (*ui.Page, error) {
-	page := &ui.Page{Title: "Reports", Lead: "The more days a report covers, the longer it takes."}
-	table := page.AddTable("Choose a report", "", "Report", "Question")
-	table.FixedOrder = true
-	table.AddRow(ui.Cell{Text: "Products", URL: "/products"},
-		"Do we need to buy more, when is it busy, and who pays for what?")
-	table.AddRow(ui.Cell{Text: "Renewal", URL: "/reports/renewal"},
-		"What should we buy, move or drop? A summary and a section for each product, laid out for printing.")
-	for _, kind := range reportKinds {
-		table.AddRow(ui.Cell{Text: kind.title, URL: ui.Path("reports", kind.path)}, kind.question)
-	}
-	return page, nil
-}
-
-// reportQuery holds the user's selection for a report, and runs it through the API.
-type reportQuery struct {
-	*web.Request
-	core.Span
-	// whatIfSize is an additional pool size for the what-if report.
-	whatIfSize uint32
-	showNames  bool
-	// vendorFilter chooses the vendor, if several have a product with the same name.
-	vendorFilter string
-	// serverFilter chooses the pools of a monitored server.
-	serverFilter string
-	// poolCountsUnits has the pools that count units, of which a seat may take several, instead of seats.
-	poolCountsUnits map[string]bool
-	// notes are the caveats of the last report that was run.
-	notes []string
-}
-
-// ReportPage shows or downloads one of the reports in reportKinds.
-func ReportPage(req *web.Request) (*ui.Page, error) {
-	i := slices.IndexFunc(reportKinds, func(x reportKind) bool { return x.path == req.HTTP.PathValue("report") })
-	if i < 0 {
-		return nil, ui.ErrNoPage
-	}
-	kind := reportKinds[i]
-	query := &reportQuery{Request: req}
-	table := &ui.Section{
-		Title: "Result", Empty: "There is no data for this selection.",
-	}
-	page := &ui.Page{Title: kind.title, Lead: kind.question, Filter: &ui.Form{Button: "Show"}}
-	pools, err := query.loadPoolNames()
-	if err != nil {
-		return nil, err
-	}
-	placeholder := "All pools"
-	if kind.path == "what-if" {
-		placeholder = "Choose a pool"
-	}
-	query.addPoolSelect(page.Filter, pools, placeholder)
-	if !query.parseFilter(page.Filter, kind) {
-		return page, nil
-	}
-
-	err = kind.fill(query, table)
-	if client.CodeOf(err) == apiv1.CodeForbidden {
-		return nil, err
-	} else if err != nil {
-		page.Filter.ShowError(err)
-		return page, nil
-	}
-	table.Footnote = formatNotes(query.notes)
-	if req.Query.Has("download") {
-		return req.SendSpreadsheet(kind.path, spreadsheetOf(table, kind.path))
-	}
-	table.Actions = []ui.Link{{Text: "Download as a spreadsheet", URL: req.URLWith("download", "true")}}
-	req.Paginate(table)
-	page.Sections = []*ui.Section{table}
-	if kind.path == "refusals" {
-		return page, peoplepages.AddRecentDenials(req, page, query.Pool)
-	}
-	return page, nil
-}
-
-// formatNotes joins a report's caveats into a footnote.
-func formatNotes(notes []string) string {
-	var sentences []string
-	for _, note := range notes {
-		text := ui.Sentence(note)
-		if strings.HasPrefix(note, "licet ") {
-			text = note + "." // the name licet is never capitalised
-		}
-		sentences = append(sentences, text)
-	}
-	return ui.FormatDatesIn(strings.Join(sentences, " "))
-}
-
-// reportedPersonCell links a name in a report to the person's page, unless it is a pseudonym.
-func reportedPersonCell(req *web.Request, name string) ui.Cell {
-	if report.IsPseudonym(name) {
-		return ui.Cell{Text: name}
-	}
-	return req.PersonCell(name)
-}
-
-// run makes a report for the user's selection, and rewords its errors for the console.
-func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
-	r.ExtendDeadline(2 * web.ReportTimeout) // the HTTP response must outlast the report
-	timeout := web.ReportTimeout
-	if r.Writer == nil {
-		timeout = web.Day // called from the command line, where no browser is waiting
-	}
-	ctx, cancel := context.WithTimeout(r.Ctx, timeout)
-	defer cancel()
-	question.Span = r.Span
-	question.ShowRealNames = r.showNames
-	question.Vendor = r.vendorFilter
-	question.Server = r.serverFilter
-	ignoreProgress := func(int) {}
-	result, err := remote.Ask(ctx, r.Client, question, ignoreProgress, web.LocalRead)
-	if err == nil {
-		r.notes = result.Notes
-		return result, nil
-	}
-	if ctx.Err() != nil {
-		return result, ui.Errorf(http.StatusGatewayTimeout,
-			"This report takes more than two minutes. Choose fewer days, or ask an operator to run licet report.")
-	}
-	fault, isFault := errors.AsType[*core.Fault](err)
-	if !isFault {
-		return result, err
-	}
-	switch fault.Code {
-	case core.NoEntries: // a lack of data is shown as an empty report with a note
-		r.notes = []string{fault.Detail}
-		return new(report.Answer), nil
-	case core.NoPool:
-		return result, ui.FieldError("pool", "No pool with this name existed in that period.")
-	case core.TooLong:
-		return result, ui.FieldError("pool", "This report would be too long. Choose a pool, or fewer days.")
-	default:
-		return result, err
-	}
-}
-
-// This part has the form above a report, in which the user chooses the pool and the period. A report's defaultDays is a
-// number of days, or presentOnly if the report has no period, or lastYear if the node chooses the default period.
-
-// parseFilter adds the report's fields to the form, each bound to a variable, and then fills the variables from the
-// URL's query. It reports whether the report can be run.
-func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
-	year, month, today := r.Now.In(r.Zone).Date()
-	endOfToday := time.Date(year, month, today+1, 0, 0, 0, 0, r.Zone)
-	end := &endOfToday // the default; parsing replaces the pointer if the user has chosen a day
-	var days uint32
-	if kind.defaultDays != presentOnly {
-		kind.addDaysField(form, &days)
-		form.AddLastDay("to", "Up to", r.Zone, &end).Require()
-	}
-	if kind.path == "what-if" {
-		ui.AddNumber(form, "seats", "Also try this many seats", &r.whatIfSize)
-	}
-	if kind.path == "idle" && r.HasRight(roles.MaySeeNames) {
-		form.AddCheckbox("names", "Show names instead of pseudonyms (recorded in the audit trail)", &r.showNames)
-	}
-	if !form.ParseQuery(r.Query) {
-		return false
-	}
-	validPeriod := r.setPeriod(form, kind, days, *end, endOfToday)
-	lacksPool := kind.path == "what-if" && r.Pool == ""
-	return validPeriod && !lacksPool
-}
-
-// addDaysField adds the field for the length of the period. It sets days to the report's default, unless the node
-// chooses the period.
-func (kind reportKind) addDaysField(form *ui.Form, days *uint32) {
-	label := "Days (default: one year)"
-	required := kind.defaultDays != lastYear
-	if required {
-		label = "Days"
-		*days = kind.defaultDays
-	}
-	field := ui.AddNumber(form, "days", label, days)
-	field.Required = required
-}
-
-// setPeriod makes the report cover the days before end. It returns false if their number is invalid.
-func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end, endOfToday time.Time) bool {
-	const maxDays = 3660 // ten years
-	switch {
-	case kind.defaultDays == presentOnly:
-		// A report about the present has no period.
-	case kind.defaultDays == lastYear && days == 0:
-		// Leave the start to the node, and also the end unless the user chose another day than today.
-		r.To = end.UTC()
-		if end.Equal(endOfToday) {
-			r.To = time.Time{}
-		}
-	case days < 1 || days > maxDays:
-		form.ShowError(ui.FieldError("days", "Choose 1 to %d days.", maxDays))
-		return false
-	default:
-		r.From = end.In(r.Zone).AddDate(0, 0, -int(days)).UTC()
-		r.To = end.UTC()
-	}
-	return true
-}
-
-// loadPoolNames returns the pools that the user can choose from. A user who may not list pools gets the
-// pools that occur in the last week's reports. For other users, loadPoolNames also fills in r.poolCountsUnits.
-func (r *reportQuery) loadPoolNames() (names []string, err error) {
-	if !r.HasRight(roles.MayList) {
-		lastWeek := &reportQuery{Request: r.Request, Span: core.Span{From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}}
-		result, err := lastWeek.run(report.Question{Kind: "usage", GroupBy: "all"})
-		if err != nil {
-			return nil, err
-		}
-		for _, point := range result.Points {
-			names = append(names, point.Pool)
-		}
-		return names, nil
-	}
-	pools, err := r.AllPools()
-	r.poolCountsUnits = map[string]bool{}
-	for _, pool := range pools {
-		names = append(names, pool.Definition.Name)
-		r.poolCountsUnits[pool.Definition.Name] = pool.Units != ""
-	}
-	return names, err
-}
-
-// addPoolSelect offers the given pools and the one in the query, because reports also cover deleted pools.
-func (r *reportQuery) addPoolSelect(form *ui.Form, names []string, emptyLabel string) {
-	const noPool = ""
-	names = append(names, noPool, r.Query.Get("pool"))
-	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = map[string]string{noPool: emptyLabel}
-}
-
-// This part has a function for each kind of report in the console. Each runs its report, and fills in a table and the
-// table's chart (Figure). AddRow returns the first cell of the new row, so that the caller can turn it into a link.
-
-// fillUsageReport shows one row per pool, or the hours or days of the selected pool.
+// fillUsageReport shows each pool's usage in the whole period, or the hours or days of the selected pool.
 func fillUsageReport(query *reportQuery, table *ui.Section) error {
-	if query.Pool == "" {
-		return fillUsageByPool(query, table)
+	if query.Pool != "" {
+		return fillUsageOverTime(query, table)
 	}
-	return fillUsageOverTime(query, table)
-}
-
-// fillUsageByPool shows each pool's usage in the whole period.
-func fillUsageByPool(query *reportQuery, table *ui.Section) error {
 	result, err := query.run(report.Question{Kind: "usage", GroupBy: "all"})
 	if err != nil {
 		return err
@@ -392,23 +394,18 @@ func fillIdleReport(query *reportQuery, table *ui.Section) error {
 		return err
 	}
 	columns := reportnoun.Holders(query.Now)
-	isInUse := func(x report.Holder) bool { return x.Idle == "" } // Idle says why a lease seems idle
-	idle := slices.DeleteFunc(result.Holders, isInUse)
+	idle := ui.Filter(result.Holders, func(x report.Holder) bool { return x.Idle != "" })
 	table.Head = columns.Titles("") // adds an untitled column for the link that revokes a lease
 	table.Empty = "No seat seems idle."
 	table.Figure = chart.HoursHeld(idle, query.Now).Figure()
 	const userColumn, poolColumn, productColumn = 0, 2, 3
 	for _, holder := range idle {
-		lease := apiv1.Lease{
-			ID:        holder.Lease,
-			User:      holder.User,
-			Client:    holder.Client,
-			Lingering: holder.Idle == report.Lingers,
-		}
+		lingers := holder.Idle == report.Lingers
+		lease := apiv1.Lease{ID: holder.Lease, User: holder.User, Client: holder.Client, Lingering: lingers}
 		row := columns.Values(holder, poolpages.RevokeLink(query.Request, lease))
 		row[userColumn] = reportedPersonCell(query.Request, holder.User)
 		row[poolColumn] = query.LinkCellIf(roles.MayReadPool, holder.Pool, ui.Path("pools", holder.Pool))
-		row[productColumn] = ui.Cell{Text: holder.Product, URL: ui.Path("products", holder.Product)}
+		row[productColumn] = ui.NameCell("products", holder.Product)
 		query.AddRow(table, row)
 	}
 	return nil
@@ -438,20 +435,13 @@ func addForecasts(req *web.Request, table *ui.Section, days []stats.Point) {
 	table.Figure = chart.ForecastBars(days, list)
 	for _, forecast := range list {
 		values := columns.Values(forecast)
-		if !isSpreadsheet {
-			formatDatesInRow(values)
+		for i, value := range values {
+			if text, ok := value.(string); ok && !isSpreadsheet {
+				values[i] = ui.FormatDatesIn(text)
+			}
 		}
 		poolCell := req.AddRow(table, values)
 		*poolCell = req.LinkCellIf(roles.MayReadPool, forecast.Pool, ui.Path("pools", forecast.Pool))
-	}
-}
-
-// formatDatesInRow rewrites the dates in a row's texts in the console's format.
-func formatDatesInRow(values []any) {
-	for i, value := range values {
-		if text, ok := value.(string); ok {
-			values[i] = ui.FormatDatesIn(text)
-		}
 	}
 }
 
@@ -477,37 +467,6 @@ func fillWhatIfReport(query *reportQuery, table *ui.Section) error {
 		query.AddRow(table, reportnoun.Scenarios.Values(scenario))
 	}
 	return nil
-}
-
-// spreadsheetOf returns the section as the spreadsheet of the named report.
-func spreadsheetOf(table *ui.Section, name string) [][]string {
-	rows := table.SpreadsheetRows()
-	rows[0] = slices.Clone(table.Head)
-	for i, heading := range table.Head {
-		rows[0][i] = cmp.Or(releasedHeadings[name][heading], heading)
-	}
-	return rows
-}
-
-// releasedHeadings maps the headings on a report's page to those in its spreadsheet, where the two differ.
-// Formulas and scripts find a column by its heading, so a spreadsheet keeps the headings that were released.
-var releasedHeadings = map[string]map[string]string{
-	"usage": {"Peak": "Most in use", "Denials": "Refusals"},
-	"refusals": {
-		"Denials": "Requests", "True denials": "Missed", "Served within 10 minutes": "Got one within 10 minutes",
-		"Undecided": "Too early to say", "Users": "People", "Seat shortage": "For want of seats", "User": "Person",
-	},
-	"idle": {"User": "Person", "Host": "Machine"},
-	"forecast": {
-		"Forecast": "Outlook", "Recent peak": "Most in use lately", "Recent days at capacity": "Days full lately",
-		"Weekly growth": "Growth a week", "Runs out on": "Runs out",
-	},
-	"what-if": {
-		"Change": "Difference", "Requests": "Needed a seat", "Unserved": "Missed", "Denials": "Refusals",
-		"Served from the queue": "Waited", "Hours that users wait": "Hours that people wait",
-		"Blocked by rules": "Missed by a rule", "Average job wait in minutes": "Minutes that a job waits",
-	},
-	"seat-hours": {"User": "Person"},
 }
 
 // catalogue assembles products from contracts, pools and recommendations.
@@ -596,9 +555,7 @@ func (c *catalogue) addRecommendation(recommendation *recommend.Recommendation, 
 // listProducts returns the products with a name, or all if it is empty. It calls recommendations only if they are
 // needed.
 func listProducts(
-	req *web.Request,
-	name string,
-	recommendations func() []recommend.Recommendation,
+	req *web.Request, name string, recommendations func() []recommend.Recommendation,
 ) ([]*productInfo, error) {
 	collected := &catalogue{
 		nameFilter: name, products: map[[2]string]*productInfo{}, vendorByContract: map[string]string{},
@@ -631,11 +588,7 @@ func listProducts(
 
 // sortedProducts returns the products by name and vendor, and marks the names that several vendors use as ambiguous.
 func (c *catalogue) sortedProducts() []*productInfo {
-	var list []*productInfo
-	for _, product := range c.products {
-		list = append(list, product)
-	}
-	slices.SortFunc(list, func(a, b *productInfo) int {
+	list := slices.SortedFunc(maps.Values(c.products), func(a, b *productInfo) int {
 		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.vendor, b.vendor))
 	})
 	// Neighbours with the same name belong to different vendors.
