@@ -1,0 +1,146 @@
+package reportpages
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/report/recommend"
+)
+
+// catalogue assembles products from contracts, pools and recommendations.
+type catalogue struct {
+	// nameFilter limits the catalogue to one product name, if it is set.
+	nameFilter string
+	// products is keyed by name and vendor.
+	products map[[2]string]*productInfo
+	// vendorByContract has the vendor of each contract that the user may read.
+	vendorByContract map[string]string
+}
+
+// findOrAdd returns a product's entry, and adds it if it is new. For a product that doesn't match the filter, it
+// returns a throwaway entry, so that callers needn't check the filter.
+func (c *catalogue) findOrAdd(name, vendor string) *productInfo {
+	key := [2]string{name, vendor}
+	product := cmp.Or(c.products[key], &productInfo{name: name, vendor: vendor})
+	if c.nameFilter == "" || c.nameFilter == name {
+		c.products[key] = product
+	}
+	return product
+}
+
+func (c *catalogue) addContract(contract apiv1.Contract) {
+	vendor := cmp.Or(contract.Vendor, contracts.FirstVendor)
+	c.vendorByContract[contract.ID] = vendor
+	if contract.Ended {
+		return
+	}
+	for name, line := range contract.Products {
+		product := c.findOrAdd(name, vendor)
+		product.contracts = append(product.contracts, contract)
+		// Terms.Uses names another product, whose units pay for this product's seats.
+		if line.Terms != nil && line.Terms.Uses != "" {
+			product.unitProduct = line.Terms.Uses
+			product.unitsPerSeat = line.Terms.Cost
+			// The product that grants the units is counted in them too.
+			c.findOrAdd(line.Terms.Uses, vendor).unitProduct = line.Terms.Uses
+		}
+	}
+}
+
+func (c *catalogue) addPool(pool apiv1.Pool) {
+	if pool.Watch != nil && pool.Watch.Ignored { // an ignored feature of a monitored server
+		return
+	}
+	contract := pool.Definition.Contract
+	names := ui.SortedKeys(pool.Definition.Products)
+	if pool.Units != "" && !slices.Contains(names, pool.Units) {
+		names = append(names, pool.Units)
+	}
+	for _, name := range names {
+		vendor := cmp.Or(c.vendorByContract[contract], contracts.VendorOf(contract), contracts.FirstVendor)
+		product := c.findOrAdd(name, vendor)
+		product.pools = append(product.pools, pool)
+		product.unitProduct = cmp.Or(product.unitProduct, pool.Units)
+		product.unitsPerSeat = cmp.Or(product.unitsPerSeat, pool.Use.Products[name].Cost)
+	}
+}
+
+// addRecommendation attaches a recommendation to the products of its pools. If the user may not list pools, the
+// recommendation is the only source, so it adds the product.
+func (c *catalogue) addRecommendation(recommendation *recommend.Recommendation, mayListPools bool) {
+	if !mayListPools {
+		product := c.findOrAdd(cmp.Or(c.nameFilter, recommendation.Product),
+			cmp.Or(recommendation.Vendor, contracts.FirstVendor))
+		product.recommendation = recommendation
+		product.unitProduct = ""
+		if recommendation.CountsUnits {
+			product.unitProduct = recommendation.Product
+		}
+		return
+	}
+	isCovered := func(pool apiv1.Pool) bool {
+		return slices.ContainsFunc(recommendation.Pools, func(p recommend.PoolResult) bool {
+			return p.Pool == pool.Definition.Name
+		})
+	}
+	for _, product := range c.products {
+		if product.purchasedProduct() == recommendation.Product && slices.ContainsFunc(product.pools, isCovered) {
+			product.recommendation = recommendation
+		}
+	}
+}
+
+// listProducts returns the products with a name, or all if it is empty. It calls recommendations only if they are
+// needed.
+func listProducts(
+	req *web.Request, name string, recommendations func() []recommend.Recommendation,
+) ([]*productInfo, error) {
+	collected := &catalogue{
+		nameFilter: name, products: map[[2]string]*productInfo{}, vendorByContract: map[string]string{},
+	}
+	readableContracts, err := req.AllContracts()
+	if err != nil {
+		return nil, err
+	}
+	for _, contract := range readableContracts {
+		collected.addContract(contract)
+	}
+	// Read the pools before the recommendations. If a pool changes in between, the page has its old revision, so the
+	// API rejects a move of seats that is based on the outdated data.
+	pools, err := req.AllPools()
+	if err != nil {
+		return nil, err
+	}
+	for _, pool := range pools {
+		collected.addPool(pool)
+	}
+	// For a user who may not list pools, the recommendations can add products that aren't known yet.
+	mayHaveProducts := len(collected.products) > 0 || !req.HasRight(roles.MayList)
+	if req.HasRight(roles.MayReport) && mayHaveProducts {
+		for _, recommendation := range recommendations() {
+			collected.addRecommendation(&recommendation, req.HasRight(roles.MayList))
+		}
+	}
+	return collected.sortedProducts(), nil
+}
+
+// sortedProducts returns the products by name and vendor, and marks the names that several vendors use as ambiguous.
+func (c *catalogue) sortedProducts() []*productInfo {
+	list := slices.SortedFunc(maps.Values(c.products), func(a, b *productInfo) int {
+		return cmp.Or(cmp.Compare(a.name, b.name), cmp.Compare(a.vendor, b.vendor))
+	})
+	// Neighbours with the same name belong to different vendors.
+	for i := 1; i < len(list); i++ {
+		if list[i].name == list[i-1].name {
+			list[i-1].nameIsAmbiguous = true
+			list[i].nameIsAmbiguous = true
+		}
+	}
+	return list
+}
