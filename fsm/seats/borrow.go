@@ -172,21 +172,6 @@ func (t *Tables) roomUntilMs(c *contracts.Contract, needed base.Quantities, unti
 	return untilMs
 }
 
-// borrowWithoutRoom returns a borrow that would not fit until its end if the pool moved to another contract, or nil.
-func (t *Tables) borrowWithoutRoom(p *Pool, to *contracts.Contract) *Lease {
-	borrows := slices.Collect(t.borrowsAfter(p, t.Now.WallMs))
-	// Until a borrow ends, the contract needs room for it and for all that end later. So start with the borrow that
-	// ends last, and keep a running total.
-	var total base.Quantities
-	for _, l := range slices.Backward(borrows) {
-		total = total.Plus(contractLinesOf(l.Product, l.Held.Charge, l.Held.Count))
-		if t.roomUntilMs(to, total, l.EndsMs) < l.EndsMs {
-			return l
-		}
-	}
-	return nil
-}
-
 // wantsLongestBorrow reports whether a request asks for MaxCheckoutDays, which means "as long as possible" (rule K4).
 func (t *Tables) wantsLongestBorrow(ask *fsmpb.Checkout) bool {
 	return ask.BorrowDays == MaxCheckoutDays && t.HasRule(rules.BorrowsLastAsAllowed)
@@ -317,8 +302,7 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 		return s.returnForgotten(token)
 	}
 	if stored && s.HasRule(rules.BorrowsSurviveRestores) && !s.isLeaseOf(token, l) {
-		// The token is from another cluster, and an unrelated lease happens to have the same id.
-		return alreadyEndedResult(token.Lease), nil
+		return alreadyEndedResult(token.Lease), nil // another cluster's token happens to have the id of this lease
 	}
 	// A token works until it expires, even if its pool has ended and FindLease therefore refuses the lease.
 	tokenStillWorks := stored && s.isLiveBorrow(l)
@@ -328,6 +312,10 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 		}
 		return nil, refusal
 	}
+	return s.returnLease(l)
+}
+
+func (s *State) returnLease(l *Lease) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal := s.returnRefusal(l); refusal != nil {
 		return nil, refusal
 	}
@@ -346,11 +334,10 @@ func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
 	return slices.Max(lists.Map(charged, policyOf)) // a higher value is stricter
 }
 
-// returnRefusal refuses to return, revoke or move a running borrow unless the vendor's terms allow it.
 func (t *Tables) returnRefusal(l *Lease) *fsmpb.Refusal { return t.earlyEndRefusal(l, false) }
 
-// earlyEndRefusal refuses to end a running borrow unless all of its contracts allow that. wholePool is true if the
-// borrow would end because its whole pool changes. Only a contract with unlimited early returns allows such a change.
+// earlyEndRefusal refuses to return, revoke or move a running borrow unless all of its contracts allow that. wholePool
+// is true if its whole pool changes, which only a contract with unlimited early returns allows.
 func (t *Tables) earlyEndRefusal(l *Lease, wholePool bool) *fsmpb.Refusal {
 	if !t.isLiveBorrow(l) {
 		return nil
@@ -358,41 +345,32 @@ func (t *Tables) earlyEndRefusal(l *Lease, wholePool bool) *fsmpb.Refusal {
 	p := t.PoolByID(l.PoolID)
 	parts := p.CountedIn(l.Held.Charge, l.Held.Count)
 	for i, c := range t.countingContracts(p, l.Held.Charge) {
-		if refusal := t.returnTermsRefusal(l, c, parts[i].N, wholePool); refusal != nil {
-			return refusal
+		policy := c.ReturnPolicy(l.Product)
+		if policy == contracts.ReturnsFree {
+			continue
+		}
+		refuse := func(facts ...any) *fsmpb.Refusal {
+			return addFacts(refusals.New(refusals.BorrowNotReturnable,
+				"lease", l.ID, "until", timeText(l.EndsMs), "contract", c.Key(), "product", l.Product), facts...)
+		}
+		if policy == contracts.ReturnsNever {
+			return refuse()
+		}
+		allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
+		var used uint64
+		for _, row := range t.metersBefore(&Meter{Contract: c.Key(), Product: l.Product}, afterAllMonths) {
+			if row.Month > base.MonthOf(t.Now.Wall())-earlyReturnMonths {
+				used += row.EarlyReturns
+			}
+		}
+		if seats := seatsIn(l.Held.Charge, parts[i].N); used+seats > allowed {
+			return refuse("moves", allowed, "used", used, "seats", seats)
+		}
+		if wholePool {
+			return refuse("moves", allowed) // the limit is for single borrows (rule C8)
 		}
 	}
 	return nil
-}
-
-// returnTermsRefusal is earlyEndRefusal for one contract, and the amount that is charged to it.
-func (t *Tables) returnTermsRefusal(l *Lease, c *contracts.Contract, charged uint64, wholePool bool) *fsmpb.Refusal {
-	facts := []any{"lease", l.ID, "until", timeText(l.EndsMs), "contract", c.Key(), "product", l.Product}
-	policy := c.ReturnPolicy(l.Product)
-	if policy == contracts.ReturnsFree {
-		return nil
-	}
-	if policy == contracts.ReturnsNever {
-		return refusals.New(refusals.BorrowNotReturnable, facts...)
-	}
-	allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
-	var used uint64
-	for _, row := range t.metersBefore(&Meter{Contract: c.Key(), Product: l.Product}, afterAllMonths) {
-		if row.Month > base.MonthOf(t.Now.Wall())-earlyReturnMonths {
-			used += row.EarlyReturns
-		}
-	}
-	seats := seatsIn(l.Held.Charge, charged)
-	switch {
-	case used+seats > allowed:
-		facts = append(facts, "moves", allowed, "used", used, "seats", seats)
-	case wholePool:
-		// The limit is for single borrows. Rule C8 treats a change to a whole pool as if returns were forbidden.
-		facts = append(facts, "moves", allowed)
-	default:
-		return nil
-	}
-	return refusals.New(refusals.BorrowNotReturnable, facts...)
 }
 
 // poolEndBorrowRefusal refuses to end a pool at wall time poolEndMs if that would cut a borrow short which can't
@@ -409,8 +387,8 @@ func (t *Tables) poolEndBorrowRefusal(p *Pool, poolEndMs int64) *fsmpb.Refusal {
 	return nil
 }
 
-// poolChangeBorrowRefusal refuses a change of a pool that would cut short a borrow which can't be returned early:
-// an earlier end of the pool, or a switch to another contract. old is nil for a new pool.
+// poolChangeBorrowRefusal refuses an earlier end of a pool, or a switch to another contract, that would cut short a
+// borrow which can't be returned early.
 func (t *Tables) poolChangeBorrowRefusal(old *Pool, next *fsmpb.Pool) *fsmpb.Refusal {
 	if old == nil {
 		return nil
@@ -423,16 +401,4 @@ func (t *Tables) poolChangeBorrowRefusal(old *Pool, next *fsmpb.Pool) *fsmpb.Ref
 		return t.poolEndBorrowRefusal(old, next.ValidUntilMs)
 	}
 	return nil
-}
-
-// meterReturn records in the meters that a borrow has ended before its token, for whatever reason. The borrow's
-// seats must already be free.
-func (s *State) meterReturn(l *Lease) {
-	if s.HasRule(rules.MetersHaveDetails) && l.EndsMs > s.Now.WallMs {
-		s.meterSeats(l, l.Held, func(row *Meter, seats uint64) {
-			row.EarlyReturns += seats
-			remainingMs := uint64(l.EndsMs - s.Now.WallMs) //nolint:gosec // G115: it is positive
-			row.ReturnedSeconds += seats * remainingMs / 1000
-		})
-	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -28,8 +29,7 @@ import (
 type lostBorrow struct {
 	id     uint64
 	endsMs int64
-	// logins are the borrow's other logins, if they are still known.
-	logins []string
+	logins []string // the borrow's other logins, if they are still known
 }
 
 // The states of a borrow whose token is presented.
@@ -75,8 +75,7 @@ func (t *Tables) issuedHere(token *signed.Borrow) bool {
 // cluster issued the token, the ids may match by chance, so the pool and the start or end must match too.
 func (t *Tables) isLeaseOf(token *signed.Borrow, l *Lease) bool {
 	sameTime := l.SinceMs/1000 == token.Issued.Unix() || l.EndsMs/1000 == token.Expiry.Unix()
-	sameBorrow := l.Borrow && l.Pool == token.Pool && sameTime
-	return t.issuedHere(token) || sameBorrow
+	return t.issuedHere(token) || l.Borrow && l.Pool == token.Pool && sameTime
 }
 
 // verifyWithLock verifies the command's token and returns its content. If the token is locked to a machine, the
@@ -157,8 +156,7 @@ func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) string {
 	}
 	// A missing lease has ended, unless this state can't have seen its end: the id is in a lost range, is higher than
 	// any that the state has issued, or comes from another cluster.
-	idNotReached := token.Lease > t.Counters.LastLease
-	if t.isForgotten(token.Lease) || idNotReached || !t.issuedHere(token) {
+	if t.isForgotten(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
 		return borrowUncounted
 	}
 	return borrowEnded
@@ -205,51 +203,45 @@ func (c *Claim) canKeepResources() bool {
 //	endedBorrows   by borrower, a hash of pool, product, user and machine, which also matches the token of 7
 //
 // If several users (logins) of a machine share one borrow, the hash has anyLogin in place of the user. A forgotten
-// borrow is returned without its fingerprint, so its hash has only the machine's name (asInToken).
+// borrow is returned without its fingerprint, so its hash has only the machine's name (machineKeyInToken).
 
 func (t *Tables) endIsRecorded(l *Lease) bool {
 	_, hasOwnEnding := t.EndingTable.Get(l.ID)
-	endedOn := func(l *Lease) bool {
-		return t.borrowerHasEndingSince(l, l.User) || t.borrowerHasEndingSince(l, anyLogin)
+	endedFor := func(user, machine string) bool {
+		borrower := hashBorrower(l.Pool, l.Product, user, machine)
+		first, ok := t.endedBorrows.FirstFrom(PoolKey{group: borrower, ID: l.ID}) // a search from 7 finds 9
+		return ok && first.group == borrower
 	}
-	return hasOwnEnding || endedOn(l) || l.machineKey() != "" && endedOn(l.asInToken())
+	endedOn := func(machine string) bool { return endedFor(l.User, machine) || endedFor(anyLogin, machine) }
+	return hasOwnEnding || endedOn(l.machineKey()) || l.machineKey() != "" && endedOn(l.machineKeyInToken())
 }
 
-// borrowerHasEndingSince reports whether an ending is indexed under a user for the borrow l, or for a later borrow with
-// the same pool, product and machine.
-func (t *Tables) borrowerHasEndingSince(l *Lease, user string) bool {
-	borrower := hashBorrower(l.Pool, l.Product, user, l.machineKey())
-	// The index is sorted by borrower and then by lease id, so a search from 7 finds 9.
-	first, ok := t.endedBorrows.FirstFrom(PoolKey{group: borrower, ID: l.ID})
-	return ok && first.group == borrower
-}
-
-// hashBorrower hashes the fields that stay the same when a borrow is extended. An ending is indexed by this hash, and
-// so also applies to the machine's earlier tokens. The hash uses the pool's name, because a restore may lose the pool.
+// hashBorrower hashes what stays the same when a borrow is extended. It uses the pool's name, because a restore may
+// lose the pool.
 func hashBorrower(pool, product, user, machine string) uint64 {
 	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
 }
 
 // borrowerHash returns the hash under which a lease's end is recorded, or 0 if its machine is unknown.
 func (l *Lease) borrowerHash() uint64 {
-	switch machine := l.machineKey(); {
-	case machine == "":
+	machine, user := l.machineKey(), l.User
+	if machine == "" {
 		return 0
-	case len(l.OtherLogins()) > 0:
-		// The borrow has several logins, so its ending must match whichever one a token names.
-		return hashBorrower(l.Pool, l.Product, anyLogin, machine)
-	default:
-		return hashBorrower(l.Pool, l.Product, l.User, machine)
 	}
+	if len(l.OtherLogins()) > 0 {
+		user = anyLogin // a token may name any of them
+	}
+	return hashBorrower(l.Pool, l.Product, user, machine)
 }
 
-// asInToken returns what a token without its lock says about a borrow that has a fingerprint: the client's name, and
-// whether it is locked.
-func (l *Lease) asInToken() *Lease {
-	return &Lease{
-		ID: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Borrow: true,
-		Details: &LeaseDetails{fingerprint: "unknown", locked: l.Details.locked},
+const unknownFingerprint = "unknown"
+
+// machineKeyInToken is machineKey for a borrow with a fingerprint, as its token shows it without the lock.
+func (l *Lease) machineKeyInToken() string {
+	if l.Details.locked {
+		return lockedKey(plain.Lower(l.Client), unknownFingerprint)
 	}
+	return portableKey(l.Client, unknownFingerprint)
 }
 
 // returnForgotten records the return of a forgotten borrow. If the backup has the borrow that it extended, that one
@@ -266,34 +258,24 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 	}
 	lost := &Lease{ID: token.Lease, Pool: token.Pool, Borrow: true} // it names no machine, and so covers no other token
 	if s.HasRule(rules.ReturnsCoverExtendedBorrows) {
-		lost = s.leaseInToken(*token)
+		token.Attach(nil)
+		locked := !token.AttachLock(nil)
+		lost.Product, lost.User, lost.Client = token.Product, token.User, token.Client
+		lost.EndsMs = token.Expiry.UnixMilli()
+		lost.Details = &LeaseDetails{fingerprint: unknownFingerprint, locked: locked}
+		if locked && s.LoginsShare(token.Pool, token.Product) {
+			lost.User = anyLogin
+		}
 	}
-	ended := &fsmpb.LeaseEnded{Lease: token.Lease}
+	var result fsmpb.Result = &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: token.Lease}}
 	if earlier := s.borrowExtendedBy(lost); earlier != nil {
-		if refusal := s.returnRefusal(earlier); refusal != nil {
+		var refusal *fsmpb.Refusal
+		if result, refusal = s.returnLease(earlier); refusal != nil {
 			return nil, refusal
 		}
-		ended = &fsmpb.LeaseEnded{Lease: earlier.ID, Kept: s.holdingOn(earlier) != nil}
-		s.rememberEnding(earlier, CauseReturned, "")
-		s.EndAndWake(earlier, CauseReturned)
 	}
 	s.rememberEnding(lost, CauseReturned, "")
-	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: ended}, nil
-}
-
-// leaseInToken returns the lease that a token describes. Its user is anyLogin if the machine's logins share it.
-func (t *Tables) leaseInToken(token signed.Borrow) *Lease {
-	token.Attach(nil)
-	locked := !token.AttachLock(nil)
-	l := (&Lease{
-		ID: token.Lease, Pool: token.Pool, Product: token.Product, User: token.User, Client: token.Client,
-		Details: &LeaseDetails{locked: locked},
-	}).asInToken()
-	l.EndsMs = token.Expiry.UnixMilli()
-	if locked && t.LoginsShare(token.Pool, token.Product) {
-		l.User = anyLogin
-	}
-	return l
+	return result, nil
 }
 
 // borrowExtendedBy returns the stored borrow that a lost one has extended, or nil. A token has no fingerprint, so if
@@ -307,7 +289,7 @@ func (t *Tables) borrowExtendedBy(lost *Lease) *Lease {
 		sameUser := lost.User == anyLogin || t.personIn(p, l.User) == t.personIn(p, lost.User)
 		// An extension never ends sooner. Tokens have whole seconds.
 		return l.ID < lost.ID && l.EndsMs/1000 <= lost.EndsMs/1000 && l.Product == lost.Product && sameUser &&
-			l.machineKey() != "" && l.asInToken().machineKey() == lost.machineKey()
+			l.machineKey() != "" && l.machineKeyInToken() == lost.machineKey()
 	}))
 	if len(found) != 1 {
 		return nil

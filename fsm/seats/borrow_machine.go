@@ -46,9 +46,10 @@ func portableKey(client, fingerprint string) string {
 	return "named " + plain.Lower(client) + " " + fingerprint
 }
 
+func hostKey(machine string) string { return "host " + ShortHostName(machine) }
+
 func borrowerKey(pool uint64, user, product, machine string, id uint64) PoolKey {
-	combinedHash := loginHash(user) ^ store.Hash64(product+" "+machine)
-	return PoolKey{Pool: pool, group: combinedHash, ID: id}
+	return PoolKey{pool, loginHash(user) ^ store.Hash64(product+" "+machine), id}
 }
 
 // hostName returns the canonical name of a lease's machine (rule N1).
@@ -93,9 +94,7 @@ func (c *Claim) borrowsOf(user, machine string) iter.Seq[*Lease] {
 	t := c.tables
 	from := borrowerKey(c.pool.ID, user, c.Ask.Product, machine, 0)
 	// A key's group is a hash, which other borrows may share. So the product and the user are checked again below.
-	grouped := store.RowsBy(t.LeaseTable, t.Borrowers, from, func(k PoolKey) (uint64, bool) {
-		return k.ID, k.Pool == from.Pool && k.group == from.group
-	})
+	grouped := t.leasesInGroup(t.Borrowers, from)
 	isUser := func(name string) bool {
 		return user == anyLogin || t.personIn(c.pool, name) == t.personIn(c.pool, user)
 	}
@@ -106,14 +105,6 @@ func (c *Claim) borrowsOf(user, machine string) iter.Seq[*Lease] {
 
 func (c *Claim) borrowOn(machine string) *Lease {
 	return lists.First(c.borrowsOf(c.Ask.User, machine))
-}
-
-func checkLocking(ask *fsmpb.Checkout) error {
-	return cmp.Or(
-		plain.CheckOptional(signed.CheckFingerprint, "fingerprint", ask.Fingerprint),
-		plain.CheckOptional(plain.CheckLine, "move_from", ask.MoveFrom),
-		plain.ErrorIf(ask.Fingerprint != "" && ask.BorrowDays == 0, "fingerprint: it is only allowed when borrowing"),
-		plain.ErrorIf(ask.Fingerprint == "" && (ask.Move || ask.Portable), "fingerprint: move and portable require it"))
 }
 
 func (l *Lease) lockedFingerprint() string {
@@ -150,7 +141,6 @@ func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 		}
 	}
 	if stored, ok := t.LeaseTable.Get(l.Id); ok {
-		// A final borrow can't be checked in early.
 		lock.Final = t.returnPolicyOf(stored) == contracts.ReturnsNever
 	}
 	return lock
@@ -189,11 +179,11 @@ func (c *Claim) findReplacedBorrow() *fsmpb.Refusal {
 
 // ownBorrow returns the borrow that the request's machine already has in the pool, or nil.
 func (c *Claim) ownBorrow() *Lease {
-	ask := c.Ask
-	locked := c.borrowOn(lockedKey(machineOf(ask), ask.Fingerprint))
-	portable := c.borrowOn(portableKey(ask.Client, ask.Fingerprint))
-	withdrawnWithoutFingerprint := c.borrowOn(portableKey(ask.Client, ""))
-	return cmp.Or(locked, portable, withdrawnWithoutFingerprint, c.borrowSharedByLogins())
+	return cmp.Or(
+		c.borrowOn(lockedKey(machineOf(c.Ask), c.Ask.Fingerprint)),
+		c.borrowOn(portableKey(c.Ask.Client, c.Ask.Fingerprint)),
+		c.borrowOn(portableKey(c.Ask.Client, "")), // a withdrawn one without a fingerprint
+		c.borrowSharedByLogins())
 }
 
 // extendsBorrow reports whether a claim extends its machine's borrow. It then gets at least the time that is left,
@@ -255,16 +245,14 @@ func (s *State) DropLogin(lease uint64, name string) {
 	s.ReplaceLease(l, next)
 }
 
-// borrowMoveRefusal returns why the caller can't move a borrow, or nil. A move counts as an early return of the old
-// borrow, so the contract must allow one.
+// borrowMoveRefusal returns why the caller can't move a borrow, which counts as an early return, or nil.
 func (c *Claim) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
 	if refusal := c.tables.returnRefusal(l); refusal != nil {
 		refusal.Code = string(refusals.BorrowNotMovable)
 		return refusal
 	}
-	// With a shared API token, Bob could claim to be Ann and take her borrow away. A contract that sets a number of
-	// moves expressly allows them, and that number bounds the harm. Nothing bounds it if early returns are unlimited
-	// (ReturnsFree), so the caller then needs the right to revoke the old borrow (rule K13).
+	// With a shared API token, Bob could claim to be Ann and take her borrow away. A contract's number of moves bounds
+	// the harm. Without one, the caller needs the right to revoke the old borrow (rule K13).
 	if !c.Ask.MayRevoke && c.tables.returnPolicyOf(l) == contracts.ReturnsFree {
 		return refusals.New(refusals.BorrowNotMovable, "lease", l.ID, "until", timeText(l.EndsMs), "user", c.Ask.User)
 	}
@@ -284,29 +272,11 @@ func (c *Claim) oldestBorrowOnSourceHost(user string) *Lease {
 		if host == from {
 			return l
 		}
-		oneLacksDomain := ShortHostName(host) == from || host == ShortHostName(from)
-		if oneLacksDomain && similar == nil {
+		if similar == nil && (ShortHostName(host) == from || host == ShortHostName(from)) {
 			similar = l
 		}
 	}
 	return similar
-}
-
-func hostKey(machine string) string { return "host " + ShortHostName(machine) }
-
-// mentionOwnBorrow helps Ann if she is denied a seat on her new laptop while her old one still has a borrow. It adds
-// that borrow to the denial, and says whether she could move it. Only a fingerprint tells the machines apart.
-func (c *Claim) mentionOwnBorrow(refusal *fsmpb.Refusal) {
-	scarce := LacksSeats(refusal) || refusals.Code(refusal.Code) == refusals.BorrowLowWater
-	if !scarce || c.Ask.Fingerprint == "" || c.replaced != nil {
-		return
-	}
-	if l := c.borrowOn(anyMachine); l != nil {
-		addFacts(refusal, "own_lease", l.ID, "own_until", timeText(l.EndsMs))
-		if c.borrowMoveRefusal(l) == nil {
-			addFacts(refusal, "movable", l.ID)
-		}
-	}
 }
 
 const maxListedMachines = 10

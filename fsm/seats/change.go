@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/rules"
 )
 
 // A command's outcome lists what happened to leases and tickets, for the audit trail and for reports. To save space,
@@ -41,7 +40,7 @@ const (
 	CauseReplaced    = fsmpb.SeatCause_SEAT_CAUSE_REPLACED
 )
 
-// recordGrant records a new lease. It leaves out the names, which are in the command's result.
+// recordGrant records a new lease, abbreviated.
 func (s *State) recordGrant(claim *Claim, l *Lease) {
 	if s.Recorder.Outcome == nil {
 		return
@@ -55,8 +54,8 @@ func (s *State) recordGrant(claim *Claim, l *Lease) {
 	}
 }
 
-// recordLease records what happens to a lease after its grant. taken is the change in the seats in use, and is negative
-// if seats are freed. Standby seats are not usage, and are skipped.
+// recordLease records what happens to a lease after its grant, unless it is a standby seat. taken is the change in the
+// seats in use.
 func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease, taken int64) {
 	if s.Recorder.Outcome == nil || l.Standby() != nil {
 		return
@@ -75,18 +74,6 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 	s.Recorder.addSize(c)
 }
 
-func (s *State) recordTicketChange(old, next *Ticket, taken int64) {
-	switch {
-	case s.Recorder.Outcome == nil:
-	case old == nil:
-		*s.Recorder.add() = fsmpb.SeatChange{Event: TicketBegan, Lacks: s.Recorder.queueReason}
-	case next.Offered && !old.Offered:
-		s.recordTicket(OfferMade, NoCause, next, taken)
-	case old.Offered && !next.Offered:
-		s.recordTicket(OfferWithdrawn, NoCause, next, taken)
-	}
-}
-
 func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticket *Ticket, taken int64) {
 	if s.Recorder.Outcome != nil {
 		c := s.Recorder.add()
@@ -94,29 +81,6 @@ func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticke
 		describeTicket(c, ticket.ID, ticket.Ask, ticket.SinceMs)
 		s.Recorder.addSize(c)
 	}
-}
-
-func (s *State) recordTicketMove(ticket *Ticket) {
-	if o := s.Recorder.Outcome; o.GetTicket() != nil && s.HasRule(rules.QueuesAreServedLast) {
-		// A ticket can begin in pool A and move to B in one command, whose result then names B. Fill in the abbreviated
-		// change now, so that it still says A.
-		o.SeatChanges = SeatChanges(o)
-	}
-	s.recordTicket(TicketMoved, NoCause, ticket, 0)
-}
-
-func (s *State) recordConversion(d *Decision, from *Holding) {
-	if s.Recorder.Outcome == nil {
-		return
-	}
-	record := func(product string, taken int64) {
-		*s.Recorder.add() = fsmpb.SeatChange{
-			Event: ProjectConverted, Seats: taken,
-			Pool: d.pool.Name, Product: product, User: d.Ask.User, Client: d.Ask.Client, Project: d.Ask.Project,
-		}
-	}
-	record(from.Product, -s.recordedWeight(from.Held))
-	record(d.product.Name, s.recordedWeight(d.seats))
 }
 
 // SeatChanges returns in full what one command, or one item of a bulk command, did to leases, offers and tickets, in
@@ -211,8 +175,8 @@ func (x *ChangeRecorder) SwitchTo(item *fsmpb.Outcome) {
 // NearlyFull reports whether an Expire command should leave its remaining work to the next one.
 func (x *ChangeRecorder) NearlyFull() bool { return x.Bytes >= nearlyFullBytes }
 
-// add appends an empty change. Its caller fills it in, and calls addSize if a command can have many of its kind. If the
-// audit entry is full, the change is only counted.
+// add appends an empty change, or only counts it if the audit entry is full. If a command can have many changes of a
+// kind, the caller also calls addSize.
 func (x *ChangeRecorder) add() *fsmpb.SeatChange {
 	// Most commands have one change, so it shares an allocation with the list.
 	storage := new(struct {

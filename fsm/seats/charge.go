@@ -90,7 +90,7 @@ func seatsIn(charge *fsmpb.Charge, n uint64) uint64 {
 func contractLinesOf(product string, charge *fsmpb.Charge, n uint64) base.Quantities {
 	lines := base.Quantities{{Name: product, N: seatsIn(charge, n)}}
 	if units := charge.GetUnits(); units != "" {
-		return lines.Plus(base.Quantities{{Name: units, N: n}})
+		return plus(lines, units, n)
 	}
 	return lines
 }
@@ -157,8 +157,7 @@ func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	}
 	lease, project := o.GetLease().GetLease(), o.GetProject().GetProject()
 	if lease != nil && lease.Pool == "" {
-		// The outcome of a renewal omits the lease's pool.
-		status, _ := t.Lease(lease.Id)
+		status, _ := t.Lease(lease.Id) // the outcome of a renewal omits the pool
 		lease = status.GetLease()
 	}
 	pool := cmp.Or(lease.GetPool(), project.GetPool())
@@ -234,8 +233,7 @@ func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (lis
 	slices.SortStableFunc(leases, func(a, b *Lease) int { return compareFlags(a.Lingering, b.Lingering) })
 	seenKeys := map[string]bool{}
 	for _, l := range leases {
-		key := l.HoldingKey()
-		if key == "" {
+		if key := l.HoldingKey(); key == "" {
 			add(t.occupantOf(l))
 		} else if !seenKeys[key] {
 			seenKeys[key] = true
@@ -246,7 +244,6 @@ func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (lis
 		}
 	}
 	for _, x := range t.PoolTickets(p, math.MaxInt) {
-		// add skips the tickets without an offer, which have no seats.
 		add(occupant{product: x.Ask.Product, held: x.Held, offer: x})
 	}
 	return list
@@ -267,8 +264,7 @@ func (t *Tables) requestOf(occ occupant) *fsmpb.Checkout {
 		}
 		if l.Borrow {
 			ask.Fingerprint = l.lockedFingerprint()
-			daysLeft := t.daysUntil(l.EndsMs)
-			ask.BorrowDays = uint32(max(1, daysLeft)) //nolint:gosec // G115: at most MaxCheckoutDays
+			ask.BorrowDays = uint32(max(1, t.daysUntil(l.EndsMs))) //nolint:gosec // G115: at most MaxCheckoutDays
 		}
 	}
 	return ask
@@ -302,8 +298,7 @@ func (s *State) tryRecharge(p *Pool, occ occupant, newSeats SeatCount) bool {
 	s.changeUse(p, occ.product, occ.useDelta().negative())
 	s.changeUse(p, occ.product, next.useDelta())
 	if occ.holding != nil && s.needsMarks() {
-		// The new contract may let a ticket join the holding.
-		lists.AddOnce(&s.joinable, holdingMark{pool: p.ID})
+		lists.AddOnce(&s.joinable, holdingMark{pool: p.ID}) // the new contract may let a ticket join the holding
 	}
 	if costChange == 0 {
 		s.setHeld(occ, newSeats)
@@ -329,12 +324,10 @@ func (t *Tables) canChangeCost(p *Pool, occ occupant, weight uint64) bool {
 		!slices.ContainsFunc(t.leasesOf(occ), atLimit)
 }
 
-// setHeldAtNewCost is like setHeld, for seats that take costChange more units than before. It also updates the counts
-// for the limits on users and groups, and records the change in the audit trail.
+// setHeldAtNewCost is setHeld for seats that take costChange more units. It also updates limits and the audit trail.
 func (s *State) setHeldAtNewCost(occ occupant, newSeats SeatCount, costChange int64) {
 	s.tallyOccupant(store.Remove, occ)
-	updated := s.setHeld(occ, newSeats)
-	s.tallyOccupant(store.Add, updated)
+	s.tallyOccupant(store.Add, s.setHeld(occ, newSeats))
 	switch {
 	case occ.offer != nil:
 		s.recordTicket(CostChanged, NoCause, occ.offer, costChange)
@@ -377,8 +370,7 @@ func (t *Tables) tallyOccupant(d store.Direction, occ occupant) {
 	}
 }
 
-// endsBy reports whether an occupant can be made to stop by a wall time. A borrow works offline, and so can't be
-// stopped before its own end.
+// endsBy reports whether an occupant can be made to stop by a wall time. A borrow works offline until its own end.
 func (occ occupant) endsBy(ms int64) bool {
 	return occ.lease == nil || !occ.lease.Borrow || occ.lease.EndsMs <= ms
 }

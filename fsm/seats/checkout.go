@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
 )
 
 // Checkout decides a request for seats. The result is a lease, a ticket or a denial.
@@ -68,7 +69,17 @@ func (s *State) answerWithTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Check
 
 func (s *State) answerWithDenial(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checkout, refusal *fsmpb.Refusal) {
 	s.recordLongRequest(ask, false)
-	d.mentionOwnBorrow(refusal)
+	// Tell Ann, who is denied a seat on her new laptop, that her old one has a borrow, and whether she could move it.
+	// Only a fingerprint tells the machines apart.
+	scarce := LacksSeats(refusal) || refusals.Code(refusal.Code) == refusals.BorrowLowWater
+	if scarce && d.Ask.Fingerprint != "" && d.replaced == nil {
+		if l := d.borrowOn(anyMachine); l != nil {
+			addFacts(refusal, "own_lease", l.ID, "own_until", timeText(l.EndsMs))
+			if d.borrowMoveRefusal(l) == nil {
+				addFacts(refusal, "movable", l.ID)
+			}
+		}
+	}
 	o.Refusal = refusal
 	s.noteDenial(d.pool, ask, refusal, s.Now.WallMs)
 }
@@ -77,7 +88,13 @@ func (s *State) answerWithDenial(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Check
 func (s *State) grant(d *Decision) (l *Lease) {
 	switch {
 	case d.sharers != nil:
-		return s.grantSharedBorrow(d)
+		key := d.sharers.Key()
+		s.endReplacedLeases(d.Claim) // if that ends a borrow, the holding gets seats again
+		s.setSeatsOfHolding(d.pool, s.Holding(key), SeatCount{})
+		l = s.createLease(d)
+		next := store.Edit(s.Holding(key))
+		next.Borrow = l.ID
+		s.setHolding(next)
 	case d.replaced != nil && d.givesBack != nil:
 		s.endReplacedLeases(d.Claim)
 		l = s.createLease(d)
@@ -183,7 +200,10 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 		plain.CheckOptional(plain.CheckLine, "job", normal.Job),
 		plain.CheckOptional(CheckCostCentre, "cost_centre", normal.CostCentre),
 		plain.CheckEach("groups", normal.Groups, plain.CheckGroup),
-		checkLocking(normal),
+		plain.CheckOptional(signed.CheckFingerprint, "fingerprint", ask.Fingerprint),
+		plain.CheckOptional(plain.CheckLine, "move_from", ask.MoveFrom),
+		plain.ErrorIf(ask.Fingerprint != "" && ask.BorrowDays == 0, "fingerprint: it is only allowed when borrowing"),
+		plain.ErrorIf(ask.Fingerprint == "" && (ask.Move || ask.Portable), "fingerprint: move and portable require it"),
 		plain.ErrorIf(normal.ReleasedMs < 0 || normal.ReleasedMs > base.MaxDateMs,
 			"released: it is not between 1970 and 9900"))
 }

@@ -31,7 +31,15 @@ func (s *State) answerWithOwnTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Ch
 			s.DropTicket(p, own, causeClaimed) // the user now shares the seat that they were waiting for
 		}
 	case ask.Queue && s.ticketAlive(own):
-		s.adoptTicket(p, own, ask)
+		if own.Ask.Client == ask.Client { // the program may have lost its handle, so the ticket takes the new one
+			next := store.Edit(own)
+			next.Ask = store.Clone(own.Ask)
+			next.Ask.Holder = ask.Holder
+			if !own.Offered {
+				next.EndsMs = s.newTicketEndMs(p)
+			}
+			s.setTicket(p, own, next)
+		}
 		o.Result = s.ticketResult(own)
 	case d.mayWait():
 		s.answerWithTicket(o, d, ask, own)
@@ -48,20 +56,6 @@ func (t *Tables) firstTicketFor(ask *fsmpb.Checkout) *Ticket {
 	}
 	sameProduct := func(x *Ticket) bool { return x.Ask.Product == ask.Product }
 	return lists.First(lists.Where(t.ticketsOfUser(p, ask.User), sameProduct))
-}
-
-// adoptTicket gives a ticket the handle of a checkout from the same host, whose program may have lost the old one.
-func (s *State) adoptTicket(p *Pool, ticket *Ticket, ask *fsmpb.Checkout) {
-	if ticket.Ask.Client != ask.Client {
-		return
-	}
-	next := store.Edit(ticket)
-	next.Ask = store.Clone(ticket.Ask)
-	next.Ask.Holder = ask.Holder
-	if !ticket.Offered {
-		next.EndsMs = s.newTicketEndMs(p)
-	}
-	s.setTicket(p, ticket, next)
 }
 
 // earlierChoiceRefusal answers a checkout without a pool as the nodes do that lack the feature: they see an invalid

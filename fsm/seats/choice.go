@@ -22,10 +22,8 @@ import (
 
 // Limits for requests that name no pool (rule K8).
 const (
-	// MaxChoices is the number of pools that licet tries for one request.
-	MaxChoices = 256
-	// MaxOrder is the highest value of a pool's order setting.
-	MaxOrder = 1_000_000
+	MaxChoices = 256       // the number of pools that licet tries
+	MaxOrder   = 1_000_000 // the highest value of a pool's order setting
 )
 
 // checkoutInAnyPool decides a checkout that names no pool, as if it had named the chosen one. The
@@ -40,7 +38,10 @@ func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 		o.Refusal = refusal
 		s.recordLongRequest(original, false)
 		// The recorded request has no pool to show whose it is.
-		customer := cmp.Or(original.Choice.Customer, s.customerOfPools(original.Choice.Pools))
+		customer := original.Choice.Customer
+		if owners := lists.SortedSet(lists.Map(original.Choice.Pools, s.CustomerOfPool)); len(owners) == 1 {
+			customer = cmp.Or(customer, owners[0])
+		}
 		if o.Ask != nil && customer != "" && s.HasRule(rules.CustomersAreApart) {
 			o.Ask.Choice = &fsmpb.Choice{Customer: customer}
 		}
@@ -63,7 +64,13 @@ func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*Pool, *fsmpb.Refusal) {
 	pools := s.candidatePools(original.Choice, original)
 	if len(pools) == 0 {
-		return nil, nil, s.noPoolRefusal(original)
+		refusal := refusals.New(refusals.NoPool, "product", original.Product)
+		if c := original.Choice; c.Vendor != nil {
+			addFacts(refusal, "vendor", s.VendorName(*c.Vendor))
+		} else if len(c.VendorKeys) > 0 {
+			addFacts(refusal, "vendor_keys", strings.Join(c.VendorKeys, ", "))
+		}
+		return nil, nil, refusal
 	}
 	ask := store.Clone(original)
 	ask.Choice = nil
@@ -81,22 +88,11 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 		}
 	}
 	if len(vendors) > 1 {
-		// Several vendors have a product of this name, and licet can't tell which one is meant.
 		names := strings.Join(lists.SortedSet(vendors), ", ")
 		return nil, nil, refusals.New(refusals.ProductAmbiguous, "product", ask.Product, "vendors", names)
 	}
 	ask.Pool = best.pool.Name
 	return ask, pools, nil
-}
-
-func (t *Tables) noPoolRefusal(ask *fsmpb.Checkout) *fsmpb.Refusal {
-	switch c := ask.Choice; {
-	case c.Vendor != nil:
-		return refusals.New(refusals.NoPool, "product", ask.Product, "vendor", t.VendorName(*c.Vendor))
-	case len(c.VendorKeys) > 0:
-		return refusals.New(refusals.NoPool, "product", ask.Product, "vendor_keys", strings.Join(c.VendorKeys, ", "))
-	}
-	return refusals.New(refusals.NoPool, "product", ask.Product)
 }
 
 func checkPoolOrChoice(ask *fsmpb.Checkout) error {
@@ -162,7 +158,15 @@ func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*P
 	}
 	unsuitable := func(p *Pool) bool { return p == nil || p.Product(ask.Product) == nil || !t.choiceIncludes(c, p) }
 	list = slices.DeleteFunc(list, unsuitable)
-	list = t.dropLastResortPools(list, c, ask)
+	if (ask.Proof || len(c.VendorKeys) > 0) && slices.ContainsFunc(list, t.hasBoundContract) {
+		// Only a bound contract can prove that a seat is genuine. The program would reject any other seat, and fail.
+		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.hasBoundContract(p) })
+	}
+	notMonitored := func(p *Pool) bool { return p.Monitoring == nil }
+	if t.HasRule(rules.ObservationsSayMore) && slices.ContainsFunc(list, notMonitored) {
+		// Starting to monitor a server must not redirect anybody, unless the operator gives its pool an order.
+		list = slices.DeleteFunc(list, func(p *Pool) bool { return p.Monitoring != nil && p.Order == 0 })
+	}
 	slices.SortFunc(list, t.comparePools)
 	return list[:min(len(list), MaxChoices)]
 }
@@ -184,22 +188,6 @@ func (t *Tables) choiceIncludes(c *fsmpb.Choice, p *Pool) bool {
 		(c.Customer == "" || c.Customer == t.ContractNamed(p.Contract).Customer()) &&
 		(c.Vendor == nil || *c.Vendor == vendor) &&
 		(len(c.VendorKeys) == 0 || slices.ContainsFunc(c.VendorKeys, ofVendor))
-}
-
-// dropLastResortPools removes two kinds of pools from list, each only if a better kind is there: pools that can't give
-// the proof that the request needs, and pools that mirror another license server.
-func (t *Tables) dropLastResortPools(list []*Pool, c *fsmpb.Choice, ask *fsmpb.Checkout) []*Pool {
-	needsProof := ask.Proof || len(c.VendorKeys) > 0
-	if needsProof && slices.ContainsFunc(list, t.hasBoundContract) {
-		// Only a bound contract can prove that a seat is genuine. The program would reject any other seat, and fail.
-		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.hasBoundContract(p) })
-	}
-	notMonitored := func(p *Pool) bool { return p.Monitoring == nil }
-	if t.HasRule(rules.ObservationsSayMore) && slices.ContainsFunc(list, notMonitored) {
-		// Starting to monitor a server must not redirect anybody, unless the operator gives its pool an order.
-		list = slices.DeleteFunc(list, func(p *Pool) bool { return p.Monitoring != nil && p.Order == 0 })
-	}
-	return list
 }
 
 // hasBoundContract reports whether a pool has a contract that is signed for this cluster (rule C6).
@@ -258,7 +246,7 @@ const (
 	// deniedByOpenProject is a denial by the pool in which the request's project is already open. It outranks free
 	// seats, because a second project token from another pool would get around the denial (rules T2 and T4).
 	deniedByOpenProject
-	// needsNoNewSeat means that the request needs no new seat: it joins a shared seat, or gets its lingering seat back.
+	// needsNoNewSeat means that the request joins a shared seat, or gets its lingering seat back.
 	needsNoNewSeat
 )
 
@@ -303,9 +291,7 @@ func (d *Decision) rating() poolRating {
 	case code.Is(refusals.NotForYou):
 		rating.merit = personExcluded
 	case code.Is(refusals.NotYet), refusals.Fact(refusal, "field").GetText() == "move_from":
-		// A request to move a borrow should be answered by the pool that has the borrow. So the other pools rank as low
-		// as one that isn't open yet.
-		rating.merit = poolNotOpenYet
+		rating.merit = poolNotOpenYet // a move should be answered by the pool that has the borrow
 		if d.checkProduct() != nil || d.checkRestriction() != nil {
 			rating.merit = personExcluded
 		}
@@ -320,7 +306,7 @@ func (d *Decision) rating() poolRating {
 // each, until one of them offers it seats (rule Q7). It is stored once, under its home pool. The other pools count and
 // index it as they do their own tickets.
 
-// ticketChoice holds the extra data of a ticket whose request named no pool. It is immutable.
+// ticketChoice is immutable.
 type ticketChoice struct {
 	// scope limits the pools to choose among: to those that the caller may use, and to one vendor.
 	scope *fsmpb.Choice
@@ -355,35 +341,19 @@ func (t *Ticket) AskIn(p *Pool) *fsmpb.Checkout {
 }
 
 func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
-	owner := store.NameKey(ticket.choice.scope.GetVendor(), ticket.Ask.Product)
+	c := ticket.choice
+	owner := store.NameKey(c.scope.GetVendor(), ticket.Ask.Product)
 	store.UpdateIndex(&t.choosers, d, store.OwnedID{Owner: owner, ID: ticket.ID})
-	if ticket.choice.nextContractStartMs != 0 {
-		deadline := base.Deadline{Ms: ticket.choice.nextContractStartMs, Kind: base.TicketWakes, ID: ticket.ID}
-		store.UpdateIndex(&t.Deadlines, d, deadline)
+	if ms := c.nextContractStartMs; ms != 0 {
+		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: ms, Kind: base.TicketWakes, ID: ticket.ID})
 	}
-	t.ExtraQueueEntries += int(d) * len(ticket.choice.otherPoolIDs)
-	for _, id := range ticket.choice.otherPoolIDs {
+	t.ExtraQueueEntries += int(d) * len(c.otherPoolIDs)
+	for _, id := range c.otherPoolIDs {
 		p := t.PoolByID(id)
 		t.indexTicketInPool(d, id, ticket)
 		t.indexWaiting(d, p, ticket)
 		t.addUse(p, ticket.Ask.Product, useDelta{waiting: int64(d)})
 	}
-}
-
-// shortestQueue returns the pool in which the fewest tickets wait before this one, and their number. An active
-// pool goes before an inactive one.
-func (t *Tables) shortestQueue(ticket *Ticket) (p *Pool, ahead uint64) {
-	p = t.PoolByID(ticket.PoolID)
-	ahead = t.aheadIn(p, ticket)
-	for _, id := range ticket.PoolIDs()[1:] {
-		other := t.PoolByID(id)
-		aheadInOther := t.aheadIn(other, ticket)
-		if other.Active && (aheadInOther < ahead || !p.Active) {
-			p = other
-			ahead = aheadInOther
-		}
-	}
-	return p, ahead
 }
 
 // inviteArrivedTickets invites each ticket that has just entered the queue of its holding's pool (rule H3).
@@ -422,8 +392,7 @@ func (s *State) waitInAllPools(ticket *Ticket, c *fsmpb.Choice) *Ticket {
 	vendor := contracts.VendorOf(s.PoolByID(ticket.PoolID).Contract)
 	scope := &fsmpb.Choice{Pools: c.Pools, Site: c.Site, Customer: c.Customer, Vendor: &vendor}
 	for _, id := range c.VendorKeys {
-		// A program sends vendor keys if it needs a proof that its seat comes from that vendor. One of the keys is
-		// enough to remember this.
+		// One of the vendor's keys is enough to remember that the program needs a proof.
 		if owner, known := s.VendorOfKey(id); known && owner == vendor {
 			scope.VendorKeys = []string{id}
 		}
@@ -471,8 +440,7 @@ func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, nextSt
 		next.PoolID = newHome.ID
 		next.Ask = old.AskIn(newHome)
 	}
-	isNewHome := func(id uint64) bool { return id == newHome.ID }
-	others := slices.DeleteFunc(slices.Sorted(slices.Values(pools)), isNewHome)
+	others := slices.DeleteFunc(slices.Sorted(slices.Values(pools)), func(id uint64) bool { return id == newHome.ID })
 	next.choice = &ticketChoice{scope: scope, otherPoolIDs: others, nextContractStartMs: nextStartMs}
 	for _, id := range pools {
 		if !slices.Contains(oldQueues, id) {
@@ -490,15 +458,18 @@ func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, nextSt
 	s.addUse(newHome, next.Ask.Product, useDelta{waiting: 1})
 	s.markLeftQueues(slices.DeleteFunc(oldQueues, next.isQueuedIn))
 	if newHome != oldHome {
-		s.recordTicketMove(next)
+		if o := s.Recorder.Outcome; o.GetTicket() != nil && s.HasRule(rules.QueuesAreServedLast) {
+			// If the ticket began in this command, its abbreviated change must still name the old pool.
+			o.SeatChanges = SeatChanges(o)
+		}
+		s.recordTicket(TicketMoved, NoCause, next, 0)
 	}
 	return next
 }
 
-// markLeftQueues marks the pools that a ticket has left as changed, because it may have held others back there.
 func (s *State) markLeftQueues(pools []uint64) {
 	for _, id := range pools {
-		lists.AddOnce(&s.changedPools, id)
+		lists.AddOnce(&s.changedPools, id) // the ticket may have held others back there
 		s.recheckEndingPool(s.PoolByID(id))
 	}
 }

@@ -55,11 +55,6 @@ type productUse struct {
 	usedWithCharge uint64
 }
 
-func (u *productUse) isZero() bool {
-	return u.Used == 0 && u.Offered == 0 && u.borrowed == 0 && u.Waiting == 0 && u.freeReserved == 0 &&
-		len(u.reservedInUse) == 0
-}
-
 // PoolUse is a pool with its seat counts. It is derived data and immutable. Every pool has one.
 type PoolUse struct {
 	Pool *Pool
@@ -105,7 +100,16 @@ func (u *PoolUse) countsOf(product string) *use {
 // edit returns a copy of u and of one product's counts in it. The caller may change both.
 func (u *PoolUse) edit(product string) (*PoolUse, *productUse) {
 	if len(u.Products) == 1 && u.Products[0].Product == product {
-		return u.editOnlyProduct()
+		// The usual pool needs a single allocation. With several products that would leak memory: each block would
+		// point to an unchanged product in an older block.
+		block := &struct {
+			pool    PoolUse
+			product productUse
+			list    [1]*productUse
+		}{pool: *u, product: *u.Products[0]}
+		block.list[0] = &block.product
+		block.pool.Products = block.list[:]
+		return &block.pool, &block.product
 	}
 	next := store.Edit(u)
 	i := slices.IndexFunc(u.Products, func(x *productUse) bool { return x.Product == product })
@@ -117,19 +121,6 @@ func (u *PoolUse) edit(product string) (*PoolUse, *productUse) {
 	next.Products = slices.Clone(u.Products)
 	next.Products[i] = store.Edit(u.Products[i])
 	return next, next.Products[i]
-}
-
-// editOnlyProduct is edit for the usual pool, which uses one product. It makes all copies in a single allocation.
-// With several products that would leak memory: each block would point to an unchanged product in an older block.
-func (u *PoolUse) editOnlyProduct() (*PoolUse, *productUse) {
-	block := &struct {
-		pool    PoolUse
-		product productUse
-		list    [1]*productUse
-	}{pool: *u, product: *u.Products[0]}
-	block.list[0] = &block.product
-	block.pool.Products = block.list[:]
-	return &block.pool, &block.product
 }
 
 // lineKey names a line of a contract in PoolUse.chargedByLine.
@@ -148,7 +139,7 @@ func (u *PoolUse) usedOfLine(contract, line string) (n uint64) {
 func (u *PoolUse) usedByLine() base.Quantities {
 	all := u.chargedByLine
 	for _, x := range u.Products {
-		all = all.Plus(base.Quantities{{Name: lineKey(u.Pool.Contract, x.Product), N: x.Used - x.usedWithCharge}})
+		all = plus(all, lineKey(u.Pool.Contract, x.Product), x.Used-x.usedWithCharge)
 	}
 	return all
 }
@@ -196,7 +187,8 @@ func (t *Tables) PoolByID(id uint64) *Pool {
 }
 
 func (t *Tables) setUse(poolUse *PoolUse, counts *productUse) {
-	if counts.isZero() {
+	if counts.Used == 0 && counts.Offered == 0 && counts.borrowed == 0 && counts.Waiting == 0 &&
+		counts.freeReserved == 0 && len(counts.reservedInUse) == 0 {
 		poolUse.Products = slices.DeleteFunc(poolUse.Products, func(x *productUse) bool { return x == counts })
 	}
 	t.PoolUses.Set(poolUse.Pool.ID, poolUse)
@@ -250,8 +242,7 @@ type LineUse struct {
 	// sharedUse plus excessUse is what pools use beyond their promises. excessUse is for unshared pools without a
 	// stock, such as one that has shrunk to 4 with 6 in use.
 	sharedUse, excessUse uint64
-	// sharedPoolTickets counts the requests that wait in the queues of shared pools. It serves poolsCompete, which
-	// needs no such count for pools with a stock, so those are left out.
+	// sharedPoolTickets counts the waiting tickets of shared pools without a stock, for poolsCompete.
 	sharedPoolTickets uint64
 	// poolsWithStock is the number of pools with a stock that can draw on the product.
 	poolsWithStock uint64
@@ -354,7 +345,8 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 		store.AddSigned(&counts.usedWithCharge, delta.used)
 	}
 	if delta.reserved != 0 {
-		counts.reservedInUse = plusSignedQuantity(counts.reservedInUse, delta.reservation, delta.reserved)
+		change := uint64(delta.reserved) //nolint:gosec // G115: a negative difference is added modulo 2^64
+		counts.reservedInUse = plus(counts.reservedInUse, delta.reservation, change)
 		poolUse.freeReserved -= counts.freeReserved
 		counts.freeReserved = p.freeReservedSeats(p.Product(product), counts.reservedInUse)
 		poolUse.freeReserved += counts.freeReserved
@@ -368,8 +360,7 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 	}
 }
 
-func plusSignedQuantity(q base.Quantities, name string, change int64) base.Quantities {
-	n := uint64(change) //nolint:gosec // G115: a negative difference is added modulo 2^64
+func plus(q base.Quantities, name string, n uint64) base.Quantities {
 	return q.Plus(base.Quantities{{Name: name, N: n}})
 }
 
@@ -390,20 +381,19 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		change := sign * int64(part.N) //nolint:gosec // G115: seats are far below 2^63
 		promised := p.PromiseIn(contract, line)
 		before := poolUse.usedOfLine(contract, line)
-		after := before
-		store.AddSigned(&after, change)
+		difference := uint64(change) //nolint:gosec // G115: a negative one is added modulo 2^64
 
 		lineUse := store.Edit(t.UseOfLine(contract, line))
 		lineUse.add(change, isUnused)
 		beyondPromise := lineUse.beyondPromiseCounter(p)
 		*beyondPromise -= contracts.Excess(before, promised)
-		*beyondPromise += contracts.Excess(after, promised)
+		*beyondPromise += contracts.Excess(before+difference, promised)
 		t.setLineUse(contract, line, lineUse)
 		if delta.charge != nil {
-			poolUse.chargedByLine = plusSignedQuantity(poolUse.chargedByLine, lineKey(contract, line), change)
+			poolUse.chargedByLine = plus(poolUse.chargedByLine, lineKey(contract, line), difference)
 		}
 		if i >= firstSuccessor {
-			poolUse.inSuccessors = plusSignedQuantity(poolUse.inSuccessors, lineKey(contract, line), change)
+			poolUse.inSuccessors = plus(poolUse.inSuccessors, lineKey(contract, line), difference)
 		}
 		if line != product {
 			productLineUse := store.Edit(t.UseOfLine(contract, product))
@@ -441,12 +431,7 @@ func (s *State) changeUse(p *Pool, product string, delta useDelta) {
 		return
 	}
 	s.endShortageEpisode(p, product) // a seat is or was free, so the next denial begins a new shortage
-	s.addUseAndRecordUsage(p, product, delta)
-}
-
-// addUseAndRecordUsage updates the running totals, the hourly usage and the monthly meters. A new hour or month starts
-// from the totals before the change. Totals are immutable, so pointers taken before addUse keep those numbers.
-func (s *State) addUseAndRecordUsage(p *Pool, product string, delta useDelta) {
+	// A new hour or month starts from the totals before the change. They are immutable, so pointers keep them.
 	poolBefore := s.UseOf(p)
 	unitProduct := delta.charge.GetUnits()
 	type contractCounts struct {

@@ -2,7 +2,6 @@ package seats
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
@@ -28,7 +27,7 @@ func (s *State) checkAndResolveOwnership(old, next *Pool) *fsmpb.Refusal {
 	owner := s.CustomerOf(cmp.Or(old, next).Contract)
 	for i, key := range next.Contracts() {
 		// A pool that already has another customer's contract may keep it, but not as its first one.
-		mayKeep := i > 0 && old != nil && old.DrawsOn(key)
+		mayKeep := i > 0 && old.DrawsOn(key)
 		if customer := s.CustomerOf(key); customer != "" && !mayKeep && s.tokens().SeparatesCustomers(owner, customer) {
 			return refusals.New(refusals.CustomerDiffers, "what", "Pool "+next.Name)
 		}
@@ -179,27 +178,20 @@ func (s *State) retirePool(p *Pool) {
 	})
 }
 
-// claimPoolName gives a new pool its name. It drops any usage that another owner's pool left under that name.
-func (s *State) claimPoolName(p *Pool) {
-	former, known := s.FormerPoolTable.Get(p.Name)
-	s.freePoolName(p.Name)
-	sameOwner := known && former.Customer == s.CustomerOf(p.Contract) && former.Site == p.Site
-	if !sameOwner && s.HasRule(rules.CustomersAreApart) {
-		s.deletePoolUsage(p.Name)
-	}
-}
-
 // SetFormerPool stores and indexes the name of a deleted pool.
 func (s *State) SetFormerPool(r *fsmpb.FormerPoolRecord) {
 	s.FormerPoolTable.Set(&s.Checksum, r.Name, &formerPool{FormerPoolRecord: r})
 	s.formerPoolsOf.Keys.Set(store.OwnedName{Owner: r.Customer, Name: r.Name})
 }
 
-func (s *State) freePoolName(name string) {
-	if former, ok := s.FormerPoolTable.Get(name); ok {
+// freePoolName forgets the deleted pool of a name, and returns it or nil.
+func (s *State) freePoolName(name string) *formerPool {
+	former, ok := s.FormerPoolTable.Get(name)
+	if ok {
 		s.FormerPoolTable.Delete(&s.Checksum, name)
 		s.formerPoolsOf.Keys.Delete(store.OwnedName{Owner: former.Customer, Name: name})
 	}
+	return former
 }
 
 // PoolNameTaken refuses a pool's name without saying who has it.
@@ -225,8 +217,7 @@ func (s *State) nameIsTaken(p *Pool) bool {
 	if !known {
 		// A token may still list a pool that an earlier version deleted, or that a restored backup lacks. Only an
 		// operator can know whose pool that was.
-		callerIsRestricted := s.Command.GetCustomer() != "" || callerSite != ""
-		return callerIsRestricted && s.tokenListsPool(p.Name)
+		return (s.Command.GetCustomer() != "" || callerSite != "") && s.tokenListsPool(p.Name)
 	}
 	if s.tokens().SeparatesCustomers(former.Customer, customer) || (callerSite != "" && callerSite != former.Site) {
 		return true
@@ -266,19 +257,10 @@ func (t *Tables) CustomerOfPool(name string) string {
 	return ""
 }
 
-// customerOfPools returns the customer who has or last had all of these pools, or "".
-func (t *Tables) customerOfPools(names []string) string {
-	if owners := lists.SortedSet(lists.Map(names, t.CustomerOfPool)); len(owners) == 1 {
-		return owners[0]
-	}
-	return ""
-}
-
 // CallerQuotaCustomer returns the customer whose quota a caller uses, or "" if there is none (rule M6).
 func (t *Tables) CallerQuotaCustomer(scope roles.Scope) string {
 	customer := scope.Customer
-	hostsAnyCustomer := t.CustomerRefs.Len() > 0 || t.CustomerTable.Len() > 0
-	if customer == "" && hostsAnyCustomer {
+	if customer == "" && (t.CustomerRefs.Len() > 0 || t.CustomerTable.Len() > 0) {
 		customer = t.CustomerOfScope(scope)
 	}
 	if !t.QuotasApplyTo(customer, scope) {
@@ -296,7 +278,7 @@ func (t *Tables) TokensForCustomer(customer string) []*tokens.Token {
 }
 
 // CustomerOfScope returns the customer who owns everything that a token's scope names: its instance, or all of its
-// pools. It returns "" if there is no single owner. Unlike customerOfPools, it ignores deleted pools.
+// pools. It returns "" if there is no single owner. It ignores deleted pools.
 func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
 	if i, ok := t.InstanceTable.Get(scope.Instance); ok {
 		return t.CustomerOf(i.Contract)
@@ -331,11 +313,10 @@ func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
 		lineDemand.wanted = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
 		for _, c := range lineDemand.contracts {
 			n := t.availableFor(old, next, c, lineDemand)
-			available := base.Quantities{{Name: lineKey(c.Key(), lineDemand.line), N: n}}
-			if t.Now.WallMs < c.StartMs() {
-				upcoming = upcoming.Plus(available)
+			if key := lineKey(c.Key(), lineDemand.line); t.Now.WallMs < c.StartMs() {
+				upcoming = plus(upcoming, key, n)
 			} else {
-				current = current.Plus(available)
+				current = plus(current, key, n)
 			}
 		}
 	}
@@ -428,8 +409,8 @@ func (t *Tables) resolveFollow(given *fsmpb.Pool, old, next *Pool) *fsmpb.Refusa
 		return nil
 	}
 	if granted, _ := t.FollowedSize(old, next); granted != next.Size {
-		return refusals.BadInput(fmt.Errorf("size: if the pool follows its contracts, its size is %d, not %d; "+
-			"leave out either size or follow", granted, next.Size))
+		return badInput("size: if the pool follows its contracts, its size is %d, not %d; "+
+			"leave out either size or follow", granted, next.Size)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 // The state lists the people who were recently denied a seat (rule K16), and notifies a contract's contact address when
 // a pool is short of seats (rule K17).
 
-// The list of recent denials has up to maxDenials entries, and covers denialRetentionMs milliseconds.
+// The limits of the list of recent denials.
 const (
 	maxDenials        = 10_000
 	denialRetentionMs = base.DayMs
@@ -280,7 +280,7 @@ func (s *State) SetShortage(r *fsmpb.ShortageRecord) {
 // countInShortage counts a denied person for the next notification, and sets denial.EpisodeMs to count them only once.
 func (s *State) countInShortage(denial *fsmpb.DenialRecord) {
 	if s.Now.WallMs-denial.LastMs >= shortageQuietMs {
-		return // the denial happened long ago, and was only now read from another license server's log
+		return // an old line of a monitored server's log
 	}
 	shortage := &fsmpb.ShortageRecord{Pool: denial.Pool, Product: denial.Product}
 	if old, ok := s.ShortageTable.Get(store.NameKey(denial.Pool, denial.Product)); ok {
@@ -315,29 +315,26 @@ func (s *State) ReportShortages(pool string) {
 	p, exists := s.PoolTable.Get(pool)
 	for _, shortage := range slices.Collect(store.RowsWithPrefix(s.ShortageTable, store.NameKey(pool, ""))) {
 		if exists && shortage.IsDue(s.Now.WallMs) {
-			s.reportShortage(p, store.Clone(shortage.ShortageRecord))
+			n := &notices.Notice{
+				Kind: notices.SeatsDenied, Contract: p.Contract, Address: s.ContractContact(p.Contract),
+				Pool: p.Name, Product: shortage.Product, Code: shortage.Code,
+				People: shortage.People, SinceMs: shortage.SinceMs,
+			}
+			if customer := s.CustomerOf(p.Contract); s.IsHosted(customer) {
+				n.Customer = customer
+			}
+			if !s.IsNoticeIrrelevant(n) {
+				s.NoticeState(s.Current).AddNotice(n)
+			}
+			next := store.Clone(shortage.ShortageRecord)
+			next.People = 0
+			next.Reported = true
+			next.NotifiedMs = s.Now.WallMs
+			next.Notices++
+			s.SetShortage(next)
 		}
 		if !exists || shortage.IsOver(s.Now.WallMs) {
 			s.ShortageTable.Delete(&s.Checksum, store.NameKey(pool, shortage.Product))
 		}
 	}
-}
-
-func (s *State) reportShortage(p *Pool, shortage *fsmpb.ShortageRecord) {
-	n := &notices.Notice{
-		Kind: notices.SeatsDenied, Contract: p.Contract, Address: s.ContractContact(p.Contract),
-		Pool: p.Name, Product: shortage.Product, Code: shortage.Code,
-		People: shortage.People, SinceMs: shortage.SinceMs,
-	}
-	if customer := s.CustomerOf(p.Contract); s.IsHosted(customer) {
-		n.Customer = customer
-	}
-	if !s.IsNoticeIrrelevant(n) {
-		s.NoticeState(s.Current).AddNotice(n)
-	}
-	shortage.People = 0
-	shortage.Reported = true
-	shortage.NotifiedMs = s.Now.WallMs
-	shortage.Notices++
-	s.SetShortage(shortage)
 }

@@ -26,11 +26,7 @@ func (s *State) ExpireLeaseOrTicket(deadline base.LeaseDeadline, done *fsmpb.Exp
 	if deadline.IsTicket() {
 		ticket, _ := s.TicketTable.Get(id)
 		s.DropTicket(s.PoolByID(ticket.PoolID), ticket, CauseRanOut)
-		if ticket.Offered {
-			done.Offers = append(done.Offers, id)
-		} else {
-			done.Tickets = append(done.Tickets, id)
-		}
+		listEndedTicket(done, ticket)
 		return
 	}
 	l, _ := s.LeaseTable.Get(id)
@@ -47,6 +43,14 @@ func (s *State) ExpireLeaseOrTicket(deadline base.LeaseDeadline, done *fsmpb.Exp
 	}
 	if l.Standby() == nil {
 		done.Leases = append(done.Leases, id)
+	}
+}
+
+func listEndedTicket(done *fsmpb.Expired, ticket *Ticket) {
+	if ticket.Offered {
+		done.Offers = append(done.Offers, ticket.ID)
+	} else {
+		done.Tickets = append(done.Tickets, ticket.ID)
 	}
 }
 
@@ -139,7 +143,7 @@ func (x *ending) ageKey() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: x.EndedMs, TaggedID: x.Lease}
 }
 
-// borrowerKey groups the endings of borrows by their Borrower. That hash covers the pool, so the key needs no pool id.
+// borrowerKey needs no pool id, because Borrower covers the pool.
 func (x *ending) borrowerKey() PoolKey { return PoolKey{group: x.Borrower, ID: x.Lease} }
 
 type customerEnding struct {
@@ -192,8 +196,7 @@ func (s *State) addEnding(r *fsmpb.EndingRecord) {
 // A pool that has ended or is being deleted is drained: its leases and tickets are ended. One command handles only a
 // batch, and the leader sends Expire commands for the rest while the pool is in EndingPools.
 //
-// A deleted pool waits for its withdrawn leases outside EndingPools. It returns there once it is empty, and a last call
-// of DrainPool removes it.
+// A deleted pool waits for its withdrawn leases outside EndingPools, and returns there once it is empty.
 
 // endWithLicense ends a lease whose pool or contract has ended, and reports whether its seats are free at once.
 func (s *State) endWithLicense(l *Lease, done *fsmpb.Expired) (freed bool) {
@@ -207,10 +210,8 @@ func (s *State) endWithLicense(l *Lease, done *fsmpb.Expired) (freed bool) {
 	return freed
 }
 
-func (l *Lease) isDrained(p *Pool) bool {
-	mustBeRevoked := l.Borrow && p.Deleting
-	return l.Withdrawn() && !mustBeRevoked
-}
+// isDrained reports whether draining has no more to do for a lease. Deleting a pool revokes even a withdrawn borrow.
+func (l *Lease) isDrained(p *Pool) bool { return l.Withdrawn() && (!l.Borrow || !p.Deleting) }
 
 // poolKey returns a lease's key in leasesByPool. The leases that still have to be drained sort first: the active
 // leases, and then the withdrawn borrows, which end only if the pool is deleted.
@@ -236,7 +237,20 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 	if refusal != nil {
 		return nil, refusal
 	}
-	if refusal := s.poolDeletionRefusal(p, cmd.Force); refusal != nil {
+	if p.GetFixed() && !s.contracts().SentByOperator() { // rule M5
+		return nil, refusals.New(refusals.PoolFixed, "pool", p.Name)
+	}
+	if !cmd.Force && (s.hasLeases(p) || s.HasTickets(p)) {
+		total := s.UseOf(p)
+		used := cmp.Or(total.InUse(), total.Used) // the standby seats, if no program has a seat
+		facts := []any{"pool", p.Name, "used", used, "offered", total.Offered, "waiting", total.Waiting}
+		if p.Monitoring != nil {
+			facts = append(facts, "server", p.Monitoring.Server)
+		}
+		return nil, refusals.New(refusals.PoolInUse, facts...)
+	}
+	// Even force can't end a borrow that may not be returned early. An end at the time 0 would cut every borrow short.
+	if refusal := s.poolEndBorrowRefusal(p, 0); refusal != nil {
 		return nil, refusal
 	}
 	next := store.Edit(p)
@@ -252,35 +266,13 @@ func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal)
 	}}, nil
 }
 
-func (s *State) poolDeletionRefusal(p *Pool, force bool) *fsmpb.Refusal {
-	if p.GetFixed() && !s.contracts().SentByOperator() { // rule M5
-		return refusals.New(refusals.PoolFixed, "pool", p.Name)
-	}
-	if !force && (s.hasLeases(p) || s.HasTickets(p)) {
-		total := s.UseOf(p)
-		used := cmp.Or(total.InUse(), total.Used) // the standby seats, if no program has a seat
-		facts := []any{"pool", p.Name, "used", used, "offered", total.Offered, "waiting", total.Waiting}
-		if p.Monitoring != nil {
-			facts = append(facts, "server", p.Monitoring.Server)
-		}
-		return refusals.New(refusals.PoolInUse, facts...)
-	}
-	// Even force can't end a borrow that may not be returned early. An end at the time 0 would cut every borrow short.
-	return s.poolEndBorrowRefusal(p, 0)
-}
-
 // DrainPool ends up to limit tickets and leases of an ended pool, and removes a Deleting pool once that is empty. It
 // returns the ids of the leases that it could only withdraw (rules S4, V8).
 func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []uint64) {
 	tickets := s.PoolTickets(p, limit)
 	for _, ticket := range tickets {
-		switch ended := s.rejectTicket(p, ticket, CausePoolEnded); {
-		case !ended:
-			// The ticket keeps waiting in other pools.
-		case ticket.Offered:
-			done.Offers = append(done.Offers, ticket.ID)
-		default:
-			done.Tickets = append(done.Tickets, ticket.ID)
+		if s.rejectTicket(p, ticket, CausePoolEnded) { // or else it keeps waiting in other pools
+			listEndedTicket(done, ticket)
 		}
 	}
 	for _, l := range s.leasesToDrain(p, limit-len(tickets)) {
@@ -294,23 +286,23 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 	if !s.needsDraining(p) {
 		s.EndingPools.Delete(p.Name)
 		if p.Deleting && !s.hasLeases(p) {
-			s.removeDrainedPool(p)
+			s.MarkContractsChanged(p.Contracts()...)
+			s.indexPool(store.Remove, p)
+			s.markPoolsForResize(p)
+			s.retirePool(p)
+			s.PoolTable.Delete(&s.Checksum, p.Name)
+			s.PoolUses.Delete(p.ID)
+			s.PaceTable.Delete(&s.Checksum, p.ID)
+			s.SetObservation(p, nil)
 		}
 	}
 	s.WakeContracts(p.Contracts()...) // other pools may be waiting for the freed seats
-	s.dropBuiltInContract(p)
+	if s.PoolDefinition(p.Name) == nil && contracts.IsResourceContract(p.Contract) {
+		// The built-in contract goes with its pool, and so do its meters, since no vendor bills for them.
+		s.swapContract(s.ContractNamed(p.Contract), nil)
+		store.DeleteWithPrefix(&s.Checksum, s.MeterTable, store.NameKey(p.Contract, ""))
+	}
 	return withdrawn
-}
-
-func (s *State) removeDrainedPool(p *Pool) {
-	s.MarkContractsChanged(p.Contracts()...)
-	s.indexPool(store.Remove, p)
-	s.markPoolsForResize(p)
-	s.retirePool(p)
-	s.PoolTable.Delete(&s.Checksum, p.Name)
-	s.PoolUses.Delete(p.ID)
-	s.PaceTable.Delete(&s.Checksum, p.ID)
-	s.SetObservation(p, nil)
 }
 
 // DrainFully ends all remaining leases and tickets of an ended pool before the pool is extended, so that none of them

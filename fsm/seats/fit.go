@@ -2,7 +2,9 @@ package seats
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm/contracts"
@@ -264,7 +266,11 @@ func (c *Claim) checkCount() *fsmpb.Refusal {
 // checkLeaseLimits checks that the customer and the caller's API token may have one more lease. The lease of a ticket
 // counts for the token that claims the offer, even if another token queued for it.
 func (c *Claim) checkLeaseLimits() *fsmpb.Refusal {
-	if c.exceedsSessionQuota() {
+	// A hosted customer has a quota for the leases that share one seat, because the pool's size doesn't limit them.
+	inSameHolding := func(l *Lease) bool { return l.HoldingKey() == c.holdingRef.key }
+	if c.joins != nil && c.joins.Connections >= contracts.MaxCustomerSessions &&
+		c.contract.Doc.Terms[c.Ask.Product].Sessions == 0 && !slices.ContainsFunc(c.replaced, inSameHolding) &&
+		c.tables.QuotasApplyTo(c.contract.Customer(), roles.Scope{}) {
 		return refusals.New(refusals.CustomerLimitReached, "what", refusals.SessionsQuota,
 			"asked", c.joins.Connections+1, "max", uint64(contracts.MaxCustomerSessions))
 	}
@@ -274,16 +280,6 @@ func (c *Claim) checkLeaseLimits() *fsmpb.Refusal {
 	held, _ := c.tables.TokenLeases.Get(c.token.ID)
 	reused := c.reusedLease()
 	return c.token.CheckLimit("leases", held, reused != nil && reused.apiToken == c.token.ID, c.token.MaxLeases)
-}
-
-// exceedsSessionQuota limits how many of a hosted customer's leases share one seat, because the pool's size doesn't.
-func (c *Claim) exceedsSessionQuota() bool {
-	if c.joins == nil || c.joins.Connections < contracts.MaxCustomerSessions {
-		return false
-	}
-	inSameHolding := func(l *Lease) bool { return l.HoldingKey() == c.holdingRef.key }
-	return c.contract.Doc.Terms[c.Ask.Product].Sessions == 0 && !slices.ContainsFunc(c.replaced, inSameHolding) &&
-		c.tables.QuotasApplyTo(c.contract.Customer(), roles.Scope{})
 }
 
 // chooseSeats places a claim, without regard to the queue.
@@ -337,7 +333,13 @@ func (d *Decision) checkPlacement() *fsmpb.Refusal {
 		}
 		d.endsMs = d.lostBorrow.endsMs
 	}
-	return cmp.Or(d.coverReplacedBorrow(), d.checkSharers())
+	if refusal := d.coverReplacedBorrow(); refusal != nil || d.sharers == nil {
+		return refusal
+	}
+	if !d.tables.chargeAllowsSessions(d.pool, d.seats, holdingOccupant(d.sharers)) {
+		return notReplacedRefusal(d.givesBack.ID, "the borrowed seat would not cover the other programs that share it")
+	}
+	return nil
 }
 
 // checkLowWater denies a borrow that would take seats which the pool keeps for online use (rule K4).
@@ -368,9 +370,11 @@ func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 		"pool", p.Name, "product", d.product.Name, "asked", d.Ask.Count,
 		"used", shortage.used, "limit", shortage.limit, "offered", total.Offered, "ahead", total.Waiting,
 	}
-	if shortage.Code == refusals.QuantityReached && t.HasRule(rules.SeatsMoveAsRequests) {
-		if only := t.describeGrantingContracts(p, d.Ask); only != "" {
-			facts = append(facts, "only", only)
+	if shortage.Code == refusals.QuantityReached && len(p.MoreContracts) > 0 && t.HasRule(rules.SeatsMoveAsRequests) {
+		lead := t.leadContract(p, d.Ask)
+		denies := func(key string) bool { return !t.WouldGrant(t.ContractNamed(key), lead, d.Ask) }
+		if keys := slices.DeleteFunc(p.Contracts(), denies); len(keys) > 0 && len(keys) <= len(p.MoreContracts) {
+			facts = append(facts, "only", strings.Join(keys, " and "))
 		}
 	}
 	if out := p.Size - t.sizeInService(p); out > 0 {
@@ -431,6 +435,10 @@ func (c *Claim) inUnits(refusal *fsmpb.Refusal, cost uint64) *fsmpb.Refusal {
 		refusals.Fact(refusal, "asked").Value = &fsmpb.Fact_Number{Number: units}
 	}
 	return addFacts(refusal, "cost", cost)
+}
+
+func badInput(format string, args ...any) *fsmpb.Refusal {
+	return refusals.BadInput(fmt.Errorf(format, args...))
 }
 
 func addFacts(refusal *fsmpb.Refusal, facts ...any) *fsmpb.Refusal {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"iter"
-	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
@@ -95,7 +94,19 @@ func (t *Tables) withLinked(keys []string) []string {
 // makeRoom returns moves after which a group of a claim's sources has room for it within a tier, or nil.
 func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) *plan {
 	weight := group.amountNeeded(c.Ask)
-	if t.unusedInContracts(c.pool, cmp.Or(group[0].unitLine, c.Ask.Product), tier) < weight {
+	var unused uint64 // in the running contracts that moves can reach
+	lineName := cmp.Or(group[0].unitLine, c.Ask.Product)
+	for _, key := range t.withLinked(c.pool.Contracts()) {
+		contract := t.ContractNamed(key)
+		line, _ := contract.ProductLine(lineName)
+		if tier == overdraftTier {
+			line.Quantity += line.Overdraft
+		}
+		if !contract.HasEnded(t.Now) {
+			unused += contracts.Excess(line.Quantity, t.UseOfLine(key, lineName).Used)
+		}
+	}
+	if unused < weight {
 		return nil
 	}
 	if plan, free := t.searchRoom(c, group, weight, tier, earmarks); free >= weight {
@@ -128,21 +139,6 @@ func (t *Tables) searchRoom(c *Claim, group sources, weight uint64, tier int, ea
 		now = &plan{Tables: path.Tables}
 	}
 	return &plan{now.Tables, m.settled}, free(now)
-}
-
-// unusedInContracts returns how much of a line is left in the running contracts that moves can reach from a pool.
-func (t *Tables) unusedInContracts(p *Pool, lineName string, tier int) (n uint64) {
-	for _, key := range t.withLinked(p.Contracts()) {
-		c := t.ContractNamed(key)
-		line, _ := c.ProductLine(lineName)
-		if tier == overdraftTier {
-			line.Quantity += line.Overdraft
-		}
-		if !c.HasEnded(t.Now) {
-			n += contracts.Excess(line.Quantity, t.UseOfLine(key, lineName).Used)
-		}
-	}
-	return n
 }
 
 // free returns how much some of a claim's sources can give it after a plan.
@@ -224,8 +220,7 @@ func (m *roomSearch) shift(now *plan, l *Lease, from *contracts.Contract, to sou
 		return nil
 	}
 	seats := occ.held
-	seats.Charge = sources{to}.charge(parts.Plus(base.Quantities{{Name: from.Key(), N: -n}}).
-		Plus(base.Quantities{{Name: to.Key(), N: n}}))
+	seats.Charge = sources{to}.charge(plus(plus(parts, from.Key(), -n), to.Key(), n))
 	seats.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
 	if !now.chargeAllowsSessions(p, seats, occ) {
 		return nil
@@ -285,10 +280,9 @@ func (m *roomSearch) classesOn(now *plan, c *contracts.Contract) iter.Seq[leaseC
 }
 
 func (m *roomSearch) unmovedMembers(now *plan, first PoolKey) iter.Seq[*Lease] {
-	inClass := func(k PoolKey) (uint64, bool) { return k.ID, k.Pool == first.Pool && k.group == first.group }
 	return func(yield func(*Lease) bool) {
 		from, allMoved := PoolKey{first.Pool, first.group, m.firstUnmoved[first]}, true
-		for l := range store.RowsBy(now.LeaseTable, now.leaseClasses, from, inClass) {
+		for l := range now.leasesInGroup(now.leaseClasses, from) {
 			_, moved := m.moved[moverKeyOf(l)]
 			allMoved = allMoved && moved
 			if allMoved {
@@ -336,15 +330,4 @@ func (t *Tables) indexClass(d store.Direction, l *Lease) {
 	class := fmt.Sprintln(occ.product, names, occ.held.Charge.GetCost(),
 		needs.releasedMs, needs.needsProof, needs.trustedKeys)
 	store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, store.Hash64(class), l.ID})
-}
-
-// reindexClasses follows a change in the number of a pool's contracts.
-func (t *Tables) reindexClasses(p *Pool) {
-	inPool := func(k PoolKey) bool { return k.Pool == p.ID }
-	for _, key := range slices.Collect(store.KeysWhile(t.leaseClasses, PoolKey{Pool: p.ID}, inPool)) {
-		t.leaseClasses.Keys.Delete(key)
-	}
-	for _, l := range t.PoolLeases(p, math.MaxInt) {
-		t.indexClass(store.Add, l)
-	}
 }

@@ -29,9 +29,8 @@ type Holding struct {
 	Pool, Product string
 	// Project is set for a project. Otherwise User, Machine or both are.
 	Project, User, Machine string
-	// Connections is the number of sessions in this holding.
-	Connections uint64
-	SinceMs     int64
+	Connections            uint64 // the number of sessions
+	SinceMs                int64
 	// seatsPerSession is how many seats each session has asked for. It is 0 for a project.
 	seatsPerSession uint64
 	// Number is the holding's position among those of its key, from 0. The last holding has the highest.
@@ -69,8 +68,7 @@ func (x *Holding) Proto() *fsmpb.ProjectRecord {
 // projectKey is the key of a project's holding. A pool's projects sort before its other holdings.
 func projectKey(pool, project string) string { return pool + "\x00" + project }
 
-// seatKey is the key of a person's or machine's holdings. Sessions share seats only if they ask for the same
-// number of seats, so count is part of the key.
+// seatKey is the key of a person's or machine's holdings. Only sessions that ask for the same count share seats.
 func seatKey(pool, product, user, machine string, count uint64) string {
 	return fmt.Sprintf("%s\x01%s\x00%s\x00%s\x00%d\x00", pool, product, user, machine, count)
 }
@@ -97,10 +95,9 @@ func holdingRowKey(key string, number uint64) string {
 
 // Holding returns the last holding of a key, or nil if none is open.
 func (t *Tables) Holding(key string) (last *Holding) {
-	// The last holding sorts first, so only the first row at or after the key can be the one.
+	// The last holding sorts first.
 	t.HoldingTable.Rows.Ascend(key, func(row string, holding *Holding) bool {
-		isNumberedRow := holding.Project == "" && strings.HasPrefix(row, key)
-		if row == key || isNumberedRow {
+		if row == key || holding.Project == "" && strings.HasPrefix(row, key) {
 			last = holding
 		}
 		return false
@@ -108,8 +105,7 @@ func (t *Tables) Holding(key string) (last *Holding) {
 	return last
 }
 
-// firstHoldingOf returns the holding of a session's key that is the last to close. It is nil while a snapshot is being
-// loaded.
+// firstHoldingOf returns the holding of a session's key that is the last to close, or nil while a snapshot is loaded.
 func (t *Tables) firstHoldingOf(l *Lease) *Holding {
 	rowKey := l.HoldingKey()
 	if l.Project == "" {
@@ -186,8 +182,7 @@ func (s *State) addSession(d *Decision) *Lease {
 	return l
 }
 
-// leaveHolding subtracts a session from a key's newest holding, and closes the holding if that leaves it empty. It
-// returns how many seats that frees.
+// leaveHolding subtracts a session from a key's newest holding, which may close, and returns the seats that this frees.
 func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
 	holding := s.Holding(key)
 	if holding.Connections > 1 {
@@ -208,8 +203,7 @@ func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
 	return holding.Held.Count
 }
 
-// sessionKey is an entry in Tables.members, the index of each key's sessions. Those in use sort before the overdue
-// ones, which have been idle for too long.
+// sessionKey is an entry in Tables.members. Sessions in use sort before the overdue ones.
 type sessionKey struct {
 	key     string
 	overdue bool
@@ -239,8 +233,7 @@ func (t *Tables) sharesWithOthers(l *Lease) bool {
 	return key != "" && len(t.sessionsOf(key, 2)) > 1
 }
 
-// session is an optional, immutable part of a Lease. It combines two things that few leases need: how the
-// lease shares a person's or machine's seat, and how long its program has been idle.
+// session is an optional, immutable part of a Lease: how it shares a seat, and how long its program has been idle.
 type session struct {
 	// holdingKey and the next four fields are set only if the lease shares a person's or machine's seat.
 	holdingKey string
@@ -255,36 +248,6 @@ type session struct {
 var noSession = new(session)
 
 func (l *Lease) sessionOrNone() *session { return cmp.Or(l.session, noSession) }
-
-// fillRecord adds the session's fields to the record of its lease. The record's Seat is the kind of sharing.
-func (x *session) fillRecord(r *fsmpb.LeaseRecord) {
-	if x.holdingKey != "" {
-		r.Seat = string(x.kind)
-		r.Sessions = x.sessionsPerSeat
-		r.Machine = x.machine
-		r.Count = x.sharedSeats
-		r.ByLogin = x.byLogin
-	}
-	r.Idle = x.seconds
-	r.Overdue = x.overdue
-	r.Warned = x.Warned
-}
-
-// sessionFromProto returns nil for a lease that needs no session.
-func sessionFromProto(r *fsmpb.LeaseRecord) *session {
-	if r.Seat == "" && r.Idle == 0 {
-		return nil
-	}
-	result := &session{Idleness: Idleness{seconds: r.Idle, overdue: r.Overdue, Warned: r.Warned}}
-	if r.Seat != "" {
-		result.holdingKey = HoldingKey(r)
-		result.sharing = sharing{kind: signed.SeatKind(r.Seat), sessionsPerSeat: r.Sessions}
-		result.machine = r.Machine
-		result.sharedSeats = r.Count
-		result.byLogin = r.ByLogin
-	}
-	return result
-}
 
 // HoldingKey returns a key that is the same for all leases that share seats, or "" if the lease has seats of its own.
 func HoldingKey(r *fsmpb.LeaseRecord) string {
@@ -362,17 +325,7 @@ func (t *Tables) sharedWith(p *Pool, l *Lease) []uint64 {
 	return lists.Map(t.sessionsOf(holding.Key(), maxBorrowSharers), func(x *Lease) uint64 { return x.ID })
 }
 
-// mayJoinBorrow reports whether a new session may share a borrow that other sessions share already. The cluster can't
-// count the programs that use the borrow offline, so the contract must allow any number.
-func (t *Tables) mayJoinBorrow(p *Pool, borrow *Lease, ask *fsmpb.Checkout) bool {
-	// The pool's limits count the seat only for the borrow's user and host.
-	counted := len(p.Limits) == 0 || !t.isForOtherHolder(borrow, ask)
-	return counted && t.sharingOf(p, ask.Product).sessionsPerSeat == 0 && !t.LeaseHasEnded(borrow) &&
-		t.chargeAllows(p, borrow.Held, ask)
-}
-
-// mayShareWith reports whether the other sessions on the seats of l, which the request replaces, may share the borrow
-// that the request asks for.
+// mayShareWith reports whether the other sessions on the seats of the replaced lease l may share the requested borrow.
 func (c *Claim) mayShareWith(l *Lease, holding *Holding) bool {
 	if c.Ask.BorrowDays == 0 || l.PoolID != c.pool.ID || c.movesBorrow || c.Ask.Count < holding.seatsPerSession {
 		return false
@@ -391,29 +344,10 @@ func (c *Claim) mayShareWith(l *Lease, holding *Holding) bool {
 	return len(sessions) <= maxBorrowSharers && !slices.ContainsFunc(sessions, c.isForOtherHolder)
 }
 
-func (d *Decision) checkSharers() *fsmpb.Refusal {
-	if d.sharers == nil || d.tables.chargeAllowsSessions(d.pool, d.seats, holdingOccupant(d.sharers)) {
-		return nil
-	}
-	return notReplacedRefusal(d.givesBack.ID, "the borrowed seat would not cover the other programs that share it")
-}
-
-func (s *State) grantSharedBorrow(d *Decision) *Lease {
-	key := d.sharers.Key()
-	s.endReplacedLeases(d.Claim) // if that ends a borrow, the holding gets seats again
-	s.setSeatsOfHolding(d.pool, s.Holding(key), SeatCount{})
-	borrow := s.createLease(d)
-	next := store.Edit(s.Holding(key))
-	next.Borrow = borrow.ID
-	s.setHolding(next)
-	return borrow
-}
-
 // setSeatsOfHolding gives a holding seats in place of a borrow's, or takes its seats away, and updates all counts.
 func (s *State) setSeatsOfHolding(p *Pool, holding *Holding, held SeatCount) {
-	occ := holdingOccupant(holding)
 	change := held.takenDelta().plus(holding.Held.freedDelta()) // one of the two is empty
 	s.changeUse(p, holding.Product, change)
-	s.setHeldAtNewCost(occ, held, change.used)
+	s.setHeldAtNewCost(holdingOccupant(holding), held, change.used)
 	s.markInvitationsStale(p, nil)
 }

@@ -52,7 +52,11 @@ func (c *Claim) findHolding() *fsmpb.Refusal {
 // Ann's seat is charged to a contract that covers releases up to 2024, her 2025 program can't join it.
 func (t *Tables) mayJoinHolding(p *Pool, open *Holding, ask *fsmpb.Checkout) bool {
 	if borrow := t.borrowUnder(open); borrow != nil {
-		return t.mayJoinBorrow(p, borrow, ask)
+		// The pool's limits count the seat only for the borrow's user and host. The cluster can't count the programs
+		// that use the borrow offline, so the contract must allow any number.
+		counted := len(p.Limits) == 0 || !t.isForOtherHolder(borrow, ask)
+		return counted && t.sharingOf(p, ask.Product).sessionsPerSeat == 0 && !t.LeaseHasEnded(borrow) &&
+			t.chargeAllows(p, borrow.Held, ask)
 	}
 	switch {
 	case open == nil || len(p.MoreContracts) == 0:
@@ -118,14 +122,12 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 		ref.machine = machineOf(ask)
 	}
 	if ref.machine == "localhost" {
-		// Many different machines have this name, and they must not share a seat.
-		return holdingRef{}
+		return holdingRef{} // many different machines have this name, and they must not share a seat
 	}
 	ref.key = seatKey(p.Name, ask.Product, ref.user, ref.machine, ask.Count)
 	return ref
 }
 
-// holdingRef returns the key and the sharing of a lease's holding.
 func (l *Lease) holdingRef() holdingRef {
 	return holdingRef{key: l.HoldingKey(), sharing: l.sessionOrNone().sharing}
 }
@@ -138,8 +140,7 @@ func (t *Tables) roomIn(p *Pool, holding *Holding, ref holdingRef) uint64 {
 	case holding == nil:
 		return 0
 	case holding.Project != "" && t.projectModel(p, holding.Product) == signed.Mono:
-		// Such a project allows only the one session that it already has.
-		return 0
+		return 0 // it allows only the one session that it already has
 	case ref.sessionsPerSeat == 0:
 		return unlimitedRoom
 	case t.lingeringInHolding(ref.key) != nil:
@@ -190,8 +191,7 @@ func (s *State) placeSession(c *Claim, newSeats SeatCount) *Claim {
 // IsInvited reports whether the ticket has an invitation.
 func (t *Ticket) IsInvited() bool { return t.Offered && t.Held.Count == 0 }
 
-// holdingTickets yields in queue order the tickets that wait for a holding or are invited to it. project is empty
-// unless the holding is a project's.
+// holdingTickets yields in queue order the tickets that wait for a holding or are invited to it. project may be empty.
 func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Seq[*Ticket] {
 	// An index narrows the search to the tickets of the holding's project, host or user.
 	index := t.ticketPlaces
@@ -220,24 +220,21 @@ func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, ticketID uint64) (n 
 	return n
 }
 
-type invitationSearch int
-
-const (
-	// frontOfQueue stops when the holding is full and the invited tickets, which normally come first, have been seen.
-	frontOfQueue invitationSearch = iota
-	wholeQueue
-)
-
 // updateInvitations invites as many tickets as a request's holding has room for, and withdraws the other invitations.
-func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout, search invitationSearch) {
+// Unless readAll is set, it stops after the invited tickets, which normally come first.
+func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout, readAll bool) {
 	if !s.HasRule(rules.TicketsJoinSharedSeats) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
 		return
 	}
 	ref := s.holdingRefOf(p, ask)
 	if ref.key == "" {
-		return // the request shares no seat
+		return
 	}
-	for _, ticket := range s.invitationsToChange(p, ref, ask.Project, search) {
+	// A ticket may be excluded while a later one is invited: by a limit, by the terms of one of several contracts, or
+	// because a project's tickets ask for different products.
+	readAll = readAll || ask.Project != "" ||
+		s.HasRule(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
+	for _, ticket := range s.invitationsToChange(p, ref, ask.Project, readAll) {
 		if ticket.IsInvited() {
 			s.withdrawInvitation(p, ticket)
 		} else {
@@ -257,13 +254,10 @@ func (t *Tables) withoutLingeringSession(p *Pool, ref holdingRef) *Tables {
 	return scratch
 }
 
-// invitationsToChange gives a holding's room to the first tickets that can join it, and returns the tickets for which
-// that is a change.
-func (t *Tables) invitationsToChange(p *Pool, ref holdingRef, project string, search invitationSearch) []*Ticket {
-	var list []*Ticket
+// invitationsToChange gives a holding's room to the first tickets that can join it, and returns those that change.
+func (t *Tables) invitationsToChange(p *Pool, ref holdingRef, project string, readAll bool) (list []*Ticket) {
 	holding := t.Holding(ref.key)
 	room := t.roomIn(p, holding, ref)
-	readAll := search == wholeQueue || t.maySkipTickets(p, project)
 	limits := t.withoutLingeringSession(p, ref)
 	for ticket := range t.holdingTickets(p, ref, project) {
 		// Limits can prevent a new invitation, but don't withdraw an existing one.
@@ -285,8 +279,7 @@ func (t *Tables) invitationsToChange(p *Pool, ref holdingRef, project string, se
 	return list
 }
 
-// markInvitationsOfLease schedules an update of the invitations to the holding of a lease that was checked in or has
-// ended. freed is the number of seats that became free.
+// markInvitationsOfLease marks the invitations to the holding of a lease that was checked in or has ended.
 func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
 	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
 	if l.Project == "" {
@@ -296,8 +289,7 @@ func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
 	// Invitations change if the holding is gone, or if the session has made room for another. Room doesn't matter to a
 	// holding that takes any number of sessions, as a project's does.
 	holdingEnded := freed > 0 || s.Holding(l.HoldingKey()) == nil // a holding on a borrow frees no seats
-	limitsSessions := func() bool { return l.Project == "" && s.sharingOf(p, l.Product).sessionsPerSeat != 0 }
-	if holdingEnded || limitsSessions() {
+	if holdingEnded || l.Project == "" && s.sharingOf(p, l.Product).sessionsPerSeat != 0 {
 		s.markInvitationsStale(p, ask)
 	}
 }
@@ -306,28 +298,17 @@ func (s *State) updatePoolInvitations(p *Pool) {
 	if !s.HasRule(rules.TicketsJoinSharedSeats) || s.HoldingTable.Len() == 0 {
 		return
 	}
-	search := frontOfQueue
-	if s.HasRule(rules.NewTermsCheckAllInvitations) {
-		// If the terms have changed who shares a seat, an invited ticket can be anywhere in the queue.
-		search = wholeQueue
-	}
+	// If the terms have changed who shares a seat, an invited ticket can be anywhere in the queue.
+	readAll := s.HasRule(rules.NewTermsCheckAllInvitations)
 	updatedHoldings := map[string]bool{}
 	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
 		key := s.holdingRefOf(p, ticket.Ask).key
 		switch {
 		case key == "" && ticket.IsInvited() && !s.ticketExpired(ticket):
-			// The request no longer shares a seat, so it has to wait for its own.
-			s.withdrawInvitation(p, ticket)
+			s.withdrawInvitation(p, ticket) // the request no longer shares a seat, so it has to wait for its own
 		case !updatedHoldings[key]:
-			// One call covers all tickets of the holding. It does nothing for a request that shares no seat.
 			updatedHoldings[key] = true
-			s.updateInvitations(p, ticket.Ask, search)
+			s.updateInvitations(p, ticket.Ask, readAll)
 		}
 	}
-}
-
-// maySkipTickets reports whether a ticket may be excluded while a later one is invited: by a limit, by the terms of one
-// of several contracts, or because a project's tickets ask for different products.
-func (t *Tables) maySkipTickets(p *Pool, project string) bool {
-	return project != "" || t.HasRule(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
 }

@@ -2,6 +2,7 @@ package seats
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -38,10 +39,7 @@ const (
 
 // HomeNodeName names a home node in leases. The admission number keeps a node from confirming for its predecessor.
 func HomeNodeName(site, node string, admission uint64) string {
-	if site == "" {
-		site = node
-	}
-	return fmt.Sprintf("%s/%s#%d", site, node, admission)
+	return fmt.Sprintf("%s/%s#%d", cmp.Or(site, node), node, admission)
 }
 
 // SplitHomeNodeName returns the parts of a HomeNodeName.
@@ -171,17 +169,6 @@ func (a homeNodeKey) less(b homeNodeKey) bool {
 		return a.position < b.position
 	}
 	return a.id < b.id
-}
-
-func (t *Tables) indexHomeNodes(d store.Direction, l *Lease) {
-	for _, anchor := range l.HomeNodes.Anchors {
-		k := runningHomeNodeKey(anchor.Node, anchor.EndsMs)
-		if l.Withdrawn() {
-			k = withdrawnHomeNodeKey(anchor.Node, l.HomeNodes.Withdrawn)
-		}
-		k.id = l.ID
-		store.UpdateIndex(&t.leasesByHomeNode, d, k)
-	}
 }
 
 // homeNodeKeysUpTo returns up to limit keys of the same node and kind as last, up to and including its position.
@@ -353,9 +340,7 @@ func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 	}
 	p := s.PoolByID(l.PoolID)
 	if ask.Choice != nil && s.choiceIncludes(ask.Choice, p) {
-		// The request leaves the choice of a pool to licet, so choose the lease's pool.
-		ask.Pool = p.Name
-		ask.Choice = nil
+		ask.Pool, ask.Choice = p.Name, nil
 	}
 	if !p.hasSeatsFor(l, ask) || s.isForOtherHolder(l, ask) {
 		return nil // the lease has other seats, or belongs to another person or host

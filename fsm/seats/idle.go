@@ -135,11 +135,7 @@ func (t *Tables) ticketsAwaitSeatsOf(p *Pool) bool {
 // otherIdleLeases returns the idle leases that don't share l's seat, from the pools whose seats can serve the same
 // tickets. unwarned has up to maxIdleExamined of those that have not been warned.
 func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) {
-	pools := []*Pool{p}
-	if p.Shared {
-		pools = t.sharedPoolsOf(p)
-	}
-	for _, pool := range pools {
+	for _, pool := range t.sharedPoolsOf(p) {
 		idleLeases := rowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: pool.ID})
 		for _, other := range lists.UpTo(maxIdleExamined+1, idleLeases) { // one more, because l may be among them
 			sameHolding := l.HoldingKey() != "" && other.HoldingKey() == l.HoldingKey()
@@ -155,9 +151,12 @@ func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) 
 	return warned, unwarned
 }
 
-// sharedPoolsOf returns the shared pools that compete with p for seats, including p. The search is transitive: if p
+// sharedPoolsOf returns p and, if it is shared, the shared pools that compete with it. The search is transitive: if p
 // uses contract A, and another shared pool uses A and B, then the shared pools of B count too.
 func (t *Tables) sharedPoolsOf(p *Pool) (list []*Pool) {
+	if !p.Shared {
+		return []*Pool{p}
+	}
 	contracts := p.Contracts()
 	known := func(key string) bool { return slices.Contains(contracts, key) }
 	// contracts grows during the loop. A pool that draws on a visited contract is already in the list.

@@ -21,7 +21,6 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	if l.Project != "" {
 		store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.Project, l.ID))
 	}
-	// Only these leases can share a seat with others, or be idle.
 	if l.Project != "" || l.session != nil {
 		t.indexSession(d, l)
 	}
@@ -52,14 +51,18 @@ func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 		store.UpdateIndex(&t.LingeringLeases, d, lingerKey{l.PoolID, user, l.Product, l.ID})
 		t.updateLingerWaits(l.PoolID, user)
 	}
-	if l.HomeNodes != nil {
-		t.indexHomeNodes(d, l)
+	for _, anchor := range l.HomeNodes.GetAnchors() {
+		k := runningHomeNodeKey(anchor.Node, anchor.EndsMs)
+		if l.Withdrawn() {
+			k = withdrawnHomeNodeKey(anchor.Node, l.HomeNodes.Withdrawn)
+		}
+		k.id = l.ID
+		store.UpdateIndex(&t.leasesByHomeNode, d, k)
 	}
 	if standby := l.Standby(); standby != nil {
 		store.UpdateIndex(&t.standby, d, PoolKey{Pool: l.PoolID, ID: l.ID})
 		if !standby.Abandoned {
-			site := l.Client // a standby lease has its site in place of a host
-			store.UpdateCount(t.standbyCounts, d, standbyKey(l.Pool, l.Product, site), 1)
+			store.UpdateCount(t.standbyCounts, d, standbyKey(l.Pool, l.Product, l.Client), 1) // Client is its site
 		}
 	}
 }
@@ -119,10 +122,10 @@ func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
 type PoolKey struct{ Pool, group, ID uint64 }
 
 func (a PoolKey) less(b PoolKey) bool {
-	if a.Pool != b.Pool {
+	switch {
+	case a.Pool != b.Pool:
 		return a.Pool < b.Pool
-	}
-	if a.group != b.group {
+	case a.group != b.group:
 		return a.group < b.group
 	}
 	return a.ID < b.ID
@@ -131,6 +134,13 @@ func (a PoolKey) less(b PoolKey) bool {
 func rowsIn[R store.Row](table store.Table[uint64, R], index store.Index[PoolKey], from PoolKey) iter.Seq[R] {
 	return store.RowsBy(table, index, from, func(k PoolKey) (id uint64, inPool bool) {
 		return k.ID, k.Pool == from.Pool
+	})
+}
+
+// leasesInGroup yields the leases in the same pool and group as from, beginning with its id.
+func (t *Tables) leasesInGroup(index store.Index[PoolKey], from PoolKey) iter.Seq[*Lease] {
+	return store.RowsBy(t.LeaseTable, index, from, func(k PoolKey) (uint64, bool) {
+		return k.ID, k.Pool == from.Pool && k.group == from.group
 	})
 }
 
@@ -176,24 +186,21 @@ type waiterKey struct {
 }
 
 func (a waiterKey) less(b waiterKey) bool {
-	if a.pool != b.pool {
+	switch {
+	case a.pool != b.pool:
 		return a.pool < b.pool
-	}
-	if a.product != b.product {
+	case a.product != b.product:
 		return a.product < b.product
-	}
-	if a.reservation != b.reservation {
+	case a.reservation != b.reservation:
 		return a.reservation < b.reservation
-	}
-	if a.kind != b.kind {
+	case a.kind != b.kind:
 		x, y := a.kind, b.kind
 		return cmp.Or(
 			cmp.Compare(x.releasedMs, y.releasedMs),
 			cmp.Compare(x.seats, y.seats),
 			cmp.Compare(x.trustedKeys, y.trustedKeys),
 			cmp.Compare(x.resourceName, y.resourceName)) < 0
-	}
-	if a.count != b.count {
+	case a.count != b.count:
 		return a.count < b.count
 	}
 	return a.compare(b.turn) < 0
@@ -205,13 +212,11 @@ func (a waiterKey) less(b waiterKey) bool {
 //	shared resources   Ann waits for the test rig "rig-1". Bob can have "rig-2" meanwhile.
 //	several contracts  Only the new contract covers Ann's recent program. Bob's older one can use the old contract.
 type askKind struct {
-	// releasedMs is the release date of the requesting program. A contract may cover releases only up to a date.
 	releasedMs int64
 	// seats is the number of requested seats. While one of 3 rigs is out of service, a ticket for all 3 has to wait for
 	// the repair, but a ticket for 2 doesn't.
 	seats uint64
-	// trustedKeys is set if the program demands a signed proof that its seat comes from its vendor. Only contracts that
-	// can be verified with these keys can serve it.
+	// trustedKeys is set if the program demands a proof, which only contracts of these keys can give.
 	trustedKeys  string
 	resourceName string
 }
@@ -236,8 +241,7 @@ func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
 func (t *Tables) waiterKeyOf(p *Pool, ticket *Ticket) waiterKey {
 	w := waiterKey{pool: p.ID, product: ticket.Ask.Product, kind: kindOfAsk(p, ticket.Ask), turn: ticket.turn()}
 	if product := p.Product(ticket.Ask.Product); product != nil {
-		// Use the pool's copy of the name: strings with the same pointer compare faster.
-		w.product = product.Name
+		w.product = product.Name // strings with the same pointer compare faster
 		w.reservation = t.ReservationFor(p, product, ticket.Ask)
 	}
 	return w

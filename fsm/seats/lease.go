@@ -142,11 +142,17 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 		next = s.moveOnRenewal(p, next)
 	}
 	status := &fsmpb.LeaseStatus{
-		Lease:     s.briefRenewalRecord(next),
+		// The state remembers the outcome, so it has only the fields that a renewal changes.
+		Lease:     &fsmpb.LeaseRecord{Id: next.ID, Ttl: next.TTL, Renewals: next.Renewals},
 		EndsMs:    s.leaseEndsMs(p, next),
 		IdleAfter: idleAfter,
 		// The program got its contract's values at checkout, and needs new ones only if its seats have moved.
 		HasValues: s.chargeOf(p, next).GetMoved(),
+	}
+	if next.Idleness().Warned { // tell the holder how much time is left
+		status.Lease.Warned = true
+		status.Lease.Idle = next.session.seconds
+		status.Lease.Ttl = uint32(min(max(next.EndsMs-s.Now.LeaseMs(), 0)/1000, math.MaxUint32))
 	}
 	if gotHomeNode {
 		status.Anchor = s.homeNodeStatus(p, next)
@@ -154,23 +160,9 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	return &fsmpb.Outcome_Lease{Lease: status}, nil
 }
 
-// briefRenewalRecord returns only the fields that a renewal changes. The outcome must be small, because the state
-// remembers it, and the holder knows the other fields.
-func (s *State) briefRenewalRecord(l *Lease) *fsmpb.LeaseRecord {
-	brief := &fsmpb.LeaseRecord{Id: l.ID, Ttl: l.TTL, Renewals: l.Renewals}
-	if l.Idleness().Warned {
-		// The pool is about to reclaim the idle seat, so tell the holder how much time is left.
-		brief.Warned = true
-		brief.Idle = l.session.seconds
-		brief.Ttl = uint32(min(max(l.EndsMs-s.Now.LeaseMs(), 0)/1000, math.MaxUint32))
-	}
-	return brief
-}
-
 // renewalTTL returns the lease time that a renewal gets. asked is 0 if it names none.
 func renewalTTL(p *Pool, l *Lease, asked uint32) (uint32, *fsmpb.Refusal) {
-	// The pool's limits may have changed since the last renewal.
-	current := min(max(l.TTL, p.TtlMin), p.TtlMax)
+	current := min(max(l.TTL, p.TtlMin), p.TtlMax) // the pool's limits may have changed
 	return cmp.Or(asked, current), p.ttlRefusal(asked)
 }
 
@@ -214,8 +206,7 @@ type Lease struct {
 	PoolID              uint64
 	Client, Project     string
 	// Held is empty if the lease is a session of a holding.
-	Held SeatCount
-	// HandleHash is the hash of the secret handle with which the lease is renewed and checked in.
+	Held       SeatCount
 	HandleHash [HandleHashSize]byte
 	SinceMs    int64
 	// EndsMs is on the lease clock, or for a borrow on the wall clock.
@@ -224,8 +215,7 @@ type Lease struct {
 	TTL               uint32
 	Borrow, Lingering bool
 	Renewals          uint64
-	// HeardMs is the wall time of the last renewal, or of the check-in if the lease lingers. It is 0
-	// if there was neither since rules.Revision4.
+	// HeardMs is the wall time of the last renewal or check-in, or 0 if there was neither since rules.Revision4.
 	HeardMs int64
 	// Details is nil if the lease needs none of its fields.
 	Details *LeaseDetails
@@ -239,8 +229,7 @@ type Lease struct {
 	store.Hashed
 }
 
-// LeaseDetails holds the fields that most leases don't need, such as who pays for the seats and for whose limits
-// they count. It is immutable.
+// LeaseDetails holds the fields that most leases don't need. It is immutable.
 type LeaseDetails struct {
 	CostCentre, Job string
 	Groups          []string
@@ -351,14 +340,22 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		into.Locked = details.locked
 		into.OtherLogins = details.otherLogins
 	}
-	if l.session != nil {
-		l.session.fillRecord(into)
+	if x := l.session; x != nil {
+		if x.holdingKey != "" {
+			into.Seat = string(x.kind)
+			into.Sessions = x.sessionsPerSeat
+			into.Machine = x.machine
+			into.Count = x.sharedSeats
+			into.ByLogin = x.byLogin
+		}
+		into.Idle = x.seconds
+		into.Overdue = x.overdue
+		into.Warned = x.Warned
 	}
 	return into
 }
 
-// leaseFromProto converts a lease record. It reuses the pool's strings to save memory, because a
-// million leases may share a few names.
+// leaseFromProto reuses the pool's strings to save memory, because a million leases may share a few names.
 func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 	l := &Lease{
 		ID:        r.Id,
@@ -388,10 +385,15 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		}),
 	}
 	copy(l.HandleHash[:], r.Holder)
-	l.session = sessionFromProto(r)
+	idleness := Idleness{seconds: r.Idle, overdue: r.Overdue, Warned: r.Warned}
 	if r.Seat != "" {
-		// The lease shares a person's or machine's seat, which its holding counts.
-		l.Held = SeatCount{}
+		l.Held = SeatCount{} // its holding counts the shared seat
+		l.session = &session{
+			holdingKey: HoldingKey(r), sharing: sharing{signed.SeatKind(r.Seat), r.Sessions},
+			machine: r.Machine, sharedSeats: r.Count, byLogin: r.ByLogin, Idleness: idleness,
+		}
+	} else if r.Idle != 0 {
+		l.session = &session{Idleness: idleness}
 	}
 	if product := p.Product(r.Product); product != nil {
 		l.Product = product.Name

@@ -40,7 +40,17 @@ func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause, by Ender) (gone bool) 
 		s.removeLease(l, cause)
 		return true
 	case !l.Withdrawn():
-		s.withdraw(l, cause, awaitsHolder)
+		next := store.Edit(l)
+		next.HomeNodes = &fsmpb.Anchorage{
+			Anchors: l.HomeNodes.GetAnchors(), Withdrawn: s.LastIndex, Cause: int32(cause), AwaitsHolder: awaitsHolder,
+		}
+		s.leasesByPool.Keys.Delete(l.poolKey()) // a withdrawn lease has another key
+		s.leasesByPool.Keys.Set(next.poolKey())
+		s.ReplaceLease(l, next)
+		s.recordLease(LeaseWithdrawn, cause, next, 0)
+		if s.HasRule(rules.EndingFollowsWithdrawals) {
+			s.recheckEndingPool(s.PoolByID(l.PoolID)) // this may have been the last lease that an ended pool had to end
+		}
 	case l.HomeNodes.AwaitsHolder && !awaitsHolder:
 		next := store.Edit(l)
 		next.HomeNodes = store.Clone(l.HomeNodes)
@@ -92,8 +102,12 @@ func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
 		s.markInvitationsOfLease(p, l, freed)
 	} else {
 		s.changeUse(p, l.Product, l.useDelta().negative())
-		if l.Borrow && cause != CauseReplaced {
-			s.meterReturn(l)
+		if l.Borrow && cause != CauseReplaced && s.HasRule(rules.MetersHaveDetails) && l.EndsMs > s.Now.WallMs {
+			// The borrow ends before its token. The meters need its seats to be free already.
+			s.meterSeats(l, l.Held, func(row *Meter, seats uint64) {
+				row.EarlyReturns += seats
+				row.ReturnedSeconds += seats * uint64(l.EndsMs-s.Now.WallMs) / 1000 //nolint:gosec // G115: positive
+			})
 		}
 		s.recordLease(LeaseEnded, cause, l, l.Held.freedDelta().used)
 		if sharers := s.holdingOn(l); sharers != nil {
@@ -108,20 +122,6 @@ func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
 
 // Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
 func (l *Lease) Withdrawn() bool { return l.HomeNodes != nil && l.HomeNodes.Withdrawn != 0 }
-
-func (s *State) withdraw(l *Lease, cause fsmpb.SeatCause, awaitsHolder bool) {
-	next := store.Edit(l)
-	next.HomeNodes = &fsmpb.Anchorage{
-		Anchors: l.HomeNodes.GetAnchors(), Withdrawn: s.LastIndex, Cause: int32(cause), AwaitsHolder: awaitsHolder,
-	}
-	s.leasesByPool.Keys.Delete(l.poolKey()) // a withdrawn lease has another key
-	s.leasesByPool.Keys.Set(next.poolKey())
-	s.ReplaceLease(l, next)
-	s.recordLease(LeaseWithdrawn, cause, next, 0)
-	if s.HasRule(rules.EndingFollowsWithdrawals) {
-		s.recheckEndingPool(s.PoolByID(l.PoolID)) // this may have been the last lease that an ended pool had to end
-	}
-}
 
 // endWithdrawn ends a withdrawn lease whose program can't be running any more.
 func (s *State) endWithdrawn(l *Lease) {
@@ -157,7 +157,9 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 	case !cmd.ByPerson && s.isResumedAfter(cmd.Lease, cmd.Holder, cmd.Resumption):
 		return alreadyEndedResult(cmd.Lease), nil
 	case refusal.GetCode() == string(refusals.LeaseEnded):
-		s.checkInWithdrawn(cmd)
+		if l := s.StoredLease(cmd.Lease, cmd.Holder); l != nil && l.Withdrawn() && !l.Borrow && !cmd.ByPerson {
+			s.endWithdrawn(l)
+		}
 		return alreadyEndedResult(cmd.Lease), nil
 	case refusal != nil:
 		// If only a monitored server can end the lease, report that instead of a wrong handle.
@@ -178,12 +180,6 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 		return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
 	}
 	return s.endForCaller(l, CauseReturned, ByHolder), nil
-}
-
-func (s *State) checkInWithdrawn(cmd *fsmpb.CheckIn) {
-	if l := s.StoredLease(cmd.Lease, cmd.Holder); l != nil && l.Withdrawn() && !l.Borrow && !cmd.ByPerson {
-		s.endWithdrawn(l)
-	}
 }
 
 // Revoke ends a lease without its handle (rule K6).

@@ -71,8 +71,7 @@ func (t *Tables) needsDraining(p *Pool) bool {
 	return len(first) > 0 && !first[0].isDrained(p) || t.HasTickets(p)
 }
 
-// leaseNameKey is the key of Tables.leaseTerms, which finds a lease by the name of its user or project. Hashes can
-// collide, so a search must also compare the lease.
+// leaseNameKey finds a lease by its user or project. Hashes can collide, so a search must also compare the lease.
 type leaseNameKey struct{ hash, id uint64 }
 
 // newLeaseNameKey uses FNV-1a, which is cheaper than store.Hash64. An attacker could slow a search down with colliding
@@ -258,8 +257,7 @@ func (t *Tables) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
 	}
 	var list []*Lease
 	for _, name := range indexedNames {
-		matching := lists.Where(t.leasesByName(name, f.After), f.matches)
-		list = append(list, lists.UpTo(f.Limit, matching)...)
+		list = append(list, lists.UpTo(f.Limit, lists.Where(t.leasesByName(name, f.After), f.matches))...)
 	}
 	slices.SortFunc(list, byAge)
 	return lists.Map(lists.UpTo(f.Limit, slices.Values(slices.Compact(list))), t.StatusOfLease)
@@ -369,8 +367,7 @@ func (t *Tables) viewTickets() (list []*Ticket) {
 		return t.TicketTable.Rows.Values()
 	}
 	for _, p := range t.PoolDefinitions() {
-		// A ticket can wait in several pools. To list it only once, take it from the pool that its PoolID names.
-		ofOtherPool := func(ticket *Ticket) bool { return ticket.PoolID != p.ID }
+		ofOtherPool := func(ticket *Ticket) bool { return ticket.PoolID != p.ID } // a ticket can wait in several
 		list = append(list, slices.DeleteFunc(t.PoolTickets(p, math.MaxInt), ofOtherPool)...)
 	}
 	slices.SortFunc(list, func(a, b *Ticket) int { return cmp.Compare(a.ID, b.ID) })

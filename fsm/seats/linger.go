@@ -3,6 +3,7 @@ package seats
 import (
 	"cmp"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
@@ -13,10 +14,21 @@ import (
 // If a pool has a linger time, a lease keeps its seats for that long after its check-in, for the same user: for one of
 // their tickets, or else for their next checkout (rule K3).
 
+// maxWaitBesideLingerMs is how long the first ticket of a pool waits before seats stop lingering there (rule Q9).
+// Otherwise a user with a steady stream of jobs could keep a seat for ever.
+const maxWaitBesideLingerMs = base.HourMs
+
 // mayLinger reports whether a lease lingers after its check-in. A seat lingers only for a single user.
 func (t *Tables) mayLinger(p *Pool, l *Lease) bool {
-	return p.Linger != 0 && l.Project == "" && l.Standby() == nil && !t.sharesWithOthers(l) && !t.sharesBorrow(l) &&
-		!t.lingerWouldStarve(p)
+	if p.Linger == 0 || l.Project != "" || l.Standby() != nil || t.sharesWithOthers(l) || t.sharesBorrow(l) {
+		return false
+	}
+	if t.UseOf(p).Waiting == 0 || !t.HasRule(rules.LingeringYieldsToOldTickets) {
+		return true
+	}
+	first, _ := t.WaitingTickets.FirstFrom(ticketKey{pool: p.ID})
+	ticket, ok := t.TicketTable.Get(first.id)
+	return !ok || t.Now.WallMs-ticket.SinceMs < maxWaitBesideLingerMs
 }
 
 // linger keeps a lease after its check-in, without what belonged to the running program.
@@ -104,20 +116,6 @@ func (d *Decision) reusesOwnSeats() bool {
 	return true
 }
 
-// maxWaitBesideLingerMs is how long the first ticket of a pool waits before seats stop lingering there (rule Q9).
-const maxWaitBesideLingerMs = 60 * 60 * 1000
-
-// lingerWouldStarve reports whether a seat must go to the queue instead of lingering. Otherwise a user with a steady
-// stream of jobs could keep it for ever.
-func (t *Tables) lingerWouldStarve(p *Pool) bool {
-	if t.UseOf(p).Waiting == 0 || !t.HasRule(rules.LingeringYieldsToOldTickets) {
-		return false
-	}
-	first, _ := t.WaitingTickets.FirstFrom(ticketKey{pool: p.ID})
-	ticket, ok := t.TicketTable.Get(first.id)
-	return ok && t.Now.WallMs-ticket.SinceMs >= maxWaitBesideLingerMs
-}
-
 // offerLingering offers the seats of one lingering lease to a ticket of the same user, and reports whether it could. It
 // tries up to MaxPassing tickets of each person in lingerWaits, where a key's group is the hash of their login.
 func (s *State) offerLingering(p *Pool) bool {
@@ -143,7 +141,6 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 	if t.LingeringLeases.Keys.Len() == 0 && t.lingerWaits.Keys.Len() == 0 {
 		return // there is nobody to add or remove
 	}
-	// FirstFrom returns the first key at or after the given one, which may belong to somebody else.
 	lease, _ := t.LingeringLeases.FirstFrom(lingerKey{pool: pool, loginHash: user})
 	ticket, _ := t.ticketUsers.FirstFrom(ticketKey{pool: pool, nameHash: user})
 	hasLease := lease.pool == pool && lease.loginHash == user

@@ -59,12 +59,26 @@ func (s *State) AddExternalLease(p *Pool, l *Lease, lines ...*fsmpb.LineSeats) {
 	s.recordLease(LeaseSeen, NoCause, l, l.useDelta().used)
 }
 
+// maxEndedJobs is how many users of jobs a pool remembers from one observation to the next.
+const maxEndedJobs = 1000
+
 // keepLinesAsExternal is called when a lease of a monitored pool ends. If a job has lost its lease without checking in,
-// it may still have its seats at the server, so its status lines become external leases (rule O4). The job's user is
-// remembered in any case.
+// it may still have its seats at the server, so its status lines become external leases (rule O4).
 func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
-	s.rememberEndedJob(p, l)
-	if len(l.StatusLines()) == 0 || l.IsExternal() || s.PoolHasEnded(p) {
+	if l.IsExternal() {
+		return
+	}
+	// If Ann's job starts and ends between two observations, the next one brings its checkout from the log. It finds
+	// a hash of her login in Jobs, and doesn't count the job a second time.
+	if p.Monitoring.Logged {
+		last, login := s.LastObservation(p), loginHash(l.User)
+		if len(last.Jobs) < maxEndedJobs && !slices.Contains(last.Jobs, login) {
+			next := store.Clone(last)
+			next.Jobs = append(slices.Clip(last.Jobs), login)
+			s.SetObservation(p, next)
+		}
+	}
+	if len(l.StatusLines()) == 0 || s.PoolHasEnded(p) {
 		return
 	}
 	switch cause {
@@ -130,7 +144,7 @@ func (s *State) RecordLoggedRequest(p *Pool, logged *fsmpb.LogEvent, kind fsmpb.
 		s.markDenialsQueued(p, ask)
 	}
 	if s.Recorder.Outcome == nil {
-		return // seat changes are not being recorded
+		return
 	}
 	change := s.Recorder.add()
 	*change = fsmpb.SeatChange{
@@ -187,25 +201,6 @@ func (s *State) ClearStoredStatuses() {
 		if len(last.Status) > 0 {
 			s.SetStoredStatus(s.PoolByID(last.Pool), nil)
 		}
-	}
-}
-
-// maxEndedJobs is how many users of jobs a pool remembers from one observation to the next.
-const maxEndedJobs = 1000
-
-// rememberEndedJob keeps a short job from counting twice. If Ann's job starts and ends between two observations, licet
-// has counted its lease, and the next observation brings the same checkout from the log. The lease is gone by then, so
-// Jobs keeps a hash of her login, by which that observation recognises the checkout as a job's.
-func (s *State) rememberEndedJob(p *Pool, l *Lease) {
-	if !p.Monitoring.Logged || l.IsExternal() {
-		return
-	}
-	last := s.LastObservation(p)
-	login := store.Hash64(LoginOf(l.User))
-	if len(last.Jobs) < maxEndedJobs && !slices.Contains(last.Jobs, login) {
-		next := store.Clone(last)
-		next.Jobs = append(slices.Clip(last.Jobs), login)
-		s.SetObservation(p, next)
 	}
 }
 
@@ -352,7 +347,7 @@ func (t *Tables) PoolIsStale(p *Pool) bool {
 func (s *State) MarkPoolStale(p *Pool) {
 	last := s.LastObservation(p)
 	if last.GetUntilMs() == 0 {
-		return // the pool is already stale
+		return
 	}
 	next := store.Clone(last)
 	next.UntilMs, next.Status = 0, nil

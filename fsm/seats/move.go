@@ -17,17 +17,17 @@ import (
 // and its weight changes if a seat has another cost in B.
 
 // leaveEndedContracts moves an occupant's seats off the contracts that have ended, or else ends its use of them.
-func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts.Contract) bool, done *fsmpb.Expired) {
+func (s *State) leaveEndedContracts(p *Pool, occ occupant, done *fsmpb.Expired) {
 	if occ.holding != nil {
 		// Ending another of the person's holdings may have changed this one.
 		holding, open := s.HoldingTable.Get(occ.holding.rowKey())
-		if !open || !slices.ContainsFunc(s.contractsOfCharge(p, s.seatsOf(holding).held.Charge), ended) {
+		if !open || !s.HoldingLapsed(p, holding) {
 			return
 		}
 		occ.holding = holding
 		occ.held = holding.Held
 	}
-	move := func() bool { return s.tryMoveOccupant(p, occ, ended, overdraftTier) }
+	move := func() bool { return s.tryMoveOccupant(p, occ, s.hasEnded, overdraftTier) }
 	if s.isMovable(occ) && (move() || s.makeRoomForOccupant(p, occ) && move()) {
 		done.Moved++
 		return
@@ -37,7 +37,7 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 		sharers := s.holdingOn(occ.lease)
 		s.endWithLicense(occ.lease, done)
 		if sharers != nil {
-			s.leaveEndedContracts(p, holdingOccupant(sharers), ended, done)
+			s.leaveEndedContracts(p, holdingOccupant(sharers), done)
 		}
 	case occ.holding != nil && s.HasRule(rules.SharedSeatsAwaitHomeNodes):
 		s.recallSessions(p, occ.holding.Key(), done)
@@ -51,8 +51,7 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, ended func(*contracts
 	}
 }
 
-// makeRoomForOccupant moves other leases so that an occupant finds room in a running contract, and reports whether it
-// has (rule U4).
+// makeRoomForOccupant tries to move other leases so that an occupant finds room in a running contract (rule U4).
 func (s *State) makeRoomForOccupant(p *Pool, occ occupant) bool {
 	if occ.offer != nil || !s.HasRule(rules.LeasesMakeRoom) {
 		return false
@@ -75,8 +74,8 @@ func (t *Tables) withoutOccupant(p *Pool, occ occupant) *Tables {
 	return scratch
 }
 
-// tryMoveOccupant moves an occupant's seats off the contracts for which mustLeave returns true. It asks for the seats
-// as a new request would, up to lastTier. It returns false, and changes nothing, if there is no room.
+// tryMoveOccupant moves an occupant's seats off the contracts that it must leave, asking for them as a new request
+// would, up to lastTier. It returns false, and changes nothing, if there is no room.
 func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
 	charged := s.countingContracts(p, occ.held.Charge)
 	firstToLeave := slices.IndexFunc(charged, mustLeave)
@@ -135,9 +134,10 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 
 // HoldingLapsed reports whether a holding has seats of a contract that has ended.
 func (t *Tables) HoldingLapsed(p *Pool, x *Holding) bool {
-	ended := func(c *contracts.Contract) bool { return c.HasEnded(t.Now) }
-	return slices.ContainsFunc(t.contractsOfCharge(p, t.seatsOf(x).held.Charge), ended)
+	return slices.ContainsFunc(t.contractsOfCharge(p, t.seatsOf(x).held.Charge), t.hasEnded)
 }
+
+func (t *Tables) hasEnded(c *contracts.Contract) bool { return c.HasEnded(t.Now) }
 
 // chooseSeatsOfNewestHolding chooses the seats of a key's newest holding, by swapping seats with an older holding if
 // necessary:
@@ -162,8 +162,7 @@ func (s *State) swapSeats(p *Pool, a, b *Holding) {
 	s.setHeld(occupant{holding: a}, b.Held)
 	s.setHeld(occupant{holding: b}, a.Held)
 	if a.Held.Count != b.Held.Count {
-		// Limits count a key's sessions with the cost of its oldest holding.
-		s.RecountLimits(p)
+		s.RecountLimits(p) // limits count a key's sessions with the cost of its oldest holding
 	}
 }
 
@@ -191,15 +190,13 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 		return
 	}
 	if s.usesEndedContract(p) {
-		ended := func(c *contracts.Contract) bool { return c.HasEnded(s.Now) }
-		for _, occ := range s.occupants(p, ended) {
-			movedOrEnded := done.Moved + uint64(len(done.Leases))
-			if movedOrEnded >= base.ExpireLimit || s.Recorder.NearlyFull() {
+		for _, occ := range s.occupants(p, s.hasEnded) {
+			if done.Moved+uint64(len(done.Leases)) >= base.ExpireLimit || s.Recorder.NearlyFull() {
 				s.setStockDue(p, s.Now.WallMs+1) // the next Expire continues
 				return
 			}
-			if slices.ContainsFunc(s.contractsOfCharge(p, occ.held.Charge), ended) { // and not only a successor
-				s.leaveEndedContracts(p, occ, ended, done)
+			if slices.ContainsFunc(s.contractsOfCharge(p, occ.held.Charge), s.hasEnded) { // and not only a successor
+				s.leaveEndedContracts(p, occ, done)
 			}
 		}
 		// Restock set DueMs to now, because seats of the ended contract were still in use.
@@ -231,13 +228,9 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 	// Take the requirements of this lease alone, even if it shares its seat with others.
 	ask := s.requestOf(occupant{product: occ.product, held: occ.held, lease: l})
 	mustLeave := func(c *contracts.Contract) bool {
-		inForce := !c.HasEnded(s.Now) && c.StartMs() <= s.Now.WallMs
-		leaseEndWallMs := l.EndsMs + s.Now.PauseMs
-		if !inForce || c.EndsMs() < leaseEndWallMs {
-			return true
-		}
 		bought, _ := c.ProductLine(line)
-		if overdrawn := s.UseOfLine(c.Key(), line).Used > bought.Quantity; overdrawn {
+		lapses := c.HasEnded(s.Now) || c.StartMs() > s.Now.WallMs || c.EndsMs() < l.EndsMs+s.Now.PauseMs
+		if lapses || s.UseOfLine(c.Key(), line).Used > bought.Quantity {
 			return true
 		}
 		wouldDeny := s.HasRule(rules.SeatsMoveAsRequests) && s.Fitness(c, ask) != contracts.ServesRequest

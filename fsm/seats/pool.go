@@ -2,6 +2,7 @@ package seats
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
@@ -74,7 +75,11 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	if !exists {
 		s.Counters.LastPool++
 		next.ID = s.Counters.LastPool
-		s.claimPoolName(next)
+		former := s.freePoolName(next.Name)
+		sameOwner := former != nil && former.Customer == s.CustomerOf(next.Contract) && former.Site == next.Site
+		if !sameOwner && s.HasRule(rules.CustomersAreApart) {
+			s.deletePoolUsage(next.Name) // another owner's pool may have left some
+		}
 	}
 	changed := new(fsmpb.PoolChanged)
 	s.applyExpiry(old, next, changed)
@@ -119,7 +124,7 @@ func (s *State) noteContractsHavePool(old, p *Pool) {
 			next.UsedByPool = true
 			s.contracts().SetContract(next)
 		}
-		if old == nil || !old.DrawsOn(c.Key()) { // the pool takes the place of a deleted one
+		if !old.DrawsOn(c.Key()) { // the pool takes the place of a deleted one
 			listed := func(product string) bool { return p.Product(product) != nil }
 			replaced := func(x *fsmpb.Sale) bool { return slices.ContainsFunc(x.Lines, listed) }
 			s.contracts().ReplaceSales(c.Key(), replaced)
@@ -193,8 +198,7 @@ func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
 type Pool struct {
 	// Pool is the operator's definition, with defaults filled in and lists sorted.
 	*fsmpb.Pool
-	// ID is never reused.
-	ID     uint64
+	ID     uint64 // it is never reused
 	Active bool
 	// Ended is set once a command has applied ValidUntilMs (rules P3, D4). PoolHasEnded also looks at the clock.
 	Ended     bool
@@ -211,8 +215,7 @@ type Pool struct {
 	Oversized bool
 	// privateGroups lists, sorted, the definition's groups that can only mean the customer's own (rule M3).
 	privateGroups []string
-	// lookup is derived from the definition by SetPool.
-	lookup poolLookup
+	lookup        poolLookup // SetPool derives it from the definition
 	store.Hashed
 }
 
@@ -370,7 +373,13 @@ func (s *State) SetPool(p *Pool) {
 	use.Pool = p
 	s.PoolUses.Set(p.ID, use)
 	if hadClasses != (len(p.MoreContracts) > 0) {
-		s.reindexClasses(p)
+		inPool := func(k PoolKey) bool { return k.Pool == p.ID }
+		for _, key := range slices.Collect(store.KeysWhile(s.leaseClasses, PoolKey{Pool: p.ID}, inPool)) {
+			s.leaseClasses.Keys.Delete(key)
+		}
+		for _, l := range s.PoolLeases(p, math.MaxInt) {
+			s.indexClass(store.Add, l)
+		}
 	}
 }
 

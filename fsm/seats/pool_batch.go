@@ -2,7 +2,6 @@ package seats
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 
@@ -47,8 +46,7 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 		return len(p.MoreContracts)
 	}
 	puts := slices.SortedFunc(slices.Values(cmd.Pools), func(a, b *fsmpb.PutPool) int {
-		byFlexibility := cmp.Compare(flexibility(a.Pool), flexibility(b.Pool))
-		return cmp.Or(byFlexibility, cmp.Compare(a.Pool.Name, b.Pool.Name))
+		return cmp.Or(flexibility(a.Pool)-flexibility(b.Pool), cmp.Compare(a.Pool.Name, b.Pool.Name))
 	})
 	return s.defineAllOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal { return s.storeUsingStandIns(b, puts) })
 }
@@ -108,8 +106,7 @@ func (s *State) storeUsingStandIns(batch *poolBatch, puts []*fsmpb.PutPool) *fsm
 // storeBatchPool is definePool for any kind of pool. The returned function also activates a new pool.
 func (s *State) storeBatchPool(o *fsmpb.Outcome, put *fsmpb.PutPool) (finish func()) {
 	if contracts.IsResourceContract(put.Pool.Contract) || len(put.Pool.Seats) > 0 {
-		// A resource pool exchanges no seats, so it is defined as if it were not in a batch.
-		s.PutAnyPool(o, put)
+		s.PutAnyPool(o, put) // a resource pool exchanges no seats, so it is defined as if it were not in a batch
 		return func() {}
 	}
 	adjustQueue := s.definePool(o, put)
@@ -129,8 +126,7 @@ func (s *State) swapPool(p *Pool) *Pool {
 	}
 	stored, _ := s.PoolTable.Get(p.Name)
 	s.countPool(store.Remove, stored)
-	// Store a copy, because SetPool modifies its argument, and a view of the state may still be reading p.
-	s.SetPool(store.Edit(p))
+	s.SetPool(store.Edit(p)) // SetPool modifies its argument, and a view may still be reading p
 	s.countPool(store.Add, p)
 	return stored
 }
@@ -164,8 +160,7 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	old, exists := t.PoolTable.Get(put.Pool.Name)
 	definition, err := NormalisePool(t.withFollowedSize(put.Pool))
 	if !exists || err != nil || contracts.IsResourceContract(old.Contract) {
-		// A new pool has no seats yet, an invalid definition will be refused, and a resource pool shares no seats.
-		return old
+		return old // the pool has no seats to exchange, or the definition will be refused
 	}
 	next := &Pool{Pool: definition}
 	reduced := store.Edit(old)
@@ -248,9 +243,8 @@ func (s *State) MoveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
 			return nil, refusal
 		}
 		if current+shift.gained <= shift.lost {
-			return nil, refusals.BadInput(fmt.Errorf(
-				"seats: pool %s has %d of %s and must keep at least one, so you can't move %d",
-				shift.Name, current, cmd.Product, shift.lost-shift.gained))
+			return nil, badInput("seats: pool %s has %d of %s and must keep at least one, so you can't move %d",
+				shift.Name, current, cmd.Product, shift.lost-shift.gained)
 		}
 		next := current + shift.gained - shift.lost
 		put := &fsmpb.PutPool{Pool: Resized(shift.Pool.Pool, cmd.Product, current, next, shift.Stock.GetUnits() != "")}
@@ -282,41 +276,31 @@ func (t *Tables) sumMovesByPool(moves []*fsmpb.SeatMove) ([]*poolShift, *fsmpb.R
 		return shifts[i]
 	}
 	for _, m := range moves {
-		from, to, refusal := t.poolsOfMove(m)
+		if err := plain.CheckRange("seats", m.GetSeats(), 1, signed.MaxQuantity); err != nil {
+			return nil, refusals.BadInput(err)
+		}
+		to, refusal := t.poolAtRevision(m.To, m.ToRevision)
 		if refusal != nil {
 			return nil, refusal
 		}
-		if from != nil {
+		if m.From != "" { // or else the seats are in no pool
+			from, refusal := t.poolAtRevision(m.From, m.FromRevision)
+			switch {
+			case refusal != nil:
+				return nil, refusal
+			case from == to:
+				return nil, badInput("to: seats can't be moved from a pool to itself")
+			case from.Shared:
+				return nil, badInput("from: pool %s is shared, so it has no allocated seats to move", from.Name)
+			case !slices.ContainsFunc(from.Contracts(), to.DrawsOn):
+				return nil, badInput("to: seats can only move within a contract, "+
+					"and pools %s and %s have no contract in common", from.Name, to.Name)
+			}
 			shiftOf(from).lost += m.Seats
 		}
 		shiftOf(to).gained += m.Seats
 	}
 	return shifts, nil
-}
-
-// poolsOfMove checks a move and returns its pools. from is nil for seats that are in no pool.
-func (t *Tables) poolsOfMove(m *fsmpb.SeatMove) (from, to *Pool, refusal *fsmpb.Refusal) {
-	if err := plain.CheckRange("seats", m.GetSeats(), 1, signed.MaxQuantity); err != nil {
-		return nil, nil, refusals.BadInput(err)
-	}
-	to, refusal = t.poolAtRevision(m.To, m.ToRevision)
-	if refusal != nil || m.From == "" {
-		return nil, to, refusal
-	}
-	from, refusal = t.poolAtRevision(m.From, m.FromRevision)
-	switch {
-	case refusal != nil:
-		return from, to, refusal
-	case from == to:
-		refusal = refusals.BadInput(errors.New("to: seats can't be moved from a pool to itself"))
-	case from.Shared:
-		refusal = refusals.BadInput(fmt.Errorf("from: pool %s is shared, so it has no allocated seats to move",
-			from.Name))
-	case !slices.ContainsFunc(from.Contracts(), to.DrawsOn):
-		refusal = refusals.BadInput(fmt.Errorf("to: seats can only move within a contract, "+
-			"and pools %s and %s have no contract in common", from.Name, to.Name))
-	}
-	return from, to, refusal
 }
 
 // poolAtRevision returns a pool if it has the expected revision (rule E4). 0 accepts any.
@@ -338,8 +322,7 @@ func (x *poolShift) amountBeforeMove(product string) (uint64, *fsmpb.Refusal) {
 	case entry == nil:
 		return 0, refusals.New(refusals.ProductNotInPool, "pool", x.Name, "product", product)
 	case units != "":
-		return 0,
-			refusals.BadInput(fmt.Errorf("product: pool %s counts units of %s, so move units instead", x.Name, units))
+		return 0, badInput("product: pool %s counts units of %s, so move units instead", x.Name, units)
 	case x.GetFollow() && !x.Shared:
 		// The size is the sum of all the pool's products, so count only what it has of this one.
 		return lists.Sum(x.Contracts(), func(key string) uint64 { return x.PromiseIn(key, product) }), nil
@@ -369,10 +352,9 @@ func Resized(old *fsmpb.Pool, product string, current, next uint64, inUnits bool
 		spec.Size += next - current
 	}
 	for _, entry := range spec.Products {
-		limitedOnlyBySize := entry.Cap == 0 || entry.Cap > old.Size
 		if entry.Name == product {
 			entry.Cap = next
-		} else if grows && limitedOnlyBySize {
+		} else if grows && (entry.Cap == 0 || entry.Cap > old.Size) {
 			entry.Cap = old.Size // the other products must not grow with the pool
 		}
 	}

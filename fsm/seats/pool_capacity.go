@@ -43,8 +43,17 @@ func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 		capacity := Capacity{LimitedBy: free[i].Why}
 		if !free[i].deniesAll {
 			supply := t.lineSupplyOf(p, product.Name)
-			capacity = t.capacityOfProduct(p, product, supply)
-			wanted = wanted.Plus(base.Quantities{{Name: supply.line, N: capacity.N}})
+			capacity = Capacity{N: p.capOf(product)}
+			if p.Monitoring != nil {
+				capacity.N = p.Size // the cap doesn't apply to users who check out from the monitored server
+			}
+			if supply.currentCapacity < capacity.N {
+				capacity = Capacity{N: supply.currentCapacity, LimitedBy: supply.limitedBy()}
+			}
+			if size := t.sizeInService(p); size < capacity.N {
+				capacity = Capacity{N: size, LimitedBy: refusals.NoneInService}
+			}
+			wanted = plus(wanted, supply.line, capacity.N)
 			supplied[supply.line] = max(supplied[supply.line], supply.currentLineCapacity)
 		}
 		products = append(products, capacity)
@@ -60,21 +69,6 @@ func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 	// If nothing else limits a product, the products' caps add up to less than the pool's size.
 	total.LimitedBy = cmp.Or(total.LimitedBy, refusals.NoneCaps)
 	return total, products
-}
-
-// capacityOfProduct returns the lowest of a product's cap, its supply, and the pool's seats that are in service.
-func (t *Tables) capacityOfProduct(p *Pool, product *fsmpb.PoolProduct, supply lineSupply) Capacity {
-	capacity := Capacity{N: p.capOf(product)}
-	if p.Monitoring != nil {
-		capacity.N = p.Size // the cap doesn't apply to users who check out from the monitored server
-	}
-	if supply.currentCapacity < capacity.N {
-		capacity = Capacity{N: supply.currentCapacity, LimitedBy: supply.limitedBy()}
-	}
-	if size := t.sizeInService(p); size < capacity.N {
-		capacity = Capacity{N: size, LimitedBy: refusals.NoneInService}
-	}
-	return capacity
 }
 
 // overuseAllowance returns how many seats are in use beyond the capacities of their products, or 0 if no product has
@@ -105,8 +99,7 @@ func (s *State) PoolsOfContracts(keys []string) (names []string) {
 
 // PendingRevisionStart returns when a contract's revision will take effect, or 0 if it is not pending.
 func (t *Tables) PendingRevisionStart(x *fsmpb.ContractStatus) int64 {
-	c, _ := t.ContractTable.Get(x.Id)
-	for _, w := range c.PendingRevisions() {
+	for _, w := range t.ContractNamed(x.Id).PendingRevisions() {
 		if w.Doc.Revision == x.Revision {
 			return w.StartMs()
 		}
@@ -150,11 +143,8 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		supply.maxLineCapacity += t.newSource(p, src.Contract, supply.line, 1).capacity
 
 		promisedToNobody := contracts.Excess(granted, allPools.promised)
-		promisedToPool := p.PromiseIn(key, supply.line)
-		supply.openToPool += min(promisedToPool+promisedToNobody, granted)
-
-		lineOverdrawn := allPools.inUse() > granted
-		supply.overdrawn = supply.overdrawn && (lineOverdrawn || t.exceedsOwnQuantity(key, product))
+		supply.openToPool += min(p.PromiseIn(key, supply.line)+promisedToNobody, granted)
+		supply.overdrawn = supply.overdrawn && (allPools.inUse() > granted || t.exceedsOwnQuantity(key, product))
 	}
 	supply.currentCapacity = min(used+supply.free, supply.maxCapacity)
 	supply.currentLineCapacity = min(used+freeOfLine, supply.maxLineCapacity)
@@ -164,9 +154,8 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 // usedOfLine returns how much of a product is in use in a pool. If the product uses units, the pool's other products of
 // the same line count too, because they share one supply.
 func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
-	usesUnits := line != product
 	for _, other := range t.UseOf(p).Products {
-		if other.Product == product || (usesUnits && t.lineOf(p, other.Product) == line) {
+		if other.Product == product || line != product && t.lineOf(p, other.Product) == line {
 			used += other.Used
 		}
 	}
@@ -296,7 +285,7 @@ func (t *Tables) supplies(p *Pool) (list []Supply) {
 func (p *Pool) allottedByLine(contract string) (allotted base.Quantities) {
 	for key, n := range p.allotments {
 		if key.contract == contract {
-			allotted = allotted.Plus(base.Quantities{{Name: key.line, N: n}})
+			allotted = plus(allotted, key.line, n)
 		}
 	}
 	return allotted

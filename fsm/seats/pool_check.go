@@ -78,8 +78,7 @@ func (s *State) checkAndAssignSupply(c *contracts.Contract, old, next *Pool) *fs
 func (s *State) promiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
 	for _, product := range next.Products {
 		line, granted := c.ProductLine(product.Name)
-		isNewInPool := old == nil || old.Product(product.Name) == nil
-		if !granted && isNewInPool {
+		if !granted && (old == nil || old.Product(product.Name) == nil) {
 			return refusals.New(refusals.ProductNotGranted, "contract", c.Key(), "product", product.Name)
 		}
 		had := old.PromiseIn(c.Key(), product.Name)
@@ -146,9 +145,13 @@ func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.R
 			return inUse(holder.product)
 		}
 	}
-	// Room today is not enough for a borrow. The contract must have room until the borrow ends.
-	if l := t.borrowWithoutRoom(p, to); l != nil {
-		return inUse(l.Product)
+	// Until a borrow ends, the contract needs room for it and for all that end later.
+	var total base.Quantities
+	for _, l := range slices.Backward(slices.Collect(t.borrowsAfter(p, t.Now.WallMs))) {
+		total = total.Plus(contractLinesOf(l.Product, l.Held.Charge, l.Held.Count))
+		if t.roomUntilMs(to, total, l.EndsMs) < l.EndsMs {
+			return inUse(l.Product)
+		}
 	}
 	return nil
 }
@@ -216,13 +219,11 @@ func (f poolField) value(p *fsmpb.Pool) uint64 {
 	return m.Get(field).Uint()
 }
 
-func checkPoolFields(p *fsmpb.Pool) error {
+func checkPoolFields(p *fsmpb.Pool) (err error) {
 	for _, f := range poolFields {
-		if err := plain.CheckRange(string(f.name), f.value(p), f.least, f.most); err != nil {
-			return err
-		}
+		err = cmp.Or(err, plain.CheckRange(string(f.name), f.value(p), f.least, f.most))
 	}
-	return nil
+	return err
 }
 
 func normaliseProducts(p *fsmpb.Pool) error {
@@ -263,30 +264,28 @@ func normaliseProduct(field string, product *fsmpb.PoolProduct) (reserved uint64
 		return 0, err
 	}
 	for i, r := range product.Reservations {
-		if err := normaliseReservation(field+".reservations."+r.GetName(), r); err != nil {
+		prefix := field + ".reservations." + r.GetName()
+		who, whoErr := WhoOf(r).normalised(prefix + ".")
+		r.Users = who.Users
+		r.Domains = who.domains
+		r.Groups = who.Groups
+		r.Machines = who.Machines
+		r.Networks = who.networks
+		sameName := func(x *fsmpb.Reservation) bool { return x.Name == r.Name }
+		twice := slices.ContainsFunc(product.Reservations[:i], sameName)
+		if err := cmp.Or(
+			signed.CheckName(prefix+".name", r.Name),
+			plain.CheckRange(prefix+".seats", r.Seats, 1, signed.MaxQuantity),
+			whoErr,
+			plain.ErrorIf(who.Len() == 0,
+				"%s: it must name at least one user, domain, group, machine or network", prefix),
+			plain.ErrorIf(twice, "%s.reservations: %s appears twice", field, r.Name),
+		); err != nil {
 			return 0, err
-		}
-		if slices.ContainsFunc(product.Reservations[:i], func(x *fsmpb.Reservation) bool { return x.Name == r.Name }) {
-			return 0, fmt.Errorf("%s.reservations: %s appears twice", field, r.Name)
 		}
 		reserved += r.Seats
 	}
 	return reserved, nil
-}
-
-func normaliseReservation(field string, r *fsmpb.Reservation) error {
-	who, whoErr := WhoOf(r).normalised(field + ".")
-	r.Users = who.Users
-	r.Domains = who.domains
-	r.Groups = who.Groups
-	r.Machines = who.Machines
-	r.Networks = who.networks
-	return cmp.Or(
-		signed.CheckName(field+".name", r.Name),
-		plain.CheckRange(field+".seats", r.Seats, 1, signed.MaxQuantity),
-		whoErr,
-		plain.ErrorIf(who.Len() == 0, "%s: it must name at least one user, domain, group, machine or network", field),
-	)
 }
 
 // Unreserve takes users out of a definition's reservations, and drops the reservations that then name nobody.
@@ -350,7 +349,7 @@ func (t *Tables) UsedOfQuota(quota *contracts.SiteQuota) (areas, products base.Q
 // usedOfQuotaByPool returns the most seats that a pool could grant, or its current use if that is higher.
 // This applies to shared pools too, although the contract sets no seats aside for them. p may be nil.
 func (t *Tables) usedOfQuotaByPool(quota *contracts.SiteQuota, p *Pool) (total base.Quantities) {
-	if p == nil || !p.DrawsOn(quota.Contract) || p.Site != quota.Site {
+	if !p.DrawsOn(quota.Contract) || p.Site != quota.Site {
 		return nil
 	}
 	total = p.allottedByLine(quota.Contract)
@@ -361,8 +360,7 @@ func (t *Tables) usedOfQuotaByPool(quota *contracts.SiteQuota, p *Pool) (total b
 	t.UseOf(stored).eachUsedLine(func(contract, line string, used uint64) {
 		// If p has no stock, and switches the stored pool to the quota's contract, all seats in use would switch too.
 		if contract == quota.Contract || p.Stock == nil {
-			inUse := base.Quantities{{Name: line, N: used}}
-			total = total.Plus(inUse.ExcessOver(total))
+			total = total.Plus(base.Quantities{{Name: line, N: used}}.ExcessOver(total))
 		}
 	})
 	return total

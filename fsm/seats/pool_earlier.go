@@ -59,7 +59,7 @@ func (s *State) meterPeakOnly(contract, product string, before uint64) {
 	s.setLineUse(contract, product, counts)
 }
 
-// overdraftAtPeak is overdraftAtChange before rules.MetersFollowContracts, which measured only at a new peak.
+// overdraftAtPeak measures the overdraft only at a new peak, as before rules.MetersFollowContracts.
 func overdraftAtPeak(c *contracts.Contract, line, row *Meter, before, after uint64) uint64 {
 	switch {
 	case row == nil:
@@ -96,8 +96,7 @@ func (t *Tables) EarlierShrinking(p *Pool) (first *Shrinking) {
 	for _, lineDemand := range t.demands(p) {
 		for _, c := range lineDemand.contracts {
 			endsMs := c.EndsMs()
-			foundEarlier := first != nil && first.AtMs <= endsMs
-			if endsMs >= poolEndsMs || foundEarlier {
+			if endsMs >= poolEndsMs || first != nil && first.AtMs <= endsMs {
 				continue
 			}
 			before := t.supplyAt(p, lineDemand, endsMs-1)

@@ -51,33 +51,26 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 	}
 	if err := cmp.Or(includeErr, excludeErr,
 		plain.CheckList(field+".include_emails", next.IncludeEmails, signed.CheckEmail),
-		plain.CheckList(field+".exclude_emails", next.ExcludeEmails, signed.CheckEmail),
-		checkIncludedNotExcluded(field, next)); err != nil {
+		plain.CheckList(field+".exclude_emails", next.ExcludeEmails, signed.CheckEmail)); err != nil {
 		return nil, err
+	}
+	for _, pair := range []struct{ includes, excludes []string }{
+		{in.domains, out.domains},
+		{slices.Concat(next.IncludeEmails, in.Users), NormaliseList(slices.Concat(next.ExcludeEmails, out.Users))},
+		{in.Groups, out.Groups},
+		{in.Machines, out.Machines},
+		{in.networks, out.networks},
+	} {
+		for _, entry := range pair.includes {
+			if sortedContains(pair.excludes, entry) {
+				return nil, fmt.Errorf("%s: %s is both included and excluded", field, entry)
+			}
+		}
 	}
 	if in.Len()+out.Len()+len(next.IncludeEmails)+len(next.ExcludeEmails) == 0 {
 		return nil, nil
 	}
 	return next, nil
-}
-
-func checkIncludedNotExcluded(field string, r *fsmpb.Restriction) error {
-	includedPeople := slices.Concat(r.IncludeEmails, r.IncludeUsers)
-	excludedPeople := NormaliseList(slices.Concat(r.ExcludeEmails, r.ExcludeUsers))
-	for _, pair := range []struct{ includes, excludes []string }{
-		{r.IncludeDomains, r.ExcludeDomains},
-		{includedPeople, excludedPeople},
-		{r.IncludeGroups, r.ExcludeGroups},
-		{r.IncludeMachines, r.ExcludeMachines},
-		{r.IncludeNetworks, r.ExcludeNetworks},
-	} {
-		for _, entry := range pair.includes {
-			if sortedContains(pair.excludes, entry) {
-				return fmt.Errorf("%s: %s is both included and excluded", field, entry)
-			}
-		}
-	}
-	return nil
 }
 
 // NormaliseList returns a list in lower case, sorted and without duplicates.
@@ -103,8 +96,7 @@ func checkDomain(field, domain string) error {
 	return nil
 }
 
-// domainOf returns the domain of an e-mail address, or "" if user has no @. It splits at the last
-// @, because the local part may contain one, and drops a trailing dot.
+// domainOf returns the domain of an e-mail address, or "". The local part may contain an @.
 func domainOf(user string) string {
 	at := strings.LastIndexByte(user, '@')
 	if at < 0 {
@@ -187,13 +179,11 @@ func (r *Requester) ExcludedBy(restriction *fsmpb.Restriction) string {
 	case r.inNetwork(restriction.ExcludeNetworks), r.ip == "" && len(restriction.ExcludeNetworks) > 0:
 		return "exclude_networks"
 	case r.IsOneOf(restriction.IncludeEmails), r.IsOneOf(restriction.IncludeUsers):
-		// A user who is included by name is allowed even if their domain is excluded.
-		return ""
+		return "" // a user who is included by name is allowed even if their domain is excluded
 	case matchDomain(restriction.ExcludeDomains, r.domain()):
 		return "exclude_domains"
 	case len(restriction.IncludeEmails)+Included(restriction).Len() > 0 && !r.Matches(Included(restriction)):
-		// Once a restriction includes anybody, it denies everybody else.
-		return "not_included"
+		return "not_included" // once a restriction includes anybody, it denies everybody else
 	}
 	return ""
 }

@@ -52,7 +52,12 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	for _, product := range p.Products {
 		free := t.countFree(p, product.Name)
 		free.Reserved = t.UseOf(p).ofProduct(product.Name).freeReserved
-		free.Dropped = free.Why != "" && t.contractsDroppedProduct(p, product.Name)
+		grants := func(c *contracts.Contract) bool {
+			line, _ := c.ProductLine(cmp.Or(c.Doc.Terms[product.Name].Uses, product.Name))
+			return line.Quantity+line.Overdraft > 0 && !c.HasEnded(t.Now)
+		}
+		free.Dropped = free.Why != "" && p.GetFollow() && !status.HasEnded &&
+			!slices.ContainsFunc(t.ContractsOfPool(p), grants)
 		status.Free = append(status.Free, free)
 	}
 	if p.Monitoring != nil {
@@ -71,15 +76,6 @@ func (t *Tables) PoolTerm(p *Pool) contracts.Period {
 	return slices.MaxFunc(lists.Map(t.ContractsOfPool(p), t.TermOf), func(a, b contracts.Period) int {
 		return cmp.Or(compareFlags(counts(a), counts(b)), cmp.Compare(a.UntilMs, b.UntilMs))
 	})
-}
-
-// contractsDroppedProduct reports whether a running pool follows contracts that no longer grant a product or its units.
-func (t *Tables) contractsDroppedProduct(p *Pool, product string) bool {
-	grants := func(c *contracts.Contract) bool {
-		line, _ := c.ProductLine(cmp.Or(c.Doc.Terms[product].Uses, product))
-		return line.Quantity+line.Overdraft > 0 && !c.HasEnded(t.Now)
-	}
-	return p.GetFollow() && !t.PoolHasEnded(p) && !slices.ContainsFunc(t.ContractsOfPool(p), grants)
 }
 
 // Full reports whether all seats are in use, offered or lingering. Reports, pages and metrics share this

@@ -29,9 +29,9 @@ const MaxMoreContracts = 15
 // Contracts returns the keys of the pool's contracts, in the order in which it draws on them.
 func (p *Pool) Contracts() []string { return append([]string{p.Contract}, p.MoreContracts...) }
 
-// DrawsOn reports whether a contract is one of the pool's.
+// DrawsOn reports whether a contract is one of the pool's. p may be nil.
 func (p *Pool) DrawsOn(contract string) bool {
-	return p.Contract == contract || slices.Contains(p.MoreContracts, contract)
+	return p != nil && (p.Contract == contract || slices.Contains(p.MoreContracts, contract))
 }
 
 // ContractsOfPool returns the pool's contracts, in the order in which it draws on them.
@@ -225,8 +225,8 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand)
 	unused := contracts.Excess(quota.Products.Get(d.line), taken.Get(d.line))
 	ownPart := t.usedOfQuotaByPool(quota, old).Get(d.line) // the pool can have again what it has now
 	if allowed := ownPart + unused; allowed < available {
-		available = allowed
 		d.exceededQuota = quota
+		return allowed
 	}
 	return available
 }
@@ -295,7 +295,7 @@ func (s *State) RestockSite(quota *contracts.SiteQuota) {
 // RestockAll restocks all pools after the clock was set back, because contracts may have to start again (rule D5).
 func (s *State) RestockAll() {
 	for _, name := range s.PoolTable.Rows.Keys() {
-		if p, _ := s.PoolTable.Get(name); p.Stock != nil {
+		if p := s.PoolDefinition(name); p.Stock != nil {
 			p = s.Restock(p)
 			s.withdrawDisallowedOffers(p)
 			s.WakeContracts(p.Contracts()...)
@@ -346,16 +346,15 @@ func (s *State) droppedContractsRefusal(old, next *Pool) *fsmpb.Refusal {
 }
 
 func keepsAnyContract(old, next *Pool) bool {
-	return old != nil && slices.ContainsFunc(old.Contracts(), next.DrawsOn)
+	return slices.ContainsFunc(next.Contracts(), old.DrawsOn)
 }
 
 func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, key := range next.Contracts() {
-		c, ok := s.ContractTable.Get(key)
-		switch {
-		case !ok:
+		switch c := s.ContractNamed(key); {
+		case c == nil:
 			return refusals.New(refusals.ContractNotFound, "contract", key)
-		case c.HasEnded(s.Now) && (old == nil || !old.DrawsOn(key)):
+		case c.HasEnded(s.Now) && !old.DrawsOn(key):
 			return c.EndedRefusal()
 		}
 	}
@@ -395,12 +394,17 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 		units = append(units, s.definingContract(next, product.Name).Doc.Terms[product.Name].Uses)
 		gainsProduct = gainsProduct || !hadProduct
 	}
-	if refusal := mixedUnitsRefusal(next, units); gainsProduct && refusal != nil {
-		return refusal
+	if first := slices.IndexFunc(units, func(name string) bool { return name != "" }); first >= 0 && gainsProduct {
+		for i, product := range next.Products {
+			if units[i] != units[first] && product.Name != units[first] { // the units are a product too
+				return badInput("products: %s costs units of %s and %s does not, so they can't share a pool size; "+
+					"give each its own pool", next.Products[first].Name, units[first], product.Name)
+			}
+		}
 	}
 	for _, c := range s.ContractsOfPool(next) {
 		grants := func(x *fsmpb.PoolProduct) bool { _, ok := c.Doc.Products[x.Name]; return ok }
-		if (old == nil || !old.DrawsOn(c.Key())) && !slices.ContainsFunc(next.Products, grants) {
+		if !old.DrawsOn(c.Key()) && !slices.ContainsFunc(next.Products, grants) {
 			return refusals.New(refusals.ProductNotGranted, "contract", c.Key(), "product", next.Products[0].Name)
 		}
 	}
@@ -417,27 +421,8 @@ func (s *State) productCountingRefusal(old, next *Pool, product string, hadProdu
 	for _, c := range s.ContractsOfPool(next) {
 		alreadyCombined := hadProduct && old.DrawsOn(c.Key()) && old.DrawsOn(lead.Key())
 		if !alreadyCombined && s.countsDifferently(next, c, product) {
-			return refusals.BadInput(fmt.Errorf(
-				"more_contracts: product %s has a different model, seat, sessions or units "+
-					"in %s and %s; give each contract its own pool", product, lead.Key(), c.Key()))
-		}
-	}
-	return nil
-}
-
-// mixedUnitsRefusal refuses a pool whose products don't all count in the same units. units[i] names the units that
-// next.Products[i] costs, or is "". The units are themselves a product, which may be in the pool too.
-func mixedUnitsRefusal(next *Pool, units []string) *fsmpb.Refusal {
-	firstWithUnits := slices.IndexFunc(units, func(name string) bool { return name != "" })
-	if firstWithUnits < 0 {
-		return nil
-	}
-	poolUnits := units[firstWithUnits]
-	for i, product := range next.Products {
-		if units[i] != poolUnits && product.Name != poolUnits {
-			return refusals.BadInput(fmt.Errorf(
-				"products: %s costs units of %s and %s does not, so they can't share a pool size; "+
-					"give each its own pool", next.Products[firstWithUnits].Name, poolUnits, product.Name))
+			return badInput("more_contracts: product %s has a different model, seat, sessions or units "+
+				"in %s and %s; give each contract its own pool", product, lead.Key(), c.Key())
 		}
 	}
 	return nil
@@ -462,8 +447,7 @@ func (s *State) demandRefusal(old, next *Pool, d *demand, oldDemands []*demand) 
 	if quota := d.exceededQuota; quota != nil {
 		_, taken := s.UsedOfQuota(quota)
 		limit := quota.Products.Get(d.line)
-		missing := d.wanted - d.covered
-		asked := max(taken.Get(d.line), limit) + missing // the quota that the site would need
+		asked := max(taken.Get(d.line), limit) + d.wanted - d.covered // the quota that the site would need
 		return refusals.New(refusals.ShareExceeded, "contract", quota.Contract, "site", quota.Site,
 			"line", d.line, "asked", asked, "max", limit)
 	}

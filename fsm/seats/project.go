@@ -56,7 +56,15 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 	if cmd.Product != project.Product {
 		// Either the old or the new product is mono, so a project that can be converted has one connection.
 		connection := s.sessionsOf(project.Key(), 1)[0]
-		d := s.Decide(Request{Ask: s.conversionAsk(cmd, l), purpose: forConversion, converts: connection})
+		ask := &fsmpb.Checkout{
+			Pool: cmd.Pool, Product: cmd.Product, Project: cmd.Project, Count: 1,
+			User: l.User, Client: l.Client, Holder: cmd.Holder,
+		}
+		if s.HasRule(rules.PoolsKnowWhoAsks) {
+			ask.Logins = true
+			l.details().copyOriginTo(ask)
+		}
+		d := s.Decide(Request{Ask: ask, purpose: forConversion, converts: connection})
 		if refusal := d.Refusal(); refusal != nil {
 			return nil, refusal
 		}
@@ -64,17 +72,6 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 		s.markDenialsServed(d.pool, cmd.Product, l, s.Now.WallMs)
 	}
 	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: project.Proto()}}, nil
-}
-
-func (s *State) conversionAsk(cmd *fsmpb.ConvertProject, l *Lease) *fsmpb.Checkout {
-	ask := &fsmpb.Checkout{
-		Pool: cmd.Pool, Product: cmd.Product, Project: cmd.Project, Count: 1,
-		User: l.User, Client: l.Client, Holder: cmd.Holder, Logins: s.HasRule(rules.PoolsKnowWhoAsks),
-	}
-	if details := l.Details; details != nil && s.HasRule(rules.PoolsKnowWhoAsks) {
-		details.copyOriginTo(ask)
-	}
-	return ask
 }
 
 func (c *Claim) conversionRefusal() *fsmpb.Refusal {
@@ -114,7 +111,16 @@ func (s *State) convertToken(d *Decision, project *Holding) *Holding {
 	s.changeUse(d.pool, project.Product, project.Held.freedDelta())
 	s.makeMoves(d.moves)
 	s.changeUse(d.pool, d.product.Name, d.seats.takenDelta())
-	s.recordConversion(d, project)
+	record := func(product string, taken int64) {
+		*s.Recorder.add() = fsmpb.SeatChange{
+			Event: ProjectConverted, Seats: taken,
+			Pool: d.pool.Name, Product: product, User: d.Ask.User, Client: d.Ask.Client, Project: d.Ask.Project,
+		}
+	}
+	if s.Recorder.Outcome != nil {
+		record(project.Product, -s.recordedWeight(project.Held))
+		record(d.product.Name, s.recordedWeight(d.seats))
+	}
 
 	s.tallyLease(store.Remove, d.converts)
 	next := store.Edit(project)

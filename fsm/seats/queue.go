@@ -49,8 +49,7 @@ type scannedQueue struct {
 	blockedLanes []productLane
 	// reservationsCompete is true if a ticket waits for a seat that several reservations compete for.
 	reservationsCompete bool
-	// reservationsNeedingRoom has the reservations of tickets that wait for a named resource, and also need room in the
-	// pool.
+	// reservationsNeedingRoom has those of the tickets that wait for a named resource, and for room in the pool.
 	reservationsNeedingRoom []string
 	limits                  limitQueue
 }

@@ -141,8 +141,7 @@ func (t *Tables) isForOtherHolder(l *Lease, ask *fsmpb.Checkout) bool {
 		ShortHostName(l.hostName()) != ShortHostName(machineOf(ask))
 }
 
-// resourcesStillSuit reports whether a lease's shared resources are in the pool, in service, and the ones that were
-// asked for.
+// resourcesStillSuit reports whether a lease's resources are in the pool, in service, and the ones asked for.
 func (p *Pool) resourcesStillSuit(l *Lease, ask *fsmpb.Checkout) bool {
 	removed := func(n uint32) bool { return p.resourceNumbered(n) == nil }
 	return p.canReuse(l, ask) && !slices.ContainsFunc(l.ResourceNumbers(), removed)

@@ -83,8 +83,7 @@ func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Re
 	old, exists := t.PoolTable.Get(cmd.Pool.Name)
 	outdated := exists && cmd.Expected != 0 && cmd.Expected != old.Revision
 	if !exists || cmd.Create || outdated {
-		// There is nothing to inherit: either the pool is new, or putPool is going to refuse the command.
-		old = &Pool{Pool: new(fsmpb.Pool)}
+		old = &Pool{Pool: new(fsmpb.Pool)} // either the pool is new, or putPool is going to refuse the command
 	}
 	cmd = store.Clone(cmd)
 	next := &Pool{Pool: cmd.Pool}
@@ -166,36 +165,29 @@ func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
 			seat.Number = nextNumber
 			nextNumber++
 		}
-		t.inheritOutOfService(seat, old)
+		// A nil note keeps the stored one, and an empty note puts the seat back into service. A resource that only
+		// takes over the number of a broken one is not broken itself.
+		oldSeat := cmp.Or(old.lookup.resources[seat.Name], old.resourceNumbered(seat.Number))
+		nameDiffers := seat.Name != "" && oldSeat.GetName() != "" && seat.Name != oldSeat.Name
+		if seat.OutOfService == nil && oldSeat != nil && (!nameDiffers || !t.HasRule(rules.FaultsStayWithNames)) {
+			seat.OutOfService = oldSeat.OutOfService
+		}
+		if seat.GetOutOfService() == "" {
+			seat.OutOfService = nil
+		}
 	}
 	return nil
-}
-
-// inheritOutOfService sets the note that says why a seat is out of service. In a command, nil keeps the stored note,
-// and an empty note puts the seat back into service.
-func (t *Tables) inheritOutOfService(seat *fsmpb.OwnSeat, old *Pool) {
-	oldSeat := cmp.Or(old.lookup.resources[seat.Name], old.resourceNumbered(seat.Number))
-	// A resource that only takes over the number of a broken one is not broken itself.
-	nameDiffers := seat.Name != "" && oldSeat.GetName() != "" && seat.Name != oldSeat.Name
-	isOtherResource := nameDiffers && t.HasRule(rules.FaultsStayWithNames)
-	if seat.OutOfService == nil && oldSeat != nil && !isOtherResource {
-		seat.OutOfService = oldSeat.OutOfService
-	}
-	if seat.GetOutOfService() == "" {
-		seat.OutOfService = nil
-	}
 }
 
 // PutAnyPool creates or changes a pool of a vendor's seats, or a resource pool.
 func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	switch {
 	case cmd.Pool.GetFollow() && contracts.IsResourceContract(cmd.Pool.Contract):
-		o.Refusal = refusals.BadInput(errors.New("follow: this pool has no vendor's contract; give it a size"))
+		o.Refusal = badInput("follow: this pool has no vendor's contract; give it a size")
 	case contracts.IsResourceContract(cmd.Pool.GetContract()) && s.HasRule(rules.VendorsAreMany):
 		s.putResourcePool(o, cmd)
 	case len(cmd.Pool.GetSeats()) > 0:
-		o.Refusal = refusals.BadInput(errors.New("seats: only a resource pool can list its seats, " +
-			"and this pool has a vendor's contract"))
+		o.Refusal = badInput("seats: only a resource pool can list its seats, and this pool has a vendor's contract")
 	default:
 		s.putPool(o, cmd)
 	}
@@ -220,8 +212,7 @@ func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 		return
 	}
 	// putPool checks the pool against its contract. So store the contract first, and undo that if putPool refuses.
-	old, _ := s.ContractTable.Get(spec.Contract)
-	next := builtInContractOf(spec)
+	old, next := s.ContractNamed(spec.Contract), builtInContractOf(spec)
 	s.swapContract(old, next)
 	s.putPool(o, cmd)
 	switch {
@@ -241,8 +232,7 @@ func builtInContractOf(p *fsmpb.Pool) *contracts.Contract {
 	return contracts.NewResourceContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
 }
 
-// checkResourcePool checks the definition of a pool with a built-in contract. monitored is the stored pool, if that is
-// a monitored one.
+// checkResourcePool checks a pool with a built-in contract. monitored is the stored pool, if that is a monitored one.
 func checkResourcePool(p *fsmpb.Pool, monitored *Pool) error {
 	switch product := p.Products[0]; {
 	case p.Contract != contracts.ResourceContractKey(p.Name) || len(p.MoreContracts) > 0:
@@ -273,16 +263,6 @@ func (s *State) swapContract(old, next *contracts.Contract) {
 	}
 	s.ContractTable.Set(&s.Checksum, next.Key(), next)
 	s.IndexContract(store.Add, next)
-}
-
-// dropBuiltInContract deletes the contract of a deleted resource pool, and the contract's usage meters, since no vendor
-// bills for them. It does nothing if p still exists, or has a vendor's contract.
-func (s *State) dropBuiltInContract(p *Pool) {
-	if _, exists := s.PoolTable.Get(p.Name); !exists && contracts.IsResourceContract(p.Contract) {
-		c, _ := s.ContractTable.Get(p.Contract)
-		s.swapContract(c, nil)
-		store.DeleteWithPrefix(&s.Checksum, s.MeterTable, store.NameKey(p.Contract, ""))
-	}
 }
 
 func normaliseResource(seat *fsmpb.OwnSeat) error {

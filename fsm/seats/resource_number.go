@@ -207,12 +207,11 @@ func (t *Tables) holderOfResource(pool uint64, n uint32) (lease uint64, taken bo
 	return x.leaseID, taken
 }
 
-// lowestFreeResource returns 1, or else the first gap, which is a free number after a taken one.
+// lowestFreeResource returns 1, or else the first gap. There is one, after the highest taken number.
 func (t *Tables) lowestFreeResource(pool uint64) uint32 {
 	if _, taken := t.holderOfResource(pool, 1); !taken {
 		return 1
 	}
-	// The search always succeeds, because the number after the highest taken one is a gap.
 	gap, _ := t.SeatNumberGaps.FirstFrom(resourceKey{pool: pool, number: 1})
 	return gap.number
 }

@@ -196,7 +196,11 @@ func (r *restore) copyLeases() {
 	}
 	for _, l := range r.present.LeaseTable.Rows.Scan {
 		old, p := r.present.PoolByID(l.PoolID), targets[l.PoolID]
-		if p == nil || renumbers(old, p, l.ResourceNumbers()) {
+		renumbered := func(n uint32) bool {
+			same := p.lookup.resources[old.resourceNumbered(n).GetName()]
+			return same != nil && same.Number != n
+		}
+		if p == nil || slices.ContainsFunc(l.ResourceNumbers(), renumbered) {
 			r.noteLost(l)
 			continue
 		}
@@ -217,13 +221,6 @@ func (r *restore) copyLeases() {
 			_ = r.LoadHolding(record)
 		}
 	}
-}
-
-func renumbers(old, p *Pool, numbers []uint32) bool {
-	return slices.ContainsFunc(numbers, func(n uint32) bool {
-		same := p.lookup.resources[old.resourceNumbered(n).GetName()]
-		return same != nil && same.Number != n
-	})
 }
 
 // chargeIn returns the charge with which seats of the pool old count against the same contracts in p.
@@ -417,11 +414,10 @@ func (c *Claim) supersededLease() *Lease {
 	if !t.isForgotten(replaced.Lease) || c.Ask.BorrowDays > 0 {
 		return nil
 	}
-	restoredAtMs := t.Meta.LostLeases.WallMs
 	for _, number := range replaced.SeatNumbers {
 		id, _ := t.holderOfResource(c.pool.ID, number)
 		l, taken := t.LeaseTable.Get(id)
-		if taken && id < replaced.Lease && !l.Borrow && t.lastHeardMs(l) < restoredAtMs {
+		if taken && id < replaced.Lease && !l.Borrow && t.lastHeardMs(l) < t.Meta.LostLeases.WallMs {
 			return l
 		}
 	}

@@ -28,24 +28,15 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 	switch body.GetKind().(type) {
 	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_ActivatePool, *fsmpb.Body_MoveSeats:
-		for _, item := range o.GetBulk().GetOutcomes() {
-			s.refreshPoolResult(item)
+		for _, item := range append([]*fsmpb.Outcome{o}, o.GetBulk().GetOutcomes()...) {
+			if result := item.GetPool(); result != nil {
+				p := s.PoolByID(result.Pool.Id)
+				result.Use = s.poolUseProto(p) // new offers may have changed it
+				if p.GetFollow() {
+					result.Pool = p.Proto() // its size and products may have changed too (rule P11)
+				}
+			}
 		}
-		s.refreshPoolResult(o)
-	}
-}
-
-// refreshPoolResult updates the pool that an outcome shows, if any, because new offers may have changed its use.
-func (s *State) refreshPoolResult(o *fsmpb.Outcome) {
-	result := o.GetPool()
-	if result == nil {
-		return
-	}
-	p := s.PoolByID(result.Pool.Id)
-	result.Use = s.poolUseProto(p)
-	if p.GetFollow() {
-		// The pool's size and products follow what the customer has bought, so they may have changed too (rule P11).
-		result.Pool = p.Proto()
 	}
 }
 
@@ -85,7 +76,7 @@ func (s *State) inviteTo(p *Pool, ask *fsmpb.Checkout) {
 	if ask == nil {
 		s.updatePoolInvitations(p)
 	} else {
-		s.updateInvitations(p, ask, frontOfQueue)
+		s.updateInvitations(p, ask, false)
 	}
 }
 

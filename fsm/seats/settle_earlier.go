@@ -99,9 +99,8 @@ func (s *State) WakePassing() {
 // checkout that a limit has just sent to the queue, and that may be able to share its user's lingering seat.
 func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 	ticket, _ := s.TicketTable.Get(o.GetTicket().GetTicket().GetId())
-	checkoutWasQueued := ticket.IsWaiting() && body.GetCheckout() != nil
-	anyPoolHasLimits := s.LimitCount > 0 // even limits in another pool cause the result to be refreshed
-	if checkoutWasQueued && anyPoolHasLimits {
+	// Even limits in another pool cause the result to be refreshed.
+	if ticket.IsWaiting() && body.GetCheckout() != nil && s.LimitCount > 0 {
 		if p := s.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
 			s.inviteTo(p, ticket.Ask)
 		}

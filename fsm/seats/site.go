@@ -58,8 +58,7 @@ func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, over
 }
 
 func (l *Lease) mayBeInUseAt(node string, leaseNowMs int64) bool {
-	current := l.HomeNodes.Anchors[0] // former home nodes come after it
-	return current.Node == node && l.keptUntilMs() > leaseNowMs
+	return l.HomeNodes.Anchors[0].Node == node && l.keptUntilMs() > leaseNowMs // former home nodes come later
 }
 
 // FirstLossMs returns the wall time at which the first program loses its seat if its home node stays isolated, or 0

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -73,25 +72,20 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 	unusedBought := contracts.Excess(line.Quantity, allPools.Used)
 	src.freeInLine = min(src.leftByOtherPools, contracts.Excess(withOverdraft, allPools.Used))
 	src.free = [tierCount]uint64{min(src.unusedPromise, unusedBought), min(leftOfBought, unusedBought), src.freeInLine}
-	if lineName != product {
-		t.capSourceAtProductSeats(&src, product)
+	if lineName == product {
+		return src
+	}
+
+	// The contract may also limit the number of seats of a product that is priced in units.
+	if own, _ := c.ProductLine(product); own.Quantity > 0 {
+		inUnits := func(seats uint64) uint64 { return min(seats, math.MaxInt32) * cost } // it must not overflow
+		seatsUsed := t.UseOfLine(key, product).Used
+		for tier, quantity := range [tierCount]uint64{own.Quantity, own.Quantity, own.Quantity + own.Overdraft} {
+			src.free[tier] = min(src.free[tier], inUnits(contracts.Excess(quantity, seatsUsed)))
+		}
+		src.capacity = min(src.capacity, inUnits(own.Quantity+own.Overdraft))
 	}
 	return src
-}
-
-// capSourceAtProductSeats lowers a source's units if the contract also limits the product's number of seats.
-func (t *Tables) capSourceAtProductSeats(src *source, product string) {
-	line, _ := src.ProductLine(product)
-	if line.Quantity == 0 {
-		return
-	}
-	inUnits := func(seats uint64) uint64 { return min(seats, math.MaxInt32) * src.cost } // it must not overflow
-	used := t.UseOfLine(src.Key(), product).Used
-	withOverdraft := line.Quantity + line.Overdraft
-	for tier, quantity := range [tierCount]uint64{line.Quantity, line.Quantity, withOverdraft} {
-		src.free[tier] = min(src.free[tier], inUnits(contracts.Excess(quantity, used)))
-	}
-	src.capacity = min(src.capacity, inUnits(withOverdraft))
 }
 
 // leadContract returns the first of a pool's contracts that serves a request. If none does, it returns the one that
@@ -132,20 +126,6 @@ func (t *Tables) definingContract(p *Pool, product string) *contracts.Contract {
 		return t.LastContract(p)
 	}
 	return t.leadContract(p, &fsmpb.Checkout{Product: product})
-}
-
-// describeGrantingContracts names the contracts of a pool that would grant a request, or returns "" if all would.
-func (t *Tables) describeGrantingContracts(p *Pool, ask *fsmpb.Checkout) string {
-	if len(p.MoreContracts) == 0 {
-		return ""
-	}
-	lead := t.leadContract(p, ask)
-	denies := func(key string) bool { return !t.WouldGrant(t.ContractNamed(key), lead, ask) }
-	keys := slices.DeleteFunc(p.Contracts(), denies)
-	if len(keys) > len(p.MoreContracts) {
-		return ""
-	}
-	return strings.Join(keys, " and ")
 }
 
 // chargeAllows reports whether the contracts to which some seats are charged would grant a request, and one proof
@@ -213,8 +193,7 @@ func (t *Tables) sourcesUnder(p *Pool, lead *contracts.Contract, ask *fsmpb.Chec
 	return list
 }
 
-// insertInGroup inserts src at the end of the first group that has the same cost and no conflicting source. If there is
-// no such group, src starts a new one at the end.
+// insertInGroup appends src to the first group with the same cost and no conflicting source, or starts a new group.
 func (g sources) insertInGroup(src source, conflicts func(source) bool) sources {
 	src.startsGroup = true
 	position := 0
@@ -285,7 +264,7 @@ func (g sources) split(weight uint64, lastTier int) (parts base.Quantities) {
 	for tier := range tierCount {
 		for _, src := range g {
 			more := min(missing, src.free[tier]-parts.Get(src.Key()))
-			parts = parts.Plus(base.Quantities{{Name: src.Key(), N: more}})
+			parts = plus(parts, src.Key(), more)
 			missing -= more
 		}
 	}

@@ -3,7 +3,6 @@ package seats
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"iter"
 	"slices"
 	"strings"
@@ -32,7 +31,7 @@ const (
 	// StandbyTTLMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
 	// can't release the leases of its former process.
 	StandbyTTLMs = 15_000
-	// When a contract ends, its leases move to the pool's other contracts, and need free seats there.
+	// When a contract ends, its leases move to the pool's other contracts, and need free seats there (rule U1).
 	// standbyReleaseLeadMs is how long before that the pool gives up its standby seats.
 	standbyReleaseLeadMs = 60_000
 )
@@ -56,7 +55,6 @@ func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySe
 			keep = append(keep, l)
 		}
 	}
-	// Take further seats until the site has enough, or none is spare.
 	for _, p := range s.poolsIn(s.standbyPools, site) {
 		for _, product := range p.Products {
 			for s.takeStandby(node, &fsmpb.StandbySeat{Pool: p.Name, Product: product.Name}) {
@@ -77,35 +75,18 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	// pending has the handle hashes in cmd.Keep that have not been processed yet.
-	pending := map[string]bool{}
+	pending, released := map[string]bool{}, map[string]bool{} // by handle hash; pending ones have yet to be processed
 	for _, seat := range cmd.Keep {
 		pending[string(seat.GetHolder())] = true
 	}
-	s.renewOrReleaseStandby(node, pending, cmd.Release)
-	// Waiting requests get the released seats before any new standby lease does.
-	s.ServeQueues()
-	for _, seat := range cmd.Keep {
-		if pending[string(seat.GetHolder())] && len(seat.GetHolder()) == HandleHashSize {
-			s.takeStandby(node, seat)
-			delete(pending, string(seat.Holder))
-		}
-	}
-	return &fsmpb.Outcome_StandbyKept{StandbyKept: &fsmpb.AnchorStatus{ClockMs: s.Now.LeaseMs()}}, nil
-}
-
-// renewOrReleaseStandby goes through a node's existing standby leases. It ends those whose handle hashes are in
-// release, and renews those in pending. Afterwards, pending has only the hashes without a lease.
-func (s *State) renewOrReleaseStandby(node string, pending map[string]bool, release [][]byte) {
-	released := map[string]bool{}
-	for _, handleHash := range release {
+	for _, handleHash := range cmd.Release {
 		released[string(handleHash)] = true
 	}
 	for _, l := range s.StandbyAt(node) {
 		handleHash := string(l.HandleHash[:])
 		switch {
 		case l.Withdrawn():
-			// The lease ends when the node confirms that it has stopped extending it (rule S4).
+		// The lease ends when the node confirms that it has stopped extending it (rule S4).
 		case released[handleHash]:
 			s.EndLease(l, CauseReturned, ByHolder)
 		case !s.LeaseHasEnded(l):
@@ -120,6 +101,15 @@ func (s *State) renewOrReleaseStandby(node string, pending map[string]bool, rele
 		}
 		delete(pending, handleHash)
 	}
+	// Waiting requests get the released seats before any new standby lease does.
+	s.ServeQueues()
+	for _, seat := range cmd.Keep {
+		if pending[string(seat.GetHolder())] && len(seat.GetHolder()) == HandleHashSize {
+			s.takeStandby(node, seat)
+			delete(pending, string(seat.Holder))
+		}
+	}
+	return &fsmpb.Outcome_StandbyKept{StandbyKept: &fsmpb.AnchorStatus{ClockMs: s.Now.LeaseMs()}}, nil
 }
 
 // editStandby returns a copy of a standby lease whose details may be changed.
@@ -188,8 +178,7 @@ func (t *Tables) StandbySeats(p *Pool, product, site string, spent []uint64) (re
 func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		if cmp.Or(l.Held.Charge.GetUnits(), l.Product) == line {
-			byContract := base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count))
-			n += byContract.Get(contract)
+			n += base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count)).Get(contract)
 		}
 	}
 	return n
@@ -223,8 +212,7 @@ func (t *Tables) RecallableStandby() []*Lease {
 }
 
 // StandbyToRecallFor returns the recallable leases whose release may free a seat for a request, the most promising
-// first. These are the leases of the requested product, and those whose pool shares a contract with the requested pool.
-// Either name may be empty. Without a pool, all recallable leases are returned.
+// first. Either name may be empty. Without a pool, it returns all recallable leases.
 func (t *Tables) StandbyToRecallFor(pool, product string) []*Lease {
 	p := t.PoolDefinition(pool)
 	list := t.RecallableStandby()
@@ -294,8 +282,7 @@ func normaliseStandby(field string, product *fsmpb.PoolProduct) error {
 	return err
 }
 
-// standbyRefusal refuses a change to a pool in which a hosted customer raises a number of standby seats. All customers
-// of the cluster share maxStandby, so one of them could use it up. old is nil for a new pool.
+// standbyRefusal keeps a hosted customer from raising a number of standby seats, because all share maxStandby.
 func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
 	if s.Command.GetCustomer() == "" {
 		return nil
@@ -305,7 +292,7 @@ func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
 			return old == nil || q.N > standbyFor(old.Product(product.Name), q.Name)
 		}
 		if slices.ContainsFunc(product.Standby, raised) {
-			return refusals.BadInput(errors.New("standby: only the operator of the license server can set this"))
+			return badInput("standby: only the operator of the license server can set this")
 		}
 	}
 	return nil
@@ -315,8 +302,9 @@ func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
 // none, or if the site needs no further standby seat.
 func (t *Tables) decideSpareSeat(site, pool, product string) *Decision {
 	p := t.PoolDefinition(pool)
+	endsSoon := func(c *contracts.Contract) bool { return !c.Ended && c.EndsMs() < t.Now.WallMs+standbyReleaseLeadMs }
 	// Without a partition grace period, an isolated node could not keep the lease alive.
-	if p == nil || p.RideOut == 0 || t.expectsMoves(p) {
+	if p == nil || p.RideOut == 0 || len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), endsSoon) {
 		return nil
 	}
 	existing, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
@@ -335,14 +323,6 @@ func (t *Tables) decideSpareSeat(site, pool, product string) *Decision {
 }
 
 func standbyKey(pool, product, site string) string { return pool + "\x00" + product + "\x00" + site }
-
-// expectsMoves reports whether one of a pool's contracts is about to end, so that its leases will need free seats in
-// the pool's other contracts (rule U1).
-func (t *Tables) expectsMoves(p *Pool) bool {
-	return len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool {
-		return !c.Ended && c.EndsMs() < t.Now.WallMs+standbyReleaseLeadMs
-	})
-}
 
 // fitsWithoutOverdraft reports whether seats that aren't counted yet fit into what their contracts have left.
 func (t *Tables) fitsWithoutOverdraft(p *Pool, product string, held SeatCount) bool {
@@ -406,39 +386,25 @@ func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refu
 	return nil, nil
 }
 
-// AssignStandby gives a standby lease its user. If the lease has ended, it only records its grant, use and end.
+// AssignStandby gives a standby lease its user, and revokes it if they are blocked. If the lease has ended, it only
+// records its grant, use and end.
 func (s *State) AssignStandby(request *fsmpb.OutageRequest) {
 	ask := request.Ask
 	old, exists := s.LeaseTable.Get(request.Lease)
-	switch {
-	case !exists && !request.Reloaded: // after a reload, an earlier report may have counted this use
+	if !exists && !request.Reloaded { // after a reload, an earlier report may have counted this use
 		l := &Lease{ID: request.Lease, Pool: ask.Pool, Product: ask.Product}
 		l.Details = &LeaseDetails{CostCentre: ask.CostCentre}
 		s.copyReportedUse(l, request)
 		s.recordLease(StandbyGranted, NoCause, l, 0) // the lease is never stored, so it takes no seat
 		s.meterOutage(request, l, s.Now.WallMs)
 		s.recordLease(LeaseEnded, CauseRanOut, l, 0)
-	case !exists, old.IsExternal(): // an external lease can have UnnamedUser too
-	case old.User == UnnamedUser && bytes.Equal(old.HandleHash[:], ask.Holder):
-		next := store.Edit(old)
-		s.copyReportedUse(next, request)
-		s.storeReportedStandby(request, old, next)
 	}
-}
-
-func (s *State) copyReportedUse(l *Lease, request *fsmpb.OutageRequest) {
-	l.User = plain.Lower(request.Ask.User)
-	l.Client = request.Ask.Client
-	// The times of the grant and of the last renewal come from the node's clock, and must not lie in the future.
-	l.SinceMs = min(max(request.AtMs, 0), s.Now.WallMs)
-	l.HeardMs = min(max(request.HeardMs, l.HeardMs), s.Now.WallMs)
-}
-
-// storeReportedStandby replaces old, a lease without a known user, with next, which has the reported user. It revokes
-// the lease if that user is blocked.
-func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Lease) {
-	ask := request.Ask
-	p := s.PoolByID(next.PoolID)
+	// An external lease can have UnnamedUser too.
+	if !exists || old.IsExternal() || old.User != UnnamedUser || !bytes.Equal(old.HandleHash[:], ask.Holder) {
+		return
+	}
+	p, next := s.PoolByID(old.PoolID), store.Edit(old)
+	s.copyReportedUse(next, request)
 	next.Details = (&Decision{Claim: s.claimInQueue(p, ask, "")}).leaseDetails()
 	s.noteResumption(next, old.Resumption())
 	if ask.SignIn == "" && old.SignIn() != "" && old.SignIn() != next.User {
@@ -449,13 +415,20 @@ func (s *State) storeReportedStandby(request *fsmpb.OutageRequest, old, next *Le
 	s.beginStandbyUse(p, old, next)
 	unmeteredUntilMs := s.Now.WallMs
 	if old.Standby() == nil {
-		// The report is late: beginUnreportedStandbyUse has already made this an ordinary lease, and metered it.
-		unmeteredUntilMs = old.SinceMs
+		unmeteredUntilMs = old.SinceMs // the report is late, and the lease has been metered as unreported
 	}
 	s.meterOutage(request, next, unmeteredUntilMs)
 	if s.blocksOnLease(p, next).InForce(s.Now.WallMs) && !s.revokeWithBlockNote(next) {
 		s.EndBlockedLease(next)
 	}
+}
+
+func (s *State) copyReportedUse(l *Lease, request *fsmpb.OutageRequest) {
+	l.User = plain.Lower(request.Ask.User)
+	l.Client = request.Ask.Client
+	// The times of the grant and of the last renewal come from the node's clock, and must not lie in the future.
+	l.SinceMs = min(max(request.AtMs, 0), s.Now.WallMs)
+	l.HeardMs = min(max(request.HeardMs, l.HeardMs), s.Now.WallMs)
 }
 
 // beginStandbyUse replaces a standby lease with the same lease in use.
@@ -490,7 +463,7 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 	}
 	original.Replaces = nil // an isolated node can't end another lease
 	pools := []*Pool{s.PoolDefinition(original.Pool)}
-	if original.Choice != nil { // the checkout leaves the choice of the pool to licet
+	if original.Choice != nil {
 		_, pools, _ = s.choosePool(original, s.Actor)
 	}
 	for _, p := range pools {

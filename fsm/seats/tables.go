@@ -173,8 +173,7 @@ type State struct {
 	FollowMarks []FollowMark
 	// Recorder collects what the current command does to seats. It is not replicated.
 	Recorder ChangeRecorder
-	// OfferWaits holds the waiting time of each ticket that got an offer in the current log entry, in milliseconds.
-	// It is not replicated.
+	// OfferWaits has the milliseconds waited for each offer of the current log entry. It is not replicated.
 	OfferWaits []int64
 }
 
@@ -215,9 +214,7 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 	if _, ok := s.PoolTable.Get(p.Name); ok {
 		return store.Damaged(fmt.Errorf("pool %s appears twice", p.Name))
 	}
-	idTaken := s.UseOf(p) != nil // every stored pool has seat counts under its id
-	neverIssued := p.ID == 0 || p.ID > s.Counters.LastPool
-	if idTaken || neverIssued {
+	if s.UseOf(p) != nil || p.ID == 0 || p.ID > s.Counters.LastPool { // every stored pool has seat counts under its id
 		return store.Damaged(fmt.Errorf("pool %s has the number %d, which is 0 or already in use", p.Name, p.ID))
 	}
 	s.ReplacePool(nil, p)
@@ -254,8 +251,7 @@ func (s *State) LoadLease(r *fsmpb.LeaseRecord) error {
 // CountLease adds a loaded lease to the indexes and seat counts.
 func (t *Tables) CountLease(p *Pool, l *Lease) {
 	t.indexLease(store.Add, l)
-	// A lease that shares a seat holds none itself. LoadHolding counts the shared seat.
-	if l.Held.Count > 0 {
+	if l.Held.Count > 0 { // LoadHolding counts a shared seat
 		t.addUse(p, l.Product, l.useDelta())
 	}
 }

@@ -85,16 +85,14 @@ func configuredSharing(terms signed.Terms, product *fsmpb.PoolProduct) sharing {
 	return sharing{kind, cmp.Or(product.GetSessions(), terms.Sessions)}
 }
 
-// sharingOf returns what counts as one seat of a product. A revision of the contract may have made
-// the pool's setting too generous, so the stricter one holds (rule H2).
+// sharingOf returns the stricter of the pool's setting and the terms, which a revision may have changed (rule H2).
 func (t *Tables) sharingOf(p *Pool, product string) sharing {
 	terms := t.terms(p, product)
 	allowed := sharing{terms.Seat, terms.Sessions}
 	return allowed.stricter(configuredSharing(terms, p.Product(product)))
 }
 
-// idleAfter returns the seconds after which a seat counts as idle, or 0 if the pool takes none
-// back. It is never below the vendor's minimum (rule L1).
+// idleAfter returns the seconds after which a seat counts as idle, or 0 if the pool takes none back (rule L1).
 func (t *Tables) idleAfter(p *Pool, product string) uint32 {
 	configured := p.configuredIdle(product)
 	if configured == 0 {
@@ -184,7 +182,7 @@ func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 	if charged == nil {
 		return nil
 	}
-	p, _ := t.PoolTable.Get(pool)
+	p := t.PoolDefinition(pool)
 	validity := new(signed.Validity)
 	endsMs := cmp.Or(p.ValidUntilMs, signed.Never.UnixMilli())
 	firstSuccessor := len(charged) - len(charge.GetSuccessors())
@@ -224,7 +222,7 @@ func (t *Tables) extendInPool(p *Pool, term contracts.Period, occ occupant) cont
 // moveChangesCustomValues reports whether moving a pool to another contract would change the vendor's values for a
 // product that is in use. The leases must then be marked as moved, so that their next renewal delivers the new values.
 func (t *Tables) moveChangesCustomValues(p *Pool, to *contracts.Contract) bool {
-	from, _ := t.ContractTable.Get(p.Contract)
+	from := t.ContractNamed(p.Contract)
 	differs := func(counts *productUse) bool {
 		product := counts.Product
 		return counts.Used > 0 && !maps.Equal(from.Doc.Terms[product].Values, to.Doc.Terms[product].Values)

@@ -33,9 +33,9 @@ type Ticket struct {
 	ResourceNumber uint32
 	// PoolID is the pool that the ticket belongs to, even if it also waits in others.
 	PoolID uint64
-	// apiToken is the id of the API token that created the ticket, or 0 if that token has no limits.
+	// apiToken is as in Lease.
 	apiToken uint64
-	// choice is set if the request named no pool. The ticket then waits in several pools at once (rule Q7).
+	// choice is set if the request named no pool (rule Q7).
 	choice *ticketChoice
 	store.Hashed
 }
@@ -65,17 +65,12 @@ func (c *Claim) queueRefusal(expired *Ticket) *fsmpb.Refusal {
 			return refusal
 		}
 	}
-	return c.customerQueuesRefusal()
-}
-
-// customerQueuesRefusal limits the total length of a customer's queues, whoever asks. The denial is that of a full
-// queue, so that jobs try again and reports count the request.
-func (c *Claim) customerQueuesRefusal() *fsmpb.Refusal {
-	t, customer := c.tables, c.contract.Customer()
+	// Whoever asks, a customer's quota gives the denial of a full queue, so that jobs try again and reports count it.
+	customer := c.contract.Customer()
 	if t.WaitingTickets.Keys.Len() < contracts.MaxCustomerTickets || !t.QuotasApplyTo(customer, roles.Scope{}) {
 		return nil
 	}
-	waiting := lists.Sum(t.CustomerPools(customer), func(p *Pool) uint64 { return t.UseOf(p).Waiting })
+	waiting = lists.Sum(t.CustomerPools(customer), func(p *Pool) uint64 { return t.UseOf(p).Waiting })
 	if waiting < contracts.MaxCustomerTickets {
 		return nil
 	}
@@ -127,7 +122,12 @@ func (s *State) makeOffer(p *Pool, ticket *Ticket, placed placement) *Ticket {
 	next.EndsMs = s.Now.LeaseMs() + int64(p.OfferTtl)*1000
 	s.setTicket(p, ticket, next)
 	if !next.IsInvited() {
-		s.timeOffer(p)
+		old := s.paceOf(p.ID)
+		mean := s.Now.LeaseMs() - old.SinceMs
+		if old.Offers > 0 {
+			mean = old.MeanMs + (mean-old.MeanMs)/paceWeight
+		}
+		s.setPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: mean, Offers: old.Offers + 1})
 	}
 	s.OfferWaits = append(s.OfferWaits, max(0, s.Now.WallMs-ticket.SinceMs))
 	return next
@@ -229,7 +229,15 @@ func (s *State) setTicket(p *Pool, old, next *Ticket) {
 		s.startTimingQueue(p)
 	}
 	s.changeUse(p, next.Ask.Product, delta)
-	s.recordTicketChange(old, next, delta.used)
+	switch {
+	case s.Recorder.Outcome == nil:
+	case old == nil:
+		*s.Recorder.add() = fsmpb.SeatChange{Event: TicketBegan, Lacks: s.Recorder.queueReason}
+	case next.Offered && !old.Offered:
+		s.recordTicket(OfferMade, NoCause, next, delta.used)
+	case old.Offered && !next.Offered:
+		s.recordTicket(OfferWithdrawn, NoCause, next, delta.used)
+	}
 }
 
 func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
@@ -246,15 +254,13 @@ func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	}
 }
 
-// ticketExpired reports whether a ticket has expired, even if no Expire command has removed it yet. An expired
-// ticket gets no offer and can't be kept alive (rule Q3).
+// ticketExpired reports whether a ticket has expired, even if no Expire command has removed it yet (rule Q3).
 func (t *Tables) ticketExpired(x *Ticket) bool { return t.Now.LeaseMs() >= x.EndsMs }
 
 func (t *Tables) ticketAlive(x *Ticket) bool { return x != nil && !t.ticketExpired(x) }
 
 func (s *State) ticketResult(t *Ticket) fsmpb.Result {
-	// The ticket may have received an offer in the meantime.
-	stored, _ := s.TicketTable.Get(t.ID)
+	stored, _ := s.TicketTable.Get(t.ID) // it may have received an offer in the meantime
 	return &fsmpb.Outcome_Ticket{Ticket: s.TicketStatus(cmp.Or(stored, t))}
 }
 
@@ -373,21 +379,30 @@ func (s *State) withdrawOffer(p *Pool, ticket *Ticket) *Ticket {
 	return next
 }
 
-// TicketStatus returns a ticket's status, with its position in the queue in which it is furthest ahead.
+// TicketStatus returns a ticket's status, with its position in the queue in which it is furthest ahead. An active pool
+// goes before an inactive one.
 func (t *Tables) TicketStatus(x *Ticket) *fsmpb.TicketStatus {
-	queuePool, ahead := t.shortestQueue(x)
-	return t.ticketStatusAt(queuePool, x, ahead)
+	p := t.PoolByID(x.PoolID)
+	ahead := t.aheadIn(p, x)
+	for _, id := range x.PoolIDs()[1:] {
+		other := t.PoolByID(id)
+		if n := t.aheadIn(other, x); other.Active && (n < ahead || !p.Active) {
+			p, ahead = other, n
+		}
+	}
+	return t.ticketStatusAt(p, x, ahead)
 }
 
 func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *fsmpb.TicketStatus {
 	p := t.PoolByID(ticket.PoolID)
-	wallEndsMs := ticket.EndsMs + t.Now.PauseMs
-	endsMs := min(wallEndsMs, p.endsMs(t.LastContract(p)))
+	endsMs := min(ticket.EndsMs+t.Now.PauseMs, p.endsMs(t.LastContract(p)))
 	status := &fsmpb.TicketStatus{Ticket: publicTicket(ticket), Ahead: ahead, EndsMs: endsMs}
 	status.Units = t.unitsOf(p, ticket)
 	if !ticket.Offered {
-		status.WaitMs = t.estimateWaitMs(queuePool.ID, ahead)
-		// If the ticket needs a shared resource that is out of service, pass on the operator's note about it.
+		if pace := t.paceOf(queuePool.ID); pace.Offers > 0 {
+			intervalMs := max(pace.MeanMs, t.Now.LeaseMs()-pace.SinceMs, 1) // the current one may be longer already
+			status.WaitMs = int64(ahead+1) * intervalMs                     //nolint:gosec // G115: it is far below 2^63
+		}
 		status.OutOfService = t.awaitedRepair(queuePool, ticket).GetOutOfService()
 	}
 	return status
@@ -395,15 +410,12 @@ func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *
 
 // FindTicket finds a ticket that has not expired. A missing ticket with an issued id is reported as gone.
 func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
-	ticket, ok := t.TicketTable.Get(id)
-	if ok && !t.ticketExpired(ticket) {
+	switch ticket, ok := t.TicketTable.Get(id); {
+	case ok && !t.ticketExpired(ticket):
 		return ticket, nil
-	}
-	if !ok && id != 0 && id <= t.Meta.LostLeases.GetLastTicket() {
-		// A restore or a recovery has lost the ticket (rule K14).
+	case !ok && id != 0 && id <= t.Meta.LostLeases.GetLastTicket(): // rule K14
 		return nil, refusals.New(refusals.TicketGone, "ticket", id, "cause", "forgotten")
-	}
-	if id != 0 && id <= t.Counters.LastTicket {
+	case id != 0 && id <= t.Counters.LastTicket:
 		return nil, refusals.New(refusals.TicketGone, "ticket", id)
 	}
 	return nil, refusals.New(refusals.TicketNotFound, "ticket", id)
@@ -429,8 +441,7 @@ func (t *Tables) ticketsOfUser(p *Pool, user string) iter.Seq[*Ticket] {
 	return lists.Where(t.ticketsUnder(t.ticketUsers, p, loginHash(user)), samePerson)
 }
 
-// ticketsUnder yields a pool's tickets for one name, such as a user's login, in queue order. index holds only hashes of
-// the names, so the caller must compare the name itself.
+// ticketsUnder yields in queue order a pool's tickets under the hash of a name. The caller must compare the name.
 func (t *Tables) ticketsUnder(index store.Index[ticketKey], p *Pool, nameHash uint64) iter.Seq[*Ticket] {
 	idWhileInRange := func(k ticketKey) (uint64, bool) { return k.id, k.pool == p.ID && k.nameHash == nameHash }
 	return store.RowsBy(t.TicketTable, index, ticketKey{pool: p.ID, nameHash: nameHash}, idWhileInRange)
@@ -518,7 +529,6 @@ type queuePace struct {
 	store.Hashed
 }
 
-// Message implements store.Row.
 func (x *queuePace) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindPace, x.PaceRecord
 }
@@ -527,15 +537,6 @@ func (x *queuePace) Message(*store.Encoder) (store.RecordKind, store.Message) {
 func (s *State) startTimingQueue(p *Pool) {
 	old := s.paceOf(p.ID)
 	s.setPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: old.MeanMs, Offers: old.Offers})
-}
-
-func (s *State) timeOffer(p *Pool) {
-	old := s.paceOf(p.ID)
-	mean := s.Now.LeaseMs() - old.SinceMs
-	if old.Offers > 0 {
-		mean = old.MeanMs + (mean-old.MeanMs)/paceWeight
-	}
-	s.setPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: mean, Offers: old.Offers + 1})
 }
 
 func (s *State) setPace(r *fsmpb.PaceRecord) {
@@ -547,15 +548,4 @@ func (t *Tables) paceOf(pool uint64) *fsmpb.PaceRecord {
 		return x.PaceRecord
 	}
 	return &fsmpb.PaceRecord{SinceMs: t.Now.LeaseMs()}
-}
-
-// estimateWaitMs estimates how long a ticket will wait for its offer, or returns 0 if the pool has never made one. If
-// the current interval is already longer than the mean, it uses that interval instead.
-func (t *Tables) estimateWaitMs(pool, ahead uint64) int64 {
-	x := t.paceOf(pool)
-	if x.Offers == 0 {
-		return 0
-	}
-	intervalMs := max(x.MeanMs, t.Now.LeaseMs()-x.SinceMs, 1)
-	return int64(ahead+1) * intervalMs //nolint:gosec // G115: a number of tickets is far below 2^63
 }

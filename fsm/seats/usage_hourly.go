@@ -118,7 +118,18 @@ func (s *State) newUsage(p *Pool, product string, used uint64) *Usage {
 	if customer := s.contracts().QuotaCustomer(p.Contract); customer != "" {
 		s.evictCustomerUsage(customer)
 	}
-	s.evictOldestUsage()
+	lastExpired := s.CurrentHour() - int64(s.Meta.Settings.UsageHours) //nolint:gosec // G115: the setting is bounded
+	for range base.ForgetAtOnce {
+		oldest, ok := s.usageAge.Keys.Min()
+		if !ok || oldest.hour > lastExpired && !s.usageIsFull() {
+			break
+		}
+		row, _ := s.UsageTable.Get(oldest.key)
+		s.evictUsageRow(row)
+		if s.Meta.Rules >= rules.Revision3 {
+			s.Counters.UsageFromHour = max(s.Counters.UsageFromHour, oldest.hour+1)
+		}
+	}
 	row := &Usage{Pool: p.Name, Product: product, Hour: s.CurrentHour(), HighWater: used, Open: used}
 	s.IndexUsage(store.Add, row)
 	return row
@@ -138,7 +149,7 @@ func (s *State) DeleteUsage(rows ...*Usage) {
 	}
 }
 
-func (s *State) countDenial(p *Pool, product string, code string) {
+func (s *State) countDenial(p *Pool, product, code string) {
 	if p.Product(product) == nil {
 		product = ""
 	}
@@ -148,7 +159,7 @@ func (s *State) countDenial(p *Pool, product string, code string) {
 		row = s.newUsage(p, product, s.UseOf(p).countsOf(product).InUse())
 	}
 	row = store.Edit(row)
-	row.Denials = row.Denials.Plus(base.Quantities{{Name: code, N: 1}})
+	row.Denials = plus(row.Denials, code, 1)
 	s.UsageTable.Set(&s.Checksum, key, row)
 }
 
@@ -174,21 +185,6 @@ func (t *Tables) oldestUsagePerProduct(pool string) (rows []*Usage) {
 		}
 		rows = append(rows, next)
 		from = UsageKey(pool, next.Product, math.MaxInt64) // skip this product's other rows
-	}
-}
-
-func (s *State) evictOldestUsage() {
-	lastExpired := s.CurrentHour() - int64(s.Meta.Settings.UsageHours) //nolint:gosec // G115: the setting is bounded
-	for range base.ForgetAtOnce {
-		oldest, ok := s.usageAge.Keys.Min()
-		if !ok || oldest.hour > lastExpired && !s.usageIsFull() {
-			return
-		}
-		row, _ := s.UsageTable.Get(oldest.key)
-		s.evictUsageRow(row)
-		if s.Meta.Rules >= rules.Revision3 {
-			s.Counters.UsageFromHour = max(s.Counters.UsageFromHour, oldest.hour+1)
-		}
 	}
 }
 

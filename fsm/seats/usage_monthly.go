@@ -232,8 +232,15 @@ func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 	// After a restore, the contract can be missing. The new use then raises neither the peak nor the overdraft.
 	c, hasContract := s.ContractTable.Get(line.Contract)
 	var overdraft uint64
-	if hasContract {
-		overdraft = s.overdraftAtChange(c, line, row, month, before, after)
+	if hasContract && !s.HasRule(rules.MetersFollowContracts) {
+		overdraft = overdraftAtPeak(c, line, row, before, after)
+	} else if hasContract {
+		if !hasRow { // the month may have begun in overdraft
+			overdraft = s.openingOverdraft(c, line, month, before)
+		}
+		if after >= before { // even an unchanged use causes overdraft if the contract has just been reduced
+			overdraft = max(overdraft, line.overdraftOf(c, after))
+		}
 	}
 	switch {
 	case !hasRow:
@@ -260,22 +267,6 @@ func (s *State) editMeter(contract, product string, change func(*Meter)) {
 	row := store.Edit(s.updateMeter(line, s.meteredUse(line), s.meteredUse(line)))
 	change(row)
 	s.MeterTable.Set(&s.Checksum, row.Key(), row)
-}
-
-// overdraftAtChange returns the overdraft to record when a line's use changes. row is nil at the month's first change.
-func (s *State) overdraftAtChange(c *contracts.Contract, line, row *Meter, month int64, before, after uint64) uint64 {
-	if !s.HasRule(rules.MetersFollowContracts) {
-		return overdraftAtPeak(c, line, row, before, after)
-	}
-	var overdraft uint64
-	if row == nil { // the month may have begun in overdraft
-		overdraft = s.openingOverdraft(c, line, month, before)
-	}
-	// A falling use causes no new overdraft. An unchanged use can, if the contract has just been reduced.
-	if after >= before {
-		overdraft = max(overdraft, line.overdraftOf(c, after))
-	}
-	return overdraft
 }
 
 func (m *Meter) overdraftOf(c *contracts.Contract, used uint64) uint64 {
@@ -305,7 +296,7 @@ func (t *Tables) seatTimeStartMs(month int64) int64 {
 // reports its own user counts can invent any number of others.
 func (s *State) MeterAccounts() {
 	for _, before := range s.AccountCountsBefore {
-		c, _ := s.ContractTable.Get(before.Contract)
+		c := s.ContractNamed(before.Contract)
 		now := s.ActiveAccounts(before.Contract)
 		// An area that is in both lists is measured twice, and the second time changes nothing.
 		for _, areas := range [...]base.Quantities{before.Active, now} {
@@ -422,7 +413,7 @@ func (s *State) MeterRevised(extrasChanged []string) {
 		return
 	}
 	for _, key := range slices.Concat(s.RevisedContracts, extrasChanged) {
-		c, _ := s.ContractTable.Get(key)
+		c := s.ContractNamed(key)
 		for _, line := range s.meteredLines(c) {
 			if used := s.meteredUse(line); line.overdraftOf(c, used) > 0 {
 				s.updateMeter(line, used, used) // the use is unchanged, but the overdraft is measured again

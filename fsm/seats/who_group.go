@@ -159,7 +159,14 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	changed := new(fsmpb.PoolChanged)
 	if cmd.Delete {
 		next = Who{}
-		s.deleteGroup(old, changed)
+		s.GroupTable.Delete(&s.Checksum, groupKey(old.Customer, name))
+		store.UpdateIndex(&s.groupSpellings, store.Remove, old.spellingKey())
+		count, _ := s.groupTotals(old.Customer)
+		count.add(store.Remove, old)
+		s.CountCustomerRef(store.Remove, roles.Scope{Customer: old.Customer})
+		if s.FindGroup(old.Customer, name) != nil { // the name now stands for a group that differs only in case
+			s.RematchGroups(s.poolsNamingAnyCase(name), changed)
+		}
 	} else {
 		s.SetGroup(&fsmpb.GroupRecord{Name: name, Customer: cmd.Customer, Members: next.Members(MaxMembers)})
 		s.contracts().EnsureCustomerRecord(cmd.Customer)
@@ -177,18 +184,6 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 		Removed: removed.Members(base.NamedAtOnce), RemovedTotal: memberCount(removed),
 		Tickets: changed.Tickets, TicketsTotal: changed.TicketsTotal,
 	}}, nil
-}
-
-func (s *State) deleteGroup(group *Group, changed *fsmpb.PoolChanged) {
-	s.GroupTable.Delete(&s.Checksum, groupKey(group.Customer, group.Name))
-	store.UpdateIndex(&s.groupSpellings, store.Remove, group.spellingKey())
-	count, _ := s.groupTotals(group.Customer)
-	count.add(store.Remove, group)
-	s.CountCustomerRef(store.Remove, roles.Scope{Customer: group.Customer})
-	// The name may now stand for another group, whose name differs only in case.
-	if s.FindGroup(group.Customer, group.Name) != nil {
-		s.RematchGroups(s.poolsNamingAnyCase(group.Name), changed)
-	}
 }
 
 func mergeMembers(m *fsmpb.Members, existing Who) (Who, error) {
@@ -217,12 +212,8 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 		return nil
 	}
 	if cmd.Customer != "" && len(s.CustomerContracts(cmd.Customer)) == 0 {
-		return refusals.BadInput(fmt.Errorf("customer: no contract has the customer %.80q", cmd.Customer))
+		return badInput("customer: no contract has the customer %.80q", cmd.Customer)
 	}
-	return s.groupSizeRefusal(cmd, old, next)
-}
-
-func (s *State) groupSizeRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmpb.Refusal {
 	growth := groupCount{members: next.Len() - old.Who().Len()}
 	if old == nil {
 		growth.groups = 1

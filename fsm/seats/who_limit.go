@@ -205,8 +205,7 @@ func (r *Requester) roomFor(product string) uint64 {
 	return room
 }
 
-// fullCounter returns the first counter that has no room for weight, and that counter's value. toJoin names the holding
-// that the request would join, if any.
+// fullCounter returns the first counter that has no room for weight, and its value. toJoin may be empty.
 func (t *Tables) fullCounter(
 	p *Pool, counters []LimitCounter, weight uint64, toJoin holdingRef,
 ) (_ LimitCounter, used uint64, full bool) {
@@ -369,7 +368,15 @@ func (l *limitQueue) roomLeft(ask *fsmpb.Checkout, askTurn turn) uint64 {
 	if len(l.pool.Limits) == 0 || !l.tables.HasRule(rules.TicketsKeepTheirRoom) {
 		return room
 	}
-	l.readUntil(askTurn)
+	l.tables.WaitingTickets.Keys.Ascend(ticketKey{pool: l.pool.ID, turn: l.firstUnread}, func(k ticketKey) bool {
+		if k.pool != l.pool.ID || k.compare(askTurn) >= 0 {
+			return false
+		}
+		ticket, _ := l.tables.TicketTable.Get(k.id)
+		l.keepRoom(ticket)
+		l.firstUnread = turn{ms: k.ms, id: k.id + 1}
+		return true
+	})
 	if len(l.keptByCounter) == 0 {
 		return room
 	}
@@ -396,18 +403,6 @@ func (l *limitQueue) maxWeight(ask *fsmpb.Checkout, askTurn turn) uint64 {
 func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
 	room := l.roomLeft(ask, askTurn)
 	return room != noLimit && l.tables.weightInQueue(l.pool, ask, l.maxWeight(ask, askTurn)) > room
-}
-
-func (l *limitQueue) readUntil(end turn) {
-	l.tables.WaitingTickets.Keys.Ascend(ticketKey{pool: l.pool.ID, turn: l.firstUnread}, func(k ticketKey) bool {
-		if k.pool != l.pool.ID || k.compare(end) >= 0 {
-			return false
-		}
-		ticket, _ := l.tables.TicketTable.Get(k.id)
-		l.keepRoom(ticket)
-		l.firstUnread = turn{ms: k.ms, id: k.id + 1}
-		return true
-	})
 }
 
 // keepRoom records the room that a ticket keeps. It goes through the ticket's counters from the narrowest to the
@@ -465,8 +460,7 @@ func (l *limitQueue) nextWaiter(index store.Index[waiterKey], from waiterKey) (f
 	return found
 }
 
-// requestsCountAlike reports whether two requests compete for the same seats, and count the same in the same limits.
-// b may be nil.
+// requestsCountAlike reports whether two requests compete for the same seats and limits. b may be nil.
 func requestsCountAlike(p *Pool, a, b *fsmpb.Checkout) bool {
 	return b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine &&
 		a.Product == b.Product && a.Count == b.Count && a.Ip == b.Ip && a.Logins == b.Logins &&
