@@ -61,9 +61,8 @@ type Account struct {
 	// blockedNameHash is set if the account's owner is blocked as a person, or will be. It is the NameHash of the name
 	// or address that matched the block (rules R7, R8).
 	blockedNameHash string
-	// An identity provider manages each area through a separate SCIM address. scimListedAreas holds the areas in which
-	// the provider has listed the account. scimEnabledAreas holds the areas in which it has enabled the account, the
-	// most recent last (rule A10).
+	// scimListedAreas and scimEnabledAreas hold the areas in which an identity provider has listed and enabled the
+	// account; see provision.go.
 	scimListedAreas, scimEnabledAreas []string
 	// blockedByHand is true if an administrator blocked the account, and false if an identity provider deactivated it.
 	// Blocked is BlockedByAdmin in both cases.
@@ -149,7 +148,6 @@ func (a *Account) Revision() uint64 {
 	})
 }
 
-// key returns the account's key in AccountTable.
 func (a *Account) key() string { return AccountKey(a.Serial, a.Name) }
 
 // serialBytes is the length of an instance's serial number at the start of a key.
@@ -183,10 +181,7 @@ func CheckAccountName(field, name string) error {
 		}
 	}
 	first := plain.Lower(name[:1])[0]
-	isLetter := 'a' <= first && first <= 'z'
-	isNonASCII := first >= utf8.RuneSelf
-	isDigit := '0' <= first && first <= '9'
-	validStart := isLetter || isNonASCII || isDigit || first == '_'
+	validStart := 'a' <= first && first <= 'z' || '0' <= first && first <= '9' || first == '_' || first >= utf8.RuneSelf
 	if !validStart || strings.HasSuffix(name, " ") {
 		return fmt.Errorf("%s: %q must start with a letter, digit or _, and must not end with a space", field, name)
 	}
@@ -210,23 +205,20 @@ func (t *Tables) findAccount(serial uint64, name string) (*Account, *fsmpb.Refus
 	return a, nil
 }
 
+// accountNamed returns an account of an instance, or nil.
+func (t *Tables) accountNamed(serial uint64, name string) *Account {
+	a, _ := t.AccountTable.Get(AccountKey(serial, name))
+	return a
+}
+
 // Accounts returns up to limit accounts of an instance in name order, starting after the given name.
 func (t *Tables) Accounts(serial uint64, after string, limit int) ([]*Account, *fsmpb.Refusal) {
 	if _, refusal := t.managedInstance(serial); refusal != nil {
 		return nil, refusal
 	}
-	start := AccountKey(serial, after)
-	return lists.UpTo(limit, func(yield func(*Account) bool) {
-		t.AccountTable.Rows.Ascend(start, func(key string, a *Account) bool {
-			if a.Serial != serial {
-				return false
-			}
-			if key == start {
-				return true // skip the account that ended the previous page
-			}
-			return yield(a)
-		})
-	}), nil
+	from := AccountKey(serial, after) + "\x00" // the lowest key above after
+	inInstance := func(a *Account) bool { return a.Serial == serial }
+	return lists.UpTo(limit, store.RowsWhile(t.AccountTable, from, inInstance)), nil
 }
 
 // InstanceAccounts yields the accounts of an instance in name order.
@@ -239,12 +231,8 @@ func (t *Tables) AddressesOfLogin(serial uint64, login string) iter.Seq[*Account
 	return store.RowsWithPrefix(t.AccountTable, AccountKey(serial, login+"@"))
 }
 
-// An account is a named user of an instance, which is an installation of an application. An active account takes one
-// license in its area (a category of users), and a blocked account takes none. An episode is a period in which an area
-// is full and denies users; its beginning triggers one notification.
-//
-// An identity provider manages users through SCIM, with one address for each area. A command's ScimArea is the area
-// whose address the provider called, and is empty for all other callers. provision.go has the rules for SCIM.
+// A command's ScimArea is the area whose SCIM address an identity provider has called (see provision.go). It is empty
+// for all other callers.
 
 // CreateAccount adds an account. It is active unless the command asks for a blocked one (rules A1, A2).
 func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Refusal) {
@@ -258,15 +246,14 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 	if refusal := checkArea(i, cmd.Area); refusal != nil {
 		return nil, refusal
 	}
-	if a, taken := s.AccountTable.Get(AccountKey(cmd.Serial, cmd.Name)); taken {
+	if a := s.accountNamed(cmd.Serial, cmd.Name); a != nil {
 		return s.handleDuplicateCreate(i, a, cmd)
 	}
 	if refusal := s.checkAccountQuota(i, nil, &fsmpb.ListedAccount{Name: cmd.Name}); refusal != nil {
 		return nil, refusal
 	}
 	if cmd.Blocked {
-		created := s.NewAccount(i, cmd.Name, cmd.Area, BlockedByAdmin)
-		return s.accountResult(i, created), nil
+		return s.accountResult(i, s.NewAccount(i, cmd.Name, cmd.Area, BlockedByAdmin)), nil
 	}
 	if cmd.ScimArea != "" {
 		// Create the account as blocked. enableInArea then activates it, or lets it wait for a license.
@@ -280,8 +267,7 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 	if refusal := s.denyIfAreaFull(i, cmd.Area); refusal != nil {
 		return nil, refusal
 	}
-	created := s.NewAccount(i, cmd.Name, cmd.Area, NotBlocked)
-	return s.accountResult(i, created), nil
+	return s.accountResult(i, s.NewAccount(i, cmd.Name, cmd.Area, NotBlocked)), nil
 }
 
 // BlockAccount frees an account's license but keeps the account. It works even after the contract has ended (rule A4).
@@ -293,10 +279,7 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 	if cmd.ScimArea != "" {
 		return s.disableInArea(i, a, cmd.ScimArea)
 	}
-	a = s.changeAndEndEpisode(i, a, a.Area, BlockedByAdmin)
-	next := store.Edit(a)
-	// A deactivation by the identity provider has the reason BlockedByAdmin too. blockedByHand tells the two apart,
-	// once the cluster has adopted the rules that record it.
+	next := store.Edit(s.changeAndEndEpisode(i, a, a.Area, BlockedByAdmin))
 	next.blockedByHand = s.HasRule(rules.ProvidersAssignAreas)
 	s.SetAccount(next)
 	return s.accountResult(i, next), nil
@@ -356,8 +339,7 @@ func (s *State) MoveAccount(cmd *fsmpb.MoveAccount) (fsmpb.Result, *fsmpb.Refusa
 // license, it ends the episode of the account's old area.
 func (s *State) changeAndEndEpisode(i *Instance, a *Account, area string, blocked fsmpb.BlockReason) *Account {
 	next := s.changeAccount(i, a, area, blocked)
-	changed := next.Area != a.Area || next.Blocked != a.Blocked
-	if a.Active() && changed {
+	if a.Active() && (next.Area != a.Area || !next.Active()) {
 		s.EndEpisodeIfLicenseFree(i, a.Area)
 	}
 	return next
@@ -431,14 +413,19 @@ func (t *Tables) managedInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
 	return i, refusal
 }
 
-// managedInstanceInForce is like managedInstance, but the contract must also have started and not
-// ended (rule C5). Commands use it before they activate accounts.
+// managedInstanceInForce combines managedInstance and checkInForce.
 func (s *State) managedInstanceInForce(serial uint64) (*Instance, *fsmpb.Refusal) {
 	i, refusal := s.managedInstance(serial)
 	if refusal == nil {
-		_, refusal = s.contracts().StartedContract(s.leadingContractKey(i.Contract))
+		refusal = s.checkInForce(i)
 	}
 	return i, refusal
+}
+
+// checkInForce refuses an instance whose leading contract has not started, or has ended (rule C5).
+func (s *State) checkInForce(i *Instance) *fsmpb.Refusal {
+	_, refusal := s.contracts().StartedContract(s.leadingContractKey(i.Contract))
+	return refusal
 }
 
 // checkArea refuses an area that is not in the instance's allocation. This keeps the number of areas bounded.
@@ -460,23 +447,15 @@ func (s *State) denyIfAreaFull(i *Instance, area string) *fsmpb.Refusal {
 
 // denyUnlessActivatable is like denyIfAreaFull, but first checks that the contract is in force.
 func (s *State) denyUnlessActivatable(i *Instance, area string) *fsmpb.Refusal {
-	if _, refusal := s.managedInstanceInForce(i.Serial); refusal != nil {
+	if refusal := s.checkInForce(i); refusal != nil {
 		return refusal
 	}
 	return s.denyIfAreaFull(i, area)
 }
 
-// blockedIf returns the block reason of an account that an administrator creates.
-func blockedIf(blocked bool) fsmpb.BlockReason {
-	if blocked {
-		return BlockedByAdmin
-	}
-	return NotBlocked
-}
-
 // accountResult builds the outcome of a command on one account, with the counts of the account's area.
 func (s *State) accountResult(i *Instance, a *Account) *fsmpb.Outcome_Account {
-	counts, _ := s.AccountCounts.Get(i.Serial)
+	counts := s.instanceCounts(i)
 	record := a.Proto()
 	// Leave out personal data, because the audit trail keeps the outcome.
 	record.Profile = nil
@@ -492,16 +471,6 @@ func (s *State) accountResult(i *Instance, a *Account) *fsmpb.Outcome_Account {
 		Blocked:    counts.Blocked.Get(a.Area),
 	}}
 }
-
-// This part stores and deletes accounts, which are the named users of an application's instance. An account is either
-// active, and takes a license in its area of the application, or blocked. The totals count both kinds for each area.
-//
-// Two of the reasons for a blocked account matter here:
-//
-//	BlockedByLimit   the area has no license for the account, so it waits for a free one
-//	BlockedByAdmin   an administrator (blockedByHand) or an identity provider has switched the account off
-//
-// Separately, an administrator can put a person's name on a block list. That forces their accounts to BlockedByAdmin.
 
 // NewAccount stores a new account. The caller has already validated it.
 func (s *State) NewAccount(i *Instance, name, area string, blocked fsmpb.BlockReason) *Account {
@@ -534,17 +503,14 @@ func (s *State) changeAccount(i *Instance, a *Account, area string, blocked fsmp
 // changes to BlockedByLimit. Any other change of the reason keeps its position (rule A3).
 func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 	// Earlier revisions of the rules neither record the activation nor move an account to the end.
-	tracksChanges := s.HasRule(rules.ReturningPeopleWait)
-	changed := a.Blocked != reason
-	newlyBlocked := reason != NotBlocked && a.BlockedSeq == 0
-	startsWaiting := changed && reason == BlockedByLimit
+	tracksChanges := a.Blocked != reason && s.HasRule(rules.ReturningPeopleWait)
 	switch {
 	case reason == NotBlocked:
 		a.BlockedSeq = 0
-		if changed && tracksChanges {
+		if tracksChanges {
 			a.ActivatedMs = s.Now.WallMs
 		}
-	case newlyBlocked || (startsWaiting && tracksChanges):
+	case a.BlockedSeq == 0, reason == BlockedByLimit && tracksChanges:
 		s.Counters.LastBlockedSeq++
 		a.BlockedSeq = s.Counters.LastBlockedSeq
 	}
@@ -554,7 +520,7 @@ func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
 		a.blockedByHand = false
 	}
 	if reason != BlockedByLimit {
-		a.waitsAfterTrial = false // true if the end of a trial took the license away
+		a.waitsAfterTrial = false
 	}
 }
 
@@ -576,8 +542,7 @@ func (s *State) storeAndCountAccount(i *Instance, old, next *Account) {
 	s.addAccountCounts(i, CountsOf(next))
 	s.SetAccount(next)
 	if onBlockList {
-		// The block may have freed a license, which ends the area's period of denials (its episode).
-		s.EndEpisodeIfLicenseFree(i, next.Area)
+		s.EndEpisodeIfLicenseFree(i, next.Area) // the block may have freed a license
 	}
 }
 
@@ -593,7 +558,7 @@ func (s *State) SetAccount(a *Account) {
 	old := s.AccountTable.Set(&s.Checksum, key, a)
 	s.indexAccount(key, old, a)
 	if a.FixedDirectoryID != "" {
-		s.fixedIDs.Set(InstanceKey(a.Serial, a.FixedDirectoryID), a.key())
+		s.fixedIDs.Set(InstanceKey(a.Serial, a.FixedDirectoryID), key)
 	}
 }
 

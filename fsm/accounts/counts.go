@@ -13,12 +13,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part keeps running totals of accounts. An account is a named user of an instance, which is one installation of
-// an application. Each active account takes a license in one area (a class of users).
-//
-// Contracts whose licenses add up form a group, and the group's accounts are charged to its contracts in order. With
-// two contracts for 10 users each and 13 active accounts, the first is charged 10 and the second 3.
-
 // Counts holds the number of accounts in each area, for one instance or for a whole contract.
 type Counts struct{ Active, Blocked base.Quantities }
 
@@ -68,6 +62,13 @@ func CountsOf(a *Account) Counts {
 	return Counts{Blocked: one}
 }
 
+func (t *Tables) instanceCounts(i *Instance) Counts {
+	counts, _ := t.AccountCounts.Get(i.Serial)
+	return counts
+}
+
+func (c Counts) sum() uint64 { return c.Active.Sum() + c.Blocked.Sum() }
+
 // addAccountCounts updates the running totals of an instance and its contract, so that readers never have
 // to scan the accounts.
 func (t *Tables) addAccountCounts(i *Instance, more Counts) {
@@ -89,8 +90,7 @@ func (s *State) rememberActiveAccounts(contract string) {
 	if !s.HasRule(rules.MetersHaveDetails) {
 		return
 	}
-	sameContract := func(x base.AccountsBefore) bool { return x.Contract == contract }
-	if slices.ContainsFunc(s.AccountCountsBefore, sameContract) {
+	if slices.ContainsFunc(s.AccountCountsBefore, func(x base.AccountsBefore) bool { return x.Contract == contract }) {
 		return // this command has already saved the numbers
 	}
 	group := s.GroupOf(contract)
@@ -121,19 +121,9 @@ type Totals struct {
 
 // totalsOf returns the totals, sorted by area, for every area that has a maximum or any accounts.
 func totalsOf(maximum base.Quantities, counts Counts) []Totals {
-	// Collect the areas of all three lists by adding the lists up; the sums don't matter. Plus drops an area whose sum
-	// is 0, so replace each maximum with 1 first.
-	var areas base.Quantities = lists.Map(maximum, func(area base.Quantity) base.Quantity {
-		return base.Quantity{Name: area.Name, N: 1}
-	})
-	areas = areas.Plus(counts.Active).Plus(counts.Blocked)
-	return lists.Map(areas, func(area base.Quantity) Totals {
-		return Totals{
-			Area:    area.Name,
-			Maximum: maximum.Get(area.Name),
-			Active:  counts.Active.Get(area.Name),
-			Blocked: counts.Blocked.Get(area.Name),
-		}
+	areas := lists.SortedSet(areaNames(slices.Concat(maximum, counts.Active.Plus(counts.Blocked))))
+	return lists.Map(areas, func(area string) Totals {
+		return Totals{area, maximum.Get(area), counts.Active.Get(area), counts.Blocked.Get(area)}
 	})
 }
 
@@ -144,8 +134,7 @@ func (t *Tables) InstanceTotals(serial uint64) ([]Totals, *fsmpb.Refusal) {
 	if refusal != nil {
 		return nil, refusal
 	}
-	counts, _ := t.AccountCounts.Get(serial)
-	return totalsOf(t.Limits(i), counts), nil
+	return totalsOf(t.Limits(i), t.instanceCounts(i)), nil
 }
 
 // ContractTotals returns the totals by area that are charged to a contract (rules A5, I8).
@@ -167,8 +156,7 @@ func (t *Tables) ContractTotals(id string) ([]Totals, *fsmpb.Refusal) {
 // ContractStatus is a contract with values derived from the rest of the state.
 type ContractStatus struct {
 	*contracts.Contract
-	// Allocated is how many of the contract's named users are allocated to instances (installations of the
-	// application), for each area (class of users).
+	// Allocated is this contract's part of the named users that its group has allocated to instances.
 	Allocated base.Quantities
 	// Overallocated is the amount by which Allocated exceeds the contract's grant (rule C4).
 	Overallocated base.Quantities
@@ -184,11 +172,8 @@ type ContractStatus struct {
 }
 
 func (t *Tables) contractStatus(c *contracts.Contract) ContractStatus {
-	// The named users of a customer's contracts can add up. Instances then draw on the whole group of contracts, and
-	// the status has only this contract's part of the total.
 	group := t.GroupOf(c.Key())
-	groupTotal := t.groupAllocation(group)
-	allocated := group.Charge(c.Key(), groupTotal)
+	allocated := group.Charge(c.Key(), t.groupAllocation(group))
 	return ContractStatus{
 		Contract:        c,
 		Allocated:       allocated,
@@ -227,13 +212,9 @@ func (t *Tables) Contract(id string) (ContractStatus, bool) {
 // Contracts returns up to limit contracts in the order of their keys, starting after the given key. It leaves out the
 // built-in contracts for the company's own shared resources, such as test rigs (rule V4).
 func (t *Tables) Contracts(after string, limit int) []ContractStatus {
-	vendorContracts := func(yield func(ContractStatus) bool) {
+	return lists.UpTo(limit, func(yield func(ContractStatus) bool) {
 		t.AscendContracts(after, func(c *contracts.Contract) bool {
-			if c.SharedResources != nil {
-				return true // skip the built-in contract
-			}
-			return yield(t.contractStatus(c))
+			return c.SharedResources != nil || yield(t.contractStatus(c))
 		})
-	}
-	return lists.UpTo(limit, vendorContracts)
+	})
 }

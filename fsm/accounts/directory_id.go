@@ -48,10 +48,9 @@ func (t *Tables) AccountByID(serial uint64, id string) (*Account, *fsmpb.Refusal
 	return a, nil
 }
 
-// Accounts can come from a company directory, as a list with one entry for each person. An entry can have a permanent
-// id, the ExternalId, which tells two people apart even if one has got the other's old name (rule A3). This file
-// compares and stores these ids. Until a cluster has adopted rules.IdsTellPeopleApart, they serve only to detect
-// renames.
+// An entry in a directory's list can have a permanent id, the ExternalId (rule A3). A known id with a new name is a
+// renamed person. A known name with a new id is a newcomer who has got a predecessor's name. Before
+// rules.IdsTellPeopleApart, the ids serve only to detect renames.
 
 // CheckExternalID validates the permanent id that a directory gives a person. The id may be empty.
 func CheckExternalID(field, id string) error { return plain.CheckOptional(plain.CheckLine, field, id) }
@@ -72,75 +71,47 @@ func (t *Tables) belongsToPredecessor(a *Account, entry *fsmpb.ListedAccount) bo
 	return t.HasRule(rules.IdsTellPeopleApart) && a.HasOtherExternalID(entry.ExternalId)
 }
 
-// seenIdentities holds the names and permanent ids seen so far in a list. Use its maps for lookups
-// only, because their iteration order is not deterministic (rule D1).
-type seenIdentities struct {
-	names map[string]bool
-	// ids is nil under older rules, which allow a list to repeat an id.
-	ids map[string]bool
-}
-
-func (t *Tables) newIdentities(entries int) seenIdentities {
-	seen := seenIdentities{names: make(map[string]bool, entries)}
-	if t.HasRule(rules.IdsTellPeopleApart) {
-		seen.ids = map[string]bool{}
+// duplicateFinder returns a function that takes the entries of a list in order, and reports whether an earlier one had
+// the same name or permanent id. Older rules allow a list to repeat an id.
+func (t *Tables) duplicateFinder(entries int) func(*fsmpb.ListedAccount) bool {
+	names := make(map[string]bool, entries)
+	ids := map[string]bool{}
+	return func(entry *fsmpb.ListedAccount) bool {
+		name := plain.Lower(entry.Name)
+		duplicate := names[name] || ids[entry.ExternalId]
+		names[name] = true
+		if entry.ExternalId != "" && t.HasRule(rules.IdsTellPeopleApart) {
+			ids[entry.ExternalId] = true
+		}
+		return duplicate
 	}
-	return seen
-}
-
-// addAndCheckDuplicate records an entry, and reports whether an earlier entry had the same name or permanent id.
-func (seen seenIdentities) addAndCheckDuplicate(entry *fsmpb.ListedAccount) bool {
-	name := plain.Lower(entry.Name)
-	duplicate := seen.names[name] || seen.ids[entry.ExternalId]
-	seen.names[name] = true
-	if seen.ids != nil && entry.ExternalId != "" {
-		seen.ids[entry.ExternalId] = true
-	}
-	return duplicate
 }
 
 // hasConflictingAccount reports whether an existing account prevents the creation of one for an entry. That is an
 // account with the entry's name or permanent id. The exception is a blocked account of a different person who had the
 // name before.
 func (t *Tables) hasConflictingAccount(i *Instance, entry *fsmpb.ListedAccount) bool {
-	a, taken := t.AccountTable.Get(AccountKey(i.Serial, entry.Name))
-	if taken && (a.Active() || !t.belongsToPredecessor(a, entry)) {
+	if a := t.accountNamed(i.Serial, entry.Name); a != nil && (a.Active() || !t.belongsToPredecessor(a, entry)) {
 		return true
 	}
 	return t.HasRule(rules.IdsTellPeopleApart) && len(t.accountsWithExternalID(i.Serial, entry.ExternalId)) > 0
 }
 
-// hasNewExternalID reports whether a list entry has a permanent id that is not yet stored in the account of that name.
-func (t *Tables) hasNewExternalID(i *Instance, entry *fsmpb.ListedAccount) bool {
-	if entry.ExternalId == "" {
-		return false
-	}
-	a, ok := t.AccountTable.Get(AccountKey(i.Serial, entry.Name))
-	return !ok || a.Profile.GetExternalId() != entry.ExternalId
-}
-
 // storeExternalIDs stores the permanent ids from a list. All listed accounts must exist.
 func (s *State) storeExternalIDs(i *Instance, list []*fsmpb.ListedAccount) {
 	for _, entry := range list {
-		if !s.hasNewExternalID(i, entry) {
+		if entry.ExternalId == "" {
 			continue
 		}
-		a, _ := s.AccountTable.Get(AccountKey(i.Serial, entry.Name))
+		a := s.accountNamed(i.Serial, entry.Name)
+		if a.Profile.GetExternalId() == entry.ExternalId {
+			continue
+		}
 		next := store.Edit(a)
 		next.Profile = store.Clone(cmp.Or(a.Profile, new(fsmpb.Profile)))
 		next.Profile.ExternalId = entry.ExternalId
 		s.SetAccount(next)
 	}
-}
-
-// A sync (syncRun) makes an instance's accounts match a list of people from a company directory. This file handles
-// changes of names, which it detects by each person's permanent id, the ExternalId (rule A3). A known id with a new
-// name is a renamed person. A known name with a new id is a newcomer who has got a predecessor's name.
-
-// renaming is an account that a sync lists under a new name.
-type renaming struct {
-	account   *Account
-	listIndex int
 }
 
 // collectRenamed uses permanent ids to find the accounts that are listed under a new name (rule A3).
@@ -156,13 +127,13 @@ func (r *syncRun) collectRenamed() {
 		if entriesWithID[entry.ExternalId] > 1 {
 			continue
 		}
-		owners := r.state.accountsWithExternalID(r.instance.Serial, entry.ExternalId)
-		if len(owners) > 1 && !r.state.HasRule(rules.IdsTellPeopleApart) {
+		owners := r.accountsWithExternalID(r.instance.Serial, entry.ExternalId)
+		if len(owners) > 1 && !r.HasRule(rules.IdsTellPeopleApart) {
 			continue
 		}
 		for _, a := range owners {
 			if plain.Lower(a.Name) != plain.Lower(entry.Name) {
-				r.renamed = append(r.renamed, renaming{a, index})
+				r.renamed = append(r.renamed, listedAccount{a, index})
 			}
 		}
 	}
@@ -173,24 +144,22 @@ func (r *syncRun) collectRenamed() {
 // account if that belongs to a different person.
 func (r *syncRun) applyRenames() (indexes []uint32) {
 	for _, rename := range r.renamed {
-		r.state.dropAndUncountAccount(r.instance, rename.account)
+		r.dropAndUncountAccount(r.instance, rename.account)
 	}
 	for _, rename := range r.renamed {
 		entry := r.list[rename.listIndex]
 		next := store.Edit(rename.account)
-		if other, taken := r.findAccount(rename.listIndex); taken {
-			if !r.state.belongsToPredecessor(other, entry) {
+		if other := r.accountAt(rename.listIndex); other != nil {
+			if !r.belongsToPredecessor(other, entry) {
 				next = mergeAccounts(rename.account, other)
 			}
-			r.state.dropAndUncountAccount(r.instance, other)
+			r.dropAndUncountAccount(r.instance, other)
 			lists.AddOnce(&r.vacatedAreas, other.Area)
 		}
 		next.Name = entry.Name
-		next.ChangedMs = r.state.Now.WallMs
-		// DirectoryID is licet's own id for the account, not the permanent id. It is derived from the name, so store it
-		// to make it survive the rename.
+		next.ChangedMs = r.Now.WallMs
 		next.FixedDirectoryID = rename.account.DirectoryID()
-		r.state.storeAndCountAccount(r.instance, nil, next)
+		r.storeAndCountAccount(r.instance, nil, next)
 		indexes = append(indexes, uint32(rename.listIndex)) //nolint:gosec // G115: the index is below MaxListed
 	}
 	// An index repeats if several accounts had the same permanent id.
@@ -203,32 +172,31 @@ func (r *syncRun) applyRenames() (indexes []uint32) {
 // a company moves to another directory, and all active users would then lose their licenses to the waiting accounts.
 func (r *syncRun) reassignNames() {
 	for index, entry := range r.list {
-		a, exists := r.findAccount(index)
-		if !exists || !r.state.belongsToPredecessor(a, entry) {
+		a := r.accountAt(index)
+		if a == nil || !r.belongsToPredecessor(a, entry) {
 			continue
 		}
 		if !a.Active() {
-			r.state.dropAndUncountAccount(r.instance, a)
+			r.dropAndUncountAccount(r.instance, a)
 			continue
 		}
 		next := store.Edit(a)
 		next.Profile = nil
 		next.ExemptUntilMs = 0
 		next.LastLoginDayMs = 0
-		next.ActivatedMs = r.state.Now.WallMs
-		next.ChangedMs = r.state.Now.WallMs
-		r.state.SetAccount(next)
+		next.ActivatedMs = r.Now.WallMs
+		next.ChangedMs = r.Now.WallMs
+		r.SetAccount(next)
 	}
 }
 
 // renamesForAudit lists the old and new names for the audit trail, so that erasing a person also finds their
 // former name.
 func (r *syncRun) renamesForAudit() (list []*fsmpb.RenameAccount) {
-	if !r.state.HasRule(rules.IdsTellPeopleApart) {
+	if !r.HasRule(rules.IdsTellPeopleApart) {
 		return nil
 	}
-	shown := min(len(r.renamed), base.NamedAtOnce)
-	for _, x := range r.renamed[:shown] {
+	for _, x := range r.renamed[:min(len(r.renamed), base.NamedAtOnce)] {
 		list = append(list, &fsmpb.RenameAccount{Name: x.account.Name, NewName: r.list[x.listIndex].Name})
 	}
 	return list
@@ -244,7 +212,9 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 	if refusal != nil {
 		return nil, refusal
 	}
-	if refusal := s.blockedNewNameRefusal(instance, account, cmd.NewName); refusal != nil {
+	// The name of a blocked person would block the account, and renaming it back wouldn't undo that.
+	refusal = s.blockedPersonRefusal(instance, &Account{Name: cmd.NewName})
+	if refusal != nil && s.blockedPersonRefusal(instance, account) == nil {
 		return nil, refusal
 	}
 	next := store.Edit(account)
@@ -255,16 +225,13 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 		if !cmd.Merge {
 			return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", namesake.Name)
 		}
-		merged := s.mergeIntoNamesake(instance, account, namesake, cmd)
-		return s.accountResult(instance, merged), nil
+		return s.accountResult(instance, s.mergeIntoNamesake(instance, account, namesake, cmd)), nil
 	}
 	if account.Name == cmd.NewName {
 		return s.accountResult(instance, account), nil
 	}
 	next.ChangedMs = s.Now.WallMs
 	if cmd.KeepId {
-		// The company's user directory knows an account by an id that changes with the name, unless FixedDirectoryID is
-		// set.
 		next.FixedDirectoryID = account.DirectoryID()
 	}
 	s.dropAndUncountAccount(instance, account)
@@ -286,19 +253,9 @@ func (s *State) mergeIntoNamesake(instance *Instance, renamed, namesake *Account
 	s.DropAccount(namesake)
 	s.storeAndCountAccount(instance, namesake, merged)
 	if renamed.Active() && namesake.Active() {
-		// The merge has freed a license, which may end a period (an "episode") in which the area was full.
 		s.EndEpisodeIfLicenseFree(instance, renamed.Area)
 	}
 	return merged
-}
-
-// blockedNewNameRefusal refuses to give an account the name of a blocked person, unless its own person is blocked
-// too. The account would become blocked, and renaming it back wouldn't undo that.
-func (s *State) blockedNewNameRefusal(instance *Instance, account *Account, newName string) *fsmpb.Refusal {
-	if alreadyBlocked := s.blockedPersonRefusal(instance, account) != nil; alreadyBlocked {
-		return nil
-	}
-	return s.blockedPersonRefusal(instance, &Account{Name: newName})
 }
 
 // directoryAccount guesses which of two accounts the company's user directory knows. It picks namesake, unless

@@ -6,8 +6,9 @@
 // those numbers. An [Account] is a named user in one area of one instance. The main rules are:
 //
 //   - An allocation can't grow beyond what the contract has left, but can always be reduced (rules I1, I2).
-//   - The named users of a customer's contracts for one application add up, and an only instance that has all of
-//     them follows the sum (rules I8, I9; follow.go). Nobody becomes active beyond it (rule C4; limit.go).
+//   - The named users of a customer's contracts for one application add up. These contracts form a group, whose
+//     instances work while its leading contract is in force. An only instance that has all of the group's users
+//     follows the sum (rules I8, I9; follow.go). Nobody becomes active beyond it (rule C4; limit.go).
 //   - An account is active or blocked, and only an active one takes a license. Nobody can become active in an area
 //     whose allocation is used up. Blocking and deleting are always possible (rules A1, A2, A4).
 //   - An instance has its accounts managed here, or keeps them itself and only reports counts, never both (rule I5).

@@ -16,7 +16,7 @@ import (
 
 // An active account is idle while its user doesn't log in. After enough idle days it can be blocked as dormant, which
 // frees its license until the next login (rule A9). An administrator does this once with BlockDormant, or sets a
-// standing rule (Instance.DormantDays). An instance is the installation to which the accounts belong.
+// standing rule (Instance.DormantDays).
 //
 // Either way starts a sweep, which blocks in batches all accounts that have been idle since a cutoff time.
 // Instance.SweepCutoffMs holds that time during the sweep, and is 0 otherwise.
@@ -28,8 +28,7 @@ const MaxDormantDays = 3650
 // or was exempt. The state keeps only the day of a login, so it counts whole days.
 func (a *Account) idleSinceMs() int64 {
 	lastExemptMs := a.ExemptUntilMs - 1
-	lastMs := max(a.CreatedMs, a.ActivatedMs, a.LastLoginDayMs, lastExemptMs)
-	return startOfNextDay(lastMs)
+	return startOfNextDay(max(a.CreatedMs, a.ActivatedMs, a.LastLoginDayMs, lastExemptMs))
 }
 
 // startOfNextDay returns the first midnight (UTC) after wall time ms.
@@ -59,13 +58,11 @@ func (s *State) ExemptAccount(cmd *fsmpb.ExemptAccount) (fsmpb.Result, *fsmpb.Re
 	if refusal != nil {
 		return nil, refusal
 	}
-	var until int64
+	// A running exemption ends now. Its end stays on record, because the idle days count from there.
+	until := min(a.ExemptUntilMs, s.Now.WallMs)
 	if cmd.Exempt {
 		until = cmp.Or(cmd.UntilMs, base.MaxDateMs) // without a date, the exemption is permanent
 		a = s.reactivateDormant(i, a)
-	} else {
-		// A running exemption ends now. Its end stays on record, because the idle days count from there.
-		until = min(a.ExemptUntilMs, s.Now.WallMs)
 	}
 	next := store.Edit(a)
 	next.ExemptUntilMs = until
@@ -76,10 +73,7 @@ func (s *State) ExemptAccount(cmd *fsmpb.ExemptAccount) (fsmpb.Result, *fsmpb.Re
 // reactivateDormant gives a dormant account a free license, and returns the updated account. It changes no
 // account if this one isn't dormant or can't get a license.
 func (s *State) reactivateDormant(i *Instance, a *Account) *Account {
-	if !a.Dormant() {
-		return a
-	}
-	if refusal := s.denyUnlessActivatable(i, a.Area); refusal != nil {
+	if !a.Dormant() || s.denyUnlessActivatable(i, a.Area) != nil {
 		return a
 	}
 	return s.changeAccount(i, a, a.Area, NotBlocked)
@@ -92,10 +86,7 @@ func (t *Tables) HasRecordedLogins(serial uint64) bool { return t.hasAccountsWit
 // for the first recorded login. If the application never reported logins, everybody would look dormant, and
 // nobody would get a license back.
 func (t *Tables) dormancyRuleApplies(i *Instance) bool {
-	if i.DormantDays == 0 {
-		return false
-	}
-	return !t.HasRule(rules.DormancyNeedsLogins) || t.HasRecordedLogins(i.Serial)
+	return i.DormantDays != 0 && (!t.HasRule(rules.DormancyNeedsLogins) || t.HasRecordedLogins(i.Serial))
 }
 
 // dormancyRuleStartMs returns the earliest time at which a rule that waited for the first login may block
@@ -123,8 +114,7 @@ func idleSearchEntry(serial uint64, fromMs int64) searchEntry {
 
 // longestIdleAccount returns the active account of an instance that has been idle longest, or nil.
 func (t *Tables) longestIdleAccount(serial uint64) *Account {
-	longestIdleFirst := t.FindAccounts(serial, byIdleTime, "", 0)
-	return lists.First(longestIdleFirst)
+	return lists.First(t.FindAccounts(serial, byIdleTime, "", 0))
 }
 
 // BlockDormant blocks the accounts that have not logged in for cmd.Days days (rule A9).
@@ -136,8 +126,7 @@ func (s *State) BlockDormant(cmd *fsmpb.BlockDormant) (fsmpb.Result, *fsmpb.Refu
 	if refusal != nil {
 		return nil, refusal
 	}
-	done := s.beginDormancySweep(store.Edit(i), cmd.Days, base.ExpireLimit)
-	return &fsmpb.Outcome_Dormant{Dormant: done}, nil
+	return &fsmpb.Outcome_Dormant{Dormant: s.beginDormancySweep(store.Edit(i), cmd.Days, base.ExpireLimit)}, nil
 }
 
 // PutDormancyRule sets or removes an instance's standing rule. A new rule applies at once, so that
@@ -152,18 +141,12 @@ func (s *State) PutDormancyRule(cmd *fsmpb.PutDormancyRule) (fsmpb.Result, *fsmp
 	}
 	next := store.Edit(i)
 	next.DormantDays = cmd.Days
-	done := &fsmpb.DormantAccounts{Serial: i.Serial}
-	appliesNow := s.dormancyRuleApplies(next) && s.Now.WallMs >= next.dormancyRuleStartMs()
-	if !appliesNow {
-		s.SetInstanceAndDormancy(next)
-	} else {
-		done = s.beginDormancySweep(next, cmd.Days, base.ExpireLimit)
+	if s.dormancyRuleApplies(next) && s.Now.WallMs >= next.dormancyRuleStartMs() {
+		return &fsmpb.Outcome_Dormant{Dormant: s.beginDormancySweep(next, cmd.Days, base.ExpireLimit)}, nil
 	}
-	return &fsmpb.Outcome_Dormant{Dormant: done}, nil
+	s.SetInstanceAndDormancy(next)
+	return &fsmpb.Outcome_Dormant{Dormant: &fsmpb.DormantAccounts{Serial: i.Serial}}, nil
 }
-
-// isSweepingDormant reports whether the instance has a sweep with batches still to come.
-func (i *Instance) isSweepingDormant() bool { return i.SweepCutoffMs != 0 }
 
 // beginDormancySweep creates one notification for all accounts that have been idle for the given days. It blocks
 // up to limit of them, and BlockDueDormantAccounts blocks the rest. It changes and stores next, which must be a copy of
@@ -221,7 +204,7 @@ func (s *State) BlockDueDormantAccounts(done *fsmpb.Expired) {
 		}
 		i, _ := s.InstanceTable.Get(due.ID)
 		var batch *fsmpb.DormantAccounts
-		if !i.isSweepingDormant() {
+		if i.SweepCutoffMs == 0 {
 			batch = s.beginDormancySweep(store.Edit(i), i.DormantDays, budget)
 		} else {
 			batch = s.continueDormancySweep(store.Edit(i), budget)
@@ -233,7 +216,7 @@ func (s *State) BlockDueDormantAccounts(done *fsmpb.Expired) {
 
 // SetInstanceAndDormancy stores a changed instance, and works out when it next has a dormant account to block.
 func (s *State) SetInstanceAndDormancy(next *Instance) {
-	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	s.setInstance(next)
 	s.ScheduleDormancy(next.Serial)
 }
 
@@ -256,8 +239,8 @@ func (t *Tables) ScheduleDormancy(serial uint64) {
 
 // nextDormantBatchMs returns the wall time at which an instance next has an account to block, or false if it has none.
 func (t *Tables) nextDormantBatchMs(i *Instance) (dueMs int64, ok bool) {
-	if i.isSweepingDormant() {
-		return 0, true // the next batch is due at once
+	if i.SweepCutoffMs != 0 {
+		return 0, true // the sweep's next batch is due at once
 	}
 	if !t.dormancyRuleApplies(i) {
 		return 0, false

@@ -16,9 +16,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A customer buys 100 named users until June, and later 20 more until December. Their instances (the installations of
-// the application) must match these contracts: they may have 120 users until June and 20 afterwards, and their license
-// keys expire in December.
+// A customer buys 100 named users until June, and later 20 more until December. Their instances may have 120 users
+// until June and 20 afterwards, and their license keys expire in December.
 //
 // Contracts add up like this if they have the same vendor, customer and application, and are then called a group. When
 // one of them changes, starts or ends, this file recomputes the group's total and expiry, and applies them to the
@@ -39,9 +38,8 @@ func (s *State) UpdateChangedGroups(expired *fsmpb.Expired) {
 		// Only a contract that has or had named users or instances needs a group. If it changes groups, both totals
 		// change.
 		if c := s.ContractNamed(key); c != nil && s.needsGroup(c) {
-			oldGroup := c.UserGrant.GetGroup()
-			newGroup := s.moveIntoGroup(c)
-			groups = append(groups, oldGroup, newGroup)
+			groups = append(groups, c.UserGrant.GetGroup())
+			groups = append(groups, s.moveIntoGroup(c))
 		}
 	}
 	for _, name := range lists.SortedSet(groups) {
@@ -68,7 +66,6 @@ func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 	// The usage statistics need each contract's active users from before the change. Any member stands for its group.
 	s.rememberActiveAccounts(group[0].Key())
 	total := group.Users(s.Now)
-	// The license keys get the expiry and the grace period of the contract that ends last.
 	lastToEnd := s.LastToEnd(group).Doc
 	s.applyGroupTotal(group, total, lastToEnd)
 	current := group.Current(s.Now)
@@ -86,8 +83,8 @@ func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 		if slices.Contains(current, c) {
 			grant.Own = c.Users.Proto() // the contract's part of the total
 		}
-		// If c is a trial, TrialAreas remembers its areas (categories of users). After the trial, an area stays listed
-		// until its excess users have been blocked, which can take several Expire commands.
+		// If c is a trial, TrialAreas remembers its areas. After the trial, an area stays listed until its excess users
+		// have been blocked, which can take several Expire commands.
 		var moreToBlock bool
 		grant.TrialAreas, moreToBlock = s.blockExcessTrialUsers(group, c, expired)
 		// DueMs schedules the next update of the group.
@@ -104,11 +101,8 @@ func (s *State) updateGroup(group contracts.Group, expired *fsmpb.Expired) {
 // of several contracts. The total of a single contract doesn't change then: its users count in advance, so that
 // administrators can prepare the instances.
 func (t *Tables) needsUpdateAtStart(group contracts.Group, c *contracts.Contract, grant *fsmpb.UserGrant) bool {
-	if t.Now.WallMs >= c.StartMs() {
-		return false
-	}
 	affectsTrial := c.Doc.TrialDays > 0 || len(grant.TrialAreas) > 0
-	return affectsTrial || len(group) > 1
+	return t.Now.WallMs < c.StartMs() && (affectsTrial || len(group) > 1)
 }
 
 // setGrant stores a contract's grant. New dates give the license keys of its instances a new revision (rule I4).
@@ -133,18 +127,11 @@ func (s *State) ClearGrantDeadline(contract string) {
 	s.setGrant(c, grant)
 }
 
-// An instance is one installation of an application. Its allocation says how many named users it may have in each area
-// (a class of users), and its license key passes these limits on to the application.
+// applyGroupTotal updates the allocations and license keys of a group's instances if its total has changed. For
+// example, an only instance has all 10 users, and the customer buys 5 more. The allocation then grows to 15, and the
+// license key gets a new revision. lastToEnd is the contract whose dates apply to the keys.
 //
-// The users come from a group of contracts, and this file updates the instances when the group's total changes. For
-// example, a customer has one instance with all their 10 users, and buys a second contract for 5. The allocation then
-// grows to 15, and the license key gets a new revision.
-
-// applyGroupTotal updates the allocations and license keys of a group's instances if its total has changed. lastToEnd
-// is the contract that ends last, whose dates apply to the keys.
-//
-// Each contract's UserGrant still has the total (10) and the dates of the previous update. The caller stores the new
-// total (15) and dates there afterwards, with setGrant.
+// Each contract's UserGrant still has the total (10) and the dates of the previous update.
 func (s *State) applyGroupTotal(group contracts.Group, total base.Quantities, lastToEnd *signed.Contract) {
 	isOutdated := func(c *contracts.Contract) bool { return !appliedTotal(c).Equal(total) }
 	if !slices.ContainsFunc(group, isOutdated) {
@@ -158,17 +145,17 @@ func (s *State) applyGroupTotal(group contracts.Group, total base.Quantities, la
 		if len(instances) == 1 { // several instances keep their allocations
 			next.Allocation = s.soleInstanceAllocation(old, oldTotal, total)
 		}
-		// A key never allows more than the total: if that falls to 8, so does the key of an instance that is allocated
-		// 10. loweredLimits returns the limits that are cut in this way.
+		// A key never allows more than the total: if that falls to 8, so does the key for an allocation of 10.
 		sameLimits := loweredLimits(old.Allocation, oldTotal).Equal(loweredLimits(old.Allocation, total))
 		if !sameLimits || !next.Allocation.Equal(old.Allocation) {
-			s.storeWithRevisedKey(old, next, c.UserGrant, lastToEnd)
+			// The key's revision must rise exactly once. If the dates change too, setGrant raises it afterwards.
+			if c.UserGrant.ExpiryMs == lastToEnd.Expiry.UnixMilli() && c.UserGrant.GraceDays == lastToEnd.GraceDays {
+				next.KeyRevisionOffset++
+			}
+			s.updateAllocatedTotals(old.Contract, old.Allocation, next.Allocation)
+			s.setInstance(next)
 		}
-		// An episode is a period in which an area denies new users for lack of licenses. More licenses end it.
-		grownAreas := total.ExcessOver(oldTotal)
-		for _, area := range grownAreas {
-			s.EndEpisodeIfLicenseFree(next, area.Name)
-		}
+		s.endEpisodesIn(next, total.ExcessOver(oldTotal))
 	}
 }
 
@@ -177,35 +164,17 @@ func appliedTotal(c *contracts.Contract) base.Quantities {
 	return base.QuantitiesFromProto(c.UserGrant.GetTotal())
 }
 
-// storeWithRevisedKey stores an instance whose limits have changed. Its license key's revision must rise exactly once:
-//
-//	what has changed  who raises the revision
-//	only the limits   this function, through the instance's KeyRevisionOffset
-//	the dates too     setGrant, afterwards, for all instances of the contract
-func (s *State) storeWithRevisedKey(old, next *Instance, applied *fsmpb.UserGrant, lastToEnd *signed.Contract) {
-	sameDates := applied.ExpiryMs == lastToEnd.Expiry.UnixMilli() && applied.GraceDays == lastToEnd.GraceDays
-	if sameDates {
-		next.KeyRevisionOffset++
-	}
-	s.updateAllocatedTotals(old.Contract, old.Allocation, next.Allocation)
-	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
-}
-
 // soleInstanceAllocation returns the allocation of a group's only instance after the group's total has changed (rule
 // I9). If the instance had all licenses of an area, it gets the area's new total. If it had all licenses of every
 // area, it also gets any new area.
 func (t *Tables) soleInstanceAllocation(i *Instance, oldTotal, total base.Quantities) base.Quantities {
-	unallocated := oldTotal.ExcessOver(i.Allocation)
-	hadEverything := len(unallocated) == 0
+	hadEverything := len(oldTotal.ExcessOver(i.Allocation)) == 0
 	quota := t.totalSiteQuota(i.Contract, i.Site)
 	next := i.Allocation
-	oldAndNewAreas := areaNames(oldTotal.Plus(total))
-	for _, area := range oldAndNewAreas {
+	for _, area := range areaNames(oldTotal.Plus(total)) {
 		allocated := i.Allocation.Get(area)
-		mayAddArea := hadEverything && len(next) < signed.MaxAreas
-		mayHave := next.Has(area) || mayAddArea
-		hadWholeArea := allocated == oldTotal.Get(area)
-		if !hadWholeArea || !mayHave {
+		mayHave := next.Has(area) || hadEverything && len(next) < signed.MaxAreas
+		if allocated != oldTotal.Get(area) || !mayHave {
 			continue
 		}
 		users := total.Get(area)
@@ -218,20 +187,9 @@ func (t *Tables) soleInstanceAllocation(i *Instance, oldTotal, total base.Quanti
 	return next
 }
 
-// Contracts whose named users add up form a group, such as a purchase of 10 users and a later one of 5 for the same
-// application. This file puts a contract into its group.
-//
-// The group's instances (installations of the application) share the 15 users. When the total or the expiry changes,
-// licet updates the instances' allocations and license keys. To notice such a change, each contract has a UserGrant,
-// with the group's name, and the total and the dates as of the last update.
-
 // moveIntoGroup moves a contract to the group that it belongs to, and returns the group's name.
 func (s *State) moveIntoGroup(c *contracts.Contract) string {
-	// The application that a contract names normally determines its group. A customer whom the vendor hosts may also
-	// order a contract that names none. It then permanently joins the best match among the customer's other such
-	// contracts (the partners), or starts its own group.
-	orderedByHostedCustomer := c.Order != nil
-	if orderedByHostedCustomer && c.ChosenGroup == "" && s.firstWithUsers(c).Doc.Application == "" {
+	if c.Order != nil && c.ChosenGroup == "" && s.firstWithUsers(c).Doc.Application == "" {
 		c = s.chooseGroup(c, s.partnerCandidates(c))
 	}
 	name := c.GroupName()
@@ -245,7 +203,13 @@ func (s *State) moveIntoGroup(c *contracts.Contract) string {
 		s.rememberActiveAccounts(others[0].Key())
 	}
 	next := store.Edit(c)
-	next.UserGrant = s.grantAsLastMember(c, name, others)
+	next.UserGrant = store.Clone(s.grantOf(c))
+	next.UserGrant.Group = name
+	// Position breaks ties: if two contracts with the same start set a custom value, such as the application's edition,
+	// the one that joined last wins (rule I11).
+	for _, other := range others {
+		next.UserGrant.Position = max(next.UserGrant.Position, other.UserGrant.Position+1)
+	}
 	s.contracts().SetContract(next)
 	if len(others) > 0 {
 		// The contract may answer license requests that were opened under another contract of its new group.
@@ -254,25 +218,12 @@ func (s *State) moveIntoGroup(c *contracts.Contract) string {
 	return name
 }
 
-// grantAsLastMember returns a copy of a contract's UserGrant that puts it into a group, behind the other members.
-// Position breaks ties: if two contracts with the same start set a custom value, such as the application's edition, the
-// one that joined last wins (rule I11).
-func (t *Tables) grantAsLastMember(c *contracts.Contract, groupName string, others contracts.Group) *fsmpb.UserGrant {
-	old := c.UserGrant
-	if old == nil {
-		old = t.firstGrant(c)
+// grantOf returns a contract's UserGrant, or creates one if the contract has never been in a group. Such a contract is
+// either new, or was stored by a version of licet without groups, and may then have instances already.
+func (t *Tables) grantOf(c *contracts.Contract) *fsmpb.UserGrant {
+	if c.UserGrant != nil {
+		return c.UserGrant
 	}
-	grant := store.Clone(old)
-	grant.Group = groupName
-	for _, other := range others {
-		grant.Position = max(grant.Position, other.UserGrant.Position+1)
-	}
-	return grant
-}
-
-// firstGrant returns the UserGrant of a contract that has never been in a group. The contract is either new, or was
-// stored by a version of licet without groups, and may then have instances already.
-func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
 	allocated, _ := t.Allocated.Get(c.Key())
 	// Those versions left the instances alone when a contract was reduced. If it went from 10 users to 8, they may
 	// still have 10. Total is then 10, so that the next update notices the reduction.
@@ -284,8 +235,7 @@ func (t *Tables) firstGrant(c *contracts.Contract) *fsmpb.UserGrant {
 		ValuesOnly: c.Users.Sum() == 0, // it only sets custom values, such as a better edition
 	}
 	if c.Doc.TrialDays > 0 && len(allocated) > 0 {
-		// Instances already have licenses from this trial. Note its areas (classes of users), because their users may
-		// have to be blocked when it ends.
+		// Instances already have licenses from this trial, so their users may have to be blocked when it ends.
 		grant.TrialAreas = areaNames(c.Users)
 	}
 	return grant
@@ -308,17 +258,11 @@ func (t *Tables) firstWithUsers(c *contracts.Contract) *contracts.Contract {
 	return c
 }
 
-func (t *Tables) hasInstances(g contracts.Group) bool {
-	const limit = 1
-	return len(t.InstancesOf(g, limit)) > 0
-}
+func (t *Tables) hasInstances(g contracts.Group) bool { return len(t.InstancesOf(g, 1)) > 0 }
 
-// The contracts of a group add up: with contracts for 100 and for 50 named users, the installations of an application
-// (its instances) can have 150. Users are counted separately for each area (class of users).
-//
-// Contracts normally form a group by naming the same application. But when a vendor hosts licet for its customers, a
-// contract may name none. This file then picks another contract of the customer, the partner, whose group it joins. The
-// choice is stored in Contract.ChosenGroup, and takes effect in applyChosenGroups or at the end of the command.
+// Contracts normally form a group by naming the same application. But a hosted customer may order a contract that names
+// none. It then joins the group of another such contract of the customer, the partner, or starts its own. The choice is
+// stored in Contract.ChosenGroup, and takes effect in UpdateChangedGroups.
 
 // chooseGroup decides permanently which contracts c adds up with, and returns c as stored. It prefers a partner with
 // an area in common, then one with an instance, and then the one that ends last.
@@ -357,26 +301,16 @@ func (s *State) partnerScore(c, partner *contracts.Contract) (score int) {
 func (t *Tables) partnerCandidates(c *contracts.Contract) []*contracts.Contract {
 	hasOwnInstances := t.hasInstances(t.GroupOf(c.Key()))
 	return slices.DeleteFunc(t.contractsInOtherGroups(c), func(other *contracts.Contract) bool {
-		if other.Doc.Application != "" {
-			return true
-		}
 		// If both groups have instances already, those may be of different applications.
-		return hasOwnInstances && t.hasInstances(t.GroupOf(other.Key()))
+		return other.Doc.Application != "" || hasOwnInstances && t.hasInstances(t.GroupOf(other.Key()))
 	})
 }
 
-// contractsInOtherGroups returns the contracts for named users that have c's vendor and customer, but don't add up with
-// c.
+// contractsInOtherGroups returns the contracts for named users that have c's vendor and customer, but another group.
 func (t *Tables) contractsInOtherGroups(c *contracts.Contract) []*contracts.Contract {
 	return slices.DeleteFunc(t.CustomerContracts(c.Customer()), func(other *contracts.Contract) bool {
-		keep := other.Vendor == c.Vendor && t.needsGroup(other) && other.GroupName() != c.GroupName()
-		return !keep
+		return other.Vendor != c.Vendor || !t.needsGroup(other) || other.GroupName() == c.GroupName()
 	})
-}
-
-// applyChosenGroups updates the groups and instances of the contracts that the command has stored so far.
-func (s *State) applyChosenGroups() {
-	s.UpdateChangedGroups(nil) // only an Expire command passes a result to fill in
 }
 
 // setChosenGroup stores and returns a copy of c with a new ChosenGroup. Contracts with the same value add up.
@@ -409,9 +343,6 @@ func (t *Tables) UnintentionallySeparateFrom(contract string) (keys []string) {
 	return keys
 }
 
-// Contracts whose named users add up form a group, and the installations of an application (instances) share the
-// group's licenses. This file puts existing contracts into groups after an upgrade or a restore.
-
 // GroupOlderContracts groups the existing contracts when the cluster adopts rules.InstancesFollowContracts. A hosted
 // customer's trial joins one of their purchases. Each purchase gets a group of its own, because two purchases may be
 // for different applications. They stay separate even when orders renew them.
@@ -428,7 +359,7 @@ func (s *State) GroupOlderContracts() {
 			partners = slices.DeleteFunc(s.partnerCandidates(c), isTrial)
 		}
 		s.chooseGroup(c, partners)
-		s.applyChosenGroups()
+		s.UpdateChangedGroups(nil)
 	}
 }
 
@@ -452,5 +383,5 @@ func (s *State) UpdateRestoredGroups(present []*contracts.Contract) {
 			s.setGrant(restored, grant)
 		}
 	}
-	s.applyChosenGroups()
+	s.UpdateChangedGroups(nil)
 }

@@ -24,8 +24,7 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 	if refusal != nil {
 		return nil, refusal
 	}
-	var noRenames []renaming
-	if refusal := s.checkAccountQuota(i, noRenames, list...); refusal != nil {
+	if refusal := s.checkAccountQuota(i, nil, list...); refusal != nil {
 		return nil, refusal
 	}
 	summary := &fsmpb.ImportDone{Serial: i.Serial}
@@ -36,15 +35,18 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 			"serial", i.Serial, "rows", uint64(len(list)), "rejected", summary.RejectedTotal)
 	}
 	for _, entry := range list {
-		if earlier, taken := s.AccountTable.Get(AccountKey(i.Serial, entry.Name)); taken {
+		if earlier := s.accountNamed(i.Serial, entry.Name); earlier != nil {
 			// rejectRows accepts a taken name only if it belongs to another person's blocked account (rule A3).
 			s.dropAndUncountAccount(i, earlier)
 		}
-		created := s.NewAccount(i, entry.Name, entry.Area, blockedIf(entry.Blocked))
-		if !created.Active() {
-			summary.Blocked++
-		} else {
+		reason := NotBlocked
+		if entry.Blocked {
+			reason = BlockedByAdmin
+		}
+		if created := s.NewAccount(i, entry.Name, entry.Area, reason); created.Active() {
 			summary.Active++
+		} else {
+			summary.Blocked++
 		}
 	}
 	s.storeExternalIDs(i, list)
@@ -54,13 +56,12 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 
 // rejectRows records in summary every row that can't be imported. Earlier rows get the free licenses first.
 func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, summary *fsmpb.ImportDone) {
-	// Use seen and licensesTaken for lookups only. Their iteration order is not deterministic (rule D1).
-	seen := s.newIdentities(len(list))
+	isDuplicate := s.duplicateFinder(len(list))
 	licensesTaken := make(map[string]uint64)
-	ceilings := s.ceilings(i) // how many active users each area (class of users) may have
+	ceilings := s.ceilings(i)
 	for index, entry := range list {
 		var code refusals.Code
-		duplicate := seen.addAndCheckDuplicate(entry)
+		duplicate := isDuplicate(entry)
 		switch {
 		case !i.Allocation.Has(entry.Area):
 			code = refusals.AreaNotFound
@@ -91,8 +92,7 @@ func (t *Tables) isNameOfBlockedPerson(i *Instance, name string) bool {
 	return t.blockedPersonRefusal(i, &Account{Name: name}) != nil
 }
 
-// The functions in this file load rows from a snapshot. A snapshot has the contracts first, then the
-// instances, and then the rows that refer to them.
+// A snapshot has the contracts first, then the instances, and then the rows that refer to them.
 
 // LoadInstance validates and stores an instance from a snapshot.
 func (s *State) LoadInstance(r *fsmpb.InstanceRecord) error {
@@ -101,9 +101,8 @@ func (s *State) LoadInstance(r *fsmpb.InstanceRecord) error {
 	if !ok {
 		return store.Damaged(fmt.Errorf("instance %d of an unknown contract %q", i.Serial, i.Contract))
 	}
-	// Share the contract's string to save memory.
-	i.Contract = c.Key()
-	s.InstanceTable.Set(&s.Checksum, i.Serial, i)
+	i.Contract = c.Key() // share the contract's string, to save memory
+	s.setInstance(i)
 	s.IndexInstance(i)
 	return nil
 }
@@ -119,19 +118,15 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 		return store.Damaged(fmt.Errorf("user %s of instance %d has the same id as another user", a.Name, a.Serial))
 	}
 	knownReason := NotBlocked <= a.Blocked && a.Blocked <= BlockedAsDormant
-	// BlockedSeq is a position in the order of waiting for a license. Every blocked account has one, and no active one.
-	isBlocked := !a.Active()
-	hasPosition := a.BlockedSeq != 0
-	if !knownReason || isBlocked != hasPosition {
+	if !knownReason || a.Active() != (a.BlockedSeq == 0) {
 		err := fmt.Errorf("user %s of instance %d: blocked %d, %d", a.Name, a.Serial, a.Blocked, a.BlockedSeq)
 		return store.Damaged(err)
 	}
 	i, refusal := s.FindInstance(a.Serial)
 	switch {
-	case refusal != nil && refusals.Code(refusal.Code) == refusals.InstanceRemoved:
+	case refusals.Code(refusal.GetCode()) == refusals.InstanceRemoved:
 		s.Orphans.Set(a.Serial, true)
 	case refusal != nil || i.KeepsOwnAccounts || !i.Allocation.Has(a.Area):
-		// The instance never existed, or manages its users itself, or lacks the account's area (its class of users).
 		return store.Damaged(fmt.Errorf("user %s is not valid for instance %d", a.Name, a.Serial))
 	default:
 		s.addAccountCounts(i, CountsOf(a))
@@ -140,8 +135,7 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 	return nil
 }
 
-// LoadStagedPart validates and stores a part of a staged list from a snapshot. A list of accounts is staged while it is
-// being uploaded in parts.
+// LoadStagedPart validates and stores a part of a staged list from a snapshot.
 func (s *State) LoadStagedPart(r *fsmpb.StageRecord) error {
 	part := newStagedPart(r)
 	err := errors.Join(signed.CheckName("staging", part.Staging), checkPart(part.Part), checkAccountList(part.Accounts))
@@ -162,8 +156,7 @@ func (s *State) LoadLicenseRequest(p *fsmpb.LicenseRequestRecord) error {
 	return nil
 }
 
-// LoadEpisode validates and stores an episode from a snapshot. An episode is a period in which an area (a class of
-// named users) is short of licenses.
+// LoadEpisode validates and stores an episode from a snapshot.
 func (s *State) LoadEpisode(p *fsmpb.EpisodeRecord) error {
 	if i, refusal := s.FindInstance(p.Serial); refusal != nil || !i.Allocation.Has(p.Area) {
 		return store.Damaged(fmt.Errorf("limit episode in area %q is not valid for instance %d", p.Area, p.Serial))

@@ -19,8 +19,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Instance is one installation of an application with named users (rules I1 to I6). Its allocation says how many of a
-// contract's licenses it gets in each area, which is a category of users. It is immutable.
+// Instance is one installation of an application with named users (rules I1 to I6). It is immutable.
 type Instance struct {
 	Serial     uint64
 	Contract   string
@@ -149,10 +148,16 @@ func InstanceKey(serial uint64, name string) string {
 	return string(binary.BigEndian.AppendUint64(nil, serial)) + name
 }
 
+// ownedID returns the instance's key in the indexes by contract.
+func (i *Instance) ownedID() store.OwnedID { return store.OwnedID{Owner: i.Contract, ID: i.Serial} }
+
+// setInstance stores an instance without updating any index.
+func (s *State) setInstance(i *Instance) { s.InstanceTable.Set(&s.Checksum, i.Serial, i) }
+
 // IndexInstance adds a new instance to the indexes and to its contract's totals.
 func (t *Tables) IndexInstance(i *Instance) {
 	t.updateAllocatedTotals(i.Contract, nil, i.Allocation)
-	t.InstancesByContract.Keys.Set(store.OwnedID{Owner: i.Contract, ID: i.Serial})
+	t.InstancesByContract.Keys.Set(i.ownedID())
 	t.InstancesByName.Set(store.NameKey(i.Contract, i.Name), i.Serial)
 	t.indexPromises(i)
 	t.indexReview(i)
@@ -162,20 +167,8 @@ func (t *Tables) IndexInstance(i *Instance) {
 	t.ScheduleDormancy(i.Serial)
 }
 
-func (t *Tables) unindexInstance(i *Instance) {
-	t.updateAllocatedTotals(i.Contract, i.Allocation, nil)
-	t.InstancesByContract.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
-	t.withPromises.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
-	t.reviewCandidates.Keys.Delete(store.OwnedID{Owner: i.Contract, ID: i.Serial})
-	t.reviewsDue.Keys.Delete(i.reviewDeadline())
-	t.InstancesByName.Delete(store.NameKey(i.Contract, i.Name))
-	t.ScheduleDormancy(i.Serial) // for a removed instance, this only cancels the deadline
-}
-
-// updateAllocatedTotals updates a contract's allocated totals when the allocation of an instance changes.
 func (t *Tables) updateAllocatedTotals(contract string, from, to base.Quantities) {
 	allocated, _ := t.Allocated.Get(contract)
-	// This computes allocated - from + to. combine saves a copy if its second argument is empty.
 	allocated = combine(allocated, from, base.Quantities.Minus)
 	allocated = combine(allocated, to, base.Quantities.Plus)
 	store.SetOrDelete(len(allocated) > 0, t.Allocated, contract, allocated)
@@ -193,10 +186,6 @@ func (t *Tables) FindInstance(serial uint64) (*Instance, *fsmpb.Refusal) {
 	return nil, refusals.New(refusals.InstanceNotFound, "serial", serial)
 }
 
-// An instance is one installation of an application. It is allocated named-user licenses in areas, which are categories
-// of users. Contracts whose licenses add up form a group, whose leading contract decides whether the instances work.
-// An episode is a period in which an area denies users, and causes one notification.
-
 // CreateInstance allocates users of a contract to a new instance (rules I1, I4).
 func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	allocation, err := base.ParseAreas("allocation", cmd.Allocation)
@@ -212,13 +201,11 @@ func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	_, refusal := s.contracts().UnendedContract(s.leadingContractKey(cmd.Contract))
-	if refusal != nil {
+	if _, refusal := s.contracts().UnendedContract(s.leadingContractKey(cmd.Contract)); refusal != nil {
 		return nil, refusal
 	}
 	c := s.ContractNamed(cmd.Contract)
-	// A license key's revision is KeyRevisionOffset plus the number of changes to the contract's dates. The first key
-	// must have revision 1.
+	// The first license key must have revision 1.
 	revisionOffset := 1 - int64(c.DateChanges) //nolint:gosec // G115: the count is far below 2^63
 	i := &Instance{
 		Serial:            s.Counters.LastSerial + 1,
@@ -230,7 +217,7 @@ func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.
 		Site:              cmd.Site,
 		Note:              cmd.Note,
 	}
-	refusal = cmp.Or(
+	refusal := cmp.Or(
 		s.checkInstanceName(i.Contract, i.Name),
 		s.checkInstanceQuota(i.Contract),
 		s.checkAllocation(c, nil, allocation),
@@ -240,7 +227,7 @@ func (s *State) CreateInstance(cmd *fsmpb.CreateInstance) (fsmpb.Result, *fsmpb.
 		return nil, refusal
 	}
 	s.Counters.LastSerial++
-	s.InstanceTable.Set(&s.Checksum, i.Serial, i)
+	s.setInstance(i)
 	s.IndexInstance(i)
 	s.MarkGroupForReview(i.Contract) // the limits of the group's other instances may change too
 	return s.instanceResult(i), nil
@@ -303,34 +290,27 @@ func (s *State) ResizeInstance(cmd *fsmpb.ResizeInstance) (fsmpb.Result, *fsmpb.
 		// A license key with that many areas could not be signed.
 		return nil, refusals.BadInput(fmt.Errorf("allocation: %d areas exceed the limit of %d", n, signed.MaxAreas))
 	}
-	c, _ := s.ContractTable.Get(i.Contract)
-	refusal = cmp.Or(
-		s.checkEnlargement(c, i.Allocation, next.Allocation),
-		s.checkSiteQuota(i, next),
-	)
-	if refusal != nil {
+	if refusal := cmp.Or(s.checkEnlargement(i, next), s.checkSiteQuota(i, next)); refusal != nil {
 		return nil, refusal
 	}
 	if !i.Allocation.Equal(next.Allocation) {
 		next.KeyRevisionOffset++ // the license key contains the allocation, so it gets a new revision
 		s.updateAllocatedTotals(i.Contract, i.Allocation, next.Allocation)
-		s.endEpisodesAfterResize(next, i.Allocation)
+		s.endEpisodesIn(next, next.Allocation.ExcessOver(i.Allocation))
 	}
 	s.MarkGroupForReview(i.Contract) // the limits of the group's other instances may change too
-	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	s.setInstance(next)
 	return s.instanceResult(next), nil
 }
 
 // checkEnlargement refuses a larger allocation if it exceeds the contract or the contract has ended. A
 // reduction always passes (rule I2).
-func (s *State) checkEnlargement(c *contracts.Contract, from, to base.Quantities) *fsmpb.Refusal {
-	if len(to.ExcessOver(from)) == 0 {
+func (s *State) checkEnlargement(old, next *Instance) *fsmpb.Refusal {
+	if len(next.Allocation.ExcessOver(old.Allocation)) == 0 {
 		return nil
 	}
-	if _, refusal := s.contracts().UnendedContract(s.leadingContractKey(c.Key())); refusal != nil {
-		return refusal
-	}
-	return s.checkAllocation(c, from, to)
+	_, refusal := s.contracts().UnendedContract(s.leadingContractKey(old.Contract))
+	return cmp.Or(refusal, s.checkAllocation(s.ContractNamed(old.Contract), old.Allocation, next.Allocation))
 }
 
 // RemoveInstance stops an instance for good (rule I3).
@@ -341,9 +321,21 @@ func (s *State) RemoveInstance(cmd *fsmpb.RemoveInstance) (fsmpb.Result, *fsmpb.
 	}
 	result := s.instanceResult(i)
 	s.InstanceTable.Delete(&s.Checksum, i.Serial)
-	s.unindexInstance(i)
-	s.orphanAccounts(i) // later commands delete them in batches
-	s.dropStagingsOf(i) // lists of users that were uploaded for a sync
+	s.updateAllocatedTotals(i.Contract, i.Allocation, nil)
+	s.InstancesByContract.Keys.Delete(i.ownedID())
+	s.InstancesByName.Delete(store.NameKey(i.Contract, i.Name))
+	s.withPromises.Keys.Delete(i.ownedID())
+	s.reviewCandidates.Keys.Delete(i.ownedID())
+	s.reviewsDue.Keys.Delete(i.reviewDeadline())
+	s.ScheduleDormancy(i.Serial) // for a removed instance, this only cancels the deadline
+	s.orphanAccounts(i)
+	for _, area := range i.Allocation {
+		s.EpisodeTable.Delete(&s.Checksum, InstanceKey(i.Serial, area.Name))
+	}
+	// A staged list counts towards a quota only through its instance, so removing instances could evade the quota.
+	s.DropStagingsWhere(func(key string, _ StagingTotals) bool {
+		return serialOfStaging(key) == i.Serial && s.contracts().QuotaContracts(i.Contract) != nil
+	})
 	return result, nil
 }
 
@@ -374,10 +366,6 @@ func (s *State) instanceResult(i *Instance) *fsmpb.Outcome_Instance {
 	return &result.Outcome_Instance
 }
 
-// An instance is one installation of an application, and activates its license key with the cluster. Either the cluster
-// manages the instance's users, or the instance keeps its own accounts. In the second case, each activation reports the
-// number of active users in each area (a class of users).
-
 // ActivateInstance verifies a license key and records the instance's report (rules I4, I5, I6).
 func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fsmpb.Refusal) {
 	active, err := base.ParseAreas("active", cmd.Active)
@@ -400,8 +388,8 @@ func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fs
 	}
 	next := store.Edit(i)
 	if cmd.Reports {
-		if refusal := s.checkNoManagedAccounts(i); refusal != nil {
-			return nil, refusal
+		if counts := s.instanceCounts(i); !i.KeepsOwnAccounts && !counts.empty() { // rule A1
+			return nil, refusals.New(refusals.InstanceKeepsAccounts, "serial", i.Serial, "accounts", counts.sum())
 		}
 		if refusal := s.applyReport(next, cmd.Sender, active); refusal != nil {
 			return nil, refusal
@@ -409,29 +397,22 @@ func (s *State) ActivateInstance(cmd *fsmpb.ActivateInstance) (fsmpb.Result, *fs
 	}
 	next.ActivatedMs = s.Now.WallMs
 	next.ActivatedRevision = key.Revision
-	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	s.setInstance(next)
 	return s.instanceResult(next), nil
 }
 
 // denyInvalidActivation refuses an activation if the contract is not in force or the key is stale. Before
 // rules.Revision2, it also refuses a count that grows above the allocation.
 func (s *State) denyInvalidActivation(i *Instance, key *signed.LicenseKey, active base.Quantities) *fsmpb.Refusal {
-	_, refusal := s.contracts().StartedContract(s.leadingContractKey(i.Contract))
-	if refusal != nil {
+	if refusal := s.checkInForce(i); refusal != nil {
 		return refusal
 	}
 	if current := i.keyRevision(s.ContractNamed(i.Contract)); key.Revision != current {
 		return refusals.New(refusals.KeyStale, "serial", i.Serial, "revision", key.Revision, "current", current)
 	}
-	hasReportedBefore := i.KeepsOwnAccounts
-	if hasReportedBefore && s.Meta.Rules < rules.Revision2 {
-		return s.denyReportedGrowth(i, active)
+	if !i.KeepsOwnAccounts || s.Meta.Rules >= rules.Revision2 {
+		return nil
 	}
-	return nil
-}
-
-// denyReportedGrowth refuses a report in which an area's active users exceed both the allocation and the last report.
-func (s *State) denyReportedGrowth(i *Instance, active base.Quantities) *fsmpb.Refusal {
 	for _, excess := range active.ExcessOver(i.Allocation) {
 		reported := active.Get(excess.Name)
 		before := i.Active.Get(excess.Name)
@@ -446,10 +427,6 @@ func (s *State) denyReportedGrowth(i *Instance, active base.Quantities) *fsmpb.R
 	return nil
 }
 
-// Each license key of an instance has a revision number. The current revision is the instance's KeyRevisionOffset plus
-// the number of changes to its contract's dates, so raising KeyRevisionOffset makes a new key. Keys below
-// minKeyRevision are revoked.
-
 // ReplaceLicenseKey gives an instance a new license key, and revokes all earlier ones (rule I14).
 func (s *State) ReplaceLicenseKey(cmd *fsmpb.ReplaceLicenseKey) (fsmpb.Result, *fsmpb.Refusal) {
 	i, refusal := s.FindInstance(cmd.Serial)
@@ -459,7 +436,7 @@ func (s *State) ReplaceLicenseKey(cmd *fsmpb.ReplaceLicenseKey) (fsmpb.Result, *
 	next := store.Edit(i)
 	next.KeyRevisionOffset++
 	next.minKeyRevision = next.keyRevision(s.ContractNamed(i.Contract))
-	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	s.setInstance(next)
 	return s.instanceResult(next), nil
 }
 
@@ -490,7 +467,7 @@ func (s *State) CarryOverKeyRevisions(present []InstanceStatus) {
 				next.KeyRevisionOffset++
 			}
 		}
-		s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+		s.setInstance(next)
 	}
 }
 
@@ -506,7 +483,7 @@ func (s *State) KeepLaterInstances(present *Tables, lastSerial uint64) {
 		i := store.Edit(later)
 		//nolint:gosec // G115: the counts are far below 2^63
 		i.KeyRevisionOffset += int64(present.ContractNamed(i.Contract).DateChanges) - int64(c.DateChanges)
-		s.InstanceTable.Set(&s.Checksum, i.Serial, i)
+		s.setInstance(i)
 		s.IndexInstance(i)
 		for a := range present.InstanceAccounts(i.Serial) {
 			s.addAccountCounts(i, CountsOf(a))
@@ -541,13 +518,9 @@ func (s *State) makeRoomFor(later *Instance, present *Tables) {
 			}
 			s.InstancesByName.Set(store.NameKey(next.Contract, next.Name), next.Serial)
 		}
-		s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+		s.setInstance(next)
 	}
 }
-
-// This part answers queries about instances. An instance is one installation of an application, and its allocation says
-// how many named users it may have in each area (a category of users). A reporting instance manages its accounts
-// itself, and only reports their number.
 
 // InstanceStatus is an instance with its account counts and the values derived from its contract.
 type InstanceStatus struct {
@@ -590,18 +563,17 @@ func (x InstanceStatus) LicenseKey(cluster string) *signed.LicenseKey {
 
 func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
 	c, _ := t.ContractTable.Get(i.Contract)
-	leadingContract := t.GroupOf(i.Contract).Leading(t.Now)
 	status := InstanceStatus{
 		Instance:       i,
 		Active:         i.Active,
 		KeyRevision:    i.keyRevision(c),
 		Expiry:         c.Doc.Expiry,
 		GraceDays:      c.Doc.GraceDays,
-		Ended:          leadingContract.HasEnded(t.Now),
+		Ended:          t.GroupOf(i.Contract).Leading(t.Now).HasEnded(t.Now),
 		AdjustedLimits: adjustedLimits(i.Allocation, t.Limits(i)),
 	}
 	if grant := c.UserGrant; grant != nil {
-		// The named users of several contracts can add up. The grant has the totals and dates of that whole group.
+		// The grant has the totals and dates of the whole group.
 		status.Expiry = time.UnixMilli(grant.ExpiryMs).UTC()
 		status.GraceDays = grant.GraceDays
 		status.keyLimits = keyLimits(i.Allocation, grant)
@@ -649,8 +621,7 @@ func (t *Tables) Instances(contract string, after uint64, limit int) []InstanceS
 	return lists.Map(page, t.instanceStatus)
 }
 
-// InstancesInGroupOf is like Instances, but includes the instances of all contracts in the given one's group. The
-// contracts of a group combine their named-user licenses.
+// InstancesInGroupOf is like Instances, but includes the instances of all contracts in the given one's group.
 func (t *Tables) InstancesInGroupOf(contract string, after uint64, limit int) []InstanceStatus {
 	if contract == "" || after >= t.Counters.LastSerial {
 		return t.Instances(contract, after, limit)

@@ -1,11 +1,13 @@
 package accounts
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -13,9 +15,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Some instances (installations of an application) keep their own accounts, and only report how many are active (rule
-// I5). Such an instance asks for permission before it adds a user. licet counts the user at once, and also remembers
-// the new total as a promise, so that an outdated report can't free the license:
+// Some instances keep their own accounts, and only report how many are active (rule I5). Such an instance asks for
+// permission before it adds a user. licet counts the user at once, and also remembers the new total as a promise, so
+// that an outdated report can't free the license:
 //
 //	event                          Active  promisedTotals  licenses taken
 //	the instance reports 7         7       none            7
@@ -24,9 +26,6 @@ import (
 //	a report confirms 8            8       none            8
 //
 // An expiring promise never lowers Active. If no report follows the permission, Active stays at 8.
-//
-// Counts are base.Quantities, with a number for each area of the application. a.With(b) overwrites a's numbers with
-// those in b, and a.ExcessOver(b) has the areas in which a is greater.
 
 // promiseLifetimeMs is how long an application has to create an account after it got permission. During this time the
 // license stays taken, even if another copy of the application reports an older count (rule I6).
@@ -53,40 +52,26 @@ func (s *State) applyReport(next *Instance, sender string, reported base.Quantit
 	}
 	// Keep only the promises that have neither expired nor been confirmed by this report.
 	confirmed := func(x base.Quantity) bool { return reported.Get(x.Name) >= x.N }
-	promised := slices.Clone(s.unexpiredPromises(next))
-	next.promisedTotals = slices.DeleteFunc(promised, confirmed)
+	next.promisedTotals = slices.DeleteFunc(slices.Clone(s.unexpiredPromises(next)), confirmed)
 	s.updateReportedCounts(next, before)
 	return nil
 }
 
-// updateReportedCounts updates the totals after an instance has reported new counts (rule A5). Where a license has
-// become free, it ends the area's period of denials (see Episode). The caller then stores i.
+// updateReportedCounts updates the totals after an instance has reported new counts (rule A5). The caller stores i.
 func (s *State) updateReportedCounts(i *Instance, before base.Quantities) {
 	s.SubtractAccountCounts(i, Counts{Active: before})
 	s.addAccountCounts(i, Counts{Active: i.Active})
 	s.indexPromises(i)
 	s.indexReviewCandidate(i)
-	s.trackDispute(i) // notifies the contact address if the senders keep disagreeing
-	for _, shrunkArea := range before.ExcessOver(i.Active) {
-		s.EndEpisodeIfLicenseFree(i, shrunkArea.Name)
-	}
+	s.trackDispute(i)
+	s.endEpisodesIn(i, before.ExcessOver(i.Active))
 }
 
 // indexPromises updates the index of the instances whose promises take licenses beyond Active, as after the outdated
 // report in the example. A promise that Active includes is counted already.
 func (t *Tables) indexPromises(i *Instance) {
 	unconfirmed := len(i.promisedTotals.ExcessOver(i.Active)) > 0
-	store.UpdateIndex(&t.withPromises, store.AddIf(unconfirmed), store.OwnedID{Owner: i.Contract, ID: i.Serial})
-}
-
-// checkNoManagedAccounts refuses a report if the cluster already manages accounts of the instance (rule A1).
-func (s *State) checkNoManagedAccounts(i *Instance) *fsmpb.Refusal {
-	counts, _ := s.AccountCounts.Get(i.Serial)
-	if i.KeepsOwnAccounts || counts.empty() {
-		return nil
-	}
-	total := counts.Active.Sum() + counts.Blocked.Sum()
-	return refusals.New(refusals.InstanceKeepsAccounts, "serial", i.Serial, "accounts", total)
+	store.UpdateIndex(&t.withPromises, store.AddIf(unconfirmed), i.ownedID())
 }
 
 // unexpiredPromises returns the totals that were promised to an instance, or nil if the promises have expired.
@@ -116,10 +101,7 @@ func (s *State) AddReportedUser(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Re
 	if refusal != nil {
 		return nil, refusal
 	}
-	if _, refusal = s.contracts().StartedContract(s.leadingContractKey(i.Contract)); refusal != nil {
-		return nil, refusal
-	}
-	if refusal := checkArea(i, cmd.Area); refusal != nil {
+	if refusal := cmp.Or(s.checkInForce(i), checkArea(i, cmd.Area)); refusal != nil {
 		return nil, refusal
 	}
 	promised := s.unexpiredPromises(i)
@@ -133,7 +115,7 @@ func (s *State) AddReportedUser(cmd *fsmpb.AddReported) (fsmpb.Result, *fsmpb.Re
 	next.promisedTotals = promised.With(raised)
 	next.PromisedMs = s.Now.WallMs
 	s.updateReportedCounts(next, i.Active)
-	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	s.setInstance(next)
 	return s.instanceResult(next), nil
 }
 
@@ -150,7 +132,7 @@ func (s *State) ForgetReport(cmd *fsmpb.ForgetReport) (fsmpb.Result, *fsmpb.Refu
 	next.promisedTotals = nil
 	next.PromisedMs = 0
 	s.updateReportedCounts(next, i.Active)
-	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	s.setInstance(next)
 	return s.instanceResult(next), nil
 }
 
@@ -164,9 +146,8 @@ func (s *State) ForgetReport(cmd *fsmpb.ForgetReport) (fsmpb.Result, *fsmpb.Refu
 // first report expires. If the first container is in fact still running and keeps reporting 12, that is a dispute, of
 // which the administrator is notified.
 //
-// A report has one count for each area, which is a category of named users. Its ExpiresMs is 0 until it is
-// contradicted, and its DiffersMs is when its dispute timer started. Both are readings of Now.LeaseMs, a clock that
-// stands still while the cluster has no leader. Instance.Senders holds the reports from oldest to newest.
+// A report's ExpiresMs is 0 until it is contradicted, and its DiffersMs is when its dispute timer started. Both are
+// readings of Now.LeaseMs, a clock that stands still while the cluster has no leader.
 
 const (
 	// maxSenders is the number of senders whose reports an instance keeps.
@@ -185,26 +166,28 @@ func (s *State) recordSender(next *Instance, sender string, active base.Quantiti
 	if len(next.Senders) == 0 && len(next.Active) > 0 {
 		next.Senders = []*fsmpb.SenderReport{{Active: next.Active.Proto(), ReportedMs: next.ActivatedMs}}
 	}
-	ownReport, others := splitSenderReports(next.Senders, sender)
-	// The senders whom this report contradicts must now confirm their counts.
-	for _, other := range others {
-		if other.ExpiresMs == 0 && contradicts(other, active) {
-			other.ExpiresMs = s.Now.LeaseMs() + confirmWithinMs
+	ownReport := &fsmpb.SenderReport{Sender: sender}
+	var others []*fsmpb.SenderReport
+	for _, report := range next.Senders {
+		report = store.Clone(report)
+		if report.Sender == sender {
+			ownReport = report
+			continue
 		}
+		if report.ExpiresMs == 0 && contradicts(report, active) {
+			report.ExpiresMs = s.Now.LeaseMs() + confirmWithinMs
+		}
+		others = append(others, report)
 	}
 	// Restart the dispute timer whenever the sender's own counts change. Healthy replicas differ for a few minutes
 	// after each change, which must not count as a dispute.
 	if ownReport.DiffersMs == 0 || contradicts(ownReport, active) {
 		ownReport.DiffersMs = s.Now.LeaseMs()
 	}
-	ownReport.Active = next.updatedCounts(reportedCounts(ownReport), active).Proto()
+	ownReport.Active = next.updatedCounts(base.QuantitiesFromProto(ownReport.Active), active).Proto()
 	ownReport.ReportedMs = s.Now.WallMs
 	ownReport.ExpiresMs = 0
 	next.Senders = limitSenders(append(others, ownReport))
-}
-
-func reportedCounts(r *fsmpb.SenderReport) base.Quantities {
-	return base.QuantitiesFromProto(r.GetActive())
 }
 
 // highestCounts returns the highest count of each area that a sender has reported, even if it is 0.
@@ -239,21 +222,6 @@ func (x InstanceStatus) MustActivate() bool {
 	return x.ActivatedRevision != x.KeyRevision || x.sendersDiffer()
 }
 
-// splitSenderReports returns copies of one sender's report and of all the others. A new sender gets an empty report.
-func splitSenderReports(reports []*fsmpb.SenderReport, sender string) (
-	own *fsmpb.SenderReport, others []*fsmpb.SenderReport,
-) {
-	own = &fsmpb.SenderReport{Sender: sender}
-	for _, report := range reports {
-		if report.Sender == sender {
-			own = store.Clone(report)
-		} else {
-			others = append(others, store.Clone(report))
-		}
-	}
-	return own, others
-}
-
 // updatedCounts returns the counts in before, overwritten by those in changes. It keeps a count of 0 only for an area
 // in which the instance has an allocation or active users.
 func (i *Instance) updatedCounts(before, changes base.Quantities) base.Quantities {
@@ -286,24 +254,16 @@ func limitSenders(reports []*fsmpb.SenderReport) []*fsmpb.SenderReport {
 func (s *State) trackDispute(next *Instance) {
 	if !next.sendersDiffer() {
 		next.Disputed = false
-		next.Senders = reportsWithoutTimers(next.Senders)
+		next.Senders = lists.Map(next.Senders, func(r *fsmpb.SenderReport) *fsmpb.SenderReport {
+			return &fsmpb.SenderReport{Sender: r.Sender, Active: r.Active, ReportedMs: r.ReportedMs}
+		})
 		return
 	}
 	latest := next.Senders[len(next.Senders)-1]
 	if !next.Disputed && s.Now.LeaseMs()-latest.DiffersMs >= disputeAfterMs {
 		next.Disputed = true
-		const noArea = "" // the notification is about the whole instance
-		s.notices().AddNotice(s.AreaNotice(notices.SendersDisagree, next, noArea))
+		s.notices().AddNotice(s.AreaNotice(notices.SendersDisagree, next, "")) // about the whole instance
 	}
-}
-
-// reportsWithoutTimers returns copies of the reports in which ExpiresMs and DiffersMs are 0.
-func reportsWithoutTimers(reports []*fsmpb.SenderReport) []*fsmpb.SenderReport {
-	copies := slices.Clone(reports)
-	for index, r := range reports {
-		copies[index] = &fsmpb.SenderReport{Sender: r.Sender, Active: r.Active, ReportedMs: r.ReportedMs}
-	}
-	return copies
 }
 
 // dropSilentSenders drops the reports that were contradicted and not repeated in time, and returns the stored instance.
@@ -317,6 +277,6 @@ func (s *State) dropSilentSenders(i *Instance) *Instance {
 	}
 	next.Active = i.Active.With(highestCounts(next.Senders))
 	s.updateReportedCounts(next, i.Active)
-	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	s.setInstance(next)
 	return next
 }

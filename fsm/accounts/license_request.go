@@ -33,7 +33,7 @@ const (
 
 // LicenseRequest asks the vendor for licenses (rule A7). It is immutable. There are three kinds of request:
 //
-//   - With only Area, it asks for more named-user licenses in that area, which is a category of users.
+//   - With only Area, it asks for more named-user licenses in that area.
 //   - With Area and From, it asks to move named-user licenses between two areas.
 //   - With Product, it asks for more floating seats.
 type LicenseRequest struct {
@@ -143,39 +143,30 @@ func (s *State) OpenLicenseRequest(cmd *fsmpb.OpenLicenseRequest) (fsmpb.Result,
 		OpenedMs: s.Now.WallMs,
 	}
 	s.SetLicenseRequest(r)
-	s.notifyOperators(r)
+	// A hosted customer's vendor runs the cluster, so the operators are the ones who can answer (rule M7).
+	if customer, hosted := s.CustomerTable.Get(s.CustomerOf(r.Contract)); hosted {
+		s.notices().AddNotice(&notices.Notice{
+			Kind:     notices.RequestOpened,
+			Address:  s.Meta.Settings.OperatorAddress,
+			Customer: customer.Customer,
+			Contract: r.Contract,
+			Request:  r.ID,
+			State:    r.State,
+			Product:  r.Product,
+			Area:     r.Area,
+			Size:     r.Seats,
+		})
+	}
 	return &fsmpb.Outcome_LicenseRequest{LicenseRequest: r.Proto()}, nil
 }
 
-// notifyOperators reports a hosted customer's request to the cluster's operators. A hosted customer uses a cluster that
-// their vendor runs, so the operators are the ones who can answer (rule M7).
-func (s *State) notifyOperators(r *LicenseRequest) {
-	customer, hosted := s.CustomerTable.Get(s.CustomerOf(r.Contract))
-	if !hosted {
-		return
-	}
-	s.notices().AddNotice(&notices.Notice{
-		Kind:     notices.RequestOpened,
-		Address:  s.Meta.Settings.OperatorAddress,
-		Customer: customer.Customer,
-		Contract: r.Contract,
-		Request:  r.ID,
-		State:    r.State,
-		Product:  r.Product,
-		Area:     r.Area,
-		Size:     r.Seats,
-	})
-}
-
-// checkRequestLimits checks a new license request against its contract and the request limits.
 func (s *State) checkRequestLimits(cmd *fsmpb.OpenLicenseRequest) *fsmpb.Refusal {
 	c, ok := s.ContractTable.Get(cmd.Contract)
 	if !ok {
 		return refusals.New(refusals.ContractNotFound, "contract", cmd.Contract)
 	}
 	isMove := cmd.From != ""
-	addsNamedUsers := !isMove && cmd.Product == ""
-	if addsNamedUsers && cmd.Seats < MinRequestSeats {
+	if !isMove && cmd.Product == "" && cmd.Seats < MinRequestSeats {
 		return refusals.New(refusals.RequestTooSmall, "seats", cmd.Seats, "least", uint64(MinRequestSeats))
 	}
 	// The named users of the contracts in a group add up, so all of them can be moved.
@@ -221,10 +212,10 @@ func (s *State) CloseLicenseRequest(cmd *fsmpb.CloseLicenseRequest) (fsmpb.Resul
 	if err := plain.CheckNote("note", cmd.Note); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	old, ok := s.RequestTable.Get(cmd.Id)
+	old, refusal := s.LicenseRequest(cmd.Id)
 	switch {
-	case !ok:
-		return nil, refusals.New(refusals.RequestNotFound, "request", cmd.Id)
+	case refusal != nil:
+		return nil, refusal
 	case old.State != RequestOpen:
 		return nil, refusals.New(refusals.RequestClosed, "request", cmd.Id, "state", old.StateName())
 	}
@@ -238,15 +229,13 @@ func (s *State) CloseLicenseRequest(cmd *fsmpb.CloseLicenseRequest) (fsmpb.Resul
 	return &fsmpb.Outcome_LicenseRequest{LicenseRequest: r.Proto()}, nil
 }
 
-// closeRequest stores a newly closed request, and drops the oldest closed ones beyond
-// MaxClosedRequests.
+// closeRequest stores a newly closed request, and drops the oldest closed ones beyond MaxClosedRequests.
 func (s *State) closeRequest(r *LicenseRequest) {
 	r.ClosedMs = s.Now.WallMs
 	s.SetLicenseRequest(r)
 	_, closed := s.LicenseRequestsOf(r.Contract)
-	for len(closed) > MaxClosedRequests {
-		s.DropLicenseRequest(closed[0])
-		closed = closed[1:]
+	for _, oldest := range closed[:max(len(closed)-MaxClosedRequests, 0)] {
+		s.DropLicenseRequest(oldest)
 	}
 }
 

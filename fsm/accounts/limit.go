@@ -15,17 +15,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An instance (an installation of an application) has three numbers of users for each area (class of users):
+// An instance has three numbers of users for each area:
 //
 //   - The allocation is what an administrator has given it of the contracts' licenses.
 //   - The ceiling is the number up to which it may add users.
-//   - The limit is the number above which it must remove users. This file computes it.
+//   - The limit is the number above which it must remove users.
 //
 // Normally all three are equal. But suppose that two instances each use an allocation of 50, and the contract shrinks
 // to 90. Each ceiling is then 40, which is what the other instance leaves. Each limit is 45, because only 10 users have
 // to go.
-//
-// contracts.Excess(a, b) is a - b, or 0 if b is larger.
 
 // Limits returns the limit of each area of an instance. The limit equals the ceiling, unless the contracts have shrunk
 // so far that users within the allocation are above the ceiling. The instances then divide the reduction among them.
@@ -33,8 +31,7 @@ func (t *Tables) Limits(i *Instance) base.Quantities {
 	limits := t.ceilings(i)
 	for _, area := range limits {
 		activeWithinAllocation := min(t.activeCount(i, area.Name), i.Allocation.Get(area.Name))
-		ceiling := area.N
-		if activeWithinAllocation > ceiling {
+		if activeWithinAllocation > area.N {
 			limit := activeWithinAllocation - t.partOfReduction(i, area.Name)
 			limits = limits.With(base.Quantities{{Name: area.Name, N: limit}})
 		}
@@ -67,19 +64,15 @@ func (t *Tables) partOfReduction(i *Instance, area string) uint64 {
 		}
 	}
 	excess := contracts.Excess(totalActive, granted)
-	excessAfterNewer := contracts.Excess(excess, newerRemovable)
-	return min(ownRemovable, excessAfterNewer)
+	return min(ownRemovable, contracts.Excess(excess, newerRemovable))
 }
 
-// denyAddition denies another user in a full area. The first of a series of such denials (an "episode") notifies the
-// contact address.
+// denyAddition denies another user in a full area, and begins an episode unless one is open.
 func (s *State) denyAddition(i *Instance, area string, active uint64) *fsmpb.Refusal {
 	s.beginEpisodeOnce(i, area, refusals.SeatLimitReached)
-	counts, _ := s.AccountCounts.Get(i.Serial)
 	limit := s.Limits(i).Get(area)
-	facts := []any{
-		"serial", i.Serial, "area", area, "active", active, "allocation", limit, "blocked", counts.Blocked.Get(area),
-	}
+	blocked := s.instanceCounts(i).Blocked.Get(area)
+	facts := []any{"serial", i.Serial, "area", area, "active", active, "allocation", limit, "blocked", blocked}
 	if limit < i.Allocation.Get(area) {
 		// The contracts have shrunk, so the denial also gives the real allocation and what they grant.
 		granted := s.GroupOf(i.Contract).Users(s.Now).Get(area)
@@ -122,18 +115,6 @@ func keyLimits(allocation base.Quantities, grant *fsmpb.UserGrant) (list base.Qu
 	return list
 }
 
-// This part computes the ceiling of an instance (an installation of an application): the number of active users up to
-// which it may add more. There is one ceiling for each area (class of users).
-//
-// Several instances share the licenses of a group of contracts, and each has an allocation of them. The ceiling is
-// normally that allocation. It is higher if the contracts allow an overdraft, and lower if they have shrunk. For
-// example, if they now grant 90 users and the other instances have 50, the ceiling is at most 40.
-//
-// Some instances keep their own users, and only report the counts. When such an instance adds a user, licet promises it
-// the new total for a while. With 10 users reported and a total of 12 promised, 2 are unreported, but take licenses.
-//
-// contracts.Excess(a, b) is a - b, or 0 if b is larger.
-
 // ceilings returns the ceiling of each area of an instance: the lower of two bounds (rules C4, I15). Suppose that the
 // contracts allow an overdraft of 10 users beyond the purchase, and i and another instance are allocated 50 each:
 //
@@ -146,7 +127,6 @@ func (t *Tables) ceilings(i *Instance) base.Quantities {
 		return i.Allocation
 	}
 	group := t.GroupOf(i.Contract)
-	// For each area, add the group's active users and the other instances' unreported ones.
 	taken := combine(t.groupCounts(group).Active, t.promisedToOthers(group, i), base.Quantities.Plus)
 	granted := group.Users(t.Now)
 	ceilings := i.Allocation
@@ -176,7 +156,6 @@ func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, ov
 	var usedByOthers uint64
 	for _, other := range t.InstancesOf(g, math.MaxInt) {
 		if other.Serial != i.Serial {
-			// unexpiredPromises is the instance's total, including the users that it hasn't reported yet.
 			taken := max(t.activeCount(other, area), t.unexpiredPromises(other).Get(area))
 			usedByOthers += contracts.Excess(taken, other.Allocation.Get(area))
 		}
@@ -184,15 +163,14 @@ func (t *Tables) usableOverdraft(g contracts.Group, i *Instance, area string, ov
 	return contracts.Excess(overdraft, usedByOthers)
 }
 
-// promisedToOthers counts the unreported users of a group's instances other than i (rule I6).
+// promisedToOthers counts the users that a group's other instances may add, but haven't reported yet (rule I6).
 func (t *Tables) promisedToOthers(g contracts.Group, i *Instance) (sum base.Quantities) {
 	if t.withPromises.Keys.Len() == 0 {
 		return nil
 	}
-	for _, other := range store.RowsOwned(t.InstanceTable, t.withPromises, g.Keys(), 0, math.MaxInt) {
+	for _, other := range t.instancesInIndex(t.withPromises, g.Keys()...) {
 		if other.Serial != i.Serial {
-			unreported := t.unexpiredPromises(other).ExcessOver(other.Active)
-			sum = sum.Plus(unreported)
+			sum = sum.Plus(t.unexpiredPromises(other).ExcessOver(other.Active))
 		}
 	}
 	return sum
@@ -203,14 +181,10 @@ func (t *Tables) freeLicenses(i *Instance, area string) uint64 {
 	return t.freeBelowCeiling(t.ceilings(i), i, area)
 }
 
-// freeBelowCeiling is like freeLicenses, for a command that has worked out the instance's ceilings once for a whole
-// list.
+// freeBelowCeiling is like freeLicenses, for a command that works out the ceilings once for a whole list.
 func (t *Tables) freeBelowCeiling(ceilings base.Quantities, i *Instance, area string) uint64 {
 	return contracts.Excess(ceilings.Get(area), t.activeCount(i, area))
 }
-
-// An instance is an installation of an application. Its allocation is the number of named-user licenses that it has in
-// each area, which is a category of users. This file makes a full area cause one notification, not one for each denial.
 
 // Episode is a period in which people are denied a license in one area of an instance (rule A6). It begins
 // with the first denial. It ends when a license becomes free because an account leaves or the allocation grows.
@@ -232,9 +206,8 @@ func (e *Episode) Message(*store.Encoder) (store.RecordKind, store.Message) {
 // beginEpisodeOnce records that somebody was denied because of a limit. The first denial opens an episode and
 // creates its notification. Later denials change nothing (rule A6).
 func (s *State) beginEpisodeOnce(i *Instance, area string, code refusals.Code) {
-	key := InstanceKey(i.Serial, area)
 	// Skip areas without an allocation: callers could invent any number of them.
-	if _, open := s.EpisodeTable.Get(key); open || !i.Allocation.Has(area) {
+	if _, open := s.EpisodeTable.Get(InstanceKey(i.Serial, area)); open || !i.Allocation.Has(area) {
 		return
 	}
 	// The refusal's code is also the kind of the notification.
@@ -268,19 +241,14 @@ func (s *State) EndSharedEpisodes() {
 	}
 }
 
-// endEpisodesOfGroup ends the episodes that a change in a contract's active users may have resolved. It covers the
-// instances of the contract's group, which consists of the contracts whose named users add up.
+// endEpisodesOfGroup ends the episodes in a contract's group that a change in its active users may have resolved.
 func (s *State) endEpisodesOfGroup(contract string, activeBefore base.Quantities) {
 	c := s.ContractNamed(contract)
 	freed := activeBefore.ExcessOver(s.ActiveAccounts(contract)) // by how much each area's count has fallen
-	overdrafts := base.QuantitiesOf(c.Doc.UserOverdraft)
-	freedOrOverdraftAreas := areaNames(freed.Plus(overdrafts))
-	for _, area := range freedOrOverdraftAreas {
+	for _, area := range areaNames(freed.Plus(base.QuantitiesOf(c.Doc.UserOverdraft))) {
 		// Normally only its own allocation limits an instance. Instances compete for licenses only if the contract
 		// itself is used up, or if it has an overdraft, which they share.
-		wasUsedUp := activeBefore.Get(area) >= c.Users.Get(area)
-		hasOverdraft := c.Doc.UserOverdraft[area] > 0
-		if wasUsedUp || hasOverdraft {
+		if activeBefore.Get(area) >= c.Users.Get(area) || c.Doc.UserOverdraft[area] > 0 {
 			for _, i := range s.InstancesOf(s.GroupOf(contract), math.MaxInt) {
 				s.EndEpisodeIfLicenseFree(i, area)
 			}
@@ -288,23 +256,16 @@ func (s *State) endEpisodesOfGroup(contract string, activeBefore base.Quantities
 	}
 }
 
-// endEpisodesAfterResize ends the episodes of the areas that grew.
-func (s *State) endEpisodesAfterResize(i *Instance, before base.Quantities) {
-	for _, area := range i.Allocation.ExcessOver(before) {
+// endEpisodesIn calls EndEpisodeIfLicenseFree for each of some areas.
+func (s *State) endEpisodesIn(i *Instance, areas base.Quantities) {
+	for _, area := range areas {
 		s.EndEpisodeIfLicenseFree(i, area.Name)
-	}
-}
-
-// dropEpisodes ends all episodes of a removed instance.
-func (s *State) dropEpisodes(i *Instance) {
-	for _, area := range i.Allocation {
-		s.EpisodeTable.Delete(&s.Checksum, InstanceKey(i.Serial, area.Name))
 	}
 }
 
 // AreaNotice returns a notification with the present counts of an area.
 func (t *Tables) AreaNotice(kind notices.NoticeKind, i *Instance, area string) *notices.Notice {
-	counts, _ := t.AccountCounts.Get(i.Serial)
+	counts := t.instanceCounts(i)
 	return &notices.Notice{
 		Kind:       kind,
 		Contract:   i.Contract,
@@ -382,17 +343,11 @@ func (t *Tables) leadingContractKey(contract string) string {
 	return contract
 }
 
-// A customer's contracts for the same application form a group, and their named users add up. So notifications about
-// one contract must consider the whole group. For example, the end of this year's contract needs no warning if next
-// year's contract grants as many users. Named users are counted by area, which is a class of users.
-
 // Notify creates a notification that the leader has found to be due, unless it is about the end of a contract that
-// others replace. If an area has too many users, the operators may get a copy.
+// others in its group replace. If an area has too many users, the operators may get a copy.
 func (s *State) Notify(notice *notices.Notice) {
-	aboutEnd := notice.Kind == notices.ContractExpires ||
-		notice.Kind == notices.GraceBegun ||
-		notice.Kind == notices.ContractOver
-	if aboutEnd {
+	kind := notice.Kind
+	if kind == notices.ContractExpires || kind == notices.GraceBegun || kind == notices.ContractOver {
 		remainingUsers, replaced := s.UsersAfterEndOf(notice.Contract)
 		if replaced {
 			return
@@ -400,7 +355,7 @@ func (s *State) Notify(notice *notices.Notice) {
 		notice.Size = remainingUsers // in these kinds of notification, Size is the number of users that remain
 	}
 	s.notices().AddNotice(notice)
-	if notice.Kind == notices.AreaOver && s.concernsOperators(notice) {
+	if kind == notices.AreaOver && s.concernsOperators(notice) {
 		operatorCopy := store.Edit(notice)
 		operatorCopy.Address = s.Meta.Settings.OperatorAddress
 		s.notices().AddNotice(operatorCopy)
@@ -440,11 +395,8 @@ func (t *Tables) concernsOperators(notice *notices.Notice) bool {
 		return false
 	}
 	group := t.GroupOf(notice.Contract)
-	if !t.IsHosted(group[0].Customer()) {
-		return false
-	}
 	activeUsers := t.groupCounts(group).Active.Get(notice.Area)
-	return activeUsers > group.MaxUsers(notice.Area, t.Now)
+	return t.IsHosted(group[0].Customer()) && activeUsers > group.MaxUsers(notice.Area, t.Now)
 }
 
 // UserDrop is a time from which a group of contracts has too few licenses for an area's users (rule C11).

@@ -13,10 +13,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part decides who may log in to an instance: an installation of an application, identified by a serial number.
-// Each named user has an account, which needs a license of its area (a class of users). An account that has lost its
-// license after a long time without a login is dormant.
-
 // LoginDenial returns why an account may not log in at wall time nowMs, or "" if it may (rule A8). Pass
 // nil for an account that does not exist.
 func (t *Tables) LoginDenial(serial uint64, a *Account, nowMs int64) signed.Denial {
@@ -51,7 +47,6 @@ func (t *Tables) instanceDenial(serial uint64, nowMs int64) signed.Denial {
 		return signed.DeniedRemoved
 	}
 	now := t.clockAdvancedTo(nowMs)
-	// An instance draws on a group of contracts. It works while the leading one, which ends last, is in force.
 	c := t.GroupOf(i.Contract).Leading(now)
 	switch {
 	case c.HasEnded(now):
@@ -71,10 +66,7 @@ func (t *Tables) instanceDenial(serial uint64, nowMs int64) signed.Denial {
 }
 
 // clockAdvancedTo returns a copy of the state's clock, advanced to wall time nowMs.
-func (t *Tables) clockAdvancedTo(nowMs int64) base.Clock {
-	const pauseMs = 0
-	return t.Now.Tick(nowMs, pauseMs)
-}
+func (t *Tables) clockAdvancedTo(nowMs int64) base.Clock { return t.Now.Tick(nowMs, 0) }
 
 // endedAreas returns the areas whose contracts have all ended, while other contracts keep the instance working.
 func (t *Tables) endedAreas(serial uint64, nowMs int64) (areas []string) {
@@ -95,10 +87,7 @@ func (t *Tables) hasFreeLicenseFor(a *Account) bool {
 }
 
 // HasLoginOnDay reports whether a login is already recorded for the day (UTC) of nowMs, or for a later day.
-func (a *Account) HasLoginOnDay(nowMs int64) bool {
-	endOfLoginDayMs := a.LastLoginDayMs + base.DayMs
-	return nowMs < endOfLoginDayMs
-}
+func (a *Account) HasLoginOnDay(nowMs int64) bool { return nowMs < a.LastLoginDayMs+base.DayMs }
 
 // LoginNeedsCommand reports whether a NoteLogin command must be applied before a login at wall time nowMs is
 // answered. That command gives a dormant account its license back, or creates the first notification that no
@@ -107,7 +96,6 @@ func (t *Tables) LoginNeedsCommand(a *Account, nowMs int64) bool {
 	if a == nil || !a.Dormant() || t.instanceDenial(a.Serial, nowMs) != "" {
 		return false
 	}
-	// An episode records that a notification about the area's shortage has been created.
 	_, notified := t.EpisodeTable.Get(InstanceKey(a.Serial, a.Area))
 	return !notified || t.hasFreeLicenseFor(a)
 }
@@ -129,10 +117,8 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 	}
 	next := store.Edit(a)
 	next.LastLoginDayMs = s.Now.WallMs - s.Now.WallMs%base.DayMs // the start of the day
-	ruleAwaitsFirstLogin := i.DormantDays != 0 && !s.dormancyRuleApplies(i)
-	if ruleAwaitsFirstLogin {
-		// The instance has a rule that makes accounts dormant after DormantDays without a login. That rule waits until
-		// the application is known to report logins, so it starts with this one.
+	if i.DormantDays != 0 && !s.dormancyRuleApplies(i) {
+		// The rule for dormant accounts has waited until the application reports logins, so it starts with this one.
 		i = store.Edit(i)
 		i.FirstLoginMs = next.LastLoginDayMs
 		s.SetInstanceAndDormancy(i)
@@ -140,9 +126,7 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 	s.SetAccount(next)
 }
 
-// Permit builds the permit that lets an instance and the given accounts work offline from nowMs on
-// (rule I7). In the permit, Expiry is the contract's expiry, Ends is the end of the contract's grace period, and Until
-// is the end of offline work.
+// Permit builds the permit that lets an instance and the given accounts work offline from nowMs on (rule I7).
 func (t *Tables) Permit(instance InstanceStatus, accounts []string, nowMs int64) *signed.Permit {
 	clock := t.clockAdvancedTo(nowMs)
 	now := clock.Wall().UTC().Truncate(time.Second)
@@ -189,8 +173,7 @@ func (t *Tables) ActiveAccountNames(serial uint64) (names []string) {
 // terms has one end for all its users, so those must log in online (rule R8). The named accounts must exist.
 func (t *Tables) NamesThatOutlastPermit(serial uint64, names []string, nowMs int64) []string {
 	return slices.DeleteFunc(names, func(name string) bool {
-		a, _ := t.AccountTable.Get(AccountKey(serial, name))
-		return t.accessEndWithinPermit(a, nowMs) != NoEnd
+		return t.accessEndWithinPermit(t.accountNamed(serial, name), nowMs) != NoEnd
 	})
 }
 
@@ -202,9 +185,8 @@ func (t *Tables) accessEndWithinPermit(a *Account, nowMs int64) int64 {
 	return NoEnd
 }
 
-// PermitTerms returns the terms for a permit, which is the signed document that lets an application work offline (rule
-// I11). The named accounts must exist. The terms have only a count of users for each area and end of access, so
-// PermitTerms also returns the names in the same order as those counts.
+// PermitTerms returns the terms for a permit (rule I11). The named accounts must exist. The terms have only a count of
+// users for each area and end of access, so PermitTerms also returns the names in the same order as those counts.
 func (t *Tables) PermitTerms(
 	instance InstanceStatus, names []string, nowMs int64,
 ) (_ *signed.PermitTerms, ordered []string) {
@@ -215,7 +197,7 @@ func (t *Tables) PermitTerms(
 	var classes []class
 	byClass := map[class][]string{}
 	for _, name := range names {
-		a, _ := t.AccountTable.Get(AccountKey(instance.Serial, name))
+		a := t.accountNamed(instance.Serial, name)
 		c := class{a.Area, t.accessEndWithinPermit(a, nowMs)}
 		if byClass[c] == nil {
 			classes = append(classes, c)
@@ -223,7 +205,7 @@ func (t *Tables) PermitTerms(
 		byClass[c] = append(byClass[c], name)
 	}
 	group := t.GroupOf(instance.Contract)
-	now := t.Now.Tick(nowMs, 0) // a copy of the state's clock, advanced to nowMs
+	now := t.clockAdvancedTo(nowMs)
 	overdraft := instance.Limits().ExcessOver(instance.Allocation)
 	terms := &signed.PermitTerms{Purchase: group.Purchase(now), Overdraft: overdraft.Map()}
 	if customer := t.InactiveCustomer(instance.Contract); customer != nil {

@@ -157,19 +157,17 @@ func (t *Tables) Blocks(after string, limit int) []*Block {
 // customer is "". As in an access rule, a login stands for its address at loginDomain, or at any domain if loginDomain
 // is empty (rule W1).
 func (t *Tables) BlocksOn(customer, loginDomain, hash string) (list Blocks) {
-	const wholeCluster = ""
-	owners := []string{wholeCluster, customer}
+	owners := []string{"", customer}
 	if customer == "" {
-		owners = []string{wholeCluster}
+		owners = owners[:1]
 	}
 	loginHash := hash[:min(len(hash), hashLen)]
 	for _, owner := range owners {
 		for b := range store.RowsWithPrefix(t.BlockTable, BlockKey(owner, loginHash)) {
-			anyDomain := loginDomain == "" && t.blocksMatchAcrossDomains(owner, customer)
-			isAddressOfLogin := func(addressHash string) bool {
-				return anyDomain || addressHash == loginHash+hashOf(loginDomain)
-			}
-			if b.matchesName(hash, loginHash, isAddressOfLogin) {
+			// Where a vendor hosts several customers, a cluster-wide block on jdoe@vendor.example must not block a
+			// customer's unrelated jdoe (rule M7).
+			anyDomain := loginDomain == "" && (owner == customer || !t.QuotasApplyTo(customer, roles.Scope{}))
+			if b.Hash == hash || isLoginAndAddress(hash, b.Hash, loginDomain, anyDomain) {
 				list = append(list, b)
 			}
 		}
@@ -177,29 +175,11 @@ func (t *Tables) BlocksOn(customer, loginDomain, hash string) (list Blocks) {
 	return list
 }
 
-// matchesName compares the block with a name that has the same login. If one of the two is a bare login and the other
-// is an address, isAddressOfLogin decides whether they are the same person.
-func (b *Block) matchesName(nameHash, loginHash string, isAddressOfLogin func(addressHash string) bool) bool {
-	switch {
-	case b.Hash == nameHash:
-		return true
-	case nameHash == loginHash: // the name is jdoe, and the block is on jdoe@example.com
-		return isAddressOfLogin(b.Hash)
-	case b.Hash == loginHash: // the name is jdoe@example.com, and the block is on jdoe
-		return isAddressOfLogin(nameHash)
-	}
-	return false // two addresses at different domains
-}
-
-// blocksMatchAcrossDomains reports whether a login may match an address at any domain, when an owner's blocks are
-// applied to a customer's users. Normally it may. The exception is a cluster-wide block where a vendor hosts several
-// customers: blocking jdoe@vendor.example must not block a customer's unrelated jdoe (rule M7).
-func (t *Tables) blocksMatchAcrossDomains(owner, customer string) bool {
-	if owner == customer {
-		return true
-	}
-	hostedWithOthers := t.QuotasApplyTo(customer, roles.Scope{})
-	return !hostedWithOthers
+// isLoginAndAddress takes the hashes of two names with the same login. It reports whether one is the bare login, such
+// as jdoe, and the other is its address at an accepted domain.
+func isLoginAndAddress(a, b, domain string, anyDomain bool) bool {
+	login, address := min(a, b), max(a, b) // a login's hash is a prefix of its address's
+	return len(login) <= hashLen && (anyDomain || address == login+hashOf(domain))
 }
 
 // BlocksOnUser returns a user's blocks in the whole cluster and at a customer, outside any pool.
@@ -278,11 +258,7 @@ func (t *Tables) hasBlockOnLogin(customer string, names ...string) (found bool) 
 	return found
 }
 
-// When an administrator blocks a person, that person's accounts lose their licenses. An account is a named user of an
-// installed application (an instance). This file decides whether a block applies to an account.
-//
-// A block is on a login or an e-mail address, and is stored under a hash of that name (NameHash). Take the account
-// "jdoe" with the address john@example.com:
+// A block takes the licenses of the person's accounts. Take the account "jdoe" with the address john@example.com:
 //
 //	a block on          applies
 //	john@example.com    yes, that is its address
@@ -311,14 +287,12 @@ func (t *Tables) BlocksOnAccount(i *Instance, a *Account) (list Blocks, nameHash
 	}
 	// A block that matched the account before still applies, whatever its name and domain are now.
 	if a.blockedNameHash != "" {
-		const anyDomain = ""
-		try(anyDomain, a.blockedNameHash)
+		try("", a.blockedNameHash)
 	}
 	// The address must match exactly (the table's first two lines), so pass a domain that no address has.
 	address := t.unsharedAddress(i, a)
 	if address != "" {
-		const impossibleDomain = "@"
-		try(impossibleDomain, NameHash(address))
+		try("@", NameHash(address))
 	}
 	// The name matches at the account's own domain (the last three lines). Without an address, the domain is "".
 	_, accountDomain, _ := strings.Cut(address, "@")
@@ -354,10 +328,8 @@ func (t *Tables) unsharedAddress(i *Instance, a *Account) string {
 
 // mainAddress returns the primary address, or else the first one, in lower case.
 func mainAddress(emails []*fsmpb.Email) string {
-	if i := slices.IndexFunc(emails, (*fsmpb.Email).GetPrimary); i >= 0 {
-		return plain.Lower(emails[i].Value)
-	}
-	return plain.Lower(emails[0].Value)
+	primary := slices.IndexFunc(emails, (*fsmpb.Email).GetPrimary)
+	return plain.Lower(emails[max(primary, 0)].Value)
 }
 
 // blockedPersonRefusal refuses to give a license to a blocked person's account, which needn't be stored yet.

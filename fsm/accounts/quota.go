@@ -14,8 +14,7 @@ import (
 
 // instancesInQuota returns all instances of the contract's customer, or none if that customer has no quotas (rule M6).
 func (s *State) instancesInQuota(contract string) []*Instance {
-	keys := s.contracts().QuotaContracts(contract)
-	return store.RowsOwned(s.InstanceTable, s.InstancesByContract, keys, 0, math.MaxInt)
+	return s.instancesInIndex(s.InstancesByContract, s.contracts().QuotaContracts(contract)...)
 }
 
 // checkInstanceQuota refuses a new instance beyond the customer's quota, unless an operator creates it (rule M6).
@@ -29,26 +28,35 @@ func (s *State) checkInstanceQuota(contract string) *fsmpb.Refusal {
 }
 
 // checkAccountQuota refuses a list whose new accounts would exceed the customer's quota (rule M6).
-func (s *State) checkAccountQuota(i *Instance, renamed []renaming, list ...*fsmpb.ListedAccount) *fsmpb.Refusal {
+func (s *State) checkAccountQuota(i *Instance, renamed []listedAccount, list ...*fsmpb.ListedAccount) *fsmpb.Refusal {
 	keys := s.contracts().QuotaContracts(i.Contract)
 	if keys == nil {
 		return nil // the customer has no quotas
 	}
-	added := s.countAddedAccounts(i, renamed, list)
+	// A renamed account gives up its name, which the list may give to somebody new. It also takes one of the new names,
+	// without being a new account.
+	freed := map[*Account]bool{}
+	for _, rename := range renamed {
+		freed[rename.account] = true
+	}
+	added := -len(renamed)
+	for _, entry := range list {
+		if a := s.accountNamed(i.Serial, entry.Name); a == nil || freed[a] {
+			added++
+		}
+	}
 	if added <= 0 {
 		return nil
 	}
 	// The quota is a fixed allowance, plus some accounts for each named user that the customer has bought.
 	quota := uint64(contracts.BaseCustomerAccounts)
 	for _, key := range keys {
-		c, _ := s.ContractTable.Get(key)
-		quota += contracts.AccountsPerUser * c.Users.Sum()
+		quota += contracts.AccountsPerUser * s.ContractNamed(key).Users.Sum()
 	}
 	total := uint64(added)
 	for _, instance := range s.instancesInQuota(i.Contract) {
 		if !instance.KeepsOwnAccounts {
-			counts, _ := s.AccountCounts.Get(instance.Serial)
-			total += counts.Active.Sum() + counts.Blocked.Sum()
+			total += s.instanceCounts(instance).sum()
 		}
 	}
 	if total <= quota {
@@ -57,27 +65,6 @@ func (s *State) checkAccountQuota(i *Instance, renamed []renaming, list ...*fsmp
 	return refusals.New(refusals.CustomerLimitReached, "what", refusals.AccountsQuota, "asked", total, "max", quota)
 }
 
-// countAddedAccounts returns by how many accounts a list would enlarge an instance.
-func (s *State) countAddedAccounts(i *Instance, renamed []renaming, list []*fsmpb.ListedAccount) int {
-	// A renamed account gives up its name, and the list may give that name to somebody new.
-	freed := map[*Account]bool{}
-	for _, rename := range renamed {
-		freed[rename.account] = true
-	}
-	newNames := 0
-	for _, entry := range list {
-		if a, known := s.AccountTable.Get(AccountKey(i.Serial, entry.Name)); !known || freed[a] {
-			newNames++
-		}
-	}
-	// Each renamed account takes one of the new names, without being a new account.
-	return newNames - len(renamed)
-}
-
-// A site's quota limits how many of a contract's named users the site's instances may have (rule P8). ShareTable stores
-// the quotas. All counts are base.Quantities, with a number for each area of the application. a.ExcessOver(b) is a - b
-// in the areas where a is greater.
-
 // checkSiteQuota refuses a new or changed instance if its site would exceed its quota (rule P8). old is nil
 // for a new instance.
 func (t *Tables) checkSiteQuota(old, next *Instance) *fsmpb.Refusal {
@@ -85,13 +72,12 @@ func (t *Tables) checkSiteQuota(old, next *Instance) *fsmpb.Refusal {
 	if quota == nil {
 		return nil
 	}
-	used := t.usedAtSite(quota)
 	growth := t.instanceUseAtSite(quota, next).ExcessOver(t.instanceUseAtSite(quota, old))
-	return quota.ExceededRefusal(quota.Areas, used, growth)
+	return quota.ExceededRefusal(quota.Areas, t.usedAtSite(quota), growth)
 }
 
-// siteQuotas returns the quotas that count for a site. The named users of several contracts can add up (a group), and
-// then their quotas do too: with 10 of contract A and 5 of B, Paris may have 15 users.
+// siteQuotas returns the quotas that count for a site (rule P8). The quotas of a group's contracts add up: with 10 of
+// contract A and 5 of B, Paris may have 15 users.
 //
 // Current selects the contracts in force. If none of those has a quota, it falls back to a future or ended contract. So
 // Paris stays limited when its contracts end and a new one has no quota yet.
@@ -139,7 +125,7 @@ func (t *Tables) QuotaUsedByInstances(quota *contracts.SiteQuota) base.Quantitie
 			remaining = remaining.ExcessOver(counted.Areas)
 			continue
 		}
-		if isLast := index == len(quotas)-1; !isLast {
+		if index < len(quotas)-1 {
 			forLaterQuotas := remaining.ExcessOver(quota.Areas)
 			return remaining.Minus(forLaterQuotas) // A: 18 - 8
 		}
@@ -161,7 +147,5 @@ func (t *Tables) instanceUseAtSite(quota *contracts.SiteQuota, i *Instance) base
 	if i == nil || i.Site != quota.Site {
 		return nil
 	}
-	counts, _ := t.AccountCounts.Get(i.Serial)
-	excess := counts.Active.ExcessOver(i.Allocation)
-	return i.Allocation.Plus(excess)
+	return i.Allocation.Plus(t.instanceCounts(i).Active.ExcessOver(i.Allocation))
 }

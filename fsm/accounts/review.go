@@ -14,27 +14,22 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An instance is one installation of an application with named users (accounts). Suppose that all its 10 licenses are
-// taken, and Ann waits for one. The command that deletes Bob doesn't activate Ann, because its work must stay bounded.
-// It only schedules a review of the instance (ScheduleReviews). A later Expire command carries the review out
-// (ReviewInstances), and gives Ann the license (rule A11).
+// Suppose that all licenses of an instance are taken, and Ann waits for one. The command that deletes Bob doesn't
+// activate Ann, because its work must stay bounded. It only schedules a review of the instance (ScheduleReviews). A
+// later Expire command carries the review out (ReviewInstances), and gives Ann the license (rule A11).
 //
-// A review also drops outdated user counts. Several copies of an application (senders) can report counts for one
-// instance. If one reports 8 users and another 9, the count of a sender that doesn't report again expires (rule I13).
+// A review also drops the reports of senders that were contradicted, and haven't reported again (rule I13).
 //
 // Two indexes save a scan of all instances:
 //
 //	reviewCandidates  by contract: the instances whose review a command may have to schedule, move or cancel
 //	reviewsDue        by time: the instances whose review is scheduled
-//
-// A group is a list of contracts whose named-user licenses add up (rule I8). Its leading contract is the current one
-// that ends last.
 
 func (i *Instance) reviewDeadline() base.Deadline {
 	return base.Deadline{Ms: i.nextReviewMs, ID: i.Serial}
 }
 
-// indexReview updates the indexes for an instance's next review. nextReviewMs is its time, or 0 if none is scheduled.
+// indexReview updates the indexes for an instance's next review.
 func (t *Tables) indexReview(i *Instance) {
 	store.UpdateIndex(&t.reviewsDue, store.AddIf(i.nextReviewMs != 0), i.reviewDeadline())
 	t.indexReviewCandidate(i)
@@ -43,24 +38,14 @@ func (t *Tables) indexReview(i *Instance) {
 // indexReviewCandidate updates the index of the instances that may need a review: those with a scheduled review, with
 // senders that disagree, or with waiting users.
 func (t *Tables) indexReviewCandidate(i *Instance) {
-	counts, _ := t.AccountCounts.Get(i.Serial)
-	pending := i.nextReviewMs != 0 || i.sendersDiffer()
-	if !pending && len(counts.Blocked) > 0 { // waiting users are blocked, so there are none otherwise
-		pending = t.hasUsersAwaitingLicense(i)
-	}
-	store.UpdateIndex(&t.reviewCandidates, store.AddIf(pending), store.OwnedID{Owner: i.Contract, ID: i.Serial})
-}
-
-// hasUsersAwaitingLicense reports whether an instance has users like Ann. The search term QueuedIn finds the waiting
-// users who get a free license automatically, and not only at the next directory sync.
-func (t *Tables) hasUsersAwaitingLicense(i *Instance) bool {
-	return t.hasAccountsWith(i.Serial, QueuedIn)
+	pending := i.nextReviewMs != 0 || i.sendersDiffer() ||
+		len(t.instanceCounts(i).Blocked) > 0 && t.hasAccountsWith(i.Serial, QueuedIn) // the counts save a search
+	store.UpdateIndex(&t.reviewCandidates, store.AddIf(pending), i.ownedID())
 }
 
 // instancesInIndex returns all instances that an index lists for some contracts.
 func (t *Tables) instancesInIndex(index store.Index[store.OwnedID], contracts ...string) []*Instance {
-	const fromStart, noLimit = 0, math.MaxInt
-	return store.RowsOwned(t.InstanceTable, index, contracts, fromStart, noLimit)
+	return store.RowsOwned(t.InstanceTable, index, contracts, 0, math.MaxInt)
 }
 
 // NextReviewMs returns the wall time at which ReviewInstances next has work to do, or false if it has none.
@@ -73,8 +58,7 @@ func (t *Tables) NextReviewMs() (ms int64, ok bool) {
 // although its users and contracts don't.
 func (s *State) MarkGroupForReview(contract string) {
 	if s.reviewCandidates.Keys.Len() > 0 {
-		// Before a command changes a group, it saves the counts of each of the group's contracts in
-		// AccountCountsBefore, for the usage statistics. That list therefore doubles as the list of changed contracts.
+		// AccountCountsBefore doubles as the list of changed contracts.
 		s.rememberActiveAccounts(contract)
 	}
 }
@@ -103,7 +87,7 @@ func (s *State) scheduleReview(i *Instance) {
 	}
 	next := store.Edit(i)
 	next.nextReviewMs = ms
-	s.InstanceTable.Set(&s.Checksum, next.Serial, next)
+	s.setInstance(next)
 	s.reviewsDue.Keys.Delete(i.reviewDeadline())
 	s.indexReview(next)
 }
@@ -116,7 +100,7 @@ func (t *Tables) reviewTimes(i *Instance) (times []int64) {
 			times = append(times, report.ExpiresMs+t.Now.PauseMs)
 		}
 	}
-	if !t.hasUsersAwaitingLicense(i) {
+	if !t.hasAccountsWith(i.Serial, QueuedIn) {
 		return times
 	}
 	group := t.GroupOf(i.Contract)
@@ -124,7 +108,7 @@ func (t *Tables) reviewTimes(i *Instance) (times []int64) {
 	startMs := group.Leading(t.Now).StartMs()
 	if startMs > t.Now.WallMs {
 		times = append(times, startMs)
-	} else if canActivateUser := len(t.activatableAccounts(i, 1)) > 0; canActivateUser {
+	} else if len(t.activatableAccounts(i, 1)) > 0 {
 		times = append(times, t.Now.WallMs)
 	}
 	// An instance that got permission to add a user was promised a license. If it doesn't add the user, that license
@@ -143,10 +127,10 @@ func (t *Tables) activatableAccounts(i *Instance, limit int) (list []*Account) {
 	if !t.GroupOf(i.Contract).Leading(t.Now).InForce(t.Now) {
 		return nil
 	}
-	ceilings := t.ceilings(i) // how many active users each area (class of users) may have
+	ceilings := t.ceilings(i)
 	for _, area := range ceilings {
-		free := int(t.freeBelowCeiling(ceilings, i, area.Name))   //nolint:gosec // G115: at most MaxQuantity
-		queue := t.FindAccounts(i.Serial, QueuedIn, area.Name, 0) // 0 skips none
+		free := int(t.freeBelowCeiling(ceilings, i, area.Name)) //nolint:gosec // G115: at most MaxQuantity
+		queue := t.FindAccounts(i.Serial, QueuedIn, area.Name, 0)
 		list = append(list, lists.UpTo(min(free, limit-len(list)), queue)...)
 	}
 	return list
@@ -181,12 +165,11 @@ const sweepLimit = 1000
 // and become unreachable (rule I3). There can be a million rows, so the leader's next Expire commands delete
 // them in batches, and other writes don't have to wait.
 func (s *State) orphanAccounts(i *Instance) {
-	counts, _ := s.AccountCounts.Get(i.Serial)
+	counts := s.instanceCounts(i)
 	if !i.KeepsOwnAccounts && !counts.empty() {
 		s.Orphans.Set(i.Serial, true)
 	}
 	s.SubtractAccountCounts(i, counts)
-	s.dropEpisodes(i)
 }
 
 // DeleteOrphanedAccounts deletes up to sweepLimit accounts of removed instances.
@@ -205,17 +188,13 @@ func (s *State) DeleteOrphanedAccounts() {
 	}
 }
 
-// A customer may buy fewer named users than their trial had. For example, 25 users are active in an area (a category of
-// named users) during the trial, and the customer buys 10. When the trial ends, the 10 who got their licenses first
-// keep them. Users 11 to 25 are blocked, and wait for a free license.
+// A customer may buy fewer named users than their trial had. For example, 25 users are active in an area during the
+// trial, and the customer buys 10. When the trial ends, the 10 who got their licenses first keep them. Users 11 to 25
+// are blocked, and wait for a free license. A contract's UserGrant.TrialAreas lists the areas that may still have users
+// from its trial.
 //
-// A contracts.Group is a list of contracts whose named users add up, and their sum is the grant. A contract's
-// UserGrant.TrialAreas lists the areas that may still have users from its trial.
-//
-// Only the Expire command, which applies deadlines, blocks users. So the parameter expired is one of:
-//
-//	the result of an Expire command  block one batch of users, and list them in that result
-//	nil, for any other command       only find out whether anybody has to be blocked
+// Only an Expire command blocks users, one batch at a time, and lists them in its result, expired. Other commands pass
+// nil, and only find out whether anybody has to be blocked.
 
 // trialIsOver reports whether a contract that has been a trial has ended, or has become a purchase.
 func trialIsOver(c *contracts.Contract) bool { return c.Doc.TrialDays == 0 || c.Ended }
@@ -231,10 +210,7 @@ func (s *State) blockExcessTrialUsers(
 	for _, area := range c.UserGrant.TrialAreas {
 		if !s.isGrantKnown(g, area) {
 			areas = append(areas, area) // decide later
-			continue
-		}
-		finished := s.blockBeyondGrant(g, area, expired)
-		if !finished {
+		} else if finished := s.blockBeyondGrant(g, area, expired); !finished {
 			areas = append(areas, area)
 			moreToBlock = true
 		}
@@ -258,7 +234,6 @@ func (s *State) areasDuringTrial(g contracts.Group, trial *contracts.Contract) [
 // area, and no renewal that is about to be applied.
 func (s *State) isGrantKnown(g contracts.Group, area string) bool {
 	renewalDue := func(c *contracts.Contract) bool { return c.Next != nil && c.Next.StartMs() <= s.Now.WallMs }
-	// Leading is the current contract that ends last.
 	return g.Leading(s.Now).InForce(s.Now) && !g.AreaHasEnded(area, s.Now) && !slices.ContainsFunc(g, renewalDue)
 }
 
@@ -332,13 +307,11 @@ func withoutTrialUsers(g contracts.Group, active base.Quantities) base.Quantitie
 	for _, c := range g {
 		// Own is the contract's part of the grant. It is empty if the contract was not among the group's current ones
 		// at the last update. Such a trial covers no users, even if it is not marked as ended.
-		contributesUsers := len(c.UserGrant.GetOwn()) > 0
-		trialIsRunning := !trialIsOver(c) && contributesUsers
+		trialIsRunning := !trialIsOver(c) && len(c.UserGrant.GetOwn()) > 0
 		if trialIsRunning || len(c.UserGrant.GetTrialAreas()) == 0 {
 			continue
 		}
-		grantedByGroup := appliedTotal(c) // the grant as of the last update
-		for _, excess := range active.ExcessOver(grantedByGroup) {
+		for _, excess := range active.ExcessOver(appliedTotal(c)) {
 			if slices.Contains(c.UserGrant.TrialAreas, excess.Name) {
 				active = active.Minus(base.Quantities{excess})
 			}

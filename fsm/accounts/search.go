@@ -3,7 +3,6 @@ package accounts
 import (
 	"cmp"
 	"iter"
-	"math"
 	"slices"
 	"sort"
 
@@ -11,9 +10,8 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
-// An account is a named user of an instance, which is an installation of an application and has a serial number. One
-// sorted index serves all searches for accounts. An account has one entry for each search that finds it, and the
-// entries of one search are adjacent. An area is a category of named users.
+// One sorted index serves all searches for accounts. An account has one entry for each search that finds it, and the
+// entries of one search are adjacent.
 
 // Term is the attribute by which FindAccounts searches.
 type Term uint8
@@ -96,32 +94,29 @@ func (a *Account) appendSearchEntries(entries []searchEntry, key string) []searc
 	if a == nil {
 		return entries
 	}
-	entry := func(term Term, text string, order uint64) searchEntry {
-		return searchEntry{serial: a.Serial, term: term, text: text, order: order, accountKey: key}
+	add := func(term Term, text string, order uint64) {
+		entries = append(entries, searchEntry{serial: a.Serial, term: term, text: text, order: order, accountKey: key})
 	}
-	const unordered = 0
 	for _, area := range a.listedAreasOrOwn() {
-		entries = append(entries, entry(ListedIn, area, unordered))
+		add(ListedIn, area, 0)
 	}
 	if a.isQueued() {
-		entries = append(entries, entry(QueuedIn, a.Area, a.BlockedSeq))
+		add(QueuedIn, a.Area, a.BlockedSeq)
 	}
 	if a.Blocked == BlockedByLimit {
-		entries = append(entries, entry(WaitingIn, a.Area, a.BlockedSeq))
+		add(WaitingIn, a.Area, a.BlockedSeq)
 	}
 	if a.Active() {
-		idleEntry := idleSearchEntry(a.Serial, a.idleSinceMs())
-		idleEntry.accountKey = key
-		entries = append(entries, idleEntry)
+		add(byIdleTime, "", idleSearchEntry(a.Serial, a.idleSinceMs()).order)
 	}
 	if a.LastLoginDayMs != 0 {
-		entries = append(entries, entry(withLogin, "", unordered))
+		add(withLogin, "", 0)
 	}
 	if id := a.Profile.GetExternalId(); id != "" {
-		entries = append(entries, entry(WithExternalID, id, unordered))
+		add(WithExternalID, id, 0)
 	}
 	for _, email := range a.Profile.GetEmails() {
-		entries = append(entries, entry(WithEmail, plain.Lower(email.Value), unordered))
+		add(WithEmail, plain.Lower(email.Value), 0)
 	}
 	return entries
 }
@@ -199,15 +194,9 @@ func (t *Tables) OnlyAccountWithEmail(serial uint64, email string) *Account {
 // AccountsOfPerson returns a person's accounts, at most one in each instance. An account matches if one of
 // the spellings is its name, or is an e-mail address that no other account of the instance has.
 func (t *Tables) AccountsOfPerson(spellings []string) (list []*Account) {
-	const allContracts = ""
-	instances := rowsOfContract(t, t.InstanceTable, t.InstancesByContract, allContracts, 0, math.MaxInt)
-	for _, i := range instances {
+	for _, i := range t.ListedInstances() {
 		for _, name := range spellings {
-			a, ok := t.AccountTable.Get(AccountKey(i.Serial, name))
-			if !ok {
-				a = t.OnlyAccountWithEmail(i.Serial, name)
-			}
-			if a != nil {
+			if a := cmp.Or(t.accountNamed(i.Serial, name), t.OnlyAccountWithEmail(i.Serial, name)); a != nil {
 				list = append(list, a)
 				break
 			}

@@ -17,10 +17,8 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// An account is a named user of an instance, which is an installation of an application and has a serial number.
-//
 // A list of accounts that is too long for one command is staged: it is uploaded in parts, and an import or sync then
-// refers to it by name. This file stores and deletes such lists, which are called stagings in names.
+// refers to it by name and checksum. Identifiers call such a list a staging.
 
 // Limits for account lists and staging.
 const (
@@ -64,10 +62,8 @@ func serialOfStaging(key string) uint64 { return binary.BigEndian.Uint64([]byte(
 // StagingKey returns the key of the staged list that this part belongs to.
 func (x *StagedPart) StagingKey() string { return stagingKey(x.Serial, x.Staging) }
 
-func (x *StagedPart) key() string { return partKey(x.StagingKey(), x.Part) }
-
-func partKey(listKey string, part uint32) string {
-	return string(binary.BigEndian.AppendUint32([]byte(listKey), part))
+func (x *StagedPart) key() string {
+	return string(binary.BigEndian.AppendUint32([]byte(x.StagingKey()), x.Part))
 }
 
 // StagingTotals holds the totals over all parts of a staged list.
@@ -115,8 +111,14 @@ func (s *State) StageAccounts(cmd *fsmpb.StageAccounts) (fsmpb.Result, *fsmpb.Re
 
 // putStagedPart stores a part, replacing any part with the same number, and updates the totals of its list.
 func (s *State) putStagedPart(part *StagedPart) {
-	totals, _ := s.Stagings.Get(part.StagingKey())
-	if old, ok := s.StageTable.Get(part.key()); ok {
+	s.Stagings.Set(part.StagingKey(), s.totalsWith(part))
+	s.StageTable.Set(&s.Checksum, part.key(), part)
+}
+
+// totalsWith returns the totals that a part's list will have once the part is stored.
+func (t *Tables) totalsWith(part *StagedPart) StagingTotals {
+	totals, _ := t.Stagings.Get(part.StagingKey())
+	if old, ok := t.StageTable.Get(part.key()); ok {
 		totals.Parts--
 		totals.Accounts -= len(old.Accounts)
 		totals.Bytes -= old.size
@@ -125,8 +127,7 @@ func (s *State) putStagedPart(part *StagedPart) {
 	totals.Accounts += len(part.Accounts)
 	totals.Bytes += part.size
 	totals.LastPartMs = max(totals.LastPartMs, part.StagedMs)
-	s.StageTable.Set(&s.Checksum, part.key(), part)
-	s.Stagings.Set(part.StagingKey(), totals)
+	return totals
 }
 
 // DropStaging deletes all parts of the staged list with the given key.
@@ -137,7 +138,6 @@ func (s *State) DropStaging(key string) {
 	s.Stagings.Delete(key)
 }
 
-// stagedParts returns the parts of a staged list in order.
 func (t *Tables) stagedParts(key string) []*StagedPart {
 	if _, ok := t.Stagings.Get(key); !ok {
 		return nil
@@ -168,19 +168,10 @@ func (s *State) DropExpiredStagings() {
 	s.DropStagingsWhere(func(_ string, totals StagingTotals) bool { return totals.expiresMs() <= s.Now.WallMs })
 }
 
-// dropStagingsOf deletes the lists of a removed instance if its customer has quotas. A list counts towards a quota only
-// through its instance, so the customer could otherwise evade the quota by removing instances.
-func (s *State) dropStagingsOf(i *Instance) {
-	s.DropStagingsWhere(func(key string, _ StagingTotals) bool {
-		return serialOfStaging(key) == i.Serial && s.contracts().QuotaContracts(i.Contract) != nil
-	})
-}
-
 // DropStagingsWhere deletes the staged lists for which shouldDrop returns true.
 func (s *State) DropStagingsWhere(shouldDrop func(key string, totals StagingTotals) bool) {
 	for _, key := range s.Stagings.Keys() {
-		totals, _ := s.Stagings.Get(key)
-		if shouldDrop(key, totals) {
+		if totals, _ := s.Stagings.Get(key); shouldDrop(key, totals) {
 			s.DropStaging(key)
 		}
 	}
@@ -209,26 +200,23 @@ func NotStagedRefusal(staging string) *fsmpb.Refusal {
 	return refusals.New(refusals.StagingNotFound, "staging", staging)
 }
 
-// Long lists of accounts (named users) are uploaded in parts, and stay in the state until an import or sync uses them.
-// This part limits how much space these staged lists take. If the cluster hosts several customers, each also has a
-// quota, so that one customer can't take all the space.
-
 // checkStagingLimits refuses a part that would exceed the cluster's limits or the customer's quota (rule M6).
 func (s *State) checkStagingLimits(i *Instance, part *StagedPart) *fsmpb.Refusal {
-	totals, listExists := s.Stagings.Get(part.StagingKey())
-	accounts := totals.Accounts + len(part.Accounts)
-	addedBytes := part.size
-	if old, ok := s.StageTable.Get(part.key()); ok {
-		// The part replaces an earlier upload with the same number.
-		accounts -= len(old.Accounts)
-		addedBytes -= old.size
-	}
-
+	before, listExists := s.Stagings.Get(part.StagingKey())
+	after := s.totalsWith(part)
 	customerContracts := s.contracts().QuotaContracts(i.Contract)
-	hasQuota := customerContracts != nil
-	all, customer := s.stagingUsage(customerContracts)
-	all.bytes += addedBytes
-	customer.bytes += addedBytes
+	var all, customer struct{ lists, bytes int }
+	for key, totals := range s.Stagings.Scan {
+		all.lists++
+		all.bytes += totals.Bytes
+		owner, ok := s.InstanceTable.Get(serialOfStaging(key))
+		if ok && slices.Contains(customerContracts, owner.Contract) {
+			customer.lists++
+			customer.bytes += totals.Bytes
+		}
+	}
+	all.bytes += after.Bytes - before.Bytes
+	customer.bytes += after.Bytes - before.Bytes
 	// A customer's quota shrinks in proportion to how much of the total the others use.
 	listQuota := contracts.ScaledQuota(contracts.MaxCustomerStagings, MaxStagings, all.lists-customer.lists)
 	byteQuota := contracts.ScaledQuota(contracts.MaxCustomerStagedBytes, MaxStagedBytes, all.bytes-customer.bytes)
@@ -237,35 +225,18 @@ func (s *State) checkStagingLimits(i *Instance, part *StagedPart) *fsmpb.Refusal
 		return refusals.New(refusals.StagingLimitReached, "what", what, "asked", asked, "max", limit)
 	}
 	switch {
-	case accounts > s.maxListed():
-		return refuse("accounts", int64(accounts), int64(s.maxListed()))
+	case after.Accounts > s.maxListed():
+		return refuse("accounts", int64(after.Accounts), int64(s.maxListed()))
 	case !listExists && all.lists >= MaxStagings:
 		return refuse("lists", uint64(all.lists+1), uint64(MaxStagings))
 	case all.bytes > MaxStagedBytes:
 		return refuse("bytes", uint64(all.bytes), uint64(MaxStagedBytes))
 	case !listExists && customer.lists >= listQuota:
 		return refuse("lists of one customer", int64(customer.lists+1), int64(listQuota))
-	case hasQuota && customer.bytes > byteQuota:
+	case customerContracts != nil && customer.bytes > byteQuota:
 		return refuse("bytes of one customer", int64(customer.bytes), int64(byteQuota))
 	}
 	return nil
-}
-
-// stagedAmount is a number of staged lists, with their total size.
-type stagedAmount struct{ lists, bytes int }
-
-// stagingUsage adds up all staged lists, and those for the instances of one customer's contracts.
-func (t *Tables) stagingUsage(customerContracts []string) (all, customer stagedAmount) {
-	for key, totals := range t.Stagings.Scan {
-		all.lists++
-		all.bytes += totals.Bytes
-		owner, ok := t.InstanceTable.Get(serialOfStaging(key))
-		if ok && slices.Contains(customerContracts, owner.Contract) {
-			customer.lists++
-			customer.bytes += totals.Bytes
-		}
-	}
-	return all, customer
 }
 
 // maxListed returns the maximum length of a list under the revision of the rules that the cluster follows.
@@ -276,10 +247,8 @@ func (t *Tables) maxListed() int {
 	return MaxListed
 }
 
-// This part gets and validates the list of accounts (named users) for an import or sync. A short list is inline in the
-// command. A long one was staged, which means uploaded in parts, and the command has only its name and checksum.
-
-// accountList returns the accounts of an import or sync. They are either inline in the command or staged.
+// accountList returns the accounts of an import or sync, which are either inline in the command or staged. It refuses a
+// staged list if a part is missing or the checksum differs.
 func (s *State) accountList(
 	serial uint64, inline []*fsmpb.ListedAccount, staged *fsmpb.StagedList,
 ) ([]*fsmpb.ListedAccount, *fsmpb.Refusal) {
@@ -299,27 +268,20 @@ func (s *State) accountList(
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	return s.stagedList(stagingKey(serial, staged.Staging), staged)
-}
-
-// stagedList assembles a staged list. It refuses the list if a part is missing or the checksum differs.
-func (s *State) stagedList(key string, staged *fsmpb.StagedList) ([]*fsmpb.ListedAccount, *fsmpb.Refusal) {
-	parts := s.stagedParts(key)
+	parts := s.stagedParts(stagingKey(serial, staged.Staging))
 	if len(parts) == 0 {
 		return nil, NotStagedRefusal(staged.Staging)
 	}
 	var list []*fsmpb.ListedAccount
 	for n := range staged.Parts {
 		number := n + 1 // parts are numbered from 1
-		isMissing := int(n) >= len(parts) || parts[n].Part != number
-		if isMissing {
+		if int(n) >= len(parts) || parts[n].Part != number {
 			return nil, refusals.New(refusals.StagingIncomplete,
 				"staging", staged.Staging, "part", uint64(number), "parts", uint64(staged.Parts))
 		}
 		list = append(list, parts[n].Accounts...)
 	}
-	hasExtraParts := len(parts) > int(staged.Parts)
-	if hasExtraParts || AccountListChecksum(list) != [sha256.Size]byte(staged.Sha256) {
+	if len(parts) > int(staged.Parts) || AccountListChecksum(list) != [sha256.Size]byte(staged.Sha256) {
 		return nil, refusals.New(refusals.StagingMismatch,
 			"staging", staged.Staging, "accounts", uint64(len(list)), "parts", uint64(len(parts)))
 	}
@@ -334,8 +296,7 @@ func AccountListChecksum(list []*fsmpb.ListedAccount) [sha256.Size]byte {
 		if a.Blocked {
 			active = "No"
 		}
-		// Writing to a hash never fails.
-		_, _ = io.WriteString(hash, a.Name+"\t"+a.Area+"\t"+active+"\n")
+		_, _ = io.WriteString(hash, a.Name+"\t"+a.Area+"\t"+active+"\n") // writing to a hash never fails
 	}
 	return [sha256.Size]byte(hash.Sum(nil))
 }

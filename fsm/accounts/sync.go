@@ -12,9 +12,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// An account is a named user of an instance, and belongs to an area, which is a class of users with its own licenses.
-// An active account takes a license, and a blocked one doesn't. A dormant account is blocked for not logging in.
-
 // The possible results of a sync for one account.
 const (
 	syncUnchanged      = fsmpb.SyncResult_SYNC_RESULT_UNCHANGED
@@ -42,7 +39,7 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 	if refusal != nil {
 		return nil, refusal
 	}
-	run := &syncRun{state: s, instance: i, list: list, ceilings: s.ceilings(i), results: make([]byte, len(list))}
+	run := &syncRun{State: s, instance: i, list: list, ceilings: s.ceilings(i), results: make([]byte, len(list))}
 	run.collectRenamed()
 	refusal = cmp.Or(
 		run.collectMissing(cmd.BlockMissing, cmd.Areas),
@@ -53,17 +50,18 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 	}
 	// All checks have passed, and the changes begin here.
 	renamed := run.applyRenames()
-	run.reassignNames() // handles the names that now belong to another person
+	run.reassignNames()
 	run.apply()
 	s.storeExternalIDs(i, list)
 	s.dropAppliedStaging(i.Serial, cmd.Staged)
-	counts, _ := s.AccountCounts.Get(i.Serial)
+	counts := s.instanceCounts(i)
+	firstMissing := run.missing[:min(len(run.missing), base.NamedAtOnce)]
 	return &fsmpb.Outcome_Synced{Synced: &fsmpb.SyncDone{
 		Serial:       i.Serial,
 		Results:      run.results,
 		Active:       counts.Active.Proto(),
 		Blocked:      counts.Blocked.Proto(),
-		Missing:      run.missingNames(),
+		Missing:      lists.Map(firstMissing, func(a *Account) string { return a.Name }),
 		MissingTotal: uint64(len(run.missing)),
 		Renamed:      renamed,
 		Renames:      run.renamesForAudit(),
@@ -71,7 +69,7 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 }
 
 // syncedList returns the validated list of a sync. The list may be empty if the command names areas, because the
-// directory may have no active users in those areas.
+// directory may have no active users in those areas. A lack of licenses is never a reason to refuse (rule A3).
 func (s *State) syncedList(i *Instance, cmd *fsmpb.SyncAccounts) ([]*fsmpb.ListedAccount, *fsmpb.Refusal) {
 	if len(cmd.Areas) > signed.MaxAreas {
 		return nil, refusals.BadInput(fmt.Errorf("areas: %d exceed the limit of %d", len(cmd.Areas), signed.MaxAreas))
@@ -85,34 +83,28 @@ func (s *State) syncedList(i *Instance, cmd *fsmpb.SyncAccounts) ([]*fsmpb.Liste
 		return nil, nil
 	}
 	list, refusal := s.accountList(cmd.Serial, cmd.Accounts, cmd.Staged)
-	if refusal == nil {
-		refusal = s.checkSync(i, list)
+	if refusal != nil {
+		return nil, refusal
 	}
-	return list, refusal
-}
-
-// checkSync refuses a faulty list. A lack of licenses is never a reason to refuse (rule A3).
-func (t *Tables) checkSync(i *Instance, list []*fsmpb.ListedAccount) *fsmpb.Refusal {
-	seen := t.newIdentities(len(list))
+	isDuplicate := s.duplicateFinder(len(list))
 	for n, a := range list {
 		if a.Blocked {
 			err := fmt.Errorf("line %d: a sync can't list a blocked user; list only active users", lineOf(n, a))
-			return refusals.BadInput(err)
+			return nil, refusals.BadInput(err)
 		}
 		if refusal := checkArea(i, a.Area); refusal != nil {
-			return refusal
+			return nil, refusal
 		}
-		duplicate := seen.addAndCheckDuplicate(a)
-		if duplicate {
-			return refusals.New(refusals.AccountTwice, "serial", i.Serial, "line", uint64(lineOf(n, a)))
+		if isDuplicate(a) {
+			return nil, refusals.New(refusals.AccountTwice, "serial", i.Serial, "line", uint64(lineOf(n, a)))
 		}
 	}
-	return nil
+	return list, nil
 }
 
 // syncRun holds the working state of one sync.
 type syncRun struct {
-	state    *State
+	*State
 	instance *Instance
 	list     []*fsmpb.ListedAccount
 	// ceilings holds the number of users up to which each area may grow.
@@ -120,25 +112,23 @@ type syncRun struct {
 	// results holds a SyncResult for each entry of list.
 	results []byte
 	// waiting holds the listed accounts that were blocked for lack of a license, or were missing in an earlier sync.
-	waiting []waitingEntry
-	// moving holds the indexes in list of the active accounts that change area.
-	moving []int
+	waiting []listedAccount
+	// moving holds the active accounts that change area.
+	moving []listedAccount
 	// newcomers holds the indexes in list of the entries that have no account yet.
 	newcomers []int
 	// missing holds the accounts to block because they are not in the list. Besides active accounts, it includes those
 	// that could otherwise get a license back: dormant ones, and those that have been waiting since a trial ended.
 	missing []*Account
-	renamed []renaming
-	// fullAreas holds the areas in which somebody got no license, without duplicates.
-	fullAreas []string
-	// vacatedAreas holds the areas that somebody left, without duplicates.
-	vacatedAreas []string
+	renamed []listedAccount
+	// fullAreas holds the areas in which somebody got no license, and vacatedAreas those that somebody left.
+	fullAreas, vacatedAreas []string
 }
 
-// waitingEntry is an account that waits for a license. blockedSeq is lower for those who have waited longer.
-type waitingEntry struct {
-	listIndex  int
-	blockedSeq uint64
+// listedAccount is an existing account, with the index of its entry in the list.
+type listedAccount struct {
+	account   *Account
+	listIndex int
 }
 
 // collectMissing collects the active and dormant accounts that are not in the list. It looks in the list's areas
@@ -161,7 +151,7 @@ func (r *syncRun) collectMissing(limit uint32, extraAreas []string) *fsmpb.Refus
 	for _, area := range extraAreas {
 		areas[area] = true
 	}
-	for a := range r.state.InstanceAccounts(r.instance.Serial) {
+	for a := range r.InstanceAccounts(r.instance.Serial) {
 		mayUseLicense := a.Active() || a.Dormant() || a.waitsAfterTrial
 		if mayUseLicense && areas[a.Area] && !listed[a.key()] {
 			r.missing = append(r.missing, a)
@@ -174,46 +164,36 @@ func (r *syncRun) collectMissing(limit uint32, extraAreas []string) *fsmpb.Refus
 	return nil
 }
 
-// missingNames returns the names of the first missing accounts, for the outcome.
-func (r *syncRun) missingNames() []string {
-	shown := min(len(r.missing), base.NamedAtOnce)
-	return lists.Map(r.missing[:shown], func(a *Account) string { return a.Name })
-}
-
 // apply carries out the sync. It blocks the missing accounts first, then gives licenses to those who have
 // waited longest, and creates the new accounts last.
 func (r *syncRun) apply() {
 	for _, a := range r.missing {
-		r.state.changeAccount(r.instance, a, a.Area, BlockedByDirectory)
+		r.changeAccount(r.instance, a, a.Area, BlockedByDirectory)
 		lists.AddOnce(&r.vacatedAreas, a.Area)
 	}
 	for index := range r.list {
 		r.applyOrDeferEntry(index)
 	}
-	slices.SortFunc(r.waiting, func(a, b waitingEntry) int { return cmp.Compare(a.blockedSeq, b.blockedSeq) })
+	slices.SortFunc(r.waiting, func(a, b listedAccount) int {
+		return cmp.Compare(a.account.BlockedSeq, b.account.BlockedSeq)
+	})
 	r.activateWaiting()
 	r.moveAccounts()
 	// The moves may have freed licenses.
 	r.activateWaiting()
 	for _, w := range r.waiting {
 		r.setResult(w.listIndex, syncStillBlocked)
-		r.noteShortage(r.list[w.listIndex].Area)
+		lists.AddOnce(&r.fullAreas, w.account.Area)
 	}
 	for _, index := range r.newcomers {
 		r.createAccount(index)
 	}
-	r.updateEpisodes()
-}
-
-// updateEpisodes ends and begins episodes. An episode is a period in which an area denies users, and triggers one
-// notification. This step comes last, so that a license that was only briefly free does not end an episode.
-func (r *syncRun) updateEpisodes() {
+	// Episodes come last, so that a license that was only briefly free does not end one.
 	for _, area := range r.vacatedAreas {
-		r.state.EndEpisodeIfLicenseFree(r.instance, area)
+		r.EndEpisodeIfLicenseFree(r.instance, area)
 	}
-	slices.Sort(r.fullAreas)
-	for _, area := range r.fullAreas {
-		r.state.beginEpisodeOnce(r.instance, area, refusals.SeatLimitReached)
+	for _, area := range lists.SortedSet(r.fullAreas) {
+		r.beginEpisodeOnce(r.instance, area, refusals.SeatLimitReached)
 	}
 }
 
@@ -221,34 +201,35 @@ func (r *syncRun) setResult(index int, result fsmpb.SyncResult) {
 	r.results[index] = byte(result) //nolint:gosec // G115: the numbers of an enumeration
 }
 
-// findAccount looks up the account that has the name of a list entry.
-func (r *syncRun) findAccount(index int) (*Account, bool) {
-	return r.state.AccountTable.Get(AccountKey(r.instance.Serial, r.list[index].Name))
+// accountAt returns the account that has the name of a list entry, or nil.
+func (r *syncRun) accountAt(index int) *Account {
+	return r.accountNamed(r.instance.Serial, r.list[index].Name)
 }
 
-// noteShortage records that somebody got no license in an area.
-func (r *syncRun) noteShortage(area string) { lists.AddOnce(&r.fullAreas, area) }
+func (r *syncRun) isFull(area string) bool {
+	return r.freeBelowCeiling(r.ceilings, r.instance, area) == 0
+}
 
 // applyOrDeferEntry handles a list entry at once if it needs no license. Otherwise it adds the entry to waiting,
 // moving or newcomers. A blocked account takes no license, so it moves to its listed area at once.
 func (r *syncRun) applyOrDeferEntry(index int) {
-	a, exists := r.findAccount(index)
+	a := r.accountAt(index)
 	area := r.list[index].Area
 	switch {
-	case !exists:
+	case a == nil:
 		r.newcomers = append(r.newcomers, index)
 	case a.Blocked == BlockedByAdmin:
-		r.state.changeAccount(r.instance, a, area, a.Blocked)
+		r.changeAccount(r.instance, a, area, a.Blocked)
 		r.setResult(index, syncAdminBlocked)
 	case a.Dormant():
-		r.state.changeAccount(r.instance, a, area, a.Blocked)
+		r.changeAccount(r.instance, a, area, a.Blocked)
 		r.setResult(index, syncDormant)
 	case !a.Active():
 		// An account that is back in the directory waits for a license like any other.
-		a = r.state.changeAccount(r.instance, a, area, BlockedByLimit)
-		r.waiting = append(r.waiting, waitingEntry{index, a.BlockedSeq})
+		a = r.changeAccount(r.instance, a, area, BlockedByLimit)
+		r.waiting = append(r.waiting, listedAccount{a, index})
 	case a.Area != area:
-		r.moving = append(r.moving, index)
+		r.moving = append(r.moving, listedAccount{a, index})
 	default:
 		r.setResult(index, syncUnchanged)
 	}
@@ -256,15 +237,13 @@ func (r *syncRun) applyOrDeferEntry(index int) {
 
 // activateWaiting gives free licenses to the waiting accounts, first blocked first. The rest stay in waiting.
 func (r *syncRun) activateWaiting() {
-	var stillWaiting []waitingEntry
+	var stillWaiting []listedAccount
 	for _, w := range r.waiting {
-		area := r.list[w.listIndex].Area
-		if r.state.freeBelowCeiling(r.ceilings, r.instance, area) == 0 {
+		if r.isFull(w.account.Area) {
 			stillWaiting = append(stillWaiting, w)
 			continue
 		}
-		a, _ := r.findAccount(w.listIndex)
-		r.state.changeAccount(r.instance, a, area, NotBlocked)
+		r.changeAccount(r.instance, w.account, w.account.Area, NotBlocked)
 		r.setResult(w.listIndex, syncActivated)
 	}
 	r.waiting = stillWaiting
@@ -273,34 +252,32 @@ func (r *syncRun) activateWaiting() {
 // moveAccounts moves each active account to its new area if a license is free there. Otherwise the account stays
 // active in its old area.
 func (r *syncRun) moveAccounts() {
-	for _, index := range r.moving {
-		a, _ := r.findAccount(index)
-		area := r.list[index].Area
-		if r.state.freeBelowCeiling(r.ceilings, r.instance, area) == 0 {
-			r.setResult(index, syncNotMoved)
-			r.noteShortage(area)
+	for _, m := range r.moving {
+		area := r.list[m.listIndex].Area
+		if r.isFull(area) {
+			r.setResult(m.listIndex, syncNotMoved)
+			lists.AddOnce(&r.fullAreas, area)
 			continue
 		}
-		r.state.changeAccount(r.instance, a, area, NotBlocked)
-		lists.AddOnce(&r.vacatedAreas, a.Area)
-		r.setResult(index, syncMoved)
+		r.changeAccount(r.instance, m.account, area, NotBlocked)
+		lists.AddOnce(&r.vacatedAreas, m.account.Area)
+		r.setResult(m.listIndex, syncMoved)
 	}
 }
 
-// createAccount adds an account. It is blocked if no license is free.
 func (r *syncRun) createAccount(index int) {
 	entry := r.list[index]
 	reason := NotBlocked
 	result := syncCreatedActive
 	switch {
-	case r.state.isNameOfBlockedPerson(r.instance, entry.Name):
+	case r.isNameOfBlockedPerson(r.instance, entry.Name):
 		reason = BlockedByAdmin
 		result = syncAdminBlocked
-	case r.state.freeBelowCeiling(r.ceilings, r.instance, entry.Area) == 0:
+	case r.isFull(entry.Area):
 		reason = BlockedByLimit
 		result = syncCreatedBlocked
-		r.noteShortage(entry.Area)
+		lists.AddOnce(&r.fullAreas, entry.Area)
 	}
-	r.state.NewAccount(r.instance, entry.Name, entry.Area, reason)
+	r.NewAccount(r.instance, entry.Name, entry.Area, reason)
 	r.setResult(index, result)
 }

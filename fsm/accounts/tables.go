@@ -8,20 +8,14 @@ import (
 )
 
 // Tables holds instances and their named users, on top of the tables of package notices. Its methods answer queries.
-//
-// An instance is an installation of an application, and is identified by a serial number. An account is one of its
-// named users, and belongs to an area (a class of users).
 type Tables struct {
 	notices.Tables
 
 	InstanceTable store.Table[uint64, *Instance]
 	AccountTable  store.Table[string, *Account]
-	// StageTable holds the parts of account lists that are too long for one command, and are therefore staged.
-	StageTable store.Table[string, *StagedPart]
-	// RequestTable holds the customers' requests to the vendor for more or different licenses.
-	RequestTable store.Table[uint64, *LicenseRequest]
-	// EpisodeTable holds the periods in which people are denied a license in an area of an instance.
-	EpisodeTable store.Table[string, *Episode]
+	StageTable    store.Table[string, *StagedPart]
+	RequestTable  store.Table[uint64, *LicenseRequest]
+	EpisodeTable  store.Table[string, *Episode]
 	// BlockTable holds the people who are blocked, by BlockKey.
 	BlockTable store.Table[string, *Block]
 
@@ -37,8 +31,7 @@ type Tables struct {
 	InstancesByName store.Ordered[string, uint64]
 	// withPromises lists, by contract, the instances that were allowed to add users and haven't reported them yet.
 	withPromises store.Index[store.OwnedID]
-	// reviewCandidates lists, by contract, the instances that may need a review. A review is deferred work, such as
-	// giving free licenses to waiting users.
+	// reviewCandidates lists, by contract, the instances that may need a review; see review.go.
 	reviewCandidates store.Index[store.OwnedID]
 	// reviewsDue holds the scheduled reviews in time order.
 	reviewsDue store.Index[base.Deadline]
