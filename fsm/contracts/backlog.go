@@ -17,13 +17,20 @@ import (
 // revision number is missing, the contract has a backlog of the revisions that came after the gap. When a missing one
 // arrives, they are all scheduled again, in the order of their numbers (rule C3).
 //
-// A revision that arrives after a higher one is "overtaken". For example, revisions 1, 2 and 4 have arrived. The
-// backlog's Floor is then 2, its Base is the contract as it was after revision 2, and Loaded holds revision 4. Revision
-// 3 is missing, and is overtaken when it arrives. If the backlog has to be given up, Abandoned keeps the highest
-// missing number.
+// A revision that arrives after a higher one is "overtaken". Say that revisions 1, 2 and 4 have arrived. Revision 3 may
+// still matter: it may add seats for this year, while 4 only starts next year. The backlog then has:
 //
-// In this file, present is the stored contract, and next is the revision that has just arrived. To schedule a revision
-// is to put it in force, or to make it wait for its start date in the chain of Contract.Next.
+//	Floor      2    the last number before the gap
+//	Base       [2]  the contract as it was then, with its pending revisions
+//	Loaded     [4]  the revisions that have arrived since, with their documents
+//	Abandoned  0    becomes 3 if the cluster gives up waiting; any number up to it may then be unseen
+//
+// A late revision can be rejected in two ways. A repeat is harmless, but the vendor must learn of a lost purchase:
+//
+//	stale     it no longer matters, so the vendor has nothing to do
+//	conflict  licet can't tell whether it still applies, so the vendor must sign it again with a higher number
+//
+// In this file, present is the stored contract, and next is the revision that has just arrived.
 
 // maxBacklog is the maximum number of revisions above a backlog's floor. maxBacklogBytes limits their total size.
 const (
@@ -39,8 +46,7 @@ func countMissing(b *fsmpb.Backlog) uint64 {
 		return 0
 	}
 	highest := b.Loaded[len(b.Loaded)-1].Revision
-	expected := highest - b.Floor
-	return expected - uint64(len(b.Loaded))
+	return highest - b.Floor - uint64(len(b.Loaded))
 }
 
 // findInBacklog returns where a revision is among those above the floor, or where it belongs.
@@ -50,17 +56,19 @@ func findInBacklog(b *fsmpb.Backlog, revision uint64) (index int, found bool) {
 	})
 }
 
+// isInGap reports whether a revision is missing between the floor and a higher one that has arrived.
+func isInGap(b *fsmpb.Backlog, revision uint64) bool {
+	index, found := findInBacklog(b, revision)
+	return !found && index < len(b.GetLoaded()) && revision > b.Floor
+}
+
 // IsOvertaken reports whether next is one of the missing revisions of present, and can still be scheduled. present may
 // be nil.
 func (t *Tables) IsOvertaken(present, next *Contract) bool {
 	if present == nil {
 		return false
 	}
-	backlog := present.Backlog
-	index, found := findInBacklog(backlog, next.Doc.Revision)
-	higherIsLoaded := index < len(backlog.GetLoaded())
-	fillsGap := !found && higherIsLoaded && next.Doc.Revision > backlog.Floor
-	return fillsGap && !t.hasRevokedBacklog(present)
+	return isInGap(present.Backlog, next.Doc.Revision) && !t.hasRevokedBacklog(present)
 }
 
 // hasRevokedBacklog reports whether a revision in the contract's backlog was signed with a key that has since been
@@ -118,8 +126,7 @@ func (c *Contract) asBacklogEntry() *fsmpb.LoadedRevision {
 func highestMissingRevision(b *fsmpb.Backlog) uint64 {
 	missing, previous := b.GetAbandoned(), b.GetFloor()
 	for _, loaded := range b.GetLoaded() {
-		followsGap := loaded.Revision-1 > previous
-		if followsGap {
+		if loaded.Revision-1 > previous {
 			missing = loaded.Revision - 1
 		}
 		previous = loaded.Revision
@@ -146,16 +153,6 @@ func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
 	}
 }
 
-// A vendor's shop sends numbered revisions of a contract, which can arrive twice or out of order. This file chooses the
-// error for a revision (lower) that can't be applied because the stored contract already has a higher one. A repeat is
-// harmless, but the shop must learn of a purchase that would be lost.
-//
-// The contract's backlog tells the two apart. Say that revisions 1, 2 and 4 have arrived, and 4 has "overtaken" 3:
-//
-//	Floor      2    the last number before the gap
-//	Loaded     [4]  the revisions that have arrived since, with their documents
-//	Abandoned  0    becomes 3 if the cluster gives up waiting; any number up to it may then be unseen
-
 // LowerRevisionRefusal returns the error for a revision that is lower than the contract's highest and can't be
 // applied. The error is normally revision_stale, which a vendor's shop treats as success. It is revision_conflict if
 // the cluster may never have seen the document, and the document would still grant something.
@@ -169,13 +166,11 @@ func (t *Tables) LowerRevisionRefusal(stored, lower *Contract) *fsmpb.Refusal {
 // mayBeUnseenRevision reports whether the cluster may never have loaded the document of a lower revision.
 func mayBeUnseenRevision(backlog *fsmpb.Backlog, lower *Contract) bool {
 	revision := lower.Doc.Revision
-	index, found := findInBacklog(backlog, revision)
-	if found {
+	if index, found := findInBacklog(backlog, revision); found {
 		// The number is known, but the content may differ.
 		return signed.Payload(backlog.Loaded[index].Document) != signed.Payload(lower.Document)
 	}
-	inGap := revision > backlog.GetFloor() && index < len(backlog.GetLoaded())
-	return revision <= backlog.GetAbandoned() || inGap
+	return revision <= backlog.GetAbandoned() || isInGap(backlog, revision)
 }
 
 // covers reports whether a higher revision would have replaced lower anyway, because it starts at the same time, or
@@ -203,9 +198,8 @@ func (t *Tables) conflictRefusal(stored, lower *Contract) *fsmpb.Refusal {
 		"contract", lower.Key(), "revision", lower.Doc.Revision, "current", top, "next", top+1)
 }
 
-// CheckOvertaken checks the binding of an overtaken revision, which is the document that ties it to one cluster. The
-// revision may date from before the contract was bound, so the error is that of a lower revision, and not that of a
-// wrong binding.
+// CheckOvertaken checks the binding of an overtaken revision. The revision may date from before the contract was bound,
+// so the error is that of a lower revision, and not that of a wrong binding.
 func (s *State) CheckOvertaken(stored, lower *Contract) *fsmpb.Refusal {
 	if s.checkBinding(stored, lower) != nil {
 		return s.LowerRevisionRefusal(stored, lower)
@@ -213,23 +207,8 @@ func (s *State) CheckOvertaken(stored, lower *Contract) *fsmpb.Refusal {
 	return nil
 }
 
-// A contract's revisions can arrive out of order, such as 1, 2, 4 and then 3. Revision 3 may still matter: it may add
-// seats for this year, while 4 only starts next year. This file works out the contract as if they had arrived in order
-// (rule C3), from the documents in the contract's backlog, b:
-//
-//	b.Base    the contract before the gap  2
-//	b.Loaded  the revisions since          3 (late) and 4 (its successor)
-//
-// A Contract value is one revision. A whole contract is a linked list: the revision in force, followed through Next by
-// the pending ones, which wait for their start dates. In the example, 2 -> 4 is stored, and the result is 3 -> 4.
-//
-// The late revision can be rejected in two ways:
-//
-//	stale     it no longer matters, so the vendor has nothing to do
-//	conflict  licet can't tell whether it still applies, so the vendor must sign it again with a higher number
-
 // ReplayBacklog returns the contract that would have resulted if the overtaken revision, late, had arrived in
-// order. present is the stored contract, and b is its backlog including the late revision.
+// order (rule C3). b is the contract's backlog, including the late revision.
 func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contract, *fsmpb.Refusal) {
 	lateIndex, _ := findInBacklog(b, late.Doc.Revision)
 	revisions, err := s.verifyBacklog(present, b)
@@ -237,21 +216,22 @@ func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contr
 		// The history can't be replayed, for example because a signing key has been revoked since.
 		return nil, s.conflictRefusal(present, late)
 	}
-	beforeGap := revisions[:len(b.Base)]
 	sinceGap := revisions[len(b.Base):]
 	successor := sinceGap[lateIndex+1] // it exists, because the late revision was overtaken
 	if successor.restates(late) {
 		return nil, s.staleRefusal(present, late)
 	}
-	rebuilt := s.contractBeforeGap(beforeGap, b.TrialMs)
+	rebuilt := linkRevisions(revisions[:len(b.Base)]) // nil if the very first revision was missing
+	if rebuilt != nil {
+		// The recorded start may be too late if the clock has been set back since.
+		rebuilt.BeginTrial(min(b.TrialMs, max(s.Now.WallMs, rebuilt.StartMs())))
+	}
 	for i, arriving := range sinceGap {
 		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
 		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
 		previous := s.revisionInForceAt(rebuilt, arrival.WallMs)
-		// Schedule returns the list with the arriving revision, either at its head or pending. A new head takes over
-		// the start of any trial, so that a revision can't restart the trial. An unchanged head keeps its own.
 		rebuilt, _ = Schedule(previous, arriving, arrival)
-		rebuilt.InheritTrial(previous, arrival.WallMs)
+		rebuilt.InheritTrial(previous, arrival.WallMs) // so that a revision can't restart a trial
 		lateWasInForce := previous != nil && previous.Document == late.Document && late.StartMs() <= arrival.WallMs
 		if lateWasInForce && rebuilt.ExpiresBeforeRenewal(previous, s.Now) {
 			// The arriving revision would wipe out a renewal that is still running now. For example, the late revision
@@ -262,19 +242,6 @@ func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contr
 		}
 	}
 	return s.revisionInForceAt(rebuilt, s.Now.WallMs), nil
-}
-
-// contractBeforeGap rebuilds a contract from the revisions in its backlog's Base, and from the recorded start of its
-// trial. It returns nil if the contract's very first revision was missing.
-func (s *State) contractBeforeGap(revisions []*Contract, trialStartMs int64) *Contract {
-	c := linkRevisions(revisions)
-	if c == nil {
-		return nil
-	}
-	// The recorded start may be too late if the clock has been set back since.
-	latestStartMs := max(s.Now.WallMs, c.StartMs())
-	c.BeginTrial(min(trialStartMs, latestStartMs))
-	return c
 }
 
 // restates reports whether c directly follows a revision and has the same dates, which makes the earlier revision
@@ -290,8 +257,7 @@ func (c *Contract) restates(before *Contract) bool {
 func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Contract, err error) {
 	for _, loaded := range slices.Concat(b.Base, b.Loaded) {
 		if stored := present.RevisionWithDocument(loaded.Document); stored != nil {
-			// Prefer the stored revision. Its binding, the document that ties it to one cluster, may be newer.
-			loaded = stored.asBacklogEntry()
+			loaded = stored.asBacklogEntry() // its binding may be newer
 		}
 		c, err := t.VerifyContract(loaded.Document, loaded.Binding)
 		if err != nil {

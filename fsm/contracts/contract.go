@@ -32,7 +32,7 @@ type Contract struct {
 	// SharedResources describes the company's shared resources, such as test rigs. Their contract has no signed
 	// Document (rule V4). It is nil in a vendor's contract.
 	SharedResources *fsmpb.OwnSeats
-	// Users is Doc.Users as a sorted list: the number of named users in each area (a class of users).
+	// Users is Doc.Users as a sorted list: the number of named users in each area.
 	Users base.Quantities
 	// ChosenGroup links a hosted customer's contracts that name no application. The named users of contracts with the
 	// same value add up (rule I8).
@@ -46,8 +46,7 @@ type Contract struct {
 	Signer string
 	// Ended is set once an Expire command has applied the contract's end (rules C5, D4).
 	Ended bool
-	// Binding is the signed document that ties the contract to one cluster. It is empty if the
-	// contract is valid on any cluster (rule C6).
+	// Binding ties the contract to one cluster. It is empty if the contract is valid on any cluster (rule C6).
 	Binding string
 	// BoundKey is the cluster key that Binding names.
 	BoundKey ed25519.PublicKey
@@ -104,11 +103,10 @@ func (c *Contract) Key() string {
 
 // VendorOf returns the id of the vendor in a contract's key. It is empty for the cluster's first vendor.
 func VendorOf(contract string) string {
-	vendor, _, found := strings.Cut(contract, ":")
-	if !found {
-		return ""
+	if vendor, _, hasVendor := strings.Cut(contract, ":"); hasVendor {
+		return vendor
 	}
-	return vendor
+	return ""
 }
 
 // ContractID returns the id that a contract has in signed documents, given its key.
@@ -140,29 +138,11 @@ func (c *Contract) continuesAfter(end time.Time) bool {
 // HasEnded reports whether expiry and grace have passed, even if no Expire command has applied that yet (rule C5).
 func (c *Contract) HasEnded(now base.Clock) bool { return c.Ended || now.WallMs >= c.EndsMs() }
 
-// deadlines returns the contract's pending deadlines: the start of its next revision, its end, and the next
-// change of its named users and of its extra seats.
-func (c *Contract) deadlines() (list []base.Deadline) {
-	if c.Next != nil {
-		list = append(list, base.Deadline{Ms: c.Next.StartMs(), Kind: base.ContractRenews, Name: c.Key()})
-	}
-	if !c.Ended {
-		list = append(list, base.Deadline{Ms: c.EndsMs(), Kind: base.ContractEnds, Name: c.Key()})
-	}
-	if ms := c.UserGrant.GetDueMs(); ms != 0 {
-		list = append(list, base.Deadline{Ms: ms, Kind: base.NamedUsersChange, Name: c.Key()})
-	}
-	if ms, ok := c.nextExtraChange(); ok && !c.Ended {
-		list = append(list, base.Deadline{Ms: ms, Kind: base.ExtraSeatsChange, Name: c.Key()})
-	}
-	return list
-}
-
 // Version returns the terms that the audit trail compares when a revision replaces another.
 func (c *Contract) Version() *fsmpb.Version {
-	products := map[string]uint64{}
-	for _, name := range slices.Sorted(maps.Keys(c.Doc.Products)) {
-		products[name] = c.Doc.Products[name].Quantity
+	var products base.Quantities
+	for _, name := range c.productNames() {
+		products = append(products, base.Quantity{Name: name, N: c.Doc.Products[name].Quantity})
 	}
 	terms := &fsmpb.ContractTerms{
 		Revision:  c.Doc.Revision,
@@ -170,7 +150,7 @@ func (c *Contract) Version() *fsmpb.Version {
 		ExpiryMs:  c.Doc.Expiry.UnixMilli(),
 		GraceDays: c.Doc.GraceDays,
 		Areas:     c.Users.Proto(),
-		Products:  base.QuantitiesOf(products).Proto(),
+		Products:  products.Proto(),
 	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Contract{Contract: terms}}
 }
@@ -179,6 +159,8 @@ func (c *Contract) Version() *fsmpb.Version {
 func (c *Contract) HasRevision(number uint64) bool {
 	return c != nil && (c.Doc.Revision == number || c.Next.HasRevision(number))
 }
+
+func (c *Contract) productNames() []string { return slices.Sorted(maps.Keys(c.Doc.Products)) }
 
 // ContractNamed returns the contract with a key, or nil.
 func (t *Tables) ContractNamed(key string) *Contract {
@@ -226,13 +208,22 @@ func (s *State) SetContract(c *Contract) {
 // IndexContract adds a contract to the indexes and deadlines, or removes it from them.
 func (t *Tables) IndexContract(direction store.Direction, c *Contract) {
 	store.UpdateIndex(&t.ContractsByCustomer, direction, store.OwnedName{Owner: c.Customer(), Name: c.Key()})
-	listAsTrial := direction == store.Add && c.Doc.TrialDays > 0
-	store.SetOrDelete(listAsTrial, t.Trials, c.Key(), struct{}{})
+	store.SetOrDelete(direction == store.Add && c.Doc.TrialDays > 0, t.Trials, c.Key(), struct{}{})
 	if c.UserGrant != nil {
 		t.indexGroup(direction, c)
 	}
-	for _, deadline := range c.deadlines() {
-		store.UpdateIndex(&t.Deadlines, direction, deadline)
+	index := func(deadline base.Deadline) { store.UpdateIndex(&t.Deadlines, direction, deadline) }
+	if c.Next != nil {
+		index(base.Deadline{Ms: c.Next.StartMs(), Kind: base.ContractRenews, Name: c.Key()})
+	}
+	if !c.Ended {
+		index(base.Deadline{Ms: c.EndsMs(), Kind: base.ContractEnds, Name: c.Key()})
+	}
+	if ms := c.UserGrant.GetDueMs(); ms != 0 {
+		index(base.Deadline{Ms: ms, Kind: base.NamedUsersChange, Name: c.Key()})
+	}
+	if ms, ok := c.nextExtraChange(); ok && !c.Ended {
+		index(base.Deadline{Ms: ms, Kind: base.ExtraSeatsChange, Name: c.Key()})
 	}
 }
 
@@ -247,10 +238,8 @@ func (c *Contract) BeginTrial(ms int64) {
 	}
 	c.TrialStartMs = ms
 	doc := store.Edit(c.Doc)
-	// Times in documents are whole seconds.
-	start := time.UnixMilli(ms).UTC().Truncate(time.Second)
-	end := start.AddDate(0, 0, int(doc.TrialDays))
-	if end.Before(doc.Expiry) {
+	start := time.UnixMilli(ms).UTC().Truncate(time.Second) // times in documents are whole seconds
+	if end := start.AddDate(0, 0, int(doc.TrialDays)); end.Before(doc.Expiry) {
 		doc.Expiry = end
 	}
 	c.Doc = doc
@@ -290,17 +279,11 @@ func NewResourceContract(own *fsmpb.OwnSeats) *Contract {
 
 // CheckVendorContract validates the key of a contract that must come from a vendor.
 func CheckVendorContract(key string) error {
-	if err := signed.CheckContractName("contract", key); err != nil {
+	if err := signed.CheckContractName("contract", key); err != nil || !IsResourceContract(key) {
 		return err
-	}
-	if !IsResourceContract(key) {
-		return nil
 	}
 	return fmt.Errorf("contract: %s belongs to a resource pool, and can't be used anywhere else", key)
 }
-
-// A vendor delivers a contract as a signed document. A second signed document, the binding, can tie the contract to one
-// cluster by naming that cluster's key. This file verifies both.
 
 // RulesForContract returns the revision of the state machine's rules that introduced a document's format, or 0 for the
 // original, plain format (rule C1).
@@ -335,46 +318,37 @@ func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 	}
 	c := &Contract{
 		Doc:      doc,
+		Vendor:   vendor,
 		Document: strings.TrimSpace(document),
 		Signer:   signer,
 		Users:    base.QuantitiesOf(doc.Users),
 		Binding:  strings.TrimSpace(binding),
 	}
 	if vendor != "" { // the cluster's first vendor has no id
-		c.Vendor = vendor
 		c.CachedKey = base.ContractKey(vendor, doc.ID)
 	}
 	if c.Binding == "" {
 		return c, nil
 	}
-	c.BoundKey, err = verifiedBoundKey(c, keys)
-	if err != nil {
-		return nil, err
-	}
-	return c, nil
-}
-
-// verifiedBoundKey verifies a contract's binding, and returns the cluster key that the binding names.
-func verifiedBoundKey(c *Contract, vendorKeys []ed25519.PublicKey) (ed25519.PublicKey, error) {
-	binding, signer, err := signed.VerifyBinding(c.Binding, vendorKeys)
+	bound, signer, err := signed.VerifyBinding(c.Binding, keys)
 	if err != nil {
 		return nil, fmt.Errorf("binding: %w", err)
 	}
 	// Without this check, anybody with a vendor key could reuse a binding that was signed for another contract.
-	if signer != c.Signer || binding.Contract != c.Doc.ID {
+	if signer != c.Signer || bound.Contract != doc.ID {
 		return nil, fmt.Errorf("%w: the binding is for contract %s, signed by %s, and not for %s, signed by %s",
-			signed.ErrMalformed, binding.Contract, signer, c.Doc.ID, c.Signer)
+			signed.ErrMalformed, bound.Contract, signer, doc.ID, c.Signer)
 	}
-	return binding.PublicKey(), nil
+	c.BoundKey = bound.PublicKey()
+	return c, nil
 }
 
 // PreviewContract verifies a document and its binding, and returns the contract that an import at wall time
 // nowMs would create.
 func (t *Tables) PreviewContract(document, binding string, nowMs int64) (*Contract, error) {
 	// Work on a copy that has the given time and the newest rules.
-	const noPause = 0
 	preview := *t
-	preview.Now = preview.Now.Tick(nowMs, noPause)
+	preview.Now = preview.Now.Tick(nowMs, 0)
 	preview.Meta = store.Edit(preview.Meta)
 	preview.Meta.Rules = rules.Newest
 	c, err := preview.VerifyContract(document, binding)
@@ -415,21 +389,16 @@ func KeyLimitRefusal(keys base.VendorKeys, c *Contract) *fsmpb.Refusal {
 		"what", excess.What, "asked", excess.Asked, "allowed", excess.Allowed)
 }
 
-// RefuseDocument turns a verification error into a refusal.
+// RefuseDocument turns a verification error into a refusal, whose reason must be the same in every build.
 func RefuseDocument(code refusals.Code, err error) *fsmpb.Refusal {
-	r := refusals.New(code, "reason", documentErrorReason(err))
-	r.Hint = err.Error()
-	return r
-}
-
-// documentErrorReason returns a stable code for a verification error. The code must be the same in every build.
-func documentErrorReason(err error) string {
+	reason := "malformed"
 	switch {
 	case errors.Is(err, signed.ErrUnknownKey):
-		return "unknown_key"
+		reason = "unknown_key"
 	case errors.Is(err, signed.ErrSignature):
-		return "signature"
-	default:
-		return "malformed"
+		reason = "signature"
 	}
+	r := refusals.New(code, "reason", reason)
+	r.Hint = err.Error()
+	return r
 }

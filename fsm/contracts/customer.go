@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -33,12 +32,8 @@ func (t *Tables) CustomerOf(contract string) string {
 func (t *Tables) Customer() string { return t.OnlyCustomer }
 
 // CustomerContracts returns a customer's contracts, sorted by key.
-func (t *Tables) CustomerContracts(customer string) (list []*Contract) {
-	for _, key := range store.NamesOwnedBy(t.ContractsByCustomer, customer) {
-		c, _ := t.ContractTable.Get(key)
-		list = append(list, c)
-	}
-	return list
+func (t *Tables) CustomerContracts(customer string) []*Contract {
+	return lists.Map(store.NamesOwnedBy(t.ContractsByCustomer, customer), t.ContractNamed)
 }
 
 // AscendForCustomer visits rows until visit returns false. If customer is empty, it visits the table's rows, beginning
@@ -61,10 +56,7 @@ func AscendForCustomer[R store.Row](
 // AscendContracts visits the view's contracts whose keys sort after the given one, until visit returns false.
 func (t *Tables) AscendContracts(after string, visit func(*Contract) bool) {
 	AscendForCustomer(t.ContractTable, t.OnlyCustomer, t.CustomerContracts, after, func(c *Contract) bool {
-		if c.Key() <= after {
-			return true // skip it: AscendForCustomer starts at this key, or even earlier for a customer
-		}
-		return visit(c)
+		return c.Key() <= after || visit(c) // AscendForCustomer starts at this key, or even earlier for a customer
 	})
 }
 
@@ -80,9 +72,7 @@ func (t *Tables) CheckEventTime(cmd *fsmpb.ChangeCustomer) error {
 	if cmd.EventMs == 0 {
 		return nil // The time is optional.
 	}
-	state := RequestedState(cmd)
-	suspendsOrResumes := state == Suspended || state == Active
-	if cmd.EventMs < 0 || !suspendsOrResumes {
+	if state := RequestedState(cmd); cmd.EventMs < 0 || state != Suspended && state != Active {
 		return errors.New("event_time: it must be after 1970, and belong to a suspension or resumption")
 	}
 	if cmd.EventMs > t.Now.WallMs+maxEventLeadMs {
@@ -102,8 +92,7 @@ func (x *Customer) LastEventMs() int64 { return cmp.Or(x.EventMs, x.ChangedMs) }
 // has already been applied, so that the command must be ignored (rule M8).
 func (t *Tables) ResolveEventTime(customer *Customer, cmd *fsmpb.ChangeCustomer) (ms int64, overtaken bool) {
 	lastMs := customer.LastEventMs()
-	const implausibleLeadMs = 2 * maxEventLeadMs
-	if lastMs > t.Now.WallMs+implausibleLeadMs {
+	if lastMs > t.Now.WallMs+2*maxEventLeadMs {
 		// CheckEventTime accepts no time this far ahead, so the cluster's own clock was wrong and has since been set
 		// back (rule D5). Disregard the stored time.
 		lastMs = 0
@@ -115,16 +104,13 @@ func (t *Tables) ResolveEventTime(customer *Customer, cmd *fsmpb.ChangeCustomer)
 	if cmd.EventMs == lastMs {
 		// Two events have the same time. The resumption wins whichever arrives first, because the customer has probably
 		// paid.
-		undoesResumption := customer.State == Active && RequestedState(cmd) == Suspended
-		return lastMs, undoesResumption
+		return lastMs, customer.State == Active && RequestedState(cmd) == Suspended
 	}
 	return cmd.EventMs, cmd.EventMs < lastMs
 }
 
-// A vendor can host many customers on one cluster. Quotas keep each of these hosted customers from using up the
-// cluster's limits at the expense of the others (rule M6).
-
-// The quotas for what a customer's own administrators create (rule M6). An operator can create more for them.
+// Quotas keep a hosted customer from using up the cluster's limits at the expense of the others (rule M6). These are
+// for what a customer's own administrators create. An operator can create more for them.
 const (
 	MaxCustomerPools   = 100
 	MaxCustomerTokens  = 100
@@ -203,9 +189,8 @@ func OldestBetween[T any](index store.Index[T], from, to T, quota int) (oldest T
 
 // OldestOwned reports whether a customer has at least quota ids in an index. If so, id is the lowest of them.
 func OldestOwned(index store.Index[store.OwnedID], customer string, quota int) (id uint64, full bool) {
-	from := store.OwnedID{Owner: customer, ID: 0}
 	to := store.OwnedID{Owner: customer, ID: math.MaxUint64}
-	oldest, full := OldestBetween(index, from, to, quota)
+	oldest, full := OldestBetween(index, store.OwnedID{Owner: customer}, to, quota)
 	return oldest.ID, full
 }
 
@@ -254,7 +239,7 @@ func (s *State) QuotaContracts(contract string) []string {
 func (t *Tables) PurchasedQuantity(customer string) (total uint64) {
 	for _, c := range t.CustomerContracts(customer) {
 		total += c.Users.Sum()
-		for _, name := range slices.Sorted(maps.Keys(c.Doc.Products)) {
+		for _, name := range c.productNames() {
 			total += c.Doc.Products[name].Quantity
 		}
 	}
@@ -329,7 +314,6 @@ func (t *Tables) CustomerID(name string) string {
 	if t.IsHosted(name) {
 		return name
 	}
-	// In this index, Owner is the customer's name and Name is their id.
 	if k, ok := t.customerNames.FirstFrom(store.OwnedName{Owner: name}); ok && k.Owner == name {
 		return k.Name
 	}
@@ -440,8 +424,7 @@ func (s *State) CarryOverCustomers(present []*Customer) {
 // RequestedState returns the state that a command asks for, or 0 if the state is to stay as it is. It treats an
 // unknown state as Removed, but CheckCustomerChange rejects such a command.
 func RequestedState(cmd *fsmpb.ChangeCustomer) fsmpb.CustomerState {
-	const highestState = uint32(Removed)
-	return fsmpb.CustomerState(min(cmd.GetState(), highestState))
+	return fsmpb.CustomerState(min(cmd.GetState(), uint32(Removed)))
 }
 
 // CheckCustomerChange validates the fields of a ChangeCustomer command.
@@ -461,23 +444,18 @@ func CheckCustomerChange(cmd *fsmpb.ChangeCustomer) error {
 
 // CheckCustomerName validates a name that both contracts and tokens can have as their customer.
 func CheckCustomerName(field, name string) error {
-	// A URL can't have these in its path.
-	dotsErr := plain.ErrorIf(name == "." || name == "..", "%s: %q is not a valid name", field, name)
 	return cmp.Or(
 		plain.CheckLine(field, name),
 		signed.CheckText(field, name, signed.MaxCustomer),
-		dotsErr,
+		plain.ErrorIf(name == "." || name == "..", "%s: %q is not a valid name", field, name), // unusable in a URL
 	)
 }
 
-// NamesOtherCustomer reports whether contracts with this name would belong to a customer other than id.
+// NamesOtherCustomer reports whether contracts with this name would belong to a customer other than id. The name
+// OwnVendor stands for the company that runs the cluster.
 func (t *Tables) NamesOtherCustomer(name, id string) bool {
 	other := t.CustomerID(name)
-	if other == id {
-		return false
-	}
-	isReserved := other == OwnVendor // this name stands for the company that runs the cluster
-	return isReserved || t.IsHosted(other) || len(t.CustomerContracts(other)) > 0
+	return other != id && (other == OwnVendor || t.IsHosted(other) || len(t.CustomerContracts(other)) > 0)
 }
 
 // FindCustomer returns the hosted customer with this id or name, or a refusal if there is none.
@@ -494,8 +472,7 @@ func (t *Tables) ForbidsFewerSeats(contract string) bool {
 	return x != nil && !x.RecommendFewerSeats
 }
 
-// hasTokenOrGroup reports whether a customer has a group, or a token that is not limited to a site. Before
-// rules.CustomersHaveRecords, customers had no records, and this alone decided whether they were hosted.
+// hasTokenOrGroup reports whether a customer has a group, or a token that is not limited to a site.
 func (t *Tables) hasTokenOrGroup(customer string) bool {
 	_, has := t.CustomerRefs.Get(customer)
 	return has
@@ -514,11 +491,10 @@ func (t *Tables) InactiveCustomer(contract string) *Customer {
 	if t.stoppedCustomers == 0 {
 		return nil // the usual case, which needs no lookup
 	}
-	customer, hosted := t.CustomerTable.Get(t.CustomerOf(contract))
-	if !hosted || customer.State == Active {
-		return nil
+	if customer, hosted := t.CustomerTable.Get(t.CustomerOf(contract)); hosted && customer.State != Active {
+		return customer
 	}
-	return customer
+	return nil
 }
 
 // CustomerRefusal denies the seats of a contract whose customer is suspended or removed.

@@ -12,9 +12,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This file says whether a contract's terms suit a request for seats, however many of its seats are free (rule U1).
-
-// Fitness says how well a contract suits a request. A higher value is better.
+// Fitness says how well a contract's terms suit a request, however many seats are free (rule U1). Higher is better.
 type Fitness int
 
 // The levels of Fitness, each named after the first requirement that a contract fails.
@@ -66,15 +64,11 @@ func (t *Tables) WillGrant(c, from *Contract, ask *fsmpb.Checkout) bool {
 // The token has one proof and one set of custom values, which are c's. Only a trial gives up its own values for that.
 func (t *Tables) CanContinueBorrow(c, from *Contract, ask *fsmpb.Checkout) bool {
 	old, next := from.Doc.Terms[ask.Product], c.Doc.Terms[ask.Product]
-	keepsProof := t.ProofChain(from) == nil || t.ProofChain(c) != nil && t.keyVouchesFor(from.Signer, c)
-	return t.WillGrant(c, from, ask) && old.Cost == next.Cost && (keepsProof || t.provesByName(c, ask)) &&
+	// A trial may have been signed with another key than the purchase, which the request can name.
+	keepsProof := t.ProofChain(from) == nil || t.ProofChain(c) != nil && t.keyVouchesFor(from.Signer, c) ||
+		len(ask.TrustedKeys) > 0 && t.ProvesFor(c, ask)
+	return t.WillGrant(c, from, ask) && old.Cost == next.Cost && keepsProof &&
 		(!from.isPurchased() || maps.Equal(old.Values, next.Values))
-}
-
-// provesByName reports whether a request names a key that vouches for a contract. A trial may have been signed with
-// another key than the purchase.
-func (t *Tables) provesByName(c *Contract, ask *fsmpb.Checkout) bool {
-	return len(ask.TrustedKeys) > 0 && t.ProvesFor(c, ask)
 }
 
 // IsCloser breaks a tie between two contracts that both have fitness f. It reports whether a misses the request by

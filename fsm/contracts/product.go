@@ -1,8 +1,6 @@
 package contracts
 
 import (
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -56,8 +54,7 @@ const UnitsSuffix = "/units"
 // Overdrawn returns by how much used exceeds a product's quantity. product can also be the name of a usage meter.
 func (c *Contract) Overdrawn(product string, used uint64) uint64 {
 	line, _ := c.ProductLine(product)
-	isUnitsMeter := strings.HasSuffix(product, UnitsSuffix)
-	if line.Quantity == 0 && (c.pricesInUnits(product) || isUnitsMeter) {
+	if line.Quantity == 0 && (c.pricesInUnits(product) || strings.HasSuffix(product, UnitsSuffix)) {
 		return 0 // there is no quantity to exceed; only the line that provides the units can be overdrawn
 	}
 	return Excess(used, line.Quantity)
@@ -66,39 +63,25 @@ func (c *Contract) Overdrawn(product string, used uint64) uint64 {
 // Excess returns by how much n exceeds limit, or 0 if it doesn't.
 func Excess(n, limit uint64) uint64 { return n - min(n, limit) }
 
-// A new revision of a contract can grant fewer seats of a product. Seats that were borrowed before such a reduction can
-// still be extended, up to the new quantity (rule C4). So the contract remembers which leases came before it.
-
-// NoteReductions runs when the revision next is about to replace old. For each product that loses seats, it records the
-// id of the newest lease. Ids only grow, so licet can later tell which seats were borrowed before the reduction. The
-// other products keep the id from their last reduction, if they had one.
+// NoteReductions runs when the revision next is about to replace old. Seats that were borrowed before a reduction can
+// still be extended, up to the new quantity (rule C4). So for each product that loses seats, it records the id of the
+// newest lease. The other products keep the id from their last reduction, if they had one.
 func (s *State) NoteReductions(old, next *Contract) {
 	if !s.HasRule(rules.BorrowsSurviveReductions) {
 		return
 	}
 	next.ReducedAfterLease = nil
-	for _, name := range slices.Sorted(maps.Keys(next.Doc.Products)) {
+	for _, name := range next.productNames() {
 		oldLine, _ := old.ProductLine(name)
 		newLine, _ := next.ProductLine(name)
-		lastLeaseID := old.lastLeaseBeforeReduction(name)
+		lastLeaseID := old.ReducedAfterLease.Get(name)
 		if newLine.Quantity+newLine.Overdraft < oldLine.Quantity+oldLine.Overdraft {
 			lastLeaseID = s.Counters.LastLease
 		}
 		if lastLeaseID > 0 {
-			next.noteLastLeaseBeforeReduction(name, lastLeaseID)
+			next.ReducedAfterLease = append(next.ReducedAfterLease, base.Quantity{Name: name, N: lastLeaseID})
 		}
 	}
-}
-
-// lastLeaseBeforeReduction returns the id of the last lease that was granted before a product lost seats, or 0.
-func (c *Contract) lastLeaseBeforeReduction(product string) uint64 {
-	return c.ReducedAfterLease.Get(product)
-}
-
-// noteLastLeaseBeforeReduction adds an entry to ReducedAfterLease, which serves as a sorted map from products to lease
-// ids. Products must be added in the order of their names.
-func (c *Contract) noteLastLeaseBeforeReduction(product string, leaseID uint64) {
-	c.ReducedAfterLease = append(c.ReducedAfterLease, base.Quantity{Name: product, N: leaseID})
 }
 
 // BorrowRefusal denies a checkout that borrows a seat against the vendor's terms (rule C8).
@@ -146,16 +129,11 @@ const (
 func (c *Contract) ReturnPolicy(product string) ReturnPolicy {
 	terms := c.Doc.Terms[product].Borrow
 	switch {
-	case terms == nil:
+	case terms == nil, terms.Moves == nil && terms.EarlyReturn:
 		return ReturnsFree
-	case terms.Moves != nil:
+	case terms.Moves != nil && *terms.Moves > 0:
 		// Moves limits early returns as well as moves to another machine, and overrides EarlyReturn.
-		if *terms.Moves > 0 {
-			return ReturnsCounted
-		}
-		return ReturnsNever
-	case terms.EarlyReturn:
-		return ReturnsFree
+		return ReturnsCounted
 	}
 	return ReturnsNever
 }

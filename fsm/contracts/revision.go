@@ -52,45 +52,29 @@ func (s *State) PriorRevision(present, incoming *Contract) (*Contract, *fsmpb.Re
 			return known, nil
 		}
 	}
-	if refusal := s.checkAboveHighestReplaced(present, incoming); refusal != nil {
-		return nil, refusal
-	}
-	return s.revisionToExceed(present), nil
-}
-
-// checkAboveHighestReplaced refuses a revision whose number doesn't exceed present.HighestReplaced, such as revision 3
-// next year. A number that a revoked key has signed doesn't count, because a thief may have chosen it.
-func (s *State) checkAboveHighestReplaced(present, incoming *Contract) *fsmpb.Refusal {
 	revision := incoming.Doc.Revision
-	highest := present.HighestReplaced
-	if revision > highest.Number || s.VendorKeysOf(incoming.Vendor).Revoked(highest.signer) {
-		return nil
+	switch highest := present.HighestReplaced; {
+	case revision > highest.Number || s.VendorKeysOf(incoming.Vendor).Revoked(highest.signer):
+		return s.revisionToExceed(present), nil
+	case revision == highest.Number && highest.contentHash != incoming.contentHash():
+		return nil, refusals.New(refusals.RevisionConflict,
+			"contract", incoming.Key(), "revision", revision, "next", s.HighestRevisionNumber(present)+1)
 	}
-	reusesNumber := revision == highest.Number && highest.contentHash != incoming.contentHash()
-	if reusesNumber {
-		nextFree := s.HighestRevisionNumber(present) + 1
-		return refusals.New(refusals.RevisionConflict,
-			"contract", incoming.Key(), "revision", revision, "next", nextFree)
-	}
-	return s.staleRefusal(present, incoming)
+	return nil, s.staleRefusal(present, incoming)
 }
 
-// CheckRevision checks that incoming may follow prior, which is nil for a new contract (rule C3). With
-// replacesRevoked, any revision may replace one whose key was revoked: a thief could have signed the
-// highest possible revision. It also checks the binding, which is the signed document that ties a contract to a
-// cluster.
+// CheckRevision checks that incoming may follow prior, which is nil for a new contract (rule C3), and checks its
+// binding. With replacesRevoked, any revision may replace one whose key was revoked.
 func (s *State) CheckRevision(prior, incoming *Contract, replacesRevoked bool) *fsmpb.Refusal {
-	startsAfresh := prior == nil || (replacesRevoked && s.SignerRevoked(prior))
-	if startsAfresh {
+	if prior == nil || replacesRevoked && s.SignerRevoked(prior) {
 		return s.checkBinding(prior, incoming)
 	}
 	id := incoming.Key()
 	revision := incoming.Doc.Revision
-	priorNumber := prior.Doc.Revision
 	switch {
-	case revision < priorNumber:
-		return refusals.New(refusals.RevisionStale, "contract", id, "revision", revision, "current", priorNumber)
-	case revision == priorNumber && signed.Payload(incoming.Document) != signed.Payload(prior.Document):
+	case revision < prior.Doc.Revision:
+		return refusals.New(refusals.RevisionStale, "contract", id, "revision", revision, "current", prior.Doc.Revision)
+	case revision == prior.Doc.Revision && signed.Payload(incoming.Document) != signed.Payload(prior.Document):
 		return refusals.New(refusals.RevisionConflict, "contract", id, "revision", revision, "next", revision+1)
 	case s.RepeatsRevision(prior, incoming):
 		return nil
@@ -101,10 +85,8 @@ func (s *State) CheckRevision(prior, incoming *Contract, replacesRevoked bool) *
 // RepeatsRevision reports whether importing incoming would change nothing. The same revision is still a change if it
 // brings a new binding or replaces a revoked signature.
 func (s *State) RepeatsRevision(prior, incoming *Contract) bool {
-	if incoming.Doc.Revision != prior.Doc.Revision || s.SignerRevoked(prior) {
-		return false
-	}
-	return incoming.Binding == "" || incoming.Binding == prior.Binding
+	sameBinding := incoming.Binding == "" || incoming.Binding == prior.Binding
+	return incoming.Doc.Revision == prior.Doc.Revision && sameBinding && !s.SignerRevoked(prior)
 }
 
 // lastRevision returns the revision that starts last, which may still be pending. It returns nil for a nil contract.
@@ -165,10 +147,6 @@ func (s *State) RememberHighestRevision(present, incoming *Contract) {
 	}
 }
 
-// A revision of a contract that starts in the future, such as a renewal, is pending. The pending revisions form a list
-// in the order of their starts, linked through Next from the one in force. Each *Contract is one revision. A parameter
-// called present is the revision in force.
-
 // MaxWaiting is the maximum number of revisions of one contract that can wait for their start (rule C3).
 const MaxWaiting = 8
 
@@ -216,21 +194,14 @@ func Schedule(present, next *Contract, now base.Clock) (inForce *Contract, nextW
 		return store.Edit(next), false
 	}
 	nextWaits = !present.HasEnded(now) && now.WallMs < next.StartMs()
-	earlier, later := revisionsAround(present, next, nextWaits)
-	return linkRevisions(slices.Concat(earlier, []*Contract{next}, later)), nextWaits
-}
-
-// revisionsAround returns the revisions that stay before and after the new revision next. All others are dropped. If
-// next doesn't wait but comes into force at once, no revision stays before it.
-func revisionsAround(present, next *Contract, nextWaits bool) (earlier, later []*Contract) {
+	var earlier, later []*Contract // the revisions that stay before and after next; all others are dropped
 	if nextWaits {
 		earlier = append(earlier, present)
 	}
 	predecessor := present // the revision that next follows or replaces
 	for _, pending := range present.PendingRevisions() {
-		replacedByNext := pending.Doc.Revision == next.Doc.Revision || pending.StartMs() == next.StartMs()
 		switch {
-		case replacedByNext:
+		case pending.Doc.Revision == next.Doc.Revision, pending.StartMs() == next.StartMs():
 			predecessor = pending
 		case pending.StartMs() < next.StartMs() && nextWaits:
 			earlier = append(earlier, pending)
@@ -239,7 +210,7 @@ func revisionsAround(present, next *Contract, nextWaits bool) (earlier, later []
 			later = append(later, pending)
 		}
 	}
-	return earlier, later
+	return linkRevisions(slices.Concat(earlier, []*Contract{next}, later)), nextWaits
 }
 
 // renewalSurvives reports whether a renewal goes on waiting when next takes over from predecessor. For example, next
@@ -247,12 +218,8 @@ func revisionsAround(present, next *Contract, nextWaits bool) (earlier, later []
 // extends it to the renewal's expiry or beyond.
 func renewalSurvives(renewal, predecessor, next *Contract) bool {
 	expiry := next.Doc.Expiry
-	if expiry.Equal(predecessor.Doc.Expiry) {
-		return true
-	}
-	shortened := expiry.Before(predecessor.Doc.Expiry)
-	coversRenewal := !expiry.Before(renewal.Doc.Expiry)
-	return !shortened && !coversRenewal
+	return expiry.Equal(predecessor.Doc.Expiry) ||
+		predecessor.Doc.Expiry.Before(expiry) && expiry.Before(renewal.Doc.Expiry)
 }
 
 // linkRevisions copies the revisions, makes each copy the Next of the one before it, and returns the first.
@@ -274,20 +241,10 @@ func (s *State) SetNextRevision(old, next *Contract) {
 
 // FilterPending drops the pending revisions of c for which keep returns false. It returns the stored contract.
 func (s *State) FilterPending(c *Contract, keep func(*Contract) bool) *Contract {
-	pending := c.PendingRevisions()
-	oldCount := len(pending)
-	pending = slices.DeleteFunc(pending, func(w *Contract) bool { return !keep(w) })
-	if len(pending) < oldCount {
-		s.SetNextRevision(c, linkRevisions(pending))
-		c, _ = s.ContractTable.Get(c.Key())
+	kept := slices.DeleteFunc(c.PendingRevisions(), func(w *Contract) bool { return !keep(w) })
+	if len(kept) == len(c.PendingRevisions()) {
+		return c
 	}
-	return c
-}
-
-// dropRevokedRevisions drops the pending revisions that a revoked key signed, so that they never come into
-// force (rule C2).
-func (s *State) dropRevokedRevisions() {
-	for _, c := range slices.Clone(s.ContractTable.Rows.Values()) {
-		s.FilterPending(c, func(w *Contract) bool { return !s.SignerRevoked(w) })
-	}
+	s.SetNextRevision(c, linkRevisions(kept))
+	return s.ContractNamed(c.Key())
 }

@@ -13,9 +13,9 @@ import (
 // maxShares is the maximum number of sites with a quota of one contract.
 const maxShares = 1000
 
-// SiteQuota is a site's quota of a contract, stored as a "share". It limits the named users that the
-// site's instances may have in each area (a class of users), and the seats that its pools may have of each product
-// (rule P8). The limit is 0 for areas and products that it does not list. It is immutable.
+// SiteQuota is a site's quota of a contract, stored as a "share". It limits the named users that the site's instances
+// may have in each area, and the seats that its pools may have of each product (rule P8). The limit is 0 for areas and
+// products that it does not list. It is immutable.
 type SiteQuota struct {
 	Contract, Site  string
 	Areas, Products base.Quantities
@@ -58,8 +58,7 @@ func (x *SiteQuota) Revision() uint64 {
 
 // SiteQuotasOfContract returns the sites' quotas of a contract, sorted by site.
 func (t *Tables) SiteQuotasOfContract(contract string) []*SiteQuota {
-	keyPrefix := store.NameKey(contract, "")
-	return slices.Collect(store.RowsWithPrefix(t.ShareTable, keyPrefix))
+	return slices.Collect(store.RowsWithPrefix(t.ShareTable, store.NameKey(contract, "")))
 }
 
 // HasSiteQuota reports whether a site has a quota of a contract.
@@ -84,8 +83,7 @@ func (s *State) CheckSiteQuota(c *Contract, quota *SiteQuota) error {
 			return fmt.Errorf("products: contract %s has no product %s", quota.Contract, product.Name)
 		}
 	}
-	_, known := s.ShareTable.Get(store.NameKey(quota.Contract, quota.Site))
-	if !known && len(s.SiteQuotasOfContract(quota.Contract)) >= maxShares {
+	if !s.HasSiteQuota(quota.Contract, quota.Site) && len(s.SiteQuotasOfContract(quota.Contract)) >= maxShares {
 		return fmt.Errorf("site: this contract has reached its limit of %d sites with a quota", maxShares)
 	}
 	return nil
@@ -96,8 +94,7 @@ func (s *State) CheckSiteQuota(c *Contract, quota *SiteQuota) error {
 func (x *SiteQuota) ExceededRefusal(limits, used, increase base.Quantities) *fsmpb.Refusal {
 	for _, added := range increase {
 		requested := used.Get(added.Name) + added.N
-		limit := limits.Get(added.Name)
-		if requested > limit {
+		if limit := limits.Get(added.Name); requested > limit {
 			return refusals.New(refusals.ShareExceeded, "contract", x.Contract, "site", x.Site, "line", added.Name,
 				"asked", requested, "max", limit)
 		}

@@ -30,7 +30,7 @@ type Tables struct {
 	KeyOwners store.Ordered[string, string]
 	// ContractsByCustomer holds the keys of each customer's contracts.
 	ContractsByCustomer store.Index[store.OwnedName]
-	// contractsByGroup holds the keys of the contracts of each Group, a set of contracts whose named users add up.
+	// contractsByGroup holds the keys of the contracts of each Group.
 	contractsByGroup store.Ordered[string, groupKeys]
 	// Trials holds the keys of the trial contracts.
 	Trials store.Ordered[string, struct{}]
@@ -70,48 +70,39 @@ type State struct {
 // ContractState returns the State that changes t during the current command.
 func (t *Tables) ContractState(current *base.Current) *State { return &State{t, current} }
 
-func (s *State) base() *base.State { return s.BaseState(s.Current) }
-
 // Message returns the record that stands for the contract in a snapshot. It implements store.Row. Two fields have
 // other names in the record: DateChanges is stored as Terms, and ExtrasAppliedMs as LinesMs.
 func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	r := &fsmpb.ContractRecord{
-		Document:     c.Document,
-		Terms:        c.DateChanges,
-		Ended:        c.Ended,
-		Binding:      c.Binding,
-		TrialMs:      c.TrialStartMs,
-		LinesMs:      c.ExtrasAppliedMs,
-		Former:       c.Former,
-		Backlog:      c.Backlog,
-		Own:          c.SharedResources,
-		Customer:     c.customerID,
-		Pooled:       c.UsedByPool,
-		Order:        c.Order,
-		Sales:        c.Sales,
-		ValuesSince:  c.valuesSince.Proto(),
-		ReducedAfter: c.ReducedAfterLease.Proto(),
-		Joined:       c.ChosenGroup,
-		UserGrant:    c.UserGrant,
+		Document:       c.Document,
+		Terms:          c.DateChanges,
+		Ended:          c.Ended,
+		Binding:        c.Binding,
+		TrialMs:        c.TrialStartMs,
+		LinesMs:        c.ExtrasAppliedMs,
+		Former:         c.Former,
+		Backlog:        c.Backlog,
+		Own:            c.SharedResources,
+		Customer:       c.customerID,
+		Pooled:         c.UsedByPool,
+		Order:          c.Order,
+		Sales:          c.Sales,
+		ValuesSince:    c.valuesSince.Proto(),
+		ReducedAfter:   c.ReducedAfterLease.Proto(),
+		Joined:         c.ChosenGroup,
+		UserGrant:      c.UserGrant,
+		Highest:        c.HighestReplaced.Number,
+		HighestSigner:  c.HighestReplaced.signer,
+		HighestContent: c.HighestReplaced.contentHash,
 	}
-	r.Highest = c.HighestReplaced.Number
-	r.HighestSigner = c.HighestReplaced.signer
-	r.HighestContent = c.HighestReplaced.contentHash
-	c.savePending(r)
+	if c.Next != nil {
+		r.NextDocument = c.Next.Document
+		r.NextBinding = c.Next.Binding
+		for _, w := range c.Next.PendingRevisions() {
+			r.Later = append(r.Later, &fsmpb.ContractRecord{Document: w.Document, Binding: w.Binding})
+		}
+	}
 	return store.KindContract, r
-}
-
-// savePending writes the revisions that wait for their start date into a contract's record. The first goes into
-// NextDocument and NextBinding, and the others go into Later.
-func (c *Contract) savePending(r *fsmpb.ContractRecord) {
-	if c.Next == nil {
-		return
-	}
-	r.NextDocument = c.Next.Document
-	r.NextBinding = c.Next.Binding
-	for _, w := range c.Next.PendingRevisions() {
-		r.Later = append(r.Later, &fsmpb.ContractRecord{Document: w.Document, Binding: w.Binding})
-	}
 }
 
 // LoadContract reads a contract from a snapshot, and passes it to put, which stores it in the right table: either
@@ -154,26 +145,15 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 		c.BeginTrial(r.TrialMs)
 	}
 	c.HighestReplaced = signedRevision{Number: r.Highest, signer: r.HighestSigner, contentHash: r.HighestContent}
-	if err := s.loadPending(c, r); err != nil {
-		return nil, err
+	if r.NextDocument == "" {
+		return c, nil
+	}
+	last := c
+	for _, w := range append([]*fsmpb.ContractRecord{{Document: r.NextDocument, Binding: r.NextBinding}}, r.Later...) {
+		if last.Next, err = s.VerifyContract(w.GetDocument(), w.GetBinding()); err != nil {
+			return nil, err
+		}
+		last = last.Next
 	}
 	return c, nil
-}
-
-// loadPending reads what savePending wrote.
-func (t *Tables) loadPending(c *Contract, r *fsmpb.ContractRecord) error {
-	if r.NextDocument == "" {
-		return nil
-	}
-	first := &fsmpb.ContractRecord{Document: r.NextDocument, Binding: r.NextBinding}
-	last := c // the revisions form a linked list
-	for _, pending := range append([]*fsmpb.ContractRecord{first}, r.Later...) {
-		next, err := t.VerifyContract(pending.GetDocument(), pending.GetBinding())
-		if err != nil {
-			return err
-		}
-		last.Next = next
-		last = next
-	}
-	return nil
 }

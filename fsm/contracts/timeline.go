@@ -3,7 +3,6 @@ package contracts
 import (
 	"cmp"
 	"iter"
-	"maps"
 	"slices"
 	"time"
 
@@ -99,7 +98,7 @@ func (c *Contract) IsRefunded() bool { return c.Term().Revision.IsEmpty() && !c.
 
 // IsEmpty reports whether a revision grants neither seats nor named users, like a refund or an upgrade.
 func (c *Contract) IsEmpty() bool {
-	return !c.hasUsers() && !slices.ContainsFunc(slices.Sorted(maps.Keys(c.Doc.Products)), c.Grants)
+	return !c.hasUsers() && !slices.ContainsFunc(c.productNames(), c.Grants)
 }
 
 // Grants reports whether a revision has any seats of a product.
@@ -242,7 +241,7 @@ func (t Timeline) Extend(p Period, needed uint64) Period {
 // starts, and when extra seats expire. A time can be in the past, if no Expire command has applied it yet.
 func (c *Contract) ReductionTimes() (times []int64) {
 	for revision := c; revision != nil; revision = revision.Next {
-		if isPending := revision != c; isPending {
+		if revision != c {
 			times = append(times, revision.StartMs())
 		}
 		for _, extra := range revision.Doc.Extra {
@@ -261,8 +260,7 @@ func (c *Contract) LimitAt(product string, ms int64) (limit uint64, limited bool
 	line := revision.Doc.Products[product]
 	extra := revision.Doc.ExtraAt(time.UnixMilli(ms))[product]
 	limit = line.Quantity + line.Overdraft + extra
-	onlyUnitsLimit := limit == 0 && revision.pricesInUnits(product)
-	return limit, !onlyUnitsLimit
+	return limit, limit > 0 || !revision.pricesInUnits(product)
 }
 
 // HasSaleOf reports whether only a part of a product was sold, with a fixed pool that has been deleted (rule M5).

@@ -1,10 +1,8 @@
 package contracts
 
 import (
-	"maps"
 	"slices"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/rules"
 )
 
@@ -26,34 +24,20 @@ func (t *Tables) groupEndsMs(g Group) int64 {
 	if t.HasRule(rules.EndsFollowTheTimeline) {
 		return g.Term(t.Now).UntilMs
 	}
-	return g.lastWithoutGap(t.Now).EndsMs()
-}
-
-// lastWithoutGap returns the contract or pending revision at whose end the group's instances stop, because no other
-// follows without a gap.
-func (g Group) lastWithoutGap(now base.Clock) *Contract {
-	last := g.Leading(now)
-	for {
-		later := g.continuationOf(last)
-		if later == last {
-			return last
-		}
-		last = later
-	}
-}
-
-// continuationOf returns a contract or pending revision up to which named users continue without a gap after the end
-// of last. It returns last itself if there is none.
-func (g Group) continuationOf(last *Contract) *Contract {
-	for _, c := range g {
-		for revision := c; revision != nil; revision = revision.Next {
-			continues := revision.hasUsers() && revision.StartMs() <= last.EndsMs() && last.EndsMs() < revision.EndsMs()
-			if continues {
-				last = revision
+	// Go on to later contracts and pending revisions for as long as their named users follow without a gap.
+	endMs := g.Leading(t.Now).EndsMs()
+	for extended := true; extended; {
+		extended = false
+		for _, c := range g {
+			for ; c != nil; c = c.Next {
+				if c.hasUsers() && c.StartMs() <= endMs && endMs < c.EndsMs() {
+					endMs = c.EndsMs()
+					extended = true
+				}
 			}
 		}
 	}
-	return last
+	return endMs
 }
 
 // SilencedByEarlierRules reports whether a contract is a trial that a purchase takes over from without a gap.
@@ -75,7 +59,7 @@ func grantsOverlap(a, b *Contract) bool {
 		_, granted := b.Doc.Products[product]
 		return granted
 	}
-	sameProduct := slices.ContainsFunc(slices.Sorted(maps.Keys(a.Doc.Products)), inB)
+	sameProduct := slices.ContainsFunc(a.productNames(), inB)
 	sameUsers := len(a.Users) > 0 && len(b.Users) > 0 && a.UserGrant.GetGroup() == b.UserGrant.GetGroup()
 	return a.Vendor == b.Vendor && (sameProduct || sameUsers)
 }

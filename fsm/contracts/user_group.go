@@ -13,8 +13,7 @@ import (
 )
 
 // Group is a list of contracts whose named users add up (rule I8). Purchases come before trials, and the contracts
-// are otherwise sorted by key. Users are counted by area (a class of users), and are allocated to instances
-// (installations of the application). A contract's Next is its pending revision, which waits for its start date.
+// are otherwise sorted by key.
 //
 // For example, contract A runs from January to June, B from March to September, and C from September to December. In
 // April, Current returns A and B, Leading returns B, and Term and LastToEnd return C. If C were instead a
@@ -48,8 +47,7 @@ func (c *Contract) hasUsers() bool { return c.Users.Sum() > 0 }
 func (g Group) Current(now base.Clock) Group {
 	g = g.filterOrAll((*Contract).hasUsers)
 	g = g.filterOrAll(func(c *Contract) bool { return !c.HasEnded(now) })
-	allHaveEnded := g[0].HasEnded(now) // otherwise the filter has removed the ended contracts
-	if allHaveEnded {
+	if g[0].HasEnded(now) { // then all have, or the filter would have removed it
 		last := slices.MaxFunc(g, byEnd)
 		return g.filterOrAll(func(c *Contract) bool { return c.EndsMs() == last.EndsMs() })
 	}
@@ -131,9 +129,6 @@ func (t *Tables) InstanceProofContract(contract string) string {
 	return t.LastToEnd(bound).Key()
 }
 
-// The named users of the contracts in a Group add up, but usage is reported for each contract. This file divides a
-// group's users among its contracts, separately for each area (a class of users).
-
 // Charge returns the part of a group's total, such as its active users, that is charged to one contract. The total
 // fills the contracts in order, and then their overdrafts. Any remainder is charged to the first contract that has the
 // area. For example, if two contracts grant 10 users each and 14 are active, the first is charged 10 and the second 4.
@@ -145,8 +140,7 @@ func (g Group) Charge(contract string, total base.Quantities) (part base.Quantit
 		return total
 	}
 	for _, area := range total {
-		charged := g.chargeInArea(contract, area)
-		if charged > 0 {
+		if charged := g.chargeInArea(contract, area); charged > 0 {
 			part = append(part, base.Quantity{Name: area.Name, N: charged})
 		}
 	}
@@ -186,9 +180,6 @@ func (c *Contract) contribution() base.Quantities {
 	return base.QuantitiesFromProto(c.UserGrant.GetOwn())
 }
 
-// This part decides which contracts form a Group, whose named users add up (rule I8). GroupName says where a contract
-// belongs. Once the contract has been entered into that group, its UserGrant records the group's name.
-
 // GroupName returns the name of the group to which the contract belongs. Only the vendor's signature or order can
 // put two contracts into one group. Otherwise a customer could run an application on a cheaper one's licenses.
 func (c *Contract) GroupName() string {
@@ -227,19 +218,12 @@ func (t *Tables) appendGroup(g Group, name string) Group {
 	for _, key := range keys {
 		g = append(g, t.ContractNamed(key))
 	}
-	slices.SortStableFunc(g, func(a, b *Contract) int {
-		return cmp.Compare(trialRank(a), trialRank(b))
-	})
+	slices.SortStableFunc(g, func(a, b *Contract) int { return cmp.Compare(trialRank(a), trialRank(b)) })
 	return g
 }
 
 // trialRank sorts purchases before trials.
-func trialRank(c *Contract) int {
-	if c.Doc.TrialDays > 0 {
-		return 1
-	}
-	return 0
-}
+func trialRank(c *Contract) uint32 { return min(c.Doc.TrialDays, 1) }
 
 // groupKeys holds the sorted keys of a group's contracts. It is never changed in place.
 type groupKeys []string
@@ -254,8 +238,7 @@ func (t *Tables) indexGroup(d store.Direction, c *Contract) {
 	if d == store.Add {
 		keys = lists.SortedSet(append(keys, c.Key()))
 	}
-	groupExists := len(keys) > 0
-	store.SetOrDelete(groupExists, t.contractsByGroup, c.UserGrant.Group, keys)
+	store.SetOrDelete(len(keys) > 0, t.contractsByGroup, c.UserGrant.Group, keys)
 }
 
 // InheritGroup keeps a contract in its group when the revision next replaces old. For a new contract, old is nil, and

@@ -87,10 +87,8 @@ func (t *Tables) vendorByID(id string) (*VendorRow, bool) {
 // AllVendors returns the first vendor, and then the others by name. It includes removed vendors.
 func (t *Tables) AllVendors() []*VendorRow {
 	list := t.VendorTable.Rows.Values()
-	first, hasFirst := t.vendorByID(idOfFirstVendor)
 	// If the first vendor has a row, its empty id sorts before all others.
-	firstIsListed := len(list) > 0 && list[0] == first
-	if hasFirst && !firstIsListed {
+	if first, ok := t.vendorByID(idOfFirstVendor); ok && (len(list) == 0 || list[0] != first) {
 		return append([]*VendorRow{first}, list...)
 	}
 	return list
@@ -151,8 +149,7 @@ type VendorInfo struct {
 func (t *Tables) Vendors(p roles.Principal) (list []VendorInfo) {
 	callerVendorID, actsForVendor := t.VendorOfPrincipal(p)
 	for _, vendor := range t.AllVendors() {
-		isCallersVendor := actsForVendor && callerVendorID == vendor.ID
-		if p.Role != roles.Vendor || isCallersVendor {
+		if p.Role != roles.Vendor || actsForVendor && callerVendorID == vendor.ID {
 			list = append(list, VendorInfo{vendor.ID, t.VendorStatus(vendor), slices.Clone(t.VendorKeysOf(vendor.ID))})
 		}
 	}
@@ -180,20 +177,13 @@ func (t *Tables) VendorName(id string) string {
 	return id
 }
 
-// A cluster accepts the contracts that its vendors' keys have signed. The "first vendor" is the one with whose keys the
-// cluster was created. An administrator adds the others.
-
 // AddVendor adds a vendor (rule V1). Adding it again changes nothing, unless it was removed.
 func (s *State) AddVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal) {
 	keys, keysErr := parseVendorKeys(cmd.Keys)
-	if keysErr == nil {
-		if old, known := s.FindVendor(cmd.Name); known {
-			return s.addVendorAgain(old, keys)
-		}
+	if old, known := s.FindVendor(cmd.Name); known && keysErr == nil {
+		return s.addVendorAgain(old, keys)
 	}
-	// Report an invalid name and invalid keys together.
-	nameErr := checkNewVendorName("name", cmd.Name)
-	if err := errors.Join(nameErr, keysErr); err != nil {
+	if err := errors.Join(checkNewVendorName(cmd.Name), keysErr); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	vendor := &VendorRow{ID: cmd.Name, Name: cmd.Name, Keys: keys, addedMs: s.Now.WallMs}
@@ -204,7 +194,6 @@ func (s *State) AddVendor(cmd *fsmpb.AdmitVendor) (fsmpb.Result, *fsmpb.Refusal)
 	return &fsmpb.Outcome_Vendor{Vendor: s.VendorStatus(vendor)}, nil
 }
 
-// parseVendorKeys validates and converts the public keys of a new vendor.
 func parseVendorKeys(raw [][]byte) (base.VendorKeys, error) {
 	if n := len(raw); n == 0 || n > base.MaxKeys {
 		return nil, fmt.Errorf("keys: the list has %d keys, but must have 1 to %d", n, base.MaxKeys)
@@ -221,13 +210,11 @@ func parseVendorKeys(raw [][]byte) (base.VendorKeys, error) {
 	return keys, nil
 }
 
-// checkNewVendorName validates a name. Two names are reserved: FirstVendor always refers to the first vendor, and
-// OwnVendor to the company that runs the cluster.
-func checkNewVendorName(field, name string) error {
+func checkNewVendorName(name string) error {
 	if strings.EqualFold(name, FirstVendor) || strings.EqualFold(name, OwnVendor) {
-		return fmt.Errorf("%s: the name %s is reserved; choose another", field, name)
+		return fmt.Errorf("name: the name %s is reserved; choose another", name)
 	}
-	return signed.CheckName(field, name)
+	return signed.CheckName("name", name)
 }
 
 // newVendorRefusal refuses a new vendor whose name or keys are taken, or for which there is no room.
@@ -268,24 +255,28 @@ func (s *State) addVendorAgain(old *VendorRow, keys base.VendorKeys) (fsmpb.Resu
 	if slices.ContainsFunc(keys, isNew) {
 		return nil, refusals.New(refusals.VendorExists, "vendor", old.Name)
 	}
-	vendor := old
-	var restoredContracts uint64
-	if old.RemovedMs != 0 {
-		vendor = store.Edit(old)
-		vendor.addedMs = s.Now.WallMs
-		vendor.RemovedMs = 0
-		s.SetVendor(vendor)
-		restoredContracts = s.restoreVendorContracts(vendor.ID)
+	if old.RemovedMs == 0 {
+		return &fsmpb.Outcome_Vendor{Vendor: s.VendorStatus(old)}, nil
 	}
+	vendor := store.Edit(old)
+	vendor.addedMs = s.Now.WallMs
+	vendor.RemovedMs = 0
+	s.SetVendor(vendor)
 	status := s.VendorStatus(vendor)
-	status.Contracts = restoredContracts
+	for _, x := range s.ShelfTable.Rows.Values() {
+		if x.Contract.Vendor == vendor.ID {
+			s.ShelfTable.Delete(&s.Checksum, x.Contract.Key())
+			s.SetContract(store.Edit(x.Contract)) // the next Expire command applies the dates that have passed
+			status.Contracts++
+		}
+	}
 	return &fsmpb.Outcome_Vendor{Vendor: status}, nil
 }
 
 // RenameVendor renames the first vendor. The others can't be renamed, because their names are part of the
 // identifiers under which their contracts are stored.
 func (s *State) RenameVendor(cmd *fsmpb.RenameVendor) (fsmpb.Result, *fsmpb.Refusal) {
-	if err := checkNewVendorName("name", cmd.To); err != nil {
+	if err := checkNewVendorName(cmd.To); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	old, refusal := s.ActiveVendor(cmd.Name)
@@ -330,20 +321,6 @@ func (t *Tables) ContractOrShelved(key string) (*Contract, bool) {
 	return t.ContractTable.Get(key)
 }
 
-// restoreVendorContracts brings back a vendor's contracts, and returns how many there are. The next Expire
-// command applies the dates that have passed meanwhile.
-func (s *State) restoreVendorContracts(vendor string) (n uint64) {
-	for _, x := range s.ShelfTable.Rows.Values() {
-		c := store.Edit(x.Contract)
-		if c.Vendor == vendor {
-			s.ShelfTable.Delete(&s.Checksum, c.Key())
-			s.SetContract(c)
-			n++
-		}
-	}
-	return n
-}
-
 // VendorOfPrincipal returns the vendor that a principal of the role Vendor acts for. It returns false
 // for other roles, and if that vendor is unknown or removed.
 func (t *Tables) VendorOfPrincipal(p roles.Principal) (id string, ok bool) {
@@ -355,8 +332,7 @@ func (t *Tables) VendorOfPrincipal(p roles.Principal) (id string, ok bool) {
 	if !ok {
 		return "", false
 	}
-	active := vendor.RemovedMs == 0
-	return vendor.ID, active
+	return vendor.ID, vendor.RemovedMs == 0
 }
 
 // VendorsWithContract returns the vendors that have a contract with the given id. If the principal is limited to a

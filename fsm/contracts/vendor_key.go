@@ -2,7 +2,6 @@ package contracts
 
 import (
 	"cmp"
-	"crypto/ed25519"
 	"slices"
 	"strings"
 
@@ -14,14 +13,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part stores and looks up the keys with which vendors sign contracts. A vendor's keys are ranked from senior to
-// junior, and a key can't revoke one that is senior to it.
-//
-// The cluster's first vendor has the id "", and its keys are in Meta. All other vendors are in VendorTable.
-
 // VendorKeysOf returns the keys of the vendor with this id, most senior first.
 func (t *Tables) VendorKeysOf(vendor string) base.VendorKeys {
-	if vendor == "" {
+	if vendor == idOfFirstVendor {
 		return t.Meta.VendorKeys
 	}
 	if x, ok := t.VendorTable.Get(vendor); ok {
@@ -35,10 +29,10 @@ func (t *Tables) VendorKeys() []base.VendorKey { return slices.Clone(t.Meta.Vend
 
 // SetVendorKeys replaces the keys of the vendor with this id, which must exist.
 func (s *State) SetVendorKeys(vendor string, keys base.VendorKeys) {
-	if vendor == "" {
+	if vendor == idOfFirstVendor {
 		m := store.Edit(s.Meta)
 		m.VendorKeys = keys
-		s.base().SetMeta(m)
+		s.BaseState(s.Current).SetMeta(m)
 		return
 	}
 	old, _ := s.VendorTable.Get(vendor)
@@ -52,8 +46,7 @@ func (t *Tables) VendorOfKey(id string) (vendor string, ok bool) {
 	if vendor, ok := t.KeyOwners.Get(id); ok {
 		return vendor, true
 	}
-	belongsToFirstVendor := t.Meta.VendorKeys.IndexOf(id) >= 0
-	return "", belongsToFirstVendor
+	return idOfFirstVendor, t.Meta.VendorKeys.IndexOf(id) >= 0
 }
 
 // VendorOfDocument returns the vendor whose key a document names, without checking the signature.
@@ -102,11 +95,7 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 	if s.HasRule(rules.KeysKeepEndorsements) && statement.Limits.Nominal() {
 		statement.Limits = nil
 	}
-	refusal := cmp.Or(
-		s.VendorRemovedRefusal(vendor),
-		s.rotationRefusal(vendor, statement, signer),
-	)
-	if refusal != nil {
+	if refusal := cmp.Or(s.VendorRemovedRefusal(vendor), s.rotationRefusal(vendor, statement, signer)); refusal != nil {
 		return nil, refusal
 	}
 	keys, changed := s.applyKeyRotation(keys, cmd.Statement, statement, signer)
@@ -114,12 +103,14 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 		return nil, refusals.New(refusals.LastVendorKey, "key", cmp.Or(statement.Revokes, signer))
 	}
 	s.SetVendorKeys(vendor, keys)
-	s.dropRevokedRevisions() // revisions of contracts that a revoked key has signed must not start later
+	// Pending revisions that a revoked key has signed must never come into force.
+	for _, c := range s.ContractTable.Rows.Values() {
+		s.FilterPending(c, func(w *Contract) bool { return !s.SignerRevoked(w) })
+	}
 	return &fsmpb.Outcome_VendorKeys{VendorKeys: changed}, nil
 }
 
-// applyKeyRotation revokes and adds the keys that a record names. document is the record's signed text, and statement
-// is its parsed form. It modifies keys, and returns the new list and the command's result.
+// applyKeyRotation revokes and adds the keys that a record names. It modifies keys, and returns the new list.
 func (s *State) applyKeyRotation(
 	keys base.VendorKeys, document string, statement *signed.Statement, signer string,
 ) (base.VendorKeys, *fsmpb.VendorKeysChanged) {
@@ -128,11 +119,25 @@ func (s *State) applyKeyRotation(
 	rank := len(keys)
 	if id := statement.Revokes; id != "" {
 		rank = keys.IndexOf(id)
-		s.markVendorKeyRevoked(&keys[rank], signer)
+		if key := &keys[rank]; !key.Revoked() {
+			key.RevokedMs = s.Now.WallMs
+			key.RevokedBy = s.Actor
+			key.RevokedWithKeyID = signer
+		}
 		changed.Revoked = protoWithoutEndorsements(&keys[rank])
 	}
 	if key := statement.AddedKey(); key != nil {
-		added := s.newVendorKeyEntry(key, document, statement, signer)
+		added := base.VendorKey{
+			Key:            key,
+			Name:           statement.Name,
+			AddedMs:        s.Now.WallMs,
+			AddedBy:        s.Actor,
+			AddedWithKeyID: signer,
+		}
+		if statement.Limits != nil {
+			added.LimitsDocument = strings.TrimSpace(document)
+			added.LimitsStatement = statement
+		}
 		i := keys.IndexOf(signed.KeyID(key))
 		switch {
 		case i < 0: // the key is new
@@ -156,44 +161,12 @@ func protoWithoutEndorsements(key *base.VendorKey) *fsmpb.VendorKeyRecord {
 	return record
 }
 
-// markVendorKeyRevoked records when and by whom a key was revoked, unless it is already revoked.
-func (s *State) markVendorKeyRevoked(key *base.VendorKey, signer string) {
-	if !key.Revoked() {
-		key.RevokedMs = s.Now.WallMs
-		key.RevokedBy = s.Actor
-		key.RevokedWithKeyID = signer
-	}
-}
-
-// newVendorKeyEntry describes the key that a key rotation record adds. document is the record's signed text, and
-// statement is its parsed form. If the record limits what the key may sign, the entry keeps both.
-func (s *State) newVendorKeyEntry(
-	key ed25519.PublicKey, document string, statement *signed.Statement, signer string,
-) base.VendorKey {
-	entry := base.VendorKey{
-		Key:            key,
-		Name:           statement.Name,
-		AddedMs:        s.Now.WallMs,
-		AddedBy:        s.Actor,
-		AddedWithKeyID: signer,
-	}
-	if statement.Limits != nil {
-		entry.LimitsDocument = strings.TrimSpace(document)
-		entry.LimitsStatement = statement
-	}
-	return entry
-}
-
 // rotationRefusal checks whether a correctly signed key rotation record may be applied.
 func (s *State) rotationRefusal(vendor string, statement *signed.Statement, signer string) *fsmpb.Refusal {
 	keys := s.VendorKeysOf(vendor)
-	if keys.Revoked(signer) {
-		// A revoked key may still endorse a key that is already in force, for the sake of programs that trust only the
-		// revoked key (rule C9).
-		allowed := s.HasRule(rules.KeysKeepEndorsements) && keys.OnlyEndorses(statement)
-		if !allowed {
-			return refusals.New(refusals.VendorKeyRevoked, "key", signer)
-		}
+	// A revoked key may still endorse a key that is in force, for programs that trust only the revoked key (rule C9).
+	if keys.Revoked(signer) && (!s.HasRule(rules.KeysKeepEndorsements) || !keys.OnlyEndorses(statement)) {
+		return refusals.New(refusals.VendorKeyRevoked, "key", signer)
 	}
 	signerKey := keys[keys.IndexOf(signer)]
 	onlyRevokesItself := statement.Adds == "" && statement.Revokes == signer
@@ -253,7 +226,7 @@ func (c *Contract) BoundKeyID() string {
 // revision of a bound contract, because programs that require proofs would lose their seats (rule C6).
 func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
 	if next.Binding == "" {
-		if wasBoundHere := old != nil && s.ProofChain(old) != nil; wasBoundHere {
+		if old != nil && s.ProofChain(old) != nil {
 			return refusals.New(refusals.ContractUnbound, "contract", next.Key(), "revision", next.Doc.Revision)
 		}
 		return nil
@@ -267,47 +240,30 @@ func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
 // BindingAndChain returns the binding of a contract's current revision, and the default chain of documents, which
 // includes the binding. There are no documents unless the contract is bound to this cluster.
 func (t *Tables) BindingAndChain(contract string) (binding string, documents []string) {
-	const (
-		untilMs      = 0 // asks for no particular date, and so selects the current revision
-		allRotations = false
-	)
-	return t.BindingAndChainUntil(contract, untilMs, allRotations)
+	return t.BindingAndChainUntil(contract, 0, false)
 }
 
 // BindingAndChainUntil is like BindingAndChain, for a proof that must stay valid until untilMs. If allRotations is
 // true, the chain has all key rotation records, which only newer programs can read (rule C9).
 func (t *Tables) BindingAndChainUntil(
-	contract string,
-	untilMs int64,
-	allRotations bool,
+	contract string, untilMs int64, allRotations bool,
 ) (binding string, documents []string) {
 	c, ok := t.ContractOrShelved(contract) // also finds the contracts of a removed vendor
 	if !ok {
 		return "", nil
 	}
-	c = t.revisionBoundUntil(c, untilMs)
+	// A binding ends with its revision, so go on to future ones that follow without a gap and are bound here too.
+	for c.Binding != "" && c.Doc.Ends().UnixMilli() < untilMs &&
+		c.continuesAfter(c.Doc.Ends()) && t.ProofChain(c.Next) != nil {
+		c = c.Next
+	}
 	documents = t.ProofChain(c)
 	if documents != nil && allRotations {
 		// Replace the single record before the binding, if there is one, with all records.
-		const forOlderPrograms = false
-		rotations := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderPrograms)
-		fromBinding := documents[slices.Index(documents, c.Binding):]
-		documents = slices.Concat(rotations, fromBinding)
+		rotations := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, false)
+		documents = slices.Concat(rotations, documents[slices.Index(documents, c.Binding):])
 	}
 	return c.Binding, documents
-}
-
-// revisionBoundUntil returns the revision of a contract whose binding lasts until untilMs, or comes closest. A binding
-// ends with its revision, so this may be a future revision, if that follows without a gap and is bound to this cluster.
-func (t *Tables) revisionBoundUntil(c *Contract, untilMs int64) *Contract {
-	for c.Binding != "" && c.Doc.Ends().UnixMilli() < untilMs {
-		nextTakesOver := c.continuesAfter(c.Doc.Ends()) && t.ProofChain(c.Next) != nil
-		if !nextTakesOver {
-			break
-		}
-		c = c.Next
-	}
-	return c
 }
 
 // ProofChain returns the default chain of documents for one revision of a contract. It returns nil unless the revision
@@ -320,8 +276,7 @@ func (t *Tables) ProofChain(c *Contract) []string {
 	if !boundHere {
 		return nil
 	}
-	const forOlderPrograms = true // at most one record: "B signs C"
-	limitedKeyRecord := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, forOlderPrograms)
+	limitedKeyRecord := t.VendorKeysOf(c.Vendor).RotationChain(c.Signer, true) // at most "B signs C"
 	return slices.Concat(limitedKeyRecord, []string{c.Binding}, successors)
 }
 
