@@ -34,8 +34,7 @@ func (s *State) storeStatus(cmd *fsmpb.Observe) {
 		}
 	}
 	for i, f := range cmd.Features {
-		p, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, f.Name))
-		if exists && p.Monitoring.GetServer() == cmd.Server && !s.PoolIsStale(p) {
+		if p := s.poolOfFeature(cmd.Server, f.Name); p != nil && !s.PoolIsStale(p) {
 			storeUpTo(i)
 			last = p
 		}

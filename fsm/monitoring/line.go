@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -43,37 +44,10 @@ func (j *job) matchedSeats() uint64 { return j.Held.Count - j.unmatchedSeats }
 // keys of the lines.
 func (s *State) syncLeases(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent) (keys []uint64) {
 	all, known, newLines := classifyLines(f.Lines, s.LastObservation(p).GetLines())
-	jobs, expired, external := s.leasesByKind(p)
-
-	// Match the lines with licet's own leases.
-	matchKnownLines(slices.Concat(jobs, expired), known)
-	matchByUser(jobs, newLines)
-	s.matchLeftoverLines(p, jobs, all, external)
-	unaccounted := s.storeJobMatches(p, jobs, expired, f.InUse)
-
-	// The remaining seats become external leases. The server may count more seats than its status lines show, so a
-	// made-up line without a user's name takes the rest (rule O2).
-	unnamed := &statusLine{
-		ObservedLine:   &fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Monitoring.Server},
-		unmatchedSeats: unaccounted,
-	}
-	ending, beginning := diffExternalLeases(external, append(all, unnamed), unaccounted)
-	s.replayLog(p, f, log, ending, beginning) // ends and begins these leases, in the order of the log
-
-	for _, line := range f.Lines {
-		keys = append(keys, line.Key)
-	}
-	slices.Sort(keys)
-	return keys
-}
-
-// leasesByKind divides a pool's leases into three lists, each with the oldest first:
-//
-//   - jobs has the leases that licet has granted.
-//   - expired has the jobs whose lease ran out while the server still showed their seats. Such a lease has become
-//     external, but has kept its handle, so that the job can take the seats back (rule O4).
-//   - external has the other external leases.
-func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*seats.Lease) {
+	// An expired job's lease ran out while the server still showed its seats. The lease has become external, but has
+	// kept its handle, so that the job can take the seats back (rule O4).
+	var jobs, expired []*job
+	var external []*seats.Lease
 	for _, l := range s.LeasesByAge(p) {
 		switch {
 		case !l.IsExternal():
@@ -84,22 +58,32 @@ func (s *State) leasesByKind(p *seats.Pool) (jobs, expired []*job, external []*s
 			external = append(external, l)
 		}
 	}
-	return jobs, expired, external
-}
 
-// storeJobMatches stores the matched status lines in the jobs' leases. It returns how many of the seats in use on the
-// server belong to none of the jobs.
-func (s *State) storeJobMatches(p *seats.Pool, jobs, expired []*job, inUse uint64) (unaccounted uint64) {
-	unaccounted = inUse
+	// Match the lines with licet's own leases.
+	matchKnownLines(slices.Concat(jobs, expired), known)
+	matchByUser(jobs, newLines)
+	s.matchLeftoverLines(p, jobs, all, external)
+	unaccounted := f.InUse
 	for _, j := range jobs {
 		unaccounted -= min(unaccounted, j.matchedSeats())
 		s.storeLines(j)
 	}
 	for _, j := range expired {
-		kept := s.shrinkExpiredJob(p, j, unaccounted)
-		unaccounted -= kept
+		unaccounted -= s.shrinkExpiredJob(p, j, unaccounted)
 	}
-	return unaccounted
+
+	// The remaining seats become external leases. The server may count more seats than its status lines show, so a
+	// made-up line without a user's name takes the rest (rule O2).
+	unnamed := &statusLine{
+		ObservedLine:   &fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Monitoring.Server},
+		unmatchedSeats: unaccounted,
+	}
+	ending, beginning := diffExternalLeases(external, append(all, unnamed), unaccounted)
+	s.replayLog(p, f, log, ending, beginning) // ends and begins these leases, in the order of the log
+
+	keys = lists.Map(f.Lines, (*fsmpb.ObservedLine).GetKey)
+	slices.Sort(keys)
+	return keys
 }
 
 // mergedLines returns up to limit seats of the job's status lines, with one entry for each key.
@@ -107,9 +91,7 @@ func (j *job) mergedLines(limit uint64) (lines []*fsmpb.LineSeats) {
 	slices.SortFunc(j.matchedLines, func(a, b *fsmpb.LineSeats) int { return cmp.Compare(a.Key, b.Key) })
 	for _, line := range j.matchedLines {
 		count := min(line.Seats, limit)
-		last := len(lines) - 1
-		repeatsKey := last >= 0 && lines[last].Key == line.Key
-		if repeatsKey {
+		if last := len(lines) - 1; last >= 0 && lines[last].Key == line.Key {
 			lines[last].Seats += count
 		} else if count > 0 {
 			lines = append(lines, &fsmpb.LineSeats{Key: line.Key, Seats: count})
@@ -158,11 +140,16 @@ type externalHolder struct {
 func diffExternalLeases(
 	old []*seats.Lease, lines []*statusLine, total uint64,
 ) (ending []*seats.Lease, beginning []externalHolder) {
-	wanted := wantedExternalHolders(lines, total)
+	var wanted []externalHolder
 	// missing counts the wanted leases that don't exist yet. Identical status lines result in identical holders.
 	missing := map[externalHolder]int{}
-	for _, holder := range wanted {
-		missing[holder]++
+	for _, line := range lines {
+		if count := min(line.unmatchedSeats, total); count > 0 {
+			holder := externalHolder{key: line.Key, seats: count, user: plain.Lower(line.User), client: line.Client}
+			wanted = append(wanted, holder)
+			missing[holder]++
+			total -= count
+		}
 	}
 	for _, l := range old {
 		holder := externalHolder{key: l.StatusLines()[0].Key, seats: l.Held.Count, user: l.User, client: l.Client}
@@ -179,23 +166,6 @@ func diffExternalLeases(
 		}
 	}
 	return ending, beginning
-}
-
-// wantedExternalHolders returns a holder for each status line with unmatched seats, until they have total seats.
-func wantedExternalHolders(lines []*statusLine, total uint64) (wanted []externalHolder) {
-	for _, line := range lines {
-		holder := externalHolder{
-			key:    line.Key,
-			seats:  min(line.unmatchedSeats, total),
-			user:   plain.Lower(line.User),
-			client: line.Client,
-		}
-		if holder.seats > 0 {
-			wanted = append(wanted, holder)
-			total -= holder.seats
-		}
-	}
-	return wanted
 }
 
 // beginExternalLease adds an external lease that began at the given wall time.
@@ -215,20 +185,14 @@ func classifyLines(observed []*fsmpb.ObservedLine, previous []uint64) (
 		line := &statusLine{ObservedLine: o, unmatchedSeats: o.Seats}
 		all = append(all, line)
 		// If several lines have the same key, only as many are known as there were last time.
-		alreadyKnown := len(known[line.Key])
-		if keyOccursMoreThan(previous, line.Key, alreadyKnown) {
+		first, _ := slices.BinarySearch(previous, line.Key)
+		if i := first + len(known[line.Key]); i < len(previous) && previous[i] == line.Key {
 			known[line.Key] = append(known[line.Key], line)
 		} else {
 			newLines = append(newLines, line)
 		}
 	}
 	return all, known, newLines
-}
-
-// keyOccursMoreThan reports whether a key occurs more than n times in a sorted list.
-func keyOccursMoreThan(sorted []uint64, key uint64, n int) bool {
-	first, _ := slices.BinarySearch(sorted, key)
-	return first+n < len(sorted) && sorted[first+n] == key
 }
 
 // matchKnownLines matches each job with the status lines that it had in the previous observation, if they still
@@ -242,8 +206,7 @@ func matchKnownLines(jobs []*job, known map[uint64][]*statusLine) {
 	var withSeatsLeft []pair
 	for _, j := range jobs {
 		for _, previous := range j.StatusLines() {
-			line := j.rematch(previous, known)
-			if line != nil {
+			if line := j.rematch(previous, known); line != nil {
 				withSeatsLeft = append(withSeatsLeft, pair{j, line})
 			}
 		}
@@ -301,8 +264,7 @@ const maxNameWords = 6
 func matchByUser(jobs []*job, lines []*statusLine) {
 	if len(jobs) > 0 {
 		matchByUserAndPlace(jobs, lines, seats.ShortHostName)
-		anywhere := func(string) string { return "" }
-		matchByUserAndPlace(jobs, lines, anywhere)
+		matchByUserAndPlace(jobs, lines, func(string) string { return "" })
 	}
 }
 

@@ -1,9 +1,11 @@
 package monitoring
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -94,40 +96,26 @@ func (s *State) finishLog(cmd *fsmpb.Observe, logs featureLogs) {
 	if cmd.Log == nil {
 		return
 	}
-	readUntilMs := s.logReadUntilMs(cmd)
+	// If there are events, the log has been read only up to the latest, because the observer may still be catching up.
+	readUntilMs := s.Now.WallMs
+	if len(cmd.Log.Events) > 0 {
+		latestMs := slices.Max(lists.Map(cmd.Log.Events, (*fsmpb.LogEvent).GetAtMs))
+		readUntilMs = min(max(latestMs, s.earliestEventMs(cmd.Server)), s.Now.WallMs)
+	}
 	// Go through the events instead of the map, so that every node visits the features in the same order.
 	for _, e := range cmd.Log.Events {
-		if events := logs.take(e.Feature); len(events) > 0 {
-			s.replayLogWithoutStatus(cmd.Server, e.Feature, events)
+		events := logs.take(e.Feature)
+		if len(events) == 0 {
+			continue
+		}
+		if p := s.poolOfFeature(cmd.Server, e.Feature); p != nil && !p.Monitoring.Ignored && !s.PoolHasEnded(p) {
+			s.replayLog(p, nil, events, nil, nil)
 		}
 	}
 	// One of the server's pools stores the cursor.
 	if _, p := s.FindLogCursor(cmd.Server); p != nil {
 		s.SetLogCursor(p, &fsmpb.LogCursor{Text: strings.Clone(cmd.Log.To), SinceMs: readUntilMs})
 	}
-}
-
-// replayLogWithoutStatus records the events of a feature, if a pool still monitors that feature.
-func (s *State) replayLogWithoutStatus(server, feature string, events []*fsmpb.LogEvent) {
-	p, exists := s.PoolTable.Get(seats.MonitoredPoolName(server, feature))
-	if !exists || p.Monitoring.GetServer() != server || p.Monitoring.Ignored || s.PoolHasEnded(p) {
-		return
-	}
-	// Without a status, there are no lists of ending and beginning leases either.
-	s.replayLog(p, nil, events, nil, nil)
-}
-
-// logReadUntilMs returns the wall time up to which an observation has read the log. If there are events, that is the
-// time of the latest one, because the observer may still be catching up.
-func (s *State) logReadUntilMs(cmd *fsmpb.Observe) int64 {
-	if len(cmd.Log.Events) == 0 {
-		return s.Now.WallMs
-	}
-	latestMs := s.earliestEventMs(cmd.Server)
-	for _, e := range cmd.Log.Events {
-		latestMs = max(latestMs, e.AtMs)
-	}
-	return min(latestMs, s.Now.WallMs)
 }
 
 // LoggedRequest returns how the history records a log's event that is neither a checkout nor a check-in.
@@ -162,7 +150,9 @@ func (s *State) replayLog(
 	for _, l := range unloggedEnding {
 		s.EndLease(l, seats.CauseReturned, seats.ByHolder)
 	}
-	s.applyLogSteps(p, status, log, steps)
+	if len(log) > 0 {
+		s.applyLogSteps(p, status, log, steps)
+	}
 	for _, holder := range unloggedBeginning {
 		s.beginExternalLease(p, holder, s.Now.WallMs)
 	}
@@ -208,8 +198,7 @@ func matchLeasesWithEvents(log []*fsmpb.LogEvent, steps []logStep, ending []*sea
 			unloggedEnding = append(unloggedEnding, l)
 			continue
 		}
-		firstCheckIn := checkIns[key][0]
-		steps[firstCheckIn].endedLease = l
+		steps[checkIns[key][0]].endedLease = l
 		checkIns[key] = checkIns[key][1:]
 	}
 	for _, holder := range beginning {
@@ -219,8 +208,7 @@ func matchLeasesWithEvents(log []*fsmpb.LogEvent, steps []logStep, ending []*sea
 			unloggedBeginning = append(unloggedBeginning, holder)
 			continue
 		}
-		lastCheckout := checkouts[key][last]
-		steps[lastCheckout].newHolder = &holder
+		steps[checkouts[key][last]].newHolder = &holder
 		checkouts[key] = checkouts[key][:last]
 	}
 	return unloggedEnding, unloggedBeginning
@@ -231,11 +219,8 @@ func matchLeasesWithEvents(log []*fsmpb.LogEvent, steps []logStep, ending []*sea
 func pairShortCheckouts(log []*fsmpb.LogEvent, steps []logStep, jobLogins map[uint64]bool) {
 	unpaired := map[logHolder][]int{}
 	for i, e := range log {
-		alreadyMatched := steps[i] != (logStep{})
-		if alreadyMatched || e.Seats == 0 {
-			continue
-		}
-		if len(jobLogins) > 0 && jobLogins[store.Hash64(seats.LoginOf(e.User))] {
+		isJob := len(jobLogins) > 0 && jobLogins[store.Hash64(seats.LoginOf(e.User))]
+		if steps[i] != (logStep{}) || e.Seats == 0 || isJob {
 			continue
 		}
 		key := logHolder{e.User, e.Seats}
@@ -251,8 +236,7 @@ func pairShortCheckouts(log []*fsmpb.LogEvent, steps []logStep, jobLogins map[ui
 	}
 }
 
-// jobLogins returns the hashed logins of the users who have run a job since the pool's last observation. A job is a
-// program that checks out from licet as well as from the server.
+// jobLogins returns the hashed logins of the users who have run a job since the pool's last observation.
 func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
 	logins := map[uint64]bool{}
 	for _, login := range s.LastObservation(p).GetJobs() {
@@ -269,8 +253,18 @@ func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
 // applyLogSteps carries out the step of each event, at the event's time. A checkout or check-in with an empty step has
 // no effect.
 func (s *State) applyLogSteps(p *seats.Pool, status *fsmpb.ObservedFeature, log []*fsmpb.LogEvent, steps []logStep) {
-	// sessions begins and ends the leases. It knows when a user's checkouts on one host share a lease.
-	sessions := s.newSessionReplay(p, status, steps)
+	sessions := &sessionReplay{
+		State: s, pool: p, seatPerSession: s.usesSeatPerSession(p, status),
+		newestLease: map[userOnHost]*seats.Lease{}, extraSessions: map[uint64]int{}, endsInLog: map[uint64]bool{},
+	}
+	for _, l := range s.LeasesByAge(p) {
+		sessions.newestLease[newUserOnHost(l.User, l.Client)] = l
+	}
+	for _, step := range steps {
+		if step.endedLease != nil {
+			sessions.endsInLog[step.endedLease.ID] = true
+		}
+	}
 	for i, e := range log {
 		step := steps[i]
 		switch {
@@ -338,27 +332,6 @@ type sessionReplay struct {
 // alreadyEnded marks a lease whose seat a long session has taken over. The check-ins of its sessions are then ignored.
 const alreadyEnded = -1
 
-// newSessionReplay prepares the replay of a log, or returns nil if the log is empty. Each step says which lease one
-// logged event begins or ends, if any.
-func (s *State) newSessionReplay(p *seats.Pool, f *fsmpb.ObservedFeature, steps []logStep) *sessionReplay {
-	if len(steps) == 0 {
-		return nil
-	}
-	replay := &sessionReplay{
-		State: s, pool: p, seatPerSession: s.usesSeatPerSession(p, f),
-		newestLease: map[userOnHost]*seats.Lease{}, extraSessions: map[uint64]int{}, endsInLog: map[uint64]bool{},
-	}
-	for _, l := range s.LeasesByAge(p) {
-		replay.newestLease[newUserOnHost(l.User, l.Client)] = l
-	}
-	for _, step := range steps {
-		if step.endedLease != nil {
-			replay.endsInLog[step.endedLease.ID] = true
-		}
-	}
-	return replay
-}
-
 // begin starts a session, and returns the lease that it uses. A long session always gets a new lease, because the
 // leases must match the status report in the end. If the user has an existing lease whose seat may be shared:
 //
@@ -390,11 +363,8 @@ func (r *sessionReplay) mayShareSeat(existing *seats.Lease, holder externalHolde
 	if existing == nil || existing.SinceMs > atMs || !r.HasRule(rules.LoggedSessionsShareSeats) {
 		return false
 	}
-	if !r.seatPerSession {
-		return true
-	}
 	// Even if the server counts each session, a session gets its own seat only if the pool has room for it.
-	return r.UseOf(r.pool).Used+holder.seats > r.pool.Size
+	return !r.seatPerSession || r.UseOf(r.pool).Used+holder.seats > r.pool.Size
 }
 
 // end ends one session on a lease. If that was the last session, the lease ends too.

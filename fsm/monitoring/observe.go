@@ -83,6 +83,14 @@ func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
 	return nil
 }
 
+// poolOfFeature returns the pool that mirrors a server's feature, or nil.
+func (s *State) poolOfFeature(server, feature string) *seats.Pool {
+	if p, ok := s.PoolTable.Get(seats.MonitoredPoolName(server, feature)); ok && p.Monitoring.GetServer() == server {
+		return p
+	}
+	return nil
+}
+
 // observeFeature creates or updates the pool of one feature. If it can't, it notes the reason in result.
 func (s *State) observeFeature(
 	cmd *fsmpb.Observe, f *fsmpb.ObservedFeature, logs featureLogs, result *fsmpb.Observed,
@@ -113,8 +121,7 @@ func (s *State) observeFeature(
 	}
 }
 
-// poolsMissingFromStatus returns the server's pools whose features have disappeared from its status (rule O6). A large
-// observation is split into several commands, so cmd covers only a range of feature names, starting at cmd.From.
+// poolsMissingFromStatus returns the server's pools whose features have disappeared from its status (rule O6).
 func (s *State) poolsMissingFromStatus(cmd *fsmpb.Observe) (list []*seats.Pool) {
 	prefix := seats.MonitoredPoolName(cmd.Server, "")
 	byName := func(f *fsmpb.ObservedFeature, name string) int { return strings.Compare(f.Name, name) }
@@ -155,15 +162,8 @@ func (s *State) updatedWatch(old *fsmpb.Watch, f *fsmpb.ObservedFeature) *fsmpb.
 // taken more seats than are left.
 func hasTooFewFreeSeats(f *fsmpb.ObservedFeature) bool {
 	taken := f.InUse + f.Reserved
-	if taken >= f.Issued {
-		return false
-	}
-	if f.Queued > 0 {
-		return true
-	}
-	free := f.Issued - taken
-	fits := func(holder *fsmpb.ObservedLine) bool { return holder.Seats <= free }
-	return len(f.Lines) > 0 && !slices.ContainsFunc(f.Lines, fits)
+	fits := func(holder *fsmpb.ObservedLine) bool { return holder.Seats <= f.Issued-taken }
+	return taken < f.Issued && (f.Queued > 0 || len(f.Lines) > 0 && !slices.ContainsFunc(f.Lines, fits))
 }
 
 // updatePool gives a pool the size and the holders of its feature, and stores the observation, which is valid for

@@ -136,11 +136,11 @@ func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Lett
 	letters := slices.Clip(inFlight) // so that append doesn't write to the caller's array
 	var cursor store.OwnedID
 	for len(letters) < limit {
-		first := t.firstInOutbox(cursor)
-		if first == nil {
+		row, ok := t.Outbox.FirstFrom(cursor)
+		if !ok {
 			break
 		}
-		if first.NextAttemptMs <= nowMs {
+		if first, _ := t.DeliveryTable.Get(row.ID); first.NextAttemptMs <= nowMs {
 			notice, _ := t.NoticeTable.Get(first.Notice)
 			webhook, _ := t.WebhookTable.Get(first.Webhook)
 			letter := &Letter{Delivery: first, Cluster: t.Meta.ClusterID, Notice: notice, To: webhook}
@@ -149,19 +149,9 @@ func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Lett
 			}
 		}
 		// Skip to the next receiver. A name with a NUL appended sorts directly after the name itself.
-		cursor = store.OwnedID{Owner: first.Receiver() + "\x00"}
+		cursor = store.OwnedID{Owner: row.Owner + "\x00"}
 	}
 	return letters[len(inFlight):]
-}
-
-// firstInOutbox returns the first delivery at or after a position in the outbox, or nil. The outbox is sorted by
-// receiver (Owner), and then by age.
-func (t *Tables) firstInOutbox(from store.OwnedID) (first *Delivery) {
-	t.Outbox.Keys.Ascend(from, func(row store.OwnedID) bool {
-		first, _ = t.DeliveryTable.Get(row.ID)
-		return false
-	})
-	return first
 }
 
 // canSendWith reports whether l may be in flight at the same time as the others. Each receiver gets one
@@ -171,21 +161,14 @@ func (l *Letter) canSendWith(others []*Letter, limit int) bool {
 	sameCustomer := 0
 	for _, other := range others {
 		// Tests count as going to a receiver of their own, so that they don't wait for real notifications.
-		sameReceiver := other.Address == l.Address && other.Webhook == l.Webhook && other.IsTest == l.IsTest
-		if sameReceiver {
+		if other.Address == l.Address && other.Webhook == l.Webhook && other.IsTest == l.IsTest {
 			return false
 		}
 		if other.quotaCustomer() == customer {
 			sameCustomer++
 		}
 	}
-	if customer == "" {
-		return true
-	}
-	// The quota shrinks in proportion to how much of limit everybody else is using.
-	fullQuota := limit / 4
-	usedByOthers := len(others) - sameCustomer
-	return sameCustomer < contracts.ScaledQuota(fullQuota, limit, usedByOthers)
+	return customer == "" || sameCustomer < contracts.ScaledQuota(limit/4, limit, len(others)-sameCustomer)
 }
 
 // Attempt is the result of one attempt to send a delivery.

@@ -131,12 +131,17 @@ func checkReceiver(address, webhook string) error {
 }
 
 // NextUnpostedNotice returns the first notification whose deliveries have not been created, or nil.
-func (t *Tables) NextUnpostedNotice() (next *Notice) {
-	t.NoticeTable.Rows.Ascend(t.Counters.LastPostedNotice+1, func(_ uint64, n *Notice) bool {
-		next = n
+func (t *Tables) NextUnpostedNotice() *Notice {
+	return firstFrom(t.NoticeTable, t.Counters.LastPostedNotice+1)
+}
+
+// firstFrom returns the first row with at least the given id, or nil.
+func firstFrom[R store.Row](table store.Table[uint64, R], id uint64) (first R) {
+	table.Rows.Ascend(id, func(_ uint64, r R) bool {
+		first = r
 		return false
 	})
-	return next
+	return first
 }
 
 // HasUnpostedNotices reports whether any notification still needs its deliveries created.
@@ -148,9 +153,8 @@ func (s *State) PostNotice(n *Notice) {
 		s.addDelivery(n, n.Address, "")
 	}
 	// A vendor that runs the cluster for its customers gets a copy when one of them runs out of seats.
-	customerLacksSeats := n.Kind == SeatsDenied && n.Customer != ""
 	operator := s.Meta.Settings.OperatorAddress
-	if customerLacksSeats && operator != "" && operator != n.Address {
+	if n.Kind == SeatsDenied && n.Customer != "" && operator != "" && operator != n.Address {
 		s.addDelivery(n, operator, "")
 	}
 	for _, w := range s.WebhookTable.Rows.Values() {
@@ -188,21 +192,19 @@ func (s *State) NoteDelivery(o *fsmpb.Outcome, cmd *fsmpb.NoteDelivery) {
 	s.updateWebhookAfterAttempt(old.Webhook, cmd)
 	d := store.Edit(old)
 	d.Reason = cmd.Reason
-	outOfTime := s.Now.WallMs-d.SinceMs >= RetryPeriodMs
+	remainingMs := d.SinceMs + RetryPeriodMs - s.Now.WallMs
 	switch {
 	case cmd.Delivered:
 		d.State = DeliveryDelivered
 		d.DoneMs = s.Now.WallMs
-	case cmd.Hopeless || outOfTime: // Hopeless means that a retry can't succeed
+	case cmd.Hopeless || remainingMs <= 0: // Hopeless means that a retry can't succeed
 		d.Attempts++
 		d.State = DeliveryDead
 		d.DoneMs = s.Now.WallMs
 	default:
 		d.Attempts++
 		// A receiver may ask for a longer pause, but not beyond the end of RetryPeriodMs.
-		remainingMs := d.SinceMs + RetryPeriodMs - s.Now.WallMs
-		requestedMs := min(cmd.PauseMs, remainingMs)
-		d.NextAttemptMs = s.Now.WallMs + max(pauseAfter(d.Attempts), requestedMs)
+		d.NextAttemptMs = s.Now.WallMs + max(pauseAfter(d.Attempts), min(cmd.PauseMs, remainingMs))
 	}
 	s.setDelivery(d)
 }
@@ -249,23 +251,15 @@ func (s *State) GiveUpOldDeliveries() {
 	}
 }
 
-// This part stores, deletes and lists deliveries. A Delivery is the sending of one notification to one receiver. Outbox
-// indexes the waiting deliveries, and DeadDeliveries counts those that were given up.
-
 // setDelivery stores a delivery, and updates Outbox and DeadDeliveries.
 func (s *State) setDelivery(d *Delivery) {
-	if old, ok := s.DeliveryTable.Get(d.ID); ok && old.countsAsDead() {
+	if old := s.DeliveryTable.Set(&s.Checksum, d.ID, d); old != nil && old.countsAsDead() {
 		s.DeadDeliveries--
 	}
 	if d.countsAsDead() {
 		s.DeadDeliveries++
 	}
-	s.DeliveryTable.Set(&s.Checksum, d.ID, d)
-	if d.State == DeliveryWaiting {
-		s.Outbox.Keys.Set(store.OwnedID{Owner: d.Receiver(), ID: d.ID})
-	} else {
-		s.Outbox.Keys.Delete(store.OwnedID{Owner: d.Receiver(), ID: d.ID})
-	}
+	store.UpdateIndex(&s.Outbox, store.AddIf(d.State == DeliveryWaiting), store.OwnedID{Owner: d.Receiver(), ID: d.ID})
 }
 
 // countsAsDead reports whether the delivery counts in DeadDeliveries. Tests don't count, because their sender has
@@ -290,7 +284,7 @@ func (s *State) dropDeliveries(notice uint64) {
 		start = s.searchDeliveries(notice)
 	}
 	for {
-		d := s.firstDeliveryFrom(start)
+		d := firstFrom(s.DeliveryTable, start)
 		if d == nil || d.Notice > notice {
 			return
 		}
@@ -304,22 +298,13 @@ func (t *Tables) searchDeliveries(notice uint64) uint64 {
 	low, high := uint64(0), t.Counters.LastDelivery+1
 	for low < high {
 		middle := low + (high-low)/2
-		if d := t.firstDeliveryFrom(middle); d != nil && d.Notice < notice {
+		if d := firstFrom(t.DeliveryTable, middle); d != nil && d.Notice < notice {
 			low = middle + 1
 		} else {
 			high = middle
 		}
 	}
 	return low
-}
-
-// firstDeliveryFrom returns the first delivery with at least the given id, or nil.
-func (t *Tables) firstDeliveryFrom(id uint64) (first *Delivery) {
-	t.DeliveryTable.Rows.Ascend(id, func(_ uint64, d *Delivery) bool {
-		first = d
-		return false
-	})
-	return first
 }
 
 // LoadDelivery validates and stores a delivery from a snapshot. Its notification must have been loaded.
@@ -349,9 +334,7 @@ func (t *Tables) Deliveries(page DeliveryPage, limit int) []*Delivery {
 	start := min(page.After, t.Counters.LastDelivery) + 1 // min prevents an overflow
 	later := store.RowsWhile(t.DeliveryTable, start, func(*Delivery) bool { return true })
 	matches := func(d *Delivery) bool {
-		noticeMatches := page.Notice == 0 || d.Notice == page.Notice
-		stateMatches := page.State == 0 || d.State == page.State
-		return noticeMatches && stateMatches
+		return (page.Notice == 0 || d.Notice == page.Notice) && (page.State == 0 || d.State == page.State)
 	}
 	return lists.UpTo(limit, lists.Where(later, matches))
 }

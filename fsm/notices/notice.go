@@ -162,7 +162,7 @@ func (s *State) AddNotice(n *Notice) *Notice {
 	s.Counters.LastNotice++
 	n.ID = s.Counters.LastNotice
 	n.WallMs = s.Now.WallMs
-	n.Customer = cmp.Or(n.Customer, s.contracts().QuotaCustomer(n.Contract))
+	n.Customer = cmp.Or(n.Customer, s.ContractState(s.Current).QuotaCustomer(n.Contract))
 	oldestOfCustomer, quotaFull := contracts.OldestOwned(s.noticesOf, n.Customer, contracts.MaxCustomerNotices)
 	switch {
 	case quotaFull:
@@ -204,8 +204,7 @@ func (s *State) AddTestNotice(cmd *fsmpb.TestNotice) (fsmpb.Result, *fsmpb.Refus
 	if err := checkReceiver(cmd.Address, cmd.Webhook); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	_, exists := s.WebhookTable.Get(cmd.Webhook)
-	if cmd.Webhook != "" && !exists {
+	if _, exists := s.WebhookTable.Get(cmd.Webhook); cmd.Webhook != "" && !exists {
 		return nil, refusals.New(refusals.WebhookNotFound, "webhook", cmd.Webhook)
 	}
 	n := s.AddNotice(&Notice{Kind: NoticeTest, Address: cmd.Address, Webhook: cmd.Webhook})
@@ -234,18 +233,13 @@ func (t *Tables) IsNoticeIrrelevant(n *Notice) bool {
 		return false
 	}
 	c := t.ContractNamed(n.Contract)
-	if t.SilencedByEarlierRules(c) {
-		return true
-	}
-	return c.Doc.TrialDays > 0 && n.Days > trialReminderDays
+	return t.SilencedByEarlierRules(c) || c.Doc.TrialDays > 0 && n.Days > trialReminderDays
 }
-
-// The comments in this file refer to the fields of a Notice, such as Pool, Product and Size.
 
 // NoticeKind says what a notification is about. The values must stay stable, because webhooks filter by them.
 type NoticeKind string
 
-// The kinds of notifications.
+// The kinds of notifications. Their comments refer to the fields of a Notice.
 const (
 	// SeatsDenied means that people were denied a seat of Product, because Pool had none free (rule K17).
 	SeatsDenied NoticeKind = "seats_denied"
@@ -331,8 +325,7 @@ var occasions = map[NoticeKind]string{
 // Occasion says when a notification of this kind is sent. It is empty for an unknown kind.
 func (k NoticeKind) Occasion() string { return occasions[k] }
 
-// Tables holds notifications ("notices" in names), their receivers, and the deliveries of each notification to each
-// receiver. It embeds the tables of package tokens. Its methods answer queries.
+// Tables holds notifications, their receivers and their deliveries, on top of the tables of package tokens.
 type Tables struct {
 	tokens.Tables
 
@@ -341,8 +334,7 @@ type Tables struct {
 	WebhookTable  store.Table[string, *Webhook]
 	DeliveryTable store.Table[uint64, *Delivery]
 
-	// The remaining fields are derived from the tables above. An OwnedID pairs a name, such as a customer's, with the
-	// id of a row.
+	// The remaining fields are derived from the rows.
 
 	// noticesOf lists the notifications of each customer.
 	noticesOf store.Index[store.OwnedID]
@@ -352,8 +344,7 @@ type Tables struct {
 	DeadDeliveries int
 }
 
-// Each visits all tables and indexes, beginning with the embedded ones, so that the caller can create, copy or check
-// them.
+// Each visits all tables and indexes, beginning with the embedded ones.
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.PrimaryTable("noticeTable", &t.NoticeTable))
@@ -373,6 +364,3 @@ type State struct {
 
 // NoticeState returns the State through which the current command changes t.
 func (t *Tables) NoticeState(current *base.Current) *State { return &State{t, current} }
-
-// contracts returns the State through which the same command changes the tables of package contracts.
-func (s *State) contracts() *contracts.State { return s.ContractState(s.Current) }

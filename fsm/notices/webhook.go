@@ -78,10 +78,7 @@ func (w *Webhook) receives(n *Notice) bool {
 		// A test or an addressed notification goes only to the webhook that it names, even a disabled one.
 		return n.Webhook == w.Name
 	}
-	if w.DisabledMs != 0 {
-		return false
-	}
-	return len(w.Kinds) == 0 || slices.Contains(w.Kinds, n.Kind)
+	return w.DisabledMs == 0 && (len(w.Kinds) == 0 || slices.Contains(w.Kinds, n.Kind))
 }
 
 func sortedKinds(names []string) []NoticeKind {
@@ -122,13 +119,12 @@ func checkKinds(kinds []NoticeKind) error {
 // RulesForWebhook returns the oldest revision of the state machine's rules that sends all the kinds of notification to
 // which the webhook subscribes, or 0 if any revision will do.
 func RulesForWebhook(cmd *fsmpb.PutWebhook) uint32 {
-	if slices.Contains(cmd.GetKinds(), string(AreaShrinks)) {
+	switch kinds := cmd.GetKinds(); {
+	case slices.Contains(kinds, string(AreaShrinks)):
 		return uint32(rules.EndsFollowTheTimeline)
-	}
-	if slices.Contains(cmd.GetKinds(), string(SeatsDenied)) {
+	case slices.Contains(kinds, string(SeatsDenied)):
 		return uint32(rules.DenialsAreListed)
-	}
-	if slices.Contains(cmd.GetKinds(), string(SendersDisagree)) {
+	case slices.Contains(kinds, string(SendersDisagree)):
 		return uint32(rules.ReportsNameSenders)
 	}
 	return 0
@@ -165,10 +161,8 @@ func (s *State) updateWebhookAfterAttempt(name string, cmd *fsmpb.NoteDelivery) 
 		return
 	}
 	w := store.Edit(old)
-	enabled := old.DisabledMs == 0
-	unsubscribedURL := cmd.Gone // empty unless the receiver answered that it wants no more
-	switch {
-	case enabled && unsubscribedURL == old.URL:
+	switch enabled := old.DisabledMs == 0; {
+	case enabled && cmd.Gone == old.URL: // Gone is empty unless the receiver wants no more
 		w.DisabledMs = s.Now.WallMs
 	case !enabled && cmd.Delivered:
 		w.DisabledMs = 0
@@ -208,7 +202,4 @@ func (s *State) webhookResult(w *Webhook) *fsmpb.Outcome_Webhook {
 
 // StripURLPaths cuts each https URL in a text down to its host. The rest of a webhook's URL is secret,
 // because anybody who knows it can post there.
-func StripURLPaths(text string) string {
-	const schemeAndHost = "$1"
-	return base.URLWithPath.ReplaceAllString(text, schemeAndHost)
-}
+func StripURLPaths(text string) string { return base.URLWithPath.ReplaceAllString(text, "$1") }

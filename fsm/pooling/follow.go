@@ -6,6 +6,9 @@
 // last resizes each following pool. Checkouts are also checked against the contracts, so even a pool that is too
 // large can't grant more than was sold.
 //
+// An order may name a pool, a size and an expiry (0 if not set), and may make the pool Fixed, so that only operators
+// can change its size or expiry. A purchase is a contract that is neither a trial nor has ended.
+//
 // The package also says what a customer has bought (sale.go), and what they will lose (outlook.go).
 package pooling
 
@@ -36,15 +39,17 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 	update := newUpdate(s)
 	marks := s.FollowMarks
 	addedProducts := map[string][]string{}
-	customers := collectMarkedPurchases(s.Tables, marks, addedProducts)
-	var pools []string
+	var customers, pools []string
 	for _, mark := range marks {
-		pools = append(pools, mark.Pool) // empty for the mark of a contract, which resizeFollowing skips
+		pools = append(pools, mark.Pool) // empty for the mark of a contract
+		if c := s.ContractNamed(mark.Contract); c != nil && c.SharedResources == nil {
+			customers = append(customers, c.Customer())
+			addedProducts[mark.Contract] = append(addedProducts[mark.Contract], mark.AddedProducts...)
+		}
 	}
 	for _, mark := range marks {
 		if mark.Order != nil {
-			orderRefusal := update.deliverOrder(mark, addedProducts[mark.Contract])
-			refusal = cmp.Or(refusal, orderRefusal) // keeps the first refusal
+			refusal = cmp.Or(refusal, update.deliverOrder(mark, addedProducts[mark.Contract]))
 		}
 	}
 	for _, customer := range lists.SortedSet(customers) {
@@ -53,7 +58,11 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 			pools = append(pools, p.Name)
 		}
 	}
-	update.resizeFollowing(pools)
+	for _, name := range lists.SortedSet(pools) {
+		if p, ok := s.PoolTable.Get(name); ok && isFollowing(p) {
+			update.resize(p)
+		}
+	}
 	update.finish()
 	s.FollowMarks = nil
 	return refusal
@@ -69,20 +78,6 @@ func (u *poolUpdate) finish() {
 		u.DropImpossibleTicketsAround(p)
 		u.recordChange(p)
 	}
-}
-
-// collectMarkedPurchases returns the customers of the marked contracts, and fills added with the products that each of
-// those contracts newly grants.
-func collectMarkedPurchases(t *seats.Tables, marks []seats.FollowMark, added map[string][]string) (customers []string) {
-	for _, mark := range marks {
-		c := t.ContractNamed(mark.Contract)
-		if c == nil || c.SharedResources != nil {
-			continue // the mark names a pool, or the built-in contract of shared resources, which nobody has bought
-		}
-		customers = append(customers, c.Customer())
-		added[mark.Contract] = append(added[mark.Contract], mark.AddedProducts...)
-	}
-	return customers
 }
 
 func isTrial(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
@@ -131,16 +126,6 @@ func (u *poolUpdate) recordChange(p *seats.Pool) {
 
 func productNames(p *seats.Pool) []string { return lists.Map(p.Products, (*fsmpb.PoolProduct).GetName) }
 
-// resizeFollowing resizes those of the named pools that exist and follow their contracts.
-func (u *poolUpdate) resizeFollowing(pools []string) {
-	for _, name := range lists.SortedSet(pools) {
-		if p, ok := u.PoolTable.Get(name); ok && isFollowing(p) {
-			u.resize(p)
-		}
-	}
-}
-
-// isFollowing reports whether a pool follows its contracts, which means that they determine its size and products.
 func isFollowing(p *seats.Pool) bool { return p.GetFollow() && !p.Deleting }
 
 // resize gives a following pool the size that its contracts grant. An ended pool keeps its last size.
@@ -194,15 +179,12 @@ func (u *poolUpdate) poolNeedsContract(p *seats.Pool, c *contracts.Contract) boo
 	belongsHere := func(product string) bool {
 		return u.TakesProductFrom(p, c, product) || slices.Contains(withoutPool, product)
 	}
-	if !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(p), belongsHere) {
-		return true
-	}
-	hasPendingRevision := c.Next != nil
-	return hasPendingRevision || u.UsesContract(p, c.Key())
+	supplies := !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(p), belongsHere)
+	return supplies || c.Next != nil || u.UsesContract(p, c.Key())
 }
 
-// A pool "follows" its contracts if they determine its size and products (rule P11). If an administrator has given a
-// pool all the seats that were bought, licet assumes that the pool should get later purchases too.
+// If an administrator has given a pool all the seats that were bought, licet assumes that the pool should get later
+// purchases too (rule P11).
 
 // StartFollowing turns on Follow for each of a customer's pools that already has all the seats of its contracts. It
 // skips a pool for which an administrator has set Follow to either value. Call it before the contracts change, because

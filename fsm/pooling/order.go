@@ -22,15 +22,11 @@ import (
 // M11). For example, a customer with a pool for "cad" buys a second contract, for "cad" and "cam". The contract joins
 // that pool, which then also draws on its seats. If "cam" fits into no existing pool, it gets a new one.
 //
-// An order may name a pool, a size and an expiry (0 if not set), and may make the pool Fixed, so that the customer
-// can't change its size or expiry. Independently of Fixed, a pool's Follow says where its size comes from:
+// Independently of Fixed, a pool's Follow says where its size comes from:
 //
 //	true    the size follows the pool's contracts automatically
 //	nil     the size was set explicitly, by an order or when the pool was created
 //	false   the size is explicit because somebody has stopped the pool from following
-//
-// A purchase is a contract that is neither a trial nor has ended. A poolUpdate is the state, with a record of the pools
-// that the command has changed. A placement adds the contract and the order that are being delivered.
 
 // deliverOrder delivers the order for the contract that mark names. It first updates the pools that the contract
 // already has, then lets the contract join other pools, and finally creates pools for the products that are left.
@@ -46,29 +42,21 @@ func (u *poolUpdate) deliverOrder(mark seats.FollowMark, added []string) *fsmpb.
 	if refusal := pl.applyOrderToCurrentPools(mark.EndsTrial); refusal != nil {
 		return refusal
 	}
-	hasNoPool := len(UnpooledProducts(u.Tables, c)) == len(Products(c.Doc))
-	if hasNoPool {
+	if len(UnpooledProducts(u.Tables, c)) == len(Products(c.Doc)) {
 		added = Products(c.Doc) // every product needs a pool, and not only the new ones
 	}
 	// From here on, the order includes the expiry and Fixed of the current pools, so that a pool for "cam" gets the
 	// same terms as the contract's pool for "cad".
-	pl.order = u.orderWithInheritedSettings(c, mark.Order)
+	inherited := u.newPlacement(c).order
+	pl.order = store.Clone(mark.Order)
+	pl.order.ValidUntilMs = cmp.Or(pl.order.ValidUntilMs, inherited.ValidUntilMs)
+	pl.order.Fixed = pl.order.Fixed || inherited.Fixed
 	if pl.order.Pool == "" {
 		pl.joinPools()
 	} else if refusal := pl.joinNamedPool(pl.productsNeedingPool(added)); refusal != nil {
 		return refusal
 	}
 	return pl.createPools(pl.productsNeedingPool(added))
-}
-
-// orderWithInheritedSettings returns a copy of an order. If the order doesn't set the expiry or Fixed, the copy takes
-// them from the contract's existing pools.
-func (u *poolUpdate) orderWithInheritedSettings(c *contracts.Contract, given *fsmpb.Order) *fsmpb.Order {
-	inherited := u.newPlacement(c).order // a new placement starts with the settings of the existing pools
-	order := store.Clone(given)
-	order.ValidUntilMs = cmp.Or(given.ValidUntilMs, inherited.ValidUntilMs)
-	order.Fixed = given.Fixed || inherited.Fixed
-	return order
 }
 
 // applyOrderToCurrentPools applies an order's size and expiry to the pools that already have the contract's products.
@@ -103,11 +91,9 @@ func (pl *placement) currentPools() (own []*seats.Pool) {
 	for _, product := range Products(pl.contract.Doc) {
 		lacksContract := func(p *seats.Pool) bool { return !pl.TakesProductFrom(p, pl.contract, product) }
 		pools := slices.DeleteFunc(pl.candidatePools(product), lacksContract)
-		named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == pl.order.Pool })
-		if named >= 0 {
-			lists.AddOnce(&own, pools[named])
-		} else if len(pools) > 0 {
-			lists.AddOnce(&own, pools[0])
+		if len(pools) > 0 {
+			named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == pl.order.Pool })
+			lists.AddOnce(&own, pools[max(named, 0)])
 		}
 	}
 	return own
@@ -116,12 +102,9 @@ func (pl *placement) currentPools() (own []*seats.Pool) {
 // isSizedByVendor reports whether a pool's size says what was sold, and not how the customer divides their seats.
 // Unless the pool is Fixed, that has to be inferred.
 func (pl *placement) isSizedByVendor(p *seats.Pool) bool {
-	if p.GetFixed() {
-		return true
-	}
 	// An order with a size leaves Follow nil, whereas false shows that somebody chose the size later. And if the
 	// contract has several pools, their sizes divide its seats.
-	return p.Follow == nil && len(pl.ContractPools(p.Contract)) == 1
+	return p.GetFixed() || p.Follow == nil && len(pl.ContractPools(p.Contract)) == 1
 }
 
 // liftSizeAndExpiry removes the expiry and the vendor's size from a pool, so that a purchase doesn't inherit them from
@@ -156,20 +139,12 @@ func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
 		pl.liftSizeAndExpiry(old, next)
 	case order.Size != 0 || namesPoolWithOwnSize:
 		// The pool won't grow by itself, and must keep its earlier purchases. So turn the order's size into a total.
-		order.Size = pl.sizeAfterJoining(old, purchases)
+		// An explicit size won't shrink when a trial ends, so the total leaves out the seats of trials.
+		bought := lists.Sum(purchases, func(c *contracts.Contract) uint64 { return Peak(c.Doc, productNames(old)) })
+		ordered := cmp.Or(order.Size, Peak(pl.contract.Doc, Products(pl.contract.Doc)))
+		order.Size = min(min(old.Size, bought)+ordered, signed.MaxQuantity)
 	}
 	applyOrder(next, order)
-}
-
-// sizeAfterJoining returns the explicit size to which the order enlarges a pool. An explicit size won't shrink when a
-// trial ends, so it leaves out the seats of trials. For example, a pool with 10 purchased seats and 5 on trial gets the
-// size 13 from an order for 3.
-func (pl *placement) sizeAfterJoining(old *seats.Pool, purchases []*contracts.Contract) uint64 {
-	// Peak is the most seats of these products that a contract can grant.
-	bought := lists.Sum(purchases, func(c *contracts.Contract) uint64 { return Peak(c.Doc, productNames(old)) })
-	kept := min(old.Size, bought)
-	ordered := cmp.Or(pl.order.Size, Peak(pl.contract.Doc, Products(pl.contract.Doc)))
-	return min(kept+ordered, signed.MaxQuantity)
 }
 
 // applyOrder copies the settings that an order specifies to an edited pool.
@@ -195,8 +170,7 @@ func (pl *placement) joinNamedPool(products []string) *fsmpb.Refusal {
 	if !exists || p.Deleting || pl.CustomerOf(p.Contract) != pl.contract.Customer() {
 		// Each group has products that can share a pool. The first group gets the named pool, and the caller creates
 		// pools for the others. If the name is taken, createPool returns the refusal for that.
-		groups := GroupProducts(pl.contract.Doc, products)
-		return pl.createPool(pl.order.Pool, groups[0])
+		return pl.createPool(pl.order.Pool, GroupProducts(pl.contract.Doc, products)[0])
 	}
 	if contracts.VendorOf(p.Contract) != pl.contract.Vendor {
 		return refusals.New(refusals.VendorDiffers, "pool", p.Name, "contract", pl.contract.Key())
@@ -216,12 +190,8 @@ func (pl *placement) joinNamedPool(products []string) *fsmpb.Refusal {
 	return lastRefusal
 }
 
-// When a contract gets a new revision, its pools may have to change. This file only schedules that work, as a
-// seats.FollowMark. Settle does it at the end of the command.
-//
-// A revision from a vendor's shop comes with an order, which may name a pool, a size and an expiry (0 if not set).
-// Delivering the order applies these to the pools. Contract.Order keeps the latest order, whose Revision is the
-// contract revision that came with it. A command from the shop runs these steps:
+// Contract.Order keeps the latest order, whose Revision is the contract revision that came with it. A command from the
+// shop runs these steps:
 //
 //	MarkRevision  if the revision comes into force now; the contract still has its previous order
 //	MarkOrder     stores the new order, and schedules its delivery
@@ -246,10 +216,8 @@ func MarkRevision(s *seats.State, old, next *contracts.Contract) {
 	// If the previous revision had ended, all products count as added.
 	if old != nil && !old.HasEnded(s.Now) {
 		oldProducts := Products(old.Doc)
-		mark.AddedProducts = slices.DeleteFunc(
-			mark.AddedProducts,
-			func(name string) bool { return slices.Contains(oldProducts, name) },
-		)
+		isOld := func(name string) bool { return slices.Contains(oldProducts, name) }
+		mark.AddedProducts = slices.DeleteFunc(mark.AddedProducts, isOld)
 	}
 	s.SchedulePoolUpdate(mark)
 }
@@ -264,9 +232,16 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	current := store.Edit(s.ContractNamed(loaded.Key()))
 	order := store.Clone(given)
 	order.Revision = loaded.Doc.Revision
-	arrivedLate := current.Order.GetRevision() > order.Revision
-	if arrivedLate {
-		yieldToNewerOrder(order, loaded, current)
+	if later := current.Order; later.GetRevision() > order.Revision {
+		if isTrial(loaded) && !isTrial(current) {
+			// The limits of a late trial must not apply to the purchase that has replaced it.
+			order.Size = 0
+			order.ValidUntilMs = 0
+		}
+		// The size and expiry of order 2 apply only if order 3 has left them unset.
+		order.Revision = later.Revision
+		order.Size = cmp.Or(later.Size, order.Size)
+		order.ValidUntilMs = cmp.Or(later.ValidUntilMs, order.ValidUntilMs)
 	}
 	// The stored order remembers the last pool that any order named, in case a backup without that pool is restored.
 	lastNamedPool := cmp.Or(order.Pool, current.Order.GetPool())
@@ -275,20 +250,6 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	s.ContractState(s.Current).SetContract(current)
 	endsTrial := old != nil && isTrial(old) && !isTrial(current)
 	s.SchedulePoolUpdate(seats.FollowMark{Contract: current.Key(), Order: order, EndsTrial: endsTrial})
-}
-
-// yieldToNewerOrder keeps the delayed order 2 from undoing order 3. The size and expiry of order 2 apply only if order
-// 3 has left them unset.
-func yieldToNewerOrder(order *fsmpb.Order, loaded, current *contracts.Contract) {
-	if isTrial(loaded) && !isTrial(current) {
-		// The limits of a late trial must not apply to the purchase that has replaced it.
-		order.Size = 0
-		order.ValidUntilMs = 0
-	}
-	later := current.Order
-	order.Revision = later.Revision
-	order.Size = cmp.Or(later.Size, order.Size)
-	order.ValidUntilMs = cmp.Or(later.ValidUntilMs, order.ValidUntilMs)
 }
 
 // CheckOrder validates the fields of an order.
@@ -300,9 +261,6 @@ func CheckOrder(order *fsmpb.Order) error {
 			"valid_until: it is not between 1970 and 9900"),
 	)
 }
-
-// This part creates pools for a contract that a customer has bought. A placement holds that contract, and the vendor's
-// order, which may prescribe the name, size and expiry of the pools.
 
 const (
 	// firstQueueLimit is how many requests may wait in a customer's first pool.
@@ -337,15 +295,11 @@ func (pl *placement) createPools(products []string) *fsmpb.Refusal {
 func (pl *placement) createNumberedPool(products []string) *fsmpb.Refusal {
 	name := cmp.Or(pl.order.Pool, pl.contract.Doc.ID)
 	refusal := pl.createPool(name, products)
-	for n := 2; n <= maxNameAttempts && isNameTaken(refusal); n++ {
+	nameTaken := []refusals.Code{refusals.PoolExists, refusals.PoolNameTaken}
+	for n := 2; n <= maxNameAttempts && slices.Contains(nameTaken, refusals.Code(refusal.GetCode())); n++ {
 		refusal = pl.createPool(fmt.Sprintf("%.*s.%d", maxNameStem, name, n), products)
 	}
 	return refusal
-}
-
-func isNameTaken(refusal *fsmpb.Refusal) bool {
-	code := refusals.Code(refusal.GetCode())
-	return code == refusals.PoolExists || code == refusals.PoolNameTaken
 }
 
 // templateFor returns the pool from which a new pool for a product copies its access rules. A purchase thus gives no
@@ -382,14 +336,27 @@ func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
 func poolFromTemplate(template *seats.Pool, products []string) *seats.Pool {
 	p := editableCopy(template)
 	isUnwanted := func(product string) bool { return !slices.Contains(products, product) }
-	p.Products = slices.DeleteFunc(p.Products, func(product *fsmpb.PoolProduct) bool {
-		return isUnwanted(product.Name)
-	})
+	p.Products = slices.DeleteFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return isUnwanted(x.Name) })
 	p.Limits = slices.DeleteFunc(p.Limits, func(l *fsmpb.Limit) bool {
 		return l.Product != "" && isUnwanted(l.Product)
 	})
-	clearPurchaseDetails(p)
-	clearLicenseTerms(p)
+	// Clear what describes or divides the template's own seats. Also clear the settings for sharing seats and for
+	// reclaiming idle ones, because the new contract may have stricter terms.
+	p.Size = 0
+	p.MoreContracts = nil
+	p.ValidUntilMs = 0
+	p.Fixed = nil
+	p.Note = ""
+	p.IdleAfter = 0
+	p.IdleAlways = false
+	for _, product := range p.Products {
+		product.Cap = 0
+		product.LowWater = 0
+		product.Reservations = nil
+		product.Seat = ""
+		product.Sessions = 0
+		product.IdleAfter = 0
+	}
 	// Add the products that the template lacks, with the longest possible borrowing period.
 	for _, name := range products {
 		addProduct(p, name, seats.MaxCheckoutDays)
@@ -397,35 +364,9 @@ func poolFromTemplate(template *seats.Pool, products []string) *seats.Pool {
 	return p
 }
 
-// clearPurchaseDetails clears the fields of a copied pool that describe or divide the template's own seats.
-func clearPurchaseDetails(p *seats.Pool) {
-	p.Size = 0
-	p.MoreContracts = nil
-	p.ValidUntilMs = 0
-	p.Fixed = nil
-	p.Note = ""
-	for _, product := range p.Products {
-		product.Cap = 0
-		product.LowWater = 0
-		product.Reservations = nil
-	}
-}
-
-// clearLicenseTerms clears a copied pool's settings for sharing seats and for reclaiming idle ones, because the new
-// contract may have stricter terms.
-func clearLicenseTerms(p *seats.Pool) {
-	p.IdleAfter = 0
-	p.IdleAlways = false
-	for _, product := range p.Products {
-		product.Seat = ""
-		product.Sessions = 0
-		product.IdleAfter = 0
-	}
-}
-
 // Shortfall says that a customer has bought more of a product than all their pools together can grant.
 type Shortfall struct {
-	Vendor, Product string
+	Product string
 	// Bought and Usable count seats, or units if the product is priced in units. They leave out trials and overdrafts.
 	Bought, Usable uint64
 	// Contracts lists the purchased contracts with the product. Unpooled lists those that supply it to no pool.
@@ -477,9 +418,9 @@ func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
 //
 // For example, two contracts for 10 seats each supply one pool of 15. The bounds are 10 + 10 and 15, so 15 are usable.
 func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product string, ms int64) Shortfall {
-	shortfall := Shortfall{Vendor: purchases[0].Vendor, Product: product}
+	shortfall := Shortfall{Product: product}
 	isOpen := func(p *seats.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }
-	isFuture := ms > t.Now.WallMs
+	capacityIn := func(p *seats.Pool) uint64 { return capacityOf(p, product, ms > t.Now.WallMs) }
 	var usableByContract uint64
 	supply := map[*seats.Pool]uint64{} // the bought seats of all contracts of each open pool
 	for _, c := range purchases {
@@ -496,14 +437,13 @@ func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product strin
 			lists.AddOnce(&shortfall.Pools, p)
 			if isOpen(p) {
 				supply[p] += bought
-				capacity += capacityOf(p, product, isFuture)
+				capacity += capacityIn(p)
 			}
 		}
 		usableByContract += min(bought, capacity)
 	}
-	usableIn := func(p *seats.Pool) uint64 { return min(supply[p], capacityOf(p, product, isFuture)) }
-	usableByPool := lists.Sum(shortfall.Pools, usableIn)
-	shortfall.Usable = min(usableByContract, usableByPool)
+	usableIn := func(p *seats.Pool) uint64 { return min(supply[p], capacityIn(p)) }
+	shortfall.Usable = min(usableByContract, lists.Sum(shortfall.Pools, usableIn))
 	return shortfall
 }
 

@@ -90,8 +90,7 @@ func NextShrinking(t *seats.Tables, p *seats.Pool) (first *seats.Shrinking) {
 }
 
 func shrinkingOf(t *seats.Tables, p *seats.Pool, product *fsmpb.PoolProduct) *seats.Shrinking {
-	const isFuture = true
-	room := capacityOf(p, product.Name, isFuture)
+	room := capacityOf(p, product.Name, true)
 	timeline, used := t.PoolTimeline(p, product.Name)
 	for drop := range timeline.Drops(t.Now.WallMs) {
 		c := t.ContractNamed(drop.Revision.Key())
@@ -161,7 +160,9 @@ func LossesOf(before, after seats.PoolStatus, redefined bool) (list []Loss) {
 		}
 		whyNoneFree := after.Free[newIndex].Why // empty if a seat is free
 		loss.Stops = whyNoneFree != "" && whyNoneFree != refusals.NoneQueue
-		newlyBlocked := !redefined && isNewlyBlocked(before.Free[oldIndex], after.Free[newIndex])
+		// These reasons stop a product's checkouts in a way that its capacity may not show.
+		blocked := whyNoneFree == refusals.NoneOverdrawn || whyNoneFree == refusals.NoneTooSmall
+		newlyBlocked := !redefined && blocked && whyNoneFree != before.Free[oldIndex].Why
 		// Standby seats are no loss, but explain why none is free.
 		if newlyBlocked || whyNoneFree == refusals.NoneStandby {
 			loss.Why = whyNoneFree // a capacity's LimitedBy never gives these reasons
@@ -172,9 +173,4 @@ func LossesOf(before, after seats.PoolStatus, redefined bool) (list []Loss) {
 		}
 	}
 	return list
-}
-
-// isNewlyBlocked reports whether a change stops a product's checkouts in a way that its capacity may not show.
-func isNewlyBlocked(before, after seats.Free) bool {
-	return (after.Why == refusals.NoneOverdrawn || after.Why == refusals.NoneTooSmall) && after.Why != before.Why
 }

@@ -17,10 +17,6 @@ import (
 // Users can check out a product only from a pool. Say that a customer's contract for "cad" gains the product "solver".
 // licet first tries to add solver to an existing pool (joinPools). If none fits, and the customer is hosted, which
 // means that the vendor runs the cluster for them, licet creates a pool (createPools).
-//
-// A pool "follows" its contracts if they determine its size and products. A vendor's shop can send an Order along with
-// a contract, with settings for its pool: a name, a size, an expiry, and Fixed, which lets only operators change the
-// size and expiry.
 
 // placement finds pools for the products of one contract. It prefers the customer's existing pools, so that their
 // access rules also apply to the new seats, and creates a pool only if none fits.
@@ -30,8 +26,7 @@ type placement struct {
 	// order has the settings for the pools: the shop's, or else those that newPlacement copies from an existing pool.
 	// It is never nil.
 	order *fsmpb.Order
-	// isDeliveringOrder is true while a shop's new order is placed, which doesn't happen in this file. Pools that don't
-	// follow may then change too.
+	// isDeliveringOrder is true while a shop's new order is placed. Pools that don't follow may then change too.
 	isDeliveringOrder bool
 }
 
@@ -75,8 +70,7 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 }
 
 func (u *poolUpdate) needsPools(c *contracts.Contract) bool {
-	isFromVendor := c.SharedResources == nil // shared resources, such as test rigs, belong to the company
-	return isFromVendor && !c.HasEnded(u.Now) && !customerIsRemoved(u.Tables, c)
+	return c.SharedResources == nil && !c.HasEnded(u.Now) && !customerIsRemoved(u.Tables, c)
 }
 
 func customerIsRemoved(t *seats.Tables, c *contracts.Contract) bool {
@@ -93,8 +87,7 @@ func customerIsRemoved(t *seats.Tables, c *contracts.Contract) bool {
 func (pl *placement) productsNeedingPool(added []string) []string {
 	pools := pl.ContractPools(pl.contract.Key())
 	return slices.DeleteFunc(UnpooledProducts(pl.Tables, pl.contract), func(product string) bool {
-		isNeeded := slices.Contains(added, product) || len(poolsWithProduct(pools, product)) > 0
-		return !isNeeded
+		return !slices.Contains(added, product) && len(poolsWithProduct(pools, product)) == 0
 	})
 }
 
@@ -103,15 +96,8 @@ func poolsWithProduct(pools []*seats.Pool, product string) []*seats.Pool {
 	return slices.DeleteFunc(slices.Clone(pools), lacks)
 }
 
-// Suppose that a customer has a pool with 10 seats of cad, and buys a second contract for 5 more. The new seats should
-// go into that pool, so that its access rules apply to them. This file lets the contract (pl.contract) "join" the pool,
-// which then takes seats from both. A pool that "follows" its contracts grows to 15 automatically.
-//
-// A contract may come with an order from the vendor's shop. Three fields are about orders:
-//
-//	pl.contract.Order     not nil if the contract was ordered, now or earlier
-//	pl.isDeliveringOrder  true while a new order is placed; pools that don't follow may then change too
-//	pl.order              never nil; the Size and ValidUntilMs that the vendor wants for the pools, or 0 for none
+// Suppose that a customer has a pool with 10 seats of cad, and buys a second contract for 5 more. The contract "joins"
+// the pool, which then takes seats from both. A pool that follows its contracts grows to 15 automatically.
 
 // joinPools puts the contract's products into existing pools where it can. The first pass places the products that some
 // pool already lists, such as cad. The second pass places those that none lists, such as a new add-on. By then cad's
@@ -164,26 +150,21 @@ func (pl *placement) compareCandidates(a, b *seats.Pool) int {
 }
 
 // isPooled reports whether any pool takes seats of a product from contract c, or a sale keeps them from all.
-func (pl *placement) isPooled(c *contracts.Contract, product string) bool {
-	return c.HasSaleOf(product) || slices.ContainsFunc(
-		pl.ContractPools(c.Key()),
-		func(p *seats.Pool) bool { return pl.TakesProductFrom(p, c, product) },
-	)
+func isPooled(t *seats.Tables, c *contracts.Contract, product string) bool {
+	takesIt := func(p *seats.Pool) bool { return t.TakesProductFrom(p, c, product) }
+	return c.HasSaleOf(product) || slices.ContainsFunc(t.ContractPools(c.Key()), takesIt)
 }
 
 // joinBestPool adds the contract to the first pool that can take the product. It also adds the contract to that pool's
 // siblings, which take the product from the same contracts and would otherwise end with them.
 func (pl *placement) joinBestPool(pools []*seats.Pool, product string) {
-	if pl.isPooled(pl.contract, product) {
+	if isPooled(pl.Tables, pl.contract, product) {
 		return // placing an earlier product has given this one a pool too
 	}
 	// Store the edited pools only at the end, so that each pool is judged against the unchanged others.
 	var chosen, edited []*seats.Pool
 	for _, p := range pools {
-		if len(chosen) > 0 && !pl.joinsAsSibling(p, chosen[0], product) {
-			continue
-		}
-		if !pl.mayJoin(p, product) {
+		if len(chosen) > 0 && !pl.joinsAsSibling(p, chosen[0], product) || !pl.mayJoin(p, product) {
 			continue
 		}
 		next, refusal := pl.poolWithContract(p, product)
@@ -263,7 +244,6 @@ func (pl *placement) poolWithContract(p *seats.Pool, product string) (*seats.Poo
 	if refusal := pl.CountingRefusal(p, next); refusal != nil {
 		return nil, refusal
 	}
-	// Drop the contracts that supply no seats, and put purchases before trials.
 	pl.pruneContracts(next)
 	if _, err := seats.NormalisePool(next.Pool); err != nil {
 		return nil, refusals.BadInput(err)
@@ -297,7 +277,7 @@ func (pl *placement) overlapsOtherPools(old, next *seats.Pool) bool {
 	for _, c := range pl.ContractsOfPool(next) {
 		for _, product := range productNames(next) {
 			gained := !old.DrawsOn(c.Key()) || old.Product(product) == nil
-			if gained && !c.HasEnded(pl.Now) && pl.isPooled(c, product) {
+			if gained && !c.HasEnded(pl.Now) && isPooled(pl.Tables, c, product) {
 				return true
 			}
 		}
@@ -334,69 +314,46 @@ var causesByLikelihood = []string{
 func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 	var candidates, certain []Obstacle
 	for _, key := range shortfall.Contracts {
-		onlyThisContract := []*contracts.Contract{t.ContractNamed(key)}
-		contractShortfall := shortfallOf(t, onlyThisContract, shortfall.Product, t.Now.WallMs)
-		if len(contractShortfall.Pools) == 0 {
+		alone := shortfallOf(t, []*contracts.Contract{t.ContractNamed(key)}, shortfall.Product, t.Now.WallMs)
+		if len(alone.Pools) == 0 {
 			return Obstacle{Cause: "no_pool", Contract: key}
 		}
-		hasUnusableSeats := contractShortfall.Usable < contractShortfall.Bought
 		// One fixed pool keeps the customer from enlarging any pool of the contract (rule M5).
 		fixed := len(t.SalesOf(key)) > 0
-		for _, p := range contractShortfall.Pools {
+		for _, p := range alone.Pools {
 			found := Obstacle{Cause: causeIn(t, p, shortfall.Product, fixed), Contract: key, Pool: p}
 			candidates = append(candidates, found)
-			if isTooSmallForAllContracts(t, p, shortfall.Product) || hasUnusableSeats {
+			// A pool of 10 is big enough for either of two contracts of 10 seats, but not for both.
+			tooSmallForAll := len(p.MoreContracts) > 0 &&
+				capacityOf(p, shortfall.Product, false) < boughtFor(t, p, shortfall.Product)
+			if tooSmallForAll || alone.Usable < alone.Bought {
 				certain = append(certain, found)
 			}
 		}
 	}
 	if len(certain) > 0 {
-		return likeliestObstacle(certain)
+		candidates = certain
 	}
-	return likeliestObstacle(candidates)
-}
-
-// isTooSmallForAllContracts reports whether a pool has several contracts, and can't grant the sum of their seats. For
-// example, a pool of 10 is big enough for either of two contracts of 10 seats, but not for both.
-func isTooSmallForAllContracts(t *seats.Tables, p *seats.Pool, product string) bool {
-	return len(p.MoreContracts) > 0 && currentProductLimit(p, product) < boughtFor(t, p, product)
-}
-
-func likeliestObstacle(obstacles []Obstacle) Obstacle {
-	return slices.MinFunc(obstacles, func(a, b Obstacle) int {
+	return slices.MinFunc(candidates, func(a, b Obstacle) int {
 		return slices.Index(causesByLikelihood, a.Cause) - slices.Index(causesByLikelihood, b.Cause)
 	})
 }
 
 // causeIn says why a pool grants no more of a product. fixed says that only operators may enlarge or extend it.
 func causeIn(t *seats.Tables, p *seats.Pool, product string, fixed bool) string {
-	expired := t.PoolHasEnded(p)
-	sizedAutomatically := p.GetFollow()
-	switch {
+	switch expired := t.PoolHasEnded(p); {
 	case !expired && !p.Active:
 		return "inactive"
-	case !expired && isCappedBelowSize(p, product):
+	case !expired && capacityOf(p, product, false) < p.Size:
 		return "cap"
 	case fixed:
 		return "fixed"
 	case expired:
 		return "expired"
-	case sizedAutomatically:
+	case p.GetFollow():
 		return "supply"
 	}
 	return "size"
-}
-
-// isCappedBelowSize reports whether a product's cap keeps it from using the whole pool.
-func isCappedBelowSize(p *seats.Pool, product string) bool {
-	return currentProductLimit(p, product) < p.Size
-}
-
-// currentProductLimit returns how much of a product a pool allows now: the pool's size, or the product's cap if that is
-// lower.
-func currentProductLimit(p *seats.Pool, product string) uint64 {
-	const isFuture = false
-	return capacityOf(p, product, isFuture)
 }
 
 // boughtFor returns how much of a product has been bought with a pool's contracts.
@@ -416,10 +373,8 @@ func boughtFor(t *seats.Tables, p *seats.Pool, product string) (n uint64) {
 // Products returns the products of a contract that programs can check out, sorted. It leaves out the currencies.
 func Products(doc *signed.Contract) []string {
 	names := slices.Sorted(maps.Keys(doc.Products))
-	currencyOf := func(name string) string { return doc.Terms[name].Uses }
-	currencies := lists.SortedSet(lists.Map(names, currencyOf))
-	isCurrency := func(name string) bool { return slices.Contains(currencies, name) }
-	return slices.DeleteFunc(names, isCurrency)
+	currencies := lists.SortedSet(lists.Map(names, func(name string) string { return doc.Terms[name].Uses }))
+	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(currencies, name) })
 }
 
 // UnpooledProducts returns the products of a contract that no pool takes from it, and that no sale limits.
