@@ -98,9 +98,7 @@ type Checkpoint struct {
 }
 
 // Sign validates the checkpoint and returns it as a signed document.
-func (c *Checkpoint) Sign(key crypto.Signer) (string, error) {
-	return sign(CheckpointKind, key, c)
-}
+func (c *Checkpoint) Sign(key crypto.Signer) (string, error) { return sign(CheckpointKind, key, c) }
 
 // VerifyCheckpoint verifies a checkpoint's signature and returns its content. The caller must check
 // that the audit entries match it. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
@@ -122,16 +120,12 @@ func ReadCheckpoint(document string) (*Checkpoint, error) {
 
 // Validate returns an error that lists every invalid field.
 func (c *Checkpoint) Validate() error {
-	var keptErr error
-	if c.Kept != "" {
-		keptErr = checkHex32("kept", c.Kept)
-	}
 	return errors.Join(
 		CheckName("cluster", c.Cluster),
 		CheckName("node", c.Node),
 		checkTime("issued", c.Issued),
 		checkHex32("chain", c.Chain),
-		keptErr,
+		checkOptional(checkHex32, "kept", c.Kept),
 		errorIf(c.Row == 0 || c.Index == 0, "index, row: they must be at least 1"),
 	)
 }

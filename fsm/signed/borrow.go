@@ -90,14 +90,11 @@ func (l *Lock) Sign(cluster crypto.Signer) (string, error) { return sign(LockKin
 // VerifyLock verifies the lock for a borrow token, and returns its content. Errors wrap ErrMalformed, ErrUnknownKey or
 // ErrSignature.
 func VerifyLock(document string, keys []ed25519.PublicKey, token string) (*Lock, error) {
-	l := new(Lock)
-	if _, err := verify(LockKind, document, keys, l); err != nil {
-		return nil, err
-	}
-	if l.SHA256 != Sum([]byte(token)) {
+	l, _, err := verifyAs[Lock](LockKind, document, keys)
+	if err == nil && l.SHA256 != Sum([]byte(token)) {
 		return nil, fmt.Errorf("%w: the lock belongs to a different borrow token", ErrMalformed)
 	}
-	return l, nil
+	return l, err
 }
 
 // Validate returns an error that lists every invalid field.
@@ -153,14 +150,11 @@ func (v *Validity) Sign(cluster crypto.Signer) (string, error) { return sign(Val
 // VerifyValidity verifies the validity document of a borrow token, and returns its content. Errors
 // wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyValidity(document string, keys []ed25519.PublicKey, token string) (*Validity, error) {
-	v := new(Validity)
-	if _, err := verify(ValidityKind, document, keys, v); err != nil {
-		return nil, err
-	}
-	if v.SHA256 != Sum([]byte(token)) {
+	v, _, err := verifyAs[Validity](ValidityKind, document, keys)
+	if err == nil && v.SHA256 != Sum([]byte(token)) {
 		return nil, fmt.Errorf("%w: the validity document belongs to a different borrow token", ErrMalformed)
 	}
-	return v, nil
+	return v, err
 }
 
 // Validate returns an error that lists every invalid field.

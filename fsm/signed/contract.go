@@ -108,9 +108,7 @@ type Product struct {
 
 // Ends returns the end of the grace period, when everything that the contract grants stops working
 // (rule C5).
-func (c *Contract) Ends() time.Time {
-	return c.Expiry.Add(time.Duration(c.GraceDays) * 24 * time.Hour)
-}
+func (c *Contract) Ends() time.Time { return c.Expiry.Add(time.Duration(c.GraceDays) * 24 * time.Hour) }
 
 // ExtraAt returns the extra seats that are valid at the given time, by product. It returns nil if
 // there are none.
@@ -144,10 +142,7 @@ func CheckName(field, name string) error {
 	for i := range len(name) {
 		c := name[i]
 		alphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
-		if alphanumeric {
-			continue
-		}
-		if i == 0 || !strings.ContainsRune("._-", rune(c)) {
+		if !alphanumeric && (i == 0 || !strings.ContainsRune("._-", rune(c))) {
 			return fmt.Errorf("%s: %q is not a valid name "+
 				"(letters a to z without accents, digits, then also . _ -; no spaces)", field, name)
 		}
@@ -175,9 +170,7 @@ func isEmail(address string) bool {
 	case strings.HasPrefix(domain, "."), strings.HasSuffix(domain, "."), strings.Contains(domain, ".."):
 		return false
 	}
-	isForbidden := func(r rune) bool {
-		return !printable(r) || strings.ContainsRune(` @",;:<>()[]\`, r)
-	}
+	isForbidden := func(r rune) bool { return !printable(r) || strings.ContainsRune(` @",;:<>()[]\`, r) }
 	return !strings.ContainsFunc(local, isForbidden) && !strings.ContainsFunc(domain, isForbidden)
 }
 
@@ -239,6 +232,14 @@ func checkQuantities(field string, quantities map[string]uint64) error {
 	return checkEach(quantities, func(name string, n uint64) error {
 		return errors.Join(CheckName(field, name), checkMax(field+"."+name, n, MaxQuantity))
 	})
+}
+
+// checkOptional is like check, but accepts an empty text.
+func checkOptional(check func(field, text string) error, field, text string) error {
+	if text == "" {
+		return nil
+	}
+	return check(field, text)
 }
 
 // checkOptionalTime is like checkTime, but accepts nil.
@@ -435,11 +436,8 @@ func CheckContractName(field, name string) error {
 	if !qualified || vendor == "" || id == "" {
 		return CheckName(field, name)
 	}
-	if err := cmp.Or(CheckName(field, vendor), CheckName(field, id)); err != nil {
+	if err := cmp.Or(CheckName(field, vendor), CheckName(field, id)); err != nil || len(name) <= MaxName {
 		return err
-	}
-	if len(name) <= MaxName {
-		return nil
 	}
 	// The limit also applies to both parts together, because clients of earlier releases can't hold a longer name.
 	return fmt.Errorf("%s: %s has %d bytes, but the limit is %d", field, name, len(name), MaxName)
@@ -465,7 +463,7 @@ func (c *Contract) Validate() error {
 		checkEach(c.Products, validateProduct),
 		c.validateAnswers(),
 		c.validateFull(),
-		c.validateTerms(),
+		checkEach(c.Terms, c.validateTerms),
 		checkValues("values", c.Values),
 		errorIf(len(c.Values) > 0 && len(c.Users) == 0,
 			"values: the contract has no named users; to upgrade an application without further users, "+
@@ -488,9 +486,7 @@ func (c *Contract) validateFull() error {
 	errs := []error{
 		checkMax("trial_days", uint64(c.TrialDays), MaxTrialDays),
 		checkMax("number of extra lines", uint64(len(c.Extra)), MaxExtra),
-	}
-	if c.Application != "" {
-		errs = append(errs, CheckName("application", c.Application))
+		checkOptional(CheckName, "application", c.Application),
 	}
 	for i, extra := range c.Extra {
 		field := fmt.Sprintf("extra[%d]", i)

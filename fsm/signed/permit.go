@@ -218,19 +218,17 @@ func (p *Permit) Messages(now time.Time) []string {
 func (p *Permit) validityWarning(now time.Time) string {
 	const layout = "2006-01-02 15:04 UTC"
 	denial := p.Denies(now)
-	hasExpired := !now.Before(p.Expiry)
 	expiresSoon := p.Expiry.Sub(now) <= warnAhead
-	isTrial := p.Terms != nil && p.Terms.Trial
 	switch {
 	case denial == DeniedEnded:
 		return fmt.Sprintf("The license expired on %s. Nobody can log in until the vendor renews it.",
 			p.Ends.Format(layout))
 	case denial != "":
 		return denial.sentence() + " Nobody can log in." + p.contactSentence(denial)
-	case hasExpired:
+	case !now.Before(p.Expiry):
 		return fmt.Sprintf("The license has expired, and its grace period ends on %s. Ask the vendor to renew it.",
 			p.Ends.Format(layout))
-	case expiresSoon && isTrial:
+	case expiresSoon && p.Terms != nil && p.Terms.Trial:
 		return fmt.Sprintf("The trial expires on %s.", p.Expiry.Format(layout))
 	case expiresSoon:
 		return fmt.Sprintf("The license expires on %s. Ask the vendor to renew it.", p.Expiry.Format(layout))
@@ -243,16 +241,14 @@ func (p *Permit) validityWarning(now time.Time) string {
 // users must be blocked.
 func (p *Permit) describeArea(name string) string {
 	area := p.Areas[name]
-	hasOverdraft := p.Terms != nil && p.Terms.Overdraft[name] != 0
-	if !hasOverdraft || area.Active > area.Allocation {
+	if p.Terms == nil || p.Terms.Overdraft[name] == 0 || area.Active > area.Allocation {
 		return area.String()
 	}
 	overdraft := p.Terms.Overdraft[name]
 	paid := PermitArea{Allocation: area.Allocation - overdraft}
 	paid.Active = min(area.Active, paid.Allocation)
-	overdraftInUse := area.Active - paid.Active
 	return fmt.Sprintf("%s. Overdraft, which the vendor can bill: %d of %d in use",
-		paid.String(), overdraftInUse, overdraft)
+		paid.String(), area.Active-paid.Active, overdraft)
 }
 
 // String describes how many licenses are left, or how many users must be blocked.
@@ -306,10 +302,9 @@ func VerifyLicenseKey(document string, clusters []ed25519.PublicKey) (*LicenseKe
 // ReadLicenseKey returns a license key's content and its signer's key id, without verifying the
 // signature. Errors wrap ErrMalformed.
 func ReadLicenseKey(document string) (*LicenseKey, string, error) {
-	hasPrefix := strings.HasPrefix(document, LicenseKeyKind+".")
 	k := new(LicenseKey)
 	payload, err := encoding.DecodeString(Payload(document))
-	if !hasPrefix || err != nil || decode(payload, k) != nil {
+	if !strings.HasPrefix(document, LicenseKeyKind+".") || err != nil || decode(payload, k) != nil {
 		return nil, "", fmt.Errorf("%w: the text contains no complete license key (one starts with %s)",
 			ErrMalformed, LicenseKeyKind)
 	}

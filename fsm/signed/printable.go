@@ -6,13 +6,10 @@ import "slices"
 // and nodes that were built with different versions of Go must accept the same e-mail addresses (rule D1).
 func printable(r rune) bool {
 	i, found := slices.BinarySearch(printableEdges, r)
-	// Edges with an even index start a printable range, and those with an odd index end one.
-	startsRange := i%2 == 0
 	if found {
-		return startsRange
+		i++
 	}
-	// Edge i is the first one after r, so r is printable if that edge ends a range.
-	return !startsRange
+	return i%2 == 1 // i edges are at or before r, and they alternately start and end a printable range
 }
 
 // printableEdges holds the first character of each printable range, and the first one after it.

@@ -113,9 +113,10 @@ func (s *Statement) AddedKey() ed25519.PublicKey {
 
 // Validate returns an error that lists every invalid field of the key rotation record.
 func (s *Statement) Validate() error {
-	errs := []error{checkTime("issued", s.Issued), checkTime("expiry", s.Expiry)}
-	if s.Cluster != "" {
-		errs = append(errs, CheckName("cluster", s.Cluster))
+	errs := []error{
+		checkTime("issued", s.Issued),
+		checkTime("expiry", s.Expiry),
+		checkOptional(CheckName, "cluster", s.Cluster),
 	}
 	switch {
 	case s.Adds == "" && s.Revokes == "":
@@ -153,11 +154,8 @@ func CheckKeyID(field, id string) error {
 	return nil
 }
 
-// A vendor can let a reseller sign contracts with a key of their own. The key rotation record (Statement) that adds
-// this key then limits what the reseller may sell. This file checks a contract against such limits.
-
-// Limits restricts the contracts that a key may sign, by customer, quantity and end date. A limited
-// key can't sign key rotation records, except to revoke itself.
+// Limits restricts the contracts that a key, such as a reseller's, may sign, by customer, quantity and end date. A
+// limited key can't sign key rotation records, except to revoke itself.
 type Limits struct {
 	// Customers lists the allowed values for a contract's customer. Empty means any customer.
 	Customers []string `json:"customers,omitempty"`
@@ -225,7 +223,6 @@ func (l *Limits) productExceeded(c *Contract, name string) *Excess {
 	terms := c.Terms[name]
 	seats := c.maxUsableSeats(name)
 	sessions := seats * uint64(terms.Sessions) // terms.Sessions is the limit per seat, or 0 if there is none
-	sessionsShareSeats := terms.Seat != SeatSession
 	field := "products." + name
 	allowed := strconv.FormatUint(l.Products[name], 10)
 	switch {
@@ -233,7 +230,7 @@ func (l *Limits) productExceeded(c *Contract, name string) *Excess {
 		return &Excess{field + ".values", strings.Join(slices.Sorted(maps.Keys(terms.Values)), ", "), "none"}
 	case seats > l.Products[name]:
 		return &Excess{field, strconv.FormatUint(seats, 10), allowed}
-	case sessionsShareSeats && terms.Sessions == 0:
+	case terms.Seat != SeatSession && terms.Sessions == 0:
 		return &Excess{field, "any number of sessions", allowed}
 	case sessions > l.Products[name]:
 		return &Excess{field, strconv.FormatUint(sessions, 10) + " sessions", allowed}

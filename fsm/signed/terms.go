@@ -82,16 +82,14 @@ func (c *Contract) hasMoves() bool {
 	})
 }
 
-func (c *Contract) validateTerms() error {
-	return checkEach(c.Terms, func(name string, t Terms) error {
-		if _, granted := c.Products[name]; !granted {
-			return fmt.Errorf("terms: %.80q is not listed under products", name)
-		}
-		if t.IsZero() {
-			return fmt.Errorf("terms.%s: it sets no term", name)
-		}
-		return errors.Join(t.validate("products."+name), c.validateUnits("products."+name, name))
-	})
+func (c *Contract) validateTerms(name string, t Terms) error {
+	if _, granted := c.Products[name]; !granted {
+		return fmt.Errorf("terms: %.80q is not listed under products", name)
+	}
+	if t.IsZero() {
+		return fmt.Errorf("terms.%s: it sets no term", name)
+	}
+	return errors.Join(t.validate("products."+name), c.validateUnits("products."+name, name))
 }
 
 // validate checks the terms of one product. field is the product's path in the contract, for use in error messages.
@@ -152,21 +150,13 @@ func (c *Contract) validateUnits(field, name string) error {
 // checkValues checks a product's custom values. Their names must also work as environment variables, and must be in
 // lower case, so that no two names differ only in case.
 func checkValues(field string, values map[string]string) error {
-	isForbidden := func(r rune) bool {
-		isLetter := 'a' <= r && r <= 'z'
-		isDigit := '0' <= r && r <= '9'
-		return !isLetter && !isDigit && r != '_'
-	}
 	checkValue := func(name, value string) error {
-		if name == "" || len(name) > MaxName || strings.ContainsFunc(name, isForbidden) {
+		if name == "" || len(name) > MaxName || strings.Trim(name, "abcdefghijklmnopqrstuvwxyz0123456789_") != "" {
 			return fmt.Errorf("%s: %.80q is not a valid name (1 to %d of a to z, digits and _)", field, name, MaxName)
 		}
 		return CheckText(field+"."+name, value, MaxValue)
 	}
-	return errors.Join(
-		checkMax("number of "+field, uint64(len(values)), MaxValues),
-		checkEach(values, checkValue),
-	)
+	return errors.Join(checkMax("number of "+field, uint64(len(values)), MaxValues), checkEach(values, checkValue))
 }
 
 // GrantKind is the prefix of a grant.
@@ -193,14 +183,11 @@ func (g *Grant) Sign(clusterKey crypto.Signer) (string, error) { return sign(Gra
 // VerifyGrant verifies the grant for a borrow token, and returns its content. Errors wrap
 // ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyGrant(document string, keys []ed25519.PublicKey, token string) (*Grant, error) {
-	g := new(Grant)
-	if _, err := verify(GrantKind, document, keys, g); err != nil {
-		return nil, err
-	}
-	if g.SHA256 != Sum([]byte(token)) {
+	g, _, err := verifyAs[Grant](GrantKind, document, keys)
+	if err == nil && g.SHA256 != Sum([]byte(token)) {
 		return nil, fmt.Errorf("%w: the grant belongs to a different borrow token", ErrMalformed)
 	}
-	return g, nil
+	return g, err
 }
 
 // Validate returns an error that lists every invalid field of the grant.

@@ -100,18 +100,15 @@ func (u *Usage) Sign(cluster crypto.Signer) (string, error) { return sign(u.kind
 // VerifyUsage verifies a signed usage report in either format, and returns its content. Errors wrap
 // ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyUsage(document string, keys []ed25519.PublicKey) (*Usage, error) {
-	u := new(Usage)
 	kind := UsageKind
 	if strings.HasPrefix(strings.TrimSpace(document), FullUsageKind+".") {
 		kind = FullUsageKind
 	}
-	if _, err := verify(kind, document, keys, u); err != nil {
-		return nil, err
-	}
-	if u.kind() != kind {
+	u, _, err := verifyAs[Usage](kind, document, keys)
+	if err == nil && u.kind() != kind {
 		return nil, fmt.Errorf("%w: it starts with %q, but has the fields of %q", ErrMalformed, kind, u.kind())
 	}
-	return u, nil
+	return u, err
 }
 
 // Validate returns an error that lists every invalid field of the report.
