@@ -101,11 +101,10 @@ func (s *service) getAuditRow(c *call) (*response, error) {
 	// After compaction, one entry stands for all entries from its FirstSeq to its Seq.
 	compacted := len(entries) > 0 && entries[0].Seq != seq && entries[0].FirstSeq() <= seq
 	if compacted {
-		p := problems.Newf(apiv1.CodeAuditRowNotFound,
+		return nil, problems.Newf(apiv1.CodeAuditRowNotFound,
 			"Node %s has compacted audit entry %d, because it was a renewal, a ticket keep-alive or a repeated denial.",
-			s.Node.ID(), seq)
-		p.Next = "Look for the checkout, or for the first and the last of the denials. Those entries are kept."
-		return nil, p
+			s.Node.ID(), seq).
+			WithNext("Look for the checkout, or for the first and the last of the denials. Those entries are kept.")
 	}
 	if len(entries) == 0 || entries[0].Seq != seq {
 		return nil, problems.Newf(apiv1.CodeAuditRowNotFound,

@@ -130,16 +130,14 @@ func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 		key, err = signed.VerifyLicenseKey(document, v.SigningKeys())
 	}
 	if err != nil {
-		problem := problems.Unauthorized(problems.ChallengeInvalid,
-			"The license key is incomplete, was altered, or is not from this license server.")
-		problem.Next = "Copy the whole key again, or ask your license administrator for a new one."
-		return roles.Principal{}, problem
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
+			"The license key is incomplete, was altered, or is not from this license server.").
+			WithNext("Copy the whole key again, or ask your license administrator for a new one.")
 	}
 	if v.KeyReplaced(key) {
-		problem := problems.Unauthorized(problems.ChallengeInvalid,
-			"The license key of instance %d has been replaced.", key.Serial)
-		problem.Next = "Ask your license administrator for the new key."
-		return roles.Principal{}, problem
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
+			"The license key of instance %d has been replaced.", key.Serial).
+			WithNext("Ask your license administrator for the new key.")
 	}
 	return roles.LicenseeOf(key.Serial), nil
 }
@@ -196,10 +194,8 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	v, err := s.viewForToken(c, id)
 	if err != nil {
 		// Callers take 401 as final, so a job would give up its place in the queue.
-		problem := problems.Newf(apiv1.CodeNotReady,
-			"This node can't check the token until it has caught up with the cluster.")
-		problem.Cause = err
-		return roles.Principal{}, problem
+		return roles.Principal{}, problems.Newf(apiv1.CodeNotReady,
+			"This node can't check the token until it has caught up with the cluster.").WithCause(err)
 	}
 	hash := sha256.Sum256(secret)
 	token := v.Token(id)
@@ -212,10 +208,9 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
 			"This cluster doesn't recognise the bearer token; it may have been revoked.")
 	case token.Expired(s.Node.Wall().UnixMilli()):
-		problem := problems.Unauthorized(problems.ChallengeInvalid,
-			"Token %d (%s) expired at %s.", id, token.Name, time.UnixMilli(token.ExpiryMs).UTC().Format(time.RFC3339))
-		problem.Next = "Ask an operator to create a new token with `licet token create`."
-		return roles.Principal{}, problem
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
+			"Token %d (%s) expired at %s.", id, token.Name, time.UnixMilli(token.ExpiryMs).UTC().Format(time.RFC3339)).
+			WithNext("Ask an operator to create a new token with `licet token create`.")
 	}
 	s.tokenUses.recordUse(s, token)
 	return token.Principal(), nil
@@ -420,9 +415,8 @@ func (s *service) finishSignInForm(c *call) error {
 	if s.SignIns != nil {
 		return nil
 	}
-	p := problems.Unauthorized(problems.ChallengeNoToken, "This node has no identity provider.")
-	p.Next = "Log in with an API token, or ask an operator to set oidc.issuer on every node."
-	return p
+	return problems.Unauthorized(problems.ChallengeNoToken, "This node has no identity provider.").
+		WithNext("Log in with an API token, or ask an operator to set oidc.issuer on every node.")
 }
 
 // relayLogin handles POST /v1/login/relay. It adds the client's secret to a request of `licet login`, and sends it

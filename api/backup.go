@@ -103,10 +103,8 @@ func (s *service) restoreBackup(c *call) (*response, error) {
 			"The backup is larger than the limit of %d bytes.",
 			s.MaxBackup).WithFact("limit", apiv1.Number(s.MaxBackup))
 	case err != nil && body.readFailed:
-		p := problems.Newf(apiv1.CodeBadRequest,
-			"The upload of the backup was interrupted after %d bytes.", body.bytesRead)
-		p.Cause = err
-		return nil, p
+		return nil, problems.Newf(apiv1.CodeBadRequest,
+			"The upload of the backup was interrupted after %d bytes.", body.bytesRead).WithCause(err)
 	case err != nil:
 		return nil, problems.AsUnknownOutcome(err,
 			"Send the same request again with the same Idempotency-Key, or run "+

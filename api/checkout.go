@@ -137,11 +137,9 @@ func (s *service) addResourceValues(c *call, index uint64, lease *apiv1.Lease) e
 	}
 	v, err := s.viewAt(c.ctx, index)
 	if err != nil {
-		p := problems.Newf(apiv1.CodeOutcomeUnknown,
+		return problems.Newf(apiv1.CodeOutcomeUnknown,
 			"The request was applied at index %d, but this node doesn't know the values of the granted resources yet.",
-			index)
-		p.Cause = err
-		return p
+			index).WithCause(err)
 	}
 	for i, resource := range *lease.OwnSeats {
 		values := map[string]string{}
@@ -216,10 +214,9 @@ func (s *service) checkoutResult(
 // unsignedBorrowProblem returns the problem for a borrow that was granted but could not be signed. The write
 // succeeded, so it reports an unknown outcome instead of a failure. A retry returns the token.
 func unsignedBorrowProblem(outcome *fsmpb.Outcome, lease uint64, err error) error {
-	p := problems.Newf(apiv1.CodeOutcomeUnknown,
-		"The request was applied at index %d, but the token of lease %d could not be signed.", outcome.GetIndex(), lease)
-	p.Cause = fmt.Errorf("sign the borrow of lease %d: %w", lease, err)
-	return p
+	return problems.Newf(apiv1.CodeOutcomeUnknown,
+		"The request was applied at index %d, but the token of lease %d could not be signed.", outcome.GetIndex(), lease).
+		WithCause(fmt.Errorf("sign the borrow of lease %d: %w", lease, err))
 }
 
 // explainCheckout handles POST /v1/checkouts/explain. It explains whether a checkout would be granted, condition
@@ -508,10 +505,9 @@ func (s *service) useOldestConnection(c *call, command *fsmpb.ConvertProject) er
 	}
 	found := v.Leases(seats.LeaseFilter{Pool: command.Pool, Project: command.Project, Limit: 1})
 	if len(found) == 0 {
-		p := problems.Newf(apiv1.CodeLeaseNotFound,
-			"Nobody is connected to project %s of pool %s.", command.Project, command.Pool)
-		p.Next = "You don't need to convert a project that isn't open: connect to it with the other product."
-		return p
+		return problems.Newf(apiv1.CodeLeaseNotFound,
+			"Nobody is connected to project %s of pool %s.", command.Project, command.Pool).
+			WithNext("You don't need to convert a project that isn't open: connect to it with the other product.")
 	}
 	command.Lease = found[0].Lease.Id
 	command.Holder = v.HandleHash(command.Lease, noTicketID)

@@ -212,9 +212,8 @@ func (s *service) getReadiness(*call) (*response, error) {
 		return nil, err
 	}
 	// This route needs no token, so keep the details out of the response.
-	p := problems.Newf(apiv1.CodeNotReady, "The node is not ready. Search its log for this request id to see why.")
-	p.Cause = err
-	return nil, p
+	return nil, problems.Newf(apiv1.CodeNotReady, "The node is not ready. Search its log for this request id to see why.").
+		WithCause(err)
 }
 
 // getDocument handles GET /v1/openapi.yaml. It returns the OpenAPI document of this API.
@@ -447,11 +446,10 @@ func (s *service) requireSupport(c *call, change rules.Change, feature, workarou
 	if s.Node.View().ClusterID() == "" {
 		return problems.NotInitialised()
 	}
-	p := problems.Newf(apiv1.CodeUnsupported,
+	return problems.Newf(apiv1.CodeUnsupported,
 		"The cluster doesn't support %s until the upgrade is finalised, a day after the last node was "+
-			"upgraded. Nothing was changed.", feature)
-	p.Next = "Until then, " + workaround + "."
-	return p
+			"upgraded. Nothing was changed.", feature).
+		WithNext("Until then, " + workaround + ".")
 }
 
 // clusterSupports reports whether the cluster follows a change of the rules.

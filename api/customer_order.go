@@ -189,12 +189,11 @@ func (o *order) readContract() (err error) {
 // checkSameCustomer rejects a revision that would give an existing contract to another customer.
 func (o *order) checkSameCustomer() error {
 	if revision := o.previousRevision; revision != nil && revision.Customer() != o.customer {
-		p := problems.Newf(apiv1.CodeCustomerDiffers,
+		return problems.Newf(apiv1.CodeCustomerDiffers,
 			"Contract %s belongs to customer %q, but the new document is for %q.",
-			revision.Key(), revision.Customer(), o.customer)
-		p.Next = "Sign the new contract with a different id. If it is a renewal, keep the customer's name unchanged, " +
-			"or rename the customer first with `licet customer update`."
-		return p
+			revision.Key(), revision.Customer(), o.customer).
+			WithNext("Sign the new contract with a different id. If it is a renewal, keep the customer's name unchanged, " +
+				"or rename the customer first with `licet customer update`.")
 	}
 	return nil
 }
@@ -273,9 +272,8 @@ func cameWithOrder(contract *contracts.Contract) bool { return contract.Order !=
 func (o *order) revisionHasEnded() bool { return o.contract.EndsMs() <= o.Node.Wall().UnixMilli() }
 
 func invalidFieldProblem(field, next, format string, args ...any) error {
-	p := problems.Newf(apiv1.CodeInvalid, format, args...).WithFact("field", apiv1.Text(field))
-	p.Next = next
-	return p
+	return problems.Newf(apiv1.CodeInvalid, format, args...).WithFact("field", apiv1.Text(field)).
+		WithNext(next)
 }
 
 // commitOrder commits the planned steps, and explains the errors that concurrent orders cause.
@@ -292,10 +290,9 @@ func (o *order) commitOrder() error {
 	}
 	if !o.initialState.IsHosted(o.customer) && code == apiv1.CodeRevisionStale {
 		// A shop treats revision_stale as success, but the customer is not set up until the order is repeated.
-		p := problems.Newf(apiv1.CodeOutcomeUnknown,
-			"A later revision has interrupted the order. %s", o.interruptedMessage)
-		p.Next = "Send the request again to any node."
-		return p
+		return problems.Newf(apiv1.CodeOutcomeUnknown,
+			"A later revision has interrupted the order. %s", o.interruptedMessage).
+			WithNext("Send the request again to any node.")
 	}
 	return err
 }

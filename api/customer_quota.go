@@ -44,12 +44,10 @@ func (s *service) acquireRequestSlot(c *call) error {
 	}
 	s.Meter.Refused(limits.KindConnections)
 	c.responseHeader.Set("Connection", "close")
-	p := problems.Newf(apiv1.CodeOverloaded,
+	return problems.Newf(apiv1.CodeOverloaded,
 		"Node %s is already serving %d requests for %s, which is all that its quota of limits.connections currently "+
-			"allows. Nothing was changed.", s.Node.ID(), running, c.quotaOwner())
-	p.Next = "Try again in a second, or use another node."
-	p.RetryAfter = time.Second
-	return p
+			"allows. Nothing was changed.", s.Node.ID(), running, c.quotaOwner()).
+		WithNext("Try again in a second, or use another node.")
 }
 
 // proposeWithinQuota is like proposeCommand, but enforces a customer's quota of writes. The quota limits their use

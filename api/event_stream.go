@@ -226,11 +226,10 @@ func (e *eventStream) checkCanResume(v *fsm.View, after uint64) error {
 		return nil
 	}
 	if after > last {
-		p := problems.Newf(apiv1.CodeAuditRowNotFound, "There is no event %d; the newest is %d.", after, last).
-			WithFact("last", entryFact(last))
-		p.Next = "The id may be from another cluster. " +
-			"Reload the current state, and then follow the events without an id."
-		return p
+		return problems.Newf(apiv1.CodeAuditRowNotFound, "There is no event %d; the newest is %d.", after, last).
+			WithFact("last", entryFact(last)).
+			WithNext("The id may be from another cluster. " +
+				"Reload the current state, and then follow the events without an id.")
 	}
 	const limit = 1
 	entries, err := e.service.Node.Trail(e.call.ctx, v, after, limit)
@@ -238,12 +237,11 @@ func (e *eventStream) checkCanResume(v *fsm.View, after uint64) error {
 		return err
 	}
 	if len(entries) == 0 || entries[0].FirstSeq() > after+1 {
-		p := problems.Newf(apiv1.CodeAuditRowNotFound,
+		return problems.Newf(apiv1.CodeAuditRowNotFound,
 			"Node %s no longer has event %d, which follows event %d.", e.service.Node.ID(), after+1, after).
-			WithFact("last", entryFact(last))
-		p.Next = "Try the other nodes. If none of them has the event, reload the current state, and then follow the " +
-			"events without an id."
-		return p
+			WithFact("last", entryFact(last)).
+			WithNext("Try the other nodes. If none of them has the event, reload the current state, and then follow the " +
+				"events without an id.")
 	}
 	return nil
 }
@@ -445,7 +443,6 @@ func (s *service) streamFromTrail(c *call, v *fsm.View, mediaType string, write 
 				c.quotaCustomer, running)
 		}
 		p.Next = "Try again when they have finished, or use another node."
-		p.RetryAfter = time.Second
 		return nil, p
 	}
 	return okResponse(streamedBody{mediaType, func(w io.Writer) error {

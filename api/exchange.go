@@ -119,8 +119,7 @@ func (s *service) recoverPanic(ex *exchange, r *http.Request) {
 		// Abort the connection, so that a partial response doesn't look complete.
 		panic(http.ErrAbortHandler)
 	}
-	s.writeProblem(ex, r, problems.Newf(apiv1.CodeInternal,
-		"The node had an internal error. Its log has the details under this request id."))
+	s.writeProblem(ex, r, problems.Internal())
 }
 
 // writeResponse writes a successful response.

@@ -169,11 +169,10 @@ func (s *service) runAndIssueKey(c *call, body *fsmpb.Body) (apiv1.Instance, err
 	if instance.Key, err = s.Node.SignLicenseKey(c.ctx, status.LicenseKey(v.ClusterID())); err != nil {
 		// The write succeeded, so report an unknown outcome instead of a failure. A retry returns
 		// the key.
-		p := problems.Newf(apiv1.CodeOutcomeUnknown,
+		return apiv1.Instance{}, problems.Newf(apiv1.CodeOutcomeUnknown,
 			"The request was applied at index %d, but the license key of instance %d could not be signed.",
-			outcome.Index, instance.Serial)
-		p.Cause = fmt.Errorf("sign the key of instance %d: %w", instance.Serial, err)
-		return apiv1.Instance{}, p
+			outcome.Index, instance.Serial).
+			WithCause(fmt.Errorf("sign the key of instance %d: %w", instance.Serial, err))
 	}
 	return instance, nil
 }

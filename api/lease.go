@@ -69,10 +69,9 @@ func (s *service) getLease(c *call) (*response, error) {
 		return nil, withAwaitedSite(problems.FromRefusal(refusal), id, v.AwaitedHomeNode(id))
 	}
 	if !c.maySeeOwner(v.HandleHash(id, noTicketID)) {
-		p := problems.Forbidden(c.principal,
-			"a token that isn't limited to one user needs the lease's handle to read it")
-		p.Next = "Send the handle in the header Licet-Handle, or use --handle-file."
-		return nil, p
+		return nil, problems.Forbidden(c.principal,
+			"a token that isn't limited to one user needs the lease's handle to read it").
+			WithNext("Send the handle in the header Licet-Handle, or use --handle-file.")
 	}
 	return okResponse(convert.Lease(lease)), nil
 }

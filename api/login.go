@@ -89,10 +89,8 @@ func (s *service) loginStatusOf(v *fsm.View, serial uint64, a *accounts.Account)
 // other logins, this one fails if it can't be committed. Otherwise two people could get the last license.
 func (s *service) reactivateDormant(c *call, a *accounts.Account) (*fsm.View, error) {
 	if err := s.Node.ProposeBody(c.ctx, recordLoginCommand(a)); err != nil {
-		p := problems.Newf(apiv1.CodeNotReady,
-			"The user is dormant, and the cluster can't reactivate them at the moment.")
-		p.Cause = err
-		return nil, p
+		return nil, problems.Newf(apiv1.CodeNotReady,
+			"The user is dormant, and the cluster can't reactivate them at the moment.").WithCause(err)
 	}
 	c.consistency = ReadConsistency{} // the zero value asks for a linearizable read, which includes the reactivation
 	return s.readView(c)

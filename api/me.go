@@ -38,10 +38,9 @@ func (c *call) requirePerson() error {
 	if c.personName() != "" {
 		return nil
 	}
-	p := problems.Forbidden(c.principal, "it needs a personal sign-in or token, and this token belongs to no user")
-	p.Next = "Use a client token that is limited to one user, or an OpenID Connect token that has the claim set in " +
-		"oidc.user_claim."
-	return p
+	return problems.Forbidden(c.principal, "it needs a personal sign-in or token, and this token belongs to no user").
+		WithNext("Use a client token that is limited to one user, or an OpenID Connect token that has the claim set in " +
+			"oidc.user_claim.")
 }
 
 // mayManageOwnSeatsIn reports whether the caller may manage their own seats in a pool. An API token covers only the

@@ -391,10 +391,8 @@ func (s *service) beginPersonSearch(c *call) (done func(), err error) {
 	customer := c.principal.Scope.Customer
 	_, busy := s.personSearches.LoadOrStore(customer, true)
 	if busy && customer != "" {
-		p := problems.Newf(apiv1.CodeOverloaded, "This node is already searching for the data of one of your users.")
-		p.Next = "Try again when that search has finished, which takes at most a minute."
-		p.RetryAfter = time.Second
-		return nil, p
+		return nil, problems.Newf(apiv1.CodeOverloaded, "This node is already searching for the data of one of your users.").
+			WithNext("Try again when that search has finished, which takes at most a minute.")
 	}
 	return func() { s.personSearches.Delete(customer) }, nil
 }

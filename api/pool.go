@@ -419,11 +419,10 @@ func (s *service) viewForPoolChoice(c *call, vendor string) (*fsm.View, error) {
 	if err != nil || latest.HasRule(rules.LicetChoosesPools) {
 		return latest, err
 	}
-	p := problems.Newf(apiv1.CodeUnsupported,
+	return nil, problems.Newf(apiv1.CodeUnsupported,
 		"The cluster can't choose a pool for you until the upgrade is finalised, a day after the last node was "+
-			"upgraded. Nothing was changed.")
-	p.Next = "Until then, name the pool."
-	return nil, p
+			"upgraded. Nothing was changed.").
+		WithNext("Until then, name the pool.")
 }
 
 // explainPoolChoice shows the response of each pool that licet would try.

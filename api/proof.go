@@ -152,10 +152,9 @@ func (s *service) signProofUntil(
 // missingProofProblem returns the problem for a write that succeeded but could not be proven. It reports an
 // unknown outcome instead of a failure, and a retry returns the proof.
 func missingProofProblem(outcome *fsmpb.Outcome, err error) error {
-	p := problems.Newf(apiv1.CodeOutcomeUnknown,
-		"The request was applied at index %d, but the node can't provide its proof yet.", outcome.GetIndex())
-	p.Cause = err
-	return p
+	return problems.Newf(apiv1.CodeOutcomeUnknown,
+		"The request was applied at index %d, but the node can't provide its proof yet.", outcome.GetIndex()).
+		WithCause(err)
 }
 
 // A program verifies a borrowed seat offline, from documents that this file signs. If the vendor has tied the contract

@@ -228,12 +228,10 @@ func (s *service) acquireDecodeBudget(c *call, size int) error {
 	cost := int64(min(size, maxDecodingBytes))
 	err := s.decodeBudget.Acquire(c.ctx, cost)
 	if err != nil {
-		p := problems.Newf(apiv1.CodeOverloaded,
+		return problems.Newf(apiv1.CodeOverloaded,
 			"Node %s is already processing %d MiB of large requests, which is the maximum. Nothing was changed.",
-			s.Node.ID(), maxDecodingBytes>>20)
-		p.Next = "Try again in a moment, or use another node."
-		p.RetryAfter = time.Second
-		return p
+			s.Node.ID(), maxDecodingBytes>>20).
+			WithNext("Try again in a moment, or use another node.")
 	}
 	c.decodeBudgetBytes = cost
 	return nil

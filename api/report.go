@@ -234,10 +234,9 @@ func (s *service) auditNamesInReport(c *call, question report.Question, seesRece
 	case question.ShowRealNames && !namesNeverHidden:
 		// The caller asks for names that are normally hidden, so the report fails unless the access is recorded.
 		if err := s.proposeAccessEntry(c, trail.AccessNames, question.Kind+", at any age"); err != nil {
-			p := problems.Newf(apiv1.CodeNotReady,
-				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.")
-			p.Cause = err
-			return p
+			return problems.Newf(apiv1.CodeNotReady,
+				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.").
+				WithCause(err)
 		}
 	case seesRecentNames:
 		s.recordAccess(c, trail.AccessNames, question.Kind)

@@ -237,10 +237,8 @@ func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 	w.routeName = rt.name
 	if s.isDraining() && !rt.whileDraining {
 		w.Header().Set("Connection", "close")
-		p := problems.Newf(apiv1.CodeShuttingDown, "Node %s is shutting down.", s.Node.ID())
-		p.Next = "Try again through another node."
-		p.RetryAfter = time.Second
-		s.writeProblem(w, r, p)
+		s.writeProblem(w, r, problems.Newf(apiv1.CodeShuttingDown, "Node %s is shutting down.", s.Node.ID()).
+			WithNext("Try again through another node."))
 		return
 	}
 	maxTimeout := s.RequestTimeout

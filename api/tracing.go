@@ -137,8 +137,7 @@ var profileNames = []string{cpuProfile, "allocs", "goroutine", "heap"}
 // getProfile returns a profile of the process in pprof format.
 func (s *service) getProfile(c *call) (*response, error) {
 	if !s.Profiling {
-		p := problems.Newf(apiv1.CodeProfilingOff, "Profiling is turned off on node %s.", s.Node.ID())
-		return nil, p
+		return nil, problems.Newf(apiv1.CodeProfilingOff, "Profiling is turned off on node %s.", s.Node.ID())
 	}
 	name := c.PathValue("profile")
 	if !slices.Contains(profileNames, name) {
@@ -172,11 +171,9 @@ func (s *service) getProfile(c *call) (*response, error) {
 // profileBusyProblem returns the problem for a second concurrent profile. A process can take only one at a
 // time.
 func (s *service) profileBusyProblem() *problems.Problem {
-	p := problems.Newf(apiv1.CodeOverloaded,
-		"Node %s is already recording a profile, and can record only one at a time.", s.Node.ID())
-	p.Next = "Try again when that profile has finished."
-	p.RetryAfter = time.Second
-	return p
+	return problems.Newf(apiv1.CodeOverloaded,
+		"Node %s is already recording a profile, and can record only one at a time.", s.Node.ID()).
+		WithNext("Try again when that profile has finished.")
 }
 
 // profileCPU records a CPU profile of the given length. It stops early if the request is about to

@@ -318,10 +318,9 @@ func (s *service) getMetrics(*call) (*response, error) {
 	case s.scrapeSlots <- struct{}{}:
 		defer func() { <-s.scrapeSlots }()
 	default:
-		p := problems.Newf(apiv1.CodeOverloaded,
-			"The node is already serving %d scrapes, which is the maximum.", maxScrapes)
-		p.Next = "Use at most two scrapers for this node, each with an interval of at least 5 seconds."
-		return nil, p
+		return nil, problems.Newf(apiv1.CodeOverloaded,
+			"The node is already serving %d scrapes, which is the maximum.", maxScrapes).
+			WithNext("Use at most two scrapers for this node, each with an interval of at least 5 seconds.")
 	}
 	text, err := s.Meter.Text()
 	if err != nil {
@@ -399,15 +398,13 @@ func resolveProductKey(v *fsm.View, product, vendor string) (string, error) {
 	}
 	switch {
 	case len(keys) == 0:
-		p := problems.Newf(apiv1.CodeNoPool,
-			"No contract or pool has seats of product %s.", humanize.JoinNonEmpty(" from ", product, vendor))
-		p.Next = "Check the name. If the product costs units, set the price on the product that grants the units."
-		return "", p
+		return "", problems.Newf(apiv1.CodeNoPool,
+			"No contract or pool has seats of product %s.", humanize.JoinNonEmpty(" from ", product, vendor)).
+			WithNext("Check the name. If the product costs units, set the price on the product that grants the units.")
 	case len(keys) > 1:
-		p := problems.Newf(apiv1.CodeProductAmbiguous,
-			"More than one vendor has a product named %s: %s.", product, strings.Join(vendors, ", "))
-		p.Next = "Specify the vendor."
-		return "", p
+		return "", problems.Newf(apiv1.CodeProductAmbiguous,
+			"More than one vendor has a product named %s: %s.", product, strings.Join(vendors, ", ")).
+			WithNext("Specify the vendor.")
 	}
 	return keys[0], nil
 }

@@ -206,7 +206,6 @@ func (c *Conn) LimitProblem() *problems.Problem {
 				"Nothing was changed.", c.address, c.listener.limits.MaxPerAddress)
 	}
 	p.Next = "Try again in a second, or use another node."
-	p.RetryAfter = time.Second
 	return p
 }
 
@@ -457,7 +456,6 @@ func (w *WaitCounter) checkLimits(r WaitRequest) *problems.Problem {
 		return nil
 	}
 	p.Next = "Use another node, or send the request without waiting."
-	p.RetryAfter = time.Second
 	return p
 }
 

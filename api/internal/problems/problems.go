@@ -25,8 +25,9 @@ type Problem struct {
 	// Detail says what happened, and Next what to do about it.
 	Detail, Next string
 	// Facts has the details in a form for programs. Rows lists the rejected rows of an import.
-	Facts      map[string]apiv1.Fact
-	Rows       []apiv1.RejectedRow
+	Facts map[string]apiv1.Fact
+	Rows  []apiv1.RejectedRow
+	// RetryAfter is sent with the statuses 429 and 503, as at least one second.
 	RetryAfter time.Duration
 	// AuthChallenge is the value of the WWW-Authenticate header.
 	AuthChallenge string
@@ -57,6 +58,18 @@ func (p *Problem) WithFact(name string, f apiv1.Fact) *Problem {
 	return p
 }
 
+// WithNext replaces the advice.
+func (p *Problem) WithNext(next string) *Problem {
+	p.Next = next
+	return p
+}
+
+// WithCause adds an error for the log.
+func (p *Problem) WithCause(err error) *Problem {
+	p.Cause = err
+	return p
+}
+
 // Status returns the HTTP status. An unknown code from a newer node gets 409, like other refusals
 // by a rule.
 func (p *Problem) Status() int {
@@ -79,27 +92,37 @@ func FromRefusal(r *fsmpb.Refusal) *Problem {
 // From converts any error to a problem. An unexpected error becomes an internal error, and its
 // text goes only to the log.
 func From(err error) *Problem {
-	var p *Problem
-	var nodeErr NodeError
-	switch {
-	case errors.As(err, &p):
+	if p, ok := errors.AsType[*Problem](err); ok {
 		return p
-	case errors.As(err, &nodeErr):
-		return withIsolation(&Problem{
+	}
+	if nodeErr, ok := errors.AsType[NodeError](err); ok {
+		p := &Problem{
 			Code:       apiv1.Code(nodeErr.Code()),
 			Detail:     Sentence(nodeErr.Error()),
 			Next:       nodeErr.Next(),
 			RetryAfter: nodeErr.RetryAfter(),
 			Cause:      err,
-		}, err)
-	case errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled):
-		p = Newf(apiv1.CodeTimeout, "The request timed out. Nothing was changed.")
-	default:
-		p = Newf(apiv1.CodeInternal,
-			"The node had an internal error. Its log has the details under this request id.")
+		}
+		// These facts let clients tell a network partition from a leader election.
+		if site, duration := isolationOf(err); duration > 0 {
+			seconds := int64(duration / time.Second)
+			return p.WithFact("site", apiv1.Text(site)).WithFact("alone_seconds", apiv1.Number(seconds))
+		}
+		return p
 	}
-	p.Cause = err
-	return p
+	if isContextError(err) {
+		return Newf(apiv1.CodeTimeout, "The request timed out. Nothing was changed.").WithCause(err)
+	}
+	return Internal().WithCause(err)
+}
+
+func isContextError(err error) bool {
+	return errors.Is(err, context.DeadlineExceeded) || errors.Is(err, context.Canceled)
+}
+
+// Internal returns the problem for a bug.
+func Internal() *Problem {
+	return Newf(apiv1.CodeInternal, "The node had an internal error. Its log has the details under this request id.")
 }
 
 // Sentence capitalises an error's text and ends it with a full stop.
@@ -108,16 +131,11 @@ func Sentence(text string) string {
 	return string(unicode.ToUpper(first)) + strings.TrimSuffix(text[size:], ".") + "."
 }
 
-// title turns a code into words: pool_changed becomes "Pool changed".
-func title(code apiv1.Code) string {
-	return strings.TrimSuffix(Sentence(strings.ReplaceAll(string(code), "_", " ")), ".")
-}
-
 // Body returns the problem in the format of RFC 9457.
 func (p *Problem) Body(requestID string) apiv1.Problem {
 	return apiv1.Problem{
 		Type:      "urn:licet:problem:" + string(p.Code),
-		Title:     title(p.Code),
+		Title:     strings.TrimSuffix(Sentence(strings.ReplaceAll(string(p.Code), "_", " ")), "."),
 		Status:    p.Status(),
 		Detail:    p.Detail,
 		Code:      p.Code,
@@ -250,17 +268,11 @@ type NodeError interface {
 // AsUnknownOutcome turns the timeout or cancellation of a write into an outcome_unknown problem
 // (rule E2). It returns other errors unchanged.
 func AsUnknownOutcome(err error, next string) error {
-	var nodeErr NodeError
-	if errors.As(err, &nodeErr) {
+	if _, isNodeError := errors.AsType[NodeError](err); isNodeError || !isContextError(err) {
 		return err
 	}
-	if !errors.Is(err, context.DeadlineExceeded) && !errors.Is(err, context.Canceled) {
-		return err
-	}
-	p := Newf(apiv1.CodeOutcomeUnknown, "The request timed out before its outcome was known.")
-	p.Next = next
-	p.Cause = err
-	return p
+	return Newf(apiv1.CodeOutcomeUnknown, "The request timed out before its outcome was known.").
+		WithNext(next).WithCause(err)
 }
 
 // NotInitialised returns the problem for a request that arrives before the cluster has been created.
@@ -278,15 +290,6 @@ func IsUnreachable(err error) bool {
 func IsIsolated(err error) bool {
 	_, duration := isolationOf(err)
 	return duration > 0 && From(err).Code == apiv1.CodeNoLeader
-}
-
-// withIsolation adds facts to the error of an isolated node, so that clients can tell a network
-// partition from a leader election.
-func withIsolation(p *Problem, err error) *Problem {
-	if site, duration := isolationOf(err); duration > 0 {
-		return p.WithFact("site", apiv1.Text(site)).WithFact("alone_seconds", apiv1.Number(int64(duration/time.Second)))
-	}
-	return p
 }
 
 // isolationOf returns for how long the node has been isolated, or 0 if the error has another reason.

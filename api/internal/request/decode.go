@@ -11,7 +11,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/go-json-experiment/json/jsontext"
@@ -48,16 +47,13 @@ func ReadBody(w http.ResponseWriter, reader io.ReadCloser, limit int64) ([]byte,
 		return nil, problems.Newf(apiv1.CodeBodyTooLarge,
 			"The body is larger than the limit of %d bytes.", limit).WithFact("limit", apiv1.Number(limit))
 	case errors.Is(err, intake.ErrFull):
-		p := problems.Newf(apiv1.CodeOverloaded,
+		return nil, problems.Newf(apiv1.CodeOverloaded,
 			"The node is receiving too many large requests: it accepts %d MiB at a time, and at most %d MiB from one "+
-				"token or customer. Nothing was changed.", intake.MaxTotalBytes>>20, intake.MaxSenderBytes>>20)
-		p.Next = "Try again in a moment, or use another node."
-		p.RetryAfter = time.Second
-		return nil, p
+				"token or customer. Nothing was changed.", intake.MaxTotalBytes>>20, intake.MaxSenderBytes>>20).
+			WithNext("Try again in a moment, or use another node.")
 	case err != nil:
-		p := problems.Newf(apiv1.CodeBadRequest, "The body ended early, after %d bytes.", len(body))
-		p.Cause = err
-		return nil, p
+		return nil, problems.Newf(apiv1.CodeBadRequest, "The body ended early, after %d bytes.", len(body)).
+			WithCause(err)
 	}
 	return text.Decode(body), nil
 }
