@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -34,7 +32,7 @@ import (
 
 // listAccounts handles GET /v1/instances/{serial}/accounts. It lists the named users of an instance, sorted by
 // name (rule A1).
-func (s *service) listAccounts(c *call) (*response, error) {
+func (s *service) listAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	after := c.query.Text("after", accounts.CheckAccountName)
 	limit := c.query.PageSize()
@@ -67,7 +65,7 @@ func (s *service) listAccounts(c *call) (*response, error) {
 	var page apiv1.AccountList
 	cursorOf := func(x apiv1.Account) string { return x.Name }
 	page.Accounts, page.Next = buildPage(found, limit, s.accountConverter(v), cursorOf)
-	return okResponse(page), nil
+	return page, nil
 }
 
 // fetchMatchingAccounts returns the wanted accounts that follow the name after. It returns up to limit+1 of them, so
@@ -87,7 +85,7 @@ func fetchMatchingAccounts(
 // listWaitingAccounts lists the first accounts that are blocked until a license is free in an area (rule A3).
 func (s *service) listWaitingAccounts(
 	v *fsm.View, serial uint64, area string, limit int, matches func(*accounts.Account) bool,
-) (*response, error) {
+) (any, error) {
 	// Requesting no accounts only checks that the instance exists.
 	if _, refusal := v.Accounts(serial, "", 0); refusal != nil {
 		return nil, problems.FromRefusal(refusal)
@@ -102,28 +100,24 @@ func (s *service) listWaitingAccounts(
 			break
 		}
 	}
-	return okResponse(page), nil
+	return page, nil
 }
 
 // getAccount handles GET /v1/instances/{serial}/accounts/{account}. It returns a named user.
-func (s *service) getAccount(c *call) (*response, error) {
+func (s *service) getAccount(c *call, v *fsm.View) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
 	account, refusal := v.Account(serial, spelling.StoredAccountName(v, serial, name))
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
 	out := s.accountConverter(v)(account)
 	out.Revision = account.Revision()
-	return c.responseWithETag(out.Revision, out), nil
+	return c.withETag(out.Revision, out), nil
 }
 
 // createAccount handles POST /v1/instances/{serial}/accounts. It creates a named user.
-func (s *service) createAccount(c *call) (*response, error) {
+func (s *service) createAccount(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.CreateAccount{
 		Serial: serial,
@@ -137,12 +131,11 @@ func (s *service) createAccount(c *call) (*response, error) {
 		return nil, err
 	}
 	changed, err := s.runAccountCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}})
-	if err != nil || c.dryRun {
-		return okResponse(changed), err
+	if err != nil {
+		return nil, err
 	}
-	instancePath := "/v1/instances/" + strconv.FormatUint(serial, 10)
-	c.responseHeader.Set("Location", instancePath+"/accounts/"+url.PathEscape(changed.Account.Name))
-	return &response{http.StatusCreated, changed}, nil
+	c.created(fmt.Sprintf("/v1/instances/%d/accounts/%s", serial, url.PathEscape(changed.Account.Name)))
+	return changed, nil
 }
 
 // readBlockedState reads the field "state" of an account, and reports whether it is "blocked".
@@ -153,7 +146,7 @@ func readBlockedState(f *request.Form) bool {
 
 // changeAccount blocks, unblocks, moves, renames or exempts an account. A request may do only one of these,
 // so that it has a single outcome.
-func (s *service) changeAccount(c *call) (*response, error) {
+func (s *service) changeAccount(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
 	body := new(fsmpb.Body)
@@ -191,18 +184,16 @@ func (s *service) changeAccount(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	changed, err := s.runAccountCommand(c, body)
-	return okResponse(changed), err
+	return s.runAccountCommand(c, body)
 }
 
 // deleteAccount handles DELETE /v1/instances/{serial}/accounts/{account}. It deletes a named user permanently
 // (rule A4).
-func (s *service) deleteAccount(c *call) (*response, error) {
+func (s *service) deleteAccount(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
 	command := &fsmpb.DeleteAccount{Serial: serial, Name: name}
-	changed, err := s.runAccountCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteAccount{DeleteAccount: command}})
-	return okResponse(changed), err
+	return s.runAccountCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteAccount{DeleteAccount: command}})
 }
 
 // runAccountCommand runs a command about one account, and returns the account with its area's totals.
@@ -264,30 +255,22 @@ func (s *service) convertAccount(account *accounts.Account) apiv1.Account {
 
 // getInstanceTotals handles GET /v1/instances/{serial}/totals. It returns the maximum, active and blocked named
 // users in each area of an instance (rule A5).
-func (s *service) getInstanceTotals(c *call) (*response, error) {
+func (s *service) getInstanceTotals(c *call, v *fsm.View) (any, error) {
 	serial := c.pathNumber("serial")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
 	list, refusal := v.InstanceTotals(serial)
 	return totalsResponse(list, refusal)
 }
 
 // getContractTotals handles GET /v1/contracts/{id}/totals. It returns the maximum, active and blocked named users
 // in each area, across all instances of a contract (rule A5).
-func (s *service) getContractTotals(c *call) (*response, error) {
+func (s *service) getContractTotals(c *call, v *fsm.View) (any, error) {
 	id := c.PathValue("id")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
 	list, refusal := v.ContractTotals(id)
 	return totalsResponse(list, refusal)
 }
 
 // totalsResponse builds the response with the number of active and blocked accounts in each area.
-func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (*response, error) {
+func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (any, error) {
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
@@ -299,7 +282,7 @@ func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (*response, 
 			Blocked: totals.Blocked,
 		}
 	}
-	return okResponse(out), nil
+	return out, nil
 }
 
 // maxRejectedRows is the maximum number of rejected rows that an error response lists.
@@ -407,19 +390,15 @@ func rejectedRows(outcome *fsmpb.Outcome) []apiv1.RejectedRow {
 
 // exportAccounts streams an instance's accounts as CSV. It reads them from one view, a page at a
 // time, to keep memory use low.
-func (s *service) exportAccounts(c *call) (*response, error) {
+func (s *service) exportAccounts(c *call, v *fsm.View) (any, error) {
 	serial := c.pathNumber("serial")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
 	// Check that the instance exists, because an error can't be sent once the stream has begun.
 	if _, refusal := v.Accounts(serial, "", 1); refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
 	s.recordAccess(c, trail.AccessAccounts, fmt.Sprint("instance ", serial))
 	write := func(w io.Writer) error { return writeAccounts(s.Node.Pacer().Writer(w), v, serial) }
-	return c.responseWithETag(v.AccountsRevision(serial), streamedBody{"text/csv; charset=utf-8", write}), nil
+	return c.withETag(v.AccountsRevision(serial), streamedBody{"text/csv; charset=utf-8", write}), nil
 }
 
 // writeAccounts writes all accounts of an instance as CSV, with a header line.
@@ -441,7 +420,7 @@ func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {
 
 // blockDormant handles POST /v1/instances/{serial}/dormant/block. It blocks the named users who haven't logged in
 // for a given number of days.
-func (s *service) blockDormant(c *call) (*response, error) {
+func (s *service) blockDormant(c *call) (any, error) {
 	serial, days, err := readDormancy(c)
 	if err != nil {
 		return nil, err
@@ -452,7 +431,7 @@ func (s *service) blockDormant(c *call) (*response, error) {
 
 // setDormancyRule handles PUT /v1/instances/{serial}/dormant/rule. It sets a rule that blocks dormant users
 // automatically, starting now.
-func (s *service) setDormancyRule(c *call) (*response, error) {
+func (s *service) setDormancyRule(c *call) (any, error) {
 	serial, days, err := readDormancy(c)
 	if err != nil {
 		return nil, err
@@ -462,10 +441,10 @@ func (s *service) setDormancyRule(c *call) (*response, error) {
 
 // removeDormancyRule handles DELETE /v1/instances/{serial}/dormant/rule. It removes the rule that blocks dormant
 // users automatically (rule A9).
-func (s *service) removeDormancyRule(c *call) (*response, error) {
+func (s *service) removeDormancyRule(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	_, err := s.runCommand(c, dormancyRuleCommand(serial, 0))
-	return &response{status: http.StatusNoContent}, err
+	return nil, err
 }
 
 // readDormancy reads the instance's serial number from the path, and the number of days from the body.
@@ -481,7 +460,7 @@ func dormancyRuleCommand(serial uint64, days uint32) *fsmpb.Body {
 }
 
 // runDormancyCommand runs a command, and responds with the accounts that it found dormant.
-func (s *service) runDormancyCommand(c *call, serial uint64, body *fsmpb.Body) (*response, error) {
+func (s *service) runDormancyCommand(c *call, serial uint64, body *fsmpb.Body) (any, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -495,5 +474,5 @@ func (s *service) runDormancyCommand(c *call, serial uint64, body *fsmpb.Body) (
 	}
 	// A rule blocks nobody until the instance has recorded a login.
 	out.Waits = out.NoLogins && body.GetPutDormancyRule() != nil && v.HasRule(rules.DormancyNeedsLogins)
-	return okResponse(out), nil
+	return out, nil
 }

@@ -21,7 +21,7 @@ import (
 )
 
 // importAccounts handles POST /v1/instances/{serial}/imports. It imports named users from a CSV file.
-func (s *service) importAccounts(c *call) (*response, error) {
+func (s *service) importAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	options, err := s.readListOptions(c, serial)
 	if err != nil {
@@ -35,7 +35,7 @@ func (s *service) importAccounts(c *call) (*response, error) {
 }
 
 // importStaged handles POST /v1/instances/{serial}/imports/staged. It imports named users from a staged list.
-func (s *service) importStaged(c *call) (*response, error) {
+func (s *service) importStaged(c *call) (any, error) {
 	serial, staged, err := readStagedList(c)
 	if err != nil {
 		return nil, err
@@ -44,7 +44,7 @@ func (s *service) importStaged(c *call) (*response, error) {
 }
 
 // runImport runs an import and adds its counts to out, which describes how the file was parsed.
-func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Imported) (*response, error) {
+func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Imported) (any, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ImportAccounts{ImportAccounts: command}}
 	useList := func(list *fsmpb.StagedList) { command.Staged = list }
 	outcome, err := s.runListCommand(c, command.Serial, body, command.Staged, useList)
@@ -53,12 +53,12 @@ func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Im
 	}
 	out.Active = outcome.GetImported().GetActive()
 	out.Blocked = outcome.GetImported().GetBlocked()
-	return okResponse(out), nil
+	return out, nil
 }
 
 // syncAccounts handles POST /v1/instances/{serial}/syncs. It synchronises the named users of an instance with a
 // list from a directory, in one atomic step.
-func (s *service) syncAccounts(c *call) (*response, error) {
+func (s *service) syncAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	minAccounts := 1
 	if c.query.Values.Has("areas") {
@@ -74,7 +74,7 @@ func (s *service) syncAccounts(c *call) (*response, error) {
 
 // syncStaged handles POST /v1/instances/{serial}/syncs/staged. It synchronises the named users of an instance with
 // a staged list, in one atomic step (rule A3).
-func (s *service) syncStaged(c *call) (*response, error) {
+func (s *service) syncStaged(c *call) (any, error) {
 	serial, staged, err := readStagedList(c)
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (s *service) syncStaged(c *call) (*response, error) {
 }
 
 // runSync adds the query's options to a sync, runs it, and responds with the result for each account.
-func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, error) {
+func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (any, error) {
 	command.BlockMissing = c.query.Uint32("block_missing", signed.MaxQuantity)
 	if areas := c.query.Text("areas", request.CheckAreas); areas != "" {
 		command.Areas = strings.Split(areas, ",")
@@ -116,7 +116,7 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (*response, erro
 		}
 		out.Results[i] = strings.ToLower(strings.TrimPrefix(result.String(), "SYNC_RESULT_"))
 	}
-	return okResponse(out), nil
+	return out, nil
 }
 
 // runListCommand runs the import or sync in body, and then drops its staged list, because only a few lists can be
@@ -234,7 +234,7 @@ func readAccountList(f *request.Form, staged bool, minimum int) []*fsmpb.ListedA
 
 // stageAccounts handles PUT /v1/instances/{serial}/stagings/{staging}/{part}. It uploads one part of a list of
 // named users that is too large for one request.
-func (s *service) stageAccounts(c *call) (*response, error) {
+func (s *service) stageAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
 	part := uint32(c.pathNumber("part")) //nolint:gosec // G115: at most MaxParts
@@ -253,17 +253,17 @@ func (s *service) stageAccounts(c *call) (*response, error) {
 		return nil, err
 	}
 	staged := outcome.GetStaged()
-	return okResponse(apiv1.Staged{
+	return apiv1.Staged{
 		Staging:  staged.GetStaging(),
 		Parts:    staged.GetParts(),
 		Accounts: staged.GetAccounts(),
 		Expires:  time.UnixMilli(staged.GetExpiresMs()).UTC(),
-	}), nil
+	}, nil
 }
 
 // dropStaged handles DELETE /v1/instances/{serial}/stagings/{staging}. It deletes a staged list that is no longer
 // needed.
-func (s *service) dropStaged(c *call) (*response, error) {
+func (s *service) dropStaged(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
 	body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}}
@@ -279,7 +279,7 @@ func (s *service) dropStaged(c *call) (*response, error) {
 		return nil, problems.FromRefusal(accounts.NotStagedRefusal(name))
 	}
 	_, err = s.runCommand(c, body)
-	return &response{status: http.StatusNoContent}, err
+	return nil, err
 }
 
 // isRedundantDrop reports whether a request would drop a list that doesn't exist. A dry run and the retry of an

@@ -5,9 +5,9 @@
 // The package authenticates the caller, checks all of these, and passes the result to the route's
 // handler as a call.
 //
-// A read handler asks the [Node] for an immutable view of the state and converts it to the types of
-// package apiv1. A write handler builds a command, proposes it through the Node, and converts the
-// outcome. The licensing rules themselves are in package fsm. Requests are decoded strictly and
+// A handler has the name of its operation in api/spec, which says what it does. A read handler converts an immutable
+// view of the state to the types of package apiv1. A write handler builds a command, proposes it through the [Node],
+// and converts the outcome. The licensing rules themselves are in package fsm. Requests are decoded strictly and
 // validated before anything is proposed, so malformed input never costs a log entry.
 // Handlers report failure by returning an error. The client receives it as an RFC 9457 problem with
 // a stable code, a sentence that explains it, and advice on what to do next.
@@ -37,6 +37,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/limits"
 	"github.com/licet/licet/api/internal/waiters"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
@@ -264,7 +265,7 @@ func NewServer(handler http.Handler, timeouts Timeouts, log hclog.Logger) *http.
 var OpenAPI []byte
 
 // setClock handles POST /v1/cluster/clock. It sets the cluster's time to match the clocks of its nodes.
-func (s *service) setClock(c *call) (*response, error) {
+func (s *service) setClock(c *call) (any, error) {
 	command := &fsmpb.SetClock{Forward: c.form.Has("forward") && c.form.Bool("forward")}
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -274,25 +275,21 @@ func (s *service) setClock(c *call) (*response, error) {
 		return nil, err
 	}
 	result := outcome.GetClockSet()
-	return okResponse(apiv1.ClockSet{
+	return apiv1.ClockSet{
 		From:      time.UnixMilli(result.GetFromMs()).UTC(),
 		To:        time.UnixMilli(result.GetToMs()).UTC(),
 		Contracts: result.GetContracts(),
 		Borrows:   result.GetBorrows(),
-	}), nil
+	}, nil
 }
 
 // getSettings handles GET /v1/settings. It returns the cluster-wide settings.
-func (s *service) getSettings(c *call) (*response, error) {
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
-	return c.responseWithETag(v.Settings().Revision(), convert.Settings(v.Settings())), nil
+func (s *service) getSettings(c *call, v *fsm.View) (any, error) {
+	return c.withETag(v.Settings().Revision(), convert.Settings(v.Settings())), nil
 }
 
 // updateSettings handles PATCH /v1/settings. It changes one or more cluster-wide settings.
-func (s *service) updateSettings(c *call) (*response, error) {
+func (s *service) updateSettings(c *call) (any, error) {
 	changes := new(fsmpb.Settings)
 	c.form.FillMessage(noun.SettingsChangeFields, changes)
 	if len(c.form.Fields) == 0 {
@@ -306,5 +303,5 @@ func (s *service) updateSettings(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(convert.Settings(base.SettingsFromProto(outcome.GetSettings()))), nil
+	return convert.Settings(base.SettingsFromProto(outcome.GetSettings())), nil
 }

@@ -28,7 +28,7 @@ import (
 // rows.
 
 // listAudit handles GET /v1/audit. It lists entries of the audit trail, which records every write and its outcome.
-func (s *service) listAudit(c *call) (*response, error) {
+func (s *service) listAudit(c *call) (any, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
 	from := c.query.Time("from", time.Time{})
@@ -82,12 +82,8 @@ func (s *service) listAudit(c *call) (*response, error) {
 
 // getAuditRow handles GET /v1/audit/{seq}. It returns one audit entry, including the reason if the write was
 // rejected.
-func (s *service) getAuditRow(c *call) (*response, error) {
+func (s *service) getAuditRow(c *call, v *fsm.View) (any, error) {
 	seq := c.pathNumber("seq")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
 	lastSeq := newestAuditSeq(v)
 	if seq > lastSeq {
 		return nil, problems.Newf(apiv1.CodeAuditRowNotFound,
@@ -116,7 +112,7 @@ func (s *service) getAuditRow(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(row), nil
+	return row, nil
 }
 
 // newestAuditSeq returns the number of the last audit entry in a view.
@@ -337,7 +333,7 @@ func (s *auditScan) isFull() bool {
 }
 
 // buildResponse converts the collected entries to a page. chain is the hash of the trail up to its newest entry.
-func (s *auditScan) buildResponse(chain string) (*response, error) {
+func (s *auditScan) buildResponse(chain string) (any, error) {
 	page := apiv1.AuditList{
 		Rows:     make([]apiv1.AuditRow, 0, len(s.entries)),
 		Last:     s.newestSeq,
@@ -368,7 +364,7 @@ func (s *auditScan) buildResponse(chain string) (*response, error) {
 	if s.coveredFrom > 1 {
 		page.Previous = s.coveredFrom
 	}
-	return okResponse(page), nil
+	return page, nil
 }
 
 // This part moves an auditScan through the numbered entries of the audit trail, to fill one page of search results. The

@@ -405,7 +405,7 @@ func readProviderText(f *request.Form, name string) string {
 
 // getLoginProvider handles GET /v1/login. It returns the OpenID Connect identity provider that `licet login` signs
 // in with.
-func (s *service) getLoginProvider(*call) (*response, error) { return okResponse(s.LoginProvider), nil }
+func (s *service) getLoginProvider(*call) (any, error) { return s.LoginProvider, nil }
 
 // finishSignInForm fails if the body is malformed or the node has no identity provider.
 func (s *service) finishSignInForm(c *call) error {
@@ -421,7 +421,7 @@ func (s *service) finishSignInForm(c *call) error {
 
 // relayLogin handles POST /v1/login/relay. It adds the client's secret to a request of `licet login`, and sends it
 // to the identity provider.
-func (s *service) relayLogin(c *call) (*response, error) {
+func (s *service) relayLogin(c *call) (any, error) {
 	endpoint := oidc.Endpoint(c.form.Text("endpoint", signed.CheckName))
 	form, err := url.ParseQuery(readProviderText(c.form, "form"))
 	if err != nil {
@@ -434,12 +434,12 @@ func (s *service) relayLogin(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}), nil
+	return apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}, nil
 }
 
 // completeLogin handles POST /v1/login/token. It exchanges the identity provider's tokens for a bearer token with
 // the same role as in the console.
-func (s *service) completeLogin(c *call) (*response, error) {
+func (s *service) completeLogin(c *call) (any, error) {
 	tokens := oidc.Tokens{
 		IDToken:     readProviderText(c.form, "id_token"),
 		AccessToken: readProviderText(c.form, "access_token"),
@@ -464,7 +464,7 @@ func (s *service) completeLogin(c *call) (*response, error) {
 	case !hasAllClaims:
 		out.Warning = "Node " + s.Node.ID() + " can't use the identity provider's UserInfo endpoint. Its log says why."
 	}
-	return okResponse(out), nil
+	return out, nil
 }
 
 // accessEntryTimeout is how long a read waits for its audit entry to be written.

@@ -25,7 +25,7 @@ const (
 )
 
 // getBackup handles GET /v1/backup. It downloads a backup of the cluster's state.
-func (s *service) getBackup(c *call) (*response, error) {
+func (s *service) getBackup(c *call) (any, error) {
 	withKey := c.query.Bool("signing_key")
 	if err := c.query.Err(); err != nil {
 		return nil, err
@@ -52,10 +52,10 @@ func (s *service) getBackup(c *call) (*response, error) {
 		return nil, p
 	}
 	s.recordAccess(c, trail.AccessBackup, s.Node.ID())
-	return okResponse(streamedBody{backupMediaType, func(w io.Writer) error {
+	return streamedBody{backupMediaType, func(w io.Writer) error {
 		defer func() { <-s.backupSlots }()
 		return s.Node.Backup(&deadlineStream{writer: w, connection: http.NewResponseController(c.exchange)}, v, withKey)
-	}}), nil
+	}}, nil
 }
 
 // RestoreRequest holds the parameters of Node.Restore.
@@ -70,7 +70,7 @@ type RestoreRequest struct {
 }
 
 // restoreBackup handles POST /v1/restore. It restores a backup, replacing the cluster's data.
-func (s *service) restoreBackup(c *call) (*response, error) {
+func (s *service) restoreBackup(c *call) (any, error) {
 	restore := RestoreRequest{
 		TargetCluster: c.query.Text("into", signed.CheckName),
 		SourceCluster: c.query.Text("from", signed.CheckName),
@@ -113,7 +113,7 @@ func (s *service) restoreBackup(c *call) (*response, error) {
 	if restore.DryRun {
 		c.responseHeader.Set("Licet-Dry-Run", "true")
 	}
-	return okResponse(restored), nil
+	return restored, nil
 }
 
 // deadlineStream extends the connection's deadlines on each read or write. The server's own timeouts

@@ -21,7 +21,7 @@ import (
 
 // confirmBorrow handles POST /v1/borrows/confirm. It reports the state of a borrowed seat, and counts the seat
 // again if a restore has lost it (rule K15).
-func (s *service) confirmBorrow(c *call) (*response, error) {
+func (s *service) confirmBorrow(c *call) (any, error) {
 	command := readBorrowConfirmation(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -45,11 +45,11 @@ func (s *service) confirmBorrow(c *call) (*response, error) {
 		return nil, err
 	}
 	if status := outcome.GetBorrow(); status != nil {
-		return okResponse(apiv1.BorrowStatus{Lease: status.Lease, State: apiv1.BorrowState(status.State)}), nil
+		return apiv1.BorrowStatus{Lease: status.Lease, State: apiv1.BorrowState(status.State)}, nil
 	}
 	// A restore had lost the seat, and the command has created a lease for it again.
 	lease := outcome.GetLease().GetLease().GetId()
-	return okResponse(apiv1.BorrowStatus{Lease: lease, State: apiv1.BorrowStateCounted}), nil
+	return apiv1.BorrowStatus{Lease: lease, State: apiv1.BorrowStateCounted}, nil
 }
 
 // readBorrowConfirmation reads the borrow token to confirm, and the details of its checkout that the token lacks.
@@ -149,7 +149,7 @@ func (s *service) describeMove(c *call, checkout *fsmpb.Checkout, outcome *fsmpb
 }
 
 // activate handles POST /v1/activations. It activates an instance with its license key.
-func (s *service) activate(c *call) (*response, error) {
+func (s *service) activate(c *call) (any, error) {
 	command := &fsmpb.ActivateInstance{Key: c.form.Document("key", signed.LicenseKeyKind)}
 	if c.form.Has("active") {
 		// The application manages its own users, and reports how many are active in each area.
@@ -178,7 +178,7 @@ func (s *service) readReportSender(c *call) string {
 
 // addReported handles POST /v1/instances/{serial}/additions. It requests a license for one more user, for an
 // instance that manages its own users.
-func (s *service) addReported(c *call) (*response, error) {
+func (s *service) addReported(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.AddReported{Serial: serial, Area: c.form.Text("area", signed.CheckName)}
 	if err := c.form.Finish(); err != nil {
@@ -189,19 +189,19 @@ func (s *service) addReported(c *call) (*response, error) {
 
 // forgetReport handles DELETE /v1/instances/{serial}/report. It clears the user counts that an instance has
 // reported (rule I5).
-func (s *service) forgetReport(c *call) (*response, error) {
+func (s *service) forgetReport(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	body := &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: serial}}}
 	return s.runActivationCommand(c, body)
 }
 
 // runActivationCommand runs a command about an instance's activation or reported users, and responds with the instance.
-func (s *service) runActivationCommand(c *call, body *fsmpb.Body) (*response, error) {
+func (s *service) runActivationCommand(c *call, body *fsmpb.Body) (any, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}
 	instance := convert.Instance(accounts.InstanceStatusFromProto(outcome.GetInstance()))
 	instance.Warnings = noun.ExcessUsers(instance)
-	return okResponse(instance), nil
+	return instance, nil
 }

@@ -78,7 +78,7 @@ func readSeatNumbers(f *request.Form) (numbers []uint32) {
 }
 
 // checkout handles POST /v1/checkouts. It checks out seats, or queues the request if none are free.
-func (s *service) checkout(c *call) (*response, error) {
+func (s *service) checkout(c *call) (any, error) {
 	checkout := readCheckout(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -118,7 +118,8 @@ func (s *service) checkout(c *call) (*response, error) {
 	if err := s.addResourceValues(c, outcome.Index, result.Lease); err != nil {
 		return nil, err
 	}
-	return s.withProof(c, c.checkoutResponse(result), outcome)
+	c.setCheckoutStatus(result)
+	return s.withProof(c, result, outcome)
 }
 
 // addMoveRights tells the state machine whose borrowed seats the caller may move to another host (rule K13).
@@ -151,17 +152,13 @@ func (s *service) addResourceValues(c *call, index uint64, lease *apiv1.Lease) e
 	return nil
 }
 
-// checkoutResponse builds the response for a new lease or ticket, with its Location header.
-func (c *call) checkoutResponse(result apiv1.CheckoutDone) *response {
-	switch {
-	case c.dryRun:
-		return okResponse(result)
-	case result.Lease != nil:
-		c.responseHeader.Set("Location", "/v1/leases/"+strconv.FormatUint(result.Lease.ID, 10))
-		return &response{http.StatusCreated, result}
-	default:
+// setCheckoutStatus sets the status and the Location header for a new lease or ticket.
+func (c *call) setCheckoutStatus(result apiv1.CheckoutDone) {
+	if result.Lease != nil {
+		c.created("/v1/leases/" + strconv.FormatUint(result.Lease.ID, 10))
+	} else if !c.dryRun {
+		c.status = http.StatusAccepted
 		c.responseHeader.Set("Location", "/v1/tickets/"+strconv.FormatUint(result.Ticket.ID, 10))
-		return &response{http.StatusAccepted, result}
 	}
 }
 
@@ -221,7 +218,7 @@ func unsignedBorrowProblem(outcome *fsmpb.Outcome, lease uint64, err error) erro
 
 // explainCheckout handles POST /v1/checkouts/explain. It explains whether a checkout would be granted, condition
 // by condition.
-func (s *service) explainCheckout(c *call) (*response, error) {
+func (s *service) explainCheckout(c *call) (any, error) {
 	c.query.Text("address", request.CheckAddress) // only validates; addSimulatedOrigin uses the value
 	checkout := readCheckout(c.form)
 	if err := c.form.Finish(); err != nil {
@@ -255,7 +252,7 @@ func (s *service) explainCheckout(c *call) (*response, error) {
 	if err != nil {
 		return nil, request.MalformedField("body", err.Error())
 	}
-	return okResponse(s.explanationFor(c, checkout, conditions)), nil
+	return s.explanationFor(c, checkout, conditions), nil
 }
 
 // explanationFor converts the conditions of a checkout for its caller.
@@ -315,7 +312,7 @@ func (s *service) withQueueAdvice(err error) error {
 // This part serves bulk requests, which save log entries for callers that manage many seats.
 
 // bulk runs many checkouts, renewals and checkins as one write.
-func (s *service) bulk(c *call) (*response, error) {
+func (s *service) bulk(c *call) (any, error) {
 	batch := readBulk(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -367,7 +364,7 @@ func (s *service) bulk(c *call) (*response, error) {
 		}
 	}
 	text, err := convert.BulkJSON(results)
-	return okResponse(encodedBody{"application/json", text}), err
+	return encodedBody{"application/json", text}, err
 }
 
 // bulkItems holds the items of a bulk request, in order. The other slices run parallel to items,
@@ -451,7 +448,7 @@ func (s *service) bulkResult(
 }
 
 // listProjects handles GET /v1/pools/{pool}/projects. It lists the open projects of a pool, sorted by name.
-func (s *service) listProjects(c *call) (*response, error) {
+func (s *service) listProjects(c *call) (any, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
 	v, pool, err := s.lookUpPool(c)
@@ -462,12 +459,12 @@ func (s *service) listProjects(c *call) (*response, error) {
 	found := v.Projects(pool.Name, after, limit+1)
 	toAPI := func(x *seats.Holding) apiv1.Project { return convert.Project(x.Proto()) }
 	page.Projects, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Project) string { return x.Project })
-	return okResponse(page), nil
+	return page, nil
 }
 
 // convertProject handles POST /v1/pools/{pool}/projects/convert. It converts an open project between a `mono` and
 // a `team` token.
-func (s *service) convertProject(c *call) (*response, error) {
+func (s *service) convertProject(c *call) (any, error) {
 	pool := c.PathValue("pool")
 	command := &fsmpb.ConvertProject{
 		Pool:    pool,
@@ -492,7 +489,7 @@ func (s *service) convertProject(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.withProof(c, okResponse(convert.Project(outcome.GetProject().GetProject())), outcome)
+	return s.withProof(c, convert.Project(outcome.GetProject().GetProject()), outcome)
 }
 
 // useOldestConnection fills in the lease and holder of the project's oldest connection. This lets a pool

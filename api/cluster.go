@@ -6,7 +6,6 @@ import (
 	"crypto"
 	"errors"
 	"io"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -28,22 +27,19 @@ import (
 )
 
 // listMembers handles GET /v1/cluster/members. It lists the members of the cluster.
-func (s *service) listMembers(c *call) (*response, error) {
+func (s *service) listMembers(c *call) (any, error) {
 	list, err := s.Node.Members(c.ctx)
-	if err != nil {
-		return nil, err
-	}
 	if list.Members == nil {
 		list.Members = []apiv1.Member{}
 	}
-	return okResponse(list), nil
+	return list, err
 }
 
 // listEndpoints handles GET /v1/cluster/endpoints. It lists the API addresses of the members, for use in a
 // connection file.
-func (s *service) listEndpoints(c *call) (*response, error) {
+func (s *service) listEndpoints(c *call) (any, error) {
 	if s.PublicURL != "" { // clients reach all members through this one address
-		return okResponse(apiv1.EndpointList{Endpoints: []string{s.PublicURL}}), nil
+		return apiv1.EndpointList{Endpoints: []string{s.PublicURL}}, nil
 	}
 	list, err := s.Node.Members(c.ctx)
 	if err != nil {
@@ -55,28 +51,22 @@ func (s *service) listEndpoints(c *call) (*response, error) {
 			out.Endpoints = append(out.Endpoints, m.HTTP)
 		}
 	}
-	return okResponse(out), nil
+	return out, nil
 }
 
 // removeMember handles DELETE /v1/cluster/members/{id}. It removes a member from the cluster.
-func (s *service) removeMember(c *call) (*response, error) {
-	return changeMember(c, s.Node.RemoveMember)
+func (s *service) removeMember(c *call) (any, error) {
+	return nil, membershipProblem(s.Node.RemoveMember(c.ctx, c.PathValue("id"), c.principal))
 }
 
 // replaceMember handles POST /v1/cluster/members/{id}/replace. It lets a node that has lost its data rejoin the
 // cluster under its old id.
-func (s *service) replaceMember(c *call) (*response, error) {
-	return changeMember(c, s.Node.ReplaceMember)
-}
-
-// changeMember applies a membership change to the member named in the path.
-func changeMember(c *call, change func(context.Context, string, roles.Principal) error) (*response, error) {
-	id := c.PathValue("id")
-	return membershipResponse(change(c.ctx, id, c.principal))
+func (s *service) replaceMember(c *call) (any, error) {
+	return nil, membershipProblem(s.Node.ReplaceMember(c.ctx, c.PathValue("id"), c.principal))
 }
 
 // transferLeadership handles POST /v1/cluster/transfer. It transfers leadership to another voting member.
-func (s *service) transferLeadership(c *call) (*response, error) {
+func (s *service) transferLeadership(c *call) (any, error) {
 	to := ""
 	if c.form.Has("to") {
 		to = c.form.Text("to", request.CheckNodeID)
@@ -84,26 +74,17 @@ func (s *service) transferLeadership(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return membershipResponse(s.Node.TransferLeadership(c.ctx, to, c.principal))
+	return nil, membershipProblem(s.Node.TransferLeadership(c.ctx, to, c.principal))
 }
 
 // listGossipKeys handles GET /v1/cluster/gossip-key. It lists the gossip encryption keys of each member.
-func (s *service) listGossipKeys(c *call) (*response, error) {
-	list, err := s.Node.GossipKeys(c.ctx)
-	if err != nil {
-		return nil, err
-	}
-	return okResponse(list), nil
-}
+func (s *service) listGossipKeys(c *call) (any, error) { return s.Node.GossipKeys(c.ctx) }
 
 // rotateGossipKey handles POST /v1/cluster/gossip-key/rotate. It rotates the gossip encryption key on all members.
-func (s *service) rotateGossipKey(c *call) (*response, error) {
+func (s *service) rotateGossipKey(c *call) (any, error) {
 	rotated, err := s.Node.RotateGossipKey(c.ctx, c.principal)
-	if err != nil {
-		return nil, problems.AsUnknownOutcome(err,
-			"Send the request again. If a rotation is in progress, the request continues it.")
-	}
-	return okResponse(rotated), nil
+	return rotated, problems.AsUnknownOutcome(err,
+		"Send the request again. If a rotation is in progress, the request continues it.")
 }
 
 // Limits and default for the lifetime of a join token, in seconds.
@@ -113,7 +94,7 @@ const (
 )
 
 // createJoinToken handles POST /v1/cluster/join-tokens. It creates a token that lets one node join the cluster.
-func (s *service) createJoinToken(c *call) (*response, error) {
+func (s *service) createJoinToken(c *call) (any, error) {
 	node := c.form.Text("node", request.CheckNodeID)
 	ttl := uint64(defaultJoinTTL)
 	if c.form.Has("ttl_seconds") {
@@ -132,28 +113,28 @@ func (s *service) createJoinToken(c *call) (*response, error) {
 		return nil, err
 	}
 	s.recordAccess(c, trail.AccessJoin, node)
-	return okResponse(apiv1.JoinToken{Node: node, Token: token, Expires: expires}), nil
+	return apiv1.JoinToken{Node: node, Token: token, Expires: expires}, nil
 }
 
 // leaveCluster handles POST /v1/cluster/leave. It removes the node that receives the request from the cluster.
-func (s *service) leaveCluster(c *call) (*response, error) {
-	return membershipResponse(s.Node.Leave(c.ctx, c.principal))
+func (s *service) leaveCluster(c *call) (any, error) {
+	return nil, membershipProblem(s.Node.Leave(c.ctx, c.principal))
 }
 
-// membershipResponse builds the response to a membership or leadership change. Such a change is safe to repeat.
-func membershipResponse(err error) (*response, error) {
-	err = problems.AsUnknownOutcome(err, "Check the list of members, and send the request again if it is still needed.")
-	return &response{status: http.StatusNoContent}, err
+// membershipProblem explains a timeout of a membership or leadership change. Such a change is safe to repeat.
+func membershipProblem(err error) error {
+	return problems.AsUnknownOutcome(err,
+		"Check the list of members, and send the request again if it is still needed.")
 }
 
 // getStatus handles GET /v1/status. It returns this node's status.
-func (s *service) getStatus(c *call) (*response, error) {
+func (s *service) getStatus(c *call) (any, error) {
 	status := s.Node.Status(c.ctx)
 	status.PublicURL = s.PublicURL
 	if s.seesOnlyCustomerStatus(c.principal.Scope) {
-		return okResponse(nodeStatusForCustomer(status)), nil
+		return nodeStatusForCustomer(status), nil
 	}
-	return okResponse(status), nil
+	return status, nil
 }
 
 // seesOnlyCustomerStatus reports whether a caller belongs to one of the customers for whom a vendor hosts this cluster.
@@ -196,29 +177,29 @@ func nodeStatusForCustomer(status apiv1.NodeStatus) apiv1.NodeStatus {
 
 // getHealth handles GET /healthz. It checks whether the node's process is running. It also says whether the node is at
 // the caller's site, because clients prefer to renew their leases at such a node (rule S6).
-func (s *service) getHealth(c *call) (*response, error) {
+func (s *service) getHealth(c *call) (any, error) {
 	atCallerSite, _ := s.isAtCallerSite(c)
-	return okResponse(apiv1.Health{Status: apiv1.HealthStatusOk, Home: atCallerSite}), nil
+	return apiv1.Health{Status: apiv1.HealthStatusOk, Home: atCallerSite}, nil
 }
 
 // getReadiness handles GET /readyz. It checks whether the node is ready to serve requests.
-func (s *service) getReadiness(*call) (*response, error) {
+func (s *service) getReadiness(*call) (any, error) {
 	err := s.Node.Ready()
 	var nodeErr NodeError
 	switch {
 	case err == nil:
-		return okResponse(apiv1.Health{Status: apiv1.HealthStatusOk}), nil
+		return apiv1.Health{Status: apiv1.HealthStatusOk}, nil
 	case errors.As(err, &nodeErr):
 		return nil, err
 	}
 	// This route needs no token, so keep the details out of the response.
-	return nil, problems.Newf(apiv1.CodeNotReady, "The node is not ready. Search its log for this request id to see why.").
-		WithCause(err)
+	return nil, problems.Newf(apiv1.CodeNotReady,
+		"The node is not ready. Search its log for this request id to see why.").WithCause(err)
 }
 
 // getDocument handles GET /v1/openapi.yaml. It returns the OpenAPI document of this API.
-func (s *service) getDocument(*call) (*response, error) {
-	return okResponse(encodedBody{"application/yaml", OpenAPI}), nil
+func (s *service) getDocument(*call) (any, error) {
+	return encodedBody{"application/yaml", OpenAPI}, nil
 }
 
 // Node is the API's view of the cluster node that it runs on. Its methods must be safe for
@@ -464,27 +445,17 @@ func (s *service) clusterSupports(c *call, change rules.Change) (bool, error) {
 
 // listSigningKeys handles GET /v1/cluster/signing-key. It lists the cluster's signing keys, and which members can
 // sign with the current one.
-func (s *service) listSigningKeys(c *call) (*response, error) {
-	list, err := s.Node.SigningKeys(c.ctx)
-	if err != nil {
-		return nil, err
-	}
-	return okResponse(list), nil
-}
+func (s *service) listSigningKeys(c *call) (any, error) { return s.Node.SigningKeys(c.ctx) }
 
 // rotateSigningKey handles POST /v1/cluster/signing-key/rotate. It rotates the cluster's signing key.
-func (s *service) rotateSigningKey(c *call) (*response, error) {
+func (s *service) rotateSigningKey(c *call) (any, error) {
 	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, c.exchange.id)
-	if err != nil {
-		return nil, problems.AsUnknownOutcome(err,
-			"Run `licet cluster signing-key show` to see which key is current, "+
-				"and rotate again if it is still the old one.")
-	}
-	return okResponse(rotated), nil
+	return rotated, problems.AsUnknownOutcome(err,
+		"Run `licet cluster signing-key show` to see which key is current, and rotate again if it is still the old one.")
 }
 
 // retireSigningKey handles DELETE /v1/cluster/signing-key/{key}. It retires a former signing key of the cluster.
-func (s *service) retireSigningKey(c *call) (*response, error) {
+func (s *service) retireSigningKey(c *call) (any, error) {
 	id := c.PathValue("key")
 	// Find the contracts whose proofs depend on the key. If the read fails, use this node's own state: the
 	// write below then fails too, with a more useful error.
@@ -500,7 +471,7 @@ func (s *service) retireSigningKey(c *call) (*response, error) {
 		// The vendors' programs will reject the seats of these contracts until the vendors sign them again.
 		retired.Stops = &affectedContracts
 	}
-	return okResponse(retired), nil
+	return retired, nil
 }
 
 // recordKeyExport records in the audit trail who asked for a backup that includes the private key. Call it before

@@ -34,7 +34,7 @@ const (
 )
 
 // listContracts handles GET /v1/contracts. It lists contracts, sorted by id.
-func (s *service) listContracts(c *call) (*response, error) {
+func (s *service) listContracts(c *call) (any, error) {
 	after := c.query.Text("after", signed.CheckContractName)
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
@@ -57,32 +57,18 @@ func (s *service) listContracts(c *call) (*response, error) {
 	}
 	var page apiv1.ContractList
 	page.Contracts, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Contract) string { return x.ID })
-	return okResponse(page), nil
-}
-
-// lookUpContract looks up the contract named in the path.
-func (s *service) lookUpContract(c *call) (*fsm.View, accounts.ContractStatus, error) {
-	id := c.PathValue("id")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, accounts.ContractStatus{}, err
-	}
-	contract, found := v.Contract(id)
-	if !found {
-		return nil, contract, contractNotFound(id)
-	}
-	return v, contract, nil
+	return page, nil
 }
 
 // getContract handles GET /v1/contracts/{id}. It returns a contract.
-func (s *service) getContract(c *call) (*response, error) {
-	v, contract, err := s.lookUpContract(c)
-	if err != nil {
-		return nil, err
+func (s *service) getContract(c *call, v *fsm.View) (any, error) {
+	contract, found := v.Contract(c.PathValue("id"))
+	if !found {
+		return nil, contractNotFound(c.PathValue("id"))
 	}
 	out := convert.Contract(v, contract, withSignedDocument)
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, contract.Contract)
-	return okResponse(out), nil
+	return out, nil
 }
 
 // staleRevisionProblem is the error for a revision of a contract that arrived after a higher one, and so doesn't take
@@ -97,7 +83,7 @@ func staleRevisionProblem(v *fsm.View, status *fsmpb.ContractStatus, revision ui
 }
 
 // putContract handles POST /v1/contracts. It imports a signed contract, or a new revision of one.
-func (s *service) putContract(c *call) (*response, error) {
+func (s *service) putContract(c *call) (any, error) {
 	document := c.form.Document("document", signed.ContractKinds()...)
 	binding := c.form.AttachedDocument("document", signed.BindingKind)
 	if err := c.form.Finish(); err != nil {
@@ -143,7 +129,7 @@ func (s *service) putContract(c *call) (*response, error) {
 	shortfalls := shortfallsOf(v, c.principal, []accounts.ContractStatus{status})[status.Key()]
 	name := v.ContractNames(c.principal)(status.Key())
 	out.Warnings = append(warnings.Shortfalls(name, shortfalls), warnings.Unbound(status.Contract)...)
-	return okResponse(out), nil
+	return out, nil
 }
 
 // importedContractStatus combines an accepted contract with the result of its import.
@@ -176,9 +162,8 @@ func contractNotFound(id string) error {
 
 // This part translates between the names by which callers know contracts and the keys under which the state keeps them
 // (rule V2). Two vendors may use the same contract id, so the contract that a caller names "c-17" may have the key
-// "VENDOR:c-17". Names in a request are resolved to keys before a handler sees them, and replaceContractKeysWithNames
-// turns the keys in the response back into names. A cluster without vendor records has only one vendor, and needs no
-// prefixes.
+// "VENDOR:c-17". Names in a request are resolved to keys before a handler sees them, and withContractNames turns the
+// keys in the response back into names. A cluster without vendor records has only one vendor, and needs no prefixes.
 
 // latestView returns a view of the state that is as up to date as the request demands. If that fails, it returns the
 // node's local view. The handler's own read or write will then report the error.
@@ -291,12 +276,11 @@ func (s *service) contractKeyOfSameVendor(c *call, sibling, name string) (string
 	return s.contractKey(c, name)
 }
 
-// replaceContractKeysWithNames replaces the keys in a response with the names by which the caller knows the
-// contracts.
-func (s *service) replaceContractKeysWithNames(c *call, resp *response) {
+// withContractNames replaces the keys in a response with the names by which the caller knows the contracts.
+func (s *service) withContractNames(c *call, body any) any {
 	v := s.Node.View()
-	if resp == nil || !v.HasVendorRecords() {
-		return
+	if !v.HasVendorRecords() {
+		return body
 	}
 	nameOf := v.ContractNames(c.principal)
 	editContract := func(x *apiv1.Contract) { x.ID = nameOf(x.ID) }
@@ -312,42 +296,43 @@ func (s *service) replaceContractKeysWithNames(c *call, resp *response) {
 	editQuota := func(x *apiv1.Share) { x.Contract = nameOf(x.Contract) }
 	editCustomer := func(x *apiv1.Customer) { x.Contract = nameOf(x.Contract) }
 	// Only the call that matches the body's type has an effect.
-	editBody(resp, editContract)
-	editBody(resp, editInstance)
-	editBody(resp, editRequest)
-	editBody(resp, editPool)
-	editBody(resp, editQuota)
-	editBody(resp, func(x *apiv1.ContractList) { editEach(x.Contracts, editContract) })
-	editBody(resp, func(x *apiv1.InstanceList) { editEach(x.Instances, editInstance) })
-	editBody(resp, func(x *apiv1.LicenseRequestList) { editEach(x.Requests, editRequest) })
-	editBody(resp, func(x *apiv1.PoolList) { editEach(x.Pools, editPool) })
-	editBody(resp, func(x *apiv1.PoolChange) { editPool(&x.Pool) })
-	editBody(resp, func(x *apiv1.PoolBatchResult) {
+	editBody(&body, editContract)
+	editBody(&body, editInstance)
+	editBody(&body, editRequest)
+	editBody(&body, editPool)
+	editBody(&body, editQuota)
+	editBody(&body, func(x *apiv1.ContractList) { editEach(x.Contracts, editContract) })
+	editBody(&body, func(x *apiv1.InstanceList) { editEach(x.Instances, editInstance) })
+	editBody(&body, func(x *apiv1.LicenseRequestList) { editEach(x.Requests, editRequest) })
+	editBody(&body, func(x *apiv1.PoolList) { editEach(x.Pools, editPool) })
+	editBody(&body, func(x *apiv1.PoolChange) { editPool(&x.Pool) })
+	editBody(&body, func(x *apiv1.PoolBatchResult) {
 		editEach(x.Pools, func(change *apiv1.PoolChange) { editPool(&change.Pool) })
 	})
-	editBody(resp, func(x *apiv1.CustomerSetup) {
+	editBody(&body, func(x *apiv1.CustomerSetup) {
 		x.Contract = nameOf(x.Contract)
 		editEach(x.Pools, editPool)
 	})
-	editBody(resp, editCustomer)
-	editBody(resp, func(x *apiv1.CustomerList) { editEach(x.Customers, editCustomer) })
-	editBody(resp, func(x *apiv1.ShareList) { editEach(x.Shares, editQuota) })
-	editBody(resp, func(x *apiv1.ContractUsage) { x.Contract = nameOf(x.Contract) })
-	editBody(resp, func(x *apiv1.Responsible) { x.Contract = nameOf(x.Contract) })
-	editBody(resp, func(x *apiv1.NoticeList) {
+	editBody(&body, editCustomer)
+	editBody(&body, func(x *apiv1.CustomerList) { editEach(x.Customers, editCustomer) })
+	editBody(&body, func(x *apiv1.ShareList) { editEach(x.Shares, editQuota) })
+	editBody(&body, func(x *apiv1.ContractUsage) { x.Contract = nameOf(x.Contract) })
+	editBody(&body, func(x *apiv1.Responsible) { x.Contract = nameOf(x.Contract) })
+	editBody(&body, func(x *apiv1.NoticeList) {
 		editEach(x.Notices, func(n *apiv1.Notice) { n.Contract = nameOf(n.Contract) })
 	})
+	return body
 }
 
 // editBody changes a response's body if it has the type T.
-func editBody[T any](resp *response, change func(*T)) {
-	if _, ok := resp.body.(T); !ok {
+func editBody[T any](body *any, change func(*T)) {
+	if _, ok := (*body).(T); !ok {
 		return
 	}
-	// body escapes to the heap, so it is declared only once the type is known to match.
-	body := resp.body.(T)
-	change(&body)
-	resp.body = body
+	// edited escapes to the heap, so it is declared only once the type is known to match.
+	edited := (*body).(T)
+	change(&edited)
+	*body = edited
 }
 
 func editEach[T any](list []T, change func(*T)) {
@@ -467,10 +452,10 @@ func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *
 
 // listShares handles GET /v1/contracts/{id}/shares. It lists the site quotas of a contract, and how much of each
 // is used.
-func (s *service) listShares(c *call) (*response, error) {
-	v, contract, err := s.lookUpContract(c)
-	if err != nil {
-		return nil, err
+func (s *service) listShares(c *call, v *fsm.View) (any, error) {
+	contract, found := v.Contract(c.PathValue("id"))
+	if !found {
+		return nil, contractNotFound(c.PathValue("id"))
 	}
 	list := apiv1.ShareList{Shares: []apiv1.Share{}}
 	for _, x := range v.SiteQuotasOfContract(contract.Key()) {
@@ -478,12 +463,12 @@ func (s *service) listShares(c *call) (*response, error) {
 			list.Shares = append(list.Shares, convert.SiteQuota(v, x))
 		}
 	}
-	return okResponse(list), nil
+	return list, nil
 }
 
 // putShare handles PUT /v1/contracts/{id}/shares/{site}. It sets a site's quota, which limits how much of a
 // contract its instances and pools can have.
-func (s *service) putShare(c *call) (*response, error) {
+func (s *service) putShare(c *call) (any, error) {
 	const minEntries = 0
 	share := &fsmpb.ShareRecord{
 		Areas:    c.form.Quantities("areas", minEntries),
@@ -493,12 +478,12 @@ func (s *service) putShare(c *call) (*response, error) {
 }
 
 // removeShare handles DELETE /v1/contracts/{id}/shares/{site}. It removes a site's quota.
-func (s *service) removeShare(c *call) (*response, error) {
+func (s *service) removeShare(c *call) (any, error) {
 	return s.runSiteQuotaCommand(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
 }
 
 // runSiteQuotaCommand sets or removes the quota of the contract and site in the path.
-func (s *service) runSiteQuotaCommand(c *call, command *fsmpb.PutShare) (*response, error) {
+func (s *service) runSiteQuotaCommand(c *call, command *fsmpb.PutShare) (any, error) {
 	command.Share.Contract = c.PathValue("id")
 	command.Share.Site = c.PathValue("site")
 	if err := signed.CheckName("site", command.Share.Site); err != nil {
@@ -519,5 +504,5 @@ func (s *service) runSiteQuotaCommand(c *call, command *fsmpb.PutShare) (*respon
 	} else {
 		out.Warnings = warnings.AfterPutQuota(out)
 	}
-	return okResponse(out), nil
+	return out, nil
 }

@@ -97,17 +97,17 @@ func (s *service) lookUpCustomer(c *call) (*fsm.View, *contracts.Customer, error
 }
 
 // getCustomer handles GET /v1/customers/{customer}. It returns a hosted customer.
-func (s *service) getCustomer(c *call) (*response, error) {
+func (s *service) getCustomer(c *call) (any, error) {
 	v, customer, err := s.lookUpCustomer(c)
 	if err != nil {
 		return nil, err
 	}
-	return c.responseWithETag(customer.Revision(), s.convertCustomer(v, customer)), nil
+	return c.withETag(customer.Revision(), s.convertCustomer(v, customer)), nil
 }
 
 // updateCustomer handles PATCH /v1/customers/{customer}. It changes a hosted customer's name, its contact address, or
 // whether reports may recommend fewer seats to it (rule M1).
-func (s *service) updateCustomer(c *call) (*response, error) {
+func (s *service) updateCustomer(c *call) (any, error) {
 	form := c.form
 	command := new(fsmpb.ChangeCustomer)
 	if form.Has("name") {
@@ -129,7 +129,7 @@ func (s *service) updateCustomer(c *call) (*response, error) {
 }
 
 // suspendCustomer handles POST /v1/customers/{customer}/suspend. It suspends a hosted customer (rule M8).
-func (s *service) suspendCustomer(c *call) (*response, error) {
+func (s *service) suspendCustomer(c *call) (any, error) {
 	contact := c.form.OptionalText("contact", plain.CheckLine)
 	return s.changeCustomer(c, &fsmpb.ChangeCustomer{
 		State:   uint32(contracts.Suspended),
@@ -139,13 +139,13 @@ func (s *service) suspendCustomer(c *call) (*response, error) {
 }
 
 // resumeCustomer handles POST /v1/customers/{customer}/resume. It resumes a suspended customer (rule M8).
-func (s *service) resumeCustomer(c *call) (*response, error) {
+func (s *service) resumeCustomer(c *call) (any, error) {
 	command := &fsmpb.ChangeCustomer{State: uint32(contracts.Active), EventMs: c.form.OptionalMillis("event_time")}
 	return s.changeCustomer(c, command)
 }
 
 // changeCustomer runs a command about the customer in the path, and responds with the changed customer.
-func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*response, error) {
+func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err
 	}
@@ -167,7 +167,7 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (*respo
 		// A dry run has changed nothing, so apply the command to a copy of the view to describe its result.
 		v = v.After(&fsmpb.Command{Actor: c.actor, RequestId: c.requestID}, body, s.Node.Wall().UnixMilli())
 	}
-	return okResponse(s.convertCustomer(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()})), nil
+	return s.convertCustomer(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()}), nil
 }
 
 func changeCustomerCommand(command *fsmpb.ChangeCustomer) *fsmpb.Body {
@@ -184,7 +184,7 @@ var customerStates = map[fsmpb.CustomerState]apiv1.CustomerState{
 const recentDenialHours = 30 * 24
 
 // listCustomers handles GET /v1/customers. It lists hosted customers, sorted by renewal date.
-func (s *service) listCustomers(c *call) (*response, error) {
+func (s *service) listCustomers(c *call) (any, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
 	matches := readSearchMatcher(c.query)
@@ -215,7 +215,7 @@ func (s *service) listCustomers(c *call) (*response, error) {
 	for _, cursor := range cursors {
 		page.Customers = append(page.Customers, s.convertCustomer(v, byCursor[cursor]))
 	}
-	return okResponse(page), nil
+	return page, nil
 }
 
 // passesCustomerFilter reports whether a customer with this next renewal passes the filter `only`.
@@ -311,7 +311,7 @@ func countRecentDenials(v *fsm.View, hour int64) (count uint64) {
 }
 
 // exportCustomer streams all that a customer has, with its usage by day (rule M9).
-func (s *service) exportCustomer(c *call) (*response, error) {
+func (s *service) exportCustomer(c *call) (any, error) {
 	v, customer, err := s.lookUpCustomer(c)
 	if err != nil {
 		return nil, err
@@ -386,7 +386,7 @@ type removal struct {
 }
 
 // removeCustomer handles DELETE /v1/customers/{customer}. It removes a hosted customer (rule M9).
-func (s *service) removeCustomer(c *call) (*response, error) {
+func (s *service) removeCustomer(c *call) (any, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err
 	}
@@ -409,7 +409,7 @@ func (s *service) removeCustomer(c *call) (*response, error) {
 	}
 	r.reportBorrows()
 	r.reportKeptRecords()
-	return okResponse(r.result), nil
+	return r.result, nil
 }
 
 // stepID derives the request id of a step from the request's own id, so that a retry applies no step twice.

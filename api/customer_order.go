@@ -83,7 +83,7 @@ type order struct {
 
 // addCustomer handles POST /v1/customers. It sets up a hosted customer from a signed contract, or adds a further
 // order.
-func (s *service) addCustomer(c *call) (*response, error) {
+func (s *service) addCustomer(c *call) (any, error) {
 	o, err := s.newCustomerOrder(c)
 	if err != nil {
 		return nil, err
@@ -419,7 +419,7 @@ func withoutAccessRules(status seats.PoolStatus) seats.PoolStatus {
 }
 
 // buildResponse describes the customer's pools and tokens after the order.
-func (o *order) buildResponse() (resp *response, err error) {
+func (o *order) buildResponse() (_ any, err error) {
 	record := o.customerRecord()
 	out := apiv1.CustomerSetup{
 		Customer: o.customer,
@@ -430,7 +430,7 @@ func (o *order) buildResponse() (resp *response, err error) {
 		Pools:    []apiv1.Pool{},
 	}
 	if record.GetState() == contracts.Removed {
-		return okResponse(out), nil
+		return out, nil
 	}
 	for _, p := range o.pools() {
 		if !hasRight(o.call.principal, roles.MayReadPool) {
@@ -448,7 +448,7 @@ func (o *order) buildResponse() (resp *response, err error) {
 	if out.Desktops != nil && out.Desktops.Token != "" {
 		out.ConnectionString = o.connectionFor(o.call, out.Desktops.Token).ConnectionString()
 	}
-	return okResponse(out), err
+	return out, err
 }
 
 // isRepeat reports whether the order has changed nothing.
@@ -540,13 +540,7 @@ func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	if err != nil {
 		return err
 	}
-	if o.wantsLicenseKey && roles.Role(command.Role) == roles.Client {
-		secret = connection.KeySecret(secret)
-	}
-	if command.Person == "" {
-		hash := sha256.Sum256(secret)
-		command.Hash = hash[:]
-	}
+	giveSecret(command, secret, o.wantsLicenseKey && roles.Role(command.Role) == roles.Client)
 	return o.addStep(o.stepID(command.Name), &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
 }
 

@@ -20,7 +20,7 @@ const unavoidableDenials = refusals.NotNow | refusals.NotYet | refusals.NotForYo
 
 // listDenials handles GET /v1/denials. It lists who was denied a seat in the last 24 hours, newest first (rule
 // K16).
-func (s *service) listDenials(c *call) (*response, error) {
+func (s *service) listDenials(c *call) (any, error) {
 	pool := c.query.Text("pool", signed.CheckName)
 	onlyUnserved := c.query.Bool("unserved")
 	limit := c.query.PageSize()
@@ -56,7 +56,7 @@ func (s *service) listDenials(c *call) (*response, error) {
 		const notExport = false
 		s.recordTrailAccess(c, notExport)
 	}
-	return okResponse(out), nil
+	return out, nil
 }
 
 // personKey identifies a person. customer is empty unless they belong to a hosted customer.

@@ -154,7 +154,7 @@ type eventStream struct {
 
 // followEvents starts an event stream. It does all checks first, while it can still respond with an
 // error.
-func (s *service) followEvents(c *call) (*response, error) {
+func (s *service) followEvents(c *call) (any, error) {
 	stream := &eventStream{service: s, call: c}
 	after, resumes, err := stream.parseRequest()
 	if err != nil {
@@ -171,13 +171,13 @@ func (s *service) followEvents(c *call) (*response, error) {
 	}
 	const isExport = false
 	s.recordTrailAccess(c, isExport)
-	return okResponse(streamedBody{eventMediaType, func(w io.Writer) error {
+	return streamedBody{eventMediaType, func(w io.Writer) error {
 		defer release()
 		if err := stream.run(w); !errors.Is(err, errStreamEnded) {
 			return err
 		}
 		return nil
-	}}), nil
+	}}, nil
 }
 
 // parseRequest parses the request's filter and the entry to resume after.
@@ -428,7 +428,7 @@ type trailStream struct {
 }
 
 // streamFromTrail returns a response that streams whatever write produces from the audit trail.
-func (s *service) streamFromTrail(c *call, v *fsm.View, mediaType string, write func(*trailStream)) (*response, error) {
+func (s *service) streamFromTrail(c *call, v *fsm.View, mediaType string, write func(*trailStream)) (any, error) {
 	dir, err := s.Node.History(c.ctx, v)
 	if err != nil {
 		return nil, err
@@ -445,7 +445,7 @@ func (s *service) streamFromTrail(c *call, v *fsm.View, mediaType string, write 
 		p.Next = "Try again when they have finished, or use another node."
 		return nil, p
 	}
-	return okResponse(streamedBody{mediaType, func(w io.Writer) error {
+	return streamedBody{mediaType, func(w io.Writer) error {
 		defer s.trailScans.Release(c.quotaCustomer)
 		stream := &trailStream{
 			out:           &deadlineStream{writer: w, connection: http.NewResponseController(c.exchange)},
@@ -456,7 +456,7 @@ func (s *service) streamFromTrail(c *call, v *fsm.View, mediaType string, write 
 		stream.lastSeq = newestAuditSeq(v)
 		write(stream)
 		return stream.err
-	}}), nil
+	}}, nil
 }
 
 func (s *trailStream) writeText(text string) {

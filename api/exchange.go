@@ -123,31 +123,28 @@ func (s *service) recoverPanic(ex *exchange, r *http.Request) {
 }
 
 // writeResponse writes a successful response.
-func (s *service) writeResponse(w *exchange, r *http.Request, resp *response) {
-	if document, ok := resp.body.(encodedBody); ok {
-		w.header.Set("Content-Type", document.mediaType)
-		sendBody(w, resp.status, document.text)
-		return
-	}
-	if stream, ok := resp.body.(streamedBody); ok {
-		w.header.Set("Content-Type", stream.mediaType)
-		w.WriteHeader(resp.status)
-		if err := stream.write(w); err != nil {
+func (s *service) writeResponse(w *exchange, r *http.Request, status int, body any) {
+	switch body := body.(type) {
+	case nil:
+		w.WriteHeader(http.StatusNoContent)
+	case encodedBody:
+		w.header.Set("Content-Type", body.mediaType)
+		sendBody(w, status, body.text)
+	case streamedBody:
+		w.header.Set("Content-Type", body.mediaType)
+		w.WriteHeader(status)
+		if err := body.write(w); err != nil {
 			// Abort the connection, so that a partial response doesn't look complete.
 			panic(http.ErrAbortHandler)
 		}
-		return
-	}
-	if resp.body == nil {
-		w.WriteHeader(http.StatusNoContent)
-		return
-	}
-	w.header.Set("Content-Type", "application/json")
-	if scim.IsSCIMPath(r.URL.Path) {
-		w.header.Set("Content-Type", scim.MediaType)
-	}
-	if err := writeJSON(bodyWriter{w, resp.status}, resp.body); err != nil {
-		s.writeProblem(w, r, err)
+	default:
+		w.header.Set("Content-Type", "application/json")
+		if scim.IsSCIMPath(r.URL.Path) {
+			w.header.Set("Content-Type", scim.MediaType)
+		}
+		if err := writeJSON(bodyWriter{w, status}, body); err != nil {
+			s.writeProblem(w, r, err)
+		}
 	}
 }
 
@@ -367,10 +364,10 @@ func (c *call) compareRevisionLocally(v *fsm.View, body *fsmpb.Body) error {
 	return problems.FromRefusal(refusal)
 }
 
-// responseWithETag answers a read, with the revision as its entity tag.
-func (c *call) responseWithETag(revision uint64, body any) *response {
+// withETag answers a read, with the revision as its entity tag.
+func (c *call) withETag(revision uint64, body any) any {
 	c.responseHeader.Set("Etag", etag(revision))
-	return okResponse(body)
+	return body
 }
 
 // etag formats a revision as an entity tag.
@@ -409,8 +406,7 @@ var checkAccountName = request.Normalised(accounts.CheckAccountName)
 var routesWithOwnPathChecks = []string{"DELETE /v1/pools/{pool}", "POST /v1/instances/{serial}/logins"}
 
 // withPathChecks returns a route's handler, preceded by the checks of its path from left to right.
-func withPathChecks(rt *route) func(*service, *call) (*response, error) {
-	handle := rt.handle
+func withPathChecks(rt *route, handle handlerFunc) handlerFunc {
 	if slices.Contains(routesWithOwnPathChecks, rt.name) {
 		return handle
 	}
@@ -423,7 +419,7 @@ func withPathChecks(rt *route) func(*service, *call) (*response, error) {
 		}
 		name := strings.Trim(segment, "{}")
 		next := handle
-		handle = func(s *service, c *call) (*response, error) {
+		handle = func(s *service, c *call) (any, error) {
 			if err := c.checkPathParam(name, check); err != nil {
 				return nil, err
 			}

@@ -30,7 +30,7 @@ type nameSearch struct {
 }
 
 // find handles GET /v1/search. It searches for people, machines, pools and products by part of their name.
-func (s *service) find(c *call) (*response, error) {
+func (s *service) find(c *call) (any, error) {
 	text := c.query.RequiredText("q", request.Normalised(plain.CheckLine))
 	v, err := s.readView(c)
 	if err != nil {
@@ -58,7 +58,7 @@ func (s *service) find(c *call) (*response, error) {
 	for _, m := range search.hosts.list {
 		found.Machines = append(found.Machines, apiv1.FoundMachine{Name: m.name, People: m.value.names()})
 	}
-	return okResponse(found), nil
+	return found, nil
 }
 
 // matchPerson adds a person to the results and returns their entry, or nil if they are not among the best matches.

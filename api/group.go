@@ -5,6 +5,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/warnings"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
@@ -17,7 +18,7 @@ import (
 
 // listGroups handles GET /v1/groups. It lists the groups of the cluster or of one customer, sorted by name and
 // without their members.
-func (s *service) listGroups(c *call) (*response, error) {
+func (s *service) listGroups(c *call) (any, error) {
 	after := c.query.Text("after", plain.CheckGroup)
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
@@ -28,46 +29,42 @@ func (s *service) listGroups(c *call) (*response, error) {
 	toAPI := func(group *seats.Group) apiv1.Group { return convert.Group(v, group) }
 	cursorOf := func(group apiv1.Group) string { return group.Name }
 	page.Groups, page.Next = buildPage(v.Groups(after, limit+1), limit, toAPI, cursorOf)
-	return okResponse(page), nil
+	return page, nil
 }
 
 // getGroup handles GET /v1/groups/{group}. It returns a group with its members.
-func (s *service) getGroup(c *call) (*response, error) {
+func (s *service) getGroup(c *call, v *fsm.View) (any, error) {
 	name := names.Person(c.PathValue("group"))
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
 	g, refusal := v.Group(name)
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
 	out := convert.Group(v, g)
 	out.Members = convert.GroupMembers(g.Members)
-	return c.responseWithETag(out.Revision, out), nil
+	return c.withETag(out.Revision, out), nil
 }
 
 // putGroup handles PUT /v1/groups/{group}. It creates a group, or replaces its members (rule W2).
-func (s *service) putGroup(c *call) (*response, error) {
+func (s *service) putGroup(c *call) (any, error) {
 	command := &fsmpb.ChangeGroup{Add: new(fsmpb.Members), Replace: true}
 	c.form.FillMessage(noun.GroupMembersFields, command.Add)
 	return s.changeGroup(c, command)
 }
 
 // editGroup handles PATCH /v1/groups/{group}. It removes members from a group, and then adds others.
-func (s *service) editGroup(c *call) (*response, error) {
+func (s *service) editGroup(c *call) (any, error) {
 	command := new(fsmpb.ChangeGroup)
 	c.form.FillMessage(noun.GroupEditFields, command)
 	return s.changeGroup(c, command)
 }
 
 // deleteGroup handles DELETE /v1/groups/{group}. It deletes a group that no pool refers to.
-func (s *service) deleteGroup(c *call) (*response, error) {
+func (s *service) deleteGroup(c *call) (any, error) {
 	return s.changeGroup(c, &fsmpb.ChangeGroup{Delete: true})
 }
 
 // changeGroup runs a command on the group in the path, and responds with what changed.
-func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (*response, error) {
+func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (any, error) {
 	command.Customer = c.customer
 	command.Group = names.Person(c.PathValue("group"))
 	if err := c.form.Finish(); err != nil {
@@ -79,7 +76,7 @@ func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (*response, e
 		return nil, err
 	}
 	result := outcome.GetGroup()
-	return okResponse(apiv1.GroupChange{
+	return apiv1.GroupChange{
 		Name:         result.GetGroup(),
 		Size:         result.GetSize(),
 		Added:        convert.GroupMembers(result.GetAdded()),
@@ -89,5 +86,5 @@ func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (*response, e
 		Tickets:      append([]uint64{}, result.GetTickets()...),
 		TicketsTotal: result.GetTicketsTotal(),
 		Warnings:     warnings.AfterGroupChange(s.viewWithChange(c, body, outcome), c.principal, result),
-	}), nil
+	}, nil
 }

@@ -170,7 +170,7 @@ func (s *service) isSiteIsolated(c *call, site string) bool {
 
 // declareDark handles POST /v1/sites/{site}/dark. It marks a site as down, which frees the seats that are held for
 // it.
-func (s *service) declareDark(c *call) (*response, error) {
+func (s *service) declareDark(c *call) (any, error) {
 	site := c.PathValue("site")
 	for _, homeNode := range s.Node.View().HomeNodesToMarkDown(site) {
 		_, node, _ := seats.SplitHomeNodeName(homeNode)
@@ -186,27 +186,23 @@ func (s *service) declareDark(c *call) (*response, error) {
 		return nil, err
 	}
 	result := outcome.GetDark()
-	return okResponse(apiv1.DarkSite{
+	return apiv1.DarkSite{
 		Site: result.GetSite(), Leases: result.GetLeases(), Seats: result.GetSeats(),
 		AtRisk: SeatsAtRisk(seats.Risks(outcome.Risks, seats.AllIsolated)),
-	}), nil
+	}, nil
 }
 
 // getExposure handles GET /v1/cluster/exposure. It counts the seats that would be lost if a network partition
 // isolated their holder's site (rule S6).
-func (s *service) getExposure(c *call) (*response, error) {
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *service) getExposure(c *call, v *fsm.View) (any, error) {
 	exposure := v.Exposure()
-	return okResponse(apiv1.Exposure{
+	return apiv1.Exposure{
 		Safe:       exposure.Safe,
 		NoRideOut:  exposure.NoPartitionGrace,
 		Unanchored: exposure.NoHomeNode,
 		Away:       exposure.RemoteHomeNode,
 		Sites:      exposure.Sites,
-	}), nil
+	}, nil
 }
 
 // This part serves checkouts while a network partition isolates this node, with an earlier lease or a standby

@@ -2,7 +2,6 @@ package api
 
 import (
 	"fmt"
-	"net/http"
 	"strconv"
 
 	"github.com/licet/licet/api/apiv1"
@@ -19,7 +18,7 @@ import (
 )
 
 // listInstances handles GET /v1/instances. It lists instances, sorted by serial number.
-func (s *service) listInstances(c *call) (*response, error) {
+func (s *service) listInstances(c *call) (any, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
@@ -33,38 +32,24 @@ func (s *service) listInstances(c *call) (*response, error) {
 	toAPI := func(x accounts.InstanceStatus) apiv1.Instance { return convert.InstanceWithShortages(v, x) }
 	var page apiv1.InstanceList
 	page.Instances, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Instance) uint64 { return x.Serial })
-	return okResponse(page), nil
-}
-
-// lookUpInstance looks up the instance named in the path.
-func (s *service) lookUpInstance(c *call) (*fsm.View, accounts.InstanceStatus, error) {
-	serial := c.pathNumber("serial")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, accounts.InstanceStatus{}, err
-	}
-	instance, refusal := v.Instance(serial)
-	if refusal != nil {
-		return nil, accounts.InstanceStatus{}, problems.FromRefusal(refusal)
-	}
-	return v, instance, nil
+	return page, nil
 }
 
 // getInstance handles GET /v1/instances/{serial}. It returns an instance.
-func (s *service) getInstance(c *call) (*response, error) {
-	v, instance, err := s.lookUpInstance(c)
-	if err != nil {
-		return nil, err
+func (s *service) getInstance(c *call, v *fsm.View) (any, error) {
+	instance, refusal := v.Instance(c.pathNumber("serial"))
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
-	return c.responseWithETag(instance.Revision(), convert.InstanceWithShortages(v, instance)), nil
+	return c.withETag(instance.Revision(), convert.InstanceWithShortages(v, instance)), nil
 }
 
 // getInstanceKey handles GET /v1/instances/{serial}/key. It returns the current license key of an instance (rule
 // I4).
-func (s *service) getInstanceKey(c *call) (*response, error) {
-	v, instance, err := s.lookUpInstance(c)
-	if err != nil {
-		return nil, err
+func (s *service) getInstanceKey(c *call, v *fsm.View) (any, error) {
+	instance, refusal := v.Instance(c.pathNumber("serial"))
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
 	if c.principal.Kind == roles.ByLicenseKey {
 		// The caller has authenticated with a license key, and a replaced key must not fetch its successor (rule I14).
@@ -84,17 +69,17 @@ func (s *service) getInstanceKey(c *call) (*response, error) {
 		return nil, err
 	}
 	s.recordAccess(c, trail.AccessKey, fmt.Sprint("instance ", instance.Serial))
-	return okResponse(apiv1.LicenseKey{
+	return apiv1.LicenseKey{
 		Serial:   instance.Serial,
 		Revision: instance.KeyRevision,
 		Key:      key,
 		Proof:    proof,
-	}), nil
+	}, nil
 }
 
 // createInstance handles POST /v1/instances. It creates an instance, with an allocation of a contract's named
 // users.
-func (s *service) createInstance(c *call) (*response, error) {
+func (s *service) createInstance(c *call) (any, error) {
 	command := new(fsmpb.CreateInstance)
 	c.form.FillMessage(noun.InstanceCreationFields, command)
 	if err := c.form.Finish(); err != nil {
@@ -104,15 +89,12 @@ func (s *service) createInstance(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.dryRun {
-		return okResponse(instance), nil
-	}
-	c.responseHeader.Set("Location", "/v1/instances/"+strconv.FormatUint(instance.Serial, 10))
-	return &response{http.StatusCreated, instance}, nil
+	c.created("/v1/instances/" + strconv.FormatUint(instance.Serial, 10))
+	return instance, nil
 }
 
 // resizeInstance handles PATCH /v1/instances/{serial}. It changes the allocation, site or note of an instance.
-func (s *service) resizeInstance(c *call) (*response, error) {
+func (s *service) resizeInstance(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.ResizeInstance{Serial: serial}
 	c.form.FillMessage(noun.InstanceChangeFields, command)
@@ -122,23 +104,18 @@ func (s *service) resizeInstance(c *call) (*response, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	instance, err := s.runAndIssueKey(c, &fsmpb.Body{Kind: &fsmpb.Body_ResizeInstance{ResizeInstance: command}})
-	if err != nil {
-		return nil, err
-	}
-	return okResponse(instance), nil
+	return s.runAndIssueKey(c, &fsmpb.Body{Kind: &fsmpb.Body_ResizeInstance{ResizeInstance: command}})
 }
 
 // replaceInstanceKey handles POST /v1/instances/{serial}/key. It replaces the license key of an instance (rule
 // I14).
-func (s *service) replaceInstanceKey(c *call) (*response, error) {
+func (s *service) replaceInstanceKey(c *call) (any, error) {
 	command := &fsmpb.ReplaceLicenseKey{Serial: c.pathNumber("serial")}
-	instance, err := s.runAndIssueKey(c, &fsmpb.Body{Kind: &fsmpb.Body_ReplaceLicenseKey{ReplaceLicenseKey: command}})
-	return okResponse(instance), err
+	return s.runAndIssueKey(c, &fsmpb.Body{Kind: &fsmpb.Body_ReplaceLicenseKey{ReplaceLicenseKey: command}})
 }
 
 // removeInstance handles DELETE /v1/instances/{serial}. It removes an instance.
-func (s *service) removeInstance(c *call) (*response, error) {
+func (s *service) removeInstance(c *call) (any, error) {
 	command := &fsmpb.RemoveInstance{Serial: c.pathNumber("serial")}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: command}})
 	if err != nil {
@@ -146,7 +123,7 @@ func (s *service) removeInstance(c *call) (*response, error) {
 	}
 	instance := convert.Instance(accounts.InstanceStatusFromProto(outcome.GetInstance()))
 	instance.State = apiv1.InstanceStateRemoved
-	return okResponse(instance), nil
+	return instance, nil
 }
 
 // runAndIssueKey runs a command that issues a new license key, and returns the instance with that
@@ -178,11 +155,7 @@ func (s *service) runAndIssueKey(c *call, body *fsmpb.Body) (apiv1.Instance, err
 }
 
 // getKeys handles GET /v1/keys. It returns the public keys of the vendors and of the cluster.
-func (s *service) getKeys(c *call) (*response, error) {
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *service) getKeys(c *call, v *fsm.View) (any, error) {
 	vendorKeys, err := convert.VendorKeys(v, c.principal)
 	if err != nil {
 		return nil, err
@@ -196,5 +169,5 @@ func (s *service) getKeys(c *call) (*response, error) {
 	if keys.SigningKeys, err = convert.PublicKeys(v.SigningKeys()); err != nil {
 		return nil, err
 	}
-	return okResponse(keys), nil
+	return keys, nil
 }

@@ -20,7 +20,7 @@ import (
 )
 
 // listLeases handles GET /v1/leases. It lists leases, sorted by id.
-func (s *service) listLeases(c *call) (*response, error) {
+func (s *service) listLeases(c *call) (any, error) {
 	filter := seats.LeaseFilter{
 		Pool:              c.query.Text("pool", signed.CheckName),
 		Project:           c.query.Text("project", plain.CheckLine),
@@ -49,11 +49,11 @@ func (s *service) listLeases(c *call) (*response, error) {
 	var page apiv1.LeaseList
 	cursorOf := func(lease apiv1.Lease) uint64 { return lease.ID }
 	page.Leases, page.Next = buildPage(v.Leases(filter), limit, convert.Lease, cursorOf)
-	return okResponse(page), nil
+	return page, nil
 }
 
 // getLease handles GET /v1/leases/{lease}. It returns a lease.
-func (s *service) getLease(c *call) (*response, error) {
+func (s *service) getLease(c *call) (any, error) {
 	c.recordHandleFault()
 	id, err := parsePathID(c, "lease")
 	if err != nil {
@@ -73,7 +73,7 @@ func (s *service) getLease(c *call) (*response, error) {
 			"a token that isn't limited to one user needs the lease's handle to read it").
 			WithNext("Send the handle in the header Licet-Handle, or use --handle-file.")
 	}
-	return okResponse(convert.Lease(lease)), nil
+	return convert.Lease(lease), nil
 }
 
 // readHandleHash reads the field "handle" and returns its hash.
@@ -100,7 +100,7 @@ func readRenewal(f *request.Form) *fsmpb.Renew {
 }
 
 // renewLease handles POST /v1/leases/{lease}/renew. It renews a lease, so that it doesn't expire (rule K2).
-func (s *service) renewLease(c *call) (*response, error) {
+func (s *service) renewLease(c *call) (any, error) {
 	id, err := parsePathID(c, "lease")
 	if err != nil {
 		return nil, err
@@ -122,11 +122,11 @@ func (s *service) renewLease(c *call) (*response, error) {
 		return nil, err
 	}
 	// The client may have asked for a proof, which is a signature of the response.
-	return s.withProof(c, okResponse(convert.Renewal(outcome.GetLease())), outcome)
+	return s.withProof(c, convert.Renewal(outcome.GetLease()), outcome)
 }
 
 // returnLease handles POST /v1/leases/{lease}/return. It checks in a lease, which releases its seats (rule K3).
-func (s *service) returnLease(c *call) (*response, error) {
+func (s *service) returnLease(c *call) (any, error) {
 	id, err := parsePathID(c, "lease")
 	if err != nil {
 		return nil, err
@@ -140,13 +140,13 @@ func (s *service) returnLease(c *call) (*response, error) {
 		// Answer here, or the caller would go on to nodes that don't know of the later program yet.
 		c.omitLogIndex()
 		c.responseHeader.Set("Idempotency-Key", c.requestID)
-		return okResponse(apiv1.LeaseEnded{Lease: id, Already: true}), nil
+		return apiv1.LeaseEnded{Lease: id, Already: true}, nil
 	}
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 
 // revokeLease handles DELETE /v1/leases/{lease}. It revokes a lease, without needing its handle (rule K6).
-func (s *service) revokeLease(c *call) (*response, error) {
+func (s *service) revokeLease(c *call) (any, error) {
 	command := &fsmpb.Revoke{Reason: c.query.Text("reason", plain.CheckLine)}
 	force := c.query.Bool("force")
 	if err := c.query.Err(); err != nil {
@@ -170,7 +170,7 @@ func (s *service) revokeLease(c *call) (*response, error) {
 }
 
 // returnBorrow handles POST /v1/borrows/return. It returns a borrowed seat early, using its token (rule K4).
-func (s *service) returnBorrow(c *call) (*response, error) {
+func (s *service) returnBorrow(c *call) (any, error) {
 	command := &fsmpb.ReturnBorrow{Token: c.form.Document("token", signed.BorrowKind)}
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -180,7 +180,7 @@ func (s *service) returnBorrow(c *call) (*response, error) {
 
 // endLease runs a command that ends a lease, and builds the response. If the seats stay in use at an isolated site,
 // the response names that site.
-func (s *service) endLease(c *call, body *fsmpb.Body) (*response, error) {
+func (s *service) endLease(c *call, body *fsmpb.Body) (any, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -194,5 +194,5 @@ func (s *service) endLease(c *call, body *fsmpb.Body) (*response, error) {
 	if out.WaitsFor == "" {
 		out.AtRisk = s.seatsAtRisk(c, outcome)
 	}
-	return okResponse(out), nil
+	return out, nil
 }

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"net/http"
 	"strconv"
 
 	"github.com/licet/licet/api/apiv1"
@@ -18,7 +17,7 @@ import (
 )
 
 // listRequests handles GET /v1/requests. It lists license requests, oldest first (rule A7).
-func (s *service) listRequests(c *call) (*response, error) {
+func (s *service) listRequests(c *call) (any, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
@@ -44,7 +43,7 @@ func (s *service) listRequests(c *call) (*response, error) {
 	cursorOf := func(x apiv1.LicenseRequest) uint64 { return x.ID }
 	var page apiv1.LicenseRequestList
 	page.Requests, page.Next = buildPage(found, limit, convert.LicenseRequest, cursorOf)
-	return okResponse(page), nil
+	return page, nil
 }
 
 // checkMayReadRequests checks that the caller may read a contract's license requests. An instance may only
@@ -56,12 +55,8 @@ func (c *call) checkMayReadRequests(v *fsm.View, contract string) error {
 }
 
 // getRequest handles GET /v1/requests/{request}. It returns a license request.
-func (s *service) getRequest(c *call) (*response, error) {
+func (s *service) getRequest(c *call, v *fsm.View) (any, error) {
 	id := c.pathNumber("request")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
 	r, refusal := v.LicenseRequest(id)
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
@@ -69,23 +64,23 @@ func (s *service) getRequest(c *call) (*response, error) {
 	if err := c.checkMayReadRequests(v, r.Contract); err != nil {
 		return nil, err
 	}
-	return okResponse(convert.LicenseRequest(r)), nil
+	return convert.LicenseRequest(r), nil
 }
 
 // openRequest handles POST /v1/requests. It opens a license request, which asks the vendor for more licenses or to
 // move licenses between areas.
-func (s *service) openRequest(c *call) (*response, error) {
+func (s *service) openRequest(c *call) (any, error) {
 	command := readNewLicenseRequest(c)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: command}}
 	r, err := s.runLicenseRequestCommand(c, body)
-	if err != nil || c.dryRun {
-		return okResponse(r), err
+	if err != nil {
+		return nil, err
 	}
-	c.responseHeader.Set("Location", "/v1/requests/"+strconv.FormatUint(r.ID, 10))
-	return &response{http.StatusCreated, r}, nil
+	c.created("/v1/requests/" + strconv.FormatUint(r.ID, 10))
+	return r, nil
 }
 
 // readNewLicenseRequest reads a request for seats of a product, or for named users in an area. "from" names another
@@ -117,7 +112,7 @@ func readNewLicenseRequest(c *call) *fsmpb.OpenLicenseRequest {
 
 // closeRequest handles POST /v1/requests/{request}/close. It rejects or withdraws an open license request (rule
 // A7).
-func (s *service) closeRequest(c *call) (*response, error) {
+func (s *service) closeRequest(c *call) (any, error) {
 	id := c.pathNumber("request")
 	command := &fsmpb.CloseLicenseRequest{
 		Id:        id,
@@ -128,8 +123,7 @@ func (s *service) closeRequest(c *call) (*response, error) {
 		return nil, err
 	}
 	body := &fsmpb.Body{Kind: &fsmpb.Body_CloseLicenseRequest{CloseLicenseRequest: command}}
-	r, err := s.runLicenseRequestCommand(c, body)
-	return okResponse(r), err
+	return s.runLicenseRequestCommand(c, body)
 }
 
 // readNote reads the optional note.

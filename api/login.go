@@ -29,7 +29,7 @@ import (
 const recordLoginTimeout = roundtrip.Default
 
 // logIn answers whether a user may log in (rule A8). A denial is a normal response, not an error.
-func (s *service) logIn(c *call) (*response, error) {
+func (s *service) logIn(c *call) (any, error) {
 	name := c.form.Text("name", request.Normalised(plain.CheckLine))
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func (s *service) logIn(c *call) (*response, error) {
 	}
 	login := s.loginStatusOf(v, serial, account)
 	if !login.Allowed {
-		return okResponse(login), nil
+		return login, nil
 	}
 	instance, _ := v.Instance(serial) // the login is allowed, so the instance exists
 	permit, _ := s.buildPermit(c, v, instance, []string{account.Name})
@@ -70,7 +70,7 @@ func (s *service) logIn(c *call) (*response, error) {
 	}
 	login.Account = account.Name
 	s.recordLogin(c.ctx, account)
-	return okResponse(login), nil
+	return login, nil
 }
 
 // loginStatusOf returns whether an account may log in now, and if not, why. The account may be nil.
@@ -115,10 +115,10 @@ func (s *service) recordLogin(ctx context.Context, a *accounts.Account) {
 }
 
 // getPermit returns the signed permit that lets an application work offline (rule I7).
-func (s *service) getPermit(c *call) (*response, error) {
-	v, instance, err := s.lookUpInstance(c)
-	if err != nil {
-		return nil, err
+func (s *service) getPermit(c *call, v *fsm.View) (any, error) {
+	instance, refusal := v.Instance(c.pathNumber("serial"))
+	if refusal != nil {
+		return nil, problems.FromRefusal(refusal)
 	}
 	out := apiv1.Permit{Activate: instance.MustActivate()}
 	var names []string
@@ -137,7 +137,7 @@ func (s *service) getPermit(c *call) (*response, error) {
 		return nil, err
 	}
 	out.Permit = *document
-	return okResponse(out), nil
+	return out, nil
 }
 
 // buildPermit builds a permit for the named accounts. If the caller understands the newer format, the permit also has

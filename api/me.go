@@ -67,21 +67,17 @@ func (c *call) hasClusterWideName(v *fsm.View) bool {
 }
 
 // getMySeats handles GET /v1/me/seats. It lists the caller's own leases and tickets.
-func (s *service) getMySeats(c *call) (*response, error) {
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *service) getMySeats(c *call, v *fsm.View) (any, error) {
 	owns := func(pool string) bool { return c.mayManageOwnSeatsIn(v, pool) }
 	leases, tickets := v.SeatsOf(names.Spellings(c.personName()), owns, maxItemsPerPerson+1)
 	mine := apiv1.MySeats{User: c.personName(), More: max(len(leases), len(tickets)) > maxItemsPerPerson}
 	mine.Leases, _ = buildPage(leases, maxItemsPerPerson, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
 	mine.Tickets, _ = buildPage(tickets, maxItemsPerPerson, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
-	return okResponse(mine), nil
+	return mine, nil
 }
 
 // listMyPools handles GET /v1/me/pools. It lists the pools that the caller may use, and whether a seat is free.
-func (s *service) listMyPools(c *call) (*response, error) {
+func (s *service) listMyPools(c *call) (any, error) {
 	after := c.query.Text("after", signed.CheckName)
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
@@ -100,7 +96,7 @@ func (s *service) listMyPools(c *call) (*response, error) {
 	var page apiv1.MyPoolList
 	alreadyConverted := func(pool apiv1.MyPool) apiv1.MyPool { return pool }
 	page.Pools, page.Next = buildPage(found, limit, alreadyConverted, nameOf)
-	return okResponse(page), nil
+	return page, nil
 }
 
 // usableProductsOfPool lists the products of a pool that the caller may use.
@@ -168,7 +164,7 @@ func (s *service) firstFailedCondition(
 
 // returnMyLease handles DELETE /v1/me/leases/{lease}. It checks in one of the caller's own leases without its
 // handle.
-func (s *service) returnMyLease(c *call) (*response, error) {
+func (s *service) returnMyLease(c *call) (any, error) {
 	id, err := parsePathID(c, "lease")
 	if err != nil {
 		return nil, err
@@ -180,7 +176,7 @@ func (s *service) returnMyLease(c *call) (*response, error) {
 	switch _, refusal := v.Lease(id); {
 	case refusal.GetCode() == string(refusals.LeaseEnded):
 		c.responseHeader.Set("Idempotency-Key", c.requestID) // as in the response to a command that has run
-		return okResponse(apiv1.LeaseEnded{Lease: id, Already: true}), nil
+		return apiv1.LeaseEnded{Lease: id, Already: true}, nil
 	case refusal != nil:
 		return nil, problems.FromRefusal(refusal)
 	}
@@ -200,7 +196,7 @@ func (s *service) returnMyLease(c *call) (*response, error) {
 
 // leaveMyTicket handles DELETE /v1/me/tickets/{ticket}. It cancels one of the caller's own queued requests without
 // its handle.
-func (s *service) leaveMyTicket(c *call) (*response, error) {
+func (s *service) leaveMyTicket(c *call) (any, error) {
 	id, err := parsePathID(c, "ticket")
 	if err != nil {
 		return nil, err
@@ -212,7 +208,7 @@ func (s *service) leaveMyTicket(c *call) (*response, error) {
 	switch _, refusal := v.Ticket(id); {
 	case refusal.GetCode() == string(refusals.TicketGone):
 		c.responseHeader.Set("Idempotency-Key", c.requestID) // as in the response to a command that has run
-		return okResponse(apiv1.TicketLeft{Ticket: id, Already: true}), nil
+		return apiv1.TicketLeft{Ticket: id, Already: true}, nil
 	case refusal != nil:
 		return nil, problems.FromRefusal(refusal)
 	}
@@ -226,7 +222,7 @@ func (s *service) leaveMyTicket(c *call) (*response, error) {
 	}
 	// If the ticket was already gone, the outcome doesn't have its checkout request.
 	alreadyGone := outcome.GetTicket().GetTicket().GetAsk() == nil
-	return okResponse(apiv1.TicketLeft{Ticket: id, Already: alreadyGone}), nil
+	return apiv1.TicketLeft{Ticket: id, Already: alreadyGone}, nil
 }
 
 // actAsOwner checks that a lease or ticket belongs to the caller. It then replaces the caller's

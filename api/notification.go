@@ -20,7 +20,7 @@ import (
 // address).
 
 // listNotices handles GET /v1/notices. It lists notifications, oldest first.
-func (s *service) listNotices(c *call) (*response, error) {
+func (s *service) listNotices(c *call) (any, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
@@ -30,7 +30,7 @@ func (s *service) listNotices(c *call) (*response, error) {
 	var page apiv1.NoticeList
 	found := v.Notices(after, limit+1)
 	page.Notices, page.Next = buildPage(found, limit, convert.Notification, func(x apiv1.Notice) uint64 { return x.ID })
-	return okResponse(page), nil
+	return page, nil
 }
 
 // EncodeNotification encodes a notice in the API's JSON format, for receivers such as webhooks.
@@ -39,7 +39,7 @@ func EncodeNotification(x *notices.Notice) ([]byte, error) {
 }
 
 // testNotice handles POST /v1/notices/test. It sends a test notification to an e-mail address or a webhook.
-func (s *service) testNotice(c *call) (*response, error) {
+func (s *service) testNotice(c *call) (any, error) {
 	command := new(fsmpb.TestNotice)
 	hasAddress := c.form.Has("address")
 	hasWebhook := c.form.Has("webhook")
@@ -58,17 +58,13 @@ func (s *service) testNotice(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(convert.Notification(notices.NoticeFromProto(outcome.GetNotice()))), nil
+	return convert.Notification(notices.NoticeFromProto(outcome.GetNotice())), nil
 }
 
 // getResponsible handles GET /v1/contracts/{id}/responsible. It returns a contract's contact address, which is
 // notified when a limit is reached (rule A6).
-func (s *service) getResponsible(c *call) (*response, error) {
+func (s *service) getResponsible(c *call, v *fsm.View) (any, error) {
 	id := c.PathValue("id")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
 	address, overridden, refusal := v.FindContact(id)
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
@@ -79,11 +75,11 @@ func (s *service) getResponsible(c *call) (*response, error) {
 		Overridden: overridden,
 		Revision:   fsm.AddressRevision(address),
 	}
-	return c.responseWithETag(out.Revision, out), nil
+	return c.withETag(out.Revision, out), nil
 }
 
 // setResponsible handles PUT /v1/contracts/{id}/responsible. It overrides a contract's contact address (rule A6).
-func (s *service) setResponsible(c *call) (*response, error) {
+func (s *service) setResponsible(c *call) (any, error) {
 	id := c.PathValue("id")
 	address := c.form.Text("address", request.Normalised(signed.CheckEmail))
 	if err := c.form.Finish(); err != nil {
@@ -94,25 +90,25 @@ func (s *service) setResponsible(c *call) (*response, error) {
 
 // resetResponsible handles DELETE /v1/contracts/{id}/responsible. It resets the contact address to the one in the
 // signed contract (rule A6).
-func (s *service) resetResponsible(c *call) (*response, error) {
+func (s *service) resetResponsible(c *call) (any, error) {
 	id := c.PathValue("id")
 	return s.runSetContact(c, id, "")
 }
 
 // runSetContact sets a contract's contact address. An empty address restores the one in the signed contract.
-func (s *service) runSetContact(c *call, id, address string) (*response, error) {
+func (s *service) runSetContact(c *call, id, address string) (any, error) {
 	command := &fsmpb.SetResponsible{Contract: id, Address: address}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_SetResponsible{SetResponsible: command}})
 	if err != nil {
 		return nil, err
 	}
 	contact := outcome.GetResponsible()
-	return okResponse(apiv1.Responsible{
+	return apiv1.Responsible{
 		Contract:   contact.GetContract(),
 		Address:    contact.GetAddress(),
 		Overridden: contact.GetOverridden(),
 		Revision:   fsm.AddressRevision(contact.GetAddress()),
-	}), nil
+	}, nil
 }
 
 // deliveryStates maps the values of the "state" parameter to delivery states.
@@ -131,7 +127,7 @@ func checkDeliveryState(field, text string) error {
 
 // listDeliveries handles GET /v1/deliveries. It lists the deliveries of notifications to their recipients, oldest
 // first.
-func (s *service) listDeliveries(c *call) (*response, error) {
+func (s *service) listDeliveries(c *call) (any, error) {
 	page := notices.DeliveryPage{
 		After:  c.query.Number("after", 0, request.MaxID, 0),
 		Notice: c.query.Number("notice", 1, request.MaxID, 0),
@@ -146,35 +142,31 @@ func (s *service) listDeliveries(c *call) (*response, error) {
 	found := v.Deliveries(page, limit+1)
 	toAPI := func(x *notices.Delivery) apiv1.Delivery { return convert.Delivery(x, v) }
 	list.Deliveries, list.Next = buildPage(found, limit, toAPI, func(x apiv1.Delivery) uint64 { return x.ID })
-	return okResponse(list), nil
+	return list, nil
 }
 
 // resendDelivery handles POST /v1/deliveries/{delivery}/resend. It retries a delivery now, even if licet had
 // stopped retrying it.
-func (s *service) resendDelivery(c *call) (*response, error) {
+func (s *service) resendDelivery(c *call) (any, error) {
 	command := &fsmpb.ResendDelivery{Delivery: c.pathNumber("delivery")}
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ResendDelivery{ResendDelivery: command}})
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(convert.Delivery(notices.DeliveryFromProto(outcome.GetDelivery()), s.Node.View())), nil
+	return convert.Delivery(notices.DeliveryFromProto(outcome.GetDelivery()), s.Node.View()), nil
 }
 
 // listWebhooks handles GET /v1/webhooks. It lists the webhooks that receive notifications.
-func (s *service) listWebhooks(c *call) (*response, error) {
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *service) listWebhooks(c *call, v *fsm.View) (any, error) {
 	list := apiv1.WebhookList{Webhooks: []apiv1.Webhook{}}
 	for _, w := range v.Webhooks() {
 		list.Webhooks = append(list.Webhooks, convert.Webhook(w))
 	}
-	return okResponse(list), nil
+	return list, nil
 }
 
 // putWebhook handles PUT /v1/webhooks/{webhook}. It creates or replaces a webhook.
-func (s *service) putWebhook(c *call) (*response, error) {
+func (s *service) putWebhook(c *call) (any, error) {
 	name := c.PathValue("webhook")
 	command := &fsmpb.PutWebhook{
 		Name:  name,
@@ -188,17 +180,17 @@ func (s *service) putWebhook(c *call) (*response, error) {
 }
 
 // deleteWebhook handles DELETE /v1/webhooks/{webhook}. It removes a webhook.
-func (s *service) deleteWebhook(c *call) (*response, error) {
+func (s *service) deleteWebhook(c *call) (any, error) {
 	command := &fsmpb.DeleteWebhook{Name: c.PathValue("webhook")}
 	return s.runWebhookCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{DeleteWebhook: command}})
 }
 
-func (s *service) runWebhookCommand(c *call, body *fsmpb.Body) (*response, error) {
+func (s *service) runWebhookCommand(c *call, body *fsmpb.Body) (any, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(convert.Webhook(notices.WebhookFromProto(outcome.GetWebhook()))), nil
+	return convert.Webhook(notices.WebhookFromProto(outcome.GetWebhook())), nil
 }
 
 // checkWebhookURL accepts only well-formed HTTPS URLs without credentials or a fragment.

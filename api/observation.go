@@ -16,7 +16,7 @@ import (
 
 // observeServer handles POST /v1/observations. It reports the current state of another license server that licet
 // monitors.
-func (s *service) observeServer(c *call) (*response, error) {
+func (s *service) observeServer(c *call) (any, error) {
 	f := c.form
 	observation := apiv1.Observation{
 		Server:   f.Text("server", signed.CheckName),
@@ -49,11 +49,11 @@ func (s *service) observeServer(c *call) (*response, error) {
 		return nil, err
 	}
 	result := outcome.GetObserved()
-	return okResponse(apiv1.Observed{
+	return apiv1.Observed{
 		Stale:   result.GetStale(),
 		Foreign: result.GetForeign(),
 		Ended:   result.GetEnded(),
-	}), nil
+	}, nil
 }
 
 // proposeObservation proposes only what has changed since the last status. If this node was behind, or another observer
@@ -123,7 +123,7 @@ func readObservedLog(f *request.Form) *apiv1.ObservedLog {
 
 // getLogCursor handles GET /v1/observations/{name}/cursor. It returns how far the log of a monitored server has
 // been read (rule O8).
-func (s *service) getLogCursor(c *call) (*response, error) {
+func (s *service) getLogCursor(c *call) (any, error) {
 	server := c.PathValue("name")
 	if err := signed.CheckName("name", server); err != nil {
 		c.query.Reject("name", err.Error())
@@ -132,5 +132,5 @@ func (s *service) getLogCursor(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(apiv1.LogCursor{Cursor: v.LogCursor(server)}), nil
+	return apiv1.LogCursor{Cursor: v.LogCursor(server)}, nil
 }

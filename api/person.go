@@ -46,7 +46,7 @@ import (
 
 // forgetPerson handles POST /v1/people/forget. It erases a person's data from the whole cluster, or from the data
 // of one customer (rule R4).
-func (s *service) forgetPerson(c *call) (*response, error) {
+func (s *service) forgetPerson(c *call) (any, error) {
 	name := c.form.Text("name", request.Normalised(plain.CheckLine))
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -78,7 +78,7 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 	// Earlier backups still have the name. List them, unless the caller lacks the right to read.
 	out.BackupsWithheld = !hasRight(c.principal, roles.MayRead)
 	if out.BackupsWithheld {
-		return okResponse(out), nil
+		return out, nil
 	}
 	for _, backup := range s.viewAfter(c, outcome).BackupsBefore(outcome.GetForgotten().GetRow()) {
 		out.Backups = append(out.Backups, apiv1.TakenBackup{
@@ -87,7 +87,7 @@ func (s *service) forgetPerson(c *call) (*response, error) {
 			Node:  backup.Node,
 		})
 	}
-	return okResponse(out), nil
+	return out, nil
 }
 
 // erasesSamePerson reports whether an earlier command, which may be nil, is about the same customer and person.
@@ -225,14 +225,14 @@ var errDomainBlock = errors.New("name: a block is for one person; to exclude a d
 
 // blockPerson handles POST /v1/people/block. It blocks a person in all pools and instances, or in those of one
 // customer (rule R7).
-func (s *service) blockPerson(c *call) (*response, error) { return s.changeBlock(c, false) }
+func (s *service) blockPerson(c *call) (any, error) { return s.changeBlock(c, false) }
 
 // unblockPerson handles POST /v1/people/unblock. It lifts a person's block, but doesn't give back their tokens,
 // reservations or named-user licenses.
-func (s *service) unblockPerson(c *call) (*response, error) { return s.changeBlock(c, true) }
+func (s *service) unblockPerson(c *call) (any, error) { return s.changeBlock(c, true) }
 
 // changeBlock blocks the person named in the body, or unblocks them if unblock is set.
-func (s *service) changeBlock(c *call, unblock bool) (*response, error) {
+func (s *service) changeBlock(c *call, unblock bool) (any, error) {
 	name := names.Key(c.form.Text("name", request.Normalised(plain.CheckLine)))
 	var startsMs int64
 	if c.query.Values.Has("starts") {
@@ -278,7 +278,7 @@ func (s *service) changeBlock(c *call, unblock bool) (*response, error) {
 		out.Warnings = slices.Concat(namesakes, warnings.OfflineAccess(v, outcome.GetBlock(), out, s.Node.Wall()),
 			warnings.AfterBlock(v, outcome.GetBlock(), name))
 	}
-	return okResponse(out), nil
+	return out, nil
 }
 
 // convertBlockChange converts the result of a block for the API, with names in place of the ids of instances and
@@ -312,7 +312,7 @@ func convertBlockChange(v *fsm.View, name string, change *fsmpb.BlockChanged) ap
 }
 
 // listBlocks handles GET /v1/people/blocked. It lists the people who are or will be blocked, in no particular order.
-func (s *service) listBlocks(c *call) (*response, error) {
+func (s *service) listBlocks(c *call) (any, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
@@ -330,7 +330,7 @@ func (s *service) listBlocks(c *call) (*response, error) {
 	lastKey := func(apiv1.Block) string { return accounts.BlockKey(found[limit-1].Customer, found[limit-1].Hash) }
 	var page apiv1.BlockList
 	page.Blocks, page.Next = buildPage(found, limit, toAPI, lastKey)
-	return okResponse(page), nil
+	return page, nil
 }
 
 // ownerHistory collects from the audit trail which customer owned each pool and instance (rule R4).
@@ -391,7 +391,8 @@ func (s *service) beginPersonSearch(c *call) (done func(), err error) {
 	customer := c.principal.Scope.Customer
 	_, busy := s.personSearches.LoadOrStore(customer, true)
 	if busy && customer != "" {
-		return nil, problems.Newf(apiv1.CodeOverloaded, "This node is already searching for the data of one of your users.").
+		return nil, problems.Newf(apiv1.CodeOverloaded,
+			"This node is already searching for the data of one of your users.").
 			WithNext("Try again when that search has finished, which takes at most a minute.")
 	}
 	return func() { s.personSearches.Delete(customer) }, nil

@@ -38,7 +38,7 @@ import (
 // A vendor's cluster can host several customers. If such a customer asks, the export has only that customer's data.
 
 // showPerson streams everything stored about a person as an apiv1.PersonFile, one record per line.
-func (s *service) showPerson(c *call) (*response, error) {
+func (s *service) showPerson(c *call) (any, error) {
 	name := c.form.Text("name", request.Normalised(plain.CheckLine))
 	if err := c.form.Finish(); err != nil {
 		return nil, err

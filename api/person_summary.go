@@ -34,7 +34,7 @@ type summary struct {
 
 // getPerson handles GET /v1/person. It returns a person's seats, queued requests and recent events, and whether
 // they would get a seat now.
-func (s *service) getPerson(c *call) (*response, error) {
+func (s *service) getPerson(c *call) (any, error) {
 	name := c.query.RequiredText("name", request.Normalised(plain.CheckLine))
 	product := c.query.Text("product", signed.CheckName)
 	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
@@ -67,7 +67,7 @@ func (s *service) getPerson(c *call) (*response, error) {
 	if person.seesOtherPeople {
 		person.addProductNames()
 	}
-	return okResponse(person.PersonSummary), nil
+	return person.PersonSummary, nil
 }
 
 // addBlockedName adds the login or address under which an administrator has blocked the person, or will.

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"net/http"
 	"reflect"
 	"slices"
 	"weak"
@@ -25,7 +24,7 @@ import (
 )
 
 // listPools handles GET /v1/pools. It lists pools, sorted by name.
-func (s *service) listPools(c *call) (*response, error) {
+func (s *service) listPools(c *call) (any, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Text("after", signed.CheckName)
 	limit := c.query.PageSize()
@@ -46,7 +45,7 @@ func (s *service) listPools(c *call) (*response, error) {
 	var page apiv1.PoolList
 	cursorOf := func(x apiv1.Pool) string { return x.Definition.Name }
 	page.Pools, page.Next = buildPage(found, limit, convert.PoolStatus, cursorOf)
-	return okResponse(page), nil
+	return page, nil
 }
 
 // lookUpPool looks up the pool named in the path.
@@ -64,13 +63,10 @@ func (s *service) lookUpPool(c *call) (*fsm.View, seats.PoolStatus, error) {
 }
 
 // getPool handles GET /v1/pools/{pool}. It returns a pool and its current usage.
-func (s *service) getPool(c *call) (*response, error) {
+func (s *service) getPool(c *call, v *fsm.View) (any, error) {
 	name := c.PathValue("pool")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
 	var encoded *cachedPool
+	var err error
 	if spent := s.Node.SpentStandby(); len(spent) > 0 {
 		// The cache follows only the cluster's state, in which these seats may still be ready.
 		encoded, err = s.encodePool(c, v, name, spent)
@@ -82,7 +78,7 @@ func (s *service) getPool(c *call) (*response, error) {
 		return nil, err
 	}
 	c.responseHeader.Set("Etag", encoded.etag)
-	return okResponse(encoded.body), nil
+	return encoded.body, nil
 }
 
 // encodePool builds the response about a pool. spent lists the standby leases that this node can't grant.
@@ -98,9 +94,7 @@ func (s *service) encodePool(c *call, v *fsm.View, name string, spent []uint64) 
 	if !hasRight(c.principal, roles.MayReadUse) {
 		hidePeople(&pool.Definition)
 	}
-	resp := okResponse(pool)
-	s.replaceContractKeysWithNames(c, resp)
-	text, err := encodeJSON(resp.body)
+	text, err := encodeJSON(s.withContractNames(c, pool))
 	return &cachedPool{etag: etag(status.Revision), body: encodedBody{"application/json", text}}, err
 }
 
@@ -127,22 +121,18 @@ func hidePeople(definition *apiv1.PoolDefinition) {
 }
 
 // createPool handles POST /v1/pools. It creates a pool.
-func (s *service) createPool(c *call) (*response, error) {
+func (s *service) createPool(c *call) (any, error) {
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Create: true}
 	c.form.FillMessage(noun.PoolDefinitionFields, command.Pool)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	resp, err := s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
+	change, err := s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
 	if err != nil {
 		return nil, s.explainTakenPoolName(c, command.Pool.Name, err)
 	}
-	if c.dryRun {
-		return resp, nil
-	}
-	c.responseHeader.Set("Location", "/v1/pools/"+command.Pool.Name)
-	resp.status = http.StatusCreated
-	return resp, nil
+	c.created("/v1/pools/" + command.Pool.Name)
+	return change, nil
 }
 
 // explainTakenPoolName improves the error of creating a pool in a cluster that hosts several customers. If a customer
@@ -160,7 +150,7 @@ func (s *service) explainTakenPoolName(c *call, name string, err error) error {
 }
 
 // replacePool handles PUT /v1/pools/{pool}. It replaces the definition of a pool.
-func (s *service) replacePool(c *call) (*response, error) {
+func (s *service) replacePool(c *call) (any, error) {
 	name := c.PathValue("pool")
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Expected: c.expectedRevision}
 	c.form.FillMessage(noun.PoolDefinitionFields, command.Pool)
@@ -179,19 +169,19 @@ func (s *service) replacePool(c *call) (*response, error) {
 
 // activatePool handles POST /v1/pools/{pool}/activate. It activates a pool, so that it starts granting seats (rule
 // P6).
-func (s *service) activatePool(c *call) (*response, error) { return s.setPoolActive(c, true) }
+func (s *service) activatePool(c *call) (any, error) { return s.setPoolActive(c, true) }
 
 // deactivatePool handles POST /v1/pools/{pool}/deactivate. It deactivates a pool, so that it stops granting and
 // offering seats (rule P6).
-func (s *service) deactivatePool(c *call) (*response, error) { return s.setPoolActive(c, false) }
+func (s *service) deactivatePool(c *call) (any, error) { return s.setPoolActive(c, false) }
 
-func (s *service) setPoolActive(c *call, active bool) (*response, error) {
+func (s *service) setPoolActive(c *call, active bool) (any, error) {
 	command := &fsmpb.ActivatePool{Pool: c.PathValue("pool"), Active: active}
 	return s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: command}})
 }
 
 // deletePool handles DELETE /v1/pools/{pool}. It deletes a pool.
-func (s *service) deletePool(c *call) (*response, error) {
+func (s *service) deletePool(c *call) (any, error) {
 	force := c.query.Bool("force")
 	if err := c.query.Err(); err != nil {
 		return nil, err
@@ -204,7 +194,7 @@ func (s *service) deletePool(c *call) (*response, error) {
 }
 
 // changePool runs a command that changes a pool, and builds the response.
-func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
+func (s *service) changePool(c *call, body *fsmpb.Body) (any, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -222,7 +212,7 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (*response, error) {
 		s.reviewDefinition(c, s.viewWithChange(c, body, outcome), put, outcome, &change)
 	}
 	change.Losses = s.previewLosses(c, body)
-	return okResponse(change), nil
+	return change, nil
 }
 
 // convertPoolChange converts the result of a command about a pool.
@@ -254,7 +244,7 @@ func (s *service) reviewDefinition(
 }
 
 // applyPools handles POST /v1/pool-changes. It creates or replaces several pools in one step.
-func (s *service) applyPools(c *call) (*response, error) {
+func (s *service) applyPools(c *call) (any, error) {
 	puts := readPoolBatch(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -286,7 +276,7 @@ func (s *service) applyPools(c *call) (*response, error) {
 			result.Losses = append(result.Losses, loss)
 		}
 	}
-	return okResponse(result), nil
+	return result, nil
 }
 
 // readPoolBatch reads the pools' definitions, each with the revision that it expects to replace.
@@ -426,7 +416,7 @@ func (s *service) viewForPoolChoice(c *call, vendor string) (*fsm.View, error) {
 }
 
 // explainPoolChoice shows the response of each pool that licet would try.
-func (s *service) explainPoolChoice(c *call, v *fsm.View, checkout *fsmpb.Checkout) (*response, error) {
+func (s *service) explainPoolChoice(c *call, v *fsm.View, checkout *fsmpb.Checkout) (any, error) {
 	list, refusal := v.ExplainChoice(checkout, c.actor, s.Node.Wall().UnixMilli())
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
@@ -445,7 +435,7 @@ func (s *service) explainPoolChoice(c *call, v *fsm.View, checkout *fsmpb.Checko
 			out.Conditions = explanation.Conditions
 		}
 	}
-	return okResponse(out), nil
+	return out, nil
 }
 
 // previewLosses returns the seats that pools would lose through a new contract or pool definition. It includes
@@ -480,7 +470,7 @@ func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLos
 }
 
 // moveSeats handles POST /v1/seat-moves. It moves seats of a product between pools of one contract.
-func (s *service) moveSeats(c *call) (*response, error) {
+func (s *service) moveSeats(c *call) (any, error) {
 	command := &fsmpb.MoveSeats{Product: c.form.Text("product", signed.CheckName)}
 	c.form.Array("moves", seats.MaxMoves, func(path string, value any) {
 		c.form.ParseObject("moves", path, value, func(f *request.Form) {
@@ -508,5 +498,5 @@ func (s *service) moveSeats(c *call) (*response, error) {
 		changed.Pools = append(changed.Pools, convert.Pool(item.GetPool().GetPool(), item.GetPool().GetUse()))
 		changed.Warnings = append(changed.Warnings, warnings.FollowingEnded(nil, item)...)
 	}
-	return okResponse(changed), nil
+	return changed, nil
 }

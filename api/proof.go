@@ -23,31 +23,31 @@ import (
 //   - a proof, if the caller asked for one (rule C6).
 //
 // A dry run grants nothing, so it gets only the validity.
-func (s *service) withProof(c *call, resp *response, outcome *fsmpb.Outcome) (*response, error) {
+func (s *service) withProof(c *call, body any, outcome *fsmpb.Outcome) (any, error) {
 	// Wait for a view that includes this write only for a proof or the vendor's values. The validity may come
 	// from an older view, because every renewal sends it again.
 	v := s.Node.View()
-	if !c.dryRun && (c.wantsProof && !provesRenewal(v, resp, outcome) || outcome.GetLease().GetHasValues()) {
+	if !c.dryRun && (c.wantsProof && !provesRenewal(v, body, outcome) || outcome.GetLease().GetHasValues()) {
 		var err error
 		if v, err = s.viewAt(c.ctx, outcome.Index); err != nil {
 			return nil, missingProofProblem(outcome, err)
 		}
 	}
-	resp.body = withValidity(v, resp.body, outcome.GetLease().GetLease())
+	body = withValidity(v, body, outcome.GetLease().GetLease())
 	if c.dryRun {
-		return resp, nil
+		return body, nil
 	}
-	resp.body = withVendorValuesAndHash(c, v, resp.body, outcome.GetLease())
+	body = withVendorValuesAndHash(c, v, body, outcome.GetLease())
 	if !c.wantsProof {
-		return resp, nil
+		return body, nil
 	}
-	return s.encodeWithProof(c, v, resp, outcome)
+	return s.encodeWithProof(c, v, body, outcome)
 }
 
 // provesRenewal reports whether a response is a renewal that an older view can prove. A node that is catching up over
 // a slow line must not let its site's leases expire.
-func provesRenewal(v *fsm.View, resp *response, outcome *fsmpb.Outcome) bool {
-	if _, isRenewal := resp.body.(apiv1.Renewed); !isRenewal {
+func provesRenewal(v *fsm.View, body any, outcome *fsmpb.Outcome) bool {
+	if _, isRenewal := body.(apiv1.Renewed); !isRenewal {
 		return false
 	}
 	_, chain := v.BindingAndChain(v.ProvingContract(outcome))
@@ -55,8 +55,8 @@ func provesRenewal(v *fsm.View, resp *response, outcome *fsmpb.Outcome) bool {
 }
 
 // encodeWithProof encodes a response's body, and puts the proof of exactly those bytes into a header.
-func (s *service) encodeWithProof(c *call, v *fsm.View, resp *response, outcome *fsmpb.Outcome) (*response, error) {
-	text, err := encodeJSON(resp.body)
+func (s *service) encodeWithProof(c *call, v *fsm.View, body any, outcome *fsmpb.Outcome) (any, error) {
+	text, err := encodeJSON(body)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (s *service) encodeWithProof(c *call, v *fsm.View, resp *response, outcome 
 	if proof != "" {
 		c.responseHeader.Set("Licet-Proof", proof)
 	}
-	return &response{resp.status, encodedBody{"application/json", text}}, nil
+	return encodedBody{"application/json", text}, nil
 }
 
 // withVendorValuesAndHash adds the vendor's values to a body. It also sets Asked to the hash of the request, so that

@@ -19,7 +19,7 @@ import (
 
 // listTickets handles GET /v1/pools/{pool}/tickets. It lists the tickets of a pool in queue order, including
 // tickets that have an offer.
-func (s *service) listTickets(c *call) (*response, error) {
+func (s *service) listTickets(c *call) (any, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
 	v, pool, err := s.lookUpPool(c)
@@ -32,11 +32,11 @@ func (s *service) listTickets(c *call) (*response, error) {
 	// A ticket with a priority (HeadStart) counts as if it had been queued that many seconds earlier.
 	queuedAt := func(x apiv1.Ticket) time.Time { return x.Since.Add(-time.Duration(x.HeadStart) * time.Second) }
 	slices.SortStableFunc(page.Tickets, func(a, b apiv1.Ticket) int { return queuedAt(a).Compare(queuedAt(b)) })
-	return okResponse(page), nil
+	return page, nil
 }
 
 // getTicket handles GET /v1/tickets/{ticket}. It returns a ticket, or waits until it changes (rule Q3).
-func (s *service) getTicket(c *call) (*response, error) {
+func (s *service) getTicket(c *call) (any, error) {
 	c.recordHandleFault()
 	wait := c.query.Seconds("wait", 0, 0)
 	if err := c.query.Err(); err != nil {
@@ -69,7 +69,7 @@ func (s *service) getTicket(c *call) (*response, error) {
 		ticket.Project = ""
 		ticket.Job = ""
 	}
-	return okResponse(ticket), nil
+	return ticket, nil
 }
 
 // minPositionWait is the minimum wait before a request returns only because its ticket moved up.
@@ -134,19 +134,19 @@ func (s *service) awaitTicketChange(
 
 // keepTicket handles POST /v1/tickets/{ticket}/keep. It keeps a ticket alive, so that it stays in the queue (rule
 // Q3).
-func (s *service) keepTicket(c *call) (*response, error) {
+func (s *service) keepTicket(c *call) (any, error) {
 	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: id, Holder: holder}}}
 	})
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(convert.Ticket(outcome.GetTicket())), nil
+	return convert.Ticket(outcome.GetTicket()), nil
 }
 
 // claimOffer handles POST /v1/tickets/{ticket}/claim. It claims the seats that are offered to a ticket, which
 // creates a lease (rule Q2).
-func (s *service) claimOffer(c *call) (*response, error) {
+func (s *service) claimOffer(c *call) (any, error) {
 	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: id, Holder: holder}}}
 	})
@@ -160,12 +160,14 @@ func (s *service) claimOffer(c *call) (*response, error) {
 	if err := s.addResourceValues(c, outcome.Index, &lease); err != nil {
 		return nil, err
 	}
-	return s.withProof(c, c.checkoutResponse(apiv1.CheckoutDone{Lease: &lease}), outcome)
+	result := apiv1.CheckoutDone{Lease: &lease}
+	c.setCheckoutStatus(result)
+	return s.withProof(c, result, outcome)
 }
 
 // leaveQueue handles POST /v1/tickets/{ticket}/leave. It cancels a queued request, or declines its offer (rule
 // Q2).
-func (s *service) leaveQueue(c *call) (*response, error) {
+func (s *service) leaveQueue(c *call) (any, error) {
 	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: id, Holder: holder}}}
 	})
@@ -174,7 +176,7 @@ func (s *service) leaveQueue(c *call) (*response, error) {
 	}
 	// If the ticket was already gone, the outcome doesn't have its checkout request (Ask).
 	ticket := outcome.GetTicket().GetTicket()
-	return okResponse(apiv1.TicketLeft{Ticket: ticket.GetId(), Already: ticket.GetAsk() == nil}), nil
+	return apiv1.TicketLeft{Ticket: ticket.GetId(), Already: ticket.GetAsk() == nil}, nil
 }
 
 // runTicketCommand runs a command on the ticket in the path, using the handle in the body.

@@ -28,7 +28,7 @@ import (
 const reportChunkSize = 500
 
 // getReport handles GET /v1/reports/{report}. It generates a report from this node's audit trail.
-func (s *service) getReport(c *call) (*response, error) {
+func (s *service) getReport(c *call) (any, error) {
 	question := c.readReportQuestion()
 	v, err := s.readView(c)
 	if err != nil {

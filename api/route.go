@@ -76,7 +76,33 @@ type route struct {
 	streams bool
 	// whileDraining means that the route is still served when the node is about to stop.
 	whileDraining bool
-	handle        func(*service, *call) (*response, error)
+	// handle is a handlerFunc or a viewHandlerFunc. newRouter derives serve from it.
+	handle any
+	serve  handlerFunc
+}
+
+type (
+	// handlerFunc returns the body of a successful response: a value for JSON, an encodedBody, a streamedBody, or nil
+	// for the status 204.
+	handlerFunc = func(*service, *call) (any, error)
+	// viewHandlerFunc also gets the result of readView. A handler with query parameters calls readView itself, so that
+	// it reports their faults before it waits for the leader.
+	viewHandlerFunc = func(*service, *call, *fsm.View) (any, error)
+)
+
+// withView calls readView for a route's handler, if it takes a view.
+func withView(rt *route) handlerFunc {
+	handle, takesView := rt.handle.(viewHandlerFunc)
+	if !takesView {
+		return rt.handle.(handlerFunc)
+	}
+	return func(s *service, c *call) (any, error) {
+		v, err := s.readView(c)
+		if err != nil {
+			return nil, err
+		}
+		return handle(s, c, v)
+	}
 }
 
 // metricsPath is the only path that a metrics token may read.
@@ -90,7 +116,7 @@ func (s *service) newRouter(table []route) http.Handler {
 	for i := range table {
 		rt := &table[i]
 		rt.name = rt.method + " " + rt.path
-		rt.handle = withPathChecks(rt)
+		rt.serve = withPathChecks(rt, withView(rt))
 		if methods[rt.path] == nil {
 			methods[rt.path] = make(map[string]*route)
 		}
@@ -206,19 +232,21 @@ type call struct {
 	seenIndex      uint64
 	consistency    ReadConsistency
 	responseHeader *headerWriter
+	// status is that of a successful response with a body.
+	status int
 	// exchange is the request's http.ResponseWriter.
 	exchange *exchange
 	// trustedVendorKeys are the vendor keys that a checkout names beside its pool.
 	trustedVendorKeys []string
 }
 
-// response is a successful response. A nil body means status 204.
-type response struct {
-	status int
-	body   any
+// created answers with the status 201 and the new object's path, unless the request is a dry run.
+func (c *call) created(path string) {
+	if !c.dryRun {
+		c.status = http.StatusCreated
+		c.responseHeader.Set("Location", path)
+	}
 }
-
-func okResponse(body any) *response { return &response{http.StatusOK, body} }
 
 // extendWriteDeadline sets the write deadline to d from now. The server's own timeout only suits requests that
 // don't wait.
@@ -259,6 +287,7 @@ func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 		Request:         r,
 		ctx:             ctx,
 		responseHeader:  &w.header,
+		status:          http.StatusOK,
 		exchange:        w,
 		isPersonalRoute: rt.personal,
 		requiredRight:   rt.right,
@@ -268,17 +297,17 @@ func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 			s.customerRequests.Release(c.quotaOwner())
 		}
 	}()
-	resp, err := s.admitAndHandle(c, rt)
+	body, err := s.admitAndHandle(c, rt)
 	if err != nil {
 		s.writeProblem(w, r, err)
 		return
 	}
-	s.writeResponse(w, r, resp)
+	s.writeResponse(w, r, c.status, body)
 }
 
 // admitAndHandle calls the handler if the request passes its checks. It releases the body's memory budget before the
 // response is sent, because a slow reader can delay the sending.
-func (s *service) admitAndHandle(c *call, rt *route) (*response, error) {
+func (s *service) admitAndHandle(c *call, rt *route) (any, error) {
 	defer s.releaseBodyBudgets(c)
 	if err := s.admitRequest(c, rt); err != nil {
 		return nil, err
@@ -290,9 +319,8 @@ func (s *service) admitAndHandle(c *call, rt *route) (*response, error) {
 	if err := s.resolveContractInURL(c, rt); err != nil {
 		return nil, err
 	}
-	resp, err := rt.handle(s, c)
-	s.replaceContractKeysWithNames(c, resp)
-	return resp, err
+	body, err := rt.serve(s, c)
+	return s.withContractNames(c, body), err
 }
 
 // admitRequest authenticates and validates a request for its route, and fills in c. The cheapest checks

@@ -18,8 +18,8 @@ import (
 )
 
 // scimHandler adapts a handler from package scim to a route handler.
-func scimHandler(handle func(*scim.Request) (*scim.Response, error)) func(*service, *call) (*response, error) {
-	return func(s *service, c *call) (*response, error) {
+func scimHandler(handle func(*scim.Request) (*scim.Response, error)) handlerFunc {
+	return func(s *service, c *call) (any, error) {
 		result, err := handle(&scim.Request{
 			Cluster:   scimCluster{s, c},
 			Context:   c.ctx,
@@ -36,7 +36,8 @@ func scimHandler(handle func(*scim.Request) (*scim.Response, error)) func(*servi
 		if result.Location != "" {
 			c.responseHeader.Set("Location", result.Location)
 		}
-		return &response{result.Status, result.Body}, nil
+		c.status = result.Status
+		return result.Body, nil
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"errors"
-	"net/http"
 	"slices"
 	"strconv"
 	"strings"
@@ -29,7 +28,7 @@ import (
 )
 
 // listTokens handles GET /v1/tokens. It lists API tokens, sorted by id.
-func (s *service) listTokens(c *call) (*response, error) {
+func (s *service) listTokens(c *call) (any, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
 	fetch := (*fsm.View).Tokens
@@ -44,16 +43,12 @@ func (s *service) listTokens(c *call) (*response, error) {
 	found := fetch(v, after, limit+1) // the extra token shows whether there is another page
 	toAPI := func(x *tokens.Token) apiv1.Token { return s.tokenWithCounts(v, x) }
 	page.Tokens, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Token) uint64 { return x.ID })
-	return okResponse(page), nil
+	return page, nil
 }
 
 // getToken handles GET /v1/tokens/{token}. It returns a token, without its secret.
-func (s *service) getToken(c *call) (*response, error) {
+func (s *service) getToken(c *call, v *fsm.View) (any, error) {
 	id := c.pathNumber("token")
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
 	token, refusal := v.FindToken(id)
 	// This check comes first, so that a customer can't tell another customer's token from a missing one.
 	belongsToCustomer := token != nil && token.Scope.Customer == c.customer
@@ -63,15 +58,11 @@ func (s *service) getToken(c *call) (*response, error) {
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
-	return c.responseWithETag(token.Revision(), s.tokenWithCounts(v, token)), nil
+	return c.withETag(token.Revision(), s.tokenWithCounts(v, token)), nil
 }
 
 // getPrincipal handles GET /v1/tokens/self. It returns the caller's identity, role and scope.
-func (s *service) getPrincipal(c *call) (*response, error) {
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *service) getPrincipal(c *call, v *fsm.View) (any, error) {
 	caller := c.principal
 	out := apiv1.Principal{
 		Kind:     apiv1.PrincipalKind(caller.Kind),
@@ -101,11 +92,11 @@ func (s *service) getPrincipal(c *call) (*response, error) {
 			out.Token = &token
 		}
 	}
-	return okResponse(out), nil
+	return out, nil
 }
 
 // revokeToken handles DELETE /v1/tokens/{token}. It revokes a token.
-func (s *service) revokeToken(c *call) (*response, error) {
+func (s *service) revokeToken(c *call) (any, error) {
 	id := c.pathNumber("token")
 	body := &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: id}}}
 	outcome, err := s.runCommand(c, body)
@@ -119,12 +110,12 @@ func (s *service) revokeToken(c *call) (*response, error) {
 		out.Made = append(out.Made, apiv1.MadeToken{ID: created.ID, Name: created.Name, Role: string(created.Role)})
 	}
 	out.Warnings = warnings.AfterRevokeToken(c.principal, c.actor, out)
-	return okResponse(out), nil
+	return out, nil
 }
 
 // limitToken handles PATCH /v1/tokens/{token}. It changes the pools or limits of a client token, without changing
 // its secret.
-func (s *service) limitToken(c *call) (*response, error) {
+func (s *service) limitToken(c *call) (any, error) {
 	id := c.pathNumber("token")
 	command := &fsmpb.LimitToken{
 		Token:      id,
@@ -148,7 +139,7 @@ func (s *service) limitToken(c *call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(s.tokenWithCounts(s.Node.View(), tokens.TokenFromProto(outcome.GetToken()))), nil
+	return s.tokenWithCounts(s.Node.View(), tokens.TokenFromProto(outcome.GetToken())), nil
 }
 
 // convertToken converts a token for the API, without its secret or hash.
@@ -199,7 +190,7 @@ func (s *service) tokenWithCounts(v *fsm.View, x *tokens.Token) apiv1.Token {
 const defaultBootstrapName = "bootstrap"
 
 // createToken handles POST /v1/tokens. It creates an API token.
-func (s *service) createToken(c *call) (*response, error) {
+func (s *service) createToken(c *call) (any, error) {
 	command := readNewToken(c.form)
 	asKey := c.form.Bool("license_key")
 	if asKey && roles.Role(command.Role) != roles.Client {
@@ -218,14 +209,12 @@ func (s *service) createToken(c *call) (*response, error) {
 	if err := s.bindTokenToVendor(c, command); err != nil {
 		return nil, err
 	}
-	resp, err := s.commitNewToken(c, command, asKey)
+	token, err := s.commitNewToken(c, command, asKey)
 	if err != nil {
 		return nil, err
 	}
-	editBody(resp, func(token *apiv1.Token) {
-		token.Warnings = warnings.AfterCreateToken(s.Node.View(), c.principal, *token, command.ExpiryMs != requestedMs)
-	})
-	return resp, nil
+	token.Warnings = warnings.AfterCreateToken(s.Node.View(), c.principal, token, command.ExpiryMs != requestedMs)
+	return token, nil
 }
 
 // readNewToken reads the fields of a new token. The form collects the faults of invalid fields.
@@ -285,7 +274,7 @@ func (c *call) completeAndCheckTokenScope(command *fsmpb.CreateToken) error {
 }
 
 // bootstrapTokens handles POST /v1/tokens/bootstrap. It creates the first operator token.
-func (s *service) bootstrapTokens(c *call) (*response, error) {
+func (s *service) bootstrapTokens(c *call) (any, error) {
 	command := &fsmpb.CreateToken{Name: defaultBootstrapName, Role: string(roles.Operator), Bootstrap: true}
 	if c.form.Has("name") {
 		command.Name = c.form.Text("name", signed.CheckName)
@@ -299,11 +288,28 @@ func (s *service) bootstrapTokens(c *call) (*response, error) {
 // commitNewToken gives a validated token its secret, and stores the token. Only the caller learns the secret, and the
 // state keeps its hash. The secret is derived from the caller and the request id, so that a retry through any node
 // returns the same one (rule E1).
-func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken, asKey bool) (*response, error) {
+func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken, asKey bool) (token apiv1.Token, err error) {
 	secret, err := s.Node.TokenSecret(c.actor, c.requestID)
 	if err != nil {
-		return nil, err
+		return token, err
 	}
+	secret = giveSecret(command, secret, asKey)
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
+	if err != nil {
+		return token, err
+	}
+	token = s.convertToken(tokens.TokenFromProto(outcome.GetToken()))
+	if token.Person == "" && !c.dryRun {
+		token.Token = connection.TokenText(token.ID, secret)
+		token.LicenseKey = connection.LicenseKey(token.Token)
+	}
+	c.created("/v1/tokens/" + strconv.FormatUint(token.ID, 10))
+	return token, nil
+}
+
+// giveSecret puts the hash of a secret into a new token. It returns the secret, in the form for a license key if asKey
+// is set.
+func giveSecret(command *fsmpb.CreateToken, secret []byte, asKey bool) []byte {
 	if asKey {
 		secret = connection.KeySecret(secret)
 	}
@@ -312,20 +318,7 @@ func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken, asKey bool
 		hash := sha256.Sum256(secret)
 		command.Hash = hash[:]
 	}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
-	if err != nil {
-		return nil, err
-	}
-	token := s.convertToken(tokens.TokenFromProto(outcome.GetToken()))
-	if c.dryRun {
-		return okResponse(token), nil
-	}
-	if token.Person == "" {
-		token.Token = connection.TokenText(token.ID, secret)
-		token.LicenseKey = connection.LicenseKey(token.Token)
-	}
-	c.responseHeader.Set("Location", "/v1/tokens/"+strconv.FormatUint(token.ID, 10))
-	return &response{http.StatusCreated, token}, nil
+	return secret
 }
 
 // readTokenLimit reads a client token's limit on leases or tickets. 0 means no limit.

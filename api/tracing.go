@@ -135,7 +135,7 @@ const (
 var profileNames = []string{cpuProfile, "allocs", "goroutine", "heap"}
 
 // getProfile returns a profile of the process in pprof format.
-func (s *service) getProfile(c *call) (*response, error) {
+func (s *service) getProfile(c *call) (any, error) {
 	if !s.Profiling {
 		return nil, problems.Newf(apiv1.CodeProfilingOff, "Profiling is turned off on node %s.", s.Node.ID())
 	}
@@ -165,7 +165,7 @@ func (s *service) getProfile(c *call) (*response, error) {
 	} else if err := pprof.Lookup(name).WriteTo(&text, 0); err != nil {
 		return nil, err
 	}
-	return okResponse(encodedBody{"application/octet-stream", text.Bytes()}), nil
+	return encodedBody{"application/octet-stream", text.Bytes()}, nil
 }
 
 // profileBusyProblem returns the problem for a second concurrent profile. A process can take only one at a

@@ -32,7 +32,7 @@ const (
 )
 
 // getUsage handles GET /v1/pools/{pool}/usage. It returns a pool's peak usage and denials for each hour.
-func (s *service) getUsage(c *call) (*response, error) {
+func (s *service) getUsage(c *call) (any, error) {
 	product := c.query.Text("product", signed.CheckName) // "" means all products
 	from, to := s.readHourRange(c.query)
 	v, pool, err := s.lookUpPool(c)
@@ -56,7 +56,7 @@ func (s *service) getUsage(c *call) (*response, error) {
 		out.KeptFrom = convert.OptionalTime(oldestKeptHour * hourMs)
 	}
 	out.Hours = hourlyUsage(v, pool, product, from, min(to, currentHour+1))
-	return okResponse(out), nil
+	return out, nil
 }
 
 // readHourRange reads the requested range, in hours since the Unix epoch. It includes from and excludes to.
@@ -166,7 +166,7 @@ func usedNow(pool seats.PoolStatus, product string) uint64 {
 const monthLayout = "2006-01"
 
 // getContractUsage returns a contract's use in one month, with a signed copy for billing.
-func (s *service) getContractUsage(c *call) (*response, error) {
+func (s *service) getContractUsage(c *call) (any, error) {
 	from, until := s.readMeteredMonth(c)
 	id := c.PathValue("id")
 	v, err := s.readView(c)
@@ -211,7 +211,7 @@ func (s *service) getContractUsage(c *call) (*response, error) {
 	if err == nil && report.DetailedFrom != nil {
 		out.FullDocument, err = s.Node.Sign(v, report.Sign)
 	}
-	return okResponse(out), err
+	return out, err
 }
 
 // readMeteredMonth returns the requested month, cut to the period between the start of metering and
@@ -313,7 +313,7 @@ func (noopMeter) Refused(string)                    {}
 func (noopMeter) Text() ([]byte, error)             { return nil, nil }
 
 // getMetrics serves a scrape. Only a few may run at once, because each one reads all pools.
-func (s *service) getMetrics(*call) (*response, error) {
+func (s *service) getMetrics(*call) (any, error) {
 	select {
 	case s.scrapeSlots <- struct{}{}:
 		defer func() { <-s.scrapeSlots }()
@@ -326,28 +326,24 @@ func (s *service) getMetrics(*call) (*response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(encodedBody{"text/plain; version=0.0.4; charset=utf-8", text}), nil
+	return encodedBody{"text/plain; version=0.0.4; charset=utf-8", text}, nil
 }
 
 // This part serves the prices of products, which reports use to calculate costs. A price is stored under the
 // product's key, which is its name with the vendor as a prefix.
 
 // listPrices handles GET /v1/prices. It lists the annual price per seat of each product.
-func (s *service) listPrices(c *call) (*response, error) {
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *service) listPrices(c *call, v *fsm.View) (any, error) {
 	list := apiv1.PriceList{Prices: []apiv1.Price{}}
 	for _, x := range v.Prices() {
 		list.Prices = append(list.Prices, convert.Price(v, x.Name, x.N))
 	}
-	return okResponse(list), nil
+	return list, nil
 }
 
 // putPrice handles PUT /v1/prices/{product}. It sets the annual price per seat of a product, which reports use to
 // calculate costs.
-func (s *service) putPrice(c *call) (*response, error) {
+func (s *service) putPrice(c *call) (any, error) {
 	if !c.form.Has("cents") {
 		c.form.Rejectf("cents", "cents: the value is missing")
 	}
@@ -381,7 +377,7 @@ func (s *service) putPrice(c *call) (*response, error) {
 	if _, err := s.runCommand(c, body); err != nil {
 		return nil, err
 	}
-	return okResponse(convert.Price(v, key, cents)), nil
+	return convert.Price(v, key, cents), nil
 }
 
 // resolveProductKey returns the key of a vendor's product. vendor may be empty if only one vendor has such a product.

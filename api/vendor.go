@@ -20,20 +20,16 @@ import (
 const maxKeyTextBytes = 16 << 10
 
 // listVendors handles GET /v1/vendors. It lists the vendors, including removed ones.
-func (s *service) listVendors(c *call) (*response, error) {
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *service) listVendors(c *call, v *fsm.View) (any, error) {
 	list := apiv1.VendorList{Vendors: []apiv1.Vendor{}}
 	for _, x := range v.Vendors(c.principal) {
 		list.Vendors = append(list.Vendors, convert.Vendor(x.VendorStatus))
 	}
-	return okResponse(list), nil
+	return list, nil
 }
 
 // admitVendor handles POST /v1/vendors. It adds a vendor with its public keys (rule V1).
-func (s *service) admitVendor(c *call) (*response, error) {
+func (s *service) admitVendor(c *call) (any, error) {
 	command := &fsmpb.AdmitVendor{Name: c.form.Text("name", signed.CheckName)}
 	if text := c.form.TextUpTo("keys", maxKeyTextBytes); len(c.form.Faults) == 0 {
 		keys, err := keyfile.Parse([]byte(text))
@@ -48,18 +44,18 @@ func (s *service) admitVendor(c *call) (*response, error) {
 }
 
 // renameVendor handles PATCH /v1/vendors/{vendor}. It gives a name to the cluster's unnamed first vendor.
-func (s *service) renameVendor(c *call) (*response, error) {
+func (s *service) renameVendor(c *call) (any, error) {
 	command := &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.Text("name", signed.CheckName)}
 	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RenameVendor{RenameVendor: command}})
 }
 
 // removeVendor handles DELETE /v1/vendors/{vendor}. It removes a vendor that has no pools or instances (rule V3).
-func (s *service) removeVendor(c *call) (*response, error) {
+func (s *service) removeVendor(c *call) (any, error) {
 	command := &fsmpb.RemoveVendor{Name: c.PathValue("vendor")}
 	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RemoveVendor{RemoveVendor: command}})
 }
 
-func (s *service) runVendorCommand(c *call, body *fsmpb.Body) (*response, error) {
+func (s *service) runVendorCommand(c *call, body *fsmpb.Body) (any, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -67,7 +63,7 @@ func (s *service) runVendorCommand(c *call, body *fsmpb.Body) (*response, error)
 	if err != nil {
 		return nil, err
 	}
-	return okResponse(convert.Vendor(outcome.GetVendor())), nil
+	return convert.Vendor(outcome.GetVendor()), nil
 }
 
 // bindTokenToVendor limits a new token with the role vendor to one vendor. It replaces the vendor's name in the
@@ -113,18 +109,14 @@ func (s *service) withUnknownKeyAdvice(err error) error {
 // or revoke them.
 
 // listVendorKeys handles GET /v1/vendor-keys. It lists the active and revoked keys of vendors, highest rank first.
-func (s *service) listVendorKeys(c *call) (*response, error) {
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
+func (s *service) listVendorKeys(c *call, v *fsm.View) (any, error) {
 	keys, err := convert.VendorKeys(v, c.principal)
-	return okResponse(apiv1.VendorKeyList{VendorKeys: keys}), err
+	return apiv1.VendorKeyList{VendorKeys: keys}, err
 }
 
 // changeVendorKeys handles POST /v1/vendor-keys. It applies a key rotation record, which adds, revokes or replaces
 // a vendor key.
-func (s *service) changeVendorKeys(c *call) (*response, error) {
+func (s *service) changeVendorKeys(c *call) (any, error) {
 	statement := c.form.Document("statement", signed.StatementKind, signed.LimitedKind)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -157,7 +149,7 @@ func (s *service) changeVendorKeys(c *call) (*response, error) {
 			changed.Dropped = &dropped
 		}
 	}
-	return okResponse(changed), nil
+	return changed, nil
 }
 
 // pendingRevisionsSignedBy lists the future contract revisions that a key signed. Revoking the key drops them (rule
