@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -127,10 +129,7 @@ func (s *service) createAccount(c *call) (any, error) {
 	if c.form.Has("state") {
 		command.Blocked = readBlockedState(c.form)
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	changed, err := s.runAccountCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}})
+	changed, err := s.runAccountCommand(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -149,56 +148,46 @@ func readBlockedState(f *request.Form) bool {
 func (s *service) changeAccount(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
-	body := new(fsmpb.Body)
+	var command proto.Message
 	isAbsent := func(field string) bool { return !c.form.Has(field) }
 	present := slices.DeleteFunc([]string{"state", "area", "name", "exempt"}, isAbsent)
 	switch {
 	case len(present) != 1:
 		c.form.Rejectf("body", "set exactly one of state, area, name and exempt")
 	case present[0] == "exempt":
-		body.Kind = &fsmpb.Body_ExemptAccount{ExemptAccount: &fsmpb.ExemptAccount{
+		command = &fsmpb.ExemptAccount{
 			Serial:  serial,
 			Name:    name,
 			Exempt:  c.form.Bool("exempt"),
 			UntilMs: c.form.OptionalEndMillis("exempt_until"),
-		}}
+		}
 	case present[0] == "name":
-		body.Kind = &fsmpb.Body_RenameAccount{RenameAccount: &fsmpb.RenameAccount{
+		command = &fsmpb.RenameAccount{
 			Serial:  serial,
 			Name:    name,
 			NewName: c.form.Text("name", checkAccountName),
 			Merge:   c.form.Bool("merge"),
 			KeepId:  true, // the account keeps its id in the user directory
-		}}
+		}
 	case present[0] == "area":
-		body.Kind = &fsmpb.Body_MoveAccount{MoveAccount: &fsmpb.MoveAccount{
-			Serial: serial,
-			Name:   name,
-			Area:   c.form.Text("area", signed.CheckName),
-		}}
-	case !readBlockedState(c.form): // the field is "state", with the value "active"
-		body.Kind = &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{Serial: serial, Name: name}}
-	default: // the field is "state", with the value "blocked"
-		body.Kind = &fsmpb.Body_BlockAccount{BlockAccount: &fsmpb.BlockAccount{Serial: serial, Name: name}}
+		command = &fsmpb.MoveAccount{Serial: serial, Name: name, Area: c.form.Text("area", signed.CheckName)}
+	case readBlockedState(c.form):
+		command = &fsmpb.BlockAccount{Serial: serial, Name: name}
+	default:
+		command = &fsmpb.UnblockAccount{Serial: serial, Name: name}
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	return s.runAccountCommand(c, body)
+	return s.runAccountCommand(c, command)
 }
 
 // deleteAccount handles DELETE /v1/instances/{serial}/accounts/{account}. It deletes a named user permanently
 // (rule A4).
 func (s *service) deleteAccount(c *call) (any, error) {
-	serial := c.pathNumber("serial")
-	name := c.PathValue("account")
-	command := &fsmpb.DeleteAccount{Serial: serial, Name: name}
-	return s.runAccountCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteAccount{DeleteAccount: command}})
+	return s.runAccountCommand(c, &fsmpb.DeleteAccount{Serial: c.pathNumber("serial"), Name: c.PathValue("account")})
 }
 
 // runAccountCommand runs a command about one account, and returns the account with its area's totals.
-func (s *service) runAccountCommand(c *call, body *fsmpb.Body) (apiv1.AccountChanged, error) {
-	outcome, err := s.runCommand(c, body)
+func (s *service) runAccountCommand(c *call, command proto.Message) (apiv1.AccountChanged, error) {
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return apiv1.AccountChanged{}, err
 	}
@@ -421,47 +410,30 @@ func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {
 // blockDormant handles POST /v1/instances/{serial}/dormant/block. It blocks the named users who haven't logged in
 // for a given number of days.
 func (s *service) blockDormant(c *call) (any, error) {
-	serial, days, err := readDormancy(c)
-	if err != nil {
-		return nil, err
-	}
-	command := &fsmpb.BlockDormant{Serial: serial, Days: days}
-	return s.runDormancyCommand(c, serial, &fsmpb.Body{Kind: &fsmpb.Body_BlockDormant{BlockDormant: command}})
+	return s.runDormancyCommand(c, &fsmpb.BlockDormant{Serial: c.pathNumber("serial"), Days: readDormantDays(c.form)})
 }
 
 // setDormancyRule handles PUT /v1/instances/{serial}/dormant/rule. It sets a rule that blocks dormant users
 // automatically, starting now.
 func (s *service) setDormancyRule(c *call) (any, error) {
-	serial, days, err := readDormancy(c)
-	if err != nil {
-		return nil, err
-	}
-	return s.runDormancyCommand(c, serial, dormancyRuleCommand(serial, days))
+	command := &fsmpb.PutDormancyRule{Serial: c.pathNumber("serial"), Days: readDormantDays(c.form)}
+	return s.runDormancyCommand(c, command)
 }
 
 // removeDormancyRule handles DELETE /v1/instances/{serial}/dormant/rule. It removes the rule that blocks dormant
 // users automatically (rule A9).
 func (s *service) removeDormancyRule(c *call) (any, error) {
-	serial := c.pathNumber("serial")
-	_, err := s.runCommand(c, dormancyRuleCommand(serial, 0))
+	_, err := s.submit(c, &fsmpb.PutDormancyRule{Serial: c.pathNumber("serial")})
 	return nil, err
 }
 
-// readDormancy reads the instance's serial number from the path, and the number of days from the body.
-func readDormancy(c *call) (serial uint64, days uint32, err error) {
-	serial = c.pathNumber("serial")
-	days = uint32(c.form.RequiredNumber("days", accounts.MaxDormantDays)) //nolint:gosec // G115: at most MaxDormantDays
-	return serial, days, c.form.Finish()
-}
-
-func dormancyRuleCommand(serial uint64, days uint32) *fsmpb.Body {
-	command := &fsmpb.PutDormancyRule{Serial: serial, Days: days}
-	return &fsmpb.Body{Kind: &fsmpb.Body_PutDormancyRule{PutDormancyRule: command}}
+func readDormantDays(f *request.Form) uint32 {
+	return uint32(f.RequiredNumber("days", accounts.MaxDormantDays)) //nolint:gosec // G115: at most MaxDormantDays
 }
 
 // runDormancyCommand runs a command, and responds with the accounts that it found dormant.
-func (s *service) runDormancyCommand(c *call, serial uint64, body *fsmpb.Body) (any, error) {
-	outcome, err := s.runCommand(c, body)
+func (s *service) runDormancyCommand(c *call, command proto.Message) (any, error) {
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -470,9 +442,10 @@ func (s *service) runDormancyCommand(c *call, serial uint64, body *fsmpb.Body) (
 	out := apiv1.DormantAccounts{
 		Accounts: append([]string{}, result.GetNames()...),
 		Total:    result.GetTotal(),
-		NoLogins: !v.HasRecordedLogins(serial),
+		NoLogins: !v.HasRecordedLogins(c.pathNumber("serial")),
 	}
 	// A rule blocks nobody until the instance has recorded a login.
-	out.Waits = out.NoLogins && body.GetPutDormancyRule() != nil && v.HasRule(rules.DormancyNeedsLogins)
+	_, isRule := command.(*fsmpb.PutDormancyRule)
+	out.Waits = out.NoLogins && isRule && v.HasRule(rules.DormancyNeedsLogins)
 	return out, nil
 }

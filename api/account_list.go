@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/oklog/ulid/v2"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
@@ -45,9 +46,7 @@ func (s *service) importStaged(c *call) (any, error) {
 
 // runImport runs an import and adds its counts to out, which describes how the file was parsed.
 func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Imported) (any, error) {
-	body := &fsmpb.Body{Kind: &fsmpb.Body_ImportAccounts{ImportAccounts: command}}
-	useList := func(list *fsmpb.StagedList) { command.Staged = list }
-	outcome, err := s.runListCommand(c, command.Serial, body, command.Staged, useList)
+	outcome, err := s.runListCommand(c, command.Serial, command, &command.Staged)
 	if err != nil {
 		return nil, err
 	}
@@ -91,9 +90,7 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (any, error) {
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: command}}
-	useList := func(list *fsmpb.StagedList) { command.Staged = list }
-	outcome, err := s.runListCommand(c, command.Serial, body, command.Staged, useList)
+	outcome, err := s.runListCommand(c, command.Serial, command, &command.Staged)
 	if err != nil {
 		return nil, err
 	}
@@ -119,21 +116,20 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (any, error) {
 	return out, nil
 }
 
-// runListCommand runs the import or sync in body, and then drops its staged list, because only a few lists can be
-// staged at once. uploaded is that list, or nil if the command contains its accounts itself.
+// runListCommand runs an import or a sync, and then drops its staged list, because only a few lists can be staged at
+// once. staged is the command's field for that list, and holds nil if the command contains its accounts itself.
 //
 // The cluster may already know some of the uploaded users under another spelling (rule N1). A copy of the list with the
-// known spellings is then staged, and useList makes the command refer to that copy.
+// known spellings is then staged, and the command refers to that copy.
 func (s *service) runListCommand(
-	c *call, serial uint64, body *fsmpb.Body, uploaded *fsmpb.StagedList, useList func(*fsmpb.StagedList),
+	c *call, serial uint64, command proto.Message, staged **fsmpb.StagedList,
 ) (outcome *fsmpb.Outcome, err error) {
+	uploaded := *staged
 	if uploaded == nil {
-		return s.runCommand(c, body)
+		return s.submit(c, command)
 	}
-	corrected, err := s.restageIfRespelled(c, serial, uploaded)
-	if err == nil {
-		useList(corrected)
-		outcome, err = s.runCommand(c, body)
+	if *staged, err = s.restageIfRespelled(c, serial, uploaded); err == nil {
+		outcome, err = s.submit(c, command)
 	}
 	if !c.dryRun {
 		s.dropUsedLists(c, serial, uploaded, err)
@@ -240,11 +236,7 @@ func (s *service) stageAccounts(c *call) (any, error) {
 	part := uint32(c.pathNumber("part")) //nolint:gosec // G115: at most MaxParts
 	const isStaged, minAccounts = true, 1
 	list := readAccountList(c.form, isStaged, minAccounts)
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	command := &fsmpb.StageAccounts{Serial: serial, Staging: name, Part: part, Accounts: list}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: command}})
+	outcome, err := s.submit(c, &fsmpb.StageAccounts{Serial: serial, Staging: name, Part: part, Accounts: list})
 	if err != nil {
 		if p := problems.From(err); p.Code == apiv1.CodeStagingLimitReached && !c.dryRun {
 			// The list can't be completed, so free the room that its earlier parts take.
@@ -266,7 +258,7 @@ func (s *service) stageAccounts(c *call) (any, error) {
 func (s *service) dropStaged(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
-	body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}}
+	body := bodyOf(&fsmpb.DropStaged{Serial: serial, Staging: name})
 	// An import drops its list, and clients then drop it again to be safe. The state machine would reject the second
 	// drop, and record that in the audit trail. So this node returns the same error and headers by itself.
 	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
@@ -307,8 +299,7 @@ func (s *service) dropStagedLists(c *call, serial uint64, lists ...string) {
 		dropCall := *c
 		dropCall.requestID = ulid.Make().String()
 		dropCall.responseHeader = &headerWriter{headers: http.Header{}}
-		body := &fsmpb.Body{Kind: &fsmpb.Body_DropStaged{DropStaged: &fsmpb.DropStaged{Serial: serial, Staging: name}}}
-		if _, err := s.runCommand(&dropCall, body); err != nil {
+		if _, err := s.runCommand(&dropCall, bodyOf(&fsmpb.DropStaged{Serial: serial, Staging: name})); err != nil {
 			return
 		}
 	}

@@ -266,11 +266,7 @@ var OpenAPI []byte
 
 // setClock handles POST /v1/cluster/clock. It sets the cluster's time to match the clocks of its nodes.
 func (s *service) setClock(c *call) (any, error) {
-	command := &fsmpb.SetClock{Forward: c.form.Has("forward") && c.form.Bool("forward")}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_SetClock{SetClock: command}})
+	outcome, err := s.submit(c, &fsmpb.SetClock{Forward: c.form.Has("forward") && c.form.Bool("forward")})
 	if err != nil {
 		return nil, err
 	}
@@ -295,11 +291,7 @@ func (s *service) updateSettings(c *call) (any, error) {
 	if len(c.form.Fields) == 0 {
 		c.form.Rejectf("body", "at least one setting is required")
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	command := &fsmpb.PutSettings{Settings: changes}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: command}})
+	outcome, err := s.submit(c, &fsmpb.PutSettings{Settings: changes})
 	if err != nil {
 		return nil, err
 	}

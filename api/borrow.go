@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -40,7 +42,7 @@ func (s *service) confirmBorrow(c *call) (any, error) {
 		checkout.Client = borrow.Client
 		spelling.NormaliseCheckout(v, checkout)
 	}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ConfirmBorrow{ConfirmBorrow: command}})
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -157,10 +159,7 @@ func (s *service) activate(c *call) (any, error) {
 		command.Active = c.form.Quantities("active", 0)
 		command.Sender = s.readReportSender(c)
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
+	return s.runActivationCommand(c, command)
 }
 
 // readReportSender reads the Licet-Sender header (rule I13). It returns "" until all nodes can store a sender.
@@ -181,23 +180,18 @@ func (s *service) readReportSender(c *call) string {
 func (s *service) addReported(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.AddReported{Serial: serial, Area: c.form.Text("area", signed.CheckName)}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
+	return s.runActivationCommand(c, command)
 }
 
 // forgetReport handles DELETE /v1/instances/{serial}/report. It clears the user counts that an instance has
 // reported (rule I5).
 func (s *service) forgetReport(c *call) (any, error) {
-	serial := c.pathNumber("serial")
-	body := &fsmpb.Body{Kind: &fsmpb.Body_ForgetReport{ForgetReport: &fsmpb.ForgetReport{Serial: serial}}}
-	return s.runActivationCommand(c, body)
+	return s.runActivationCommand(c, &fsmpb.ForgetReport{Serial: c.pathNumber("serial")})
 }
 
 // runActivationCommand runs a command about an instance's activation or reported users, and responds with the instance.
-func (s *service) runActivationCommand(c *call, body *fsmpb.Body) (any, error) {
-	outcome, err := s.runCommand(c, body)
+func (s *service) runActivationCommand(c *call, command proto.Message) (any, error) {
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}

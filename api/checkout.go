@@ -485,7 +485,7 @@ func (s *service) convertProject(c *call) (any, error) {
 			return nil, err
 		}
 	}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ConvertProject{ConvertProject: command}})
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}

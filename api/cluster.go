@@ -461,8 +461,7 @@ func (s *service) retireSigningKey(c *call) (any, error) {
 	// write below then fails too, with a more useful error.
 	view, _, _ := s.Node.Read(c.ctx, ReadConsistency{})
 	affectedContracts := cmp.Or(view, s.Node.View()).ContractsProvenBy(id)
-	command := &fsmpb.RetireSigningKey{Key: id}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RetireSigningKey{RetireSigningKey: command}})
+	outcome, err := s.submit(c, &fsmpb.RetireSigningKey{Key: id})
 	if err != nil {
 		return nil, err
 	}
@@ -477,10 +476,9 @@ func (s *service) retireSigningKey(c *call) (any, error) {
 // recordKeyExport records in the audit trail who asked for a backup that includes the private key. Call it before
 // the key is sent.
 func (s *service) recordKeyExport(c *call) error {
-	body := &fsmpb.Body{Kind: &fsmpb.Body_ExportSigningKey{ExportSigningKey: &fsmpb.ExportSigningKey{}}}
 	// This audit entry needs its own request id, because the entry about the backup uses c.exchange.id.
 	c.requestID = c.exchange.id + "-key"
-	_, err := s.runCommand(c, body)
+	_, err := s.runCommand(c, bodyOf(&fsmpb.ExportSigningKey{}))
 	// runCommand has put that internal id in the response's headers, but it doesn't identify the caller's request.
 	c.responseHeader.Del("Idempotency-Key")
 	return err

@@ -99,13 +99,12 @@ func (s *service) putContract(c *call) (any, error) {
 		ReplacesRevoked: true, // any valid revision may replace one whose key is revoked
 		Rules:           contracts.RulesForContract(document),
 	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: command}}
-	outcome, err := s.runCommand(c, body)
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, s.withUnknownKeyAdvice(err)
 	}
 	result := outcome.GetContract()
-	v := s.viewWithChange(c, body, outcome)
+	v := s.viewWithChange(c, command, outcome)
 	// The response describes the revision that was sent, which may not be in force yet, so build it from the document.
 	accepted, err := v.PreviewContract(document, binding, s.Node.Wall().UnixMilli())
 	if err != nil {
@@ -117,8 +116,8 @@ func (s *service) putContract(c *call) (any, error) {
 	}
 	status := s.importedContractStatus(v, accepted, result)
 	out := convert.Contract(v, status, withSignedDocument)
-	out.Dropped = result.Dropped          // the revisions that this one has cancelled
-	out.Losses = s.previewLosses(c, body) // the seats that pools would lose
+	out.Dropped = result.Dropped                     // the revisions that this one has cancelled
+	out.Losses = s.previewLosses(c, bodyOf(command)) // the seats that pools would lose
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, status.Contract)
 	if hasRight(c.principal, roles.MayList) {
 		out.UserWarnings = userWarnings(v, status.Contract, true)
@@ -489,10 +488,7 @@ func (s *service) runSiteQuotaCommand(c *call, command *fsmpb.PutShare) (any, er
 	if err := signed.CheckName("site", command.Share.Site); err != nil {
 		c.form.Rejectf("site", "%s", request.ClipError(err))
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_PutShare{PutShare: command}})
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}

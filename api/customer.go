@@ -157,7 +157,7 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, e
 		}
 	}
 	command.Customer = c.customer
-	body := changeCustomerCommand(command)
+	body := bodyOf(command)
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
@@ -168,10 +168,6 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, e
 		v = v.After(&fsmpb.Command{Actor: c.actor, RequestId: c.requestID}, body, s.Node.Wall().UnixMilli())
 	}
 	return s.convertCustomer(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()}), nil
-}
-
-func changeCustomerCommand(command *fsmpb.ChangeCustomer) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_ChangeCustomer{ChangeCustomer: command}}
 }
 
 var customerStates = map[fsmpb.CustomerState]apiv1.CustomerState{
@@ -425,13 +421,12 @@ func (r *removal) addRemainder(kind, what, why string) {
 // markRemoved comes first, so that nobody gets a seat if the removal is interrupted.
 func (r *removal) markRemoved() error {
 	command := &fsmpb.ChangeCustomer{Customer: r.result.Customer, State: uint32(contracts.Removed)}
-	return r.addStep(r.call.requestID, changeCustomerCommand(command))
+	return r.addStep(r.call.requestID, command)
 }
 
 func (r *removal) revokeTokens() error {
 	for _, token := range r.plannedState.TokensForCustomer(r.result.Customer) {
-		body := &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: token.ID}}}
-		if err := r.addStep(r.stepID("token", token.ID), body); err != nil {
+		if err := r.addStep(r.stepID("token", token.ID), &fsmpb.RevokeToken{Token: token.ID}); err != nil {
 			return err
 		}
 		r.result.Tokens++
@@ -444,8 +439,7 @@ func (r *removal) deletePools() error {
 		if p.Deleting {
 			continue
 		}
-		body := &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: p.Name, Force: true}}}
-		err := r.addStep(r.stepID("pool", p.Name), body)
+		err := r.addStep(r.stepID("pool", p.Name), &fsmpb.DeletePool{Pool: p.Name, Force: true})
 		switch {
 		case err == nil:
 			r.result.Pools = append(r.result.Pools, p.Name)
@@ -464,8 +458,7 @@ func (r *removal) deleteInstances() error {
 	allInstances := r.initialState.Instances("", 0, math.MaxInt)
 	for _, instance := range allInstances {
 		command := &fsmpb.RemoveInstance{Serial: instance.Serial}
-		body := &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: command}}
-		if err := r.addStep(r.stepID("instance", instance.Serial), body); err != nil {
+		if err := r.addStep(r.stepID("instance", instance.Serial), command); err != nil {
 			return err
 		}
 		r.result.Instances++
@@ -477,8 +470,7 @@ func (r *removal) deleteGroups() error {
 	allGroups := r.initialState.Groups("", math.MaxInt)
 	for _, g := range allGroups {
 		command := &fsmpb.ChangeGroup{Customer: g.Customer, Group: g.Name, Delete: true}
-		body := &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}}
-		err := r.addStep(r.stepID("group", g.Name), body)
+		err := r.addStep(r.stepID("group", g.Name), command)
 		switch {
 		case err == nil:
 			r.result.Groups++

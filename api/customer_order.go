@@ -219,17 +219,13 @@ func (o *order) reactivateCustomer() error {
 	}
 	// Without Returns, the state machine refuses to bring a removed customer back.
 	command := &fsmpb.ChangeCustomer{Customer: o.customer, State: uint32(contracts.Active), Returns: true}
-	return o.addStep(o.stepID("return", o.customerRecord().ChangedMs), changeCustomerCommand(command))
+	return o.addStep(o.stepID("return", o.customerRecord().ChangedMs), command)
 }
 
 // stepID is the request id of a step. It comes from the document, so that two copies of a request that arrive at the
 // same time take each step once (rule E1).
 func (o *order) stepID(step ...any) string {
 	return hashRequestID(fmt.Sprintln(o.contract.Key(), signed.Payload(o.loadCommand.Document), step))
-}
-
-func (o *order) putContractCommand() *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: o.loadCommand}}
 }
 
 // loadContractAndPools adds one step that loads the contract and creates its pools. A cluster with older nodes needs
@@ -249,7 +245,7 @@ func (o *order) loadContract() error { return o.loadContractWithID(o.call.reques
 // loadContractWithID adds the step that loads the contract, with the given request id. It normally fails if a later
 // revision is already loaded.
 func (o *order) loadContractWithID(requestID string) error {
-	err := o.addStep(requestID, o.putContractCommand())
+	err := o.addStep(requestID, o.loadCommand)
 	if err == nil || problems.From(err).Code != apiv1.CodeRevisionStale {
 		return err
 	}
@@ -541,7 +537,7 @@ func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 		return err
 	}
 	giveSecret(command, secret, o.wantsLicenseKey && roles.Role(command.Role) == roles.Client)
-	return o.addStep(o.stepID(command.Name), &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
+	return o.addStep(o.stepID(command.Name), command)
 }
 
 // shouldReplaceToken reports whether the customer needs a new token in place of an existing one. A new order replaces

@@ -48,8 +48,7 @@ func (o *order) simulateOrderedPools() ([]*fsmpb.Pool, error) {
 	simulation.steps = nil
 	withOrder := proto.CloneOf(o.loadCommand)
 	withOrder.Order = o.poolOptions
-	body := &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: withOrder}}
-	if err := simulation.addStep(o.stepID("trial"), body); err != nil {
+	if err := simulation.addStep(o.stepID("trial"), withOrder); err != nil {
 		return nil, err
 	}
 	// An order is a repeat if the cluster already has this revision of the contract, and the contract has had a pool.
@@ -104,7 +103,7 @@ func (o *order) definePool(wanted *fsmpb.Pool) error {
 
 func (o *order) putPool(requestID string, command *fsmpb.PutPool) error {
 	command.Rules = o.loadCommand.Rules
-	return o.addStep(requestID, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
+	return o.addStep(requestID, command)
 }
 
 // changePool adds a step that replaces a pool, unless nothing would change.
@@ -122,8 +121,8 @@ func (o *order) activatePools() error {
 		if pool.Note != poolSetupNote {
 			continue
 		}
-		activate := &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: pool.Name, Active: true}}
-		if err := o.addStep(o.stepID("start", pool.Name), &fsmpb.Body{Kind: activate}); err != nil {
+		activate := &fsmpb.ActivatePool{Pool: pool.Name, Active: true}
+		if err := o.addStep(o.stepID("start", pool.Name), activate); err != nil {
 			return err
 		}
 		withoutNote := proto.CloneOf(pool.Pool.Pool)

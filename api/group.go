@@ -67,11 +67,7 @@ func (s *service) deleteGroup(c *call) (any, error) {
 func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (any, error) {
 	command.Customer = c.customer
 	command.Group = names.Person(c.PathValue("group"))
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: command}}
-	outcome, err := s.runCommand(c, body)
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -85,6 +81,6 @@ func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (any, error) 
 		RemovedTotal: result.GetRemovedTotal(),
 		Tickets:      append([]uint64{}, result.GetTickets()...),
 		TicketsTotal: result.GetTicketsTotal(),
-		Warnings:     warnings.AfterGroupChange(s.viewWithChange(c, body, outcome), c.principal, result),
+		Warnings:     warnings.AfterGroupChange(s.viewWithChange(c, command, outcome), c.principal, result),
 	}, nil
 }

@@ -180,8 +180,7 @@ func (s *service) declareDark(c *call) (any, error) {
 				site, node)
 		}
 	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_DeclareDark{DeclareDark: &fsmpb.DeclareDark{Site: site}}}
-	outcome, err := s.runCommand(c, body)
+	outcome, err := s.submit(c, &fsmpb.DeclareDark{Site: site})
 	if err != nil {
 		return nil, err
 	}
@@ -219,7 +218,7 @@ func (s *service) checkoutWhileIsolated(
 	}
 	// Check the caller's rights again. The first attempt may have hidden a missing right, because a node that
 	// isn't ready reports its own state instead.
-	if c.authoriseCommand(s.Node.View(), &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}}) != nil {
+	if c.authoriseCommand(s.Node.View(), bodyOf(checkout)) != nil {
 		return nil, "", cause
 	}
 	if c.resumes == nil {
@@ -234,7 +233,7 @@ func (s *service) checkoutWhileIsolated(
 // lease, set Lease and Holder in the result.
 func (s *service) localStart(c *call, checkout *fsmpb.Checkout) seats.LocalStart {
 	origin := &fsmpb.Command{ActorName: s.actorName(c)}
-	s.addOrigin(c, origin, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
+	s.addOrigin(c, origin, bodyOf(checkout))
 	return seats.LocalStart{Ask: checkout, Origin: origin, Extend: s.Node.Extend}
 }
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -82,10 +84,7 @@ func (s *service) getInstanceKey(c *call, v *fsm.View) (any, error) {
 func (s *service) createInstance(c *call) (any, error) {
 	command := new(fsmpb.CreateInstance)
 	c.form.FillMessage(noun.InstanceCreationFields, command)
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	instance, err := s.runAndIssueKey(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateInstance{CreateInstance: command}})
+	instance, err := s.runAndIssueKey(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -101,23 +100,18 @@ func (s *service) resizeInstance(c *call) (any, error) {
 	if !c.form.HasReadFields() { // the request changes nothing
 		c.form.Rejectf("allocation", "allocation: the value is missing")
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	return s.runAndIssueKey(c, &fsmpb.Body{Kind: &fsmpb.Body_ResizeInstance{ResizeInstance: command}})
+	return s.runAndIssueKey(c, command)
 }
 
 // replaceInstanceKey handles POST /v1/instances/{serial}/key. It replaces the license key of an instance (rule
 // I14).
 func (s *service) replaceInstanceKey(c *call) (any, error) {
-	command := &fsmpb.ReplaceLicenseKey{Serial: c.pathNumber("serial")}
-	return s.runAndIssueKey(c, &fsmpb.Body{Kind: &fsmpb.Body_ReplaceLicenseKey{ReplaceLicenseKey: command}})
+	return s.runAndIssueKey(c, &fsmpb.ReplaceLicenseKey{Serial: c.pathNumber("serial")})
 }
 
 // removeInstance handles DELETE /v1/instances/{serial}. It removes an instance.
 func (s *service) removeInstance(c *call) (any, error) {
-	command := &fsmpb.RemoveInstance{Serial: c.pathNumber("serial")}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: command}})
+	outcome, err := s.submit(c, &fsmpb.RemoveInstance{Serial: c.pathNumber("serial")})
 	if err != nil {
 		return nil, err
 	}
@@ -128,12 +122,15 @@ func (s *service) removeInstance(c *call) (any, error) {
 
 // runAndIssueKey runs a command that issues a new license key, and returns the instance with that
 // key. A dry run gets no key, because it would be valid although nothing was granted.
-func (s *service) runAndIssueKey(c *call, body *fsmpb.Body) (apiv1.Instance, error) {
+func (s *service) runAndIssueKey(c *call, command proto.Message) (apiv1.Instance, error) {
+	if err := c.form.Finish(); err != nil {
+		return apiv1.Instance{}, err
+	}
 	v, err := s.localView(c)
 	if err != nil {
 		return apiv1.Instance{}, err
 	}
-	outcome, err := s.runCommand(c, body)
+	outcome, err := s.runCommand(c, bodyOf(command))
 	if err != nil {
 		return apiv1.Instance{}, err
 	}

@@ -166,7 +166,7 @@ func (s *service) revokeLease(c *call) (any, error) {
 		}
 		command.Force = clusterSupportsForce
 	}
-	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: command}})
+	return s.endLease(c, bodyOf(command))
 }
 
 // returnBorrow handles POST /v1/borrows/return. It returns a borrowed seat early, using its token (rule K4).
@@ -175,7 +175,7 @@ func (s *service) returnBorrow(c *call) (any, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: command}})
+	return s.endLease(c, bodyOf(command))
 }
 
 // endLease runs a command that ends a lease, and builds the response. If the seats stay in use at an isolated site,

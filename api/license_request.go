@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"strconv"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -71,11 +73,7 @@ func (s *service) getRequest(c *call, v *fsm.View) (any, error) {
 // move licenses between areas.
 func (s *service) openRequest(c *call) (any, error) {
 	command := readNewLicenseRequest(c)
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_OpenLicenseRequest{OpenLicenseRequest: command}}
-	r, err := s.runLicenseRequestCommand(c, body)
+	r, err := s.runLicenseRequestCommand(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -119,11 +117,7 @@ func (s *service) closeRequest(c *call) (any, error) {
 		Withdrawn: c.form.OneOf("as", "rejected", "withdrawn") == "withdrawn",
 		Note:      readNote(c.form),
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_CloseLicenseRequest{CloseLicenseRequest: command}}
-	return s.runLicenseRequestCommand(c, body)
+	return s.runLicenseRequestCommand(c, command)
 }
 
 // readNote reads the optional note.
@@ -134,8 +128,8 @@ func readNote(f *request.Form) string {
 	return f.Note("note", plain.CheckNote)
 }
 
-func (s *service) runLicenseRequestCommand(c *call, body *fsmpb.Body) (apiv1.LicenseRequest, error) {
-	outcome, err := s.runCommand(c, body)
+func (s *service) runLicenseRequestCommand(c *call, command proto.Message) (apiv1.LicenseRequest, error) {
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return apiv1.LicenseRequest{}, err
 	}

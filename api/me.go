@@ -191,7 +191,7 @@ func (s *service) returnMyLease(c *call) (any, error) {
 		Holder:   v.HandleHash(id, noTicketID),
 		ByPerson: v.HasRule(rules.LeasesSurvivePartitions),
 	}
-	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
+	return s.endLease(c, bodyOf(command))
 }
 
 // leaveMyTicket handles DELETE /v1/me/tickets/{ticket}. It cancels one of the caller's own queued requests without
@@ -215,8 +215,7 @@ func (s *service) leaveMyTicket(c *call) (any, error) {
 	if err := c.actAsOwner(v, noLeaseID, id); err != nil {
 		return nil, err
 	}
-	command := &fsmpb.LeaveQueue{Ticket: id, Holder: v.HandleHash(noLeaseID, id)}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: command}})
+	outcome, err := s.submit(c, &fsmpb.LeaveQueue{Ticket: id, Holder: v.HandleHash(noLeaseID, id)})
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,8 @@ import (
 	"net/url"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -51,10 +53,7 @@ func (s *service) testNotice(c *call) (any, error) {
 	default:
 		command.Webhook = c.form.Text("webhook", signed.CheckName)
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_TestNotice{TestNotice: command}})
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -82,9 +81,6 @@ func (s *service) getResponsible(c *call, v *fsm.View) (any, error) {
 func (s *service) setResponsible(c *call) (any, error) {
 	id := c.PathValue("id")
 	address := c.form.Text("address", request.Normalised(signed.CheckEmail))
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
 	return s.runSetContact(c, id, address)
 }
 
@@ -97,8 +93,7 @@ func (s *service) resetResponsible(c *call) (any, error) {
 
 // runSetContact sets a contract's contact address. An empty address restores the one in the signed contract.
 func (s *service) runSetContact(c *call, id, address string) (any, error) {
-	command := &fsmpb.SetResponsible{Contract: id, Address: address}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_SetResponsible{SetResponsible: command}})
+	outcome, err := s.submit(c, &fsmpb.SetResponsible{Contract: id, Address: address})
 	if err != nil {
 		return nil, err
 	}
@@ -148,8 +143,7 @@ func (s *service) listDeliveries(c *call) (any, error) {
 // resendDelivery handles POST /v1/deliveries/{delivery}/resend. It retries a delivery now, even if licet had
 // stopped retrying it.
 func (s *service) resendDelivery(c *call) (any, error) {
-	command := &fsmpb.ResendDelivery{Delivery: c.pathNumber("delivery")}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ResendDelivery{ResendDelivery: command}})
+	outcome, err := s.submit(c, &fsmpb.ResendDelivery{Delivery: c.pathNumber("delivery")})
 	if err != nil {
 		return nil, err
 	}
@@ -173,20 +167,16 @@ func (s *service) putWebhook(c *call) (any, error) {
 		Url:   c.form.Text("url", checkWebhookURL),
 		Kinds: c.form.Texts("kinds", len(notices.NoticeKinds()), checkNoticeKind),
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	return s.runWebhookCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_PutWebhook{PutWebhook: command}})
+	return s.runWebhookCommand(c, command)
 }
 
 // deleteWebhook handles DELETE /v1/webhooks/{webhook}. It removes a webhook.
 func (s *service) deleteWebhook(c *call) (any, error) {
-	command := &fsmpb.DeleteWebhook{Name: c.PathValue("webhook")}
-	return s.runWebhookCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_DeleteWebhook{DeleteWebhook: command}})
+	return s.runWebhookCommand(c, &fsmpb.DeleteWebhook{Name: c.PathValue("webhook")})
 }
 
-func (s *service) runWebhookCommand(c *call, body *fsmpb.Body) (any, error) {
-	outcome, err := s.runCommand(c, body)
+func (s *service) runWebhookCommand(c *call, command proto.Message) (any, error) {
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}

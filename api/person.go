@@ -70,7 +70,7 @@ func (s *service) forgetPerson(c *call) (any, error) {
 			return nil, err
 		}
 	}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ForgetPerson{ForgetPerson: cmd}})
+	outcome, err := s.submit(c, cmd)
 	if err != nil {
 		return nil, err
 	}
@@ -260,8 +260,7 @@ func (s *service) changeBlock(c *call, unblock bool) (any, error) {
 	cmd := &fsmpb.BlockPerson{
 		User: name, Users: otherSpellings, Customer: c.customer, Lift: unblock, StartsMs: startsMs,
 	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}}
-	outcome, err := s.runCommand(c, body)
+	outcome, err := s.submit(c, cmd)
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"weak"
 
 	lru "github.com/hashicorp/golang-lru/v2"
+	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
@@ -124,10 +125,7 @@ func hidePeople(definition *apiv1.PoolDefinition) {
 func (s *service) createPool(c *call) (any, error) {
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Create: true}
 	c.form.FillMessage(noun.PoolDefinitionFields, command.Pool)
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	change, err := s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
+	change, err := s.changePool(c, command)
 	if err != nil {
 		return nil, s.explainTakenPoolName(c, command.Pool.Name, err)
 	}
@@ -157,14 +155,11 @@ func (s *service) replacePool(c *call) (any, error) {
 	if len(c.form.Faults) == 0 && command.Pool.Name != name {
 		c.form.Rejectf("name", "name: %s doesn't match the pool %s in the path", command.Pool.Name, name)
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
 	if current, refusal := s.Node.View().Pool(name); refusal == nil && current.Contract != command.Pool.Contract {
 		// The state machine's first rules can't move a pool to another contract, so the command asks for later ones.
 		command.Rules = rules.Revision1
 	}
-	return s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: command}})
+	return s.changePool(c, command)
 }
 
 // activatePool handles POST /v1/pools/{pool}/activate. It activates a pool, so that it starts granting seats (rule
@@ -176,8 +171,7 @@ func (s *service) activatePool(c *call) (any, error) { return s.setPoolActive(c,
 func (s *service) deactivatePool(c *call) (any, error) { return s.setPoolActive(c, false) }
 
 func (s *service) setPoolActive(c *call, active bool) (any, error) {
-	command := &fsmpb.ActivatePool{Pool: c.PathValue("pool"), Active: active}
-	return s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: command}})
+	return s.changePool(c, &fsmpb.ActivatePool{Pool: c.PathValue("pool"), Active: active})
 }
 
 // deletePool handles DELETE /v1/pools/{pool}. It deletes a pool.
@@ -189,13 +183,12 @@ func (s *service) deletePool(c *call) (any, error) {
 	if err := c.checkPathParam("pool", signed.CheckName); err != nil {
 		return nil, err
 	}
-	command := &fsmpb.DeletePool{Pool: c.PathValue("pool"), Force: force}
-	return s.changePool(c, &fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: command}})
+	return s.changePool(c, &fsmpb.DeletePool{Pool: c.PathValue("pool"), Force: force})
 }
 
 // changePool runs a command that changes a pool, and builds the response.
-func (s *service) changePool(c *call, body *fsmpb.Body) (any, error) {
-	outcome, err := s.runCommand(c, body)
+func (s *service) changePool(c *call, command proto.Message) (any, error) {
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -208,10 +201,10 @@ func (s *service) changePool(c *call, body *fsmpb.Body) (any, error) {
 		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.PoolIsDeleting(pool.Name) })
 	}
 	change := s.convertPoolChange(c, outcome)
-	if put := body.GetPutPool(); put != nil {
-		s.reviewDefinition(c, s.viewWithChange(c, body, outcome), put, outcome, &change)
+	if put, ok := command.(*fsmpb.PutPool); ok {
+		s.reviewDefinition(c, s.viewWithChange(c, put, outcome), put, outcome, &change)
 	}
-	change.Losses = s.previewLosses(c, body)
+	change.Losses = s.previewLosses(c, bodyOf(command))
 	return change, nil
 }
 
@@ -253,8 +246,8 @@ func (s *service) applyPools(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_PutPools{PutPools: &fsmpb.PutPools{Pools: puts}}}
-	outcome, err := s.runCommand(c, body)
+	command := &fsmpb.PutPools{Pools: puts}
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -263,13 +256,13 @@ func (s *service) applyPools(c *call) (any, error) {
 		changed[item.GetPool().GetPool().GetPool().GetName()] = item
 	}
 	var result apiv1.PoolBatchResult
-	v := s.viewWithChange(c, body, outcome)
+	v := s.viewWithChange(c, command, outcome)
 	for _, put := range puts {
 		change := s.convertPoolChange(c, changed[put.Pool.Name])
 		s.reviewDefinition(c, v, put, changed[put.Pool.Name], &change)
 		result.Pools = append(result.Pools, change)
 	}
-	for _, loss := range s.previewLosses(c, body) {
+	for _, loss := range s.previewLosses(c, bodyOf(command)) {
 		if i := slices.IndexFunc(puts, func(put *fsmpb.PutPool) bool { return put.Pool.Name == loss.Pool }); i >= 0 {
 			result.Pools[i].Losses = append(result.Pools[i].Losses, loss)
 		} else {
@@ -486,10 +479,7 @@ func (s *service) moveSeats(c *call) (any, error) {
 	if len(command.Moves) == 0 && len(c.form.Faults) == 0 {
 		c.form.Rejectf("moves", "moves: at least one move is required")
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: command}})
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}

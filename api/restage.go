@@ -65,8 +65,7 @@ func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.Sta
 	for part := range slices.Chunk(list, restagedPartSize) {
 		staged.Parts++
 		command := &fsmpb.StageAccounts{Serial: serial, Staging: staged.Staging, Part: staged.Parts, Accounts: part}
-		body := &fsmpb.Body{Kind: &fsmpb.Body_StageAccounts{StageAccounts: command}}
-		if err := s.runPrerequisite(c, ulid.Make().String(), body); err != nil {
+		if err := s.runPrerequisite(c, ulid.Make().String(), bodyOf(command)); err != nil {
 			return nil, err
 		}
 	}

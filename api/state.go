@@ -4,6 +4,9 @@ import (
 	"context"
 	"strconv"
 
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
@@ -25,6 +28,28 @@ import (
 //   - proposeCommand sends the command to the leader.
 //
 // During a rolling upgrade, a command may use a new field only once all nodes can read it, which View.HasRule reports.
+
+// bodyOf wraps a command, such as a *fsmpb.PutPool, in a body. It uses reflection, so the hot paths build their bodies
+// themselves.
+func bodyOf(command proto.Message) *fsmpb.Body {
+	body := new(fsmpb.Body)
+	kinds := body.ProtoReflect().Descriptor().Oneofs().ByName("kind").Fields()
+	for i := range kinds.Len() {
+		if kind := kinds.Get(i); kind.Message() == command.ProtoReflect().Descriptor() {
+			body.ProtoReflect().Set(kind, protoreflect.ValueOfMessage(command.ProtoReflect()))
+			return body
+		}
+	}
+	panic(proto.MessageName(command) + " is not a command")
+}
+
+// submit reports the faults of the request's body, or else runs the command that the handler has read from it.
+func (s *service) submit(c *call, command proto.Message) (*fsmpb.Outcome, error) {
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	return s.runCommand(c, bodyOf(command))
+}
 
 // runCommand proposes a command, or only tries it in a dry run, and sets the response headers from the
 // outcome. It returns a refusal as an error.
@@ -256,11 +281,12 @@ func (s *service) viewAfter(c *call, outcome *fsmpb.Outcome) *fsm.View {
 }
 
 // viewWithChange is like viewAfter, but after a dry run it returns the state that the command would leave.
-func (s *service) viewWithChange(c *call, body *fsmpb.Body, outcome *fsmpb.Outcome) *fsm.View {
+func (s *service) viewWithChange(c *call, change proto.Message, outcome *fsmpb.Outcome) *fsm.View {
 	v := s.viewAfter(c, outcome)
 	if !c.dryRun {
 		return v
 	}
+	body := bodyOf(change)
 	command, err := fsm.NewCommand(c.actor, c.requestID, body)
 	if err != nil {
 		return v

@@ -98,8 +98,7 @@ func (s *service) getPrincipal(c *call, v *fsm.View) (any, error) {
 // revokeToken handles DELETE /v1/tokens/{token}. It revokes a token.
 func (s *service) revokeToken(c *call) (any, error) {
 	id := c.pathNumber("token")
-	body := &fsmpb.Body{Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: id}}}
-	outcome, err := s.runCommand(c, body)
+	outcome, err := s.submit(c, &fsmpb.RevokeToken{Token: id})
 	if err != nil {
 		return nil, err
 	}
@@ -132,10 +131,7 @@ func (s *service) limitToken(c *call) (any, error) {
 	if len(c.form.Fields) == 0 {
 		c.form.Rejectf("body", "at least one of pools, max_leases, max_tickets and max_head_start is required")
 	}
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_LimitToken{LimitToken: command}})
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -294,7 +290,7 @@ func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken, asKey bool
 		return token, err
 	}
 	secret = giveSecret(command, secret, asKey)
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: command}})
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return token, err
 	}
@@ -401,7 +397,7 @@ func (u *tokenUses) flush(s *service) {
 		slices.Sort(batch)
 		ctx, cancel := context.WithTimeout(context.Background(), s.RequestTimeout)
 		command := &fsmpb.NoteTokenUses{Tokens: batch}
-		err := s.Node.ProposeBody(ctx, &fsmpb.Body{Kind: &fsmpb.Body_NoteTokenUses{NoteTokenUses: command}})
+		err := s.Node.ProposeBody(ctx, bodyOf(command))
 		cancel()
 		if err != nil {
 			s.Log.Debug("failed to record when tokens were last used", "tokens", len(batch), "error", err)

@@ -276,7 +276,7 @@ func (s *service) recordDataSetback(c *call, reached uint64) {
 	if c.seenIndex <= reached || alreadyRecorded {
 		return
 	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_NoteSetback{NoteSetback: &fsmpb.NoteSetback{Seen: c.seenIndex, Met: reached}}}
+	body := bodyOf(&fsmpb.NoteSetback{Seen: c.seenIndex, Met: reached})
 	command, err := fsm.NewCommand(c.actor, fmt.Sprintf("setback-%d-%d", c.seenIndex, reached), body)
 	if err == nil {
 		_, err = s.Node.ProposeFor(c.ctx, c.principal, command)
@@ -373,8 +373,7 @@ func (s *service) putPrice(c *call) (any, error) {
 		return nil, err
 	}
 	change := &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: key, N: cents}}}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: change}}}
-	if _, err := s.runCommand(c, body); err != nil {
+	if _, err := s.submit(c, &fsmpb.PutSettings{Settings: change}); err != nil {
 		return nil, err
 	}
 	return convert.Price(v, key, cents), nil

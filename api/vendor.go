@@ -4,6 +4,8 @@ import (
 	"math"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -40,26 +42,22 @@ func (s *service) admitVendor(c *call) (any, error) {
 			command.Keys = append(command.Keys, key)
 		}
 	}
-	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AdmitVendor{AdmitVendor: command}})
+	return s.runVendorCommand(c, command)
 }
 
 // renameVendor handles PATCH /v1/vendors/{vendor}. It gives a name to the cluster's unnamed first vendor.
 func (s *service) renameVendor(c *call) (any, error) {
 	command := &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.Text("name", signed.CheckName)}
-	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RenameVendor{RenameVendor: command}})
+	return s.runVendorCommand(c, command)
 }
 
 // removeVendor handles DELETE /v1/vendors/{vendor}. It removes a vendor that has no pools or instances (rule V3).
 func (s *service) removeVendor(c *call) (any, error) {
-	command := &fsmpb.RemoveVendor{Name: c.PathValue("vendor")}
-	return s.runVendorCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_RemoveVendor{RemoveVendor: command}})
+	return s.runVendorCommand(c, &fsmpb.RemoveVendor{Name: c.PathValue("vendor")})
 }
 
-func (s *service) runVendorCommand(c *call, body *fsmpb.Body) (any, error) {
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	outcome, err := s.runCommand(c, body)
+func (s *service) runVendorCommand(c *call, command proto.Message) (any, error) {
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}
@@ -131,7 +129,7 @@ func (s *service) changeVendorKeys(c *call) (any, error) {
 		}
 	}
 	viewBefore := s.latestView(c)
-	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ChangeVendorKeys{ChangeVendorKeys: command}})
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, s.withUnknownKeyAdvice(err)
 	}
