@@ -32,8 +32,7 @@ import (
 // the vendor's application with a serial number. An instance's licenses are divided into areas, and each account is in
 // one area.
 
-// listAccounts handles GET /v1/instances/{serial}/accounts. It lists the named users of an instance, sorted by
-// name (rule A1).
+// listAccounts lists the named users of an instance, sorted by name (rule A1).
 func (s *service) listAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	after := c.query.Text("after", accounts.CheckAccountName)
@@ -105,7 +104,6 @@ func (s *service) listWaitingAccounts(
 	return page, nil
 }
 
-// getAccount handles GET /v1/instances/{serial}/accounts/{account}. It returns a named user.
 func (s *service) getAccount(c *call, v *fsm.View) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
@@ -118,7 +116,6 @@ func (s *service) getAccount(c *call, v *fsm.View) (any, error) {
 	return c.withETag(out.Revision, out), nil
 }
 
-// createAccount handles POST /v1/instances/{serial}/accounts. It creates a named user.
 func (s *service) createAccount(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.CreateAccount{
@@ -179,8 +176,7 @@ func (s *service) changeAccount(c *call) (any, error) {
 	return s.runAccountCommand(c, command)
 }
 
-// deleteAccount handles DELETE /v1/instances/{serial}/accounts/{account}. It deletes a named user permanently
-// (rule A4).
+// deleteAccount deletes a named user permanently (rule A4).
 func (s *service) deleteAccount(c *call) (any, error) {
 	return s.runAccountCommand(c, &fsmpb.DeleteAccount{Serial: c.pathNumber("serial"), Name: c.PathValue("account")})
 }
@@ -242,16 +238,15 @@ func (s *service) convertAccount(account *accounts.Account) apiv1.Account {
 	return out
 }
 
-// getInstanceTotals handles GET /v1/instances/{serial}/totals. It returns the maximum, active and blocked named
-// users in each area of an instance (rule A5).
+// getInstanceTotals returns the maximum, active and blocked named users in each area of an instance (rule A5).
 func (s *service) getInstanceTotals(c *call, v *fsm.View) (any, error) {
 	serial := c.pathNumber("serial")
 	list, refusal := v.InstanceTotals(serial)
 	return totalsResponse(list, refusal)
 }
 
-// getContractTotals handles GET /v1/contracts/{id}/totals. It returns the maximum, active and blocked named users
-// in each area, across all instances of a contract (rule A5).
+// getContractTotals returns the maximum, active and blocked named users in each area, across all instances of a
+// contract (rule A5).
 func (s *service) getContractTotals(c *call, v *fsm.View) (any, error) {
 	id := c.PathValue("id")
 	list, refusal := v.ContractTotals(id)
@@ -407,21 +402,16 @@ func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {
 	}
 }
 
-// blockDormant handles POST /v1/instances/{serial}/dormant/block. It blocks the named users who haven't logged in
-// for a given number of days.
 func (s *service) blockDormant(c *call) (any, error) {
 	return s.runDormancyCommand(c, &fsmpb.BlockDormant{Serial: c.pathNumber("serial"), Days: readDormantDays(c.form)})
 }
 
-// setDormancyRule handles PUT /v1/instances/{serial}/dormant/rule. It sets a rule that blocks dormant users
-// automatically, starting now.
 func (s *service) setDormancyRule(c *call) (any, error) {
 	command := &fsmpb.PutDormancyRule{Serial: c.pathNumber("serial"), Days: readDormantDays(c.form)}
 	return s.runDormancyCommand(c, command)
 }
 
-// removeDormancyRule handles DELETE /v1/instances/{serial}/dormant/rule. It removes the rule that blocks dormant
-// users automatically (rule A9).
+// removeDormancyRule removes the rule that blocks dormant users automatically (rule A9).
 func (s *service) removeDormancyRule(c *call) (any, error) {
 	_, err := s.submit(c, &fsmpb.PutDormancyRule{Serial: c.pathNumber("serial")})
 	return nil, err

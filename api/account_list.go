@@ -21,7 +21,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// importAccounts handles POST /v1/instances/{serial}/imports. It imports named users from a CSV file.
 func (s *service) importAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	options, err := s.readListOptions(c, serial)
@@ -35,7 +34,6 @@ func (s *service) importAccounts(c *call) (any, error) {
 	return s.runImport(c, &fsmpb.ImportAccounts{Serial: serial, Accounts: list}, parsed)
 }
 
-// importStaged handles POST /v1/instances/{serial}/imports/staged. It imports named users from a staged list.
 func (s *service) importStaged(c *call) (any, error) {
 	serial, staged, err := readStagedList(c)
 	if err != nil {
@@ -55,8 +53,7 @@ func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Im
 	return out, nil
 }
 
-// syncAccounts handles POST /v1/instances/{serial}/syncs. It synchronises the named users of an instance with a
-// list from a directory, in one atomic step.
+// syncAccounts synchronises the named users of an instance with a list from a directory, in one atomic step.
 func (s *service) syncAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	minAccounts := 1
@@ -71,8 +68,7 @@ func (s *service) syncAccounts(c *call) (any, error) {
 	return s.runSync(c, &fsmpb.SyncAccounts{Serial: serial, Accounts: list})
 }
 
-// syncStaged handles POST /v1/instances/{serial}/syncs/staged. It synchronises the named users of an instance with
-// a staged list, in one atomic step (rule A3).
+// syncStaged synchronises the named users of an instance with a staged list, in one atomic step (rule A3).
 func (s *service) syncStaged(c *call) (any, error) {
 	serial, staged, err := readStagedList(c)
 	if err != nil {
@@ -228,8 +224,7 @@ func readAccountList(f *request.Form, staged bool, minimum int) []*fsmpb.ListedA
 
 // A list of named users (accounts) that is too long for one request is uploaded in parts, which is called staging.
 
-// stageAccounts handles PUT /v1/instances/{serial}/stagings/{staging}/{part}. It uploads one part of a list of
-// named users that is too large for one request.
+// stageAccounts uploads one part of a list of named users that is too large for one request.
 func (s *service) stageAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
@@ -253,8 +248,6 @@ func (s *service) stageAccounts(c *call) (any, error) {
 	}, nil
 }
 
-// dropStaged handles DELETE /v1/instances/{serial}/stagings/{staging}. It deletes a staged list that is no longer
-// needed.
 func (s *service) dropStaged(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")

@@ -264,7 +264,7 @@ func NewServer(handler http.Handler, timeouts Timeouts, log hclog.Logger) *http.
 //go:embed openapi.yaml
 var OpenAPI []byte
 
-// setClock handles POST /v1/cluster/clock. It sets the cluster's time to match the clocks of its nodes.
+// setClock sets the cluster's time to match the clocks of its nodes.
 func (s *service) setClock(c *call) (any, error) {
 	outcome, err := s.submit(c, &fsmpb.SetClock{Forward: c.form.Has("forward") && c.form.Bool("forward")})
 	if err != nil {
@@ -279,12 +279,10 @@ func (s *service) setClock(c *call) (any, error) {
 	}, nil
 }
 
-// getSettings handles GET /v1/settings. It returns the cluster-wide settings.
 func (s *service) getSettings(c *call, v *fsm.View) (any, error) {
 	return c.withETag(v.Settings().Revision(), convert.Settings(v.Settings())), nil
 }
 
-// updateSettings handles PATCH /v1/settings. It changes one or more cluster-wide settings.
 func (s *service) updateSettings(c *call) (any, error) {
 	changes := new(fsmpb.Settings)
 	c.form.FillMessage(noun.SettingsChangeFields, changes)

@@ -27,7 +27,6 @@ import (
 // This part serves the audit trail. Each entry records one write and has a sequence number. The JSON calls entries
 // rows.
 
-// listAudit handles GET /v1/audit. It lists entries of the audit trail, which records every write and its outcome.
 func (s *service) listAudit(c *call) (any, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
@@ -80,8 +79,6 @@ func (s *service) listAudit(c *call) (any, error) {
 	return scan.buildResponse(hex.EncodeToString(chainHash[:]))
 }
 
-// getAuditRow handles GET /v1/audit/{seq}. It returns one audit entry, including the reason if the write was
-// rejected.
 func (s *service) getAuditRow(c *call, v *fsm.View) (any, error) {
 	seq := c.pathNumber("seq")
 	lastSeq := newestAuditSeq(v)

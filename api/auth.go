@@ -403,8 +403,6 @@ func readProviderText(f *request.Form, name string) string {
 	return text
 }
 
-// getLoginProvider handles GET /v1/login. It returns the OpenID Connect identity provider that `licet login` signs
-// in with.
 func (s *service) getLoginProvider(*call) (any, error) { return s.LoginProvider, nil }
 
 // finishSignInForm fails if the body is malformed or the node has no identity provider.
@@ -419,8 +417,7 @@ func (s *service) finishSignInForm(c *call) error {
 		WithNext("Log in with an API token, or ask an operator to set oidc.issuer on every node.")
 }
 
-// relayLogin handles POST /v1/login/relay. It adds the client's secret to a request of `licet login`, and sends it
-// to the identity provider.
+// relayLogin adds the client's secret to a request of `licet login`, and sends it to the identity provider.
 func (s *service) relayLogin(c *call) (any, error) {
 	endpoint := oidc.Endpoint(c.form.Text("endpoint", signed.CheckName))
 	form, err := url.ParseQuery(readProviderText(c.form, "form"))
@@ -437,8 +434,7 @@ func (s *service) relayLogin(c *call) (any, error) {
 	return apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}, nil
 }
 
-// completeLogin handles POST /v1/login/token. It exchanges the identity provider's tokens for a bearer token with
-// the same role as in the console.
+// completeLogin exchanges the identity provider's tokens for a bearer token with the same role as in the console.
 func (s *service) completeLogin(c *call) (any, error) {
 	tokens := oidc.Tokens{
 		IDToken:     readProviderText(c.form, "id_token"),

@@ -24,7 +24,6 @@ const (
 	stallTimeout = 30 * time.Second
 )
 
-// getBackup handles GET /v1/backup. It downloads a backup of the cluster's state.
 func (s *service) getBackup(c *call) (any, error) {
 	withKey := c.query.Bool("signing_key")
 	if err := c.query.Err(); err != nil {
@@ -69,7 +68,6 @@ type RestoreRequest struct {
 	DryRun        bool
 }
 
-// restoreBackup handles POST /v1/restore. It restores a backup, replacing the cluster's data.
 func (s *service) restoreBackup(c *call) (any, error) {
 	restore := RestoreRequest{
 		TargetCluster: c.query.Text("into", signed.CheckName),

@@ -21,8 +21,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// confirmBorrow handles POST /v1/borrows/confirm. It reports the state of a borrowed seat, and counts the seat
-// again if a restore has lost it (rule K15).
+// confirmBorrow reports the state of a borrowed seat, and counts the seat again if a restore has lost it (rule K15).
 func (s *service) confirmBorrow(c *call) (any, error) {
 	command := readBorrowConfirmation(c.form)
 	if err := c.form.Finish(); err != nil {
@@ -150,7 +149,7 @@ func (s *service) describeMove(c *call, checkout *fsmpb.Checkout, outcome *fsmpb
 	}
 }
 
-// activate handles POST /v1/activations. It activates an instance with its license key.
+// activate activates an instance with its license key.
 func (s *service) activate(c *call) (any, error) {
 	command := &fsmpb.ActivateInstance{Key: c.form.Document("key", signed.LicenseKeyKind)}
 	if c.form.Has("active") {
@@ -175,16 +174,14 @@ func (s *service) readReportSender(c *call) string {
 	return sender
 }
 
-// addReported handles POST /v1/instances/{serial}/additions. It requests a license for one more user, for an
-// instance that manages its own users.
+// addReported requests a license for one more user, for an instance that manages its own users.
 func (s *service) addReported(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.AddReported{Serial: serial, Area: c.form.Text("area", signed.CheckName)}
 	return s.runActivationCommand(c, command)
 }
 
-// forgetReport handles DELETE /v1/instances/{serial}/report. It clears the user counts that an instance has
-// reported (rule I5).
+// forgetReport clears the user counts that an instance has reported (rule I5).
 func (s *service) forgetReport(c *call) (any, error) {
 	return s.runActivationCommand(c, &fsmpb.ForgetReport{Serial: c.pathNumber("serial")})
 }

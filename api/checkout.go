@@ -77,7 +77,6 @@ func readSeatNumbers(f *request.Form) (numbers []uint32) {
 	return numbers
 }
 
-// checkout handles POST /v1/checkouts. It checks out seats, or queues the request if none are free.
 func (s *service) checkout(c *call) (any, error) {
 	checkout := readCheckout(c.form)
 	if err := c.form.Finish(); err != nil {
@@ -216,8 +215,6 @@ func unsignedBorrowProblem(outcome *fsmpb.Outcome, lease uint64, err error) erro
 		WithCause(fmt.Errorf("sign the borrow of lease %d: %w", lease, err))
 }
 
-// explainCheckout handles POST /v1/checkouts/explain. It explains whether a checkout would be granted, condition
-// by condition.
 func (s *service) explainCheckout(c *call) (any, error) {
 	c.query.Text("address", request.CheckAddress) // only validates; addSimulatedOrigin uses the value
 	checkout := readCheckout(c.form)
@@ -447,7 +444,6 @@ func (s *service) bulkResult(
 	return result, err
 }
 
-// listProjects handles GET /v1/pools/{pool}/projects. It lists the open projects of a pool, sorted by name.
 func (s *service) listProjects(c *call) (any, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
@@ -462,8 +458,7 @@ func (s *service) listProjects(c *call) (any, error) {
 	return page, nil
 }
 
-// convertProject handles POST /v1/pools/{pool}/projects/convert. It converts an open project between a `mono` and
-// a `team` token.
+// convertProject converts an open project between a `mono` and a `team` token.
 func (s *service) convertProject(c *call) (any, error) {
 	pool := c.PathValue("pool")
 	command := &fsmpb.ConvertProject{

@@ -26,7 +26,6 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// listMembers handles GET /v1/cluster/members. It lists the members of the cluster.
 func (s *service) listMembers(c *call) (any, error) {
 	list, err := s.Node.Members(c.ctx)
 	if list.Members == nil {
@@ -35,8 +34,7 @@ func (s *service) listMembers(c *call) (any, error) {
 	return list, err
 }
 
-// listEndpoints handles GET /v1/cluster/endpoints. It lists the API addresses of the members, for use in a
-// connection file.
+// listEndpoints lists the API addresses of the members, for use in a connection file.
 func (s *service) listEndpoints(c *call) (any, error) {
 	if s.PublicURL != "" { // clients reach all members through this one address
 		return apiv1.EndpointList{Endpoints: []string{s.PublicURL}}, nil
@@ -54,18 +52,15 @@ func (s *service) listEndpoints(c *call) (any, error) {
 	return out, nil
 }
 
-// removeMember handles DELETE /v1/cluster/members/{id}. It removes a member from the cluster.
 func (s *service) removeMember(c *call) (any, error) {
 	return nil, membershipProblem(s.Node.RemoveMember(c.ctx, c.PathValue("id"), c.principal))
 }
 
-// replaceMember handles POST /v1/cluster/members/{id}/replace. It lets a node that has lost its data rejoin the
-// cluster under its old id.
+// replaceMember lets a node that has lost its data rejoin the cluster under its old id.
 func (s *service) replaceMember(c *call) (any, error) {
 	return nil, membershipProblem(s.Node.ReplaceMember(c.ctx, c.PathValue("id"), c.principal))
 }
 
-// transferLeadership handles POST /v1/cluster/transfer. It transfers leadership to another voting member.
 func (s *service) transferLeadership(c *call) (any, error) {
 	to := ""
 	if c.form.Has("to") {
@@ -77,10 +72,8 @@ func (s *service) transferLeadership(c *call) (any, error) {
 	return nil, membershipProblem(s.Node.TransferLeadership(c.ctx, to, c.principal))
 }
 
-// listGossipKeys handles GET /v1/cluster/gossip-key. It lists the gossip encryption keys of each member.
 func (s *service) listGossipKeys(c *call) (any, error) { return s.Node.GossipKeys(c.ctx) }
 
-// rotateGossipKey handles POST /v1/cluster/gossip-key/rotate. It rotates the gossip encryption key on all members.
 func (s *service) rotateGossipKey(c *call) (any, error) {
 	rotated, err := s.Node.RotateGossipKey(c.ctx, c.principal)
 	return rotated, problems.AsUnknownOutcome(err,
@@ -93,7 +86,6 @@ const (
 	defaultJoinTTL         = 3600
 )
 
-// createJoinToken handles POST /v1/cluster/join-tokens. It creates a token that lets one node join the cluster.
 func (s *service) createJoinToken(c *call) (any, error) {
 	node := c.form.Text("node", request.CheckNodeID)
 	ttl := uint64(defaultJoinTTL)
@@ -116,7 +108,7 @@ func (s *service) createJoinToken(c *call) (any, error) {
 	return apiv1.JoinToken{Node: node, Token: token, Expires: expires}, nil
 }
 
-// leaveCluster handles POST /v1/cluster/leave. It removes the node that receives the request from the cluster.
+// leaveCluster removes the node that receives the request from the cluster.
 func (s *service) leaveCluster(c *call) (any, error) {
 	return nil, membershipProblem(s.Node.Leave(c.ctx, c.principal))
 }
@@ -127,7 +119,6 @@ func membershipProblem(err error) error {
 		"Check the list of members, and send the request again if it is still needed.")
 }
 
-// getStatus handles GET /v1/status. It returns this node's status.
 func (s *service) getStatus(c *call) (any, error) {
 	status := s.Node.Status(c.ctx)
 	status.PublicURL = s.PublicURL
@@ -175,14 +166,13 @@ func nodeStatusForCustomer(status apiv1.NodeStatus) apiv1.NodeStatus {
 	return brief
 }
 
-// getHealth handles GET /healthz. It checks whether the node's process is running. It also says whether the node is at
-// the caller's site, because clients prefer to renew their leases at such a node (rule S6).
+// getHealth checks whether the node's process is running. It also says whether the node is at the caller's site,
+// because clients prefer to renew their leases at such a node (rule S6).
 func (s *service) getHealth(c *call) (any, error) {
 	atCallerSite, _ := s.isAtCallerSite(c)
 	return apiv1.Health{Status: apiv1.HealthStatusOk, Home: atCallerSite}, nil
 }
 
-// getReadiness handles GET /readyz. It checks whether the node is ready to serve requests.
 func (s *service) getReadiness(*call) (any, error) {
 	err := s.Node.Ready()
 	var nodeErr NodeError
@@ -197,7 +187,7 @@ func (s *service) getReadiness(*call) (any, error) {
 		"The node is not ready. Search its log for this request id to see why.").WithCause(err)
 }
 
-// getDocument handles GET /v1/openapi.yaml. It returns the OpenAPI document of this API.
+// getDocument returns the OpenAPI document of this API.
 func (s *service) getDocument(*call) (any, error) {
 	return encodedBody{"application/yaml", OpenAPI}, nil
 }
@@ -443,18 +433,14 @@ func (s *service) clusterSupports(c *call, change rules.Change) (bool, error) {
 	return err == nil && v.HasRule(change), err
 }
 
-// listSigningKeys handles GET /v1/cluster/signing-key. It lists the cluster's signing keys, and which members can
-// sign with the current one.
 func (s *service) listSigningKeys(c *call) (any, error) { return s.Node.SigningKeys(c.ctx) }
 
-// rotateSigningKey handles POST /v1/cluster/signing-key/rotate. It rotates the cluster's signing key.
 func (s *service) rotateSigningKey(c *call) (any, error) {
 	rotated, err := s.Node.RotateSigningKey(c.ctx, c.principal, c.exchange.id)
 	return rotated, problems.AsUnknownOutcome(err,
 		"Run `licet cluster signing-key show` to see which key is current, and rotate again if it is still the old one.")
 }
 
-// retireSigningKey handles DELETE /v1/cluster/signing-key/{key}. It retires a former signing key of the cluster.
 func (s *service) retireSigningKey(c *call) (any, error) {
 	id := c.PathValue("key")
 	// Find the contracts whose proofs depend on the key. If the read fails, use this node's own state: the

@@ -33,7 +33,6 @@ const (
 	withoutSignedDocument = false
 )
 
-// listContracts handles GET /v1/contracts. It lists contracts, sorted by id.
 func (s *service) listContracts(c *call) (any, error) {
 	after := c.query.Text("after", signed.CheckContractName)
 	limit := c.query.PageSize()
@@ -60,7 +59,6 @@ func (s *service) listContracts(c *call) (any, error) {
 	return page, nil
 }
 
-// getContract handles GET /v1/contracts/{id}. It returns a contract.
 func (s *service) getContract(c *call, v *fsm.View) (any, error) {
 	contract, found := v.Contract(c.PathValue("id"))
 	if !found {
@@ -82,7 +80,6 @@ func staleRevisionProblem(v *fsm.View, status *fsmpb.ContractStatus, revision ui
 	return problems.FromRefusal(stale)
 }
 
-// putContract handles POST /v1/contracts. It imports a signed contract, or a new revision of one.
 func (s *service) putContract(c *call) (any, error) {
 	document := c.form.Document("document", signed.ContractKinds()...)
 	binding := c.form.AttachedDocument("document", signed.BindingKind)
@@ -449,8 +446,6 @@ func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *
 
 // This part serves site quotas (shares, in the API), which limit how much of a contract one site may use.
 
-// listShares handles GET /v1/contracts/{id}/shares. It lists the site quotas of a contract, and how much of each
-// is used.
 func (s *service) listShares(c *call, v *fsm.View) (any, error) {
 	contract, found := v.Contract(c.PathValue("id"))
 	if !found {
@@ -465,8 +460,7 @@ func (s *service) listShares(c *call, v *fsm.View) (any, error) {
 	return list, nil
 }
 
-// putShare handles PUT /v1/contracts/{id}/shares/{site}. It sets a site's quota, which limits how much of a
-// contract its instances and pools can have.
+// putShare sets a site's quota, which limits how much of a contract its instances and pools can have.
 func (s *service) putShare(c *call) (any, error) {
 	const minEntries = 0
 	share := &fsmpb.ShareRecord{
@@ -476,7 +470,6 @@ func (s *service) putShare(c *call) (any, error) {
 	return s.runSiteQuotaCommand(c, &fsmpb.PutShare{Share: share})
 }
 
-// removeShare handles DELETE /v1/contracts/{id}/shares/{site}. It removes a site's quota.
 func (s *service) removeShare(c *call) (any, error) {
 	return s.runSiteQuotaCommand(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
 }

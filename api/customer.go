@@ -96,7 +96,6 @@ func (s *service) lookUpCustomer(c *call) (*fsm.View, *contracts.Customer, error
 	return v, customer, nil
 }
 
-// getCustomer handles GET /v1/customers/{customer}. It returns a hosted customer.
 func (s *service) getCustomer(c *call) (any, error) {
 	v, customer, err := s.lookUpCustomer(c)
 	if err != nil {
@@ -105,8 +104,8 @@ func (s *service) getCustomer(c *call) (any, error) {
 	return c.withETag(customer.Revision(), s.convertCustomer(v, customer)), nil
 }
 
-// updateCustomer handles PATCH /v1/customers/{customer}. It changes a hosted customer's name, its contact address, or
-// whether reports may recommend fewer seats to it (rule M1).
+// updateCustomer changes a hosted customer's name, its contact address, or whether reports may recommend fewer seats to
+// it (rule M1).
 func (s *service) updateCustomer(c *call) (any, error) {
 	form := c.form
 	command := new(fsmpb.ChangeCustomer)
@@ -128,7 +127,7 @@ func (s *service) updateCustomer(c *call) (any, error) {
 	return s.changeCustomer(c, command)
 }
 
-// suspendCustomer handles POST /v1/customers/{customer}/suspend. It suspends a hosted customer (rule M8).
+// suspendCustomer suspends a hosted customer (rule M8).
 func (s *service) suspendCustomer(c *call) (any, error) {
 	contact := c.form.OptionalText("contact", plain.CheckLine)
 	return s.changeCustomer(c, &fsmpb.ChangeCustomer{
@@ -138,7 +137,7 @@ func (s *service) suspendCustomer(c *call) (any, error) {
 	})
 }
 
-// resumeCustomer handles POST /v1/customers/{customer}/resume. It resumes a suspended customer (rule M8).
+// resumeCustomer resumes a suspended customer (rule M8).
 func (s *service) resumeCustomer(c *call) (any, error) {
 	command := &fsmpb.ChangeCustomer{State: uint32(contracts.Active), EventMs: c.form.OptionalMillis("event_time")}
 	return s.changeCustomer(c, command)
@@ -179,7 +178,7 @@ var customerStates = map[fsmpb.CustomerState]apiv1.CustomerState{
 // recentDenialHours is how far back the list of customers counts denials.
 const recentDenialHours = 30 * 24
 
-// listCustomers handles GET /v1/customers. It lists hosted customers, sorted by renewal date.
+// listCustomers lists hosted customers, sorted by renewal date.
 func (s *service) listCustomers(c *call) (any, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
@@ -381,7 +380,7 @@ type removal struct {
 	result       apiv1.CustomerRemoval
 }
 
-// removeCustomer handles DELETE /v1/customers/{customer}. It removes a hosted customer (rule M9).
+// removeCustomer removes a hosted customer (rule M9).
 func (s *service) removeCustomer(c *call) (any, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err

@@ -81,8 +81,7 @@ type order struct {
 	initialState *fsm.View
 }
 
-// addCustomer handles POST /v1/customers. It sets up a hosted customer from a signed contract, or adds a further
-// order.
+// addCustomer sets up a hosted customer from a signed contract, or adds a further order.
 func (s *service) addCustomer(c *call) (any, error) {
 	o, err := s.newCustomerOrder(c)
 	if err != nil {

@@ -18,8 +18,7 @@ import (
 // their request.
 const unavoidableDenials = refusals.NotNow | refusals.NotYet | refusals.NotForYou | refusals.NotAnyMore
 
-// listDenials handles GET /v1/denials. It lists who was denied a seat in the last 24 hours, newest first (rule
-// K16).
+// listDenials lists who was denied a seat in the last 24 hours, newest first (rule K16).
 func (s *service) listDenials(c *call) (any, error) {
 	pool := c.query.Text("pool", signed.CheckName)
 	onlyUnserved := c.query.Bool("unserved")

@@ -29,7 +29,7 @@ type nameSearch struct {
 	pools, products topMatches[struct{}]
 }
 
-// find handles GET /v1/search. It searches for people, machines, pools and products by part of their name.
+// find searches for people, machines, pools and products by part of their name.
 func (s *service) find(c *call) (any, error) {
 	text := c.query.RequiredText("q", request.Normalised(plain.CheckLine))
 	v, err := s.readView(c)

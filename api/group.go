@@ -16,8 +16,6 @@ import (
 // This file serves groups: named lists of users, hosts and networks to which the rules of pools refer. A group's name
 // is normalised like a person's, with names.Person.
 
-// listGroups handles GET /v1/groups. It lists the groups of the cluster or of one customer, sorted by name and
-// without their members.
 func (s *service) listGroups(c *call) (any, error) {
 	after := c.query.Text("after", plain.CheckGroup)
 	limit := c.query.PageSize()
@@ -32,7 +30,6 @@ func (s *service) listGroups(c *call) (any, error) {
 	return page, nil
 }
 
-// getGroup handles GET /v1/groups/{group}. It returns a group with its members.
 func (s *service) getGroup(c *call, v *fsm.View) (any, error) {
 	name := names.Person(c.PathValue("group"))
 	g, refusal := v.Group(name)
@@ -44,21 +41,20 @@ func (s *service) getGroup(c *call, v *fsm.View) (any, error) {
 	return c.withETag(out.Revision, out), nil
 }
 
-// putGroup handles PUT /v1/groups/{group}. It creates a group, or replaces its members (rule W2).
+// putGroup creates a group, or replaces its members (rule W2).
 func (s *service) putGroup(c *call) (any, error) {
 	command := &fsmpb.ChangeGroup{Add: new(fsmpb.Members), Replace: true}
 	c.form.FillMessage(noun.GroupMembersFields, command.Add)
 	return s.changeGroup(c, command)
 }
 
-// editGroup handles PATCH /v1/groups/{group}. It removes members from a group, and then adds others.
+// editGroup removes members from a group, and then adds others.
 func (s *service) editGroup(c *call) (any, error) {
 	command := new(fsmpb.ChangeGroup)
 	c.form.FillMessage(noun.GroupEditFields, command)
 	return s.changeGroup(c, command)
 }
 
-// deleteGroup handles DELETE /v1/groups/{group}. It deletes a group that no pool refers to.
 func (s *service) deleteGroup(c *call) (any, error) {
 	return s.changeGroup(c, &fsmpb.ChangeGroup{Delete: true})
 }

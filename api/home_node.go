@@ -168,8 +168,7 @@ func (s *service) isSiteIsolated(c *call, site string) bool {
 	return sites != nil && slices.ContainsFunc(*sites, func(x apiv1.RidingSite) bool { return x.Site == site })
 }
 
-// declareDark handles POST /v1/sites/{site}/dark. It marks a site as down, which frees the seats that are held for
-// it.
+// declareDark marks a site as down, which frees the seats that are held for it.
 func (s *service) declareDark(c *call) (any, error) {
 	site := c.PathValue("site")
 	for _, homeNode := range s.Node.View().HomeNodesToMarkDown(site) {
@@ -191,8 +190,7 @@ func (s *service) declareDark(c *call) (any, error) {
 	}, nil
 }
 
-// getExposure handles GET /v1/cluster/exposure. It counts the seats that would be lost if a network partition
-// isolated their holder's site (rule S6).
+// getExposure counts the seats that would be lost if a network partition isolated their holder's site (rule S6).
 func (s *service) getExposure(c *call, v *fsm.View) (any, error) {
 	exposure := v.Exposure()
 	return apiv1.Exposure{

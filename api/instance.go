@@ -19,7 +19,6 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// listInstances handles GET /v1/instances. It lists instances, sorted by serial number.
 func (s *service) listInstances(c *call) (any, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Number("after", 0, request.MaxID, 0)
@@ -37,7 +36,6 @@ func (s *service) listInstances(c *call) (any, error) {
 	return page, nil
 }
 
-// getInstance handles GET /v1/instances/{serial}. It returns an instance.
 func (s *service) getInstance(c *call, v *fsm.View) (any, error) {
 	instance, refusal := v.Instance(c.pathNumber("serial"))
 	if refusal != nil {
@@ -46,8 +44,7 @@ func (s *service) getInstance(c *call, v *fsm.View) (any, error) {
 	return c.withETag(instance.Revision(), convert.InstanceWithShortages(v, instance)), nil
 }
 
-// getInstanceKey handles GET /v1/instances/{serial}/key. It returns the current license key of an instance (rule
-// I4).
+// getInstanceKey returns the current license key of an instance (rule I4).
 func (s *service) getInstanceKey(c *call, v *fsm.View) (any, error) {
 	instance, refusal := v.Instance(c.pathNumber("serial"))
 	if refusal != nil {
@@ -79,8 +76,6 @@ func (s *service) getInstanceKey(c *call, v *fsm.View) (any, error) {
 	}, nil
 }
 
-// createInstance handles POST /v1/instances. It creates an instance, with an allocation of a contract's named
-// users.
 func (s *service) createInstance(c *call) (any, error) {
 	command := new(fsmpb.CreateInstance)
 	c.form.FillMessage(noun.InstanceCreationFields, command)
@@ -92,7 +87,7 @@ func (s *service) createInstance(c *call) (any, error) {
 	return instance, nil
 }
 
-// resizeInstance handles PATCH /v1/instances/{serial}. It changes the allocation, site or note of an instance.
+// resizeInstance changes the allocation, site or note of an instance.
 func (s *service) resizeInstance(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.ResizeInstance{Serial: serial}
@@ -103,13 +98,11 @@ func (s *service) resizeInstance(c *call) (any, error) {
 	return s.runAndIssueKey(c, command)
 }
 
-// replaceInstanceKey handles POST /v1/instances/{serial}/key. It replaces the license key of an instance (rule
-// I14).
+// replaceInstanceKey replaces the license key of an instance (rule I14).
 func (s *service) replaceInstanceKey(c *call) (any, error) {
 	return s.runAndIssueKey(c, &fsmpb.ReplaceLicenseKey{Serial: c.pathNumber("serial")})
 }
 
-// removeInstance handles DELETE /v1/instances/{serial}. It removes an instance.
 func (s *service) removeInstance(c *call) (any, error) {
 	outcome, err := s.submit(c, &fsmpb.RemoveInstance{Serial: c.pathNumber("serial")})
 	if err != nil {
@@ -151,7 +144,6 @@ func (s *service) runAndIssueKey(c *call, command proto.Message) (apiv1.Instance
 	return instance, nil
 }
 
-// getKeys handles GET /v1/keys. It returns the public keys of the vendors and of the cluster.
 func (s *service) getKeys(c *call, v *fsm.View) (any, error) {
 	vendorKeys, err := convert.VendorKeys(v, c.principal)
 	if err != nil {

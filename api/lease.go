@@ -19,7 +19,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// listLeases handles GET /v1/leases. It lists leases, sorted by id.
 func (s *service) listLeases(c *call) (any, error) {
 	filter := seats.LeaseFilter{
 		Pool:              c.query.Text("pool", signed.CheckName),
@@ -52,7 +51,6 @@ func (s *service) listLeases(c *call) (any, error) {
 	return page, nil
 }
 
-// getLease handles GET /v1/leases/{lease}. It returns a lease.
 func (s *service) getLease(c *call) (any, error) {
 	c.recordHandleFault()
 	id, err := parsePathID(c, "lease")
@@ -99,7 +97,7 @@ func readRenewal(f *request.Form) *fsmpb.Renew {
 	}
 }
 
-// renewLease handles POST /v1/leases/{lease}/renew. It renews a lease, so that it doesn't expire (rule K2).
+// renewLease renews a lease, so that it doesn't expire (rule K2).
 func (s *service) renewLease(c *call) (any, error) {
 	id, err := parsePathID(c, "lease")
 	if err != nil {
@@ -125,7 +123,7 @@ func (s *service) renewLease(c *call) (any, error) {
 	return s.withProof(c, convert.Renewal(outcome.GetLease()), outcome)
 }
 
-// returnLease handles POST /v1/leases/{lease}/return. It checks in a lease, which releases its seats (rule K3).
+// returnLease checks in a lease, which releases its seats (rule K3).
 func (s *service) returnLease(c *call) (any, error) {
 	id, err := parsePathID(c, "lease")
 	if err != nil {
@@ -145,7 +143,7 @@ func (s *service) returnLease(c *call) (any, error) {
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 
-// revokeLease handles DELETE /v1/leases/{lease}. It revokes a lease, without needing its handle (rule K6).
+// revokeLease revokes a lease, without needing its handle (rule K6).
 func (s *service) revokeLease(c *call) (any, error) {
 	command := &fsmpb.Revoke{Reason: c.query.Text("reason", plain.CheckLine)}
 	force := c.query.Bool("force")
@@ -169,7 +167,7 @@ func (s *service) revokeLease(c *call) (any, error) {
 	return s.endLease(c, bodyOf(command))
 }
 
-// returnBorrow handles POST /v1/borrows/return. It returns a borrowed seat early, using its token (rule K4).
+// returnBorrow returns a borrowed seat early, using its token (rule K4).
 func (s *service) returnBorrow(c *call) (any, error) {
 	command := &fsmpb.ReturnBorrow{Token: c.form.Document("token", signed.BorrowKind)}
 	if err := c.form.Finish(); err != nil {

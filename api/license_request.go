@@ -18,7 +18,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// listRequests handles GET /v1/requests. It lists license requests, oldest first (rule A7).
+// listRequests lists license requests, oldest first (rule A7).
 func (s *service) listRequests(c *call) (any, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Number("after", 0, request.MaxID, 0)
@@ -56,7 +56,6 @@ func (c *call) checkMayReadRequests(v *fsm.View, contract string) error {
 	return c.checkScope(v)
 }
 
-// getRequest handles GET /v1/requests/{request}. It returns a license request.
 func (s *service) getRequest(c *call, v *fsm.View) (any, error) {
 	id := c.pathNumber("request")
 	r, refusal := v.LicenseRequest(id)
@@ -69,8 +68,7 @@ func (s *service) getRequest(c *call, v *fsm.View) (any, error) {
 	return convert.LicenseRequest(r), nil
 }
 
-// openRequest handles POST /v1/requests. It opens a license request, which asks the vendor for more licenses or to
-// move licenses between areas.
+// openRequest opens a license request, which asks the vendor for more licenses or to move licenses between areas.
 func (s *service) openRequest(c *call) (any, error) {
 	command := readNewLicenseRequest(c)
 	r, err := s.runLicenseRequestCommand(c, command)
@@ -108,8 +106,7 @@ func readNewLicenseRequest(c *call) *fsmpb.OpenLicenseRequest {
 	return command
 }
 
-// closeRequest handles POST /v1/requests/{request}/close. It rejects or withdraws an open license request (rule
-// A7).
+// closeRequest rejects or withdraws an open license request (rule A7).
 func (s *service) closeRequest(c *call) (any, error) {
 	id := c.pathNumber("request")
 	command := &fsmpb.CloseLicenseRequest{

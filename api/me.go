@@ -66,7 +66,6 @@ func (c *call) hasClusterWideName(v *fsm.View) bool {
 	return c.customer == "" && v.IsOnePerson(c.personName())
 }
 
-// getMySeats handles GET /v1/me/seats. It lists the caller's own leases and tickets.
 func (s *service) getMySeats(c *call, v *fsm.View) (any, error) {
 	owns := func(pool string) bool { return c.mayManageOwnSeatsIn(v, pool) }
 	leases, tickets := v.SeatsOf(names.Spellings(c.personName()), owns, maxItemsPerPerson+1)
@@ -76,7 +75,7 @@ func (s *service) getMySeats(c *call, v *fsm.View) (any, error) {
 	return mine, nil
 }
 
-// listMyPools handles GET /v1/me/pools. It lists the pools that the caller may use, and whether a seat is free.
+// listMyPools lists the pools that the caller may use, and whether a seat is free.
 func (s *service) listMyPools(c *call) (any, error) {
 	after := c.query.Text("after", signed.CheckName)
 	limit := c.query.PageSize()
@@ -162,8 +161,7 @@ func (s *service) firstFailedCondition(
 	return apiv1.Condition{}
 }
 
-// returnMyLease handles DELETE /v1/me/leases/{lease}. It checks in one of the caller's own leases without its
-// handle.
+// returnMyLease checks in one of the caller's own leases without its handle.
 func (s *service) returnMyLease(c *call) (any, error) {
 	id, err := parsePathID(c, "lease")
 	if err != nil {
@@ -194,8 +192,7 @@ func (s *service) returnMyLease(c *call) (any, error) {
 	return s.endLease(c, bodyOf(command))
 }
 
-// leaveMyTicket handles DELETE /v1/me/tickets/{ticket}. It cancels one of the caller's own queued requests without
-// its handle.
+// leaveMyTicket cancels one of the caller's own queued requests without its handle.
 func (s *service) leaveMyTicket(c *call) (any, error) {
 	id, err := parsePathID(c, "ticket")
 	if err != nil {

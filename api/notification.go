@@ -21,7 +21,6 @@ import (
 // This part serves notifications (notices, in the API) and each contract's contact address (its responsible
 // address).
 
-// listNotices handles GET /v1/notices. It lists notifications, oldest first.
 func (s *service) listNotices(c *call) (any, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
@@ -40,7 +39,6 @@ func EncodeNotification(x *notices.Notice) ([]byte, error) {
 	return json.Marshal(convert.Notification(x))
 }
 
-// testNotice handles POST /v1/notices/test. It sends a test notification to an e-mail address or a webhook.
 func (s *service) testNotice(c *call) (any, error) {
 	command := new(fsmpb.TestNotice)
 	hasAddress := c.form.Has("address")
@@ -60,8 +58,7 @@ func (s *service) testNotice(c *call) (any, error) {
 	return convert.Notification(notices.NoticeFromProto(outcome.GetNotice())), nil
 }
 
-// getResponsible handles GET /v1/contracts/{id}/responsible. It returns a contract's contact address, which is
-// notified when a limit is reached (rule A6).
+// getResponsible returns a contract's contact address, which is notified when a limit is reached (rule A6).
 func (s *service) getResponsible(c *call, v *fsm.View) (any, error) {
 	id := c.PathValue("id")
 	address, overridden, refusal := v.FindContact(id)
@@ -77,15 +74,14 @@ func (s *service) getResponsible(c *call, v *fsm.View) (any, error) {
 	return c.withETag(out.Revision, out), nil
 }
 
-// setResponsible handles PUT /v1/contracts/{id}/responsible. It overrides a contract's contact address (rule A6).
+// setResponsible overrides a contract's contact address (rule A6).
 func (s *service) setResponsible(c *call) (any, error) {
 	id := c.PathValue("id")
 	address := c.form.Text("address", request.Normalised(signed.CheckEmail))
 	return s.runSetContact(c, id, address)
 }
 
-// resetResponsible handles DELETE /v1/contracts/{id}/responsible. It resets the contact address to the one in the
-// signed contract (rule A6).
+// resetResponsible resets the contact address to the one in the signed contract (rule A6).
 func (s *service) resetResponsible(c *call) (any, error) {
 	id := c.PathValue("id")
 	return s.runSetContact(c, id, "")
@@ -120,8 +116,6 @@ func checkDeliveryState(field, text string) error {
 	return nil
 }
 
-// listDeliveries handles GET /v1/deliveries. It lists the deliveries of notifications to their recipients, oldest
-// first.
 func (s *service) listDeliveries(c *call) (any, error) {
 	page := notices.DeliveryPage{
 		After:  c.query.Number("after", 0, request.MaxID, 0),
@@ -140,8 +134,7 @@ func (s *service) listDeliveries(c *call) (any, error) {
 	return list, nil
 }
 
-// resendDelivery handles POST /v1/deliveries/{delivery}/resend. It retries a delivery now, even if licet had
-// stopped retrying it.
+// resendDelivery retries a delivery now, even if licet had stopped retrying it.
 func (s *service) resendDelivery(c *call) (any, error) {
 	outcome, err := s.submit(c, &fsmpb.ResendDelivery{Delivery: c.pathNumber("delivery")})
 	if err != nil {
@@ -150,7 +143,6 @@ func (s *service) resendDelivery(c *call) (any, error) {
 	return convert.Delivery(notices.DeliveryFromProto(outcome.GetDelivery()), s.Node.View()), nil
 }
 
-// listWebhooks handles GET /v1/webhooks. It lists the webhooks that receive notifications.
 func (s *service) listWebhooks(c *call, v *fsm.View) (any, error) {
 	list := apiv1.WebhookList{Webhooks: []apiv1.Webhook{}}
 	for _, w := range v.Webhooks() {
@@ -159,7 +151,6 @@ func (s *service) listWebhooks(c *call, v *fsm.View) (any, error) {
 	return list, nil
 }
 
-// putWebhook handles PUT /v1/webhooks/{webhook}. It creates or replaces a webhook.
 func (s *service) putWebhook(c *call) (any, error) {
 	name := c.PathValue("webhook")
 	command := &fsmpb.PutWebhook{
@@ -170,7 +161,6 @@ func (s *service) putWebhook(c *call) (any, error) {
 	return s.runWebhookCommand(c, command)
 }
 
-// deleteWebhook handles DELETE /v1/webhooks/{webhook}. It removes a webhook.
 func (s *service) deleteWebhook(c *call) (any, error) {
 	return s.runWebhookCommand(c, &fsmpb.DeleteWebhook{Name: c.PathValue("webhook")})
 }

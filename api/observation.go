@@ -14,8 +14,7 @@ import (
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
-// observeServer handles POST /v1/observations. It reports the current state of another license server that licet
-// monitors.
+// observeServer reports the current state of another license server that licet monitors.
 func (s *service) observeServer(c *call) (any, error) {
 	f := c.form
 	observation := apiv1.Observation{
@@ -121,8 +120,7 @@ func readObservedLog(f *request.Form) *apiv1.ObservedLog {
 	return log
 }
 
-// getLogCursor handles GET /v1/observations/{name}/cursor. It returns how far the log of a monitored server has
-// been read (rule O8).
+// getLogCursor returns how far the log of a monitored server has been read (rule O8).
 func (s *service) getLogCursor(c *call) (any, error) {
 	server := c.PathValue("name")
 	if err := signed.CheckName("name", server); err != nil {

@@ -44,8 +44,7 @@ import (
 // A vendor's cluster can host several customers, and each may have a different ann. If c.customer is set, the erasure
 // is limited to that customer's pools, instances and other objects, called their belongings.
 
-// forgetPerson handles POST /v1/people/forget. It erases a person's data from the whole cluster, or from the data
-// of one customer (rule R4).
+// forgetPerson erases a person's data from the whole cluster, or from the data of one customer (rule R4).
 func (s *service) forgetPerson(c *call) (any, error) {
 	name := c.form.Text("name", request.Normalised(plain.CheckLine))
 	if err := c.form.Finish(); err != nil {
@@ -223,12 +222,10 @@ func noteKeptHosts(v *fsm.View, hosts []string, out *apiv1.PersonForgotten) {
 
 var errDomainBlock = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")
 
-// blockPerson handles POST /v1/people/block. It blocks a person in all pools and instances, or in those of one
-// customer (rule R7).
+// blockPerson blocks a person in all pools and instances, or in those of one customer (rule R7).
 func (s *service) blockPerson(c *call) (any, error) { return s.changeBlock(c, false) }
 
-// unblockPerson handles POST /v1/people/unblock. It lifts a person's block, but doesn't give back their tokens,
-// reservations or named-user licenses.
+// unblockPerson lifts a person's block, but doesn't give back their tokens, reservations or named-user licenses.
 func (s *service) unblockPerson(c *call) (any, error) { return s.changeBlock(c, true) }
 
 // changeBlock blocks the person named in the body, or unblocks them if unblock is set.
@@ -310,7 +307,6 @@ func convertBlockChange(v *fsm.View, name string, change *fsmpb.BlockChanged) ap
 	return out
 }
 
-// listBlocks handles GET /v1/people/blocked. It lists the people who are or will be blocked, in no particular order.
 func (s *service) listBlocks(c *call) (any, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()

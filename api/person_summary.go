@@ -32,8 +32,7 @@ type summary struct {
 	recentCheckouts []pastCheckout
 }
 
-// getPerson handles GET /v1/person. It returns a person's seats, queued requests and recent events, and whether
-// they would get a seat now.
+// getPerson returns a person's seats, queued requests and recent events, and whether they would get a seat now.
 func (s *service) getPerson(c *call) (any, error) {
 	name := c.query.RequiredText("name", request.Normalised(plain.CheckLine))
 	product := c.query.Text("product", signed.CheckName)

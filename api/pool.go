@@ -24,7 +24,6 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// listPools handles GET /v1/pools. It lists pools, sorted by name.
 func (s *service) listPools(c *call) (any, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
 	after := c.query.Text("after", signed.CheckName)
@@ -63,7 +62,6 @@ func (s *service) lookUpPool(c *call) (*fsm.View, seats.PoolStatus, error) {
 	return v, pool, nil
 }
 
-// getPool handles GET /v1/pools/{pool}. It returns a pool and its current usage.
 func (s *service) getPool(c *call, v *fsm.View) (any, error) {
 	name := c.PathValue("pool")
 	var encoded *cachedPool
@@ -121,7 +119,6 @@ func hidePeople(definition *apiv1.PoolDefinition) {
 	}
 }
 
-// createPool handles POST /v1/pools. It creates a pool.
 func (s *service) createPool(c *call) (any, error) {
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Create: true}
 	c.form.FillMessage(noun.PoolDefinitionFields, command.Pool)
@@ -147,7 +144,6 @@ func (s *service) explainTakenPoolName(c *call, name string, err error) error {
 	return err
 }
 
-// replacePool handles PUT /v1/pools/{pool}. It replaces the definition of a pool.
 func (s *service) replacePool(c *call) (any, error) {
 	name := c.PathValue("pool")
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Expected: c.expectedRevision}
@@ -162,19 +158,16 @@ func (s *service) replacePool(c *call) (any, error) {
 	return s.changePool(c, command)
 }
 
-// activatePool handles POST /v1/pools/{pool}/activate. It activates a pool, so that it starts granting seats (rule
-// P6).
+// activatePool activates a pool, so that it starts granting seats (rule P6).
 func (s *service) activatePool(c *call) (any, error) { return s.setPoolActive(c, true) }
 
-// deactivatePool handles POST /v1/pools/{pool}/deactivate. It deactivates a pool, so that it stops granting and
-// offering seats (rule P6).
+// deactivatePool deactivates a pool, so that it stops granting and offering seats (rule P6).
 func (s *service) deactivatePool(c *call) (any, error) { return s.setPoolActive(c, false) }
 
 func (s *service) setPoolActive(c *call, active bool) (any, error) {
 	return s.changePool(c, &fsmpb.ActivatePool{Pool: c.PathValue("pool"), Active: active})
 }
 
-// deletePool handles DELETE /v1/pools/{pool}. It deletes a pool.
 func (s *service) deletePool(c *call) (any, error) {
 	force := c.query.Bool("force")
 	if err := c.query.Err(); err != nil {
@@ -236,7 +229,7 @@ func (s *service) reviewDefinition(
 	change.NoClient = put.Create && !v.HasClientToken(pool)
 }
 
-// applyPools handles POST /v1/pool-changes. It creates or replaces several pools in one step.
+// applyPools creates or replaces several pools in one step.
 func (s *service) applyPools(c *call) (any, error) {
 	puts := readPoolBatch(c.form)
 	if err := c.form.Finish(); err != nil {
@@ -462,7 +455,6 @@ func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLos
 	return list
 }
 
-// moveSeats handles POST /v1/seat-moves. It moves seats of a product between pools of one contract.
 func (s *service) moveSeats(c *call) (any, error) {
 	command := &fsmpb.MoveSeats{Product: c.form.Text("product", signed.CheckName)}
 	c.form.Array("moves", seats.MaxMoves, func(path string, value any) {

@@ -17,8 +17,6 @@ import (
 // offer, which its owner claims to get a lease. The owner proves ownership with a secret, the handle. Commands carry
 // the handle's hash as Holder.
 
-// listTickets handles GET /v1/pools/{pool}/tickets. It lists the tickets of a pool in queue order, including
-// tickets that have an offer.
 func (s *service) listTickets(c *call) (any, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
@@ -35,7 +33,7 @@ func (s *service) listTickets(c *call) (any, error) {
 	return page, nil
 }
 
-// getTicket handles GET /v1/tickets/{ticket}. It returns a ticket, or waits until it changes (rule Q3).
+// getTicket returns a ticket, or waits until it changes (rule Q3).
 func (s *service) getTicket(c *call) (any, error) {
 	c.recordHandleFault()
 	wait := c.query.Seconds("wait", 0, 0)
@@ -132,8 +130,7 @@ func (s *service) awaitTicketChange(
 	}
 }
 
-// keepTicket handles POST /v1/tickets/{ticket}/keep. It keeps a ticket alive, so that it stays in the queue (rule
-// Q3).
+// keepTicket keeps a ticket alive, so that it stays in the queue (rule Q3).
 func (s *service) keepTicket(c *call) (any, error) {
 	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: id, Holder: holder}}}
@@ -144,8 +141,7 @@ func (s *service) keepTicket(c *call) (any, error) {
 	return convert.Ticket(outcome.GetTicket()), nil
 }
 
-// claimOffer handles POST /v1/tickets/{ticket}/claim. It claims the seats that are offered to a ticket, which
-// creates a lease (rule Q2).
+// claimOffer claims the seats that are offered to a ticket, which creates a lease (rule Q2).
 func (s *service) claimOffer(c *call) (any, error) {
 	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: id, Holder: holder}}}
@@ -165,8 +161,7 @@ func (s *service) claimOffer(c *call) (any, error) {
 	return s.withProof(c, result, outcome)
 }
 
-// leaveQueue handles POST /v1/tickets/{ticket}/leave. It cancels a queued request, or declines its offer (rule
-// Q2).
+// leaveQueue cancels a queued request, or declines its offer (rule Q2).
 func (s *service) leaveQueue(c *call) (any, error) {
 	outcome, err := s.runTicketCommand(c, func(id uint64, holder []byte) *fsmpb.Body {
 		return &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: id, Holder: holder}}}

@@ -27,7 +27,6 @@ import (
 // reportChunkSize is the number of report rows in one line of the response.
 const reportChunkSize = 500
 
-// getReport handles GET /v1/reports/{report}. It generates a report from this node's audit trail.
 func (s *service) getReport(c *call) (any, error) {
 	question := c.readReportQuestion()
 	v, err := s.readView(c)

@@ -27,7 +27,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// listTokens handles GET /v1/tokens. It lists API tokens, sorted by id.
 func (s *service) listTokens(c *call) (any, error) {
 	after := c.query.Number("after", 0, request.MaxID, 0)
 	limit := c.query.PageSize()
@@ -46,7 +45,6 @@ func (s *service) listTokens(c *call) (any, error) {
 	return page, nil
 }
 
-// getToken handles GET /v1/tokens/{token}. It returns a token, without its secret.
 func (s *service) getToken(c *call, v *fsm.View) (any, error) {
 	id := c.pathNumber("token")
 	token, refusal := v.FindToken(id)
@@ -61,7 +59,6 @@ func (s *service) getToken(c *call, v *fsm.View) (any, error) {
 	return c.withETag(token.Revision(), s.tokenWithCounts(v, token)), nil
 }
 
-// getPrincipal handles GET /v1/tokens/self. It returns the caller's identity, role and scope.
 func (s *service) getPrincipal(c *call, v *fsm.View) (any, error) {
 	caller := c.principal
 	out := apiv1.Principal{
@@ -95,7 +92,6 @@ func (s *service) getPrincipal(c *call, v *fsm.View) (any, error) {
 	return out, nil
 }
 
-// revokeToken handles DELETE /v1/tokens/{token}. It revokes a token.
 func (s *service) revokeToken(c *call) (any, error) {
 	id := c.pathNumber("token")
 	outcome, err := s.submit(c, &fsmpb.RevokeToken{Token: id})
@@ -112,8 +108,7 @@ func (s *service) revokeToken(c *call) (any, error) {
 	return out, nil
 }
 
-// limitToken handles PATCH /v1/tokens/{token}. It changes the pools or limits of a client token, without changing
-// its secret.
+// limitToken changes the pools or limits of a client token, without changing its secret.
 func (s *service) limitToken(c *call) (any, error) {
 	id := c.pathNumber("token")
 	command := &fsmpb.LimitToken{
@@ -185,7 +180,6 @@ func (s *service) tokenWithCounts(v *fsm.View, x *tokens.Token) apiv1.Token {
 // defaultBootstrapName is the default name of the first token.
 const defaultBootstrapName = "bootstrap"
 
-// createToken handles POST /v1/tokens. It creates an API token.
 func (s *service) createToken(c *call) (any, error) {
 	command := readNewToken(c.form)
 	asKey := c.form.Bool("license_key")
@@ -269,7 +263,7 @@ func (c *call) completeAndCheckTokenScope(command *fsmpb.CreateToken) error {
 	return c.form.Finish()
 }
 
-// bootstrapTokens handles POST /v1/tokens/bootstrap. It creates the first operator token.
+// bootstrapTokens creates the first operator token.
 func (s *service) bootstrapTokens(c *call) (any, error) {
 	command := &fsmpb.CreateToken{Name: defaultBootstrapName, Role: string(roles.Operator), Bootstrap: true}
 	if c.form.Has("name") {

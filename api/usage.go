@@ -31,7 +31,6 @@ const (
 	poolTotalsName = ""
 )
 
-// getUsage handles GET /v1/pools/{pool}/usage. It returns a pool's peak usage and denials for each hour.
 func (s *service) getUsage(c *call) (any, error) {
 	product := c.query.Text("product", signed.CheckName) // "" means all products
 	from, to := s.readHourRange(c.query)
@@ -332,7 +331,6 @@ func (s *service) getMetrics(*call) (any, error) {
 // This part serves the prices of products, which reports use to calculate costs. A price is stored under the
 // product's key, which is its name with the vendor as a prefix.
 
-// listPrices handles GET /v1/prices. It lists the annual price per seat of each product.
 func (s *service) listPrices(c *call, v *fsm.View) (any, error) {
 	list := apiv1.PriceList{Prices: []apiv1.Price{}}
 	for _, x := range v.Prices() {
@@ -341,8 +339,6 @@ func (s *service) listPrices(c *call, v *fsm.View) (any, error) {
 	return list, nil
 }
 
-// putPrice handles PUT /v1/prices/{product}. It sets the annual price per seat of a product, which reports use to
-// calculate costs.
 func (s *service) putPrice(c *call) (any, error) {
 	if !c.form.Has("cents") {
 		c.form.Rejectf("cents", "cents: the value is missing")

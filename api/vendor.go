@@ -21,7 +21,6 @@ import (
 
 const maxKeyTextBytes = 16 << 10
 
-// listVendors handles GET /v1/vendors. It lists the vendors, including removed ones.
 func (s *service) listVendors(c *call, v *fsm.View) (any, error) {
 	list := apiv1.VendorList{Vendors: []apiv1.Vendor{}}
 	for _, x := range v.Vendors(c.principal) {
@@ -30,7 +29,7 @@ func (s *service) listVendors(c *call, v *fsm.View) (any, error) {
 	return list, nil
 }
 
-// admitVendor handles POST /v1/vendors. It adds a vendor with its public keys (rule V1).
+// admitVendor adds a vendor with its public keys (rule V1).
 func (s *service) admitVendor(c *call) (any, error) {
 	command := &fsmpb.AdmitVendor{Name: c.form.Text("name", signed.CheckName)}
 	if text := c.form.TextUpTo("keys", maxKeyTextBytes); len(c.form.Faults) == 0 {
@@ -45,13 +44,13 @@ func (s *service) admitVendor(c *call) (any, error) {
 	return s.runVendorCommand(c, command)
 }
 
-// renameVendor handles PATCH /v1/vendors/{vendor}. It gives a name to the cluster's unnamed first vendor.
+// renameVendor gives a name to the cluster's unnamed first vendor.
 func (s *service) renameVendor(c *call) (any, error) {
 	command := &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.Text("name", signed.CheckName)}
 	return s.runVendorCommand(c, command)
 }
 
-// removeVendor handles DELETE /v1/vendors/{vendor}. It removes a vendor that has no pools or instances (rule V3).
+// removeVendor removes a vendor that has no pools or instances (rule V3).
 func (s *service) removeVendor(c *call) (any, error) {
 	return s.runVendorCommand(c, &fsmpb.RemoveVendor{Name: c.PathValue("vendor")})
 }
@@ -106,14 +105,12 @@ func (s *service) withUnknownKeyAdvice(err error) error {
 // This part lists the vendors' public keys, and applies key rotation records (statements, in the API), which add
 // or revoke them.
 
-// listVendorKeys handles GET /v1/vendor-keys. It lists the active and revoked keys of vendors, highest rank first.
 func (s *service) listVendorKeys(c *call, v *fsm.View) (any, error) {
 	keys, err := convert.VendorKeys(v, c.principal)
 	return apiv1.VendorKeyList{VendorKeys: keys}, err
 }
 
-// changeVendorKeys handles POST /v1/vendor-keys. It applies a key rotation record, which adds, revokes or replaces
-// a vendor key.
+// changeVendorKeys applies a key rotation record, which adds, revokes or replaces a vendor key.
 func (s *service) changeVendorKeys(c *call) (any, error) {
 	statement := c.form.Document("statement", signed.StatementKind, signed.LimitedKind)
 	if err := c.form.Finish(); err != nil {
