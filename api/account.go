@@ -8,7 +8,6 @@ import (
 	"net/url"
 	"slices"
 	"strings"
-	"time"
 
 	"google.golang.org/protobuf/proto"
 
@@ -218,8 +217,8 @@ func (s *service) convertAccount(account *accounts.Account) apiv1.Account {
 		Name:    account.Name,
 		Area:    account.Area,
 		State:   apiv1.AccountStateActive,
-		Created: time.UnixMilli(account.CreatedMs).UTC(),
-		Changed: time.UnixMilli(account.ChangedMs).UTC(),
+		Created: convert.Time(account.CreatedMs),
+		Changed: convert.Time(account.ChangedMs),
 	}
 	exempt, until := account.Exempt(s.Node.Wall().UnixMilli())
 	out.Exempt = exempt

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/oklog/ulid/v2"
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
@@ -159,9 +159,7 @@ func (s *service) dropUsedLists(c *call, serial uint64, uploaded *fsmpb.StagedLi
 func readStagedList(c *call) (uint64, *fsmpb.StagedList, error) {
 	serial := c.pathNumber("serial")
 	staged := &fsmpb.StagedList{Staging: c.form.Text("staging", signed.CheckName)}
-	if !c.form.Has("parts") {
-		c.form.Rejectf("parts", "parts: the value is missing")
-	}
+	c.form.Require("parts")
 	staged.Parts = c.form.Uint32("parts", accounts.MaxParts)
 	const hexDigits = 64
 	sum := c.form.TextUpTo("sha256", hexDigits)
@@ -244,7 +242,7 @@ func (s *service) stageAccounts(c *call) (any, error) {
 		Staging:  staged.GetStaging(),
 		Parts:    staged.GetParts(),
 		Accounts: staged.GetAccounts(),
-		Expires:  time.UnixMilli(staged.GetExpiresMs()).UTC(),
+		Expires:  convert.Time(staged.GetExpiresMs()),
 	}, nil
 }
 

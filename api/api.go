@@ -272,8 +272,8 @@ func (s *service) setClock(c *call) (any, error) {
 	}
 	result := outcome.GetClockSet()
 	return apiv1.ClockSet{
-		From:      time.UnixMilli(result.GetFromMs()).UTC(),
-		To:        time.UnixMilli(result.GetToMs()).UTC(),
+		From:      convert.Time(result.GetFromMs()),
+		To:        convert.Time(result.GetToMs()),
 		Contracts: result.GetContracts(),
 		Borrows:   result.GetBorrows(),
 	}, nil

@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
@@ -28,7 +27,7 @@ import (
 // rows.
 
 func (s *service) listAudit(c *call) (any, error) {
-	after := c.query.Number("after", 0, request.MaxID, 0)
+	after := c.query.AfterID()
 	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
 	from := c.query.Time("from", time.Time{})
 	forward := c.query.Values.Has("after") || !from.IsZero()
@@ -42,8 +41,8 @@ func (s *service) listAudit(c *call) (any, error) {
 		includeResults: c.query.Bool("results"),
 		subject: subjectFilter{
 			pool:            c.query.Text("pool", signed.CheckName),
-			user:            names.Key(c.query.Text("user", request.Normalised(plain.CheckLine))),
-			lease:           c.query.Number("lease", 1, request.MaxID, 0),
+			user:            names.Key(c.query.Text("user", request.CheckPerson)),
+			lease:           c.query.ID("lease"),
 			withoutRenewals: c.query.OneOf("renewals", "true", "false") == "false",
 		},
 	}
@@ -170,7 +169,7 @@ func isSentBy(entry *trail.Write, actor string) bool {
 // readAuditFilter reads the filter from the query parameters.
 func readAuditFilter(q *request.Query) auditFilter {
 	return auditFilter{
-		actor:     q.Text("actor", request.Normalised(plain.CheckLine)),
+		actor:     q.Text("actor", request.CheckPerson),
 		kind:      q.Text("kind", request.CheckWord),
 		outcome:   q.Text("outcome", request.CheckWord),
 		requestID: q.Text("request_id", request.CheckRequestID),

@@ -16,6 +16,7 @@ import (
 	"unicode"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
@@ -209,7 +210,7 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 			"This cluster doesn't recognise the bearer token; it may have been revoked.")
 	case token.Expired(s.Node.Wall().UnixMilli()):
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
-			"Token %d (%s) expired at %s.", id, token.Name, time.UnixMilli(token.ExpiryMs).UTC().Format(time.RFC3339)).
+			"Token %d (%s) expired at %s.", id, token.Name, convert.Time(token.ExpiryMs).Format(time.RFC3339)).
 			WithNext("Ask an operator to create a new token with `licet token create`.")
 	}
 	s.tokenUses.recordUse(s, token)

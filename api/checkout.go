@@ -37,7 +37,7 @@ func readCheckout(f *request.Form) *fsmpb.Checkout {
 	return &fsmpb.Checkout{
 		Pool:        f.OptionalText("pool", signed.CheckName),
 		Product:     f.Text("product", signed.CheckName),
-		User:        f.Text("user", request.Normalised(plain.CheckLine)),
+		User:        f.Text("user", request.CheckPerson),
 		Client:      f.Text("client", plain.CheckLine),
 		Count:       f.Number("count", 1, signed.MaxQuantity),
 		Ttl:         f.Uint32("ttl", base.MaxTTL),
@@ -376,12 +376,10 @@ type bulkItems struct {
 // readBulk reads the items of a bulk request.
 func readBulk(f *request.Form) *bulkItems {
 	batch := new(bulkItems)
-	f.Array("items", fsm.MaxBulk, func(path string, value any) {
-		f.ParseObject("items", path, value, func(inner *request.Form) {
-			item, checkout := readBulkItem(inner)
-			batch.items = append(batch.items, item)
-			batch.checkouts = append(batch.checkouts, checkout)
-		})
+	f.Objects("items", fsm.MaxBulk, func(inner *request.Form) {
+		item, checkout := readBulkItem(inner)
+		batch.items = append(batch.items, item)
+		batch.checkouts = append(batch.checkouts, checkout)
 	})
 	batch.handles = make([]string, len(batch.items))
 	batch.sentNames = make([]spelling.SentNames, len(batch.items))

@@ -82,7 +82,7 @@ func staleRevisionProblem(v *fsm.View, status *fsmpb.ContractStatus, revision ui
 
 func (s *service) putContract(c *call) (any, error) {
 	document := c.form.Document("document", signed.ContractKinds()...)
-	binding := c.form.AttachedDocument("document", signed.BindingKind)
+	binding := c.form.Binding("document")
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -116,7 +115,7 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 	o := &order{
 		loadCommand: &fsmpb.PutContract{
 			Document: form.Document("document", signed.ContractKinds()...),
-			Binding:  form.AttachedDocument("document", signed.BindingKind),
+			Binding:  form.Binding("document"),
 			// A revision that starts in the future leaves the current one in force until then.
 			Waits: true,
 			// Any revision may replace one whose signing key was revoked.
@@ -131,7 +130,7 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 			ValidUntilMs: form.OptionalEndMillis("valid_until"),
 			Fixed:        form.Bool("fixed"),
 		},
-		adminSignInName:     names.Person(form.OptionalText("person", request.Normalised(plain.CheckLine))),
+		adminSignInName:     names.Person(form.OptionalText("person", request.CheckPerson)),
 		forExistingCustomer: form.Bool("existing"),
 		wantsLicenseKey:     form.Bool("license_key"),
 	}

@@ -1,8 +1,6 @@
 package api
 
 import (
-	"time"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -110,8 +108,8 @@ func (v *visibility) convertDenial(denial *seats.Denial) apiv1.Denial {
 		Pool:    denial.Pool,
 		Code:    denial.Refusal.GetCode(),
 		Times:   denial.Times,
-		First:   time.UnixMilli(denial.FirstMs).UTC(),
-		Last:    time.UnixMilli(denial.LastMs).UTC(),
+		First:   convert.Time(denial.FirstMs),
+		Last:    convert.Time(denial.LastMs),
 		Served:  convert.OptionalTime(denial.ServedMs),
 		Queued:  denial.Queued,
 	}

@@ -15,7 +15,6 @@ import (
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/subject"
@@ -186,10 +185,10 @@ func (e *eventStream) parseRequest() (after uint64, resumes bool, err error) {
 	e.filter = eventFilter{
 		auditFilter: readAuditFilter(query),
 		pool:        query.Text("pool", signed.CheckName),
-		user:        names.Key(query.Text("user", request.Normalised(plain.CheckLine))),
-		ticket:      query.Number("ticket", 1, request.MaxID, 0),
+		user:        names.Key(query.Text("user", request.CheckPerson)),
+		ticket:      query.ID("ticket"),
 	}
-	after = query.Number("after", 0, request.MaxID, 0)
+	after = query.AfterID()
 	resumes = query.Values.Has("after")
 	// A browser reconnects with the same URL, and sends its position in this header.
 	if last := e.call.Header.Values("Last-Event-ID"); len(last) > 0 {

@@ -314,7 +314,7 @@ func fetchMatching[K, T any](
 // readSearchMatcher reads the "search" parameter. It returns a function that reports whether a text contains it,
 // ignoring case.
 func readSearchMatcher(q *request.Query) func(text string) bool {
-	part := strings.ToLower(names.Person(q.Text("search", request.Normalised(plain.CheckLine))))
+	part := strings.ToLower(names.Person(q.Text("search", request.CheckPerson)))
 	return func(text string) bool { return part == "" || strings.Contains(strings.ToLower(text), part) }
 }
 

@@ -5,13 +5,12 @@ import (
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/audit/auditindex"
@@ -31,7 +30,7 @@ type nameSearch struct {
 
 // find searches for people, machines, pools and products by part of their name.
 func (s *service) find(c *call) (any, error) {
-	text := c.query.RequiredText("q", request.Normalised(plain.CheckLine))
+	text := c.query.RequiredText("q", request.CheckPerson)
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
@@ -139,7 +138,7 @@ func (s *nameSearch) searchHistory() {
 		}
 		person := s.matchRequester(requester.User, requester.Host, requester.Pool)
 		if person != nil && (person.LastSeen == nil || person.LastSeen.UnixMilli() < ms) {
-			person.LastSeen = new(time.UnixMilli(ms).UTC())
+			person.LastSeen = new(convert.Time(ms))
 		}
 	}
 	indexedSeq := s.Node.TrailIndex().VisitRequesters(s.view.VisiblePoolNames(), visit)

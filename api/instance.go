@@ -9,7 +9,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
-	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -21,7 +20,7 @@ import (
 
 func (s *service) listInstances(c *call) (any, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
-	after := c.query.Number("after", 0, request.MaxID, 0)
+	after := c.query.AfterID()
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
 	if err != nil {

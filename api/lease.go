@@ -2,7 +2,6 @@ package api
 
 import (
 	"strings"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
@@ -23,10 +22,10 @@ func (s *service) listLeases(c *call) (any, error) {
 	filter := seats.LeaseFilter{
 		Pool:              c.query.Text("pool", signed.CheckName),
 		Project:           c.query.Text("project", plain.CheckLine),
-		After:             c.query.Number("after", 0, request.MaxID, 0),
+		After:             c.query.AfterID(),
 		MatchesUserOrHost: readSearchMatcher(c.query),
 	}
-	if user := c.query.Text("user", request.Normalised(plain.CheckLine)); user != "" {
+	if user := c.query.Text("user", request.CheckPerson); user != "" {
 		filter.Users = names.Spellings(user)
 	}
 	limit := c.query.PageSize()
@@ -186,7 +185,7 @@ func (s *service) endLease(c *call, body *fsmpb.Body) (any, error) {
 	ended := outcome.GetLeaseEnded()
 	out := apiv1.LeaseEnded{Lease: ended.GetLease(), Already: ended.GetAlready(), Kept: ended.GetKept()}
 	if ms := ended.GetHeldUntilMs(); ms != 0 {
-		out.HeldUntil = new(time.UnixMilli(ms).UTC())
+		out.HeldUntil = new(convert.Time(ms))
 	}
 	s.addAwaitedSite(c, outcome, &out)
 	if out.WaitsFor == "" {

@@ -21,7 +21,7 @@ import (
 // listRequests lists license requests, oldest first (rule A7).
 func (s *service) listRequests(c *call) (any, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
-	after := c.query.Number("after", 0, request.MaxID, 0)
+	after := c.query.AfterID()
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
 	if err != nil {
@@ -93,9 +93,7 @@ func readNewLicenseRequest(c *call) *fsmpb.OpenLicenseRequest {
 	case c.form.Has("area") || c.form.Has("from"):
 		c.form.Rejectf("product", "product: name a product or an area, not both")
 	}
-	if !c.form.Has("seats") {
-		c.form.Rejectf("seats", "seats: the value is missing")
-	}
+	c.form.Require("seats")
 	command.Seats = c.form.Number("seats", 1, signed.MaxQuantity)
 	if c.form.Has("from") {
 		command.From = c.form.Text("from", signed.CheckName)

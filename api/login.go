@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
@@ -30,7 +29,7 @@ const recordLoginTimeout = roundtrip.Default
 
 // logIn answers whether a user may log in (rule A8). A denial is a normal response, not an error.
 func (s *service) logIn(c *call) (any, error) {
-	name := c.form.Text("name", request.Normalised(plain.CheckLine))
+	name := c.form.Text("name", request.CheckPerson)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -63,7 +62,7 @@ func (s *service) logIn(c *call) (any, error) {
 	instance, _ := v.Instance(serial) // the login is allowed, so the instance exists
 	permit, _ := s.buildPermit(c, v, instance, []string{account.Name})
 	if endsMs := v.AccountAccessEndsMs(account); endsMs < permit.Until.UnixMilli() {
-		permit.Until = time.UnixMilli(endsMs).UTC().Truncate(time.Second)
+		permit.Until = convert.Time(endsMs).Truncate(time.Second)
 	}
 	if login.Permit, err = s.signPermit(c, v, permit); err != nil {
 		return nil, err

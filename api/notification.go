@@ -22,7 +22,7 @@ import (
 // address).
 
 func (s *service) listNotices(c *call) (any, error) {
-	after := c.query.Number("after", 0, request.MaxID, 0)
+	after := c.query.AfterID()
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
 	if err != nil {
@@ -118,8 +118,8 @@ func checkDeliveryState(field, text string) error {
 
 func (s *service) listDeliveries(c *call) (any, error) {
 	page := notices.DeliveryPage{
-		After:  c.query.Number("after", 0, request.MaxID, 0),
-		Notice: c.query.Number("notice", 1, request.MaxID, 0),
+		After:  c.query.AfterID(),
+		Notice: c.query.ID("notice"),
 		State:  deliveryStates[c.query.Text("state", checkDeliveryState)],
 	}
 	limit := c.query.PageSize()

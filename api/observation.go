@@ -23,10 +23,8 @@ func (s *service) observeServer(c *call) (any, error) {
 		From:     f.OptionalText("from", signed.CheckName),
 		Before:   f.OptionalText("before", signed.CheckName),
 	}
-	f.Array("features", monitoring.MaxObservedFeatures, func(path string, value any) {
-		f.ParseObject("features", path, value, func(f *request.Form) {
-			observation.Features = append(observation.Features, readObservedFeature(f))
-		})
+	f.Objects("features", monitoring.MaxObservedFeatures, func(f *request.Form) {
+		observation.Features = append(observation.Features, readObservedFeature(f))
 	})
 	observation.Partial = f.Bool("partial")
 	f.Object("log", func(f *request.Form) { observation.Log = readObservedLog(f) })
@@ -75,26 +73,22 @@ func readObservedFeature(f *request.Form) apiv1.ObservedFeature {
 		InUse:    f.Number("in_use", 0, signed.MaxQuantity),
 		Reserved: f.Number("reserved", 0, signed.MaxQuantity),
 	}
-	f.Array("holders", monitoring.MaxObservedLines, func(path string, value any) {
-		f.ParseObject("holders", path, value, func(f *request.Form) {
-			feature.Holders = append(feature.Holders, apiv1.ObservedHolder{
-				User:   f.Text("user", request.Normalised(plain.CheckLine)),
-				Client: f.Text("client", plain.CheckLine),
-				Seats:  f.RequiredNumber("seats", signed.MaxQuantity),
-				Mark:   f.OptionalText("mark", plain.CheckLine),
-				Rest:   f.OptionalText("rest", plain.CheckLine),
-			})
+	f.Objects("holders", monitoring.MaxObservedLines, func(f *request.Form) {
+		feature.Holders = append(feature.Holders, apiv1.ObservedHolder{
+			User:   f.Text("user", request.CheckPerson),
+			Client: f.Text("client", plain.CheckLine),
+			Seats:  f.RequiredNumber("seats", signed.MaxQuantity),
+			Mark:   f.OptionalText("mark", plain.CheckLine),
+			Rest:   f.OptionalText("rest", plain.CheckLine),
 		})
 	})
 	feature.Queued = f.Number("queued", 0, signed.MaxQuantity)
 	feature.Dated = f.Bool("dated")
 	feature.Logged = f.Bool("logged")
 	feature.Ignored = f.Bool("ignored")
-	f.Array("expiries", monitoring.MaxExpiries, func(path string, value any) {
-		f.ParseObject("expiries", path, value, func(f *request.Form) {
-			expiry := apiv1.Expiry{Ends: f.Time("ends"), Seats: f.Number("seats", 0, signed.MaxQuantity)}
-			feature.Expiries = append(feature.Expiries, expiry)
-		})
+	f.Objects("expiries", monitoring.MaxExpiries, func(f *request.Form) {
+		expiry := apiv1.Expiry{Ends: f.Time("ends"), Seats: f.Number("seats", 0, signed.MaxQuantity)}
+		feature.Expiries = append(feature.Expiries, expiry)
 	})
 	return feature
 }
@@ -105,16 +99,14 @@ func readObservedLog(f *request.Form) *apiv1.ObservedLog {
 	if f.Has("from") {
 		log.From = f.TextUpTo("from", monitoring.MaxLogCursor)
 	}
-	f.Array("events", monitoring.MaxLogEvents, func(path string, value any) {
-		f.ParseObject("events", path, value, func(f *request.Form) {
-			log.Events = append(log.Events, apiv1.LogEvent{
-				Feature: f.Text("feature", signed.CheckName),
-				Kind:    f.OneOf("kind", monitoring.LogKinds()...),
-				At:      f.Time("at"),
-				User:    f.Text("user", request.Normalised(plain.CheckLine)),
-				Client:  f.Text("client", plain.CheckLine),
-				Seats:   f.Number("seats", 0, signed.MaxQuantity),
-			})
+	f.Objects("events", monitoring.MaxLogEvents, func(f *request.Form) {
+		log.Events = append(log.Events, apiv1.LogEvent{
+			Feature: f.Text("feature", signed.CheckName),
+			Kind:    f.OneOf("kind", monitoring.LogKinds()...),
+			At:      f.Time("at"),
+			User:    f.Text("user", request.CheckPerson),
+			Client:  f.Text("client", plain.CheckLine),
+			Seats:   f.Number("seats", 0, signed.MaxQuantity),
 		})
 	})
 	return log

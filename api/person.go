@@ -46,7 +46,7 @@ import (
 
 // forgetPerson erases a person's data from the whole cluster, or from the data of one customer (rule R4).
 func (s *service) forgetPerson(c *call) (any, error) {
-	name := c.form.Text("name", request.Normalised(plain.CheckLine))
+	name := c.form.Text("name", request.CheckPerson)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -81,7 +81,7 @@ func (s *service) forgetPerson(c *call) (any, error) {
 	}
 	for _, backup := range s.viewAfter(c, outcome).BackupsBefore(outcome.GetForgotten().GetRow()) {
 		out.Backups = append(out.Backups, apiv1.TakenBackup{
-			Time:  time.UnixMilli(backup.WallMs).UTC(),
+			Time:  convert.Time(backup.WallMs),
 			Actor: backup.Actor,
 			Node:  backup.Node,
 		})
@@ -230,7 +230,7 @@ func (s *service) unblockPerson(c *call) (any, error) { return s.changeBlock(c, 
 
 // changeBlock blocks the person named in the body, or unblocks them if unblock is set.
 func (s *service) changeBlock(c *call, unblock bool) (any, error) {
-	name := names.Key(c.form.Text("name", request.Normalised(plain.CheckLine)))
+	name := names.Key(c.form.Text("name", request.CheckPerson))
 	var startsMs int64
 	if c.query.Values.Has("starts") {
 		startsMs = max(1, c.query.Time("starts", time.Time{}).UnixMilli()) // 0 would mean at once
@@ -318,7 +318,7 @@ func (s *service) listBlocks(c *call) (any, error) {
 	toAPI := func(b *accounts.Block) apiv1.Block {
 		return apiv1.Block{
 			Name: b.User, Customer: b.Customer, ByOperator: b.ByOperator,
-			Since: time.UnixMilli(b.FromMs()).UTC(), Scheduled: !b.InForce(s.Node.Wall().UnixMilli()),
+			Since: convert.Time(b.FromMs()), Scheduled: !b.InForce(s.Node.Wall().UnixMilli()),
 		}
 	}
 	// The API's type lacks the hash, so the cursor comes from the stored block that is last on the page.

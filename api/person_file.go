@@ -22,7 +22,6 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/tokens"
@@ -39,7 +38,7 @@ import (
 
 // showPerson streams everything stored about a person as an apiv1.PersonFile, one record per line.
 func (s *service) showPerson(c *call) (any, error) {
-	name := c.form.Text("name", request.Normalised(plain.CheckLine))
+	name := c.form.Text("name", request.CheckPerson)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -341,7 +340,7 @@ func (c *eventCollector) isFull() bool {
 
 // examineEntry adds the events of an audit entry that concern the person.
 func (c *eventCollector) examineEntry(entry *trail.Write) {
-	at := time.UnixMilli(c.view.ClockSetbacks().CorrectedMs(entry.Seq, entry.WallMs)).UTC()
+	at := convert.Time(c.view.ClockSetbacks().CorrectedMs(entry.Seq, entry.WallMs))
 	c.reachedPeriodStart = at.Before(c.Since)
 	if c.reachedPeriodStart || c.isOutsideCustomer(entry) || !c.mentionFilter.MayMention(entry) {
 		return

@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -34,7 +33,7 @@ type summary struct {
 
 // getPerson returns a person's seats, queued requests and recent events, and whether they would get a seat now.
 func (s *service) getPerson(c *call) (any, error) {
-	name := c.query.RequiredText("name", request.Normalised(plain.CheckLine))
+	name := c.query.RequiredText("name", request.CheckPerson)
 	product := c.query.Text("product", signed.CheckName)
 	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
 	v, err := s.readView(c)

@@ -267,19 +267,15 @@ func (s *service) applyPools(c *call) (any, error) {
 
 // readPoolBatch reads the pools' definitions, each with the revision that it expects to replace.
 func readPoolBatch(f *request.Form) (puts []*fsmpb.PutPool) {
-	f.Array("pools", plain.MaxPoolsAtOnce, func(path string, value any) {
-		f.ParseObject("pools", path, value, func(item *request.Form) {
-			put := &fsmpb.PutPool{
-				Pool:     new(fsmpb.Pool),
-				Create:   item.Bool("create"),
-				Expected: item.Number("revision", 1, request.MaxID),
-			}
-			if !item.Has("definition") {
-				item.Rejectf("definition", "definition: the value is missing")
-			}
-			item.Object("definition", func(d *request.Form) { d.FillMessage(noun.PoolDefinitionFields, put.Pool) })
-			puts = append(puts, put)
-		})
+	f.Objects("pools", plain.MaxPoolsAtOnce, func(item *request.Form) {
+		put := &fsmpb.PutPool{
+			Pool:     new(fsmpb.Pool),
+			Create:   item.Bool("create"),
+			Expected: item.Number("revision", 1, request.MaxID),
+		}
+		item.Require("definition")
+		item.Object("definition", func(d *request.Form) { d.FillMessage(noun.PoolDefinitionFields, put.Pool) })
+		puts = append(puts, put)
 	})
 	if len(puts) == 0 && len(f.Faults) == 0 {
 		f.Rejectf("pools", "pools: at least one pool is required")
@@ -457,15 +453,13 @@ func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLos
 
 func (s *service) moveSeats(c *call) (any, error) {
 	command := &fsmpb.MoveSeats{Product: c.form.Text("product", signed.CheckName)}
-	c.form.Array("moves", seats.MaxMoves, func(path string, value any) {
-		c.form.ParseObject("moves", path, value, func(f *request.Form) {
-			command.Moves = append(command.Moves, &fsmpb.SeatMove{
-				From:         f.OptionalText("from", signed.CheckName),
-				To:           f.Text("to", signed.CheckName),
-				Seats:        f.RequiredNumber("seats", signed.MaxQuantity),
-				FromRevision: f.Number("from_revision", 1, request.MaxID),
-				ToRevision:   f.Number("to_revision", 1, request.MaxID),
-			})
+	c.form.Objects("moves", seats.MaxMoves, func(f *request.Form) {
+		command.Moves = append(command.Moves, &fsmpb.SeatMove{
+			From:         f.OptionalText("from", signed.CheckName),
+			To:           f.Text("to", signed.CheckName),
+			Seats:        f.RequiredNumber("seats", signed.MaxQuantity),
+			FromRevision: f.Number("from_revision", 1, request.MaxID),
+			ToRevision:   f.Number("to_revision", 1, request.MaxID),
 		})
 	})
 	if len(command.Moves) == 0 && len(c.form.Faults) == 0 {

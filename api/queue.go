@@ -18,7 +18,7 @@ import (
 // the handle's hash as Holder.
 
 func (s *service) listTickets(c *call) (any, error) {
-	after := c.query.Number("after", 0, request.MaxID, 0)
+	after := c.query.AfterID()
 	limit := c.query.PageSize()
 	v, pool, err := s.lookUpPool(c)
 	if err != nil {

@@ -197,15 +197,13 @@ func (h *Handler) SetRates(r Rates) {
 
 // beginLongRequest counts a long-running request until release is called. It fails if too many are waiting.
 func (s *service) beginLongRequest(c *call) (release func(), err error) {
-	release, overloaded := s.longRequests.Acquire(limits.WaitRequest{
-		NodeID:           s.Node.ID(),
-		Sender:           c.senderForLimits(),
-		IsHostedCustomer: c.quotaCustomer != "",
-		Address:          limits.ClientPrefix(c.RemoteAddr),
-	})
-	if overloaded != nil {
+	isCustomer := c.quotaCustomer != ""
+	release, tooMany := s.longRequests.Acquire(c.senderForLimits(), isCustomer, limits.ClientPrefix(c.RemoteAddr))
+	if release == nil {
 		s.Meter.Refused(limits.KindWaits)
-		return nil, overloaded
+		return nil, problems.Newf(apiv1.CodeOverloaded,
+			"%s are already waiting on node %s, which is the maximum.", tooMany, s.Node.ID()).
+			WithNext("Use another node, or send the request without waiting.")
 	}
 	return release, nil
 }

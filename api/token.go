@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
@@ -28,7 +27,7 @@ import (
 )
 
 func (s *service) listTokens(c *call) (any, error) {
-	after := c.query.Number("after", 0, request.MaxID, 0)
+	after := c.query.AfterID()
 	limit := c.query.PageSize()
 	fetch := (*fsm.View).Tokens
 	if c.query.Bool("revoked") {
@@ -113,10 +112,10 @@ func (s *service) limitToken(c *call) (any, error) {
 	id := c.pathNumber("token")
 	command := &fsmpb.LimitToken{
 		Token:      id,
-		MaxLeases:  c.form.NumberOrNil("max_leases", 0, tokens.MaxTokenLimit),
-		MaxTickets: c.form.NumberOrNil("max_tickets", 0, tokens.MaxTokenLimit),
+		MaxLeases:  c.form.NumberOrNil("max_leases", tokens.MaxTokenLimit),
+		MaxTickets: c.form.NumberOrNil("max_tickets", tokens.MaxTokenLimit),
 	}
-	if n := c.form.NumberOrNil("max_head_start", 0, base.MaxTTL); n != nil {
+	if n := c.form.NumberOrNil("max_head_start", base.MaxTTL); n != nil {
 		command.MaxHeadStart = new(uint32(*n)) //nolint:gosec // G115: the form has checked its range
 	}
 	command.Pools = c.form.Texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry)
@@ -139,7 +138,7 @@ func (s *service) convertToken(token *tokens.Token) apiv1.Token {
 		ID:           token.ID,
 		Name:         token.Name,
 		Role:         apiv1.AccessRole(token.Role),
-		Created:      time.UnixMilli(token.CreatedMs).UTC(),
+		Created:      convert.Time(token.CreatedMs),
 		State:        apiv1.TokenStateActive,
 		Site:         token.Scope.Site,
 		Instance:     token.Scope.Instance,
@@ -213,12 +212,12 @@ func readNewToken(form *request.Form) *fsmpb.CreateToken {
 		Name:     form.Text("name", signed.CheckName),
 		Role:     form.Text("role", checkRole),
 		ExpiryMs: form.OptionalEndMillis("expires"),
-		Person:   names.Person(form.OptionalText("person", request.Normalised(plain.CheckLine))),
+		Person:   names.Person(form.OptionalText("person", request.CheckPerson)),
 		Scope: &fsmpb.TokenScope{
 			Site:     form.OptionalText("site", signed.CheckName),
 			Instance: form.Number("instance", 1, request.MaxID),
 			Pools:    form.Texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry),
-			User:     form.OptionalText("user", request.Normalised(plain.CheckLine)),
+			User:     form.OptionalText("user", request.CheckPerson),
 			ReadOnly: form.Bool("read_only"),
 			Groups:   form.Texts("groups", roles.MaxRequestGroups, request.CheckGroup),
 			Customer: form.OptionalText("customer", plain.CheckLine),

@@ -141,8 +141,7 @@ func (s *service) getProfile(c *call) (any, error) {
 	}
 	name := c.PathValue("profile")
 	if !slices.Contains(profileNames, name) {
-		quoted := strconv.QuoteToASCII(request.ClipInput(name))
-		c.query.Reject("profile", "profile: "+quoted+" is not one of "+strings.Join(profileNames, ", "))
+		c.query.Reject("profile", "profile: "+request.Quote(name)+" is not one of "+strings.Join(profileNames, ", "))
 	}
 	if name != cpuProfile && c.query.Values.Has("seconds") {
 		c.query.Reject("seconds", "seconds: only the CPU profile ("+cpuProfile+") has a duration")

@@ -340,9 +340,7 @@ func (s *service) listPrices(c *call, v *fsm.View) (any, error) {
 }
 
 func (s *service) putPrice(c *call) (any, error) {
-	if !c.form.Has("cents") {
-		c.form.Rejectf("cents", "cents: the value is missing")
-	}
+	c.form.Require("cents")
 	product := c.PathValue("product")
 	var vendor string
 	cents := c.form.Number("cents", 0, base.MaxPrice)

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
@@ -35,7 +34,7 @@ func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 	row := apiv1.AuditRow{
 		Seq:       entry.Seq,
 		Index:     entry.Index,
-		Time:      time.UnixMilli(entry.WallMs).UTC(),
+		Time:      Time(entry.WallMs),
 		Actor:     entry.Actor(),
 		RequestID: entry.RequestID(),
 		Kind:      entry.KindName(),
@@ -74,12 +73,7 @@ func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
 }
 
 // OutcomeName returns the name of an outcome in the audit trail: its refusal code, or "ok" if it has none.
-func OutcomeName(code string) string {
-	if code == "" {
-		return "ok"
-	}
-	return code
-}
+func OutcomeName(code string) string { return cmp.Or(code, "ok") }
 
 // addEffects adds what an entry did to seats, what it changed, and who signed in to send it.
 func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
@@ -91,16 +85,9 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 	if mainOutcome.ActorName != "" {
 		row.ActorName = mainOutcome.ActorName
 	}
-	for _, change := range subject.Changes(mainOutcome) {
-		row.Changes = append(row.Changes, apiv1.AuditChange{
-			Field:  change.Field,
-			Before: change.Before,
-			After:  change.After,
-		})
-	}
+	addChanges(row, "", mainOutcome)
 	for _, decision := range decisions {
-		isItem := decision.Outcome != mainOutcome
-		if isItem {
+		if decision.Outcome != mainOutcome {
 			addPoolItemChanges(row, decision.Outcome, entry.WallMs)
 		}
 		row.SeatsOmitted += decision.Outcome.SeatChangesOmitted
@@ -118,25 +105,22 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 // addPoolItemChanges adds the changes from one item of a command about several pools, as fields "pools.NAME.FIELD".
 // For a pool that the command created, it adds the size. It ignores an item that is not about a pool.
 func addPoolItemChanges(row *apiv1.AuditRow, item *fsmpb.Outcome, commandMs int64) {
-	status := item.GetPool()
-	record := status.GetPool()
+	record := item.GetPool().GetPool()
 	pool := record.GetPool()
 	if pool == nil {
 		return
 	}
-	isNewPool := item.Before == nil && record.CreatedMs == commandMs
-	if isNewPool {
-		row.Changes = append(row.Changes, apiv1.AuditChange{
-			Field: "pools." + pool.Name + ".size",
-			After: humanize.FormatUint(pool.Size),
-		})
+	prefix := "pools." + pool.Name + "."
+	if item.Before == nil && record.CreatedMs == commandMs {
+		size := apiv1.AuditChange{Field: prefix + "size", After: humanize.FormatUint(pool.Size)}
+		row.Changes = append(row.Changes, size)
 	}
-	for _, change := range subject.Changes(item) {
-		row.Changes = append(row.Changes, apiv1.AuditChange{
-			Field:  "pools." + pool.Name + "." + change.Field,
-			Before: change.Before,
-			After:  change.After,
-		})
+	addChanges(row, prefix, item)
+}
+
+func addChanges(row *apiv1.AuditRow, prefix string, outcome *fsmpb.Outcome) {
+	for _, x := range subject.Changes(outcome) {
+		row.Changes = append(row.Changes, apiv1.AuditChange{Field: prefix + x.Field, Before: x.Before, After: x.After})
 	}
 }
 
@@ -155,7 +139,6 @@ func deniedSeat(decision subject.Decision, checkout *fsmpb.Checkout) apiv1.Audit
 	}
 }
 
-// auditSeatOf converts one change to a lease or ticket.
 func auditSeatOf(change *fsmpb.SeatChange) apiv1.AuditSeat {
 	out := apiv1.AuditSeat{
 		Event:      strings.ToLower(strings.TrimPrefix(change.Event.String(), "SEAT_EVENT_")),
@@ -207,50 +190,36 @@ func AuditSeats(decision subject.Decision) (list []apiv1.AuditSeat) {
 	return list
 }
 
-// Event names that differ from the kind of their command. Clients rely on them, so they must not
-// change.
-const (
-	eventGranted          = "checkout_granted"
-	eventQueued           = "checkout_queued"
-	eventDenied           = "checkout_denied"
-	eventReturned         = "seat_returned"
-	eventRevoked          = "seat_revoked"
-	eventExpired          = "expired"
-	eventLimitReached     = "limit_reached"
-	eventRefused          = "refused"
-	eventContractReplaced = "contract_replaced"
-)
+const eventGranted = "checkout_granted"
 
-// eventNames maps the kind of a successful command to its event name.
+// eventNames has the event names that differ from the kind of their successful command. Clients rely on all event
+// names, so they must not change.
 var eventNames = map[string]string{
 	"checkout":      eventGranted,
 	"claim_offer":   eventGranted,
-	"check_in":      eventReturned,
-	"return_borrow": eventReturned,
-	"revoke":        eventRevoked,
-	"expire":        eventExpired,
-	"put_contract":  eventContractReplaced,
+	"check_in":      "seat_returned",
+	"return_borrow": "seat_returned",
+	"revoke":        "seat_revoked",
+	"expire":        "expired",
+	"put_contract":  "contract_replaced",
 }
 
 // limitCodes are the refusal codes that mean a limit was reached.
 var limitCodes = []apiv1.Code{apiv1.CodeSeatLimitReached, apiv1.CodeAreaOverAllocation, apiv1.CodeContractExhausted}
 
-// eventName returns the event name for an audit entry with the given command kind and outcome.
 func eventName(kind string, outcome *fsmpb.Outcome) string {
-	denied := outcome.GetRefusal() != nil
-	switch name := eventNames[kind]; {
+	name := cmp.Or(eventNames[kind], kind)
+	switch denied := outcome.GetRefusal() != nil; {
 	case denied && name == eventGranted:
-		return eventDenied
+		return "checkout_denied"
 	case denied && slices.Contains(limitCodes, apiv1.Code(outcome.Refusal.Code)):
-		return eventLimitReached
+		return "limit_reached"
 	case denied:
-		return eventRefused
+		return "refused"
 	case name == eventGranted && outcome.GetTicket() != nil:
-		return eventQueued
-	case name != "":
-		return name
+		return "checkout_queued"
 	}
-	return kind
+	return name
 }
 
 // Event converts an audit entry to an event, which adds a name and the result.
@@ -272,7 +241,7 @@ func Notification(notice *notices.Notice) apiv1.Notice {
 	text := notify.Compose(notice)
 	return apiv1.Notice{
 		ID:         notice.ID,
-		Time:       time.UnixMilli(notice.WallMs).UTC(),
+		Time:       Time(notice.WallMs),
 		Kind:       string(notice.Kind),
 		Subject:    text.Subject,
 		Detail:     text.Detail,
@@ -316,7 +285,7 @@ func Delivery(delivery *notices.Delivery, v *fsm.View) apiv1.Delivery {
 		Webhook:  delivery.Webhook,
 		State:    delivery.StateName(),
 		Attempts: delivery.Attempts,
-		Since:    time.UnixMilli(delivery.SinceMs).UTC(),
+		Since:    Time(delivery.SinceMs),
 		Done:     OptionalTime(delivery.DoneMs),
 		Reason:   notices.StripURLPaths(delivery.Reason),
 	}
@@ -336,7 +305,7 @@ func Webhook(w *notices.Webhook) apiv1.Webhook {
 	out := apiv1.Webhook{
 		Name:     w.Name,
 		URL:      notices.StripURLPaths(w.URL),
-		Changed:  time.UnixMilli(w.ChangedMs).UTC(),
+		Changed:  Time(w.ChangedMs),
 		Revision: w.Revision(),
 		Ended:    OptionalTime(w.DisabledMs),
 	}

@@ -110,7 +110,6 @@ func addContractAreas(out *apiv1.Contract, contract accounts.ContractStatus) {
 	}
 }
 
-// contractProductOf converts one product of a contract for the API.
 func contractProductOf(doc *signed.Contract, product seats.ProductStatus) apiv1.Product {
 	out := apiv1.Product{
 		Model:     apiv1.Model(product.Model),
@@ -131,9 +130,7 @@ func contractProductOf(doc *signed.Contract, product seats.ProductStatus) apiv1.
 			extra = append(extra, apiv1.ExtraSeats{Quantity: grant.Quantity, Start: grant.Start, Expiry: grant.Expiry})
 		}
 	}
-	if extra != nil {
-		out.Extra = &extra
-	}
+	out.Extra = OptionalList(extra)
 	return out
 }
 
@@ -145,23 +142,15 @@ func SiteQuota(v *fsm.View, quota *contracts.SiteQuota) apiv1.Share {
 		Lines:    []apiv1.ShareLine{},
 		Revision: quota.Revision(),
 	}
+	addLines := func(of string, limits, used base.Quantities) {
+		for _, limit := range limits {
+			line := apiv1.ShareLine{Of: of, Name: limit.Name, Share: limit.N, Taken: used.Get(limit.Name)}
+			out.Lines = append(out.Lines, line)
+		}
+	}
 	usedAreas, usedProducts := v.UsedOfQuota(quota)
-	for _, limit := range quota.Areas {
-		out.Lines = append(out.Lines, apiv1.ShareLine{
-			Of:    "area",
-			Name:  limit.Name,
-			Share: limit.N,
-			Taken: usedAreas.Get(limit.Name),
-		})
-	}
-	for _, limit := range quota.Products {
-		out.Lines = append(out.Lines, apiv1.ShareLine{
-			Of:    "product",
-			Name:  limit.Name,
-			Share: limit.N,
-			Taken: usedProducts.Get(limit.Name),
-		})
-	}
+	addLines("area", quota.Areas, usedAreas)
+	addLines("product", quota.Products, usedProducts)
 	return out
 }
 
@@ -248,12 +237,10 @@ func VendorKey(key base.VendorKey) (*apiv1.VendorKey, error) {
 		}
 	}
 	if key.AddedWithKeyID != "" {
-		at := time.UnixMilli(key.AddedMs).UTC()
-		out.Added = &at
+		out.Added = new(Time(key.AddedMs))
 	}
 	if key.Revoked() {
-		at := time.UnixMilli(key.RevokedMs).UTC()
-		out.Revoked = &at
+		out.Revoked = new(Time(key.RevokedMs))
 		out.State = apiv1.VendorKeyStateRevoked
 	}
 	return out, err
@@ -331,10 +318,10 @@ func addMeteredLines(report *signed.Usage, v *fsm.View, contract *contracts.Cont
 // fields. The last clock setback is reported, unless the state went back too.
 func markUsageSetback(report *signed.Usage, v *fsm.View, from, until time.Time) {
 	for _, setback := range v.ClockSetbacks().InMonth(base.MonthOf(from)) {
-		report.SetBack = new(time.UnixMilli(setback.ToMs).UTC().Truncate(time.Second))
+		report.SetBack = new(Time(setback.ToMs).Truncate(time.Second))
 	}
 	if stateSetback := v.DataRollback(); stateSetback != nil {
-		at := time.UnixMilli(stateSetback.WallMs).UTC().Truncate(time.Second)
+		at := Time(stateSetback.WallMs).Truncate(time.Second)
 		if !at.Before(from) && at.Before(until) {
 			report.SetBack = &at
 		}
@@ -370,18 +357,17 @@ func Instance(instance accounts.InstanceStatus) apiv1.Instance {
 		Expiry:          instance.Expiry,
 		GraceDays:       instance.GraceDays,
 		Ends:            instance.LicenseKey("").Ends(),
-		Created:         time.UnixMilli(instance.CreatedMs).UTC(),
+		Created:         Time(instance.CreatedMs),
 	}
 	for _, report := range instance.Senders {
 		out.Senders = append(out.Senders, apiv1.SenderReport{
 			Sender:   report.Sender,
 			Active:   base.QuantitiesFromProto(report.Active).Map(),
-			Reported: time.UnixMilli(report.ReportedMs).UTC(),
+			Reported: Time(report.ReportedMs),
 		})
 	}
 	if instance.ActivatedMs != 0 {
-		at := time.UnixMilli(instance.ActivatedMs).UTC()
-		out.Activated = &at
+		out.Activated = new(Time(instance.ActivatedMs))
 		out.ActivatedRevision = &instance.ActivatedRevision
 	}
 	switch {
@@ -478,7 +464,7 @@ func LicenseRequest(r *accounts.LicenseRequest) apiv1.LicenseRequest {
 		From:     r.From,
 		Note:     r.Note,
 		State:    r.StateName(),
-		Opened:   time.UnixMilli(r.OpenedMs).UTC(),
+		Opened:   Time(r.OpenedMs),
 		Closed:   OptionalTime(r.ClosedMs),
 		Revision: r.Revision,
 		Answer:   r.Answer,

@@ -15,13 +15,23 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// OptionalTime converts Unix milliseconds to a time. It returns nil for 0.
+// Time converts Unix milliseconds to a time in UTC.
+func Time(ms int64) time.Time { return time.UnixMilli(ms).UTC() }
+
+// OptionalTime is like Time, but returns nil for 0.
 func OptionalTime(ms int64) *time.Time {
 	if ms == 0 {
 		return nil
 	}
-	at := time.UnixMilli(ms).UTC()
-	return &at
+	return new(Time(ms))
+}
+
+// OptionalList returns nil for an empty list, which JSON then leaves out.
+func OptionalList[T any](list []T) *[]T {
+	if len(list) == 0 {
+		return nil
+	}
+	return new(list)
 }
 
 // List converts each item of a list. It never returns nil, which JSON would write as null.
@@ -42,7 +52,7 @@ func SortedSet(list []string) []string {
 // setting therefore needs no code here.
 
 // converter copies a value from a protobuf message of the state to the matching field of an apiv1 type. It is the
-// reverse of request.Form.Fill.
+// reverse of request.Form.FillMessage.
 type converter func(from, to reflect.Value)
 
 // converterOf returns the converter for a field. It looks up all names once, because that takes far longer than
@@ -75,7 +85,7 @@ func converterOf(field *noun.Field, from, to reflect.Type) converter {
 		nameIndex := fieldNamed(from.Elem().Elem(), "name").Index[0]
 		return mapConverter(converterOf(field.Of, from.Elem(), to.Elem()), nameIndex)
 	case noun.KindTime:
-		return func(from, to reflect.Value) { to.Set(reflect.ValueOf(time.UnixMilli(from.Int()).UTC())) }
+		return func(from, to reflect.Value) { to.Set(reflect.ValueOf(Time(from.Int()))) }
 	case noun.KindNumber:
 		return func(from, to reflect.Value) { to.SetUint(from.Uint()) }
 	case noun.KindBool:
@@ -171,8 +181,8 @@ func ClockSetbacks(setbacks base.ClockSetbacks) (list []apiv1.ClockSetback) {
 	for _, x := range setbacks {
 		list = append(list, apiv1.ClockSetback{
 			Row:  x.Row,
-			From: time.UnixMilli(x.FromMs).UTC(),
-			To:   time.UnixMilli(x.ToMs).UTC(),
+			From: Time(x.FromMs),
+			To:   Time(x.ToMs),
 		})
 	}
 	return list

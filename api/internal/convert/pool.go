@@ -40,7 +40,7 @@ func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 		out.Shrinks = &apiv1.PoolShrinking{
 			Contract: reduction.Contract,
 			Product:  reduction.Line,
-			At:       time.UnixMilli(reduction.AtMs).UTC(),
+			At:       Time(reduction.AtMs),
 			From:     reduction.From,
 			To:       reduction.To,
 		}
@@ -85,7 +85,7 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	out := apiv1.Pool{
 		Revision: record.GetRevision(),
 		State:    apiv1.PoolStateInactive,
-		Created:  time.UnixMilli(record.GetCreatedMs()).UTC(),
+		Created:  Time(record.GetCreatedMs()),
 		Use: apiv1.PoolUse{
 			Used:     use.GetUsed(),
 			Offered:  use.GetOffered(),
@@ -131,9 +131,9 @@ func supplyOf(status seats.PoolStatus, shrinks *apiv1.PoolShrinking) *apiv1.Pool
 	for _, supply := range status.Supplies {
 		out.Contracts = append(out.Contracts, apiv1.PoolContract{
 			Contract: supply.Contract,
-			Start:    time.UnixMilli(supply.StartMs).UTC(),
+			Start:    Time(supply.StartMs),
 			Expiry:   &supply.Expiry,
-			Ends:     time.UnixMilli(supply.EndsMs).UTC(),
+			Ends:     Time(supply.EndsMs),
 			Proven:   supply.Proven,
 			Allotted: supply.Allotted.Map(),
 			Used:     supply.Used.Map(),
@@ -159,11 +159,9 @@ func monitoringOf(watch *fsmpb.Watch) *apiv1.Watch {
 	}
 	var dates []apiv1.Expiry
 	for _, expiry := range watch.Expiries {
-		dates = append(dates, apiv1.Expiry{Ends: time.UnixMilli(expiry.EndsMs).UTC(), Seats: expiry.Seats})
+		dates = append(dates, apiv1.Expiry{Ends: Time(expiry.EndsMs), Seats: expiry.Seats})
 	}
-	if dates != nil {
-		out.Expiries = &dates
-	}
+	out.Expiries = OptionalList(dates)
 	return out
 }
 
@@ -201,6 +199,7 @@ func GroupMembers(m *fsmpb.Members) *apiv1.GroupMembers {
 // Lease converts a lease for the API, without its handle or borrow token.
 func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 	lease := status.GetLease()
+	// OptionalList would allocate.
 	var numbers *[]uint32
 	if len(lease.GetSeatNumbers()) > 0 {
 		numbers = &lease.SeatNumbers
@@ -209,6 +208,7 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 	if len(status.GetSharedWith()) > 0 {
 		sharedWith = &status.SharedWith
 	}
+	seatCount := max(lease.GetCount(), 1) // a connection to a project has a count of 0
 	return apiv1.Lease{
 		SeatNumbers: numbers,
 		OwnSeats:    namedSeats(status),
@@ -225,13 +225,13 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 		Reservation: lease.GetReservation(),
 		Reserved:    lease.GetReserved(),
 		TTL:         lease.GetTtl(),
-		Since:       time.UnixMilli(lease.GetSinceMs()).UTC(),
-		Ends:        time.UnixMilli(status.GetEndsMs()).UTC(),
+		Since:       Time(lease.GetSinceMs()),
+		Ends:        Time(status.GetEndsMs()),
 		Borrow:      lease.GetBorrow(),
 		Lingering:   lease.GetLingering(),
 		Renewals:    lease.GetRenewals(),
 		CostCentre:  lease.GetCostCentre(),
-		Units:       unitsOfLease(lease),
+		Units:       seatCount * lease.GetCharge().GetCost(),
 		Contracts:   contractsOfCharge(lease.GetCharge()),
 		Locked:      lease.GetLocked(),
 		Replaced:    status.GetReplaced(),
@@ -248,21 +248,12 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 	}
 }
 
-// unitsOfLease returns what a lease costs in units, for a product whose seats are paid for in units.
-func unitsOfLease(lease *fsmpb.LeaseRecord) uint64 {
-	seatCount := max(lease.GetCount(), 1) // a connection to a project has a count of 0
-	return seatCount * lease.GetCharge().GetCost()
-}
-
 // isRevoked reports whether a lease was revoked, but keeps its seats until its holder or its home node confirms.
 func isRevoked(status *fsmpb.LeaseStatus) bool {
 	// In a LeaseStatus, the field Anchorage is set only for a revoked lease, and describes the revocation.
 	revocation := status.GetLease().GetAnchorage()
-	if revocation == nil {
-		return false
-	}
 	awaitsHomeNode := status.GetAnchor() != nil
-	return awaitsHomeNode || revocation.AwaitsHolder
+	return revocation != nil && (awaitsHomeNode || revocation.AwaitsHolder)
 }
 
 // namedSeats returns the shared resources, such as test rigs, that a lease holds. It returns nil if the pool has none.
@@ -293,7 +284,7 @@ func Renewal(status *fsmpb.LeaseStatus) apiv1.Renewed {
 		Lease:     status.GetLease().GetId(),
 		TTL:       max(status.GetLease().GetTtl(), 1),
 		Renewals:  status.GetLease().GetRenewals(),
-		Ends:      time.UnixMilli(status.GetEndsMs()).UTC(),
+		Ends:      Time(status.GetEndsMs()),
 		IdleAfter: status.GetIdleAfter(),
 		Warned:    status.GetLease().GetWarned(),
 		Anchor:    HomeSite(status.GetAnchor()),
@@ -319,13 +310,13 @@ func PartitionGraceEnd(a *fsmpb.AnchorStatus) *time.Time {
 	if a == nil {
 		return nil
 	}
-	return new(time.UnixMilli(a.UntilMs).UTC())
+	return new(Time(a.UntilMs))
 }
 
 // Ticket converts a ticket for the API, without its handle.
 func Ticket(status *fsmpb.TicketStatus) apiv1.Ticket {
 	ticket := status.GetTicket()
-	checkout := status.GetTicket().GetAsk()
+	checkout := ticket.GetAsk()
 	out := apiv1.Ticket{
 		ID:           ticket.GetId(),
 		Pool:         checkout.GetPool(),
@@ -343,8 +334,8 @@ func Ticket(status *fsmpb.TicketStatus) apiv1.Ticket {
 		OutOfService: status.GetOutOfService(),
 		HeadStart:    checkout.GetHeadStart(),
 		AnyPool:      ticket.GetChoice() != nil,
-		Since:        time.UnixMilli(ticket.GetSinceMs()).UTC(),
-		Ends:         time.UnixMilli(status.GetEndsMs()).UTC(),
+		Since:        Time(ticket.GetSinceMs()),
+		Ends:         Time(status.GetEndsMs()),
 	}
 	if ms := uint64(status.GetWaitMs()); ms > 0 { //nolint:gosec // G115: a wait is not negative
 		out.EstimatedWait = (ms + 999) / 1000 // in seconds, rounded up
@@ -364,7 +355,7 @@ func Project(project *fsmpb.ProjectRecord) apiv1.Project {
 		Project:     project.GetProject(),
 		Product:     project.GetProduct(),
 		Connections: project.GetConnections(),
-		Since:       time.UnixMilli(project.GetSinceMs()).UTC(),
+		Since:       Time(project.GetSinceMs()),
 		Reservation: project.GetReservation(),
 	}
 }

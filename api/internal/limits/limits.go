@@ -6,6 +6,7 @@ import (
 	"container/list"
 	"context"
 	"crypto/tls"
+	"fmt"
 	"math"
 	"net"
 	"net/netip"
@@ -108,8 +109,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 		return nil, err
 	}
 	c := &Conn{Conn: conn, listener: l, address: ClientPrefix(conn.RemoteAddr().String())}
-	oldest := l.addConn(c)
-	if oldest != nil {
+	if oldest := l.addConn(c); oldest != nil {
 		_ = oldest.Close()
 	}
 	if c.ExceededLimit != "" {
@@ -197,16 +197,15 @@ func (c *Conn) ShouldClose() bool {
 
 // LimitProblem returns the problem that tells an excess connection which limit it exceeded.
 func (c *Conn) LimitProblem() *problems.Problem {
-	p := problems.Newf(apiv1.CodeOverloaded,
-		"The node already has %d connections, which is the maximum (limits.connections). Nothing was changed.",
-		c.listener.limits.MaxTotal)
+	const next = "Try again in a second, or use another node."
 	if c.ExceededLimit == KindAddressConnections {
-		p = problems.Newf(apiv1.CodeOverloaded,
+		return problems.Newf(apiv1.CodeOverloaded,
 			"Address %s already has %d connections, which is the maximum (limits.connections_each). "+
-				"Nothing was changed.", c.address, c.listener.limits.MaxPerAddress)
+				"Nothing was changed.", c.address, c.listener.limits.MaxPerAddress).WithNext(next)
 	}
-	p.Next = "Try again in a second, or use another node."
-	return p
+	return problems.Newf(apiv1.CodeOverloaded,
+		"The node already has %d connections, which is the maximum (limits.connections). Nothing was changed.",
+		c.listener.limits.MaxTotal).WithNext(next)
 }
 
 type connKey struct{}
@@ -351,10 +350,7 @@ func (b *Buckets[K]) Get(key K) *rate.Limiter {
 // them.
 func (b *Buckets[K]) Take(key K, n int, now time.Time) (wait time.Duration, ok bool) {
 	l := b.Get(key)
-	if l == nil {
-		return 0, true
-	}
-	if l.AllowN(now, n) {
+	if l == nil || l.AllowN(now, n) {
 		return 0, true
 	}
 	return TimeUntilTokens(l, n, now), false
@@ -397,66 +393,38 @@ type WaitCounter struct {
 	byAddress map[netip.Prefix]int
 }
 
-// WaitRequest describes a request that is about to wait.
-type WaitRequest struct {
-	NodeID string
-	// Sender names the principal, or the hosted customer if IsHostedCustomer is set.
-	Sender           string
-	IsHostedCustomer bool
-	Address          netip.Prefix
-}
-
-// Acquire counts a long-running request until release is called. It returns a problem if there are
-// too many.
-func (w *WaitCounter) Acquire(r WaitRequest) (release func(), p *problems.Problem) {
+// Acquire counts a long-running request until release is called. sender names the principal, or the hosted customer if
+// isCustomer is set. If there are too many, release is nil, and tooMany says which requests are waiting.
+func (w *WaitCounter) Acquire(sender string, isCustomer bool, address netip.Prefix) (release func(), tooMany string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	if p := w.checkLimits(r); p != nil {
-		return nil, p
+	senderLimit := w.MaxPerCaller
+	if isCustomer {
+		// A customer's quota shrinks as other callers use up the total limit.
+		senderLimit = contracts.ScaledQuota(senderLimit, w.MaxTotal, w.total-w.bySender[sender])
+	}
+	switch {
+	case w.total >= w.MaxTotal:
+		return nil, fmt.Sprintf("%d requests", w.MaxTotal)
+	case w.bySender[sender] >= senderLimit:
+		return nil, fmt.Sprintf("%d requests from %s", w.bySender[sender], sender)
+	case w.byAddress[address] >= w.MaxPerCaller:
+		return nil, fmt.Sprintf("%d requests from address %s", w.MaxPerCaller, address)
 	}
 	if w.bySender == nil {
 		w.bySender = make(map[string]int)
 		w.byAddress = make(map[netip.Prefix]int)
 	}
 	w.total++
-	w.bySender[r.Sender]++
-	w.byAddress[r.Address]++
+	w.bySender[sender]++
+	w.byAddress[address]++
 	return func() {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		w.total--
-		decrement(w.bySender, r.Sender)
-		decrement(w.byAddress, r.Address)
-	}, nil
-}
-
-// checkLimits returns a problem if the limit on waiting requests is reached in total, for the principal or
-// for the address.
-func (w *WaitCounter) checkLimits(r WaitRequest) *problems.Problem {
-	var p *problems.Problem
-	senderLimit := w.MaxPerCaller
-	if r.IsHostedCustomer {
-		// A customer's quota shrinks as other callers use up the total limit.
-		usedByOthers := w.total - w.bySender[r.Sender]
-		senderLimit = contracts.ScaledQuota(senderLimit, w.MaxTotal, usedByOthers)
-	}
-	switch {
-	case w.total >= w.MaxTotal:
-		p = problems.Newf(apiv1.CodeOverloaded,
-			"%d requests are already waiting on node %s, which is the maximum.", w.MaxTotal, r.NodeID)
-	case w.bySender[r.Sender] >= senderLimit:
-		p = problems.Newf(apiv1.CodeOverloaded,
-			"%d requests from %s are already waiting on node %s, which is the maximum.",
-			w.bySender[r.Sender], r.Sender, r.NodeID)
-	case w.byAddress[r.Address] >= w.MaxPerCaller:
-		p = problems.Newf(apiv1.CodeOverloaded,
-			"%d requests from address %s are already waiting on node %s, which is the maximum.",
-			w.MaxPerCaller, r.Address, r.NodeID)
-	default:
-		return nil
-	}
-	p.Next = "Use another node, or send the request without waiting."
-	return p
+		decrement(w.bySender, sender)
+		decrement(w.byAddress, address)
+	}, ""
 }
 
 // Total returns the number of waiting requests.

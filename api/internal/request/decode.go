@@ -10,6 +10,7 @@ import (
 	"mime"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -41,9 +42,8 @@ type bodyDecoder struct {
 // ReadBody reads at most limit bytes of a body, and converts them to UTF-8.
 func ReadBody(w http.ResponseWriter, reader io.ReadCloser, limit int64) ([]byte, error) {
 	body, err := io.ReadAll(http.MaxBytesReader(w, reader, limit))
-	var tooLarge *http.MaxBytesError
-	switch {
-	case errors.As(err, &tooLarge):
+	switch _, tooLarge := errors.AsType[*http.MaxBytesError](err); {
+	case tooLarge:
 		return nil, problems.Newf(apiv1.CodeBodyTooLarge,
 			"The body is larger than the limit of %d bytes.", limit).WithFact("limit", apiv1.Number(limit))
 	case errors.Is(err, intake.ErrFull):
@@ -74,21 +74,12 @@ func CheckMediaType(r *http.Request, want ...string) error {
 		return nil
 	}
 	kind, params, err := mime.ParseMediaType(types[0])
-	if err != nil || !slices.Contains(want, kind) || !isPlainUTF8(params) {
+	isPlainUTF8 := len(params) == 0 || len(params) == 1 && strings.EqualFold(params["charset"], "utf-8")
+	if err != nil || !slices.Contains(want, kind) || !isPlainUTF8 {
 		return problems.Newf(apiv1.CodeUnsupportedMediaType,
 			"The body is %.80q instead of %s.", types[0], strings.Join(want, " or "))
 	}
 	return nil
-}
-
-// isPlainUTF8 reports whether a media type has no parameter except charset=utf-8.
-func isPlainUTF8(params map[string]string) bool {
-	for name, value := range params {
-		if name != "charset" || !bytes.EqualFold([]byte(value), []byte("utf-8")) {
-			return false
-		}
-	}
-	return true
 }
 
 // Object is a JSON object.
@@ -111,9 +102,8 @@ func DecodeBody(body []byte) (Object, error) {
 	if err == nil {
 		err = decodeEnd(d)
 	}
-	var syntax *jsontext.SyntacticError
-	switch {
-	case errors.As(err, &syntax):
+	switch syntax, isSyntax := errors.AsType[*jsontext.SyntacticError](err); {
+	case isSyntax:
 		return nil, fmt.Errorf("the body is not JSON: %w (at byte %d)", syntax.Err, syntax.ByteOffset+1)
 	case errors.Is(err, io.EOF):
 		return nil, errors.New("the body is not JSON: it ends early")
@@ -228,7 +218,7 @@ func TypeName(value any) string {
 type Check = func(field, text string) error
 
 // Normalised wraps check so that it validates the normalised form of a name.
-func Normalised(check func(field, name string) error) func(field, text string) error {
+func Normalised(check Check) Check {
 	return func(field, text string) error { return check(field, names.Person(text)) }
 }
 
@@ -243,7 +233,7 @@ func NumberUpTo(maximum uint64) Check {
 }
 
 // OneOf returns a check that accepts only the given words.
-func OneOf(words []string) func(field, text string) error {
+func OneOf(words []string) Check {
 	return func(field, text string) error {
 		if !slices.Contains(words, text) {
 			return fmt.Errorf("%s: %.40q is not one of %v", field, text, words)
@@ -262,32 +252,24 @@ func WithClippedError(check Check) Check {
 	}
 }
 
-// maxNodeID is the maximum length of a node id, in bytes.
-const maxNodeID = 63
-
 // CheckNodeID validates a node id. It may contain a-z, 0-9 and hyphens, but may not start with a
 // hyphen.
 func CheckNodeID(field, id string) error {
+	const maxNodeID = 63
 	if id == "" || len(id) > maxNodeID {
 		return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(id), maxNodeID)
 	}
-	for i := range len(id) {
-		c := id[i]
-		isLetter := 'a' <= c && c <= 'z'
-		isDigit := '0' <= c && c <= '9'
-		isLaterHyphen := c == '-' && i > 0
-		if !isLetter && !isDigit && !isLaterHyphen {
-			return fmt.Errorf("%s: %q is not a node id; use a-z, 0-9 and hyphens, and don't start with a hyphen",
-				field, id)
-		}
+	if strings.Trim(id, "abcdefghijklmnopqrstuvwxyz0123456789-") != "" || id[0] == '-' {
+		return fmt.Errorf("%s: %q is not a node id; use a-z, 0-9 and hyphens, and don't start with a hyphen", field, id)
 	}
 	return nil
 }
 
 // CheckGroup validates the name of a group as it was typed.
-func CheckGroup(field, name string) error {
-	return plain.CheckGroup(field, names.Person(name))
-}
+func CheckGroup(field, name string) error { return plain.CheckGroup(field, names.Person(name)) }
+
+// CheckPerson validates the name of a person as it was typed.
+func CheckPerson(field, name string) error { return plain.CheckLine(field, names.Person(name)) }
 
 // CheckHost validates a host name both as typed and as normalised, because normalising can leave it empty.
 func CheckHost(field, name string) error {
@@ -317,11 +299,9 @@ func CheckWord(field, text string) error {
 	return nil
 }
 
-// maxWordListBytes bounds a list of words with commas, in bytes.
-const maxWordListBytes = 1000
-
 // CheckWords validates a comma-separated list of the identifiers that CheckWord accepts.
 func CheckWords(field, text string) error {
+	const maxWordListBytes = 1000
 	if len(text) > maxWordListBytes {
 		return fmt.Errorf("%s: %d bytes exceed the limit of %d", field, len(text), maxWordListBytes)
 	}
@@ -380,8 +360,8 @@ func MalformedField(field, message string) error {
 	return Malformed([]Fault{{field, message}})
 }
 
-// ClipInput cuts input to 80 bytes for quoting in a message.
-func ClipInput(text string) string { return text[:min(len(text), 80)] }
+// Quote quotes up to 80 bytes of input for a message.
+func Quote(text string) string { return strconv.QuoteToASCII(text[:min(len(text), 80)]) }
 
 // ClipError returns an error's text, cut to 200 bytes because it may quote input of any length.
 func ClipError(err error) string {

@@ -95,15 +95,14 @@ func (f *Form) Document(name string, kinds ...string) string {
 	return document
 }
 
-// AttachedDocument reads an optional second document from a field that Document has already read. For example, a
-// contract may be followed by its binding to a cluster. It does nothing if the form has a fault, because the field may
-// then be invalid.
-func (f *Form) AttachedDocument(name, kind string) string {
+// Binding reads the optional binding that may follow a contract, from a field that Document has already read. It does
+// nothing if the form has a fault, because the field may then be invalid.
+func (f *Form) Binding(name string) string {
 	given, _ := f.Fields[name].(string)
 	if len(f.Faults) > 0 {
 		return ""
 	}
-	document, err := signed.ReceivedBeside(given, kind)
+	document, err := signed.ReceivedBeside(given, signed.BindingKind)
 	if err != nil {
 		f.Rejectf(name, "%s: %s", name, err)
 	}
@@ -111,7 +110,7 @@ func (f *Form) AttachedDocument(name, kind string) string {
 }
 
 // Text reads a required string and validates it with check.
-func (f *Form) Text(name string, check func(field, text string) error) string {
+func (f *Form) Text(name string, check Check) string {
 	earlierFaults := len(f.Faults)
 	text := f.TextUpTo(name, signed.MaxDocument)
 	if len(f.Faults) > earlierFaults {
@@ -125,7 +124,7 @@ func (f *Form) Text(name string, check func(field, text string) error) string {
 
 // Note is like Text, for a note that may be pasted from a web page. It turns special
 // spaces into plain ones.
-func (f *Form) Note(name string, check func(field, note string) error) string {
+func (f *Form) Note(name string, check Check) string {
 	checkNormalised := func(field, note string) error { return check(field, text.NormaliseSpaces(note)) }
 	return text.NormaliseSpaces(f.Text(name, checkNormalised))
 }
@@ -134,6 +133,13 @@ func (f *Form) Note(name string, check func(field, note string) error) string {
 func (f *Form) Has(name string) bool {
 	_, ok := f.Value(name)
 	return ok
+}
+
+// Require records a fault if a field is absent.
+func (f *Form) Require(name string) {
+	if !f.Has(name) {
+		f.Rejectf(name, "%s: the value is missing", name)
+	}
 }
 
 // Number reads an optional integer from minimum to maximum. It returns 0 if the field is absent.
@@ -154,12 +160,12 @@ func (f *Form) RequiredNumber(name string, maximum uint64) uint64 {
 	return f.Number(name, 1, maximum)
 }
 
-// NumberOrNil is like Number, but returns nil if the field is absent. Use it where 0 is a valid value.
-func (f *Form) NumberOrNil(name string, minimum, maximum uint64) *uint64 {
+// NumberOrNil reads an integer from 0 to maximum. It returns nil if the field is absent.
+func (f *Form) NumberOrNil(name string, maximum uint64) *uint64 {
 	if !f.Has(name) {
 		return nil
 	}
-	return new(f.Number(name, minimum, maximum))
+	return new(f.Number(name, 0, maximum))
 }
 
 // Uint32 reads an optional 32-bit integer from 1 to maximum.
@@ -197,14 +203,9 @@ func ParseUint(text string, minimum, maximum uint64) (uint64, error) {
 // minAreas is 1 if the object must not be empty, and otherwise 0. The result is sorted by area, so that a retried
 // request produces the same command, and is recognised as a retry.
 func (f *Form) Quantities(name string, minAreas int) []*fsmpb.Quantity {
-	value, ok := f.Value(name)
-	areas, isObject := value.(Object)
+	areas, ok := f.requiredObject(name)
 	switch {
 	case !ok:
-		f.Rejectf(name, "%s: the value is missing", name)
-		return nil
-	case !isObject:
-		f.Rejectf(name, "%s: it is %s instead of an object", name, TypeName(value))
 		return nil
 	case len(areas) < minAreas:
 		f.Rejectf(name, "%s: at least one area is required", name)
@@ -222,6 +223,16 @@ func (f *Form) Quantities(name string, minAreas int) []*fsmpb.Quantity {
 		list = append(list, &fsmpb.Quantity{Name: area, N: n})
 	}
 	return list
+}
+
+func (f *Form) requiredObject(name string) (Object, bool) {
+	f.Require(name)
+	value, ok := f.Value(name)
+	object, isObject := value.(Object)
+	if ok && !isObject {
+		f.Rejectf(name, "%s: it is %s instead of an object", name, TypeName(value))
+	}
+	return object, isObject
 }
 
 // Finish returns one error for all faults, including unknown fields, or nil.
@@ -250,10 +261,8 @@ func (f *Form) rejectUnknown() {
 // OneOf reads a required string that must be one of words.
 func (f *Form) OneOf(name string, words ...string) string {
 	text := f.TextUpTo(name, signed.MaxName)
-	for _, word := range words {
-		if text == word {
-			return word
-		}
+	if slices.Contains(words, text) {
+		return text
 	}
 	if text != "" { // TextUpTo has already rejected an empty or missing value
 		f.Rejectf(name, "%s: %.40q is not one of %s", name, text, strings.Join(words, ", "))
@@ -265,7 +274,7 @@ func (f *Form) OneOf(name string, words ...string) string {
 func (f *Form) HasReadFields() bool { return len(f.readFields) > 0 }
 
 // OptionalText is like Text, but returns "" if the field is absent.
-func (f *Form) OptionalText(name string, check func(field, text string) error) string {
+func (f *Form) OptionalText(name string, check Check) string {
 	if !f.Has(name) {
 		return ""
 	}
@@ -327,7 +336,7 @@ func (f *Form) fillField(field *noun.Field, message protoreflect.Message) {
 	case noun.KindNumber:
 		n := f.Number(field.Name, field.Min, field.Max)
 		if descriptor.Kind() == protoreflect.Uint32Kind {
-			message.Set(descriptor, protoreflect.ValueOfUint32(uint32(n))) //nolint:gosec // G115: at most x.Max, which fits the field
+			message.Set(descriptor, protoreflect.ValueOfUint32(uint32(n))) //nolint:gosec // G115: at most field.Max
 			return
 		}
 		message.Set(descriptor, protoreflect.ValueOfUint64(n))
@@ -381,11 +390,9 @@ func (f *Form) fillList(field *noun.Field, list protoreflect.List) {
 			inner.FillMessage(field.Of.Fields, item.Interface())
 		})
 	case field.Of.Kind == noun.KindObject:
-		f.Array(field.Name, maximum, func(path string, value any) {
-			f.ParseObject(field.Name, path, value, func(inner *Form) {
-				item := list.AppendMutable().Message()
-				inner.FillMessage(field.Of.Fields, item.Interface())
-			})
+		f.Objects(field.Name, maximum, func(inner *Form) {
+			item := list.AppendMutable().Message()
+			inner.FillMessage(field.Of.Fields, item.Interface())
 		})
 	default:
 		for _, text := range f.Texts(field.Name, maximum, field.Of.Check) {
@@ -394,10 +401,10 @@ func (f *Form) fillList(field *noun.Field, list protoreflect.List) {
 	}
 }
 
-// ParseObject reads a nested object with a form of its own, and adds that form's faults to f.
+// parseObject reads a nested object with a form of its own, and adds that form's faults to f.
 // field is the field of f that contains the object, such as "products". path names the object in messages, such as
 // "products.cad".
-func (f *Form) ParseObject(field, path string, value any, read func(*Form)) {
+func (f *Form) parseObject(field, path string, value any, read func(*Form)) {
 	object, isObject := value.(Object)
 	if !isObject {
 		f.Rejectf(field, "%s: it is %s instead of an object", path, TypeName(value))
@@ -414,21 +421,16 @@ func (f *Form) ParseObject(field, path string, value any, read func(*Form)) {
 // Object reads an optional object.
 func (f *Form) Object(name string, read func(*Form)) {
 	if value, ok := f.Value(name); ok {
-		f.ParseObject(name, name, value, read)
+		f.parseObject(name, name, value, read)
 	}
 }
 
 // readObjectMap reads a required map from names to objects. It visits them in sorted order, so that equal
 // requests have equal fingerprints.
 func (f *Form) readObjectMap(name string, maximum int, read func(key string, inner *Form)) {
-	value, ok := f.Value(name)
-	entries, isObject := value.(Object)
+	entries, ok := f.requiredObject(name)
 	switch {
 	case !ok:
-		f.Rejectf(name, "%s: the value is missing", name)
-		return
-	case !isObject:
-		f.Rejectf(name, "%s: it is %s instead of an object", name, TypeName(value))
 		return
 	case len(entries) == 0:
 		f.Rejectf(name, "%s: it is empty", name)
@@ -441,7 +443,7 @@ func (f *Form) readObjectMap(name string, maximum int, read func(key string, inn
 			f.Rejectf(name, "%.200s", err.Error())
 			continue
 		}
-		f.ParseObject(name, name+"."+key, entries[key], func(inner *Form) { read(key, inner) })
+		f.parseObject(name, name+"."+key, entries[key], func(inner *Form) { read(key, inner) })
 	}
 }
 
@@ -462,8 +464,13 @@ func (f *Form) Array(name string, maximum int, read func(path string, value any)
 	}
 }
 
+// Objects reads an optional array with up to maximum objects, and calls read with a form for each.
+func (f *Form) Objects(name string, maximum int, read func(*Form)) {
+	f.Array(name, maximum, func(path string, value any) { f.parseObject(name, path, value, read) })
+}
+
 // Texts reads an optional array of strings.
-func (f *Form) Texts(name string, maximum int, check func(field, text string) error) (list []string) {
+func (f *Form) Texts(name string, maximum int, check Check) (list []string) {
 	f.Array(name, maximum, func(path string, value any) {
 		text, isText := value.(string)
 		if !isText {

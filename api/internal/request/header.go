@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 	"time"
@@ -26,43 +25,44 @@ const maxTimeout = time.Hour
 // none (rule E1). The id may be quoted, like a structured field string (RFC 9651). This is
 // unambiguous, because an id can't contain quotes.
 func IdempotencyKey(h http.Header) (string, error) {
-	keys := h["Idempotency-Key"]
-	switch len(keys) {
-	case 0:
+	const name = "Idempotency-Key"
+	keys := h[name]
+	if len(keys) == 0 {
 		return ulid.Make().String(), nil
-	case 1:
-		key := keys[0]
-		if quoted, ok := strings.CutPrefix(key, `"`); ok {
-			// Ignore any parameters after the string.
-			text, rest, closed := strings.Cut(quoted, `"`)
-			validSuffix := rest == "" || rest[0] == ';'
-			if closed && validSuffix {
-				key = text
-			}
-		}
-		if err := trail.CheckRequestID(key); err != nil {
-			return "", MalformedField("Idempotency-Key", fmt.Sprintf("Idempotency-Key: %.200s", err.Error()))
-		}
-		return key, nil
 	}
-	return "", MalformedField("Idempotency-Key", "Idempotency-Key: it appears "+strconv.Itoa(len(keys))+" times")
+	if len(keys) > 1 {
+		return "", malformedHeaderf(name, "it appears %d times", len(keys))
+	}
+	key := keys[0]
+	if quoted, ok := strings.CutPrefix(key, `"`); ok {
+		// Ignore any parameters after the string.
+		if text, rest, closed := strings.Cut(quoted, `"`); closed && (rest == "" || rest[0] == ';') {
+			key = text
+		}
+	}
+	if err := trail.CheckRequestID(key); err != nil {
+		return "", malformedHeaderf(name, "%.200s", err.Error())
+	}
+	return key, nil
+}
+
+func malformedHeaderf(name, format string, args ...any) error {
+	return MalformedField(name, name+": "+fmt.Sprintf(format, args...))
 }
 
 // IfMatch returns the revision in the If-Match header (RFC 9110), or 0 for any revision. It rejects
 // the header on routes that don't support it, because ignoring it would make a conditional change
 // unconditional.
 func IfMatch(h http.Header, supported bool) (uint64, error) {
-	tags := h["If-Match"]
-	reject := func(why string) (uint64, error) {
-		return 0, MalformedField("If-Match", "If-Match: "+why)
-	}
+	const name = "If-Match"
+	tags := h[name]
 	switch {
 	case len(tags) == 0:
 		return 0, nil
 	case !supported:
-		return reject("this route doesn't support the header")
+		return 0, malformedHeaderf(name, "this route doesn't support the header")
 	case len(tags) > 1:
-		return reject("it appears " + strconv.Itoa(len(tags)) + " times")
+		return 0, malformedHeaderf(name, "it appears %d times", len(tags))
 	case tags[0] == "*":
 		return 0, nil
 	}
@@ -70,8 +70,8 @@ func IfMatch(h http.Header, supported bool) (uint64, error) {
 	digits, closed := strings.CutSuffix(digits, `"`)
 	n, err := ParseUint(digits, 1, MaxID)
 	if !opened || !closed || err != nil {
-		return reject(strconv.QuoteToASCII(ClipInput(tags[0])) +
-			` is not a single entity tag from an earlier read, such as "1742"`)
+		return 0, malformedHeaderf(name, `%s is not a single entity tag from an earlier read, such as "1742"`,
+			Quote(tags[0]))
 	}
 	return n, nil
 }
@@ -83,10 +83,9 @@ func BoolHeader(h http.Header, name string) (bool, error) {
 	case len(values) == 0:
 		return false, nil
 	case len(values) > 1:
-		return false, MalformedField(name, name+": it appears "+strconv.Itoa(len(values))+" times")
+		return false, malformedHeaderf(name, "it appears %d times", len(values))
 	case values[0] != "true" && values[0] != "false":
-		quoted := strconv.QuoteToASCII(ClipInput(values[0]))
-		return false, MalformedField(name, name+": "+quoted+" is neither true nor false")
+		return false, malformedHeaderf(name, "%s is neither true nor false", Quote(values[0]))
 	}
 	return values[0] == "true", nil
 }
@@ -99,8 +98,7 @@ func SeenIndex(h http.Header) (uint64, error) {
 	}
 	n, err := ParseUint(values[0], 1, MaxID)
 	if err != nil || len(values) > 1 {
-		return 0, MalformedField("Licet-Seen", "Licet-Seen: "+strconv.QuoteToASCII(ClipInput(values[0]))+
-			" is not a single index from an earlier response")
+		return 0, malformedHeaderf("Licet-Seen", "%s is not a single index from an earlier response", Quote(values[0]))
 	}
 	return n, nil
 }
@@ -115,8 +113,8 @@ func ProofVersion(h http.Header) (uint64, error) {
 	}
 	n, err := ParseUint(values[0], 1, math.MaxUint32)
 	if err != nil || len(values) > 1 {
-		return 0, MalformedField(name, name+": "+strconv.QuoteToASCII(ClipInput(strings.Join(values, ", ")))+
-			" is not a single version number, such as 2")
+		return 0, malformedHeaderf(name, "%s is not a single version number, such as 2",
+			Quote(strings.Join(values, ", ")))
 	}
 	return n, nil
 }
@@ -130,8 +128,8 @@ func Timeout(h http.Header, limit time.Duration) (time.Duration, error) {
 	}
 	ms, err := ParseUint(values[0], 1, uint64(maxTimeout/time.Millisecond))
 	if err != nil || len(values) > 1 {
-		return 0, MalformedField("Licet-Timeout-Ms", "Licet-Timeout-Ms: "+strconv.QuoteToASCII(ClipInput(values[0]))+
-			" is not a single whole number from 1 to 3600000")
+		return 0, malformedHeaderf("Licet-Timeout-Ms", "%s is not a single whole number from 1 to 3600000",
+			Quote(values[0]))
 	}
 	return min(limit, time.Duration(ms)*time.Millisecond), nil //nolint:gosec // G115: at most maxTimeout
 }
@@ -145,7 +143,7 @@ func ClientAddress(r *http.Request, proxies []netip.Prefix) string {
 		hops := strings.Split(strings.Join(header, ","), ",")
 		for _, hop := range slices.Backward(hops) {
 			// ip is the address that reported this hop.
-			if !isTrustedProxy(ip, proxies) {
+			if !slices.ContainsFunc(proxies, func(proxy netip.Prefix) bool { return proxy.Contains(ip) }) {
 				break
 			}
 			ip = ParseAddress(strings.TrimSpace(hop))
@@ -155,10 +153,6 @@ func ClientAddress(r *http.Request, proxies []netip.Prefix) string {
 		return ""
 	}
 	return ip.String()
-}
-
-func isTrustedProxy(ip netip.Addr, proxies []netip.Prefix) bool {
-	return slices.ContainsFunc(proxies, func(network netip.Prefix) bool { return network.Contains(ip) })
 }
 
 // ParseAddress reads an IP address with or without a port. The result is invalid if it is neither.
@@ -268,13 +262,11 @@ func ParseQuery(raw string, allowed []string, lenient bool) (*Query, error) {
 	}
 	q := &Query{Values: values}
 	for name := range values {
-		if lenient && !slices.Contains(allowed, name) {
-			continue
-		}
-		if !slices.Contains(allowed, name) {
-			q.Reject(name, strconv.QuoteToASCII(ClipInput(name))+" is not a parameter of this path")
-		} else if n := len(values[name]); n > 1 {
-			q.Reject(name, name+": it appears "+strconv.Itoa(n)+" times")
+		switch isAllowed := slices.Contains(allowed, name); {
+		case !isAllowed && !lenient:
+			q.Reject(name, Quote(name)+" is not a parameter of this path")
+		case isAllowed && len(values[name]) > 1:
+			q.Reject(name, fmt.Sprintf("%s: it appears %d times", name, len(values[name])))
 		}
 	}
 	slices.SortFunc(q.faults, func(a, b Fault) int { return strings.Compare(a.Field, b.Field) })
@@ -303,8 +295,14 @@ func (q *Query) Uint32(name string, maximum uint32) uint32 {
 	return uint32(q.Number(name, 1, uint64(maximum), 0)) //nolint:gosec // G115: the maximum is a uint32
 }
 
+// ID reads the id of an object. It returns 0 if the parameter is absent.
+func (q *Query) ID(name string) uint64 { return q.Number(name, 1, MaxID, 0) }
+
+// AfterID reads the id after which a page begins.
+func (q *Query) AfterID() uint64 { return q.Number("after", 0, MaxID, 0) }
+
 // Text reads a string and validates it with check. It returns "" if the parameter is absent.
-func (q *Query) Text(name string, check func(field, text string) error) string {
+func (q *Query) Text(name string, check Check) string {
 	if !q.Values.Has(name) {
 		return ""
 	}
@@ -316,7 +314,7 @@ func (q *Query) Text(name string, check func(field, text string) error) string {
 }
 
 // RequiredText is like Text, for a parameter that must be there.
-func (q *Query) RequiredText(name string, check func(field, text string) error) string {
+func (q *Query) RequiredText(name string, check Check) string {
 	if !q.Values.Has(name) {
 		q.Reject(name, name+": the value is missing")
 	}
@@ -355,7 +353,7 @@ func (q *Query) OneOf(name string, words ...string) string {
 	}
 	word := q.Values.Get(name)
 	if !slices.Contains(words, word) {
-		q.Reject(name, name+": "+strconv.QuoteToASCII(ClipInput(word))+" is neither "+words[0]+" nor "+words[1])
+		q.Reject(name, name+": "+Quote(word)+" is neither "+words[0]+" nor "+words[1])
 	}
 	return word
 }

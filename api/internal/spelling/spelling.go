@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
@@ -31,7 +32,7 @@ func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
 		return
 	}
 	dropFieldsDuringUpgrade(v, body)
-	newStateSpeller(v).rewriteCommand(body)
+	speller{v}.rewriteCommand(body)
 }
 
 // dropFieldsDuringUpgrade clears the optional fields that the cluster's current rules don't have yet.
@@ -68,34 +69,8 @@ func dropFieldsDuringUpgrade(v *fsm.View, body *fsmpb.Body) {
 	}
 }
 
-// newStateSpeller returns a speller that spells names as the state stores them.
-func newStateSpeller(v *fsm.View) speller {
-	return speller{
-		spellPerson:  names.Person,
-		spellAccount: func(serial uint64, name string) string { return StoredAccountName(v, serial, name) },
-		areaSpeller: func(contract string, serial uint64) func(string) string {
-			return AreaSpeller(v, contract, serial)
-		},
-		rewriteCheckout: func(checkout *fsmpb.Checkout) { NormaliseCheckout(v, checkout) },
-	}
-}
-
 // Canonicalise rewrites the names in a command so that two spellings of one request become equal.
-func Canonicalise(body *fsmpb.Body) { canonicalSpeller.rewriteCommand(body) }
-
-// canonicalSpeller maps all spellings of a person's or machine's name to one key, so that commands can be
-// compared.
-var canonicalSpeller = speller{
-	spellPerson:  names.Key,
-	spellAccount: func(_ uint64, name string) string { return names.Key(name) },
-	areaSpeller:  func(string, uint64) func(string) string { return strings.ToLower },
-	rewriteCheckout: func(checkout *fsmpb.Checkout) {
-		checkout.User = names.Key(checkout.User)
-		checkout.Client = names.Machine(checkout.Client)
-		checkout.ReleasedMs = 0
-		checkout.Machine = ""
-	},
-}
+func Canonicalise(body *fsmpb.Body) { speller{}.rewriteCommand(body) }
 
 // StoredAccountName returns the name under which an account is stored. This is the normalised name, unless an existing
 // account has another spelling of it. serial identifies the account's instance.
@@ -122,18 +97,12 @@ func AreaSpeller(v *fsm.View, contract string, serial uint64) func(typed string)
 	}
 	areas := group.Users(v.Clock())
 	return func(typed string) string {
-		match := ""
-		matchCount := 0
-		for _, area := range areas {
-			if strings.EqualFold(area.Name, typed) {
-				match = area.Name
-				matchCount++
-			}
-		}
-		if matchCount != 1 {
+		matches := func(area base.Quantity) bool { return strings.EqualFold(area.Name, typed) }
+		i := slices.IndexFunc(areas, matches)
+		if i < 0 || slices.ContainsFunc(areas[i+1:], matches) {
 			return typed
 		}
-		return match
+		return areas[i].Name
 	}
 }
 
@@ -321,32 +290,46 @@ func eachPeopleList(message proto.Message, visit func(field string, list protore
 	}
 }
 
-// speller rewrites the names in a command, with one function for each kind of name. To "spell" a name is to turn it
-// from what somebody typed into the form in which the state stores it. A serial identifies an instance.
-type speller struct {
-	spellPerson  func(name string) string
-	spellAccount func(serial uint64, name string) string
-	// areaSpeller returns the function that spells the areas of a contract, or of an instance if contract is empty.
-	areaSpeller     func(contract string, serial uint64) func(name string) string
-	rewriteCheckout func(*fsmpb.Checkout)
+// speller rewrites the names in a command. To "spell" a name is to turn it from what somebody typed into the form in
+// which the state stores it. A speller without a state maps all spellings of a name to one key instead, so that
+// commands can be compared. A serial identifies an instance.
+type speller struct{ state *fsm.View }
+
+func (s speller) spellPerson(name string) string {
+	if s.state == nil {
+		return names.Key(name)
+	}
+	return names.Person(name)
 }
 
-// instanceAreaSpeller returns the function that spells the areas of an instance.
-func (s speller) instanceAreaSpeller(serial uint64) func(name string) string {
-	const noContract = ""
-	return s.areaSpeller(noContract, serial)
+func (s speller) spellAccount(serial uint64, name string) string {
+	if s.state == nil {
+		return names.Key(name)
+	}
+	return StoredAccountName(s.state, serial, name)
 }
 
-// contractAreaSpeller returns the function that spells the areas of a contract.
-func (s speller) contractAreaSpeller(contract string) func(name string) string {
-	const noInstance = 0
-	return s.areaSpeller(contract, noInstance)
+// areaSpeller returns the function that spells the areas of a contract, or of an instance if contract is empty.
+func (s speller) areaSpeller(contract string, serial uint64) func(name string) string {
+	if s.state == nil {
+		return strings.ToLower
+	}
+	return AreaSpeller(s.state, contract, serial)
 }
 
-// spellInstanceArea spells one area of an instance.
 func (s speller) spellInstanceArea(serial uint64, area string) string {
-	spellArea := s.instanceAreaSpeller(serial)
-	return spellArea(area)
+	return s.areaSpeller("", serial)(area)
+}
+
+func (s speller) rewriteCheckout(checkout *fsmpb.Checkout) {
+	if s.state != nil {
+		NormaliseCheckout(s.state, checkout)
+		return
+	}
+	checkout.User = names.Key(checkout.User)
+	checkout.Client = names.Machine(checkout.Client)
+	checkout.ReleasedMs = 0
+	checkout.Machine = ""
 }
 
 // rewriteCommand rewrites the names in any kind of command, in place.
@@ -359,11 +342,13 @@ func (s speller) rewriteCommand(body *fsmpb.Body) {
 			s.rewriteCommand(item)
 		}
 	case *fsmpb.Body_CreateInstance:
-		rewriteAllocation(k.CreateInstance.Allocation, s.contractAreaSpeller(k.CreateInstance.Contract))
+		rewriteAllocation(k.CreateInstance.Allocation, s.areaSpeller(k.CreateInstance.Contract, 0))
 	case *fsmpb.Body_ResizeInstance:
-		rewriteAllocation(k.ResizeInstance.Allocation, s.instanceAreaSpeller(k.ResizeInstance.Serial))
+		rewriteAllocation(k.ResizeInstance.Allocation, s.areaSpeller("", k.ResizeInstance.Serial))
 	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools:
-		s.rewritePools(request.PutPoolCommands(body))
+		for _, put := range request.PutPoolCommands(body) {
+			s.rewritePool(put.Pool)
+		}
 	case *fsmpb.Body_ChangeGroup:
 		s.rewriteMembers(k.ChangeGroup.Add)
 		s.rewriteMembers(k.ChangeGroup.Remove)
@@ -378,7 +363,7 @@ func (s speller) rewriteCommand(body *fsmpb.Body) {
 		k.TestNotice.Address = s.spellPerson(k.TestNotice.Address)
 	case *fsmpb.Body_PutSettings:
 		if address := k.PutSettings.GetSettings().GetOperatorAddress(); address != "" {
-			k.PutSettings.Settings.OperatorAddress = proto.String(s.spellPerson(address))
+			k.PutSettings.Settings.OperatorAddress = new(s.spellPerson(address))
 		}
 	default:
 		s.rewriteAccountCommand(body)
@@ -412,7 +397,7 @@ func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 		s.rewriteAccountList(k.ImportAccounts.Serial, k.ImportAccounts.Accounts)
 	case *fsmpb.Body_SyncAccounts:
 		s.rewriteAccountList(k.SyncAccounts.Serial, k.SyncAccounts.Accounts)
-		spellArea := s.instanceAreaSpeller(k.SyncAccounts.Serial)
+		spellArea := s.areaSpeller("", k.SyncAccounts.Serial)
 		for i, area := range k.SyncAccounts.Areas {
 			k.SyncAccounts.Areas[i] = spellArea(area)
 		}
@@ -420,14 +405,13 @@ func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 }
 
 func (s speller) rewriteAccountList(serial uint64, list []*fsmpb.ListedAccount) {
-	spellArea := s.instanceAreaSpeller(serial)
+	spellArea := s.areaSpeller("", serial)
 	for _, a := range list {
 		a.Name = s.spellAccount(serial, a.Name)
 		a.Area = spellArea(a.Area)
 	}
 }
 
-// rewriteAllocation rewrites the areas in an instance's allocation, which lists the licenses for each area.
 func rewriteAllocation(list []*fsmpb.Quantity, spellArea func(name string) string) {
 	for _, q := range list {
 		q.Name = spellArea(q.Name)
@@ -490,12 +474,6 @@ func (s speller) rewritePeople(lists ...[]string) {
 		for i := range list {
 			list[i] = s.spellPerson(list[i])
 		}
-	}
-}
-
-func (s speller) rewritePools(puts []*fsmpb.PutPool) {
-	for _, put := range puts {
-		s.rewritePool(put.Pool)
 	}
 }
 

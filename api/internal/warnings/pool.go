@@ -41,7 +41,7 @@ func AfterPutPool(v *fsm.View, caller roles.Principal, put *fsmpb.PutPool, outco
 		misplacedUser(usersOf(put.Pool)),
 		capsBelowSize(before, after),
 		newPoolLacksSeats(v, put),
-		BlockedReservations(v, put.Pool),
+		blockedReservations(v, put.Pool),
 	)
 }
 
@@ -181,19 +181,17 @@ func (e exclusions) loophole(rule accessRule) ipVersions {
 	return bothVersions &^ closed
 }
 
-// addLoophole warns that the rules for some subjects let a desktop pass by one version of IP.
-func (s *Sentences) addLoophole(open ipVersions, subjects []string) {
-	excluded, other := "IPv4", "IPv6"
-	if open == ipv4 {
-		excluded, other = other, excluded
-	}
-	s.addIf(len(subjects) > 0, "Only %[1]s networks are excluded from %[3]s. A desktop in such a network still gets "+
-		"a seat if it connects by %[2]s, so exclude its %[2]s network too, if it has one.",
-		excluded, other, humanize.AbbreviateList(subjects))
+// loopholeWarnings warns that the rules for some subjects let a desktop pass by one version of IP, the map's key.
+func loopholeWarnings(subjects map[ipVersions][]string) (list Sentences) {
+	const format = "Only %[1]s networks are excluded from %[3]s. A desktop in such a network still gets " +
+		"a seat if it connects by %[2]s, so exclude its %[2]s network too, if it has one."
+	list.addIf(len(subjects[ipv6]) > 0, format, "IPv4", "IPv6", humanize.AbbreviateList(subjects[ipv6]))
+	list.addIf(len(subjects[ipv4]) > 0, format, "IPv6", "IPv4", humanize.AbbreviateList(subjects[ipv4]))
+	return list
 }
 
 // newlyExcludedNetworks warns if a change leaves a rule with excluded networks of only one version of IP (rule W1).
-func newlyExcludedNetworks(v *fsm.View, caller roles.Principal, before, after *fsmpb.Pool) (list Sentences) {
+func newlyExcludedNetworks(v *fsm.View, caller roles.Principal, before, after *fsmpb.Pool) Sentences {
 	e := exclusions{v, caller, v.PoolDefinition(after.Name)}
 	if e.pool == nil {
 		return nil
@@ -215,9 +213,7 @@ func newlyExcludedNetworks(v *fsm.View, caller roles.Principal, before, after *f
 			subjects[open] = append(subjects[open], rule.subject)
 		}
 	}
-	list.addLoophole(ipv6, subjects[ipv6])
-	list.addLoophole(ipv4, subjects[ipv4])
-	return list
+	return loopholeWarnings(subjects)
 }
 
 // AfterGroupChange warns of a new member who is no user, and if the pools that exclude the group now exclude networks
@@ -243,9 +239,7 @@ func AfterGroupChange(v *fsm.View, caller roles.Principal, change *fsmpb.GroupCh
 			}
 		}
 	}
-	list.addLoophole(ipv6, subjects[ipv6])
-	list.addLoophole(ipv4, subjects[ipv4])
-	return list
+	return append(list, loopholeWarnings(subjects)...)
 }
 
 // sharedReservations warns if a shared pool reserves more seats than before, or if a pool with reservations becomes
@@ -327,8 +321,7 @@ func newPoolLacksSeats(v *fsm.View, put *fsmpb.PutPool) (list Sentences) {
 
 // poolDefinitionAfter returns the definition of the pool that a command has changed, or nil.
 func poolDefinitionAfter(outcome *fsmpb.Outcome) *fsmpb.Pool {
-	record := outcome.GetPool().GetPool()
-	return record.GetPool()
+	return outcome.GetPool().GetPool().GetPool()
 }
 
 // poolDefinitionBefore returns the definition that a command has replaced. The outcome records only the fields that

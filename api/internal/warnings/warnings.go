@@ -43,7 +43,6 @@ func (s *Sentences) addIfAny(items []string, format string) {
 // This part has the warnings about blocking, unblocking and erasing a person. A person's spellings are the forms in
 // which their name may be stored. In the sentences of addIfAny, %s stands for the items.
 
-// poolsWhere returns the names of the view's pools that pass a test.
 func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
 	for _, p := range v.PoolDefinitions() {
 		if passes(p) {
@@ -227,15 +226,14 @@ func AfterUnblock(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange
 	return append(list, "Any tokens and reservations that the block has ended don't come back.")
 }
 
-// BlockedReservations names the blocked people in the reservations of a definition, which may be nil.
-func BlockedReservations(v *fsm.View, pool *fsmpb.Pool) (list Sentences) {
+// blockedReservations names the blocked people in the reservations of a definition, which may be nil.
+func blockedReservations(v *fsm.View, pool *fsmpb.Pool) (list Sentences) {
 	isNotBlocked := func(user string) bool { return !v.IsBlockedInPool(pool, user) }
 	blocked := slices.DeleteFunc(seats.Reserved(pool).Users, isNotBlocked)
 	list.addIfAny(blocked, "No seats are reserved for blocked people, so licet leaves out the reservation for %s.")
 	return list
 }
 
-// usersIncludePerson reports whether one of a person's spellings is among the users.
 func usersIncludePerson(users, spellings []string) bool {
 	return slices.ContainsFunc(users, func(user string) bool { return slices.Contains(spellings, user) })
 }
@@ -267,14 +265,12 @@ func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
 // AfterErasure says how erasing a name changes who gets a seat or a license (rule R4).
 func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 	name := names.Key(spellings[0])
-	list.addIf(
-		v.IsBlockedAtCustomer(v.Customer(), name),
-		"The person stays blocked, because licet keeps a hash of the name.",
-	)
+	list.addIf(v.IsBlockedAtCustomer(v.Customer(), name),
+		"The person stays blocked, because licet keeps a hash of the name.")
 	endsMs := v.BlocksOnUser(v.Customer(), name).AccessEndsMs()
 	list.addIf(endsMs != accounts.NoEnd,
 		"The person's access still ends at %s, because licet keeps a hash of the name.",
-		time.UnixMilli(endsMs).UTC().Format(timeLayout))
+		convert.Time(endsMs).Format(timeLayout))
 	const blockFirst = " To keep them out, block them before you erase it. Use `licet person block`."
 	endsExclusion := func(p *seats.Pool) bool {
 		return !v.IsBlockedInPool(p.Pool, name) && poolExcludesPerson(v, p, spellings)
