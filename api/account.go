@@ -20,7 +20,6 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
@@ -38,7 +37,7 @@ func (s *service) listAccounts(c *call) (any, error) {
 	limit := c.query.PageSize()
 	matches := readSearchMatcher(c.query)
 	dormantDays := c.query.Uint32("dormant_days", accounts.MaxDormantDays)
-	waitingArea := c.query.Text("waiting_in", signed.CheckName)
+	waitingArea := c.query.Name("waiting_in")
 	if waitingArea != "" && after != "" {
 		c.query.Reject("after", "after: it can't be combined with waiting_in, whose result is a single page")
 	}
@@ -46,71 +45,43 @@ func (s *service) listAccounts(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if waitingArea != "" {
-		// dormant_days selects only active accounts, so it matches none of those that wait for a license.
-		wanted := func(x *accounts.Account) bool { return matches(x.Name) && dormantDays == 0 }
-		return s.listWaitingAccounts(v, serial, waitingArea, limit, wanted)
-	}
-	now := s.Node.Wall().UnixMilli()
-	wanted := func(account *accounts.Account) bool {
-		if !matches(account.Name) {
-			return false
-		}
-		return dormantDays == 0 || account.IdleFor(dormantDays, now)
-	}
-	found, refusal := fetchMatchingAccounts(v, serial, after, limit, wanted)
-	if refusal != nil {
+	if _, refusal := v.Accounts(serial, "", 0); refusal != nil { // only checks that the instance exists
 		return nil, problems.FromRefusal(refusal)
 	}
-	var page apiv1.AccountList
-	cursorOf := func(x apiv1.Account) string { return x.Name }
-	page.Accounts, page.Next = buildPage(found, limit, s.accountConverter(v), cursorOf)
-	return page, nil
-}
-
-// fetchMatchingAccounts returns the wanted accounts that follow the name after. It returns up to limit+1 of them, so
-// that the caller can tell whether there is another page.
-func fetchMatchingAccounts(
-	v *fsm.View, serial uint64, after string, limit int, wanted func(*accounts.Account) bool,
-) (found []*accounts.Account, refusal *fsmpb.Refusal) {
-	fetchPage := func(after string, maximum int) (page []*accounts.Account) {
-		page, refusal = v.Accounts(serial, after, maximum) // a refusal comes with no accounts, which ends the search
-		return page
-	}
-	nameOf := func(account *accounts.Account) string { return account.Name }
-	found = fetchMatching(after, limit, fetchPage, nameOf, wanted)
-	return found, refusal
-}
-
-// listWaitingAccounts lists the first accounts that are blocked until a license is free in an area (rule A3).
-func (s *service) listWaitingAccounts(
-	v *fsm.View, serial uint64, area string, limit int, matches func(*accounts.Account) bool,
-) (any, error) {
-	// Requesting no accounts only checks that the instance exists.
-	if _, refusal := v.Accounts(serial, "", 0); refusal != nil {
-		return nil, problems.FromRefusal(refusal)
-	}
+	toAPI := func(x *accounts.Account) apiv1.Account { return s.accountWithLogin(v, x) }
 	page := apiv1.AccountList{Accounts: []apiv1.Account{}}
-	const skipNone = 0
-	for account := range v.FindAccounts(serial, accounts.WaitingIn, area, skipNone) {
-		if matches(account) {
-			page.Accounts = append(page.Accounts, s.accountConverter(v)(account))
+	if waitingArea != "" {
+		// These accounts are blocked until a license is free in the area (rule A3).
+		for account := range v.FindAccounts(serial, accounts.WaitingIn, waitingArea, 0) {
+			if matches(account.Name) && dormantDays == 0 { // dormant_days selects only active accounts
+				page.Accounts = append(page.Accounts, toAPI(account))
+			}
+			if len(page.Accounts) == limit {
+				break
+			}
 		}
-		if len(page.Accounts) == limit {
-			break
-		}
+		return page, nil
 	}
+	now := s.nowMs()
+	fetch := func(after string, n int) []*accounts.Account {
+		list, _ := v.Accounts(serial, after, n)
+		return list
+	}
+	wanted := func(x *accounts.Account) bool {
+		return matches(x.Name) && (dormantDays == 0 || x.IdleFor(dormantDays, now))
+	}
+	found := fetchMatching(after, limit, fetch, func(x *accounts.Account) string { return x.Name }, wanted)
+	page.Accounts, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Account) string { return x.Name })
 	return page, nil
 }
 
 func (s *service) getAccount(c *call, v *fsm.View) (any, error) {
 	serial := c.pathNumber("serial")
-	name := c.PathValue("account")
-	account, refusal := v.Account(serial, spelling.StoredAccountName(v, serial, name))
+	account, refusal := v.Account(serial, spelling.StoredAccountName(v, serial, c.PathValue("account")))
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
-	out := s.accountConverter(v)(account)
+	out := s.accountWithLogin(v, account)
 	out.Revision = account.Revision()
 	return c.withETag(out.Revision, out), nil
 }
@@ -118,12 +89,10 @@ func (s *service) getAccount(c *call, v *fsm.View) (any, error) {
 func (s *service) createAccount(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	command := &fsmpb.CreateAccount{
-		Serial: serial,
-		Name:   c.form.Text("name", checkAccountName),
-		Area:   c.form.Text("area", signed.CheckName),
-	}
-	if c.form.Has("state") {
-		command.Blocked = readBlockedState(c.form)
+		Serial:  serial,
+		Name:    c.form.Text("name", checkAccountName),
+		Area:    c.form.Name("area"),
+		Blocked: readBlockedState(c.form),
 	}
 	changed, err := s.runAccountCommand(c, command)
 	if err != nil {
@@ -133,10 +102,10 @@ func (s *service) createAccount(c *call) (any, error) {
 	return changed, nil
 }
 
-// readBlockedState reads the field "state" of an account, and reports whether it is "blocked".
+// readBlockedState reads the optional field "state" of an account, and reports whether it is "blocked".
 func readBlockedState(f *request.Form) bool {
 	const active, blocked = string(apiv1.AccountStateActive), string(apiv1.AccountStateBlocked)
-	return f.OneOf("state", active, blocked) == blocked
+	return f.Has("state") && f.OneOf("state", active, blocked) == blocked
 }
 
 // changeAccount blocks, unblocks, moves, renames or exempts an account. A request may do only one of these,
@@ -166,7 +135,7 @@ func (s *service) changeAccount(c *call) (any, error) {
 			KeepId:  true, // the account keeps its id in the user directory
 		}
 	case present[0] == "area":
-		command = &fsmpb.MoveAccount{Serial: serial, Name: name, Area: c.form.Text("area", signed.CheckName)}
+		command = &fsmpb.MoveAccount{Serial: serial, Name: name, Area: c.form.Name("area")}
 	case readBlockedState(c.form):
 		command = &fsmpb.BlockAccount{Serial: serial, Name: name}
 	default:
@@ -198,19 +167,15 @@ func (s *service) runAccountCommand(c *call, command proto.Message) (apiv1.Accou
 	}, nil
 }
 
-// accountConverter returns a function that converts an account for the API and adds whether it may log in
-// (rule A8).
-func (s *service) accountConverter(v *fsm.View) func(*accounts.Account) apiv1.Account {
-	return func(a *accounts.Account) apiv1.Account {
-		out := s.convertAccount(a)
-		out.Login = s.loginStatusOf(v, a.Serial, a)
-		out.LastLogin = convert.OptionalTime(a.LastLoginDayMs)
-		out.ExternalID = a.Profile.GetExternalId()
-		return out
-	}
+// accountWithLogin is like convertAccount, and adds whether the account may log in (rule A8).
+func (s *service) accountWithLogin(v *fsm.View, a *accounts.Account) apiv1.Account {
+	out := s.convertAccount(a)
+	out.Login = s.loginStatusOf(v, a.Serial, a)
+	out.LastLogin = convert.OptionalTime(a.LastLoginDayMs)
+	out.ExternalID = a.Profile.GetExternalId()
+	return out
 }
 
-// convertAccount converts an account for the API, without its login status.
 func (s *service) convertAccount(account *accounts.Account) apiv1.Account {
 	out := apiv1.Account{
 		Serial:  account.Serial,
@@ -220,7 +185,7 @@ func (s *service) convertAccount(account *accounts.Account) apiv1.Account {
 		Created: convert.Time(account.CreatedMs),
 		Changed: convert.Time(account.ChangedMs),
 	}
-	exempt, until := account.Exempt(s.Node.Wall().UnixMilli())
+	exempt, until := account.Exempt(s.nowMs())
 	out.Exempt = exempt
 	out.ExemptUntil = convert.OptionalTime(until)
 	if !account.Active() {
@@ -239,31 +204,22 @@ func (s *service) convertAccount(account *accounts.Account) apiv1.Account {
 
 // getInstanceTotals returns the maximum, active and blocked named users in each area of an instance (rule A5).
 func (s *service) getInstanceTotals(c *call, v *fsm.View) (any, error) {
-	serial := c.pathNumber("serial")
-	list, refusal := v.InstanceTotals(serial)
-	return totalsResponse(list, refusal)
+	return totalsResponse(v.InstanceTotals(c.pathNumber("serial")))
 }
 
 // getContractTotals returns the maximum, active and blocked named users in each area, across all instances of a
 // contract (rule A5).
 func (s *service) getContractTotals(c *call, v *fsm.View) (any, error) {
-	id := c.PathValue("id")
-	list, refusal := v.ContractTotals(id)
-	return totalsResponse(list, refusal)
+	return totalsResponse(v.ContractTotals(c.PathValue("id")))
 }
 
-// totalsResponse builds the response with the number of active and blocked accounts in each area.
 func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (any, error) {
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
 	out := apiv1.Totals{Areas: make(map[string]apiv1.AreaTotals, len(list))}
-	for _, totals := range list {
-		out.Areas[totals.Area] = apiv1.AreaTotals{
-			Maximum: totals.Maximum,
-			Active:  totals.Active,
-			Blocked: totals.Blocked,
-		}
+	for _, x := range list {
+		out.Areas[x.Area] = apiv1.AreaTotals{Maximum: x.Maximum, Active: x.Active, Blocked: x.Blocked}
 	}
 	return out, nil
 }
@@ -271,36 +227,17 @@ func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (any, error)
 // maxRejectedRows is the maximum number of rejected rows that an error response lists.
 const maxRejectedRows = 1000
 
-// maxColumnOptionBytes is the maximum length of a parameter that names a column and its values, in
-// bytes.
-const maxColumnOptionBytes = 1000
-
-// readListOptions reads the query parameters that control how an account list is parsed.
-func (s *service) readListOptions(c *call, serial uint64) (accountlist.Options, error) {
-	readColumnOption := func(option accountlist.Option) string {
-		return c.query.Text(string(option), checkColumnOptionLength)
-	}
-	options := accountlist.Options{
-		Area:        c.query.Text(string(accountlist.OptionArea), signed.CheckName),
-		NameColumn:  readColumnOption(accountlist.OptionName),
-		IDColumn:    readColumnOption(accountlist.OptionID),
-		StateColumn: readColumnOption(accountlist.OptionState),
-		DisplayName: func(option accountlist.Option) string { return "the parameter " + string(option) },
-		ListAreas:   func() ([]string, error) { return s.readInstanceAreaNames(c, serial) },
-	}
-	return options, c.query.Err()
-}
-
 func checkColumnOptionLength(field, value string) error {
-	if value == "" || len(value) > maxColumnOptionBytes {
-		return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(value), maxColumnOptionBytes)
+	const maxBytes = 1000
+	if value == "" || len(value) > maxBytes {
+		return fmt.Errorf("%s: it has %d bytes, but must have 1 to %d", field, len(value), maxBytes)
 	}
 	return nil
 }
 
 // readInstanceAreaNames returns an instance's areas, which are its categories of users.
 func (s *service) readInstanceAreaNames(c *call, serial uint64) (areas []string, err error) {
-	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
+	v, err := s.leaderView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -308,8 +245,8 @@ func (s *service) readInstanceAreaNames(c *call, serial uint64) (areas []string,
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
-	for _, areaTotals := range totals {
-		areas = append(areas, areaTotals.Area)
+	for _, x := range totals {
+		areas = append(areas, x.Area)
 	}
 	return areas, nil
 }
@@ -337,8 +274,8 @@ func readAccounts(file []byte, options accountlist.Options) ([]*fsmpb.ListedAcco
 // malformedListProblem turns the faults of an account list into an error response that lists the rejected rows. It
 // returns any other error unchanged.
 func malformedListProblem(err error) error {
-	var listFaults accountlist.Faults
-	if !errors.As(err, &listFaults) {
+	listFaults, ok := errors.AsType[accountlist.Faults](err)
+	if !ok {
 		return err
 	}
 	faults := make([]request.Fault, len(listFaults))
@@ -355,20 +292,10 @@ func malformedListProblem(err error) error {
 		}
 	}
 	err = request.Malformed(faults)
-	var p *problems.Problem
-	if errors.As(err, &p) {
+	if p, ok := errors.AsType[*problems.Problem](err); ok {
 		p.Rows = rows
 	}
 	return err
-}
-
-// rejectedRows returns the rows that caused an import to be refused.
-func rejectedRows(outcome *fsmpb.Outcome) []apiv1.RejectedRow {
-	var rows []apiv1.RejectedRow
-	for _, r := range outcome.GetImported().GetRejected() {
-		rows = append(rows, apiv1.RejectedRow{Line: r.Line, Code: apiv1.Code(r.Code)})
-	}
-	return rows
 }
 
 // exportAccounts streams an instance's accounts as CSV. It reads them from one view, a page at a

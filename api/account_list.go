@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"encoding/hex"
 	"fmt"
 	"net/http"
@@ -19,12 +20,20 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/input/accountlist"
 )
 
 func (s *service) importAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
-	options, err := s.readListOptions(c, serial)
-	if err != nil {
+	options := accountlist.Options{
+		Area:        c.query.Name(string(accountlist.OptionArea)),
+		NameColumn:  c.query.Text(string(accountlist.OptionName), checkColumnOptionLength),
+		IDColumn:    c.query.Text(string(accountlist.OptionID), checkColumnOptionLength),
+		StateColumn: c.query.Text(string(accountlist.OptionState), checkColumnOptionLength),
+		DisplayName: func(option accountlist.Option) string { return "the parameter " + string(option) },
+		ListAreas:   func() ([]string, error) { return s.readInstanceAreaNames(c, serial) },
+	}
+	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
 	list, parsed, err := readAccounts(c.rawBody, options)
@@ -35,11 +44,8 @@ func (s *service) importAccounts(c *call) (any, error) {
 }
 
 func (s *service) importStaged(c *call) (any, error) {
-	serial, staged, err := readStagedList(c)
-	if err != nil {
-		return nil, err
-	}
-	return s.runImport(c, &fsmpb.ImportAccounts{Serial: serial, Staged: staged}, apiv1.Imported{})
+	command := &fsmpb.ImportAccounts{Serial: c.pathNumber("serial"), Staged: readStagedList(c.form)}
+	return s.runImport(c, command, apiv1.Imported{})
 }
 
 // runImport runs an import and adds its counts to out, which describes how the file was parsed.
@@ -55,26 +61,17 @@ func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Im
 
 // syncAccounts synchronises the named users of an instance with a list from a directory, in one atomic step.
 func (s *service) syncAccounts(c *call) (any, error) {
-	serial := c.pathNumber("serial")
 	minAccounts := 1
 	if c.query.Values.Has("areas") {
 		minAccounts = 0 // the last users of these areas may have left
 	}
-	const isStaged = false
-	list := readAccountList(c.form, isStaged, minAccounts)
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	return s.runSync(c, &fsmpb.SyncAccounts{Serial: serial, Accounts: list})
+	list := readAccountList(c.form, minAccounts, readSyncedAccount)
+	return s.runSync(c, &fsmpb.SyncAccounts{Serial: c.pathNumber("serial"), Accounts: list})
 }
 
 // syncStaged synchronises the named users of an instance with a staged list, in one atomic step (rule A3).
 func (s *service) syncStaged(c *call) (any, error) {
-	serial, staged, err := readStagedList(c)
-	if err != nil {
-		return nil, err
-	}
-	return s.runSync(c, &fsmpb.SyncAccounts{Serial: serial, Staged: staged})
+	return s.runSync(c, &fsmpb.SyncAccounts{Serial: c.pathNumber("serial"), Staged: readStagedList(c.form)})
 }
 
 // runSync adds the query's options to a sync, runs it, and responds with the result for each account.
@@ -82,9 +79,6 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (any, error) {
 	command.BlockMissing = c.query.Uint32("block_missing", signed.MaxQuantity)
 	if areas := c.query.Text("areas", request.CheckAreas); areas != "" {
 		command.Areas = strings.Split(areas, ",")
-	}
-	if err := c.query.Err(); err != nil {
-		return nil, err
 	}
 	outcome, err := s.runListCommand(c, command.Serial, command, &command.Staged)
 	if err != nil {
@@ -120,6 +114,9 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (any, error) {
 func (s *service) runListCommand(
 	c *call, serial uint64, command proto.Message, staged **fsmpb.StagedList,
 ) (outcome *fsmpb.Outcome, err error) {
+	if err := cmp.Or(c.form.Finish(), c.query.Err()); err != nil {
+		return nil, err
+	}
 	uploaded := *staged
 	if uploaded == nil {
 		return s.submit(c, command)
@@ -138,9 +135,8 @@ func (s *service) runListCommand(
 func (s *service) dropUsedLists(c *call, serial uint64, uploaded *fsmpb.StagedList, commandErr error) {
 	if commandErr != nil {
 		p := problems.From(commandErr)
-		outcomeUnknown := p.Status() >= http.StatusInternalServerError
-		if outcomeUnknown || p.Code == apiv1.CodeForbidden {
-			// The caller will retry with the same lists, or has no right to touch them.
+		if p.Status() >= http.StatusInternalServerError || p.Code == apiv1.CodeForbidden {
+			// The outcome is unknown and the caller will retry with the same lists, or they have no right to them.
 			return
 		}
 		switch p.Code {
@@ -154,44 +150,44 @@ func (s *service) dropUsedLists(c *call, serial uint64, uploaded *fsmpb.StagedLi
 	s.dropStagedLists(c, serial, restagedName(uploaded), uploaded.Staging)
 }
 
-// readStagedList reads the serial number from the path, and the staged list's name, part count and
-// checksum from the body.
-func readStagedList(c *call) (uint64, *fsmpb.StagedList, error) {
-	serial := c.pathNumber("serial")
-	staged := &fsmpb.StagedList{Staging: c.form.Text("staging", signed.CheckName)}
-	c.form.Require("parts")
-	staged.Parts = c.form.Uint32("parts", accounts.MaxParts)
+// readStagedList reads the name, number of parts and checksum of a staged list.
+func readStagedList(f *request.Form) *fsmpb.StagedList {
+	staged := &fsmpb.StagedList{Staging: f.Name("staging")}
+	f.Require("parts")
+	staged.Parts = f.Uint32("parts", accounts.MaxParts)
 	const hexDigits = 64
-	sum := c.form.TextUpTo("sha256", hexDigits)
+	sum := f.TextUpTo("sha256", hexDigits)
 	var err error
 	staged.Sha256, err = hex.DecodeString(sum)
 	if err != nil || len(sum) != hexDigits || strings.ToLower(sum) != sum {
-		c.form.Rejectf("sha256", "sha256: %.70q is not 64 lower-case hex digits", sum)
+		f.Rejectf("sha256", "sha256: %.70q is not 64 lower-case hex digits", sum)
 	}
-	return serial, staged, c.form.Finish()
+	return staged
 }
 
-// readListedAccount reads one account of a list. In a staged list, it may also have a state and a line number.
-func readListedAccount(f *request.Form, staged bool) *fsmpb.ListedAccount {
-	check := checkAccountName
-	if staged {
-		// A staged name is stored exactly as it was sent, so check it in that form.
-		check = accounts.CheckAccountName
+// readSyncedAccount reads one account of a sync that has its list in the request.
+func readSyncedAccount(f *request.Form) *fsmpb.ListedAccount {
+	return &fsmpb.ListedAccount{
+		Name:       f.Text("name", checkAccountName),
+		Area:       f.Name("area"),
+		ExternalId: f.OptionalText("external_id", plain.CheckLine),
 	}
-	account := &fsmpb.ListedAccount{Name: f.Text("name", check), Area: f.Text("area", signed.CheckName)}
-	account.ExternalId = f.OptionalText("external_id", plain.CheckLine)
-	if !staged {
-		return account
+}
+
+func readStagedAccount(f *request.Form) *fsmpb.ListedAccount {
+	return &fsmpb.ListedAccount{
+		Name:       f.Text("name", accounts.CheckAccountName), // not normalised, because it is stored as it was sent
+		Area:       f.Name("area"),
+		ExternalId: f.OptionalText("external_id", plain.CheckLine),
+		Blocked:    readBlockedState(f),
+		Line:       f.Uint32("line", signed.MaxQuantity),
 	}
-	if f.Has("state") {
-		account.Blocked = readBlockedState(f)
-	}
-	account.Line = f.Uint32("line", signed.MaxQuantity)
-	return account
 }
 
 // readAccountList reads the field "accounts", which must have at least minimum items. It records any faults in f.
-func readAccountList(f *request.Form, staged bool, minimum int) []*fsmpb.ListedAccount {
+func readAccountList(
+	f *request.Form, minimum int, read func(*request.Form) *fsmpb.ListedAccount,
+) []*fsmpb.ListedAccount {
 	value, _ := f.Value("accounts")
 	items, isList := value.([]any)
 	if !isList || len(items) < minimum || len(items) > accounts.MaxInline {
@@ -206,7 +202,7 @@ func readAccountList(f *request.Form, staged bool, minimum int) []*fsmpb.ListedA
 			continue
 		}
 		inner := request.NewForm(fields)
-		account := readListedAccount(inner, staged)
+		account := read(inner)
 		_ = inner.Finish() // adds unknown fields to inner.Faults
 		position := fmt.Sprintf("accounts, number %d", i+1)
 		if account.Line != 0 {
@@ -227,8 +223,7 @@ func (s *service) stageAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
 	part := uint32(c.pathNumber("part")) //nolint:gosec // G115: at most MaxParts
-	const isStaged, minAccounts = true, 1
-	list := readAccountList(c.form, isStaged, minAccounts)
+	list := readAccountList(c.form, 1, readStagedAccount)
 	outcome, err := s.submit(c, &fsmpb.StageAccounts{Serial: serial, Staging: name, Part: part, Accounts: list})
 	if err != nil {
 		if p := problems.From(err); p.Code == apiv1.CodeStagingLimitReached && !c.dryRun {
@@ -252,7 +247,7 @@ func (s *service) dropStaged(c *call) (any, error) {
 	body := bodyOf(&fsmpb.DropStaged{Serial: serial, Staging: name})
 	// An import drops its list, and clients then drop it again to be safe. The state machine would reject the second
 	// drop, and record that in the audit trail. So this node returns the same error and headers by itself.
-	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
+	v, err := s.leaderView(c)
 	if err == nil && isRedundantDrop(c, v, serial, name) {
 		c.setViewHeaders(v)
 		c.responseHeader.Set("Idempotency-Key", c.requestID)
@@ -268,8 +263,7 @@ func (s *service) dropStaged(c *call) (any, error) {
 // isRedundantDrop reports whether a request would drop a list that doesn't exist. A dry run and the retry of an
 // earlier write don't count, because neither adds an audit entry.
 func isRedundantDrop(c *call, v *fsm.View, serial uint64, name string) bool {
-	initialised := v.ClusterID() != ""
-	if !initialised || c.dryRun {
+	if v.ClusterID() == "" || c.dryRun {
 		return false
 	}
 	return len(v.StagedAccounts(serial, name)) == 0 && v.WriteForRequest(c.actor, c.requestID) == nil
@@ -278,7 +272,7 @@ func isRedundantDrop(c *call, v *fsm.View, serial uint64, name string) bool {
 // dropStagedLists drops the named staged lists if they exist. It ignores errors, because staged lists
 // expire after an hour anyway.
 func (s *service) dropStagedLists(c *call, serial uint64, lists ...string) {
-	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
+	v, err := s.leaderView(c)
 	if err != nil {
 		return
 	}

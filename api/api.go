@@ -174,7 +174,13 @@ func New(o Options) (*Handler, error) {
 	if o.MaxBody < 0 || o.RequestTimeout < 0 {
 		return nil, fmt.Errorf("api: max body %d, request timeout %s: they must not be negative", o.MaxBody, o.RequestTimeout)
 	}
-	o.fillInDefaults()
+	o.MaxBody = cmp.Or(o.MaxBody, DefaultMaxBody)
+	o.MaxBackup = cmp.Or(max(o.MaxBackup, 0), DefaultMaxBackup)
+	o.RequestTimeout = cmp.Or(o.RequestTimeout, DefaultRequestTimeout)
+	o.MaxWaits = cmp.Or(o.MaxWaits, DefaultMaxWaits)
+	o.MaxWaitsPerCaller = cmp.Or(o.MaxWaitsPerCaller, DefaultMaxWaitsPerCaller)
+	o.Meter = cmp.Or[Meter](o.Meter, noopMeter{})
+	o.Log = cmp.Or(o.Log, hclog.NewNullLogger())
 	s := &service{
 		Options:      o,
 		longRequests: limits.WaitCounter{MaxTotal: o.MaxWaits, MaxPerCaller: o.MaxWaitsPerCaller},
@@ -191,27 +197,6 @@ func New(o Options) (*Handler, error) {
 	s.rateLimiter.Store(limits.NewRateLimiter(o.Rates))
 	handler := s.withObservability(s.withLimits(s.newRouter(routes)))
 	return &Handler{Handler: handler, service: s}, nil
-}
-
-// fillInDefaults gives the unset options their default values.
-func (o *Options) fillInDefaults() {
-	if o.MaxBody == 0 {
-		o.MaxBody = DefaultMaxBody
-	}
-	if o.MaxBackup <= 0 {
-		o.MaxBackup = DefaultMaxBackup
-	}
-	if o.RequestTimeout == 0 {
-		o.RequestTimeout = DefaultRequestTimeout
-	}
-	o.MaxWaits = cmp.Or(o.MaxWaits, DefaultMaxWaits)
-	o.MaxWaitsPerCaller = cmp.Or(o.MaxWaitsPerCaller, DefaultMaxWaitsPerCaller)
-	if o.Meter == nil {
-		o.Meter = noopMeter{}
-	}
-	if o.Log == nil {
-		o.Log = hclog.NewNullLogger()
-	}
 }
 
 // MaxHeader is the approximate limit for the request line and headers, in bytes.
@@ -242,9 +227,7 @@ func DefaultTimeouts(request time.Duration) Timeouts {
 // caller sets Addr or TLSConfig, starts the server and shuts it down.
 func NewServer(handler http.Handler, timeouts Timeouts, log hclog.Logger) *http.Server {
 	defaults := DefaultTimeouts(DefaultRequestTimeout)
-	if log == nil {
-		log = hclog.NewNullLogger()
-	}
+	log = cmp.Or(log, hclog.NewNullLogger())
 	return &http.Server{
 		Handler:           handler,
 		ConnContext:       limits.WithConn,
@@ -266,7 +249,7 @@ var OpenAPI []byte
 
 // setClock sets the cluster's time to match the clocks of its nodes.
 func (s *service) setClock(c *call) (any, error) {
-	outcome, err := s.submit(c, &fsmpb.SetClock{Forward: c.form.Has("forward") && c.form.Bool("forward")})
+	outcome, err := s.submit(c, &fsmpb.SetClock{Forward: c.form.Bool("forward")})
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit/auditdir"
@@ -40,7 +39,7 @@ func (s *service) listAudit(c *call) (any, error) {
 		filter:         readAuditFilter(c.query),
 		includeResults: c.query.Bool("results"),
 		subject: subjectFilter{
-			pool:            c.query.Text("pool", signed.CheckName),
+			pool:            c.query.Name("pool"),
 			user:            names.Key(c.query.Text("user", request.CheckPerson)),
 			lease:           c.query.ID("lease"),
 			withoutRenewals: c.query.OneOf("renewals", "true", "false") == "false",
@@ -66,7 +65,11 @@ func (s *service) listAudit(c *call) (any, error) {
 			after = max(after, earlier.Seq)
 		}
 	}
-	s.recordTrailAccess(c, scan.includeRaw)
+	if scan.includeRaw { // an export is always recorded
+		s.recordAccess(c, trail.AccessTrail, "")
+	} else {
+		s.recordTrailAccess(c)
+	}
 	if forward {
 		err = scan.scanForward(after)
 	} else {
@@ -103,21 +106,15 @@ func (s *service) getAuditRow(c *call, v *fsm.View) (any, error) {
 			"Node %s no longer has audit entry %d. The replicated state starts at entry %d, "+
 				"and this node's audit files don't have the one that you requested.", s.Node.ID(), seq, v.OldestWrite())
 	}
-	s.recordTrailAccess(c, false)
-	row, err := convert.AuditEntry(entries[0], v)
-	if err != nil {
-		return nil, err
-	}
-	return row, nil
+	s.recordTrailAccess(c)
+	return convert.AuditEntry(entries[0], v)
 }
 
-// newestAuditSeq returns the number of the last audit entry in a view.
 func newestAuditSeq(v *fsm.View) uint64 {
 	last, _, _ := v.Chain()
 	return last
 }
 
-// entryFact returns the number of an audit entry as a fact for a problem.
 func entryFact(seq uint64) apiv1.Fact {
 	return apiv1.Number(int64(seq)) //nolint:gosec // G115: the audit trail never comes near 2^63 entries
 }
@@ -125,21 +122,17 @@ func entryFact(seq uint64) apiv1.Fact {
 // auditFilter selects audit entries. An empty field matches every entry.
 type auditFilter struct {
 	actor, kind, outcome, requestID string
-	// excludedKinds lists the kinds to leave out.
-	excludedKinds []string
+	excludedKinds                   []string
 }
 
 func (f *auditFilter) matches(entry *trail.Write) bool {
 	switch {
 	case f.actor != "" && !isSentBy(entry, f.actor),
 		f.requestID != "" && entry.RequestID() != f.requestID,
-		f.kind != "" && entry.KindName() != f.kind:
+		f.kind != "" && entry.KindName() != f.kind,
+		slices.Contains(f.excludedKinds, entry.KindName()):
 		return false
-	}
-	if slices.Contains(f.excludedKinds, entry.KindName()) {
-		return false
-	}
-	if f.outcome == "" {
+	case f.outcome == "":
 		return true
 	}
 	outcome, err := entry.DecodeOutcome()
@@ -166,7 +159,6 @@ func isSentBy(entry *trail.Write, actor string) bool {
 	return err == nil && names.Key(outcome.ActorName) == names.Key(actor)
 }
 
-// readAuditFilter reads the filter from the query parameters.
 func readAuditFilter(q *request.Query) auditFilter {
 	return auditFilter{
 		actor:     q.Text("actor", request.CheckPerson),
@@ -213,9 +205,8 @@ func (f subjectFilter) dropOtherSeats(row *apiv1.AuditRow) {
 	}
 }
 
-// This part collects one page of a search of the audit trail.
-// The entries (trail.Write) are numbered consecutively from 1. Recent ones are in the replicated state, and
-// older ones in this node's files, which may have gaps. Heartbeats are the entries for renewals and ticket keep-alives.
+// This part collects one page of a search of the audit trail. Heartbeats are the entries for renewals and ticket
+// keep-alives.
 
 const (
 	// maxExaminedEntries limits how many entries one request examines, so that a filter without matches still
@@ -295,8 +286,7 @@ func (s *auditScan) indexTerms() []string {
 
 // examineEntry collects an entry if it is wanted, and counts it towards the limits of the scan.
 func (s *auditScan) examineEntry(entry *trail.Write) {
-	collected := s.collectIfWanted(entry)
-	if !collected && fold.IsHeartbeat(entry) {
+	if !s.collectIfWanted(entry) && fold.IsHeartbeat(entry) {
 		s.skippedHeartbeats++
 	} else {
 		s.examinedCount++
@@ -331,14 +321,14 @@ func (s *auditScan) isFull() bool {
 // buildResponse converts the collected entries to a page. chain is the hash of the trail up to its newest entry.
 func (s *auditScan) buildResponse(chain string) (any, error) {
 	page := apiv1.AuditList{
-		Rows:     make([]apiv1.AuditRow, 0, len(s.entries)),
-		Last:     s.newestSeq,
-		Chain:    chain,
-		Oldest:   s.oldestStateSeq,
-		Missing:  s.gaps,
-		Searched: s.examinedCount,
+		Rows:          make([]apiv1.AuditRow, 0, len(s.entries)),
+		Last:          s.newestSeq,
+		Chain:         chain,
+		Oldest:        s.oldestStateSeq,
+		Missing:       s.gaps,
+		Searched:      s.examinedCount,
+		ClockSetbacks: convert.ClockSetbacks(s.view.ClockSetbacks()),
 	}
-	page.ClockSetbacks = convert.ClockSetbacks(s.view.ClockSetbacks())
 	toAPI := convert.AuditEntry
 	if s.includeResults || s.subject != (subjectFilter{}) {
 		toAPI = convert.Event // also has the entry's result
@@ -363,9 +353,8 @@ func (s *auditScan) buildResponse(chain string) (any, error) {
 	return page, nil
 }
 
-// This part moves an auditScan through the numbered entries of the audit trail, to fill one page of search results. The
-// scan has dealt with the entries from coveredFrom to coveredTo. Ranges include both ends, so the next entry is
-// coveredTo+1 going forward, and coveredFrom-1 going backward.
+// This part moves an auditScan through the entries, which are numbered consecutively from 1. The scan has dealt with
+// those from coveredFrom to coveredTo. The next is coveredTo+1 going forward, and coveredFrom-1 going backward.
 //
 // Recent entries are in the replicated state, and older ones in this node's files, which may have gaps. The node
 // compacts its files by dropping routine entries such as renewals. Those leave no gap, because the next entry stands
@@ -386,9 +375,7 @@ func (s *auditScan) scanForward(after uint64) error {
 		part := s.partAround(s.coveredTo + 1)
 		if part.CanSkip {
 			s.coveredTo = part.To
-			continue
-		}
-		if err := s.scanPartForward(part); err != nil {
+		} else if err := s.scanPartForward(part); err != nil {
 			return err
 		}
 	}
@@ -441,9 +428,7 @@ func (s *auditScan) scanBackward(before uint64) error {
 		part := s.userEntries.Part(s.coveredFrom-1, s.partAround)
 		if part.CanSkip {
 			s.coveredFrom = part.From
-			continue
-		}
-		if err := s.scanPartBackward(part); err != nil {
+		} else if err := s.scanPartBackward(part); err != nil {
 			return err
 		}
 	}
@@ -516,9 +501,8 @@ func (s *auditScan) readPart(part auditindex.Part, from, to uint64) ([]*trail.Wr
 // lastStoredSeqBefore returns the number of the last entry that this node has before the given one. It lets a scan jump
 // over a gap, which may be millions of entries long.
 func (s *auditScan) lastStoredSeqBefore(seq uint64) uint64 {
-	// Search by number alone. Times then need no corrections for clock changes, hence the nil.
-	const anyTime = math.MaxInt64
-	entry, err := auditdir.LastEntryBefore(anyTime, seq-1, nil, s.readEntries)
+	// Search by number alone, at any time. Times then need no corrections for clock changes, hence the nil.
+	entry, err := auditdir.LastEntryBefore(math.MaxInt64, seq-1, nil, s.readEntries)
 	switch {
 	case err != nil:
 		return seq - 1 // the next read will report the error

@@ -10,7 +10,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 	"unicode"
@@ -79,7 +78,7 @@ func (s *service) authenticate(c *call) (roles.Principal, error) {
 		return principal, nil
 	}
 	blocks := s.Node.View().BlocksOnUser(principal.Scope.Customer, names.Person(principal.Person))
-	if blocks.InForce(s.Node.Wall().UnixMilli()) {
+	if blocks.InForce(s.nowMs()) {
 		denied := problems.FromRefusal(refusals.New(refusals.PersonBlocked, "user", principal.Person))
 		denied.Code = apiv1.CodeForbidden
 		denied.AuthChallenge = problems.ChallengeScope
@@ -147,10 +146,8 @@ func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 // certificate.
 func (c *call) hasUnguessableCredential() bool {
 	_, token, _ := strings.Cut(c.Header.Get("Authorization"), " ")
-	if _, _, isAPIToken := connection.ParseToken(token); isAPIToken {
-		return true
-	}
-	return token == "" && clientCertificate(c.Request) != nil
+	_, _, isAPIToken := connection.ParseToken(token)
+	return isAPIToken || token == "" && clientCertificate(c.Request) != nil
 }
 
 // verifyConfiguredToken looks for the token in the node's configuration. It compares against every entry in
@@ -190,7 +187,6 @@ func (s *service) viewForToken(c *call, id uint64) (*fsm.View, error) {
 	return v, err
 }
 
-// verifyAPIToken looks up an API token in this node's state.
 func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Principal, error) {
 	v, err := s.viewForToken(c, id)
 	if err != nil {
@@ -208,7 +204,7 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	case subtle.ConstantTimeCompare(hash[:], expectedHash[:]) != 1:
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
 			"This cluster doesn't recognise the bearer token; it may have been revoked.")
-	case token.Expired(s.Node.Wall().UnixMilli()):
+	case token.Expired(s.nowMs()):
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
 			"Token %d (%s) expired at %s.", id, token.Name, convert.Time(token.ExpiryMs).Format(time.RFC3339)).
 			WithNext("Ask an operator to create a new token with `licet token create`.")
@@ -244,7 +240,6 @@ func (s *service) verifyCertificate(r *http.Request) (roles.Principal, error) {
 // ErrNoRole means that a certificate is valid but carries no role.
 var ErrNoRole = errors.New("the certificate has no role")
 
-// clientCertificate returns the client's verified certificate, or nil.
 func clientCertificate(r *http.Request) *x509.Certificate {
 	if r.TLS == nil || len(r.TLS.VerifiedChains) == 0 || len(r.TLS.VerifiedChains[0]) == 0 {
 		return nil
@@ -260,7 +255,9 @@ func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error
 	// If the token is valid but grants no role, VerifyOIDCToken returns an error together with a principal that names
 	// the person. The two cases below let such a person in despite the error.
 	principal, err := s.VerifyOIDCToken(c.ctx, token)
-	if assigned := s.assignedRoleToken(c, principal); assigned != nil {
+	// An operator may have assigned the person a role, which licet stores as a token. It replaces the issuer's role.
+	assigned := s.Node.View().TokenOfPerson(names.Person(principal.Person))
+	if assigned != nil && !assigned.Expired(s.nowMs()) && !keepsClientRole(principal, assigned, c.requiredRight) {
 		principal.Role = assigned.Role
 		principal.Scope = assigned.Scope
 		principal.ExpiryMs = assigned.ExpiryMs
@@ -269,21 +266,10 @@ func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error
 		return principal, nil
 	}
 	// A person needs no role for the routes about their own data.
-	needsNoRole := c.isPersonalRoute && principal.Person != ""
-	if err == nil || needsNoRole {
+	if err == nil || c.isPersonalRoute && principal.Person != "" {
 		return principal, nil
 	}
 	return roles.Principal{}, problems.WithChallenge(err)
-}
-
-// assignedRoleToken returns the role that an operator has assigned to the person, which licet stores as a token. That
-// role replaces the one from the issuer's groups. It returns nil if this request is to use the issuer's role.
-func (s *service) assignedRoleToken(c *call, principal roles.Principal) *tokens.Token {
-	token := s.Node.View().TokenOfPerson(names.Person(principal.Person))
-	if token == nil || token.Expired(s.Node.Wall().UnixMilli()) || keepsClientRole(principal, token, c.requiredRight) {
-		return nil
-	}
-	return token
 }
 
 // keepsClientRole reports whether a person exercises a right with the role client from the issuer, although they were
@@ -309,9 +295,13 @@ func (s *service) authorise(c *call, rt *route) error {
 	principal := c.principal
 	// A personal route serves a person's own data, for which they need no right. If the route also names a right,
 	// callers who are not people can use it with that right, which is checked below.
-	onlyForPeople := rt.right == ""
-	if rt.personal && (onlyForPeople || c.personName() != "") {
-		return c.requirePerson()
+	if rt.personal && c.personName() != "" {
+		return nil
+	}
+	if rt.personal && rt.right == "" {
+		return problems.Forbidden(principal, "it needs a personal sign-in or token, and this token belongs to no user").
+			WithNext("Use a client token that is limited to one user, or an OpenID Connect token that has the claim " +
+				"set in oidc.user_claim.")
 	}
 	if reason := principal.DenialReason(rt.right); reason != "" {
 		denied := problems.Forbidden(principal, reason)
@@ -322,8 +312,7 @@ func (s *service) authorise(c *call, rt *route) error {
 		return denied
 	}
 	// A write needs no target, because authoriseCommand checks the scope against its command.
-	readsOneObject := rt.kind == read && rt.scopeParam != ""
-	if principal.Scoped() && readsOneObject {
+	if principal.Scoped() && rt.kind == read && rt.scopeParam != "" {
 		c.scopeTarget = c.scopeTargetInPath(rt)
 	}
 	return nil
@@ -332,23 +321,18 @@ func (s *service) authorise(c *call, rt *route) error {
 // scopeTargetInPath returns the object that the request's path names, with the right that the route needs for it.
 func (c *call) scopeTargetInPath(rt *route) *fsm.ReadTarget {
 	target := fsm.ReadTarget{Right: rt.right}
-	id := c.PathValue(rt.scopeParam)
 	// An invalid number becomes 0, which is in nobody's scope. The handler reports the mistake.
-	idAsNumber := func() uint64 {
-		number, _ := strconv.ParseUint(id, 10, 64)
-		return number
-	}
 	switch rt.scopeParam {
 	case "pool":
-		target.Pool = id
+		target.Pool = c.PathValue("pool")
 	case "id":
-		target.Contract = id
+		target.Contract = c.PathValue("id")
 	case "serial":
-		target.Instance = idAsNumber()
+		target.Instance = c.pathNumber("serial")
 	case "lease":
-		target.Lease = idAsNumber()
+		target.Lease = c.pathNumber("lease")
 	case "ticket":
-		target.Ticket = idAsNumber()
+		target.Ticket = c.pathNumber("ticket")
 	}
 	return &target
 }
@@ -358,6 +342,10 @@ func (c *call) checkScope(v *fsm.View) error {
 	if c.scopeTarget == nil || v.MayRead(c.principal, *c.scopeTarget) {
 		return nil
 	}
+	return c.outOfScope()
+}
+
+func (c *call) outOfScope() error {
 	return problems.Forbidden(c.principal, "the object is outside the caller's scope")
 }
 
@@ -393,11 +381,9 @@ type SignIns interface {
 	LoginToken(context.Context, oidc.Tokens, func(group string) bool) (token string, complete bool, err error)
 }
 
-// maxProviderTextBytes is the maximum length of a provider's token, or of a form with one, in bytes.
-const maxProviderTextBytes = 256 << 10
-
+// readProviderText reads a provider's token, or a form with one.
 func readProviderText(f *request.Form, name string) string {
-	text := f.TextUpTo(name, maxProviderTextBytes)
+	text := f.TextUpTo(name, 256<<10)
 	if strings.ContainsFunc(text, unicode.IsControl) {
 		f.Rejectf(name, "it must not contain control characters")
 	}
@@ -420,7 +406,7 @@ func (s *service) finishSignInForm(c *call) error {
 
 // relayLogin adds the client's secret to a request of `licet login`, and sends it to the identity provider.
 func (s *service) relayLogin(c *call) (any, error) {
-	endpoint := oidc.Endpoint(c.form.Text("endpoint", signed.CheckName))
+	endpoint := oidc.Endpoint(c.form.Name("endpoint"))
 	form, err := url.ParseQuery(readProviderText(c.form, "form"))
 	if err != nil {
 		c.form.Rejectf("form", "it must be URL-encoded")
@@ -429,10 +415,7 @@ func (s *service) relayLogin(c *call) (any, error) {
 		return nil, err
 	}
 	reply, err := s.SignIns.Relay(c.ctx, endpoint, form)
-	if err != nil {
-		return nil, err
-	}
-	return apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}, nil
+	return apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}, err
 }
 
 // completeLogin exchanges the identity provider's tokens for a bearer token with the same role as in the console.
@@ -463,9 +446,6 @@ func (s *service) completeLogin(c *call) (any, error) {
 	}
 	return out, nil
 }
-
-// accessEntryTimeout is how long a read waits for its audit entry to be written.
-const accessEntryTimeout = roundtrip.Commit
 
 // recordAccess writes an audit entry about a read (rule R2). If that fails, the read goes ahead anyway,
 // because a backup is needed most when nothing can be written. No entry is written until the upgrade
@@ -503,7 +483,7 @@ func (s *service) proposeAccessEntry(c *call, kind, object string) error {
 	if s.Node.View().HasRule(rules.CustomersAreApart) {
 		command.Customer = c.principal.Scope.Customer
 	}
-	ctx, cancel := context.WithTimeout(c.ctx, request.ShortenToDeadline(c.ctx, accessEntryTimeout))
+	ctx, cancel := context.WithTimeout(c.ctx, request.ShortenToDeadline(c.ctx, roundtrip.Commit))
 	defer cancel()
 	outcome, err := s.Node.ProposeFor(ctx, c.principal, command)
 	if err == nil && outcome.Refusal != nil {
@@ -512,12 +492,9 @@ func (s *service) proposeAccessEntry(c *call, kind, object string) error {
 	return err
 }
 
-// recordTrailAccess records a read of the audit trail. Exports are always recorded. Other reads are recorded
-// if reports use pseudonyms, because audit entries reveal the real names.
-func (s *service) recordTrailAccess(c *call, export bool) {
-	if export {
-		s.recordAccess(c, trail.AccessTrail, "")
-	} else if s.Node.View().Settings().PseudonymDays != base.ForEver {
+// recordTrailAccess records a read of the audit trail if reports use pseudonyms, because its entries reveal real names.
+func (s *service) recordTrailAccess(c *call) {
+	if s.Node.View().Settings().PseudonymDays != base.ForEver {
 		s.recordAccess(c, trail.AccessRows, "")
 	}
 }

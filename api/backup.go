@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 )
 
@@ -30,7 +30,12 @@ func (s *service) getBackup(c *call) (any, error) {
 		return nil, err
 	}
 	if withKey {
-		if err := s.recordKeyExport(c); err != nil {
+		// Record who asks for the private key, before it is sent. The entry about the backup uses c.exchange.id, so
+		// this one needs another request id, which doesn't belong in the response's headers.
+		c.requestID = c.exchange.id + "-key"
+		_, err := s.submit(c, &fsmpb.ExportSigningKey{})
+		c.responseHeader.Del("Idempotency-Key")
+		if err != nil {
 			return nil, err
 		}
 	}
@@ -70,8 +75,8 @@ type RestoreRequest struct {
 
 func (s *service) restoreBackup(c *call) (any, error) {
 	restore := RestoreRequest{
-		TargetCluster: c.query.Text("into", signed.CheckName),
-		SourceCluster: c.query.Text("from", signed.CheckName),
+		TargetCluster: c.query.Name("into"),
+		SourceCluster: c.query.Name("from"),
 		Actor:         c.actor,
 		RequestID:     c.exchange.id,
 		AcceptOverlap: c.query.Bool("accept_overlap"),
@@ -94,9 +99,8 @@ func (s *service) restoreBackup(c *call) (any, error) {
 		connection: http.NewResponseController(c.exchange),
 	}
 	restored, err := s.Node.Restore(c.ctx, body, restore)
-	var tooLarge *http.MaxBytesError
-	switch {
-	case errors.As(err, &tooLarge):
+	switch _, tooLarge := errors.AsType[*http.MaxBytesError](err); {
+	case tooLarge:
 		return nil, problems.Newf(apiv1.CodeBodyTooLarge,
 			"The backup is larger than the limit of %d bytes.",
 			s.MaxBackup).WithFact("limit", apiv1.Number(s.MaxBackup))
@@ -147,8 +151,7 @@ func (s *deadlineStream) Read(b []byte) (int, error) {
 	if errors.Is(err, io.EOF) {
 		// The server goes on reading to notice a lost caller, and the deadline would cancel a restore over a slow line.
 		_ = s.connection.SetReadDeadline(time.Time{})
-	}
-	if err != nil && !errors.Is(err, io.EOF) {
+	} else if err != nil {
 		s.readFailed = true
 	}
 	return n, err

@@ -1,7 +1,6 @@
 package api
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
@@ -82,30 +81,24 @@ func (s *service) movableHosts(c *call, checkout *fsmpb.Checkout, lease apiv1.Le
 	return strings.Join(hosts, ", ")
 }
 
-// withMovableHosts names the user's hosts in a denial that a move could avoid (rule K13).
-func (s *service) withMovableHosts(c *call, checkout *fsmpb.Checkout, err error) error {
-	p, ok := errors.AsType[*problems.Problem](err)
-	if !ok {
-		return err
-	}
-	suggestsMove := p.Facts["movable"] != (apiv1.Fact{})
-	if !suggestsMove && p.Code != apiv1.CodeBorrowNotMovable {
-		return err
+// addMovableHosts names the user's hosts in a denial that a move could avoid (rule K13).
+func (s *service) addMovableHosts(c *call, checkout *fsmpb.Checkout, p *problems.Problem) {
+	if p.Facts["movable"] == (apiv1.Fact{}) && p.Code != apiv1.CodeBorrowNotMovable {
+		return
 	}
 	if p.Facts["field"] == apiv1.Text("move_from") {
 		s.explainOtherLogin(checkout, p)
 	}
 	hosts := s.movableHosts(c, checkout, apiv1.Lease{}) // a denial has no lease to leave out
 	if hosts == "" {
-		return err
+		return
 	}
 	p.Detail += " You can move a seat from: " + hosts + "."
-	severalHosts := strings.Contains(hosts, ", ")
-	if p.Code != apiv1.CodeBorrowNotMovable && severalHosts {
+	if p.Code != apiv1.CodeBorrowNotMovable && strings.Contains(hosts, ", ") {
 		p.Next = "Name the machine that no longer needs its seat: " +
 			"`licet-seat borrow " + checkout.Product + " --days longest --move-from HOST`."
 	}
-	return p.WithFact("machines", apiv1.Text(hosts))
+	_ = p.WithFact("machines", apiv1.Text(hosts))
 }
 
 // explainOtherLogin rewords the denial of a move if the named machine has a borrowed seat, but under another user's
@@ -176,8 +169,7 @@ func (s *service) readReportSender(c *call) string {
 
 // addReported requests a license for one more user, for an instance that manages its own users.
 func (s *service) addReported(c *call) (any, error) {
-	serial := c.pathNumber("serial")
-	command := &fsmpb.AddReported{Serial: serial, Area: c.form.Text("area", signed.CheckName)}
+	command := &fsmpb.AddReported{Serial: c.pathNumber("serial"), Area: c.form.Name("area")}
 	return s.runActivationCommand(c, command)
 }
 

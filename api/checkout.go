@@ -28,15 +28,14 @@ import (
 // The caller also gets a handle, the secret that they need to use the lease or ticket. The state keeps only the
 // handle's hash, in the field Holder. A borrow is a lease for offline use, and also comes with a signed token.
 
-// maxGroups is the maximum number of groups in a checkout.
-const maxGroups = 64
+const maxGroups = 64 // in a checkout
 
 // readCheckout reads a checkout from the body. It leaves Holder empty, because the server derives the
 // handle.
 func readCheckout(f *request.Form) *fsmpb.Checkout {
 	return &fsmpb.Checkout{
-		Pool:        f.OptionalText("pool", signed.CheckName),
-		Product:     f.Text("product", signed.CheckName),
+		Pool:        f.OptionalName("pool"),
+		Product:     f.Name("product"),
 		User:        f.Text("user", request.CheckPerson),
 		Client:      f.Text("client", plain.CheckLine),
 		Count:       f.Number("count", 1, signed.MaxQuantity),
@@ -48,7 +47,7 @@ func readCheckout(f *request.Form) *fsmpb.Checkout {
 		ReleasedMs:  f.OptionalMillis("released"),
 		CostCentre:  f.OptionalText("cost_centre", seats.CheckCostCentre),
 		Choice:      readPoolChoice(f),
-		Seat:        f.OptionalText("seat", signed.CheckName),
+		Seat:        f.OptionalName("seat"),
 		Job:         f.OptionalText("job", plain.CheckLine),
 		HeadStart:   f.Uint32("head_start", base.MaxTTL),
 		Replaces:    readReplacedLease(f),
@@ -88,8 +87,7 @@ func (s *service) checkout(c *call) (any, error) {
 	if err := s.preparePoolChoice(c, checkout); err != nil {
 		return nil, err
 	}
-	const itemIndex = 0 // only a bulk request has further items
-	handle, err := s.newHandle(c, itemIndex)
+	handle, err := s.newHandle(c, 0) // only a bulk request has further items
 	if err != nil {
 		return nil, err
 	}
@@ -107,7 +105,7 @@ func (s *service) checkout(c *call) (any, error) {
 		outcome, handle, err = s.checkoutWhileIsolated(c, checkout, err)
 	}
 	if err != nil {
-		return nil, s.withOwnHosts(c, checkout, s.withMovableHosts(c, checkout, s.withQueueAdvice(err)))
+		return nil, s.explainDenial(c, checkout, err)
 	}
 	result, err := s.checkoutResult(c, clusterID, sentNames, handle, outcome)
 	if err != nil {
@@ -137,9 +135,7 @@ func (s *service) addResourceValues(c *call, index uint64, lease *apiv1.Lease) e
 	}
 	v, err := s.viewAt(c.ctx, index)
 	if err != nil {
-		return problems.Newf(apiv1.CodeOutcomeUnknown,
-			"The request was applied at index %d, but this node doesn't know the values of the granted resources yet.",
-			index).WithCause(err)
+		return unfinishedf(index, err, "this node doesn't know the values of the granted resources yet")
 	}
 	for i, resource := range *lease.OwnSeats {
 		values := map[string]string{}
@@ -188,7 +184,8 @@ func (s *service) checkoutResult(
 		lease.Client = sent.HostName(lease.Client)
 		if lease.Borrow && !c.dryRun {
 			if err := s.signBorrow(c, outcome, sent.BorrowToken(clusterID, x.Lease), &lease); err != nil {
-				return out, unsignedBorrowProblem(outcome, lease.ID, err)
+				err = fmt.Errorf("sign the borrow of lease %d: %w", lease.ID, err)
+				return out, unfinishedf(outcome.GetIndex(), err, "the token of lease %d could not be signed", lease.ID)
 			}
 		}
 		out.Lease = &lease
@@ -205,14 +202,6 @@ func (s *service) checkoutResult(
 		return out, fmt.Errorf("the checkout at index %d has an unexpected result of type %T", outcome.GetIndex(), x)
 	}
 	return out, nil
-}
-
-// unsignedBorrowProblem returns the problem for a borrow that was granted but could not be signed. The write
-// succeeded, so it reports an unknown outcome instead of a failure. A retry returns the token.
-func unsignedBorrowProblem(outcome *fsmpb.Outcome, lease uint64, err error) error {
-	return problems.Newf(apiv1.CodeOutcomeUnknown,
-		"The request was applied at index %d, but the token of lease %d could not be signed.", outcome.GetIndex(), lease).
-		WithCause(fmt.Errorf("sign the borrow of lease %d: %w", lease, err))
 }
 
 func (s *service) explainCheckout(c *call) (any, error) {
@@ -245,14 +234,13 @@ func (s *service) explainCheckout(c *call) (any, error) {
 	if checkout.Choice != nil {
 		return s.explainPoolChoice(c, v, checkout)
 	}
-	conditions, err := v.Explain(checkout, c.actor, s.Node.Wall().UnixMilli())
+	conditions, err := v.Explain(checkout, c.actor, s.nowMs())
 	if err != nil {
 		return nil, request.MalformedField("body", err.Error())
 	}
 	return s.explanationFor(c, checkout, conditions), nil
 }
 
-// explanationFor converts the conditions of a checkout for its caller.
 func (s *service) explanationFor(c *call, checkout *fsmpb.Checkout, conditions []seats.Condition) apiv1.Explanation {
 	out := convert.Explanation(conditions)
 	for i := range out.Conditions {
@@ -262,11 +250,20 @@ func (s *service) explanationFor(c *call, checkout *fsmpb.Checkout, conditions [
 	return out
 }
 
-// withOwnHosts adds describeOwnHosts to a denied checkout. The problem in err is changed in place.
-func (s *service) withOwnHosts(c *call, checkout *fsmpb.Checkout, err error) error {
-	if p, ok := errors.AsType[*problems.Problem](err); ok {
-		p.Detail += s.describeOwnHosts(c, checkout.User, p.Code, p.Facts)
+// explainDenial adds what the node knows to the error of a denied checkout. The problem in err is changed in place.
+func (s *service) explainDenial(c *call, checkout *fsmpb.Checkout, err error) error {
+	p, ok := errors.AsType[*problems.Problem](err)
+	if !ok {
+		return err
 	}
+	pool := p.Facts["pool"].String()
+	// A denial normally advises the user to wait in the queue.
+	if refusals.Code(p.Code).Is(refusals.Queues) && !s.Node.View().QueueHasRoom(pool) {
+		p.Next = "Try again later, because the pool has no queue or its queue is full. " +
+			"An administrator can change that with `licet pool update " + pool + " --queue-limit N`."
+	}
+	s.addMovableHosts(c, checkout, p)
+	p.Detail += s.describeOwnHosts(c, checkout.User, p.Code, p.Facts)
 	return err
 }
 
@@ -289,21 +286,6 @@ func (s *service) describeOwnHosts(c *call, user string, code apiv1.Code, facts 
 		return ""
 	}
 	return " " + user + " already has a seat on " + strings.Join(hosts, ", ") + "."
-}
-
-// withQueueAdvice corrects the next step of a denied checkout. A denial normally advises the user to wait in the
-// queue, which doesn't help if the pool has no queue or the queue is full. The problem in err is changed in place.
-func (s *service) withQueueAdvice(err error) error {
-	p, ok := errors.AsType[*problems.Problem](err)
-	if !ok || !refusals.Code(p.Code).Is(refusals.Queues) {
-		return err
-	}
-	pool := p.Facts["pool"].String()
-	if !s.Node.View().QueueHasRoom(pool) {
-		p.Next = "Try again later, because the pool has no queue or its queue is full. " +
-			"An administrator can change that with `licet pool update " + pool + " --queue-limit N`."
-	}
-	return err
 }
 
 // This part serves bulk requests, which save log entries for callers that manage many seats.
@@ -373,7 +355,6 @@ type bulkItems struct {
 	sentNames []spelling.SentNames
 }
 
-// readBulk reads the items of a bulk request.
 func readBulk(f *request.Form) *bulkItems {
 	batch := new(bulkItems)
 	f.Objects("items", fsm.MaxBulk, func(inner *request.Form) {
@@ -428,14 +409,10 @@ func (s *service) bulkResult(
 	}
 	switch x := outcome.GetResult().(type) {
 	case *fsmpb.Outcome_Lease:
-		renewed := convert.Renewal(x.Lease)
-		result.Renewed = &renewed
+		result.Renewed = new(convert.Renewal(x.Lease))
 	case *fsmpb.Outcome_LeaseEnded:
-		result.Returned = &apiv1.LeaseEnded{
-			Lease:   x.LeaseEnded.Lease,
-			Already: x.LeaseEnded.Already,
-			Kept:    x.LeaseEnded.Kept,
-		}
+		ended := x.LeaseEnded
+		result.Returned = &apiv1.LeaseEnded{Lease: ended.Lease, Already: ended.Already, Kept: ended.Kept}
 	default:
 		err = errors.New("an item of a bulk request has a result of an unknown type")
 	}
@@ -458,11 +435,10 @@ func (s *service) listProjects(c *call) (any, error) {
 
 // convertProject converts an open project between a `mono` and a `team` token.
 func (s *service) convertProject(c *call) (any, error) {
-	pool := c.PathValue("pool")
 	command := &fsmpb.ConvertProject{
-		Pool:    pool,
+		Pool:    c.PathValue("pool"),
 		Project: c.form.Text("project", plain.CheckLine),
-		Product: c.form.Text("product", signed.CheckName),
+		Product: c.form.Name("product"),
 	}
 	// Only a pool manager may leave out the lease and its handle.
 	needsHandle := c.form.Has("lease") || c.form.Has("handle") || !hasRight(c.principal, roles.MayManagePools)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
@@ -62,10 +63,7 @@ func (s *service) replaceMember(c *call) (any, error) {
 }
 
 func (s *service) transferLeadership(c *call) (any, error) {
-	to := ""
-	if c.form.Has("to") {
-		to = c.form.Text("to", request.CheckNodeID)
-	}
+	to := c.form.OptionalText("to", request.CheckNodeID)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
@@ -122,19 +120,12 @@ func membershipProblem(err error) error {
 func (s *service) getStatus(c *call) (any, error) {
 	status := s.Node.Status(c.ctx)
 	status.PublicURL = s.PublicURL
-	if s.seesOnlyCustomerStatus(c.principal.Scope) {
+	// A caller belongs to a hosted customer if their scope is that customer as a whole, or if they use its quota.
+	scope := c.principal.Scope
+	if scope.Customer != "" && scope.Site == "" || s.Node.View().CallerQuotaCustomer(scope) != "" {
 		return nodeStatusForCustomer(status), nil
 	}
 	return status, nil
-}
-
-// seesOnlyCustomerStatus reports whether a caller belongs to one of the customers for whom a vendor hosts this cluster.
-// Either the caller's scope is that customer as a whole, or the caller's requests count against that customer's quota.
-func (s *service) seesOnlyCustomerStatus(scope roles.Scope) bool {
-	if scope.Customer != "" && scope.Site == "" {
-		return true
-	}
-	return s.Node.View().CallerQuotaCustomer(scope) != ""
 }
 
 // nodeStatusForCustomer reduces a status to what a customer may see: whether the node is ready, and where the leader
@@ -175,11 +166,10 @@ func (s *service) getHealth(c *call) (any, error) {
 
 func (s *service) getReadiness(*call) (any, error) {
 	err := s.Node.Ready()
-	var nodeErr NodeError
-	switch {
+	switch _, isNodeError := errors.AsType[NodeError](err); {
 	case err == nil:
 		return apiv1.Health{Status: apiv1.HealthStatusOk}, nil
-	case errors.As(err, &nodeErr):
+	case isNodeError:
 		return nil, err
 	}
 	// This route needs no token, so keep the details out of the response.
@@ -300,17 +290,6 @@ type ReadConsistency struct {
 // NodeError is a Node error that is shown to API clients, with a problem code and advice.
 type NodeError = problems.NodeError
 
-// readClusterHeader returns the header in which the caller says what it knows of the cluster, in the form
-// "CLUSTER-ID/DIGEST-OF-MEMBERS". It returns "" if the caller doesn't track the members.
-func readClusterHeader(c *call) string {
-	// Header.Get would check the name's spelling for each request.
-	values := c.Header[connection.ClusterHeader]
-	if len(values) == 0 {
-		return ""
-	}
-	return values[0]
-}
-
 // checkIntendedCluster rejects a request that is meant for another cluster, whose node once had this
 // address. It comes before authentication, because two clusters can accept the same token.
 func (s *service) checkIntendedCluster(clusterHeader string) error {
@@ -325,8 +304,7 @@ func (s *service) checkIntendedCluster(clusterHeader string) error {
 	p := problems.Unauthorized(problems.ChallengeInvalid,
 		"The request is for cluster %.40q, but this node belongs to another one.", intended)
 	p.Next = "Send the request to a node of that cluster."
-	const maxEchoedBytes = 40
-	return p.WithFact(connection.OtherClusterFact, apiv1.Text(intended[:min(len(intended), maxEchoedBytes)]))
+	return p.WithFact(connection.OtherClusterFact, apiv1.Text(intended[:min(len(intended), 40)]))
 }
 
 // setEndpointHeaders adds the members' addresses to the response, if the caller wants them and its list
@@ -349,10 +327,7 @@ func (s *service) setEndpointHeaders(c *call, clusterHeader string) {
 	if isCustomer && !slices.ContainsFunc(urls, isRequestHost) {
 		return
 	}
-	listed := make([]string, len(urls))
-	for i, url := range urls {
-		listed[i] = cmp.Or(url, connection.Unknown)
-	}
+	listed := convert.List(urls, func(url string) string { return cmp.Or(url, connection.Unknown) })
 	c.responseHeader.Set(connection.ClusterHeader, cluster+"/"+digest)
 	c.responseHeader.Set(connection.EndpointsHeader, strings.Join(listed, ", "))
 }
@@ -372,10 +347,8 @@ var newerCheckoutFields = []struct {
 	{"a job name", "job names", rules.ResourcesHaveNames, isSet((*fsmpb.Checkout).GetJob)},
 	{"a priority", "priorities", rules.TicketsHavePriorities, isSet((*fsmpb.Checkout).GetHeadStart)},
 	{
-		"a lease to replace",
-		"checkouts that replace a lease",
-		rules.CheckoutsReplaceLeases,
-		isSet((*fsmpb.Checkout).GetReplaces),
+		"a lease to replace", "checkouts that replace a lease",
+		rules.CheckoutsReplaceLeases, isSet((*fsmpb.Checkout).GetReplaces),
 	},
 	{"seat_numbers", "requests for several specific resources", rules.HoldersLearnOfRestores, hasSeatNumbers},
 	{"a fingerprint", "locking or moving borrowed seats", rules.BorrowsHaveLocks, hasLockOrMove},
@@ -429,7 +402,7 @@ func (s *service) clusterSupports(c *call, change rules.Change) (bool, error) {
 		return true, nil
 	}
 	// This node may be behind.
-	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
+	v, err := s.leaderView(c)
 	return err == nil && v.HasRule(change), err
 }
 
@@ -445,27 +418,14 @@ func (s *service) retireSigningKey(c *call) (any, error) {
 	id := c.PathValue("key")
 	// Find the contracts whose proofs depend on the key. If the read fails, use this node's own state: the
 	// write below then fails too, with a more useful error.
-	view, _, _ := s.Node.Read(c.ctx, ReadConsistency{})
+	view, _ := s.leaderView(c)
 	affectedContracts := cmp.Or(view, s.Node.View()).ContractsProvenBy(id)
 	outcome, err := s.submit(c, &fsmpb.RetireSigningKey{Key: id})
 	if err != nil {
 		return nil, err
 	}
 	retired := apiv1.SigningKey{ID: signed.KeyID(outcome.GetSigningKey().GetKey()), State: apiv1.SigningKeyStateRetired}
-	if affectedContracts != nil {
-		// The vendors' programs will reject the seats of these contracts until the vendors sign them again.
-		retired.Stops = &affectedContracts
-	}
+	// The vendors' programs will reject the seats of these contracts until the vendors sign them again.
+	retired.Stops = convert.OptionalList(affectedContracts)
 	return retired, nil
-}
-
-// recordKeyExport records in the audit trail who asked for a backup that includes the private key. Call it before
-// the key is sent.
-func (s *service) recordKeyExport(c *call) error {
-	// This audit entry needs its own request id, because the entry about the backup uses c.exchange.id.
-	c.requestID = c.exchange.id + "-key"
-	_, err := s.runCommand(c, bodyOf(&fsmpb.ExportSigningKey{}))
-	// runCommand has put that internal id in the response's headers, but it doesn't identify the caller's request.
-	c.responseHeader.Del("Idempotency-Key")
-	return err
 }

@@ -27,12 +27,6 @@ import (
 // This part loads and reads contracts, the signed documents in which a vendor grants seats and named users. A
 // contract may come with a binding, a second signed document that ties it to one cluster.
 
-// These values tell convert.Contract whether to include the signed document.
-const (
-	withSignedDocument    = true
-	withoutSignedDocument = false
-)
-
 func (s *service) listContracts(c *call) (any, error) {
 	after := c.query.Text("after", signed.CheckContractName)
 	limit := c.query.PageSize()
@@ -47,7 +41,7 @@ func (s *service) listContracts(c *call) (any, error) {
 	found := fetchMatching(after, limit, v.Contracts, keyOf, readable)
 	shortfalls := shortfallsOf(v, c.principal, found)
 	toAPI := func(x accounts.ContractStatus) apiv1.Contract {
-		out := convert.Contract(v, x, withoutSignedDocument)
+		out := convert.Contract(v, x)
 		out.Shortfalls = shortfalls[x.Key()]
 		if shortfalls != nil && x.UserGrant != nil && v.GroupOf(x.Key()).Leading(v.Now) == x.Contract {
 			out.UserWarnings = userWarnings(v, x.Contract, false)
@@ -64,38 +58,29 @@ func (s *service) getContract(c *call, v *fsm.View) (any, error) {
 	if !found {
 		return nil, contractNotFound(c.PathValue("id"))
 	}
-	out := convert.Contract(v, contract, withSignedDocument)
+	out := convert.ContractWithDocument(v, contract)
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, contract.Contract)
 	return out, nil
 }
 
-// staleRevisionProblem is the error for a revision of a contract that arrived after a higher one, and so doesn't take
-// effect (rule C3).
-func staleRevisionProblem(v *fsm.View, status *fsmpb.ContractStatus, revision uint64) error {
-	current := status.Revision
-	if stored := v.ContractNamed(status.Id); stored != nil {
-		current = v.HighestRevisionNumber(stored)
+func readContractCommand(f *request.Form) *fsmpb.PutContract {
+	return &fsmpb.PutContract{
+		Document:        f.Document("document", signed.ContractKinds()...),
+		Binding:         f.Binding("document"),
+		Waits:           true, // a revision that starts later leaves the current one in force until then
+		ReplacesRevoked: true, // any valid revision may replace one whose key is revoked
 	}
-	stale := refusals.New(refusals.RevisionStale, "contract", status.Id, "revision", revision, "current", current)
-	return problems.FromRefusal(stale)
 }
 
 func (s *service) putContract(c *call) (any, error) {
-	document := c.form.Document("document", signed.ContractKinds()...)
-	binding := c.form.Binding("document")
+	command := readContractCommand(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	if _, err := s.localView(c); err != nil {
 		return nil, err
 	}
-	command := &fsmpb.PutContract{
-		Document:        document,
-		Binding:         binding,
-		Waits:           true, // a revision that starts later leaves the current one in force until then
-		ReplacesRevoked: true, // any valid revision may replace one whose key is revoked
-		Rules:           contracts.RulesForContract(document),
-	}
+	command.Rules = contracts.RulesForContract(command.Document)
 	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, s.withUnknownKeyAdvice(err)
@@ -103,24 +88,29 @@ func (s *service) putContract(c *call) (any, error) {
 	result := outcome.GetContract()
 	v := s.viewWithChange(c, command, outcome)
 	// The response describes the revision that was sent, which may not be in force yet, so build it from the document.
-	accepted, err := v.PreviewContract(document, binding, s.Node.Wall().UnixMilli())
+	accepted, err := v.PreviewContract(command.Document, command.Binding, s.nowMs())
 	if err != nil {
 		return nil, fmt.Errorf("the contract accepted at index %d: %w", outcome.Index, err)
 	}
 	if result.Revision != accepted.Doc.Revision {
-		// The command succeeds even for an outdated revision, because the cluster records that revision's dates.
-		return nil, staleRevisionProblem(v, result, accepted.Doc.Revision)
+		// A higher revision came first. The command still succeeds, because the cluster records the dates (rule C3).
+		current := result.Revision
+		if stored := v.ContractNamed(result.Id); stored != nil {
+			current = v.HighestRevisionNumber(stored)
+		}
+		return nil, problems.FromRefusal(refusals.New(refusals.RevisionStale,
+			"contract", result.Id, "revision", accepted.Doc.Revision, "current", current))
 	}
 	status := s.importedContractStatus(v, accepted, result)
-	out := convert.Contract(v, status, withSignedDocument)
+	out := convert.ContractWithDocument(v, status)
 	out.Dropped = result.Dropped                     // the revisions that this one has cancelled
 	out.Losses = s.previewLosses(c, bodyOf(command)) // the seats that pools would lose
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, status.Contract)
 	if hasRight(c.principal, roles.MayList) {
 		out.UserWarnings = userWarnings(v, status.Contract, true)
-	}
-	if c.dryRun && hasRight(c.principal, roles.MayList) {
-		out.MustRemove = unlicensedUsers(v, status.Contract) // how many active users would be left without a license
+		if c.dryRun {
+			out.MustRemove = unlicensedUsers(v, status.Contract)
+		}
 	}
 	shortfalls := shortfallsOf(v, c.principal, []accounts.ContractStatus{status})[status.Key()]
 	name := v.ContractNames(c.principal)(status.Key())
@@ -132,18 +122,18 @@ func (s *service) putContract(c *call) (any, error) {
 func (s *service) importedContractStatus(
 	v *fsm.View, accepted *contracts.Contract, result *fsmpb.ContractStatus,
 ) accounts.ContractStatus {
-	if stored, found := v.Contract(accepted.Key()); found && stored.Document == accepted.Document {
+	stored, found := v.Contract(accepted.Key())
+	if found && stored.Document == accepted.Document {
 		// Prefer the stored contract: it may have a binding from an earlier import, which this request lacks.
 		accepted = stored.Contract
 	}
-	startsLater := accepted.Doc.Start.After(s.Node.Wall())
 	status := accounts.ContractStatus{
 		Contract:   accepted,
-		NotStarted: startsLater,
+		NotStarted: accepted.Doc.Start.After(s.Node.Wall()),
 		Allocated:  base.QuantitiesFromProto(result.Allocated),
 		Ended:      result.Ended,
 	}
-	if stored, found := v.Contract(accepted.Key()); found && stored.UserGrant != nil {
+	if found && stored.UserGrant != nil {
 		// A new revision can resize the allocations of the contract's instances. The outcome has the allocations
 		// from before that step, so use the stored ones.
 		status.Allocated = stored.Allocated
@@ -152,8 +142,7 @@ func (s *service) importedContractStatus(
 }
 
 func contractNotFound(id string) error {
-	fact := &fsmpb.Fact{Name: "contract", Value: &fsmpb.Fact_Text{Text: id}}
-	return problems.FromRefusal(&fsmpb.Refusal{Code: string(refusals.ContractNotFound), Facts: []*fsmpb.Fact{fact}})
+	return problems.FromRefusal(refusals.New(refusals.ContractNotFound, "contract", id))
 }
 
 // This part translates between the names by which callers know contracts and the keys under which the state keeps them
@@ -176,9 +165,7 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 		return name, nil //nolint:nilerr // the handler says what is wrong with it
 	}
 	v := s.Node.View()
-	_, found := v.Contract(name)
-	mayBeAmbiguous := v.HasVendorRecords()
-	if !found || mayBeAmbiguous {
+	if _, found := v.Contract(name); !found || v.HasVendorRecords() {
 		// This node may be behind. The contract, or another vendor's with the same id, may just have been loaded.
 		v = s.latestView(c)
 	}
@@ -340,8 +327,7 @@ func editEach[T any](list []T, change func(*T)) {
 // shortfallsOf returns the seats that the customers of the listed contracts have bought, but that no pool can
 // grant. The result is keyed by contract, and leaves out pools that the caller may not see.
 func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
-	mayListAllSites := hasRight(caller, roles.MayList) && caller.Scope.Site == ""
-	if !mayListAllSites {
+	if !hasRight(caller, roles.MayList) || caller.Scope.Site != "" {
 		return nil
 	}
 	// Report nothing until the upgrade is finalised. The usual fix is to let a pool grow with its contracts,
@@ -358,13 +344,12 @@ func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractS
 		seenCustomers[contract.Customer()] = true
 		for _, shortfall := range pooling.Shortfalls(&v.Tables, contract.Customer()) {
 			obstacle := pooling.ObstacleOf(&v.Tables, shortfall)
-			consumesUnits := v.ContractNamed(obstacle.Contract).Doc.Terms[shortfall.Product].Uses != ""
 			out := apiv1.Shortfall{
 				Product: shortfall.Product,
 				Bought:  shortfall.Bought,
 				Usable:  shortfall.Usable,
 				Cause:   obstacle.Cause,
-				Units:   consumesUnits,
+				Units:   v.ContractNamed(obstacle.Contract).Doc.Terms[shortfall.Product].Uses != "",
 			}
 			if obstacle.Pool != nil {
 				out.Pool = obstacle.Pool.Name
@@ -417,10 +402,7 @@ func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint6
 // returns the contracts for the same vendor and application that name another customer (rule I8). It ignores
 // hosted customers, who must not learn of each other (rule M1).
 func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *contracts.Contract) (keys []string) {
-	hasInstances := func(other *contracts.Contract) bool {
-		const after, limit = 0, 1
-		return len(v.InstancesInGroupOf(other.Key(), after, limit)) > 0
-	}
+	hasInstances := func(x *contracts.Contract) bool { return len(v.InstancesInGroupOf(x.Key(), 0, 1)) > 0 }
 	hosted := p.Scope.Customer != "" || v.IsHosted(contract.Customer())
 	if contract.Doc.Application == "" || hosted || hasInstances(contract) {
 		return nil
@@ -433,10 +415,7 @@ func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *
 			return true
 		}
 		readable := v.MayRead(p, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: other.Key()})
-		if !readable {
-			return true
-		}
-		if !other.HasEnded(v.Now) || hasInstances(other) {
+		if readable && (!other.HasEnded(v.Now) || hasInstances(other)) {
 			keys = append(keys, other.Key())
 		}
 		return true
@@ -462,11 +441,7 @@ func (s *service) listShares(c *call, v *fsm.View) (any, error) {
 
 // putShare sets a site's quota, which limits how much of a contract its instances and pools can have.
 func (s *service) putShare(c *call) (any, error) {
-	const minEntries = 0
-	share := &fsmpb.ShareRecord{
-		Areas:    c.form.Quantities("areas", minEntries),
-		Products: c.form.Quantities("products", minEntries),
-	}
+	share := &fsmpb.ShareRecord{Areas: c.form.Quantities("areas", 0), Products: c.form.Quantities("products", 0)}
 	return s.runSiteQuotaCommand(c, &fsmpb.PutShare{Share: share})
 }
 

@@ -70,14 +70,13 @@ func (c *call) selectCustomer(id string) error {
 // selectCustomerFromPath selects the customer named in the path. It first reports any invalid or unknown fields of the
 // body (c.form), so a handler must have read its fields by then.
 func (s *service) selectCustomerFromPath(c *call) error {
-	name := c.PathValue("customer")
 	if err := c.form.Finish(); err != nil {
 		return err
 	}
 	if c.principal.Role == roles.Vendor {
 		return problems.Forbidden(c.principal, "a customer may also have the contracts of other vendors")
 	}
-	return c.selectCustomer(s.customerID(c, name))
+	return c.selectCustomer(s.customerID(c, c.PathValue("customer")))
 }
 
 // lookUpCustomer returns a view of the state, and the customer that the path names.
@@ -129,10 +128,9 @@ func (s *service) updateCustomer(c *call) (any, error) {
 
 // suspendCustomer suspends a hosted customer (rule M8).
 func (s *service) suspendCustomer(c *call) (any, error) {
-	contact := c.form.OptionalText("contact", plain.CheckLine)
 	return s.changeCustomer(c, &fsmpb.ChangeCustomer{
 		State:   uint32(contracts.Suspended),
-		Contact: contact,
+		Contact: c.form.OptionalText("contact", plain.CheckLine),
 		EventMs: c.form.OptionalMillis("event_time"),
 	})
 }
@@ -149,7 +147,6 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, e
 		return nil, err
 	}
 	if command.EventMs != 0 {
-		// Older nodes don't know event_time, so it is rejected until the cluster's upgrade is finalised.
 		err := s.requireSupport(c, rules.SuspensionsHaveTimes, "event times", "send the request without an event time")
 		if err != nil {
 			return nil, err
@@ -164,7 +161,7 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, e
 	v := s.viewAfter(c, outcome)
 	if c.dryRun {
 		// A dry run has changed nothing, so apply the command to a copy of the view to describe its result.
-		v = v.After(&fsmpb.Command{Actor: c.actor, RequestId: c.requestID}, body, s.Node.Wall().UnixMilli())
+		v = v.After(&fsmpb.Command{Actor: c.actor, RequestId: c.requestID}, body, s.nowMs())
 	}
 	return s.convertCustomer(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()}), nil
 }
@@ -202,14 +199,10 @@ func (s *service) listCustomers(c *call) (any, error) {
 		}
 	}
 	cursors := slices.Sorted(maps.Keys(byCursor))
-	page := apiv1.CustomerList{Customers: []apiv1.Customer{}}
-	if len(cursors) > limit {
-		page.Next = cursors[limit-1]
-		cursors = cursors[:limit]
-	}
-	for _, cursor := range cursors {
-		page.Customers = append(page.Customers, s.convertCustomer(v, byCursor[cursor]))
-	}
+	toAPI := func(cursor string) apiv1.Customer { return s.convertCustomer(v, byCursor[cursor]) }
+	var page apiv1.CustomerList
+	lastCursor := func(apiv1.Customer) string { return cursors[limit-1] }
+	page.Customers, page.Next = buildPage(cursors, limit, toAPI, lastCursor)
 	return page, nil
 }
 
@@ -255,7 +248,7 @@ func (s *service) convertCustomer(v *fsm.View, customer *contracts.Customer) api
 	}
 	v = v.ForCustomer(customer.Customer)
 	addSeatTotals(v, &out)
-	out.Refusals = countRecentDenials(v, s.Node.Wall().UnixMilli()/hourMs)
+	out.Refusals = countRecentDenials(v, s.nowMs()/hourMs)
 	out.OpenRequests = countOpenRequests(v)
 	return out
 }
@@ -323,9 +316,7 @@ func (s *service) exportCustomer(c *call) (any, error) {
 // buildExport collects what the customer's view v contains. addExportedUsage adds the usage from the audit trail.
 func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
 	const noLimit = math.MaxInt
-	convertContract := func(c accounts.ContractStatus) apiv1.Contract {
-		return convert.Contract(v, c, withSignedDocument)
-	}
+	convertContract := func(c accounts.ContractStatus) apiv1.Contract { return convert.ContractWithDocument(v, c) }
 	convertGroup := func(g *seats.Group) apiv1.Group {
 		out := convert.Group(v, g)
 		out.Members = convert.GroupMembers(g.Members)
@@ -354,8 +345,7 @@ func (s *service) addExportedUsage(stream *trailStream, v *fsm.View, out *apiv1.
 	source.MaySeePool = poolHistoryFilter(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
 	source.Path = stream.auditDir
 	source.LastSeq = stream.lastSeq
-	// Spaces, which JSON ignores, keep the connection alive while the report is computed.
-	source.OnProgress = func(int) error { return stream.yield(func() { stream.writeText(" ") }) }
+	source.OnProgress = func(int) error { return stream.yieldWithSpaces() }
 	usage, err := source.Answer(report.Question{Kind: "usage", GroupBy: "day", SplitBy: stats.ByPool})
 	if err != nil {
 		return err
@@ -454,8 +444,7 @@ func (r *removal) deletePools() error {
 }
 
 func (r *removal) deleteInstances() error {
-	allInstances := r.initialState.Instances("", 0, math.MaxInt)
-	for _, instance := range allInstances {
+	for _, instance := range r.initialState.Instances("", 0, math.MaxInt) {
 		command := &fsmpb.RemoveInstance{Serial: instance.Serial}
 		if err := r.addStep(r.stepID("instance", instance.Serial), command); err != nil {
 			return err
@@ -466,8 +455,7 @@ func (r *removal) deleteInstances() error {
 }
 
 func (r *removal) deleteGroups() error {
-	allGroups := r.initialState.Groups("", math.MaxInt)
-	for _, g := range allGroups {
+	for _, g := range r.initialState.Groups("", math.MaxInt) {
 		command := &fsmpb.ChangeGroup{Customer: g.Customer, Group: g.Name, Delete: true}
 		err := r.addStep(r.stepID("group", g.Name), command)
 		switch {

@@ -56,8 +56,6 @@ import (
 // commands create the tokens. The state shows which steps are still needed, so an order can be repeated even after
 // the cluster has forgotten its request id.
 type order struct {
-	// plan collects the commands as steps. It tries each step on o.plannedState, a copy of the state, and commits them
-	// last.
 	*plan
 	loadCommand *fsmpb.PutContract
 	// poolOptions has the name, size and expiry that the request asks of the pool. With Fixed, only operators may
@@ -93,11 +91,15 @@ func (s *service) addCustomer(c *call) (any, error) {
 		// A late repeat must not bring the customer back.
 		return o.buildResponse()
 	}
+	loadContractAndPools := o.loadContract
+	if o.loadCommand.Order == nil {
+		loadContractAndPools = o.loadInSteps // older nodes need separate steps for the pools
+	}
 	for _, stage := range []func() error{
 		o.checkPoolOptions,
 		o.claimCustomerName, // rejects another buyer's name, or claims a free one with the extra first load
 		o.reactivateCustomer,
-		o.loadContractAndPools,
+		loadContractAndPools,
 		o.activatePools, // only for pools that were created in separate steps
 		o.createTokens,
 		o.commitOrder, // the only stage that changes the cluster
@@ -113,19 +115,9 @@ func (s *service) addCustomer(c *call) (any, error) {
 func (s *service) newCustomerOrder(c *call) (*order, error) {
 	form := c.form
 	o := &order{
-		loadCommand: &fsmpb.PutContract{
-			Document: form.Document("document", signed.ContractKinds()...),
-			Binding:  form.Binding("document"),
-			// A revision that starts in the future leaves the current one in force until then.
-			Waits: true,
-			// Any revision may replace one whose signing key was revoked.
-			ReplacesRevoked: true,
-			// Rules is the version of the state machine that the command requires. Require now what the later steps
-			// need, so that a cluster with older nodes refuses the first step instead of failing halfway.
-			Rules: uint32(rules.CustomersAreApart),
-		},
+		loadCommand: readContractCommand(form),
 		poolOptions: &fsmpb.Order{
-			Pool:         form.OptionalText("pool", signed.CheckName),
+			Pool:         form.OptionalName("pool"),
 			Size:         form.Number("size", 1, signed.MaxQuantity),
 			ValidUntilMs: form.OptionalEndMillis("valid_until"),
 			Fixed:        form.Bool("fixed"),
@@ -144,9 +136,10 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 		return nil, err
 	}
 	o.initialState = o.plannedState
-	o.loadCommand.Rules = max(o.loadCommand.Rules, contracts.RulesForContract(o.loadCommand.Document))
-	rulesAfterLoad := max(o.loadCommand.Rules, o.plannedState.Rules())
-	if rules.PoolsFollowContracts.In(rulesAfterLoad) {
+	// Require now the rules that the later steps need, so that a cluster with older nodes refuses the first step
+	// instead of failing halfway.
+	o.loadCommand.Rules = max(uint32(rules.CustomersAreApart), contracts.RulesForContract(o.loadCommand.Document))
+	if rules.PoolsFollowContracts.In(max(o.loadCommand.Rules, o.plannedState.Rules())) {
 		// The cluster is new enough to create the pools in the command that loads the contract.
 		o.loadCommand.Order = o.poolOptions
 	}
@@ -155,43 +148,33 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 
 // readContract verifies the order's document, and finds its customer and the revision that it replaces.
 func (o *order) readContract() (err error) {
-	now := o.Node.Wall().UnixMilli()
-	o.contract, err = o.plannedState.PreviewContract(o.loadCommand.Document, o.loadCommand.Binding, now)
+	o.contract, err = o.plannedState.PreviewContract(o.loadCommand.Document, o.loadCommand.Binding, o.nowMs())
 	if err != nil {
-		// The document is invalid. Try to load it into the copy of the state, only to get the state machine's own
-		// error.
+		// Try to load the invalid document into the copy of the state, only to get the state machine's own error.
 		return cmp.Or(o.loadContract(), err)
 	}
 	o.customer = o.plannedState.CustomerFor(o.contract)
 	o.previousRevision = o.currentRevision()
+	const useOtherName = "Sign the contract with a different customer name."
 	if o.customer == contracts.OwnVendor {
-		return invalidFieldProblem("document",
-			"Sign the contract with a different customer name.",
+		return invalidFieldProblem("document", useOtherName,
 			"The customer name %q is reserved for this cluster's shared resources.", o.customer)
 	}
 	if err := contracts.CheckCustomerName("customer", o.customer); err != nil && o.customerRecord() == nil {
-		return invalidFieldProblem("document", "Sign the contract with a different customer name.", "%s.", err)
+		return invalidFieldProblem("document", useOtherName, "%s.", err)
 	}
-	if err := o.checkSameCustomer(); err != nil {
-		return err
+	if revision := o.previousRevision; revision != nil && revision.Customer() != o.customer {
+		return problems.Newf(apiv1.CodeCustomerDiffers,
+			"Contract %s belongs to customer %q, but the new document is for %q.",
+			revision.Key(), revision.Customer(), o.customer).
+			WithNext("Sign the new contract with a different id. If it is a renewal, keep the customer's name " +
+				"unchanged, or rename the customer first with `licet customer update`.")
 	}
 	// Next leads to the revisions that are loaded, but wait for their start date.
 	for revision := o.previousRevision; revision != nil; revision = revision.Next {
 		if revision.Doc.Revision >= o.contract.Doc.Revision {
 			o.alreadyLoaded = true
 		}
-	}
-	return nil
-}
-
-// checkSameCustomer rejects a revision that would give an existing contract to another customer.
-func (o *order) checkSameCustomer() error {
-	if revision := o.previousRevision; revision != nil && revision.Customer() != o.customer {
-		return problems.Newf(apiv1.CodeCustomerDiffers,
-			"Contract %s belongs to customer %q, but the new document is for %q.",
-			revision.Key(), revision.Customer(), o.customer).
-			WithNext("Sign the new contract with a different id. If it is a renewal, keep the customer's name unchanged, " +
-				"or rename the customer first with `licet customer update`.")
 	}
 	return nil
 }
@@ -226,16 +209,6 @@ func (o *order) stepID(step ...any) string {
 	return hashRequestID(fmt.Sprintln(o.contract.Key(), signed.Payload(o.loadCommand.Document), step))
 }
 
-// loadContractAndPools adds one step that loads the contract and creates its pools. A cluster with older nodes needs
-// separate steps for the pools.
-func (o *order) loadContractAndPools() error {
-	commandCreatesPools := o.loadCommand.Order != nil
-	if !commandCreatesPools {
-		return o.loadInSteps()
-	}
-	return o.loadContract()
-}
-
 // loadContract adds the step that loads the contract. A repeated request has this step too, so that the audit
 // trail shows who got the secrets again.
 func (o *order) loadContract() error { return o.loadContractWithID(o.call.requestID) }
@@ -253,21 +226,18 @@ func (o *order) loadContractWithID(requestID string) error {
 	if isOvertakenFirstOrder {
 		return nil
 	}
-	stale := problems.From(err)
-	stale.Next = "A later order has replaced this one, so don't send it again. " +
-		"If the customer never got their tokens, create new ones with `licet token create --customer`."
-	return stale
+	return problems.From(err).WithNext("A later order has replaced this one, so don't send it again. " +
+		"If the customer never got their tokens, create new ones with `licet token create --customer`.")
 }
 
 // cameWithOrder reports whether some revision of a contract came from a shop's order, and wasn't loaded by hand.
 func cameWithOrder(contract *contracts.Contract) bool { return contract.Order != nil }
 
 // revisionHasEnded reports whether the order's revision has already ended, as a refund has.
-func (o *order) revisionHasEnded() bool { return o.contract.EndsMs() <= o.Node.Wall().UnixMilli() }
+func (o *order) revisionHasEnded() bool { return o.contract.EndsMs() <= o.nowMs() }
 
 func invalidFieldProblem(field, next, format string, args ...any) error {
-	return problems.Newf(apiv1.CodeInvalid, format, args...).WithFact("field", apiv1.Text(field)).
-		WithNext(next)
+	return problems.Newf(apiv1.CodeInvalid, format, args...).WithFact("field", apiv1.Text(field)).WithNext(next)
 }
 
 // commitOrder commits the planned steps, and explains the errors that concurrent orders cause.
@@ -291,12 +261,6 @@ func (o *order) commitOrder() error {
 	return err
 }
 
-// A vendor's shop sends an order, with a signed contract, for each purchase of a hosted customer. This file keeps two
-// buyers from getting the same customer name.
-//
-// A refund is an order too: a later revision of the contract, with an end date in the past. It can arrive before the
-// purchase that it cancels.
-
 // claimCustomerName rejects the order if its customer name already belongs to another buyer. Only the customer's name
 // says who owns a contract (rule M1), so two buyers called "Acme" would see each other's data.
 func (o *order) claimCustomerName() error {
@@ -319,7 +283,10 @@ func (o *order) claimCustomerName() error {
 			return nil
 		}
 	}
-	if o.hasCreatedCustomer() {
+	// An earlier attempt at this order may have created the administrator's token, although the customer now has no
+	// contract. That happens after an older backup is restored, because tokens survive a restore.
+	administrator, _ := o.tokenCommands()
+	if token, _ := o.findCreatedToken(administrator); token != nil && len(customerView.Contracts("", 1)) == 0 {
 		return nil
 	}
 	return o.nameTakenProblem()
@@ -350,21 +317,12 @@ func (o *order) claimFreeName() error {
 	}
 }
 
-// hasCreatedCustomer reports whether an earlier attempt at this order created the administrator's token, although the
-// customer now has no contract. That happens after an older backup is restored, because tokens survive a restore.
-func (o *order) hasCreatedCustomer() bool {
-	administrator, _ := o.tokenCommands()
-	token, err := o.findCreatedToken(administrator)
-	return err == nil && token != nil && len(o.plannedState.ForCustomer(o.customer).Contracts("", 1)) == 0
-}
-
 func (o *order) nameTakenProblem() error {
 	return problems.Newf(apiv1.CodeCustomerExists,
 		"A customer named %q already exists, and would share all of its data with the new customer.",
 		o.contract.Doc.Customer).WithFact("customer", apiv1.Text(o.customer))
 }
 
-// pools returns the pools of the order's contract.
 func (o *order) pools() []seats.PoolStatus {
 	return o.plannedState.Pools(o.contract.Key(), "", math.MaxInt)
 }
@@ -381,7 +339,7 @@ func (o *order) checkPoolOptions() error {
 		return invalidFieldProblem("valid_until",
 			"Set the expiry date in the contract instead.",
 			"The contract has only named users, so there is no pool to set an expiry for.")
-	case !o.alreadyLoaded && options.ValidUntilMs != 0 && options.ValidUntilMs <= o.Node.Wall().UnixMilli():
+	case !o.alreadyLoaded && options.ValidUntilMs != 0 && options.ValidUntilMs <= o.nowMs():
 		return invalidFieldProblem("valid_until", "Choose a later time, or leave out the expiry.",
 			"The pool's expiry is in the past.")
 	case options.Size == 0:
@@ -476,8 +434,7 @@ func (s *service) connectionFor(c *call, token string) connection.File {
 	return connection.New(append([]string{ownURL.String()}, members...), nil, ca, token)
 }
 
-// This part creates the API tokens of a hosted customer when the vendor's shop sends an order for them. The shop may
-// repeat an order, and must then get the same tokens and secrets again.
+// This part creates a customer's API tokens. A repeated order must get the same tokens and secrets again.
 
 // createTokens ensures that the customer has an administrator's token, and a token for desktops if the contract
 // has seats.
@@ -521,7 +478,7 @@ func (o *order) tokenCommands() (administrator, desktops *fsmpb.CreateToken) {
 // repeating an order doesn't undo a revocation.
 func (o *order) ensureToken(command *fsmpb.CreateToken) error {
 	customerView := o.plannedState.ForCustomer(o.customer)
-	now := o.Node.Wall().UnixMilli()
+	now := o.nowMs()
 	isEquivalent := func(token *tokens.Token) bool {
 		isRestricted := token.Scope.Site != "" || token.Scope.Only != ""
 		return string(token.Role) == command.Role && !isRestricted && !o.shouldReplaceToken(token, now)

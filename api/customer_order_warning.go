@@ -18,9 +18,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A vendor can serve its customers from its own cluster. After a sale, it sends an order: a request that loads a
-// revision (a numbered version) of the customer's contract, and puts the seats into pools. This file warns the vendor
-// if the result may not be what the customer has paid for.
+// This file warns the vendor if the result of an order may not be what the customer has paid for.
 //
 // The order's commands (o.steps) have been tried on a copy of o.initialState, which gave o.plannedState. A revision
 // with a future start is pending, and Next links each revision to the following pending one. For example, if revision 1
@@ -167,7 +165,7 @@ func (o *order) userWarnings() (warnings []string) {
 	for _, other := range group {
 		end := bindingEnd(other)
 		bindingEndsEarlier := other.Binding != "" && end.Before(contract.Term().Ends())
-		if !bindingEndsEarlier || !o.contractHasInstance(other) {
+		if !bindingEndsEarlier || len(o.plannedState.Instances(other.Key(), 0, 1)) == 0 {
 			continue
 		}
 		if contract.Binding == "" {
@@ -180,11 +178,6 @@ func (o *order) userWarnings() (warnings []string) {
 			humanize.LastDay(end), other.Key())
 	}
 	return warnings
-}
-
-func (o *order) contractHasInstance(c *contracts.Contract) bool {
-	const after, limit = 0, 1
-	return len(o.plannedState.Instances(c.Key(), after, limit)) > 0
 }
 
 // bindingEnd returns until when a contract's binding is valid. A trial's binding has the signed expiry, which can be

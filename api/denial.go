@@ -9,7 +9,6 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/signed"
 )
 
 // unavoidableDenials are the classes of denial, besides a lack of seats, that a person can't avoid by changing
@@ -18,7 +17,7 @@ const unavoidableDenials = refusals.NotNow | refusals.NotYet | refusals.NotForYo
 
 // listDenials lists who was denied a seat in the last 24 hours, newest first (rule K16).
 func (s *service) listDenials(c *call) (any, error) {
-	pool := c.query.Text("pool", signed.CheckName)
+	pool := c.query.Name("pool")
 	onlyUnserved := c.query.Bool("unserved")
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
@@ -26,7 +25,7 @@ func (s *service) listDenials(c *call) (any, error) {
 		return nil, err
 	}
 	viewer := s.visibilityOf(c, v)
-	nowMs := s.Node.Wall().UnixMilli()
+	nowMs := s.nowMs()
 	out := apiv1.DenialList{Denials: []apiv1.Denial{}, Unavailable: !v.HasRule(rules.DenialsAreListed)}
 	people := deniedPeople{unserved: map[personKey]bool{}, lockedOut: map[personKey]bool{}}
 	for _, denial := range v.RecentDenials(nowMs) {
@@ -50,8 +49,7 @@ func (s *service) listDenials(c *call) (any, error) {
 	out.PeopleLockedOut = uint64(len(people.lockedOut))
 	if out.Total > 0 {
 		// The list can reveal names, so reading it counts as reading the audit trail.
-		const notExport = false
-		s.recordTrailAccess(c, notExport)
+		s.recordTrailAccess(c)
 	}
 	return out, nil
 }

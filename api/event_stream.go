@@ -16,7 +16,6 @@ import (
 	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/input/names"
@@ -62,7 +61,6 @@ func (f *eventFilter) matchesReference(ref subject.Reference) bool {
 	return (f.pool == "" || ref.Pool == f.pool) && (f.user == "" || names.Key(ref.User) == f.user)
 }
 
-// hasSeatID reports whether a reference names a lease or a ticket.
 func hasSeatID(ref subject.Reference) bool { return ref.Lease != 0 || ref.Ticket != 0 }
 
 // maxRememberedSeats limits how many leases and tickets a stream remembers while it catches up with the
@@ -139,9 +137,9 @@ var errStreamEnded = errors.New("the stream is over")
 // eventStream is one event stream. It sends audit entries as they are committed. It holds only a few entries
 // at a time, and fetches more only as fast as the client reads.
 type eventStream struct {
-	service *service
-	call    *call
-	filter  eventFilter
+	*service
+	call   *call
+	filter eventFilter
 	// owners serves the filters by pool and user. Some entries have only the id of a lease or ticket, whose owner must
 	// be looked up in a view of the state. A lease that the current batch of entries ends is only in
 	// owners.viewBeforeBatch, and a lease that the batch creates is only in owners.viewAfterBatch.
@@ -155,21 +153,24 @@ type eventStream struct {
 // error.
 func (s *service) followEvents(c *call) (any, error) {
 	stream := &eventStream{service: s, call: c}
-	after, resumes, err := stream.parseRequest()
+	after, resumes := stream.parseRequest()
+	v, err := s.readView(c) // linearizable, so that it sees every write from before the request
 	if err != nil {
 		return nil, err
 	}
-	v, err := stream.setStartPosition(after, resumes)
-	if err != nil {
+	if !resumes {
+		after = newestAuditSeq(v)
+	}
+	if err := stream.checkCanResume(v, after); err != nil {
 		return nil, err
 	}
+	stream.lastExaminedSeq = after
 	stream.rememberView(v)
 	release, err := s.beginLongRequest(c)
 	if err != nil {
 		return nil, err
 	}
-	const isExport = false
-	s.recordTrailAccess(c, isExport)
+	s.recordTrailAccess(c)
 	return streamedBody{eventMediaType, func(w io.Writer) error {
 		defer release()
 		if err := stream.run(w); !errors.Is(err, errStreamEnded) {
@@ -180,11 +181,11 @@ func (s *service) followEvents(c *call) (any, error) {
 }
 
 // parseRequest parses the request's filter and the entry to resume after.
-func (e *eventStream) parseRequest() (after uint64, resumes bool, err error) {
+func (e *eventStream) parseRequest() (after uint64, resumes bool) {
 	query := e.call.query
 	e.filter = eventFilter{
 		auditFilter: readAuditFilter(query),
-		pool:        query.Text("pool", signed.CheckName),
+		pool:        query.Name("pool"),
 		user:        names.Key(query.Text("user", request.CheckPerson)),
 		ticket:      query.ID("ticket"),
 	}
@@ -192,30 +193,13 @@ func (e *eventStream) parseRequest() (after uint64, resumes bool, err error) {
 	resumes = query.Values.Has("after")
 	// A browser reconnects with the same URL, and sends its position in this header.
 	if last := e.call.Header.Values("Last-Event-ID"); len(last) > 0 {
+		var err error
 		if after, err = request.ParseUint(strings.Join(last, ","), 0, request.MaxID); err != nil {
 			query.Reject("Last-Event-ID", "Last-Event-ID: "+err.Error())
 		}
 		resumes = true
 	}
-	return after, resumes, query.Err()
-}
-
-// setStartPosition sets the stream's starting position. It uses a linearizable read, so that it sees every
-// write from before the request.
-func (e *eventStream) setStartPosition(after uint64, resumes bool) (*fsm.View, error) {
-	v, err := e.service.readView(e.call)
-	if err != nil {
-		return nil, err
-	}
-	if !resumes {
-		e.lastExaminedSeq = newestAuditSeq(v)
-		return v, nil
-	}
-	e.lastExaminedSeq = after
-	if err := e.checkCanResume(v, after); err != nil {
-		return nil, err
-	}
-	return v, nil
+	return after, resumes
 }
 
 // checkCanResume checks that this node can continue after an entry without leaving any out.
@@ -230,14 +214,13 @@ func (e *eventStream) checkCanResume(v *fsm.View, after uint64) error {
 			WithNext("The id may be from another cluster. " +
 				"Reload the current state, and then follow the events without an id.")
 	}
-	const limit = 1
-	entries, err := e.service.Node.Trail(e.call.ctx, v, after, limit)
+	entries, err := e.Node.Trail(e.call.ctx, v, after, 1)
 	if err != nil {
 		return err
 	}
 	if len(entries) == 0 || entries[0].FirstSeq() > after+1 {
 		return problems.Newf(apiv1.CodeAuditRowNotFound,
-			"Node %s no longer has event %d, which follows event %d.", e.service.Node.ID(), after+1, after).
+			"Node %s no longer has event %d, which follows event %d.", e.Node.ID(), after+1, after).
 			WithFact("last", entryFact(last)).
 			WithNext("Try the other nodes. If none of them has the event, reload the current state, and then follow the " +
 				"events without an id.")
@@ -252,7 +235,7 @@ func (e *eventStream) run(w io.Writer) error {
 		return err
 	}
 	for {
-		v := e.service.Node.View()
+		v := e.Node.View()
 		more, err := e.sendBatch(w, v)
 		if err == nil && time.Since(e.lastHeartbeat) >= heartbeatInterval {
 			err = e.sendHeartbeat(w)
@@ -278,15 +261,14 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 		e.rememberView(v)
 		return false, nil
 	}
-	entries, err := e.service.Node.Trail(e.call.ctx, v, e.lastExaminedSeq, eventBatchSize)
+	entries, err := e.Node.Trail(e.call.ctx, v, e.lastExaminedSeq, eventBatchSize)
 	if err != nil {
 		return false, err
 	}
 	e.owners.viewAfterBatch = v
 
 	for _, entry := range entries {
-		skipsEntries := entry.FirstSeq() > e.lastExaminedSeq+1
-		if skipsEntries || e.mustEnd() {
+		if entry.FirstSeq() > e.lastExaminedSeq+1 || e.mustEnd() {
 			// If an entry is missing, the client gets an error about it when it reconnects.
 			return false, errStreamEnded
 		}
@@ -350,10 +332,10 @@ func (e *eventStream) printf(w io.Writer, format string, args ...any) error {
 // lost contact with the cluster, or the client has lost the right to read.
 func (e *eventStream) sendHeartbeat(w io.Writer) error {
 	e.lastHeartbeat = time.Now()
-	if e.service.Node.Ready() != nil {
+	if e.Node.Ready() != nil {
 		return errStreamEnded
 	}
-	if p, err := e.service.authenticate(e.call); err != nil || !p.Role.Has(roles.MayRead) {
+	if p, err := e.authenticate(e.call); err != nil || !p.Role.Has(roles.MayRead) {
 		return errStreamEnded
 	}
 	return e.printf(w, ": alive\nid: %d\n\n", e.lastExaminedSeq)
@@ -363,20 +345,12 @@ func (e *eventStream) sendHeartbeat(w io.Writer) error {
 // draining, or the API token was revoked or has expired.
 func (e *eventStream) mustEnd() bool {
 	if e.call.principal.Kind == roles.ByToken {
-		token := e.service.Node.View().TokenOfActor(e.call.actor)
-		if token == nil || token.RevokedMs != 0 || token.Expired(e.service.Node.Wall().UnixMilli()) {
+		token := e.Node.View().TokenOfActor(e.call.actor)
+		if token == nil || token.RevokedMs != 0 || token.Expired(e.nowMs()) {
 			return true
 		}
 	}
-	return e.call.ctx.Err() != nil || e.service.isDraining()
-}
-
-// tokenExpiry returns a channel that fires when the client's token expires, or nil if it never does.
-func (e *eventStream) tokenExpiry() <-chan time.Time {
-	if e.call.principal.ExpiryMs == 0 {
-		return nil
-	}
-	return time.After(time.UnixMilli(e.call.principal.ExpiryMs).Sub(e.service.Node.Wall()))
+	return e.call.ctx.Err() != nil || e.isDraining()
 }
 
 // waitForEntries blocks until there are new entries or a heartbeat is due.
@@ -388,15 +362,19 @@ func (e *eventStream) waitForEntries() error {
 	// Pause briefly, so that a burst of entries goes out in one flush.
 	pace.Sleep(e.call.ctx, waiters.CheckInterval)
 	hasNewEntries := func(v *fsm.View) bool { return newestAuditSeq(v) > e.lastExaminedSeq }
-	changed, unsubscribe := e.service.stateWaiters.Subscribe(hasNewEntries)
+	changed, unsubscribe := e.stateWaiters.Subscribe(hasNewEntries)
 	defer unsubscribe()
-	if !hasNewEntries(e.service.Node.View()) {
+	if !hasNewEntries(e.Node.View()) {
+		var tokenExpires <-chan time.Time
+		if ms := e.call.principal.ExpiryMs; ms != 0 {
+			tokenExpires = time.After(time.UnixMilli(ms).Sub(e.Node.Wall()))
+		}
 		select {
 		case <-changed:
 		case <-time.After(time.Until(e.lastHeartbeat.Add(heartbeatInterval))):
 		case <-e.call.ctx.Done():
-		case <-e.service.drainStarted:
-		case <-e.tokenExpiry():
+		case <-e.drainStarted:
+		case <-tokenExpires:
 		}
 	}
 	if e.mustEnd() {
@@ -441,8 +419,7 @@ func (s *service) streamFromTrail(c *call, v *fsm.View, mediaType string, write 
 				"This node is already generating as many reports for %s as the customer's quota currently allows: %d.",
 				c.quotaCustomer, running)
 		}
-		p.Next = "Try again when they have finished, or use another node."
-		return nil, p
+		return nil, p.WithNext("Try again when they have finished, or use another node.")
 	}
 	return streamedBody{mediaType, func(w io.Writer) error {
 		defer s.trailScans.Release(c.quotaCustomer)
@@ -450,9 +427,9 @@ func (s *service) streamFromTrail(c *call, v *fsm.View, mediaType string, write 
 			out:           &deadlineStream{writer: w, connection: http.NewResponseController(c.exchange)},
 			pause:         s.Node.Pacer().Job(c.ctx),
 			auditDir:      dir,
+			lastSeq:       newestAuditSeq(v),
 			lastKeepAlive: time.Now(),
 		}
-		stream.lastSeq = newestAuditSeq(v)
 		write(stream)
 		return stream.err
 	}}, nil
@@ -464,7 +441,6 @@ func (s *trailStream) writeText(text string) {
 	}
 }
 
-// writeLine writes a value as a line of JSON.
 func (s *trailStream) writeLine(value any) {
 	text, err := encodeJSON(value)
 	s.err = cmp.Or(s.err, err, s.pause())

@@ -17,10 +17,10 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/scim"
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
@@ -71,12 +71,11 @@ func (e *exchange) Write(p []byte) (int, error) {
 // from panics, and logs and measures the request.
 func (s *service) withObservability(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		startTime := time.Now()
 		ex := &exchange{
 			ResponseWriter: w,
 			header:         headerWriter{headers: w.Header()},
 			id:             ulid.Make().String(),
-			startTime:      startTime,
+			startTime:      time.Now(),
 		}
 		header := &ex.header
 		header.Set("Licet-Request-Id", ex.id)
@@ -86,22 +85,22 @@ func (s *service) withObservability(next http.Handler) http.Handler {
 		header.Set("X-Content-Type-Options", "nosniff")
 		s.Meter.Began()
 		// gofail: var requestReceived struct{}
-		defer s.finishExchange(ex, r, startTime)
+		defer s.finishExchange(ex, r)
 		defer s.recoverPanic(ex, r)
 		next.ServeHTTP(ex, r)
 	})
 }
 
 // finishExchange records a completed request in the trace, the metrics and the debug log.
-func (s *service) finishExchange(ex *exchange, r *http.Request, startTime time.Time) {
+func (s *service) finishExchange(ex *exchange, r *http.Request) {
 	ex.endSpan()
-	s.Meter.Served(ex.routeName, ex.status, time.Since(startTime))
+	s.Meter.Served(ex.routeName, ex.status, time.Since(ex.startTime))
 	if !s.Log.IsDebug() {
 		return
 	}
 	s.Log.Debug("request", "request_id", ex.id, "method", r.Method, "path", loggedPath(r), "status", ex.status,
 		"code", ex.errorCode, "bytes", ex.bodyBytes, "actor", ex.actor, "remote", r.RemoteAddr,
-		"took", time.Since(startTime))
+		"took", time.Since(ex.startTime))
 }
 
 // recoverPanic turns a handler's panic into an error response. It must be deferred.
@@ -209,11 +208,10 @@ func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error
 // leader, are only logged at debug level.
 func (s *service) logServerError(r *http.Request, ex *exchange, p *problems.Problem) {
 	level := hclog.Warn
-	var nodeErr NodeError
-	switch {
+	switch _, isNodeError := errors.AsType[NodeError](p.Cause); {
 	case p.Code == apiv1.CodeInternal:
 		level = hclog.Error
-	case errors.As(p.Cause, &nodeErr):
+	case isNodeError:
 		level = hclog.Debug
 	}
 	s.Log.Log(level, "request failed", "request_id", ex.id, "method", r.Method, "path", loggedPath(r),
@@ -277,11 +275,7 @@ func (h *headerWriter) Del(name string) { delete(h.headers, name) }
 func buildPage[T, Row any, K comparable](
 	found []T, limit int, toAPI func(T) Row, key func(Row) K,
 ) (rows []Row, next K) {
-	count := min(limit, len(found))
-	rows = make([]Row, 0, count)
-	for _, x := range found[:count] {
-		rows = append(rows, toAPI(x))
-	}
+	rows = convert.List(found[:min(limit, len(found))], toAPI)
 	if len(found) > limit {
 		next = key(rows[limit-1])
 	}
@@ -324,16 +318,14 @@ func readSearchMatcher(q *request.Query) func(text string) bool {
 // applyIfMatch makes a command depend on the revision in If-Match (rule E4). Older nodes can't read that
 // field. So until the upgrade is finalised, this node compares the revisions itself, which misses only
 // a concurrent change.
-func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body) error {
+func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body) (err error) {
 	// PutPool has its own field for the expected revision, which every release can read.
 	if c.expectedRevision == 0 || body.GetPutPool() != nil {
 		return nil
 	}
 	v := s.Node.View()
-	if !v.HasRule(rules.ReplacementsNameRevisions) {
-		// This node may be behind, so get an up-to-date view.
-		var err error
-		if v, _, err = s.Node.Read(c.ctx, ReadConsistency{}); err != nil {
+	if !v.HasRule(rules.ReplacementsNameRevisions) { // this node may be behind
+		if v, err = s.leaderView(c); err != nil {
 			return err
 		}
 	}
@@ -341,19 +333,10 @@ func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body
 		command.Expected = c.expectedRevision
 		return nil
 	}
-	return c.compareRevisionLocally(v, body)
-}
-
-// compareRevisionLocally returns an error if the object that a command changes doesn't have the revision in If-Match.
-func (c *call) compareRevisionLocally(v *fsm.View, body *fsmpb.Body) error {
 	refusal := v.OutdatedRefusal(body, c.expectedRevision)
-	if refusal == nil {
-		return nil
-	}
 	// A retry finds the revision changed by its own first attempt. Let the retry through, so that it gets the
 	// outcome of that attempt (rule E1).
-	isRetry := v.WriteForRequest(c.actor, c.requestID) != nil
-	if isRetry {
+	if refusal == nil || v.WriteForRequest(c.actor, c.requestID) != nil {
 		return nil
 	}
 	// Only a caller who may send the command gets to know about the object's revision.
@@ -370,7 +353,6 @@ func (c *call) withETag(revision uint64, body any) any {
 	return body
 }
 
-// etag formats a revision as an entity tag.
 func etag(revision uint64) string { return `"` + strconv.FormatUint(revision, 10) + `"` }
 
 // pathChecks has the checks of path parameters, by the path up to the parameter. A route runs them
@@ -437,9 +419,9 @@ func (c *call) checkPathParam(name string, check request.Check) error {
 	return nil
 }
 
-// pathNumber returns a numeric path parameter that is listed in pathChecks.
+// pathNumber returns a numeric path parameter. It is valid if it is listed in pathChecks, and may be 0 otherwise.
 func (c *call) pathNumber(name string) uint64 {
-	n, _ := strconv.ParseUint(c.PathValue(name), 10, 64) // the route has checked it
+	n, _ := strconv.ParseUint(c.PathValue(name), 10, 64)
 	return n
 }
 

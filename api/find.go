@@ -20,7 +20,6 @@ import (
 
 // nameSearch is one search for people, hosts, pools and products, with the best matches so far.
 type nameSearch struct {
-	// visibility says what the caller may see.
 	*visibility
 	pattern         names.Pattern
 	people          topMatches[apiv1.FoundPerson]
@@ -83,8 +82,7 @@ func (s *nameSearch) matchRequester(user, host, pool string) *apiv1.FoundPerson 
 	}
 	if hostMatches && !auditindex.IsErasedName(user) {
 		if users := s.hosts.findOrInsert(rank, names.LowerASCII(host)); users != nil {
-			const sameRank = 0 // a host's users are listed whatever their names are
-			users.findOrInsert(sameRank, names.Key(user))
+			users.findOrInsert(0, names.Key(user)) // a host's users all have the same rank
 		}
 	}
 	return s.matchPerson(user, "")
@@ -119,7 +117,7 @@ func (s *nameSearch) searchSeats() {
 	}
 }
 
-// searchHistory searches the node's index of recent users, and the audit entries that are not indexed yet.
+// searchHistory searches the node's index of recent users, and the newest audit entries that are not indexed yet.
 func (s *nameSearch) searchHistory() {
 	if !s.seesOtherPeople && s.callerName == "" {
 		return
@@ -142,20 +140,12 @@ func (s *nameSearch) searchHistory() {
 		}
 	}
 	indexedSeq := s.Node.TrailIndex().VisitRequesters(s.view.VisiblePoolNames(), visit)
-	s.visitUnindexedRequesters(indexedSeq, visit)
-}
-
-// visitUnindexedRequesters visits the users and hosts in the audit entries after number indexedSeq, with the time of
-// each entry. It reads only the newest maxExaminedEntries.
-func (s *nameSearch) visitUnindexedRequesters(indexedSeq uint64, visit func(auditindex.Requester, int64)) {
 	lastSeq := newestAuditSeq(s.view)
 	scanLimitSeq := lastSeq - min(lastSeq, maxExaminedEntries)
 	for _, entry := range s.view.WritesAfter(max(indexedSeq, scanLimitSeq), maxExaminedEntries) {
 		if !fold.IsHeartbeat(entry) {
 			outcome, _ := entry.DecodeOutcome() // an entry that can't be read names nobody
-			auditindex.VisitRequesters(entry, outcome, func(requester auditindex.Requester) {
-				visit(requester, entry.WallMs)
-			})
+			auditindex.VisitRequesters(entry, outcome, func(x auditindex.Requester) { visit(x, entry.WallMs) })
 		}
 	}
 }
@@ -185,10 +175,7 @@ func (s *nameSearch) searchAccounts() {
 
 func fullName(a *accounts.Account) string {
 	p := a.Profile
-	if p == nil {
-		return ""
-	}
-	return cmp.Or(p.DisplayName, p.FormattedName, strings.TrimSpace(p.GivenName+" "+p.FamilyName))
+	return cmp.Or(p.GetDisplayName(), p.GetFormattedName(), strings.TrimSpace(p.GetGivenName()+" "+p.GetFamilyName()))
 }
 
 // matchListedUsers searches the users whom a group or a pool's rules list by name.
@@ -246,7 +233,6 @@ func (s *nameSearch) mayUse(p *seats.Pool, product string) bool {
 	return s.simulateOwnCheckout(s.call, s.view, p.Name, product) != apiv1.CodeUserBarred
 }
 
-// searchContracts searches the products of contracts.
 func (s *nameSearch) searchContracts() {
 	if !s.hasRight(roles.MayReadContracts) {
 		return
@@ -296,9 +282,5 @@ func (t *topMatches[T]) findOrInsert(rank int, name string) *T {
 }
 
 func (t *topMatches[T]) names() []string {
-	list := make([]string, len(t.list))
-	for i, m := range t.list {
-		list[i] = m.name
-	}
-	return list
+	return convert.List(t.list, func(m *match[T]) string { return m.name })
 }

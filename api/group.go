@@ -31,8 +31,7 @@ func (s *service) listGroups(c *call) (any, error) {
 }
 
 func (s *service) getGroup(c *call, v *fsm.View) (any, error) {
-	name := names.Person(c.PathValue("group"))
-	g, refusal := v.Group(name)
+	g, refusal := v.Group(names.Person(c.PathValue("group")))
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}

@@ -70,10 +70,7 @@ var handlePattern = lazy.Regexp(`^[A-Za-z0-9_-]{1,128}$`)
 // recordHandleFault adds a fault to c.query if the Licet-Handle header is malformed.
 func (c *call) recordHandleFault() {
 	values := c.Header.Values(handleHeader)
-	if len(values) == 0 {
-		return
-	}
-	if len(values) > 1 || !handlePattern().MatchString(values[0]) {
+	if len(values) > 1 || len(values) == 1 && !handlePattern().MatchString(values[0]) {
 		c.query.Reject(handleHeader, fmt.Sprintf(
 			"%s: it must be a single handle of 1 to %d letters, digits, hyphens and underscores",
 			handleHeader, maxHandleBytes))
@@ -158,8 +155,7 @@ func (s *service) authenticateForRoute(c *call, rt *route) (roles.Principal, err
 	if !isFailedRenewal {
 		return principal, err
 	}
-	lease, _ := strconv.ParseUint(c.PathValue("lease"), 10, 64) // no lease has the id 0
-	endReason := s.Node.View().WhyEnded(lease, hashHandle(c.peekHandle(rt)))
+	endReason := s.Node.View().WhyEnded(c.pathNumber("lease"), hashHandle(c.peekHandle(rt)))
 	if refusals.Fact(endReason, "user_blocked") != nil {
 		return principal, problems.FromRefusal(endReason)
 	}
@@ -174,9 +170,7 @@ func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principa
 		return s.authenticateWithLimit(c)
 	}
 	// The handler rejects an id that is not a number.
-	seat := fsm.ReadTarget{Right: rt.right}
-	seat.Lease, _ = strconv.ParseUint(c.PathValue("lease"), 10, 64)
-	seat.Ticket, _ = strconv.ParseUint(c.PathValue("ticket"), 10, 64)
+	seat := fsm.ReadTarget{Right: rt.right, Lease: c.pathNumber("lease"), Ticket: c.pathNumber("ticket")}
 	anonymous, ok := s.verifyHandle(c.peekHandle(rt), seat)
 	if !ok {
 		return s.authenticateWithLimit(c)
@@ -214,19 +208,30 @@ func (c *call) peekHandle(rt *route) string {
 	return strings.TrimSpace(body.Handle)
 }
 
-// verifyHandle returns the principal for whoever presents a genuine handle of a sign-in. The state machine still
-// checks that the handle belongs to the seat.
+// verifyHandle returns an anonymous principal for whoever presents a genuine handle of a sign-in, unless the API token
+// that gave them their role is gone or has expired. The state machine still checks that the handle belongs to the seat.
 func (s *service) verifyHandle(handle string, seat fsm.ReadTarget) (principal roles.Principal, ok bool) {
 	handle, _ = splitHandle(handle)
 	parts := signInHandlePattern().FindStringSubmatch(handle)
-	if parts == nil {
-		return principal, false
-	}
 	v := s.Node.View()
-	if !s.acceptsSignInHandle(v, seat, handle, parts) {
+	if parts == nil || !s.acceptsSignInHandle(v, seat, handle, parts) {
 		return principal, false
 	}
-	return s.handleHolderPrincipal(v, seat, parts[pseudonymPart], parts[roleTokenPart])
+	principal = roles.Principal{Kind: roles.ByIssuer, ID: "licet#holder-" + parts[pseudonymPart], Role: roles.Client}
+	// Allow all pools, because a seat can move to another one.
+	principal.Scope.Pools = []string{roles.AllPools}
+	// If the seat's pool is a hosted customer's, that customer's quotas and privacy still apply (rules M6, M7).
+	principal.Scope.Customer = v.CallerQuotaCustomer(roles.Scope{Pools: []string{poolOfSeat(v, seat)}})
+	tokenID, _ := strconv.ParseUint(parts[roleTokenPart], 10, 64) // the handle is genuine, so the number is valid
+	if tokenID == 0 {
+		return principal, true
+	}
+	assigned := v.Token(tokenID)
+	if assigned == nil || assigned.Expired(s.nowMs()) {
+		return principal, false
+	}
+	principal.Scope.Customer = cmp.Or(assigned.Scope.Customer, principal.Scope.Customer)
+	return principal, true
 }
 
 // acceptsSignInHandle checks a handle against the seat's stored hash, or else by its MAC. parts are the handle's
@@ -245,28 +250,6 @@ func (s *service) acceptsSignInHandle(v *fsm.View, seat fsm.ReadTarget, handle s
 	// Check the MAC, which still works after the seat has ended, so that its holder can learn the reason.
 	expectedMAC, err := s.handleMAC(parts[signedPart])
 	return err == nil && subtle.ConstantTimeCompare([]byte(parts[macPart]), []byte(expectedMAC)) == 1
-}
-
-// handleHolderPrincipal returns the anonymous principal for the holder of a verified handle. ok is false if the API
-// token that gave the person their role is gone or has expired.
-func (s *service) handleHolderPrincipal(
-	v *fsm.View, seat fsm.ReadTarget, pseudonym, roleToken string,
-) (principal roles.Principal, ok bool) {
-	principal = roles.Principal{Kind: roles.ByIssuer, ID: "licet#holder-" + pseudonym, Role: roles.Client}
-	// Allow all pools, because a seat can move to another one.
-	principal.Scope.Pools = []string{roles.AllPools}
-	// If the seat's pool is a hosted customer's, that customer's quotas and privacy still apply (rules M6, M7).
-	principal.Scope.Customer = v.CallerQuotaCustomer(roles.Scope{Pools: []string{poolOfSeat(v, seat)}})
-	tokenID, _ := strconv.ParseUint(roleToken, 10, 64) // the handle is genuine, so the number is valid
-	if tokenID == 0 {
-		return principal, true
-	}
-	assigned := v.Token(tokenID)
-	if assigned == nil || assigned.Expired(s.Node.Wall().UnixMilli()) {
-		return principal, false
-	}
-	principal.Scope.Customer = cmp.Or(assigned.Scope.Customer, principal.Scope.Customer)
-	return principal, true
 }
 
 // poolOfSeat returns the pool of a lease or ticket, or a wildcard if this node doesn't have the seat.

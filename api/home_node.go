@@ -44,8 +44,7 @@ func (s *service) setHomeNode(c *call, command *fsmpb.Command) {
 	if v := s.Node.View(); v.HasRule(rules.LeasesSurvivePartitions) {
 		atCallerSite, siteKnown := s.isAtCallerSite(c)
 		command.Anchor = s.Node.HomeNodeName()
-		callerIsElsewhere := siteKnown && !atCallerSite
-		command.Away = callerIsElsewhere && v.HasRule(rules.HomeNodesKnowSites)
+		command.Away = siteKnown && !atCallerSite && v.HasRule(rules.HomeNodesKnowSites)
 	}
 }
 
@@ -100,10 +99,7 @@ func (c *call) localOutcome(outcome *fsmpb.Outcome, cause error) (*fsmpb.Outcome
 
 // omitLogIndex marks a decision that the node has made by itself. If it sent its own log index, which may be behind,
 // the client would conclude that the cluster had lost entries.
-func (c *call) omitLogIndex() {
-	c.responseHeader.Set("Licet-Index", "0")
-	c.responseHeader.Set("Licet-Term", "0")
-}
+func (c *call) omitLogIndex() { c.setLogPosition(0, 0) }
 
 // awaitHomeNodes waits briefly for a view that includes the outcome and for which isPending returns
 // false. It reports whether such a view arrived in time.
@@ -135,8 +131,7 @@ func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.Lea
 		return // no confirmation is needed
 	}
 	isAwaited := func(v *fsm.View) bool { return v.AwaitedHomeNode(out.Lease) != nil }
-	confirmed := s.awaitHomeNodes(c, outcome, isAwaited)
-	if confirmed {
+	if s.awaitHomeNodes(c, outcome, isAwaited) {
 		return
 	}
 	// A dry run gets no confirmation. Assume that the home node would confirm, unless its site is isolated.

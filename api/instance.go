@@ -60,19 +60,12 @@ func (s *service) getInstanceKey(c *call, v *fsm.View) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The proof is a chain of signatures from the vendor to the key. It is not tied to this request.
-	const noRequestID = ""
 	proof, err := s.signProof(c, v, v.InstanceProofContract(instance.Contract), noRequestID, []byte(key))
 	if err != nil {
 		return nil, err
 	}
 	s.recordAccess(c, trail.AccessKey, fmt.Sprint("instance ", instance.Serial))
-	return apiv1.LicenseKey{
-		Serial:   instance.Serial,
-		Revision: instance.KeyRevision,
-		Key:      key,
-		Proof:    proof,
-	}, nil
+	return apiv1.LicenseKey{Serial: instance.Serial, Revision: instance.KeyRevision, Key: key, Proof: proof}, nil
 }
 
 func (s *service) createInstance(c *call) (any, error) {
@@ -88,8 +81,7 @@ func (s *service) createInstance(c *call) (any, error) {
 
 // resizeInstance changes the allocation, site or note of an instance.
 func (s *service) resizeInstance(c *call) (any, error) {
-	serial := c.pathNumber("serial")
-	command := &fsmpb.ResizeInstance{Serial: serial}
+	command := &fsmpb.ResizeInstance{Serial: c.pathNumber("serial")}
 	c.form.FillMessage(noun.InstanceChangeFields, command)
 	if !c.form.HasReadFields() { // the request changes nothing
 		c.form.Rejectf("allocation", "allocation: the value is missing")
@@ -133,12 +125,9 @@ func (s *service) runAndIssueKey(c *call, command proto.Message) (apiv1.Instance
 		return instance, nil
 	}
 	if instance.Key, err = s.Node.SignLicenseKey(c.ctx, status.LicenseKey(v.ClusterID())); err != nil {
-		// The write succeeded, so report an unknown outcome instead of a failure. A retry returns
-		// the key.
-		return apiv1.Instance{}, problems.Newf(apiv1.CodeOutcomeUnknown,
-			"The request was applied at index %d, but the license key of instance %d could not be signed.",
-			outcome.Index, instance.Serial).
-			WithCause(fmt.Errorf("sign the key of instance %d: %w", instance.Serial, err))
+		err = fmt.Errorf("sign the key of instance %d: %w", instance.Serial, err)
+		return apiv1.Instance{}, unfinishedf(outcome.Index, err,
+			"the license key of instance %d could not be signed", instance.Serial)
 	}
 	return instance, nil
 }
@@ -154,8 +143,6 @@ func (s *service) getKeys(c *call, v *fsm.View) (any, error) {
 			keys.VendorKeys = append(keys.VendorKeys, apiv1.PublicKey{ID: key.ID, Pem: key.Pem, Vendor: key.Vendor})
 		}
 	}
-	if keys.SigningKeys, err = convert.PublicKeys(v.SigningKeys()); err != nil {
-		return nil, err
-	}
-	return keys, nil
+	keys.SigningKeys, err = convert.PublicKeys(v.SigningKeys())
+	return keys, err
 }

@@ -20,7 +20,7 @@ import (
 
 func (s *service) listLeases(c *call) (any, error) {
 	filter := seats.LeaseFilter{
-		Pool:              c.query.Text("pool", signed.CheckName),
+		Pool:              c.query.Name("pool"),
 		Project:           c.query.Text("project", plain.CheckLine),
 		After:             c.query.AfterID(),
 		MatchesUserOrHost: readSearchMatcher(c.query),
@@ -29,10 +29,7 @@ func (s *service) listLeases(c *call) (any, error) {
 		filter.Users = names.Spellings(user)
 	}
 	limit := c.query.PageSize()
-	filter.Limit = limit + 1 // the extra lease shows whether there is another page
-	if err := c.query.Err(); err != nil {
-		return nil, err
-	}
+	filter.Limit = limit + 1
 	if c.principal.Scoped() && filter.Pool != "" {
 		// The caller is limited to some pools, so have readView check that this pool is one of them.
 		c.scopeTarget = &fsm.ReadTarget{Right: roles.MayListSeats, Pool: filter.Pool}
@@ -113,12 +110,10 @@ func (s *service) renewLease(c *call) (any, error) {
 	if c.hasLapsed, err = request.BoolHeader(c.Header, "Licet-Lapsed"); err != nil {
 		return nil, err
 	}
-	// Normally the cluster commits the renewal. In a network partition, this node may extend the lease by itself.
 	outcome, err := s.renewOrExtend(c, command)
 	if err != nil {
 		return nil, err
 	}
-	// The client may have asked for a proof, which is a signature of the response.
 	return s.withProof(c, convert.Renewal(outcome.GetLease()), outcome)
 }
 
@@ -157,11 +152,9 @@ func (s *service) revokeLease(c *call) (any, error) {
 		// A revoked shared resource, such as a test rig, normally stays taken until its job has stopped. Force skips
 		// that wait. A cluster that hasn't been upgraded to this rule never waits, and its older nodes can't read
 		// the field, so Force must stay false there.
-		clusterSupportsForce, err := s.clusterSupports(c, rules.ResourcesAwaitHolders)
-		if err != nil {
+		if command.Force, err = s.clusterSupports(c, rules.ResourcesAwaitHolders); err != nil {
 			return nil, err
 		}
-		command.Force = clusterSupportsForce
 	}
 	return s.endLease(c, bodyOf(command))
 }
@@ -184,9 +177,7 @@ func (s *service) endLease(c *call, body *fsmpb.Body) (any, error) {
 	}
 	ended := outcome.GetLeaseEnded()
 	out := apiv1.LeaseEnded{Lease: ended.GetLease(), Already: ended.GetAlready(), Kept: ended.GetKept()}
-	if ms := ended.GetHeldUntilMs(); ms != 0 {
-		out.HeldUntil = new(convert.Time(ms))
-	}
+	out.HeldUntil = convert.OptionalTime(ended.GetHeldUntilMs())
 	s.addAwaitedSite(c, outcome, &out)
 	if out.WaitsFor == "" {
 		out.AtRisk = s.seatsAtRisk(c, outcome)

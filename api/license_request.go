@@ -51,14 +51,12 @@ func (s *service) listRequests(c *call) (any, error) {
 // checkMayReadRequests checks that the caller may read a contract's license requests. An instance may only
 // read those of its own contract.
 func (c *call) checkMayReadRequests(v *fsm.View, contract string) error {
-	// checkScope tests whether the caller's scope includes scopeTarget.
 	c.scopeTarget = &fsm.ReadTarget{Right: roles.MayReadRequests, Contract: contract}
 	return c.checkScope(v)
 }
 
 func (s *service) getRequest(c *call, v *fsm.View) (any, error) {
-	id := c.pathNumber("request")
-	r, refusal := v.LicenseRequest(id)
+	r, refusal := v.LicenseRequest(c.pathNumber("request"))
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
@@ -70,8 +68,7 @@ func (s *service) getRequest(c *call, v *fsm.View) (any, error) {
 
 // openRequest opens a license request, which asks the vendor for more licenses or to move licenses between areas.
 func (s *service) openRequest(c *call) (any, error) {
-	command := readNewLicenseRequest(c)
-	r, err := s.runLicenseRequestCommand(c, command)
+	r, err := s.runLicenseRequestCommand(c, readNewLicenseRequest(c))
 	if err != nil {
 		return nil, err
 	}
@@ -85,19 +82,16 @@ func readNewLicenseRequest(c *call) *fsmpb.OpenLicenseRequest {
 	command := &fsmpb.OpenLicenseRequest{
 		Contract: c.form.Text("contract", signed.CheckContractName),
 		Note:     readNote(c.form),
-		Product:  c.form.OptionalText("product", signed.CheckName),
+		Product:  c.form.OptionalName("product"),
 	}
 	switch {
 	case command.Product == "":
-		command.Area = c.form.Text("area", signed.CheckName)
+		command.Area = c.form.Name("area")
 	case c.form.Has("area") || c.form.Has("from"):
 		c.form.Rejectf("product", "product: name a product or an area, not both")
 	}
-	c.form.Require("seats")
-	command.Seats = c.form.Number("seats", 1, signed.MaxQuantity)
-	if c.form.Has("from") {
-		command.From = c.form.Text("from", signed.CheckName)
-	}
+	command.Seats = c.form.RequiredNumber("seats", signed.MaxQuantity)
+	command.From = c.form.OptionalName("from")
 	if command.From != "" && command.Product == "" && command.From == command.Area {
 		c.form.Rejectf("from", "from: it must be a different area than the one that gets the licenses")
 	}
@@ -106,16 +100,13 @@ func readNewLicenseRequest(c *call) *fsmpb.OpenLicenseRequest {
 
 // closeRequest rejects or withdraws an open license request (rule A7).
 func (s *service) closeRequest(c *call) (any, error) {
-	id := c.pathNumber("request")
-	command := &fsmpb.CloseLicenseRequest{
-		Id:        id,
+	return s.runLicenseRequestCommand(c, &fsmpb.CloseLicenseRequest{
+		Id:        c.pathNumber("request"),
 		Withdrawn: c.form.OneOf("as", "rejected", "withdrawn") == "withdrawn",
 		Note:      readNote(c.form),
-	}
-	return s.runLicenseRequestCommand(c, command)
+	})
 }
 
-// readNote reads the optional note.
 func readNote(f *request.Form) string {
 	if !f.Has("note") {
 		return ""

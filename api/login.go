@@ -49,7 +49,7 @@ func (s *service) logIn(c *call) (any, error) {
 		return nil, problems.FromRefusal(refusal)
 	}
 	// A dormant account has lost its license by not logging in for a long time, and must first get one back.
-	if v.LoginNeedsCommand(account, s.Node.Wall().UnixMilli()) {
+	if v.LoginNeedsCommand(account, s.nowMs()) {
 		if v, err = s.reactivateDormant(c, account); err != nil {
 			return nil, err
 		}
@@ -74,14 +74,14 @@ func (s *service) logIn(c *call) (any, error) {
 
 // loginStatusOf returns whether an account may log in now, and if not, why. The account may be nil.
 func (s *service) loginStatusOf(v *fsm.View, serial uint64, a *accounts.Account) *apiv1.Login {
-	if denial := v.LoginDenial(serial, a, s.Node.Wall().UnixMilli()); denial != "" {
-		message := denial.Error()
-		if denial == signed.DeniedSuspended {
-			message = v.SuspensionMessage(roles.Scope{Instance: serial})
-		}
-		return &apiv1.Login{Reason: string(denial), Message: message}
+	denial := v.LoginDenial(serial, a, s.nowMs())
+	switch denial {
+	case "":
+		return &apiv1.Login{Allowed: true}
+	case signed.DeniedSuspended:
+		return &apiv1.Login{Reason: string(denial), Message: v.SuspensionMessage(roles.Scope{Instance: serial})}
 	}
-	return &apiv1.Login{Allowed: true}
+	return &apiv1.Login{Reason: string(denial), Message: denial.Error()}
 }
 
 // reactivateDormant requests a license for a dormant account (rule A9), and returns the state afterwards. Unlike
@@ -103,7 +103,7 @@ func recordLoginCommand(a *accounts.Account) *fsmpb.Body {
 // recordLogin records the date of a login, at most once a day per account. If that fails, the login
 // still succeeds and the next one tries again.
 func (s *service) recordLogin(ctx context.Context, a *accounts.Account) {
-	if a.HasLoginOnDay(s.Node.Wall().UnixMilli()) {
+	if a.HasLoginOnDay(s.nowMs()) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, recordLoginTimeout)
@@ -125,7 +125,7 @@ func (s *service) getPermit(c *call, v *fsm.View) (any, error) {
 		names = v.ActiveAccountNames(instance.Serial)
 	}
 	if !c.acceptsProofVersion3() {
-		names = v.NamesThatOutlastPermit(instance.Serial, names, s.Node.Wall().UnixMilli())
+		names = v.NamesThatOutlastPermit(instance.Serial, names, s.nowMs())
 	}
 	permit, orderedNames := s.buildPermit(c, v, instance, names)
 	out.Accounts = orderedNames
@@ -145,7 +145,7 @@ func (s *service) getPermit(c *call, v *fsm.View) (any, error) {
 func (s *service) buildPermit(
 	c *call, v *fsm.View, instance accounts.InstanceStatus, names []string,
 ) (*signed.Permit, []string) {
-	now := s.Node.Wall().UnixMilli()
+	now := s.nowMs()
 	var terms *signed.PermitTerms
 	if c.acceptsProofVersion3() {
 		terms, names = v.PermitTerms(instance, names, now)
@@ -173,7 +173,6 @@ func (s *service) signPermit(c *call, v *fsm.View, permit *signed.Permit) (*apiv
 		// cluster (rule C6).
 		contract = v.InstanceProofContract(contract)
 	}
-	const noRequestID = "" // the proof covers a document, not the response to one request
 	proof, err := s.signProof(c, v, contract, noRequestID, []byte(document))
 	return &apiv1.SignedPermit{Document: document, Proof: proof, Successors: strings.Join(v.Successors(), " ")}, err
 }

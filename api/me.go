@@ -15,33 +15,17 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
 )
 
 // maxItemsPerPerson limits the listed leases of one person, and also their listed tickets.
 const maxItemsPerPerson = 1000
 
-// simulatedProject is the project of a simulated checkout, which finds out whether a new project would get a seat.
-const simulatedProject = "a project that is not open"
-
 // HandleHash and actAsOwner take a lease id and a ticket id, of which only one is set. These stand for the unset one.
-const (
-	noLeaseID  = 0
-	noTicketID = 0
-)
+const noLeaseID, noTicketID = 0, 0
 
 // personName returns the caller's user name, or "" if the caller is not a person.
 func (c *call) personName() string { return cmp.Or(c.principal.Person, c.principal.Scope.User) }
-
-func (c *call) requirePerson() error {
-	if c.personName() != "" {
-		return nil
-	}
-	return problems.Forbidden(c.principal, "it needs a personal sign-in or token, and this token belongs to no user").
-		WithNext("Use a client token that is limited to one user, or an OpenID Connect token that has the claim set in " +
-			"oidc.user_claim.")
-}
 
 // mayManageOwnSeatsIn reports whether the caller may manage their own seats in a pool. An API token covers only the
 // pools in its scope. An OpenID Connect token covers every pool that its person is allowed to see (rule M7).
@@ -70,25 +54,21 @@ func (s *service) getMySeats(c *call, v *fsm.View) (any, error) {
 	owns := func(pool string) bool { return c.mayManageOwnSeatsIn(v, pool) }
 	leases, tickets := v.SeatsOf(names.Spellings(c.personName()), owns, maxItemsPerPerson+1)
 	mine := apiv1.MySeats{User: c.personName(), More: max(len(leases), len(tickets)) > maxItemsPerPerson}
-	mine.Leases, _ = buildPage(leases, maxItemsPerPerson, convert.Lease, func(x apiv1.Lease) uint64 { return x.ID })
-	mine.Tickets, _ = buildPage(tickets, maxItemsPerPerson, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
+	mine.Leases = convert.List(leases[:min(len(leases), maxItemsPerPerson)], convert.Lease)
+	mine.Tickets = convert.List(tickets[:min(len(tickets), maxItemsPerPerson)], convert.Ticket)
 	return mine, nil
 }
 
 // listMyPools lists the pools that the caller may use, and whether a seat is free.
 func (s *service) listMyPools(c *call) (any, error) {
-	after := c.query.Text("after", signed.CheckName)
+	after := c.query.Name("after")
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	fetch := func(after string, n int) (list []apiv1.MyPool) {
-		for _, x := range v.Pools("", after, n) {
-			list = append(list, s.usableProductsOfPool(c, v, convert.PoolStatus(x)))
-		}
-		return list
-	}
+	toAPI := func(x seats.PoolStatus) apiv1.MyPool { return s.usableProductsOfPool(c, v, convert.PoolStatus(x)) }
+	fetch := func(after string, n int) []apiv1.MyPool { return convert.List(v.Pools("", after, n), toAPI) }
 	nameOf := func(x apiv1.MyPool) string { return x.Name }
 	isUsable := func(pool apiv1.MyPool) bool { return len(pool.Products) > 0 }
 	found := fetchMatching(after, limit, fetch, nameOf, isUsable)
@@ -134,31 +114,31 @@ func (s *service) simulateOwnCheckout(c *call, v *fsm.View, pool, product string
 	}
 	spelling.NormaliseCheckout(v, checkout)
 	s.addSimulatedOrigin(c, v, checkout) // the caller's address and groups, which access rules may check
-	const anyProject = true
-	return s.firstFailedCondition(v, checkout, c.actor, anyProject).Code
+	return s.firstFailureInAnyProject(v, checkout, c.actor).Code
 }
 
-// firstFailedCondition simulates a checkout, and returns the first condition that would deny it. The result has no code
-// if the checkout would succeed. With anyProject, a missing project is no failure: firstFailedCondition sets
-// checkout.Project to simulatedProject, and simulates the checkout once more.
-func (s *service) firstFailedCondition(
-	v *fsm.View, checkout *fsmpb.Checkout, actor string, anyProject bool,
-) apiv1.Condition {
-	conditions, err := v.Explain(checkout, actor, s.Node.Wall().UnixMilli())
+// firstFailure simulates a checkout, and returns the first condition that would deny it. The result has no code if the
+// checkout would succeed.
+func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor string) apiv1.Condition {
+	conditions, err := v.Explain(checkout, actor, s.nowMs())
 	if err != nil {
 		return apiv1.Condition{Code: apiv1.CodeInvalid, Detail: problems.Sentence(err.Error())}
 	}
 	for _, condition := range conditions {
-		switch failure := convert.Condition(condition); {
-		case failure.Code == apiv1.CodeProjectRequired && anyProject:
-			checkout.Project = simulatedProject
-			const onlyThisProject = false
-			return s.firstFailedCondition(v, checkout, actor, onlyThisProject)
-		case failure.Code != "":
+		if failure := convert.Condition(condition); failure.Code != "" {
 			return failure
 		}
 	}
 	return apiv1.Condition{}
+}
+
+// firstFailureInAnyProject is like firstFailure, but gives the checkout a new project if it needs one.
+func (s *service) firstFailureInAnyProject(v *fsm.View, checkout *fsmpb.Checkout, actor string) apiv1.Condition {
+	if failure := s.firstFailure(v, checkout, actor); failure.Code != apiv1.CodeProjectRequired {
+		return failure
+	}
+	checkout.Project = "a project that is not open"
+	return s.firstFailure(v, checkout, actor)
 }
 
 // returnMyLease checks in one of the caller's own leases without its handle.

@@ -49,7 +49,7 @@ func (s *service) testNotice(c *call) (any, error) {
 	case hasAddress:
 		command.Address = c.form.Text("address", request.Normalised(signed.CheckEmail))
 	default:
-		command.Webhook = c.form.Text("webhook", signed.CheckName)
+		command.Webhook = c.form.Name("webhook")
 	}
 	outcome, err := s.submit(c, command)
 	if err != nil {
@@ -65,31 +65,22 @@ func (s *service) getResponsible(c *call, v *fsm.View) (any, error) {
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
-	out := apiv1.Responsible{
-		Contract:   id,
-		Address:    address,
-		Overridden: overridden,
-		Revision:   fsm.AddressRevision(address),
-	}
-	return c.withETag(out.Revision, out), nil
+	revision := fsm.AddressRevision(address)
+	out := apiv1.Responsible{Contract: id, Address: address, Overridden: overridden, Revision: revision}
+	return c.withETag(revision, out), nil
 }
 
 // setResponsible overrides a contract's contact address (rule A6).
 func (s *service) setResponsible(c *call) (any, error) {
-	id := c.PathValue("id")
-	address := c.form.Text("address", request.Normalised(signed.CheckEmail))
-	return s.runSetContact(c, id, address)
+	return s.runSetContact(c, c.form.Text("address", request.Normalised(signed.CheckEmail)))
 }
 
 // resetResponsible resets the contact address to the one in the signed contract (rule A6).
-func (s *service) resetResponsible(c *call) (any, error) {
-	id := c.PathValue("id")
-	return s.runSetContact(c, id, "")
-}
+func (s *service) resetResponsible(c *call) (any, error) { return s.runSetContact(c, "") }
 
 // runSetContact sets a contract's contact address. An empty address restores the one in the signed contract.
-func (s *service) runSetContact(c *call, id, address string) (any, error) {
-	outcome, err := s.submit(c, &fsmpb.SetResponsible{Contract: id, Address: address})
+func (s *service) runSetContact(c *call, address string) (any, error) {
+	outcome, err := s.submit(c, &fsmpb.SetResponsible{Contract: c.PathValue("id"), Address: address})
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +93,6 @@ func (s *service) runSetContact(c *call, id, address string) (any, error) {
 	}, nil
 }
 
-// deliveryStates maps the values of the "state" parameter to delivery states.
 var deliveryStates = map[string]fsmpb.DeliveryState{
 	"waiting":   notices.DeliveryWaiting,
 	"delivered": notices.DeliveryDelivered,
@@ -143,22 +133,16 @@ func (s *service) resendDelivery(c *call) (any, error) {
 	return convert.Delivery(notices.DeliveryFromProto(outcome.GetDelivery()), s.Node.View()), nil
 }
 
-func (s *service) listWebhooks(c *call, v *fsm.View) (any, error) {
-	list := apiv1.WebhookList{Webhooks: []apiv1.Webhook{}}
-	for _, w := range v.Webhooks() {
-		list.Webhooks = append(list.Webhooks, convert.Webhook(w))
-	}
-	return list, nil
+func (s *service) listWebhooks(_ *call, v *fsm.View) (any, error) {
+	return apiv1.WebhookList{Webhooks: convert.List(v.Webhooks(), convert.Webhook)}, nil
 }
 
 func (s *service) putWebhook(c *call) (any, error) {
-	name := c.PathValue("webhook")
-	command := &fsmpb.PutWebhook{
-		Name:  name,
+	return s.runWebhookCommand(c, &fsmpb.PutWebhook{
+		Name:  c.PathValue("webhook"),
 		Url:   c.form.Text("url", checkWebhookURL),
 		Kinds: c.form.Texts("kinds", len(notices.NoticeKinds()), checkNoticeKind),
-	}
-	return s.runWebhookCommand(c, command)
+	})
 }
 
 func (s *service) deleteWebhook(c *call) (any, error) {

@@ -18,10 +18,10 @@ import (
 func (s *service) observeServer(c *call) (any, error) {
 	f := c.form
 	observation := apiv1.Observation{
-		Server:   f.Text("server", signed.CheckName),
+		Server:   f.Name("server"),
 		ValidFor: f.Uint32("valid_for", monitoring.MaxValidFor),
-		From:     f.OptionalText("from", signed.CheckName),
-		Before:   f.OptionalText("before", signed.CheckName),
+		From:     f.OptionalName("from"),
+		Before:   f.OptionalName("before"),
 	}
 	f.Objects("features", monitoring.MaxObservedFeatures, func(f *request.Form) {
 		observation.Features = append(observation.Features, readObservedFeature(f))
@@ -46,11 +46,7 @@ func (s *service) observeServer(c *call) (any, error) {
 		return nil, err
 	}
 	result := outcome.GetObserved()
-	return apiv1.Observed{
-		Stale:   result.GetStale(),
-		Foreign: result.GetForeign(),
-		Ended:   result.GetEnded(),
-	}, nil
+	return apiv1.Observed{Stale: result.GetStale(), Foreign: result.GetForeign(), Ended: result.GetEnded()}, nil
 }
 
 // proposeObservation proposes only what has changed since the last status. If this node was behind, or another observer
@@ -68,7 +64,7 @@ func (s *service) proposeObservation(c *call, command *fsmpb.Command, body *fsmp
 // readObservedFeature reads the seats, users and expiry dates of one feature of the monitored server.
 func readObservedFeature(f *request.Form) apiv1.ObservedFeature {
 	feature := apiv1.ObservedFeature{
-		Name:     f.Text("name", signed.CheckName),
+		Name:     f.Name("name"),
 		Issued:   f.RequiredNumber("issued", signed.MaxQuantity),
 		InUse:    f.Number("in_use", 0, signed.MaxQuantity),
 		Reserved: f.Number("reserved", 0, signed.MaxQuantity),
@@ -101,7 +97,7 @@ func readObservedLog(f *request.Form) *apiv1.ObservedLog {
 	}
 	f.Objects("events", monitoring.MaxLogEvents, func(f *request.Form) {
 		log.Events = append(log.Events, apiv1.LogEvent{
-			Feature: f.Text("feature", signed.CheckName),
+			Feature: f.Name("feature"),
 			Kind:    f.OneOf("kind", monitoring.LogKinds()...),
 			At:      f.Time("at"),
 			User:    f.Text("user", request.CheckPerson),

@@ -50,7 +50,7 @@ func (s *service) forgetPerson(c *call) (any, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
+	v, err := s.leaderView(c)
 	if err != nil {
 		return nil, err
 	}
@@ -80,11 +80,8 @@ func (s *service) forgetPerson(c *call) (any, error) {
 		return out, nil
 	}
 	for _, backup := range s.viewAfter(c, outcome).BackupsBefore(outcome.GetForgotten().GetRow()) {
-		out.Backups = append(out.Backups, apiv1.TakenBackup{
-			Time:  convert.Time(backup.WallMs),
-			Actor: backup.Actor,
-			Node:  backup.Node,
-		})
+		taken := apiv1.TakenBackup{Time: convert.Time(backup.WallMs), Actor: backup.Actor, Node: backup.Node}
+		out.Backups = append(out.Backups, taken)
 	}
 	return out, nil
 }
@@ -121,7 +118,6 @@ func (s *service) searchPerson(
 	search := &traces.Search{View: v}
 	// owners says which customer each pool and instance belongs to, including the deleted ones.
 	owners := &ownerHistory{Owners: fsm.NewOwners()}
-	// yield pauses the search, so that it leaves time for other requests.
 	yield := s.Node.Pacer().Job(searchCtx)
 	if c.customer != "" {
 		// With an incomplete list, the erasure would miss entries. So this read gets the request's full time (c.ctx).
@@ -146,8 +142,7 @@ func (s *service) searchPerson(
 	}
 	// The customer may have acquired a pool or an instance during the search. This read continues where the first one
 	// stopped, so it is short and needs no pauses.
-	yieldWithoutPause := c.ctx.Err
-	err = s.readOwnerHistory(c, s.latestView(c), owners, yieldWithoutPause)
+	err = s.readOwnerHistory(c, s.latestView(c), owners, c.ctx.Err)
 	// Add the person's revoked leases, sign-ins and notifications, so that the erasure covers them too.
 	search.Belongings = search.CompleteBelongings(owners.Belongings(c.customer))
 	return search, err
@@ -161,12 +156,14 @@ func (s *service) buildErasure(
 	if err := c.extendWriteDeadline(request.MaxWait + s.RequestTimeout); err != nil {
 		return nil, err
 	}
-	// A customer may run only one search at a time on this node.
-	endSearch, err := s.beginPersonSearch(c)
-	if err != nil {
-		return nil, err
+	// A customer may run only one search at a time, because their quota of erasures doesn't limit dry runs.
+	customer := c.principal.Scope.Customer
+	if _, busy := s.personSearches.LoadOrStore(customer, true); busy && customer != "" {
+		return nil, problems.Newf(apiv1.CodeOverloaded,
+			"This node is already searching for the data of one of your users.").
+			WithNext("Try again when that search has finished, which takes at most a minute.")
 	}
-	defer endSearch()
+	defer s.personSearches.Delete(customer)
 	customersWithName := map[string]bool{}
 	search, err := s.searchPerson(c, v, spellings, customersWithName)
 	if err != nil {
@@ -228,7 +225,6 @@ func (s *service) blockPerson(c *call) (any, error) { return s.changeBlock(c, fa
 // unblockPerson lifts a person's block, but doesn't give back their tokens, reservations or named-user licenses.
 func (s *service) unblockPerson(c *call) (any, error) { return s.changeBlock(c, true) }
 
-// changeBlock blocks the person named in the body, or unblocks them if unblock is set.
 func (s *service) changeBlock(c *call, unblock bool) (any, error) {
 	name := names.Key(c.form.Text("name", request.CheckPerson))
 	var startsMs int64
@@ -262,17 +258,18 @@ func (s *service) changeBlock(c *call, unblock bool) (any, error) {
 		return nil, err
 	}
 	v := s.viewAfter(c, outcome).ForCustomer(c.customer)
-	out := convertBlockChange(v, name, outcome.GetBlock())
+	change := outcome.GetBlock()
+	out := convertBlockChange(v, name, change)
 	switch {
 	case unblock:
-		out.Warnings = warnings.AfterUnblock(v, outcome.GetBlock(), out)
-	case startsMs != 0 && !outcome.GetBlock().GetAlready():
+		out.Warnings = warnings.AfterUnblock(v, change, out)
+	case startsMs != 0 && !change.GetAlready():
 		out.Starts = convert.OptionalTime(startsMs)
-		out.Warnings = slices.Concat(namesakes, warnings.AfterScheduling(v, outcome.GetBlock(), out, s.Node.Wall()))
+		out.Warnings = slices.Concat(namesakes, warnings.AfterScheduling(v, change, out, s.Node.Wall()))
 	default:
 		out.AtRisk = s.seatsAtRisk(c, outcome)
-		out.Warnings = slices.Concat(namesakes, warnings.OfflineAccess(v, outcome.GetBlock(), out, s.Node.Wall()),
-			warnings.AfterBlock(v, outcome.GetBlock(), name))
+		out.Warnings = slices.Concat(namesakes, warnings.OfflineAccess(v, change, out, s.Node.Wall()),
+			warnings.AfterBlock(v, change, name))
 	}
 	return out, nil
 }
@@ -318,7 +315,7 @@ func (s *service) listBlocks(c *call) (any, error) {
 	toAPI := func(b *accounts.Block) apiv1.Block {
 		return apiv1.Block{
 			Name: b.User, Customer: b.Customer, ByOperator: b.ByOperator,
-			Since: convert.Time(b.FromMs()), Scheduled: !b.InForce(s.Node.Wall().UnixMilli()),
+			Since: convert.Time(b.FromMs()), Scheduled: !b.InForce(s.nowMs()),
 		}
 	}
 	// The API's type lacks the hash, so the cursor comes from the stored block that is last on the page.
@@ -341,10 +338,7 @@ type ownerHistory struct {
 func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, yield func() error) error {
 	history.SetView(v)
 	kinds := history.Kinds()
-	searches := make([]*auditindex.Search, len(kinds))
-	for i, kind := range kinds {
-		searches[i] = s.Node.TrailIndex().Search(kind)
-	}
+	searches := convert.List(kinds, func(kind string) *auditindex.Search { return s.Node.TrailIndex().Search(kind) })
 	defer func() {
 		for _, search := range searches {
 			search.Close()
@@ -378,17 +372,4 @@ func (s *service) readOwnerHistory(c *call, v *fsm.View, history *ownerHistory, 
 	}
 	history.Finish()
 	return nil
-}
-
-// beginPersonSearch limits a customer to one search for a person at a time, because their quota of erasures
-// doesn't limit dry runs, which search too. Callers who are not customers have no such limit.
-func (s *service) beginPersonSearch(c *call) (done func(), err error) {
-	customer := c.principal.Scope.Customer
-	_, busy := s.personSearches.LoadOrStore(customer, true)
-	if busy && customer != "" {
-		return nil, problems.Newf(apiv1.CodeOverloaded,
-			"This node is already searching for the data of one of your users.").
-			WithNext("Try again when that search has finished, which takes at most a minute.")
-	}
-	return func() { s.personSearches.Delete(customer) }, nil
 }

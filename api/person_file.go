@@ -77,8 +77,7 @@ func (s *service) preparePersonFile(c *call, v *fsm.View, stream *trailStream, n
 		search.Belongings = owners.Belongings(c.customer)
 	}
 	allNames := slices.Concat(spellings, v.OtherNames(spellings))
-	keepSearching := func() bool { return yield() == nil }
-	err := search.Run(stream.auditDir, allNames, keepSearching)
+	err := search.Run(stream.auditDir, allNames, func() bool { return yield() == nil })
 	stream.err = cmp.Or(stream.err, err)
 	file := &personFile{
 		trailStream: stream,
@@ -138,8 +137,7 @@ func (f *personFile) encodeRedacted(m proto.Message) json.RawMessage {
 // clearCandidatePools removes the list of pools from each Choice in a message, at any depth.
 func clearCandidatePools(m proto.Message) {
 	_ = protorange.Range(m.ProtoReflect(), func(path protopath.Values) error { // the callback never fails
-		visited := path.Index(-1).Value.Interface()
-		if part, ok := visited.(protoreflect.Message); ok {
+		if part, ok := path.Index(-1).Value.Interface().(protoreflect.Message); ok {
 			if choice, ok := part.Interface().(*fsmpb.Choice); ok {
 				choice.Pools = nil
 			}
@@ -174,8 +172,7 @@ func (f *personFile) writeHistory() []apiv1.AuditRange {
 		if part := f.customerPart(entry); part != nil {
 			f.writeIfAboutPerson(part)
 		}
-		keepWalking := f.yieldWithSpaces() == nil && last < f.lastSeq
-		return keepWalking
+		return f.yieldWithSpaces() == nil && last < f.lastSeq
 	})
 	f.err = cmp.Or(f.err, err)
 	return missing
@@ -188,8 +185,7 @@ func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
 	}
 	// A renewal has only the number of its lease, so FilterForCustomer can't tell whose it is.
 	body, _ := fsm.DecodeBody(entry.Body())
-	renewedLease := subject.Reference{Lease: body.GetRenew().GetLease()}
-	if f.ownSeats[renewedLease] {
+	if f.ownSeats[subject.Reference{Lease: body.GetRenew().GetLease()}] {
 		return entry
 	}
 	return nil
@@ -199,15 +195,10 @@ func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
 func (f *personFile) writeIfAboutPerson(entry *trail.Write) {
 	sentByPerson := slices.Contains(f.tokenActors, entry.Actor())
 	hasOwnSeat := f.trackOwnSeats(entry)
-	if sentByPerson || hasOwnSeat || f.namesPerson(entry) {
+	// EraseRow returns a changed copy if the person's name is in the entry, and otherwise the entry itself.
+	if sentByPerson || hasOwnSeat || f.redactor.EraseRow(entry) != entry {
 		f.writeEntry(entry)
 	}
-}
-
-// namesPerson reports whether the person's name is in an entry. EraseRow returns a changed copy if it is, and otherwise
-// the entry itself.
-func (f *personFile) namesPerson(entry *trail.Write) bool {
-	return f.redactor.EraseRow(entry) != entry
 }
 
 // trackOwnSeats adds the person's leases and tickets in an entry to ownSeats. It reports whether the entry refers to
@@ -311,9 +302,7 @@ func (s *summary) addEvents(before uint64) error {
 	}
 	// Other scans pause now and then for other requests. This one reads only the blocks of the trail that have the
 	// person's name, so it merely checks for cancellation.
-	checkCancelled := s.call.ctx.Err
-	// beginScan connects the scan to this node's audit trail, and opens scan.indexSearch.
-	s.beginScan(s.call, s.view, scan, checkCancelled)
+	s.beginScan(s.call, s.view, scan, s.call.ctx.Err)
 	defer scan.indexSearch.Close()
 	// The listed entries are sure to match, so the search needn't look them up in the index.
 	scan.indexSearch.SetKnownMatches(scan.userEntries)
@@ -324,9 +313,7 @@ func (s *summary) addEvents(before uint64) error {
 	}
 	oldestWanted := scan.stopSeq + 1
 	if !collector.reachedPeriodStart && scan.coveredFrom > oldestWanted {
-		// coveredFrom is the oldest entry that the scan has reached. It stopped early, so the next page continues
-		// there.
-		s.Previous = scan.coveredFrom
+		s.Previous = scan.coveredFrom // the scan stopped early, so the next page continues there
 	}
 	// Only a gap in the middle of the period makes the summary incomplete. Entries that are missing at its start may
 	// just have been deleted because of their age.
@@ -395,27 +382,19 @@ func (c *eventCollector) addExplanation(event *apiv1.PersonEvent, entry *trail.W
 	}
 	// An administrator can cause these endings by revoking a lease, by deleting a pool, or by changing a pool or
 	// contract so that a queued request can never be served ("impossible").
-	endedBySomebody := slices.Contains([]string{"revoked", "pool_ended", "impossible"}, event.Seat.Cause)
-	if !endedBySomebody {
+	if !slices.Contains([]string{"revoked", "pool_ended", "impossible"}, event.Seat.Cause) {
 		return
 	}
 	// These commands only happen to end a lease that was due, so their actor isn't responsible.
 	if slices.Contains([]string{"expire", "checkout", "check_in", "renew", "bulk"}, entry.KindName()) {
 		return
 	}
-	event.By = c.actorName(entry, decision)
-	event.Note = decision.Body.GetRevoke().GetReason()
-}
-
-// actorName returns the most readable name for the sender of a command: their own, their token's, or the actor's id.
-func (c *eventCollector) actorName(entry *trail.Write, decision subject.Decision) string {
-	if name := decision.Outcome.ActorName; name != "" {
-		return name
-	}
+	tokenName := entry.Actor()
 	if token := c.view.TokenOfActor(entry.Actor()); token != nil {
-		return token.Name
+		tokenName = token.Name
 	}
-	return entry.Actor()
+	event.By = cmp.Or(decision.Outcome.ActorName, tokenName)
+	event.Note = decision.Body.GetRevoke().GetReason()
 }
 
 // addEvent adds an event, unless it only completes one that is already listed.
@@ -435,7 +414,7 @@ func (c *eventCollector) addEvent(e apiv1.PersonEvent) {
 // For example, a hundred identical denials in a row become one event with Times = 100.
 func (c *eventCollector) mergeOrAppend(event apiv1.PersonEvent) {
 	isDenial := event.Seat.Event == "refused"
-	for i := len(c.Events) - 1; i >= 0; i-- {
+	for i := range slices.Backward(c.Events) {
 		sameEntry := c.Events[i].Row == event.Row
 		sameSeries := isDenial && i >= c.denialSeriesStart
 		if !sameEntry && !sameSeries {

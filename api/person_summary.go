@@ -16,7 +16,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -25,8 +24,7 @@ type summary struct {
 	*visibility
 	apiv1.PersonSummary
 	spellings []string
-	// isCaller is true if the person is the caller.
-	isCaller bool
+	isCaller  bool
 	// recentCheckouts has the person's last request for each product, the newest first.
 	recentCheckouts []pastCheckout
 }
@@ -34,7 +32,7 @@ type summary struct {
 // getPerson returns a person's seats, queued requests and recent events, and whether they would get a seat now.
 func (s *service) getPerson(c *call) (any, error) {
 	name := c.query.RequiredText("name", request.CheckPerson)
-	product := c.query.Text("product", signed.CheckName)
+	product := c.query.Name("product")
 	before := c.query.Number("before", 1, request.MaxID, request.MaxID)
 	v, err := s.readView(c)
 	if err != nil {
@@ -53,8 +51,7 @@ func (s *service) getPerson(c *call) (any, error) {
 	person.Since = person.historyStart(person.isCaller)
 	if !person.isCaller {
 		// Looking up somebody else is recorded as an access to the audit trail.
-		const isExport = false
-		s.recordTrailAccess(c, isExport)
+		s.recordTrailAccess(c)
 	}
 	if err := person.addEvents(before); err != nil {
 		return nil, err
@@ -76,7 +73,7 @@ func (s *summary) addBlockedName() {
 		if base.IsErased(name) { // the block still matches by its hash
 			name = s.Name
 		}
-		if block.InForce(s.Node.Wall().UnixMilli()) {
+		if block.InForce(s.nowMs()) {
 			s.BlockedAs = name
 		} else if block.StartsMs == blocks.AccessEndsMs() {
 			s.ScheduledAs = name
@@ -98,11 +95,10 @@ func (s *summary) rememberCheckout(checkout pastCheckout) {
 
 // addSeats adds the person's leases and tickets, and remembers the checkouts behind them.
 func (s *summary) addSeats() {
-	// Ask for one more than the limit, to find out whether there are more.
 	leases, tickets := s.view.SeatsOf(s.spellings, s.seesPool, maxItemsPerPerson+1)
 	s.More = max(len(leases), len(tickets)) > maxItemsPerPerson
-	s.Leases, _ = buildPage(leases, maxItemsPerPerson, convert.Lease, func(l apiv1.Lease) uint64 { return l.ID })
-	s.Tickets, _ = buildPage(tickets, maxItemsPerPerson, convert.Ticket, func(t apiv1.Ticket) uint64 { return t.ID })
+	s.Leases = convert.List(leases[:min(len(leases), maxItemsPerPerson)], convert.Lease)
+	s.Tickets = convert.List(tickets[:min(len(tickets), maxItemsPerPerson)], convert.Ticket)
 	for _, t := range tickets {
 		s.rememberCheckout(pastCheckout{Checkout: t.Ticket.Ask})
 	}
@@ -124,20 +120,14 @@ func (s *summary) addSeats() {
 // addAccounts adds the person's groups and accounts. A caller with a company sign-in may see their own.
 func (s *summary) addAccounts() {
 	isOwnSignIn := s.isCaller && s.call.principal.Person != ""
-	seesOwnData := false
-	if isOwnSignIn {
-		// People at different customers can have the same name, and must not see each other's data.
-		seesOwnData = s.call.customer != "" || s.call.hasClusterWideName(s.view)
-	}
+	// People at different customers can have the same name, and must not see each other's data.
+	seesOwnData := isOwnSignIn && (s.call.customer != "" || s.call.hasClusterWideName(s.view))
 	if seesOwnData || s.hasRight(roles.MayReadGroups) {
 		s.Groups = s.view.GroupsOf(s.spellings)
 	}
 	for _, stored := range s.view.AccountsOfPerson(s.spellings) {
 		instance, refusal := s.view.Instance(stored.Serial)
-		if refusal != nil {
-			continue
-		}
-		if !seesOwnData && !s.seesInstance(stored.Serial) {
+		if refusal != nil || !seesOwnData && !s.seesInstance(stored.Serial) {
 			continue
 		}
 		account := s.convertAccount(stored)
@@ -208,7 +198,6 @@ func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 	for _, pool := range s.poolsToTry(past) {
 		failure := s.explainInPool(pool, past)
 		granted := failure.Code == ""
-		isFirstPool := out.Pool == ""
 		onlyExcludedSoFar := !namesPool && out.Code == apiv1.CodeUserBarred
 		switch {
 		case granted && namesPool && pool != past.Pool:
@@ -223,7 +212,7 @@ func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 			out.Detail = ""
 			out.Facts = nil
 			return out
-		case isFirstPool || onlyExcludedSoFar:
+		case out.Pool == "" || onlyExcludedSoFar:
 			out.Pool = pool
 			out.Code = failure.Code
 			out.Detail = failure.Detail
@@ -258,8 +247,11 @@ func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition 
 	s.setPredictedOrigin(checkout, pool, past)
 	// For a product that the person has never requested, addPredictions makes up a request without a host. That request
 	// may use any project, whereas a real one keeps its own.
-	anyProject := past.Client == ""
-	return s.firstFailedCondition(s.view, checkout, cmp.Or(past.actor, s.call.actor), anyProject)
+	actor := cmp.Or(past.actor, s.call.actor)
+	if past.Client == "" {
+		return s.firstFailureInAnyProject(s.view, checkout, actor)
+	}
+	return s.firstFailure(s.view, checkout, actor)
 }
 
 // setPredictedOrigin fills in what a node normally learns from the sender of a checkout: the IP address, and the groups

@@ -32,7 +32,7 @@ type planStep struct {
 	outcome *fsmpb.Outcome
 }
 
-// newPlan starts a plan from the current state.
+// newPlan starts a plan from the current state of all customers.
 func (s *service) newPlan(c *call, ifInterrupted string) (*plan, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -42,8 +42,7 @@ func (s *service) newPlan(c *call, ifInterrupted string) (*plan, error) {
 	if c.dryRun {
 		c.responseHeader.Set("Licet-Dry-Run", "true")
 	}
-	const allCustomers = ""
-	return &plan{service: s, call: c, plannedState: v.ForCustomer(allCustomers), interruptedMessage: ifInterrupted}, nil
+	return &plan{service: s, call: c, plannedState: v.ForCustomer(""), interruptedMessage: ifInterrupted}, nil
 }
 
 // addStep tries a command on the plan's copy of the state, and adds it to the plan unless it is refused.
@@ -53,7 +52,7 @@ func (p *plan) addStep(requestID string, step proto.Message) error {
 	if err != nil {
 		return err
 	}
-	now := p.Node.Wall().UnixMilli()
+	now := p.nowMs()
 	outcome, err := p.plannedState.DryRun(command, now)
 	if err != nil {
 		return err

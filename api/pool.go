@@ -26,7 +26,7 @@ import (
 
 func (s *service) listPools(c *call) (any, error) {
 	contract := c.query.Text("contract", signed.CheckContractName)
-	after := c.query.Text("after", signed.CheckName)
+	after := c.query.Name("after")
 	limit := c.query.PageSize()
 	matches := readSearchMatcher(c.query)
 	onlyFull := c.query.Bool("full")
@@ -36,10 +36,7 @@ func (s *service) listPools(c *call) (any, error) {
 	}
 	fetch := func(after string, n int) []seats.PoolStatus { return v.Pools(contract, after, n) }
 	wanted := func(x seats.PoolStatus) bool {
-		if !v.Covers(c.principal, x.Site, x.Contract) || !matches(x.Name) {
-			return false
-		}
-		return !onlyFull || x.UnderPressure()
+		return v.Covers(c.principal, x.Site, x.Contract) && matches(x.Name) && (!onlyFull || x.UnderPressure())
 	}
 	found := fetchMatching(after, limit, fetch, func(x seats.PoolStatus) string { return x.Name }, wanted)
 	var page apiv1.PoolList
@@ -50,12 +47,11 @@ func (s *service) listPools(c *call) (any, error) {
 
 // lookUpPool looks up the pool named in the path.
 func (s *service) lookUpPool(c *call) (*fsm.View, seats.PoolStatus, error) {
-	name := c.PathValue("pool")
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, seats.PoolStatus{}, err
 	}
-	pool, refusal := v.Pool(name)
+	pool, refusal := v.Pool(c.PathValue("pool"))
 	if refusal != nil {
 		return nil, seats.PoolStatus{}, problems.FromRefusal(refusal)
 	}
@@ -187,8 +183,7 @@ func (s *service) changePool(c *call, command proto.Message) (any, error) {
 	}
 	result := outcome.GetPool()
 	pool := result.GetPool().GetPool() // the definition within the pool's record
-	hasPartitionGrace := pool.GetRideOut() != 0
-	if result.GetDeleted() && hasPartitionGrace {
+	if result.GetDeleted() && pool.GetRideOut() != 0 {
 		// An isolated node may still be extending leases of this pool. The pool therefore exists until the nodes that
 		// may do so (the leases' home nodes) have confirmed the deletion.
 		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.PoolIsDeleting(pool.Name) })
@@ -201,7 +196,6 @@ func (s *service) changePool(c *call, command proto.Message) (any, error) {
 	return change, nil
 }
 
-// convertPoolChange converts the result of a command about a pool.
 func (s *service) convertPoolChange(c *call, outcome *fsmpb.Outcome) apiv1.PoolChange {
 	result := outcome.GetPool()
 	change := apiv1.PoolChange{
@@ -333,7 +327,7 @@ func (p poolCache) getOrEncode(
 // readPoolChoice reads a checkout's vendor and vendor keys, or returns nil if it has neither. Until
 // preparePoolChoice has run, Vendor holds a name and not an id.
 func readPoolChoice(f *request.Form) *fsmpb.Choice {
-	vendor := f.OptionalText("vendor", signed.CheckName)
+	vendor := f.OptionalName("vendor")
 	keys := f.Texts("vendor_keys", base.MaxVendorKeys, signed.CheckKeyID)
 	switch {
 	case vendor != "":
@@ -384,7 +378,7 @@ func (s *service) viewForPoolChoice(c *call, vendor string) (*fsm.View, error) {
 		return v, nil
 	}
 	// This node may not have heard of the vendor or the finalised upgrade yet, so read the latest state.
-	latest, _, err := s.Node.Read(c.ctx, ReadConsistency{})
+	latest, err := s.leaderView(c)
 	if problems.IsIsolated(err) && v.HasRule(rules.LicetChoosesPools) {
 		return v, nil // the node may still serve the request by itself (rule S7)
 	}
@@ -399,18 +393,15 @@ func (s *service) viewForPoolChoice(c *call, vendor string) (*fsm.View, error) {
 
 // explainPoolChoice shows the response of each pool that licet would try.
 func (s *service) explainPoolChoice(c *call, v *fsm.View, checkout *fsmpb.Checkout) (any, error) {
-	list, refusal := v.ExplainChoice(checkout, c.actor, s.Node.Wall().UnixMilli())
+	list, refusal := v.ExplainChoice(checkout, c.actor, s.nowMs())
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
 	var out apiv1.Explanation
 	for _, pool := range list {
 		explanation := s.explanationFor(c, checkout, pool.Conditions)
-		out.Pools = append(out.Pools, apiv1.PoolAnswer{
-			Pool:       pool.Pool,
-			Granted:    explanation.Granted,
-			Conditions: explanation.Conditions,
-		})
+		answer := apiv1.PoolAnswer{Pool: pool.Pool, Granted: explanation.Granted, Conditions: explanation.Conditions}
+		out.Pools = append(out.Pools, answer)
 		if pool.Chosen {
 			out.Pool = pool.Pool
 			out.Granted = explanation.Granted
@@ -433,7 +424,7 @@ func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLos
 		return nil
 	}
 	v := s.Node.View()
-	for _, loss := range v.PreviewLosses(command, body, s.Node.Wall().UnixMilli()) {
+	for _, loss := range v.PreviewLosses(command, body, s.nowMs()) {
 		if v.CoversPool(c.principal, loss.Pool) {
 			list = append(list, apiv1.PoolLoss{
 				Pool:    loss.Pool,
@@ -452,11 +443,11 @@ func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLos
 }
 
 func (s *service) moveSeats(c *call) (any, error) {
-	command := &fsmpb.MoveSeats{Product: c.form.Text("product", signed.CheckName)}
+	command := &fsmpb.MoveSeats{Product: c.form.Name("product")}
 	c.form.Objects("moves", seats.MaxMoves, func(f *request.Form) {
 		command.Moves = append(command.Moves, &fsmpb.SeatMove{
-			From:         f.OptionalText("from", signed.CheckName),
-			To:           f.Text("to", signed.CheckName),
+			From:         f.OptionalName("from"),
+			To:           f.Name("to"),
 			Seats:        f.RequiredNumber("seats", signed.MaxQuantity),
 			FromRevision: f.Number("from_revision", 1, request.MaxID),
 			ToRevision:   f.Number("to_revision", 1, request.MaxID),

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -127,12 +126,12 @@ func vendorValuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]
 	return &values
 }
 
-// signProof returns the chain of signed documents from the contract's vendor to content. content is the
-// response to a request, or a document if requestID is empty. The result is empty if there is no such
-// chain.
+// noRequestID asks for the proof of a document, instead of the response to one request.
+const noRequestID = ""
+
+// signProof returns the chain of signed documents from the contract's vendor to content, or "" if there is none.
 func (s *service) signProof(c *call, v *fsm.View, contract, requestID string, content []byte) (string, error) {
-	const onlyForNow = 0
-	return s.signProofUntil(c, v, contract, requestID, content, onlyForNow)
+	return s.signProofUntil(c, v, contract, requestID, content, 0)
 }
 
 // signProofUntil is like signProof, for a proof that must stay valid until untilMs. A binding ends with its revision of
@@ -149,16 +148,9 @@ func (s *service) signProofUntil(
 	return strings.Join(append(chain, document), " "), err
 }
 
-// missingProofProblem returns the problem for a write that succeeded but could not be proven. It reports an
-// unknown outcome instead of a failure, and a retry returns the proof.
 func missingProofProblem(outcome *fsmpb.Outcome, err error) error {
-	return problems.Newf(apiv1.CodeOutcomeUnknown,
-		"The request was applied at index %d, but the node can't provide its proof yet.", outcome.GetIndex()).
-		WithCause(err)
+	return unfinishedf(outcome.GetIndex(), err, "the node can't provide its proof yet")
 }
-
-// A program verifies a borrowed seat offline, from documents that this file signs. If the vendor has tied the contract
-// to this cluster's key (a binding), they include a proof: a chain of signatures that starts at the vendor's key.
 
 // signBorrow adds the signed documents with which a borrowed seat works offline:
 //
@@ -180,63 +172,43 @@ func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Bor
 		borrow.RequireLock()
 		lease.AllLogins = v.LoginsShare(borrow.Pool, borrow.Product)
 	}
-	_, chain := v.BindingAndChain(contract)
-	hasBinding := chain != nil
-	if hasBinding && len(grant.Values) > 0 {
+	if _, chain := v.BindingAndChain(contract); chain != nil && len(grant.Values) > 0 {
 		borrow.RequireGrant()
 	}
 	if lease.Token, err = s.Node.SignBorrow(c.ctx, borrow); err != nil {
 		return err
 	}
 	// Each of the other documents is tied to the token by the token's hash.
+	tokenHash := signed.Sum([]byte(lease.Token))
 	if validity := v.Validity(record); validity != nil && c.acceptsProofVersion2() {
-		validity.SHA256 = signed.Sum([]byte(lease.Token))
+		validity.SHA256 = tokenHash
 		if lease.SignedValidity, err = s.Node.Sign(v, validity.Sign); err != nil {
 			return err
 		}
 	}
 	if lock != nil {
-		if err := s.addSignedLock(v, lock, lease); err != nil {
+		lock.SHA256 = tokenHash
+		document, err := s.Node.Sign(v, lock.Sign)
+		if err != nil {
 			return err
 		}
+		// The lock shares the field of the validity, because released programs would drop a new field when they
+		// store the borrow.
+		lease.SignedValidity = strings.TrimSpace(lease.SignedValidity + " " + document)
 	}
-	const noRequestID = ""
 	lease.Proof, err = s.signProofUntil(c, v, contract, noRequestID, []byte(lease.Token), borrow.Expiry.UnixMilli())
-	if err != nil {
+	if err != nil || lease.Proof == "" || !c.acceptsProofVersion2() {
 		return err
 	}
-	if lease.Proof == "" || !c.acceptsProofVersion2() {
-		return nil
-	}
-	return s.addSignedGrant(v, grant, lease)
-}
-
-// addSignedGrant signs a grant, and appends it to the proof of a borrow.
-func (s *service) addSignedGrant(v *fsm.View, grant *signed.Grant, lease *apiv1.Lease) error {
-	grant.SHA256 = signed.Sum([]byte(lease.Token))
+	grant.SHA256 = tokenHash
 	document, err := s.Node.Sign(v, grant.Sign)
 	lease.Proof += " " + document
 	return err
 }
 
-// addSignedLock signs a lock, and adds it to a borrow that already has its token.
-func (s *service) addSignedLock(v *fsm.View, lock *signed.Lock, lease *apiv1.Lease) error {
-	lock.SHA256 = signed.Sum([]byte(lease.Token))
-	document, err := s.Node.Sign(v, lock.Sign)
-	if err != nil {
-		return err
-	}
-	// The lock shares the field of the validity, because released programs would drop a new field when they
-	// store the borrow.
-	lease.SignedValidity = strings.TrimSpace(lease.SignedValidity + " " + document)
-	return nil
-}
-
-// A proof is a chain of signed documents, with which an application verifies that a response comes from a genuine
-// license server. Later releases have added kinds of documents, so a client says which version of proofs it accepts.
-
 // readProofHeaders reads the request headers about proofs, and about keeping a lease through a network partition.
-// Signed documents always come with a proof, so every route reads the proof version.
+// Later releases have added kinds of documents to proofs, so a client says which version it accepts. Signed documents
+// always come with a proof, so every route reads that version.
 func (c *call) readProofHeaders(routeHasProofs bool) (err error) {
 	c.proofVersion, err = request.ProofVersion(c.Header)
 	if err != nil || !routeHasProofs {

@@ -98,21 +98,13 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 		return nil, err
 	}
 	defer release()
-	return s.awaitTicketChange(ctx, c, hasChanged)
-}
-
-// awaitTicketChange returns the node's view once hasChanged is true for it, waitCtx ends, or the node is draining. The
-// reads use the request's own context, so that they still work after waitCtx has ended.
-func (s *service) awaitTicketChange(
-	waitCtx context.Context, c *call, hasChanged func(*fsm.View) bool,
-) (*fsm.View, error) {
 	changed, unsubscribe := s.stateWaiters.Subscribe(hasChanged)
 	defer unsubscribe()
-	localRead := ReadConsistency{Stale: true, MinIndex: c.consistency.MinIndex}
 	recheck := time.NewTimer(minPositionWait)
 	defer recheck.Stop()
 	for {
-		v, _, err := s.Node.Read(c.ctx, localRead)
+		// The reads use the request's own context, so that they still work after the wait has ended.
+		v, err := s.viewAt(c.ctx, c.consistency.MinIndex)
 		if err != nil || hasChanged(v) {
 			return v, err
 		}
@@ -122,11 +114,10 @@ func (s *service) awaitTicketChange(
 			// and no further signal would come for that move.
 			continue
 		case <-changed:
-		case <-waitCtx.Done():
+		case <-ctx.Done():
 		case <-s.drainStarted:
 		}
-		v, _, err = s.Node.Read(c.ctx, localRead)
-		return v, err
+		return s.viewAt(c.ctx, c.consistency.MinIndex)
 	}
 }
 

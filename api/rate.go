@@ -76,9 +76,8 @@ func (s *service) limitOpenRequest(r *http.Request) error {
 	if ok {
 		return nil
 	}
-	p := s.rateLimitProblem(limits.KindAuthFailureRate, "Address "+address.String(), limiter.Unauthenticated, wait)
-	p.Next = fmt.Sprintf("Try again in %d s, or use another node.", ceilSeconds(wait))
-	return p
+	return s.rateLimitProblem(limits.KindAuthFailureRate, "Address "+address.String(), limiter.Unauthenticated, wait).
+		WithNext(fmt.Sprintf("Try again in %d s, or use another node.", ceilSeconds(wait)))
 }
 
 // AdmitOpenRequest charges a request that another handler serves without a token to the limit for open routes, and
@@ -169,17 +168,16 @@ func (c *call) quotaOwner() string {
 func (s *service) rateLimitProblem(kind, sender string, r Rate, wait time.Duration) *problems.Problem {
 	s.Meter.Refused(kind)
 	what := "requests"
+	next := "Send the same request again in %d s, or use another node. To stay within the limit, renew " +
+		"less often and combine items in bulk requests."
 	if kind == limits.KindAuthFailureRate {
 		what = "requests without a valid token"
+		next = "Try again in %d s with a valid token."
 	}
 	p := problems.Newf(apiv1.CodeRateLimited,
 		"%s has exceeded the rate limit of %d %s per second (in bursts of up to %d) on node %s.",
 		sender, r.PerSecond, what, r.Burst, s.Node.ID())
-	p.Next = fmt.Sprintf("Send the same request again in %d s, or use another node. To stay within the limit, renew "+
-		"less often and combine items in bulk requests.", ceilSeconds(wait))
-	if kind == limits.KindAuthFailureRate {
-		p.Next = fmt.Sprintf("Try again in %d s with a valid token.", ceilSeconds(wait))
-	}
+	p.Next = fmt.Sprintf(next, ceilSeconds(wait))
 	p.RetryAfter = wait
 	return p
 }
@@ -224,8 +222,7 @@ func (s *service) acquireDecodeBudget(c *call, size int) error {
 		return nil
 	}
 	cost := int64(min(size, maxDecodingBytes))
-	err := s.decodeBudget.Acquire(c.ctx, cost)
-	if err != nil {
+	if err := s.decodeBudget.Acquire(c.ctx, cost); err != nil {
 		return problems.Newf(apiv1.CodeOverloaded,
 			"Node %s is already processing %d MiB of large requests, which is the maximum. Nothing was changed.",
 			s.Node.ID(), maxDecodingBytes>>20).

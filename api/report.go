@@ -17,7 +17,6 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/report"
@@ -36,7 +35,7 @@ func (s *service) getReport(c *call) (any, error) {
 	source := s.reportSource(v)
 	if c.principal.Scoped() {
 		if question.Pool != "" && !v.CoversPool(c.principal, question.Pool) {
-			return nil, problems.Forbidden(c.principal, "the object is outside the caller's scope")
+			return nil, c.outOfScope()
 		}
 		source.MaySeePool = poolHistoryFilter(v, c.principal)
 	}
@@ -110,14 +109,14 @@ func (c *call) readReportQuestion() report.Question {
 		AllowedWait: seconds("within"),
 		IdleAfter:   seconds("idle"),
 		Span: core.Span{
-			Pool:    query.Text("pool", signed.CheckName),
-			Product: query.Text("product", signed.CheckName),
+			Pool:    query.Name("pool"),
+			Product: query.Name("product"),
 			From:    query.Time("from", time.Time{}),
 			To:      query.Time("to", time.Time{}),
 		},
 		ShowRealNames: query.Bool("names"),
-		Vendor:        query.Text("vendor", signed.CheckName),
-		Server:        query.Text("server", signed.CheckName),
+		Vendor:        query.Name("vendor"),
+		Server:        query.Name("server"),
 	}
 	// These two validators also store the values that they parse.
 	query.Text("seats", func(field, text string) (err error) {

@@ -33,9 +33,6 @@ func restagedName(sent *fsmpb.StagedList) string {
 // (rule N1). The original can't be edited in place, because the client refers to it by its
 // checksum.
 func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.StagedList) (*fsmpb.StagedList, error) {
-	if uploaded == nil {
-		return nil, nil //nolint:nilnil // a list that stands in the command itself is not staged
-	}
 	isComplete := func(list []*fsmpb.ListedAccount) bool {
 		sum := accounts.AccountListChecksum(list)
 		return bytes.Equal(sum[:], uploaded.Sha256)
@@ -44,20 +41,18 @@ func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.Sta
 	list := v.StagedAccounts(serial, uploaded.Staging)
 	if !isComplete(list) {
 		// Some parts may have gone to other nodes and not be applied here yet.
-		newest, _, err := s.Node.Read(c.ctx, ReadConsistency{Stale: false})
-		if err != nil {
+		var err error
+		if v, err = s.leaderView(c); err != nil {
 			return nil, err
 		}
-		v = newest
-		list = newest.StagedAccounts(serial, uploaded.Staging)
+		list = v.StagedAccounts(serial, uploaded.Staging)
 	}
 	if !isComplete(list) {
 		// Either the upload is faulty, or this is a retry and the list has been used up. The state machine then
 		// responds with the error, or with the outcome of the first attempt.
 		return uploaded, nil
 	}
-	changed := respellListedAccounts(v, serial, list)
-	if !changed {
+	if !respellListedAccounts(v, serial, list) {
 		return uploaded, nil
 	}
 	sum := accounts.AccountListChecksum(list)

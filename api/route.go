@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/connection"
 )
 
 // routeKind says whether a route is a read or a write, which determines its standard parameters. A route
@@ -293,7 +294,7 @@ func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 		requiredRight:   rt.right,
 	}
 	defer func() {
-		if c.holdsRequestSlot { // set by enforceLimitsAndRights
+		if c.holdsRequestSlot { // set by acquireRequestSlot
 			s.customerRequests.Release(c.quotaOwner())
 		}
 	}()
@@ -345,7 +346,9 @@ func (s *service) admitRequest(c *call, rt *route) (err error) {
 	}
 	switch rt.kind {
 	case read:
-		c.consistency = readConsistency(c.query)
+		const linearizable, stale = string(apiv1.ConsistencyLinearizable), string(apiv1.ConsistencyStale)
+		c.consistency.Stale = c.query.OneOf("consistency", linearizable, stale) == stale
+		c.consistency.MinIndex = c.query.Number("min_index", 0, request.MaxID, 0)
 	case write:
 		c.dryRun = c.query.Bool("dry_run")
 		if c.requestID, err = request.IdempotencyKey(c.Header); err != nil {
@@ -358,10 +361,13 @@ func (s *service) admitRequest(c *call, rt *route) (err error) {
 	return s.readRequestBody(c, rt.body)
 }
 
-// admitCaller finds out who the caller is, and whether they may use the route.
+// admitCaller finds out who the caller is, and checks their rate limit, quota of connections and rights.
 func (s *service) admitCaller(c *call, rt *route) (err error) {
-	// A client may say which cluster and members it knows. The response then tells it of changed endpoints.
-	clusterHeader := readClusterHeader(c)
+	// A client may say what it knows, as "CLUSTER-ID/DIGEST-OF-MEMBERS". The response then has any changed endpoints.
+	clusterHeader := ""
+	if values := c.Header[connection.ClusterHeader]; len(values) > 0 { // Header.Get would check the name's spelling
+		clusterHeader = values[0]
+	}
 	if err := s.checkIntendedCluster(clusterHeader); err != nil {
 		return err
 	}
@@ -373,11 +379,6 @@ func (s *service) admitCaller(c *call, rt *route) (err error) {
 	c.exchange.actor = c.actor
 	s.setEndpointHeaders(c, clusterHeader)
 	s.beginSpan(c, rt)
-	return s.enforceLimitsAndRights(c, rt)
-}
-
-// enforceLimitsAndRights checks an authenticated caller's rate limit, quota of connections and rights.
-func (s *service) enforceLimitsAndRights(c *call, rt *route) error {
 	if err := s.chargeRateLimit(c, 1); err != nil {
 		return err
 	}

@@ -44,9 +44,9 @@ func scimHandler(handle func(*scim.Request) (*scim.Response, error)) handlerFunc
 // scimProblem turns package scim's own errors into problems. It returns errors from scimCluster
 // unchanged.
 func scimProblem(err error) error {
-	var scimErr *scim.Error
+	scimErr, ok := errors.AsType[*scim.Error](err)
 	switch {
-	case !errors.As(err, &scimErr):
+	case !ok:
 		return err
 	case scimErr.Refusal != nil:
 		return problems.FromRefusal(scimErr.Refusal)
@@ -60,8 +60,8 @@ func scimProblem(err error) error {
 
 // scimCluster implements scim.Cluster for one request.
 type scimCluster struct {
-	service *service
-	call    *call
+	*service
+	call *call
 }
 
 func (s scimCluster) LookUpArea() (v *fsm.View, instance uint64, area string, err error) {
@@ -71,29 +71,29 @@ func (s scimCluster) LookUpArea() (v *fsm.View, instance uint64, area string, er
 	if err := s.call.checkPathParam("area", request.WithClippedError(signed.CheckName)); err != nil {
 		return nil, 0, "", err
 	}
-	if v, err = s.service.readView(s.call); err != nil {
+	if v, err = s.readView(s.call); err != nil {
 		return nil, 0, "", err
 	}
 	if !v.MayRead(s.call.principal, fsm.ReadTarget{Right: roles.MayReadInstance, Instance: instance}) {
-		return nil, 0, "", problems.Forbidden(s.call.principal, "the object is outside the caller's scope")
+		return nil, 0, "", s.call.outOfScope()
 	}
 	return v, instance, s.call.PathValue("area"), nil
 }
 
 func (s scimCluster) ViewAt(index uint64) (*fsm.View, error) {
-	return s.service.viewAt(s.call.ctx, index)
+	return s.viewAt(s.call.ctx, index)
 }
 
 func (s scimCluster) RunCommand(body *fsmpb.Body) (*fsmpb.Outcome, error) {
-	return s.service.runCommand(s.call, body)
+	return s.runCommand(s.call, body)
 }
 
 func (s scimCluster) RunExtraCommand(requestID string, body *fsmpb.Body) (*fsmpb.Outcome, error) {
-	return s.service.runExtraCommand(s.call, requestID, body)
+	return s.runExtraCommand(s.call, requestID, body)
 }
 
 func (s scimCluster) RunPrerequisite(requestID string, body *fsmpb.Body) error {
-	return s.service.runPrerequisite(s.call, requestID, body)
+	return s.runPrerequisite(s.call, requestID, body)
 }
 
 func (s scimCluster) StoredName(v *fsm.View, instance uint64, typed string) string {
@@ -101,7 +101,7 @@ func (s scimCluster) StoredName(v *fsm.View, instance uint64, typed string) stri
 }
 
 func (s scimCluster) LoginStatus(v *fsm.View, a *accounts.Account) *apiv1.Login {
-	return s.service.loginStatusOf(v, a.Serial, a)
+	return s.loginStatusOf(v, a.Serial, a)
 }
 
-func (s scimCluster) Now() time.Time { return s.service.Node.Wall() }
+func (s scimCluster) Now() time.Time { return s.Node.Wall() }

@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"fmt"
 	"strconv"
 
 	"google.golang.org/protobuf/proto"
@@ -9,7 +10,6 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
-	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -62,8 +62,7 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 	if err != nil {
 		return nil, err
 	}
-	c.responseHeader.Set("Licet-Index", strconv.FormatUint(outcome.Index, 10))
-	c.responseHeader.Set("Licet-Term", strconv.FormatUint(outcome.Term, 10))
+	c.setLogPosition(outcome.Index, outcome.Term)
 	if outcome.Repeated {
 		c.responseHeader.Set("Licet-Repeated", "true")
 	} else if c.seenIndex > outcome.Index && !c.dryRun {
@@ -72,7 +71,9 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 	}
 	if outcome.Refusal != nil {
 		p := problems.FromRefusal(outcome.Refusal)
-		p.Rows = rejectedRows(outcome)
+		for _, row := range outcome.GetImported().GetRejected() {
+			p.Rows = append(p.Rows, apiv1.RejectedRow{Line: row.Line, Code: apiv1.Code(row.Code)})
+		}
 		return nil, p
 	}
 	return outcome, nil
@@ -128,10 +129,7 @@ func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, err
 	s.addOrigin(c, command, body)
 	s.setHomeNode(c, command)
 	c.responseHeader.Set("Idempotency-Key", c.requestID)
-	if err := s.applyIfMatch(c, command, body); err != nil {
-		return nil, err
-	}
-	return command, nil
+	return command, s.applyIfMatch(c, command, body)
 }
 
 // runExtraCommand proposes an additional command for a request, under a separate request id.
@@ -157,7 +155,7 @@ func (s *service) runPrerequisite(c *call, requestID string, body *fsmpb.Body) e
 		return err
 	}
 	if c.dryRunState == nil {
-		v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
+		v, err := s.leaderView(c)
 		if err != nil {
 			return err
 		}
@@ -184,9 +182,7 @@ func (s *service) actorName(c *call) string {
 func (s *service) addSender(c *call, command *fsmpb.Command) {
 	command.ActorName = s.actorName(c)
 	scope := c.principal.Scope
-	unscoped := scope.Customer == "" && scope.Site == ""
-	isAboutSeats := c.requiredRight == roles.MayHaveSeats
-	if unscoped || isAboutSeats {
+	if scope.Customer == "" && scope.Site == "" || c.requiredRight == roles.MayHaveSeats {
 		return
 	}
 	// Without these fields, the state machine takes the caller for an operator. So if this node's own view says
@@ -202,7 +198,7 @@ func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcom
 	if c.dryRun {
 		c.responseHeader.Set("Licet-Dry-Run", "true")
 		if c.dryRunState != nil {
-			return c.dryRunState.View().DryRun(command, s.Node.Wall().UnixMilli())
+			return c.dryRunState.View().DryRun(command, s.nowMs())
 		}
 		return s.Node.DryRun(c.ctx, command)
 	}
@@ -217,6 +213,13 @@ func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcom
 	return outcome, problems.AsUnknownOutcome(err, problems.DefaultAdvice[apiv1.CodeOutcomeUnknown])
 }
 
+// unfinishedf returns the problem for a write that succeeded, but whose response the node can't complete. It reports an
+// unknown outcome instead of a failure, and a retry returns the whole response.
+func unfinishedf(index uint64, cause error, format string, args ...any) error {
+	return problems.Newf(apiv1.CodeOutcomeUnknown,
+		"The request was applied at index %d, but %s.", index, fmt.Sprintf(format, args...)).WithCause(cause)
+}
+
 // readView returns the state at the requested consistency, and sets the headers that describe it. It
 // fails if a query parameter is malformed or the object is outside the caller's scope.
 func (s *service) readView(c *call) (*fsm.View, error) {
@@ -225,8 +228,7 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 	}
 	ctx := c.ctx
 	deadline, _ := ctx.Deadline()
-	timeAllowed := deadline.Sub(c.exchange.startTime)
-	if timeAllowed > s.RequestTimeout {
+	if deadline.Sub(c.exchange.startTime) > s.RequestTimeout {
 		// A stream may run for long, but its first read gets only the normal timeout.
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, s.RequestTimeout)
@@ -246,24 +248,32 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 	return v.ForCustomer(c.customer), c.checkScope(v)
 }
 
-// setViewHeaders puts the view's index and term into the response headers.
-func (c *call) setViewHeaders(v *fsm.View) {
-	c.responseHeader.Set("Licet-Index", strconv.FormatUint(v.Index(), 10))
-	c.responseHeader.Set("Licet-Term", strconv.FormatUint(v.Term(), 10))
+// setLogPosition puts the index and term of an outcome or a view into the response headers.
+func (c *call) setLogPosition(index, term uint64) {
+	c.responseHeader.Set("Licet-Index", strconv.FormatUint(index, 10))
+	c.responseHeader.Set("Licet-Term", strconv.FormatUint(term, 10))
 }
+
+func (c *call) setViewHeaders(v *fsm.View) { c.setLogPosition(v.Index(), v.Term()) }
 
 // localView returns a view without contacting the leader. Use it for data that never changes, such
 // as the cluster id.
 func (s *service) localView(c *call) (*fsm.View, error) {
-	v, _, err := s.Node.Read(c.ctx, ReadConsistency{Stale: true})
-	if err != nil {
-		return nil, err
-	}
-	if v.ClusterID() == "" {
+	v, err := s.viewAt(c.ctx, 0)
+	if err == nil && v.ClusterID() == "" {
 		return nil, problems.NotInitialised()
 	}
-	return v, nil
+	return v, err
 }
+
+// leaderView returns a view that includes every committed write. Unlike readView, it only reads.
+func (s *service) leaderView(c *call) (*fsm.View, error) {
+	v, _, err := s.Node.Read(c.ctx, ReadConsistency{})
+	return v, err
+}
+
+// nowMs returns the node's wall clock in Unix milliseconds.
+func (s *service) nowMs() int64 { return s.Node.Wall().UnixMilli() }
 
 // viewAt returns this node's own state, once the node has applied the log up to index.
 func (s *service) viewAt(ctx context.Context, index uint64) (*fsm.View, error) {
@@ -292,14 +302,5 @@ func (s *service) viewWithChange(c *call, change proto.Message, outcome *fsmpb.O
 		return v
 	}
 	s.addSender(c, command)
-	return v.After(command, body, s.Node.Wall().UnixMilli())
-}
-
-// readConsistency reads consistency and min_index, which all read routes accept.
-func readConsistency(q *request.Query) ReadConsistency {
-	const linearizable, stale = string(apiv1.ConsistencyLinearizable), string(apiv1.ConsistencyStale)
-	return ReadConsistency{
-		Stale:    q.OneOf("consistency", linearizable, stale) == stale,
-		MinIndex: q.Number("min_index", 0, request.MaxID, 0),
-	}
+	return v.After(command, body, s.nowMs())
 }

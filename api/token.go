@@ -20,7 +20,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/names"
@@ -45,8 +44,7 @@ func (s *service) listTokens(c *call) (any, error) {
 }
 
 func (s *service) getToken(c *call, v *fsm.View) (any, error) {
-	id := c.pathNumber("token")
-	token, refusal := v.FindToken(id)
+	token, refusal := v.FindToken(c.pathNumber("token"))
 	// This check comes first, so that a customer can't tell another customer's token from a missing one.
 	belongsToCustomer := token != nil && token.Scope.Customer == c.customer
 	if c.customer != "" && !belongsToCustomer {
@@ -84,16 +82,14 @@ func (s *service) getPrincipal(c *call, v *fsm.View) (any, error) {
 			return nil, err
 		}
 		if stored := v.Token(id); stored != nil {
-			token := s.tokenWithCounts(v, stored)
-			out.Token = &token
+			out.Token = new(s.tokenWithCounts(v, stored))
 		}
 	}
 	return out, nil
 }
 
 func (s *service) revokeToken(c *call) (any, error) {
-	id := c.pathNumber("token")
-	outcome, err := s.submit(c, &fsmpb.RevokeToken{Token: id})
+	outcome, err := s.submit(c, &fsmpb.RevokeToken{Token: c.pathNumber("token")})
 	if err != nil {
 		return nil, err
 	}
@@ -109,9 +105,8 @@ func (s *service) revokeToken(c *call) (any, error) {
 
 // limitToken changes the pools or limits of a client token, without changing its secret.
 func (s *service) limitToken(c *call) (any, error) {
-	id := c.pathNumber("token")
 	command := &fsmpb.LimitToken{
-		Token:      id,
+		Token:      c.pathNumber("token"),
 		MaxLeases:  c.form.NumberOrNil("max_leases", tokens.MaxTokenLimit),
 		MaxTickets: c.form.NumberOrNil("max_tickets", tokens.MaxTokenLimit),
 	}
@@ -163,7 +158,7 @@ func (s *service) convertToken(token *tokens.Token) apiv1.Token {
 		// Only a client token can be changed, so no other token needs a revision for If-Match.
 		out.Revision = token.Revision()
 	}
-	if token.RevokedMs != 0 || token.Expired(s.Node.Wall().UnixMilli()) {
+	if token.RevokedMs != 0 || token.Expired(s.nowMs()) {
 		out.State = apiv1.TokenStateExpired
 	}
 	return out
@@ -175,9 +170,6 @@ func (s *service) tokenWithCounts(v *fsm.View, x *tokens.Token) apiv1.Token {
 	out.Leases, out.Tickets = v.HeldByToken(x.ID)
 	return out
 }
-
-// defaultBootstrapName is the default name of the first token.
-const defaultBootstrapName = "bootstrap"
 
 func (s *service) createToken(c *call) (any, error) {
 	command := readNewToken(c.form)
@@ -206,24 +198,23 @@ func (s *service) createToken(c *call) (any, error) {
 	return token, nil
 }
 
-// readNewToken reads the fields of a new token. The form collects the faults of invalid fields.
 func readNewToken(form *request.Form) *fsmpb.CreateToken {
 	command := &fsmpb.CreateToken{
-		Name:     form.Text("name", signed.CheckName),
+		Name:     form.Name("name"),
 		Role:     form.Text("role", checkRole),
 		ExpiryMs: form.OptionalEndMillis("expires"),
 		Person:   names.Person(form.OptionalText("person", request.CheckPerson)),
 		Scope: &fsmpb.TokenScope{
-			Site:     form.OptionalText("site", signed.CheckName),
+			Site:     form.OptionalName("site"),
 			Instance: form.Number("instance", 1, request.MaxID),
 			Pools:    form.Texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry),
 			User:     form.OptionalText("user", request.CheckPerson),
 			ReadOnly: form.Bool("read_only"),
 			Groups:   form.Texts("groups", roles.MaxRequestGroups, request.CheckGroup),
 			Customer: form.OptionalText("customer", plain.CheckLine),
-			Only:     form.OptionalText("only", signed.CheckName), // limits the role to one task
-			Names:    form.Bool("names"),                          // shows real names in reports
-			Vendor:   form.OptionalText("vendor", signed.CheckName),
+			Only:     form.OptionalName("only"), // limits the role to one task
+			Names:    form.Bool("names"),        // shows real names in reports
+			Vendor:   form.OptionalName("vendor"),
 		},
 	}
 	if len(form.Faults) == 0 && form.Has("groups") && len(command.Scope.Groups) == 0 {
@@ -264,14 +255,11 @@ func (c *call) completeAndCheckTokenScope(command *fsmpb.CreateToken) error {
 
 // bootstrapTokens creates the first operator token.
 func (s *service) bootstrapTokens(c *call) (any, error) {
-	command := &fsmpb.CreateToken{Name: defaultBootstrapName, Role: string(roles.Operator), Bootstrap: true}
-	if c.form.Has("name") {
-		command.Name = c.form.Text("name", signed.CheckName)
-	}
+	name := cmp.Or(c.form.OptionalName("name"), "bootstrap")
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.commitNewToken(c, command, false)
+	return s.commitNewToken(c, &fsmpb.CreateToken{Name: name, Role: string(roles.Operator), Bootstrap: true}, false)
 }
 
 // commitNewToken gives a validated token its secret, and stores the token. Only the caller learns the secret, and the
@@ -352,7 +340,7 @@ type tokenUses struct {
 // recordUse is called on every use of a token. It only takes the lock if the recorded time is out of
 // date.
 func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
-	now := s.Node.Wall().UnixMilli()
+	now := s.nowMs()
 	if now-token.LastUsedMs < tokens.TokenUseIntervalMs {
 		return
 	}
@@ -389,8 +377,7 @@ func (u *tokenUses) flush(s *service) {
 		}
 		slices.Sort(batch)
 		ctx, cancel := context.WithTimeout(context.Background(), s.RequestTimeout)
-		command := &fsmpb.NoteTokenUses{Tokens: batch}
-		err := s.Node.ProposeBody(ctx, bodyOf(command))
+		err := s.Node.ProposeBody(ctx, bodyOf(&fsmpb.NoteTokenUses{Tokens: batch}))
 		cancel()
 		if err != nil {
 			s.Log.Debug("failed to record when tokens were last used", "tokens", len(batch), "error", err)

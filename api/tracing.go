@@ -46,8 +46,14 @@ func (s *service) beginSpan(c *call, rt *route) {
 		attribute.String("url.path", redactedPath(c.Request, rt)),
 		attribute.String("url.scheme", scheme),
 	}
-	if query := redactedQuery(c.URL.Query(), rt); query != "" {
-		attributes = append(attributes, attribute.String("url.query", query))
+	query, traced := c.URL.Query(), url.Values{}
+	for _, name := range rt.params {
+		if query.Has(name) {
+			traced.Set(name, redacted)
+		}
+	}
+	if len(traced) > 0 {
+		attributes = append(attributes, attribute.String("url.query", traced.Encode()))
 	}
 	attributes = append(attributes, serverAttributes(c.Host)...)
 	c.ctx, ex.span = s.Tracer.Start(parent, rt.name,
@@ -81,18 +87,6 @@ func redactedPath(r *http.Request, rt *route) string {
 		}
 	}
 	return strings.Join(parts, "/")
-}
-
-// redactedQuery returns the query for a trace: only the route's own parameters, with their values
-// redacted.
-func redactedQuery(query url.Values, rt *route) string {
-	public := url.Values{}
-	for _, name := range rt.params {
-		if query.Has(name) {
-			public.Set(name, redacted)
-		}
-	}
-	return public.Encode()
 }
 
 // serverAttributes returns the span attributes for the Host header. If the header has no port, the scheme's
@@ -157,18 +151,15 @@ func (s *service) getProfile(c *call) (any, error) {
 		return nil, s.profileBusyProblem()
 	}
 	var text bytes.Buffer
+	var err error
 	if name == cpuProfile {
-		if err := s.profileCPU(c, &text, length); err != nil {
-			return nil, err
-		}
-	} else if err := pprof.Lookup(name).WriteTo(&text, 0); err != nil {
-		return nil, err
+		err = s.profileCPU(c, &text, length)
+	} else {
+		err = pprof.Lookup(name).WriteTo(&text, 0)
 	}
-	return encodedBody{"application/octet-stream", text.Bytes()}, nil
+	return encodedBody{"application/octet-stream", text.Bytes()}, err
 }
 
-// profileBusyProblem returns the problem for a second concurrent profile. A process can take only one at a
-// time.
 func (s *service) profileBusyProblem() *problems.Problem {
 	return problems.Newf(apiv1.CodeOverloaded,
 		"Node %s is already recording a profile, and can record only one at a time.", s.Node.ID()).

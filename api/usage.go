@@ -32,19 +32,16 @@ const (
 )
 
 func (s *service) getUsage(c *call) (any, error) {
-	product := c.query.Text("product", signed.CheckName) // "" means all products
+	product := c.query.Name("product") // "" means all products
 	from, to := s.readHourRange(c.query)
 	v, pool, err := s.lookUpPool(c)
 	if err != nil {
 		return nil, err
 	}
-	if product != "" && !hasOrHadProduct(v, pool, product) {
-		return nil, problems.FromRefusal(&fsmpb.Refusal{Code: string(refusals.ProductNotInPool), Facts: []*fsmpb.Fact{
-			{Name: "pool", Value: &fsmpb.Fact_Text{Text: pool.Name}},
-			{Name: "product", Value: &fsmpb.Fact_Text{Text: product}},
-		}})
+	if product != "" && pool.Product(product) == nil && !slices.Contains(v.ProductsWithUsage(pool.Name), product) {
+		return nil, problems.FromRefusal(refusals.New(refusals.ProductNotInPool, "pool", pool.Name, "product", product))
 	}
-	currentHour := s.Node.Wall().UnixMilli() / hourMs
+	currentHour := s.nowMs() / hourMs
 	out := apiv1.Usage{Pool: pool.Name, Product: product}
 	// The state keeps only recent hours. If the range starts earlier, shorten it, and say so in KeptFrom.
 	keptHours := int64(v.Settings().UsageHours) //nolint:gosec // G115: the setting has a small maximum
@@ -77,20 +74,6 @@ func (s *service) readHourRange(q *request.Query) (from, to int64) {
 	return from, to
 }
 
-// hasOrHadProduct reports whether a product is in a pool, or has recorded usage there.
-func hasOrHadProduct(v *fsm.View, pool seats.PoolStatus, product string) bool {
-	return findPoolProduct(pool, product) != nil || slices.Contains(v.ProductsWithUsage(pool.Name), product)
-}
-
-func findPoolProduct(p seats.PoolStatus, name string) *fsmpb.PoolProduct {
-	for _, x := range p.Products {
-		if x.Name == name {
-			return x
-		}
-	}
-	return nil
-}
-
 // hourlyUsage returns the peak use (HighWater) and the denials for each hour. If product is "", it covers the whole
 // pool.
 func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to int64) []apiv1.UsageHour {
@@ -112,9 +95,11 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 			if name != poolTotalsName {
 				totalAtStart[i] += usedAtStartOfHour(remainingRows, currentUse)
 			}
-			hourHasRow := len(remainingRows) > 0 && remainingRows[0].Hour == from+int64(i)
-			if hourHasRow {
-				addUsageRow(&hours[i], remainingRows[0])
+			if len(remainingRows) > 0 && remainingRows[0].Hour == from+int64(i) {
+				hours[i].HighWater = max(hours[i].HighWater, remainingRows[0].HighWater)
+				for _, denials := range remainingRows[0].Denials {
+					hours[i].Denials[denials.Name] += denials.N
+				}
 				remainingRows = remainingRows[1:]
 			}
 		}
@@ -143,14 +128,7 @@ func pastAndPresentProducts(v *fsm.View, pool seats.PoolStatus) []string {
 	for _, x := range pool.Use.Products {
 		products = append(products, x.Name)
 	}
-	return slices.Compact(slices.Sorted(slices.Values(products)))
-}
-
-func addUsageRow(hour *apiv1.UsageHour, row *seats.Usage) {
-	hour.HighWater = max(hour.HighWater, row.HighWater)
-	for _, denials := range row.Denials {
-		hour.Denials[denials.Name] += denials.N
-	}
+	return convert.SortedSet(products)
 }
 
 func usedNow(pool seats.PoolStatus, product string) uint64 {
@@ -183,9 +161,9 @@ func (s *service) getContractUsage(c *call) (any, error) {
 		Until:        report.Until,
 		SetBack:      report.SetBack,
 		DetailedFrom: report.DetailedFrom,
+		Products:     map[string]apiv1.PeakUsage{},
+		Areas:        map[string]apiv1.PeakUsage{},
 	}
-	out.Products = map[string]apiv1.PeakUsage{}
-	out.Areas = map[string]apiv1.PeakUsage{}
 	for name, used := range report.Products {
 		out.Products[name] = apiv1.PeakUsage{
 			Peak:            used.Peak,
@@ -205,7 +183,7 @@ func (s *service) getContractUsage(c *call) (any, error) {
 	// Document has only each product's peak and overdraft. FullDocument adds the details, if any were recorded.
 	out.Document, err = s.Node.Sign(v, report.Plain().Sign)
 	if err == nil {
-		out.Proof, err = s.signProof(c, v, contract.Key(), "", []byte(out.Document))
+		out.Proof, err = s.signProof(c, v, contract.Key(), noRequestID, []byte(out.Document))
 	}
 	if err == nil && report.DetailedFrom != nil {
 		out.FullDocument, err = s.Node.Sign(v, report.Sign)
@@ -232,16 +210,14 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 		from = since
 	}
 	switch {
-	case v.ClusterID() == "":
-		// This node has no cluster yet. The caller reports that when it reads the state.
-	case !isValid:
-		// The parameter has already been rejected.
+	case v.ClusterID() == "" || !isValid:
+		// readView reports that the node has no cluster yet, or that the parameter was rejected.
 	case !isMetered:
 		c.query.Reject("month",
 			"month: the cluster doesn't record usage yet; "+
 				"it starts a day after all nodes have been upgraded to this version")
 	case !from.Before(until):
-		c.query.Reject("month", "month: no usage was recorded in "+seats.MonthBegins(month).Format("2006-01")+
+		c.query.Reject("month", "month: no usage was recorded in "+seats.MonthBegins(month).Format(monthLayout)+
 			"; the cluster has recorded usage since "+since.Format(time.RFC3339)+", so choose a later month")
 	}
 	return from, until
@@ -269,11 +245,8 @@ func readUsageMonthParameter(c *call, now time.Time) (month int64, isValid bool)
 // reached. That means the cluster was restarted from an older copy of its data, which usage reports disclose
 // in SetBack.
 func (s *service) recordDataSetback(c *call, reached uint64) {
-	v := s.Node.View()
-	previous := v.DataRollback()
-	alreadyRecorded := previous != nil && c.seenIndex <= previous.Seen
-	if c.seenIndex <= reached || alreadyRecorded {
-		return
+	if previous := s.Node.View().DataRollback(); previous != nil && c.seenIndex <= previous.Seen {
+		return // already recorded
 	}
 	body := bodyOf(&fsmpb.NoteSetback{Seen: c.seenIndex, Met: reached})
 	command, err := fsm.NewCommand(c.actor, fmt.Sprintf("setback-%d-%d", c.seenIndex, reached), body)
@@ -303,7 +276,6 @@ type Meter interface {
 	Text() ([]byte, error)
 }
 
-// noopMeter is a Meter that does nothing.
 type noopMeter struct{}
 
 func (noopMeter) Began()                            {}
@@ -322,31 +294,22 @@ func (s *service) getMetrics(*call) (any, error) {
 			WithNext("Use at most two scrapers for this node, each with an interval of at least 5 seconds.")
 	}
 	text, err := s.Meter.Text()
-	if err != nil {
-		return nil, err
-	}
-	return encodedBody{"text/plain; version=0.0.4; charset=utf-8", text}, nil
+	return encodedBody{"text/plain; version=0.0.4; charset=utf-8", text}, err
 }
 
 // This part serves the prices of products, which reports use to calculate costs. A price is stored under the
 // product's key, which is its name with the vendor as a prefix.
 
-func (s *service) listPrices(c *call, v *fsm.View) (any, error) {
-	list := apiv1.PriceList{Prices: []apiv1.Price{}}
-	for _, x := range v.Prices() {
-		list.Prices = append(list.Prices, convert.Price(v, x.Name, x.N))
-	}
-	return list, nil
+func (s *service) listPrices(_ *call, v *fsm.View) (any, error) {
+	toAPI := func(x base.Quantity) apiv1.Price { return convert.Price(v, x.Name, x.N) }
+	return apiv1.PriceList{Prices: convert.List(v.Prices(), toAPI)}, nil
 }
 
 func (s *service) putPrice(c *call) (any, error) {
 	c.form.Require("cents")
 	product := c.PathValue("product")
-	var vendor string
 	cents := c.form.Number("cents", 0, base.MaxPrice)
-	if c.form.Has("vendor") {
-		vendor = c.form.Text("vendor", signed.CheckName)
-	}
+	vendor := c.form.OptionalName("vendor")
 	if err := signed.CheckName("product", product); err != nil {
 		c.form.Rejectf("product", "%v", err)
 	}
@@ -356,21 +319,18 @@ func (s *service) putPrice(c *call) (any, error) {
 	v := s.Node.View()
 	if len(productKeys(v, product)) == 0 {
 		// This node may not have heard of a new contract yet.
-		newest, err := s.readView(c)
-		if err != nil {
+		var err error
+		if v, err = s.readView(c); err != nil {
 			return nil, err
 		}
-		v = newest
 	}
 	key, err := resolveProductKey(v, product, vendor)
 	if err != nil {
 		return nil, err
 	}
 	change := &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: key, N: cents}}}
-	if _, err := s.submit(c, &fsmpb.PutSettings{Settings: change}); err != nil {
-		return nil, err
-	}
-	return convert.Price(v, key, cents), nil
+	_, err = s.submit(c, &fsmpb.PutSettings{Settings: change})
+	return convert.Price(v, key, cents), err
 }
 
 // resolveProductKey returns the key of a vendor's product. vendor may be empty if only one vendor has such a product.
@@ -408,8 +368,7 @@ func productKeys(v *fsm.View, product string) (keys []string) {
 		}
 	}
 	for _, price := range v.Prices() {
-		pricedProduct := contracts.ContractID(price.Name) // removes the vendor prefix
-		if pricedProduct == product {
+		if contracts.ContractID(price.Name) == product { // without the vendor prefix
 			addForVendorOf(price.Name)
 		}
 	}

@@ -31,7 +31,7 @@ func (s *service) listVendors(c *call, v *fsm.View) (any, error) {
 
 // admitVendor adds a vendor with its public keys (rule V1).
 func (s *service) admitVendor(c *call) (any, error) {
-	command := &fsmpb.AdmitVendor{Name: c.form.Text("name", signed.CheckName)}
+	command := &fsmpb.AdmitVendor{Name: c.form.Name("name")}
 	if text := c.form.TextUpTo("keys", maxKeyTextBytes); len(c.form.Faults) == 0 {
 		keys, err := keyfile.Parse([]byte(text))
 		if err != nil {
@@ -46,7 +46,7 @@ func (s *service) admitVendor(c *call) (any, error) {
 
 // renameVendor gives a name to the cluster's unnamed first vendor.
 func (s *service) renameVendor(c *call) (any, error) {
-	command := &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.Text("name", signed.CheckName)}
+	command := &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.Name("name")}
 	return s.runVendorCommand(c, command)
 }
 
@@ -140,9 +140,7 @@ func (s *service) changeVendorKeys(c *call) (any, error) {
 		if changed.Revoked, err = convert.VendorKey(base.VendorKeyFromProto(record)); err != nil {
 			return nil, err
 		}
-		if dropped := pendingRevisionsSignedBy(viewBefore, c.principal, changed.Revoked.ID); dropped != nil {
-			changed.Dropped = &dropped
-		}
+		changed.Dropped = convert.OptionalList(pendingRevisionsSignedBy(viewBefore, c.principal, changed.Revoked.ID))
 	}
 	return changed, nil
 }

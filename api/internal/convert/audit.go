@@ -91,13 +91,7 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 			addPoolItemChanges(row, decision.Outcome, entry.WallMs)
 		}
 		row.SeatsOmitted += decision.Outcome.SeatChangesOmitted
-		for _, change := range seats.SeatChanges(decision.Outcome) {
-			row.Seats = append(row.Seats, auditSeatOf(change))
-		}
-		checkout := seats.AskOf(decision.Body, decision.Outcome) // nil if the command requested no seats
-		if checkout != nil && decision.Outcome.Refusal != nil {
-			row.Seats = append(row.Seats, deniedSeat(decision, checkout))
-		}
+		row.Seats = append(row.Seats, recordedSeats(decision)...)
 	}
 	return nil
 }
@@ -124,18 +118,30 @@ func addChanges(row *apiv1.AuditRow, prefix string, outcome *fsmpb.Outcome) {
 	}
 }
 
-// deniedSeat describes a denied checkout as a seat event.
-func deniedSeat(decision subject.Decision, checkout *fsmpb.Checkout) apiv1.AuditSeat {
+// recordedSeats converts the seat changes of a decision, and its denial if it is a denied request for seats.
+func recordedSeats(decision subject.Decision) (list []apiv1.AuditSeat) {
+	for _, change := range seats.SeatChanges(decision.Outcome) {
+		list = append(list, auditSeatOf(change))
+	}
+	checkout := seats.AskOf(decision.Body, decision.Outcome) // nil if the command requested no seats
+	if checkout == nil || decision.Outcome.Refusal == nil {
+		return list
+	}
+	denied := requestedSeat("refused", checkout)
+	denied.Cause = decision.Outcome.Refusal.Code
+	denied.Ticket = decision.Body.GetClaimOffer().GetTicket()
+	denied.CostCentre = checkout.CostCentre
+	return append(list, denied)
+}
+
+func requestedSeat(event string, checkout *fsmpb.Checkout) apiv1.AuditSeat {
 	return apiv1.AuditSeat{
-		Event:      "refused",
-		Cause:      decision.Outcome.Refusal.Code,
-		Ticket:     decision.Body.GetClaimOffer().GetTicket(),
-		Pool:       checkout.Pool,
-		Product:    checkout.Product,
-		User:       checkout.User,
-		Client:     checkout.Client,
-		Project:    checkout.Project,
-		CostCentre: checkout.CostCentre,
+		Event:   event,
+		Pool:    checkout.Pool,
+		Product: checkout.Product,
+		User:    checkout.User,
+		Client:  checkout.Client,
+		Project: checkout.Project,
 	}
 }
 
@@ -165,29 +171,17 @@ func auditSeatOf(change *fsmpb.SeatChange) apiv1.AuditSeat {
 }
 
 // AuditSeats returns what a decision did to seats.
-func AuditSeats(decision subject.Decision) (list []apiv1.AuditSeat) {
-	for _, c := range seats.SeatChanges(decision.Outcome) {
-		list = append(list, auditSeatOf(c))
-	}
+func AuditSeats(decision subject.Decision) []apiv1.AuditSeat {
+	list := recordedSeats(decision)
 	checkout := seats.AskOf(decision.Body, decision.Outcome)
-	isGrantedCheckout := decision.Body.GetCheckout() != nil && decision.Outcome.GetLease() != nil
-	switch {
-	case checkout == nil: // the command requested no seats
-	case decision.Outcome.Refusal != nil:
-		list = append(list, deniedSeat(decision, checkout))
-	case isGrantedCheckout && len(list) == 0:
-		// Older versions recorded no seat changes, so derive the event from the granted checkout.
-		list = append(list, apiv1.AuditSeat{
-			Event:   "lease_began",
-			Lease:   decision.Outcome.GetLease().GetLease().GetId(),
-			Pool:    checkout.Pool,
-			Product: checkout.Product,
-			User:    checkout.User,
-			Client:  checkout.Client,
-			Project: checkout.Project,
-		})
+	isGrantedCheckout := checkout != nil && decision.Body.GetCheckout() != nil && decision.Outcome.GetLease() != nil
+	if len(list) > 0 || !isGrantedCheckout {
+		return list
 	}
-	return list
+	// Older versions recorded no seat changes, so derive the event from the granted checkout.
+	granted := requestedSeat("lease_began", checkout)
+	granted.Lease = decision.Outcome.GetLease().GetLease().GetId()
+	return []apiv1.AuditSeat{granted}
 }
 
 const eventGranted = "checkout_granted"

@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// Contract converts a contract for the API. If withDocument is set, it includes the signed document.
-func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) apiv1.Contract {
+// Contract converts a contract for a list, without its signed document.
+func Contract(v *fsm.View, contract accounts.ContractStatus) apiv1.Contract {
 	doc := contract.Doc
 	out := apiv1.Contract{
 		ID:               contract.Key(),
@@ -62,10 +62,14 @@ func Contract(v *fsm.View, contract accounts.ContractStatus, withDocument bool) 
 		out.Products[p.Name] = contractProductOf(doc, p)
 		out.OverAllocated = out.OverAllocated || p.Overpromised > 0
 	}
-	if withDocument {
-		out.Document = contract.Document
-		out.SeparateFrom = v.UnintentionallySeparateFrom(out.ID)
-	}
+	return out
+}
+
+// ContractWithDocument is like Contract, and adds the signed document.
+func ContractWithDocument(v *fsm.View, contract accounts.ContractStatus) apiv1.Contract {
+	out := Contract(v, contract)
+	out.Document = contract.Document
+	out.SeparateFrom = v.UnintentionallySeparateFrom(out.ID)
 	return out
 }
 

@@ -281,6 +281,12 @@ func (f *Form) OptionalText(name string, check Check) string {
 	return f.Text(name, check)
 }
 
+// Name reads the required name of a pool, a product or a similar object.
+func (f *Form) Name(field string) string { return f.Text(field, signed.CheckName) }
+
+// OptionalName is like Name, but returns "" if the field is absent.
+func (f *Form) OptionalName(field string) string { return f.OptionalText(field, signed.CheckName) }
+
 // Bool reads an optional boolean.
 func (f *Form) Bool(name string) bool {
 	value, ok := f.Value(name)

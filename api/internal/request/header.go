@@ -15,6 +15,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 )
 
@@ -320,6 +321,9 @@ func (q *Query) RequiredText(name string, check Check) string {
 	}
 	return q.Text(name, check)
 }
+
+// Name reads the name of a pool, a product or a similar object. It returns "" if the parameter is absent.
+func (q *Query) Name(parameter string) string { return q.Text(parameter, signed.CheckName) }
 
 // Time reads an RFC 3339 time. It returns fallback if the parameter is absent, or if it is "to", the end of a period,
 // and has the value neverText, which the command line sends for 9999-12-31.

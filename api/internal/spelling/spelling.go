@@ -346,9 +346,7 @@ func (s speller) rewriteCommand(body *fsmpb.Body) {
 	case *fsmpb.Body_ResizeInstance:
 		rewriteAllocation(k.ResizeInstance.Allocation, s.areaSpeller("", k.ResizeInstance.Serial))
 	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools:
-		for _, put := range request.PutPoolCommands(body) {
-			s.rewritePool(put.Pool)
-		}
+		s.rewritePools(request.PutPoolCommands(body))
 	case *fsmpb.Body_ChangeGroup:
 		s.rewriteMembers(k.ChangeGroup.Add)
 		s.rewriteMembers(k.ChangeGroup.Remove)
@@ -418,22 +416,24 @@ func rewriteAllocation(list []*fsmpb.Quantity, spellArea func(name string) strin
 	}
 }
 
-// rewritePool rewrites the names in a pool's access rules, reservations and limits.
-func (s speller) rewritePool(p *fsmpb.Pool) {
-	s.rewriteRestriction(p.GetRestriction())
-	for _, product := range p.GetProducts() {
-		s.rewriteRestriction(product.Restriction)
-		s.rewriteRestriction(product.BorrowRestriction)
-		for _, r := range product.Reservations {
-			s.rewritePeople(r.Users, r.Domains)
-			spellGroups(r.Groups)
-			spellHosts(r.Machines)
+// rewritePools rewrites the names in the pools' access rules, reservations and limits.
+func (s speller) rewritePools(puts []*fsmpb.PutPool) {
+	for _, put := range puts {
+		s.rewriteRestriction(put.Pool.GetRestriction())
+		for _, product := range put.Pool.GetProducts() {
+			s.rewriteRestriction(product.Restriction)
+			s.rewriteRestriction(product.BorrowRestriction)
+			for _, r := range product.Reservations {
+				s.rewritePeople(r.Users, r.Domains)
+				spellGroups(r.Groups)
+				spellHosts(r.Machines)
+			}
 		}
-	}
-	for _, limit := range p.GetLimits() {
-		s.rewritePeople(limit.Users, limit.Domains)
-		spellGroups(limit.Groups)
-		spellHosts(limit.Machines)
+		for _, limit := range put.Pool.GetLimits() {
+			s.rewritePeople(limit.Users, limit.Domains)
+			spellGroups(limit.Groups)
+			spellHosts(limit.Machines)
+		}
 	}
 }
 
