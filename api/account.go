@@ -149,7 +149,6 @@ func (s *service) deleteAccount(c *call) (any, error) {
 	return s.runAccountCommand(c, &fsmpb.DeleteAccount{Serial: c.pathNumber("serial"), Name: c.PathValue("account")})
 }
 
-// runAccountCommand runs a command about one account, and returns the account with its area's totals.
 func (s *service) runAccountCommand(c *call, command proto.Message) (apiv1.AccountChanged, error) {
 	outcome, err := s.submit(c, command)
 	if err != nil {
@@ -251,8 +250,7 @@ func (s *service) readInstanceAreaNames(c *call, serial uint64) (areas []string,
 	return areas, nil
 }
 
-// readAccounts parses an account list, and reports which columns it used. Its error lists the
-// invalid rows.
+// readAccounts parses an account list, and reports which columns it used. Its error lists the invalid rows.
 func readAccounts(file []byte, options accountlist.Options) ([]*fsmpb.ListedAccount, apiv1.Imported, error) {
 	parsed, err := accountlist.Read(file, options)
 	if err != nil {
@@ -311,7 +309,6 @@ func (s *service) exportAccounts(c *call, v *fsm.View) (any, error) {
 	return c.withETag(v.AccountsRevision(serial), streamedBody{"text/csv; charset=utf-8", write}), nil
 }
 
-// writeAccounts writes all accounts of an instance as CSV, with a header line.
 func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {
 	out := bufio.NewWriter(w) // Flush returns any write error
 	_, _ = out.WriteString(text.FormatCSVRow(accountlist.Columns) + "\r\n")
@@ -347,7 +344,6 @@ func readDormantDays(f *request.Form) uint32 {
 	return uint32(f.RequiredNumber("days", accounts.MaxDormantDays)) //nolint:gosec // G115: at most MaxDormantDays
 }
 
-// runDormancyCommand runs a command, and responds with the accounts that it found dormant.
 func (s *service) runDormancyCommand(c *call, command proto.Message) (any, error) {
 	outcome, err := s.submit(c, command)
 	if err != nil {

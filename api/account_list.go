@@ -74,7 +74,6 @@ func (s *service) syncStaged(c *call) (any, error) {
 	return s.runSync(c, &fsmpb.SyncAccounts{Serial: c.pathNumber("serial"), Staged: readStagedList(c.form)})
 }
 
-// runSync adds the query's options to a sync, runs it, and responds with the result for each account.
 func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (any, error) {
 	command.BlockMissing = c.query.Uint32("block_missing", signed.MaxQuantity)
 	if areas := c.query.Text("areas", request.CheckAreas); areas != "" {
@@ -150,7 +149,6 @@ func (s *service) dropUsedLists(c *call, serial uint64, uploaded *fsmpb.StagedLi
 	s.dropStagedLists(c, serial, restagedName(uploaded), uploaded.Staging)
 }
 
-// readStagedList reads the name, number of parts and checksum of a staged list.
 func readStagedList(f *request.Form) *fsmpb.StagedList {
 	staged := &fsmpb.StagedList{Staging: f.Name("staging")}
 	f.Require("parts")

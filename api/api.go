@@ -1,9 +1,8 @@
 // Package api serves licet's HTTP API, which openapi.yaml describes.
 //
-// Every request takes the same path. It gets a request id, passes the rate limits, and is matched
-// against the table of routes. The route says which right, parameters and body the request needs.
-// The package authenticates the caller, checks all of these, and passes the result to the route's
-// handler as a call.
+// Every request takes the same path. It gets a request id, passes the rate limits, and is matched against the table of
+// routes. The route says which right, parameters and body the request needs. The package authenticates the caller,
+// checks all of these, and passes the result to the route's handler as a call.
 //
 // A handler has the name of its operation in api/spec, which says what it does. A read handler converts an immutable
 // view of the state to the types of package apiv1. A write handler builds a command, proposes it through the [Node],
@@ -140,10 +139,9 @@ type Handler struct {
 	service *service
 }
 
-// Drain prepares the handler for shutdown and returns at once. Running requests finish, and
-// requests that wait for a ticket are answered immediately. New requests are refused with
-// shutting_down, so that clients move to another node. Only routes about the node itself, such as
-// status and metrics, keep working.
+// Drain prepares the handler for shutdown and returns at once. Running requests finish, and requests that wait for a
+// ticket are answered immediately. New requests are refused with shutting_down, so that clients move to another node.
+// Only routes about the node itself, such as status and metrics, keep working.
 func (h *Handler) Drain() { h.service.drainOnce.Do(func() { close(h.service.drainStarted) }) }
 
 // SetMaxBody changes Options.MaxBody for new requests. n must be positive.

@@ -168,8 +168,7 @@ func readAuditFilter(q *request.Query) auditFilter {
 	}
 }
 
-// subjectFilter selects audit entries by the pool, user or lease that they affect. An empty field matches
-// every entry.
+// subjectFilter selects audit entries by the pool, user or lease that they affect. An empty field matches every entry.
 type subjectFilter struct {
 	pool, user      string
 	lease           uint64
@@ -193,9 +192,8 @@ func (f subjectFilter) matchesReference(ref subject.Reference) bool {
 		(f.lease == 0 || ref.Lease == f.lease)
 }
 
-// dropOtherSeats removes the seats that don't match the filter from an entry of the response, because one expiry
-// can end a thousand leases. If no seat matches, another part of the entry has matched the filter, and all seats
-// stay.
+// dropOtherSeats removes the seats that don't match the filter from an entry of the response, because one expiry can
+// end a thousand leases. If no seat matches, another part of the entry has matched the filter, and all seats stay.
 func (f subjectFilter) dropOtherSeats(row *apiv1.AuditRow) {
 	matches := func(x apiv1.AuditSeat) bool {
 		return f.matchesReference(subject.Reference{Pool: x.Pool, User: x.User, Lease: x.Lease})
@@ -318,7 +316,6 @@ func (s *auditScan) isFull() bool {
 	return len(s.entries) >= s.pageSize || s.pageBytes >= maxPageBytes
 }
 
-// buildResponse converts the collected entries to a page. chain is the hash of the trail up to its newest entry.
 func (s *auditScan) buildResponse(chain string) (any, error) {
 	page := apiv1.AuditList{
 		Rows:          make([]apiv1.AuditRow, 0, len(s.entries)),
@@ -368,7 +365,6 @@ func (s *auditScan) buildResponse(chain string) (any, error) {
 //	compacted block  up to 256 stored entries          part.ReadEntries, from that block alone
 //	ordinary part    1..1000, 1001..2000, and so on    s.readEntries, from the state or any file
 
-// scanForward scans from the given entry towards the newest.
 func (s *auditScan) scanForward(after uint64) error {
 	s.coveredFrom, s.coveredTo = after+1, after
 	for s.coveredTo < s.newestSeq && s.shouldContinue() {

@@ -87,8 +87,7 @@ func (s *service) authenticate(c *call) (roles.Principal, error) {
 	return principal, nil
 }
 
-// identifyCaller identifies the caller by the bearer token, or by the client certificate if there is no
-// token.
+// identifyCaller identifies the caller by the bearer token, or by the client certificate if there is no token.
 func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 	presented := c.Header["Authorization"]
 	if len(presented) == 0 {
@@ -217,8 +216,7 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 // take as long as a wrong secret.
 var unknownTokenHash [sha256.Size]byte
 
-// verifyCertificate authenticates a request without a token by its client certificate, which must carry
-// a role.
+// verifyCertificate authenticates a request without a token by its client certificate, which must carry a role.
 func (s *service) verifyCertificate(r *http.Request) (roles.Principal, error) {
 	leaf := clientCertificate(r)
 	if leaf == nil || s.VerifyCertificate == nil {
@@ -337,7 +335,6 @@ func (c *call) scopeTargetInPath(rt *route) *fsm.ReadTarget {
 	return &target
 }
 
-// checkScope checks that the object named in the path is within the caller's scope.
 func (c *call) checkScope(v *fsm.View) error {
 	if c.scopeTarget == nil || v.MayRead(c.principal, *c.scopeTarget) {
 		return nil
@@ -460,9 +457,8 @@ func (s *service) recordAccess(c *call, kind, object string) {
 	}
 }
 
-// proposeAccessEntry proposes the audit entry for a read. Exports come in many pages, so an actor's
-// identical reads share one entry per minute. Each backup and each search for a person gets its own
-// entry.
+// proposeAccessEntry proposes the audit entry for a read. Exports come in many pages, so an actor's identical reads
+// share one entry per minute. Each backup and each search for a person gets its own entry.
 func (s *service) proposeAccessEntry(c *call, kind, object string) error {
 	// The cluster applies each request id only once, so reads with the same id share an entry.
 	minute := s.Node.Wall().Unix() / 60

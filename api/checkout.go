@@ -30,8 +30,7 @@ import (
 
 const maxGroups = 64 // in a checkout
 
-// readCheckout reads a checkout from the body. It leaves Holder empty, because the server derives the
-// handle.
+// readCheckout reads a checkout from the body. It leaves Holder empty, because the server derives the handle.
 func readCheckout(f *request.Form) *fsmpb.Checkout {
 	return &fsmpb.Checkout{
 		Pool:        f.OptionalName("pool"),
@@ -58,7 +57,6 @@ func readCheckout(f *request.Form) *fsmpb.Checkout {
 	}
 }
 
-// readReplacedLease reads the lease that a checkout replaces, or returns nil if there is none.
 func readReplacedLease(f *request.Form) (replaced *fsmpb.Replaced) {
 	f.Object("replaces", func(inner *request.Form) {
 		replaced = &fsmpb.Replaced{Lease: inner.RequiredNumber("lease", request.MaxID)}
@@ -147,7 +145,6 @@ func (s *service) addResourceValues(c *call, index uint64, lease *apiv1.Lease) e
 	return nil
 }
 
-// setCheckoutStatus sets the status and the Location header for a new lease or ticket.
 func (c *call) setCheckoutStatus(result apiv1.CheckoutDone) {
 	if result.Lease != nil {
 		c.created("/v1/leases/" + strconv.FormatUint(result.Lease.ID, 10))
@@ -157,8 +154,7 @@ func (c *call) setCheckoutStatus(result apiv1.CheckoutDone) {
 	}
 }
 
-// clusterIDForBorrows returns the cluster id that borrow tokens need, or "" if none of the checkouts
-// is a borrow.
+// clusterIDForBorrows returns the cluster id that borrow tokens need, or "" if none of the checkouts is a borrow.
 func (s *service) clusterIDForBorrows(c *call, checkouts ...*fsmpb.Checkout) (string, error) {
 	for _, checkout := range checkouts {
 		if checkout.GetBorrowDays() > 0 {

@@ -177,7 +177,6 @@ func (s *service) getReadiness(*call) (any, error) {
 		"The node is not ready. Search its log for this request id to see why.").WithCause(err)
 }
 
-// getDocument returns the OpenAPI document of this API.
 func (s *service) getDocument(*call) (any, error) {
 	return encodedBody{"application/yaml", OpenAPI}, nil
 }
@@ -218,9 +217,8 @@ type Node interface {
 	DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error)
 	// Read returns a view and, for a stale read, the age of its data.
 	Read(ctx context.Context, r ReadConsistency) (*fsm.View, time.Duration, error)
-	// Trail returns up to limit audit entries that follow entry number after. It reads them from the
-	// view, or from the node's files if the view no longer holds them. It skips entries that this node
-	// doesn't have.
+	// Trail returns up to limit audit entries that follow entry number after. It reads them from the view, or from the
+	// node's files if the view no longer holds them. It skips entries that this node doesn't have.
 	Trail(ctx context.Context, v *fsm.View, after uint64, limit int) ([]*trail.Write, error)
 	// History waits until the audit files hold all entries of a view, and returns their directory.
 	History(ctx context.Context, v *fsm.View) (string, error)
@@ -261,8 +259,7 @@ type Node interface {
 	GossipKeys(ctx context.Context) (apiv1.GossipKeyList, error)
 	// RotateGossipKey switches all members to a new gossip key. It is safe to repeat.
 	RotateGossipKey(ctx context.Context, who roles.Principal) (apiv1.GossipKeyRotation, error)
-	// SigningKeys lists the cluster's signing keys, and which members hold the current private key,
-	// sorted by id.
+	// SigningKeys lists the cluster's signing keys, and which members hold the current private key, sorted by id.
 	SigningKeys(ctx context.Context) (apiv1.SigningKeyList, error)
 	// RotateSigningKey switches the cluster to a new signing key. The leader checks the principal's
 	// rights. It is safe to repeat.

@@ -118,7 +118,6 @@ func (s *service) putContract(c *call) (any, error) {
 	return out, nil
 }
 
-// importedContractStatus combines an accepted contract with the result of its import.
 func (s *service) importedContractStatus(
 	v *fsm.View, accepted *contracts.Contract, result *fsmpb.ContractStatus,
 ) accounts.ContractStatus {
@@ -201,7 +200,6 @@ func (s *service) resolveContractInURL(c *call, rt *route) error {
 	return nil
 }
 
-// resolveContractsInCommand replaces the contracts' names in a command with their keys.
 func (s *service) resolveContractsInCommand(c *call, body *fsmpb.Body) (err error) {
 	switch k := body.Kind.(type) {
 	case *fsmpb.Body_CreateInstance:
@@ -449,7 +447,6 @@ func (s *service) removeShare(c *call) (any, error) {
 	return s.runSiteQuotaCommand(c, &fsmpb.PutShare{Share: new(fsmpb.ShareRecord), Remove: true})
 }
 
-// runSiteQuotaCommand sets or removes the quota of the contract and site in the path.
 func (s *service) runSiteQuotaCommand(c *call, command *fsmpb.PutShare) (any, error) {
 	command.Share.Contract = c.PathValue("id")
 	command.Share.Site = c.PathValue("site")

@@ -79,7 +79,6 @@ func (s *service) selectCustomerFromPath(c *call) error {
 	return c.selectCustomer(s.customerID(c, c.PathValue("customer")))
 }
 
-// lookUpCustomer returns a view of the state, and the customer that the path names.
 func (s *service) lookUpCustomer(c *call) (*fsm.View, *contracts.Customer, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, nil, err
@@ -141,7 +140,6 @@ func (s *service) resumeCustomer(c *call) (any, error) {
 	return s.changeCustomer(c, command)
 }
 
-// changeCustomer runs a command about the customer in the path, and responds with the changed customer.
 func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err
@@ -206,7 +204,6 @@ func (s *service) listCustomers(c *call) (any, error) {
 	return page, nil
 }
 
-// passesCustomerFilter reports whether a customer with this next renewal passes the filter `only`.
 func passesCustomerFilter(only string, v *fsm.View, customer *contracts.Customer, renewal fsm.Renewal) bool {
 	trial := renewal.Contract.Doc.TrialDays > 0
 	switch only {
@@ -222,7 +219,6 @@ func passesCustomerFilter(only string, v *fsm.View, customer *contracts.Customer
 	return true
 }
 
-// convertCustomer converts a customer for the API, and adds its next renewal and its statistics.
 func (s *service) convertCustomer(v *fsm.View, customer *contracts.Customer) apiv1.Customer {
 	out := apiv1.Customer{
 		ID:                  customer.Customer,
@@ -402,7 +398,6 @@ func (r *removal) stepID(step ...any) string {
 	return hashRequestID(fmt.Sprintln(r.call.requestID, step))
 }
 
-// addRemainder tells the caller about something that the removal can't delete.
 func (r *removal) addRemainder(kind, what, why string) {
 	r.result.Remains = append(r.result.Remains, apiv1.CustomerRemainder{Kind: kind, What: what, Why: why})
 }
@@ -490,7 +485,6 @@ func (r *removal) reportBorrows() {
 	}
 }
 
-// reportKeptRecords tells the caller that the contracts and the history stay.
 func (r *removal) reportKeptRecords() {
 	nameForCaller := r.plannedState.ContractNames(r.call.principal)
 	allContracts := r.initialState.Contracts("", math.MaxInt)

@@ -111,7 +111,6 @@ func (s *service) addCustomer(c *call) (any, error) {
 	return o.buildResponse()
 }
 
-// newCustomerOrder reads an order from the request, and gives it an empty plan.
 func (s *service) newCustomerOrder(c *call) (*order, error) {
 	form := c.form
 	o := &order{
@@ -327,7 +326,6 @@ func (o *order) pools() []seats.PoolStatus {
 	return o.plannedState.Pools(o.contract.Key(), "", math.MaxInt)
 }
 
-// checkPoolOptions checks that the requested size and expiry of the pool suit the contract.
 func (o *order) checkPoolOptions() error {
 	const sizeAdvice = "Leave out the size. You can change a pool afterwards with `licet pool update`."
 	products := pooling.Products(o.contract.Doc)
@@ -370,7 +368,6 @@ func withoutAccessRules(status seats.PoolStatus) seats.PoolStatus {
 	return status
 }
 
-// buildResponse describes the customer's pools and tokens after the order.
 func (o *order) buildResponse() (_ any, err error) {
 	record := o.customerRecord()
 	out := apiv1.CustomerSetup{
@@ -452,7 +449,6 @@ func (o *order) createTokens() error {
 	return o.ensureToken(desktops)
 }
 
-// tokenCommands returns the commands that create the administrator's token and the desktops' token.
 func (o *order) tokenCommands() (administrator, desktops *fsmpb.CreateToken) {
 	// A token must not outlive the token that created it (rule R1).
 	expiryMs := o.call.principal.ExpiryMs

@@ -19,7 +19,6 @@ import (
 // poolSetupNote distinguishes a pool that such an order has yet to activate from one that somebody has deactivated.
 const poolSetupNote = "This pool is being set up. If this note stays, add the customer again."
 
-// loadInSteps loads the contract, and defines its pools.
 func (o *order) loadInSteps() error {
 	pools, err := o.simulateOrderedPools()
 	if err != nil {
@@ -106,7 +105,6 @@ func (o *order) putPool(requestID string, command *fsmpb.PutPool) error {
 	return o.addStep(requestID, command)
 }
 
-// changePool adds a step that replaces a pool, unless nothing would change.
 func (o *order) changePool(step string, current *seats.Pool, wanted *fsmpb.Pool) error {
 	if proto.Equal(wanted, current.Pool) {
 		return nil

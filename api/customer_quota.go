@@ -98,7 +98,6 @@ func (s *service) proposeWithinQuota(c *call, command *fsmpb.Command, body *fsmp
 	return outcome, err
 }
 
-// outcomeHasRefusal reports whether a command, or any item of a bulk command, was refused.
 func outcomeHasRefusal(outcome *fsmpb.Outcome) bool {
 	isRefused := func(x *fsmpb.Outcome) bool { return x.GetRefusal() != nil }
 	return isRefused(outcome) || slices.ContainsFunc(outcome.GetBulk().GetOutcomes(), isRefused)
@@ -122,7 +121,6 @@ func classifyWrite(body *fsmpb.Body) (isRenewal, isCheckIn bool) {
 	return renewals == len(items), checkIns == len(items)
 }
 
-// quotaExceededProblem counts a write that exceeds the customer's quota, and returns its problem.
 func (s *service) quotaExceededProblem(
 	c *call, what string, daily float64, burst int, wait time.Duration,
 ) *problems.Problem {

@@ -29,7 +29,6 @@ type eventFilter struct {
 	ticket     uint64
 }
 
-// needsOwners reports whether the filter needs to know the pool or user of leases and tickets.
 func (f *eventFilter) needsOwners() bool { return f.pool != "" || f.user != "" }
 
 // matches reports whether an entry passes the filter. It also adds the entry's leases and tickets to seen.
@@ -63,16 +62,14 @@ func (f *eventFilter) matchesReference(ref subject.Reference) bool {
 
 func hasSeatID(ref subject.Reference) bool { return ref.Lease != 0 || ref.Ticket != 0 }
 
-// maxRememberedSeats limits how many leases and tickets a stream remembers while it catches up with the
-// state.
+// maxRememberedSeats limits how many leases and tickets a stream remembers while it catches up with the state.
 const maxRememberedSeats = 10_000
 
 // seatID identifies either a lease or a ticket.
 type seatID struct{ lease, ticket uint64 }
 
-// seatOwners maps a lease or ticket id to its pool and user, for audit entries that carry only the id. It
-// consults the entries seen so far, and the views from before and after those entries. A resumed stream
-// has no view from before.
+// seatOwners maps a lease or ticket id to its pool and user, for audit entries that carry only the id. It consults the
+// entries seen so far, and the views from before and after those entries. A resumed stream has no view from before.
 type seatOwners struct {
 	viewBeforeBatch, viewAfterBatch *fsm.View
 	remembered                      map[seatID]subject.Reference
@@ -149,8 +146,7 @@ type eventStream struct {
 	lastHeartbeat, caughtUpAt time.Time
 }
 
-// followEvents starts an event stream. It does all checks first, while it can still respond with an
-// error.
+// followEvents starts an event stream. It does all checks first, while it can still respond with an error.
 func (s *service) followEvents(c *call) (any, error) {
 	stream := &eventStream{service: s, call: c}
 	after, resumes := stream.parseRequest()
@@ -180,7 +176,6 @@ func (s *service) followEvents(c *call) (any, error) {
 	}}, nil
 }
 
-// parseRequest parses the request's filter and the entry to resume after.
 func (e *eventStream) parseRequest() (after uint64, resumes bool) {
 	query := e.call.query
 	e.filter = eventFilter{
@@ -302,7 +297,6 @@ func (e *eventStream) rememberView(v *fsm.View) {
 	}
 }
 
-// sendEvent sends an entry as an event if it passes the filter.
 func (e *eventStream) sendEvent(w io.Writer, entry *trail.Write, v *fsm.View) error {
 	matches, err := e.filter.matches(entry, &e.owners)
 	if err != nil || !matches {
@@ -319,7 +313,6 @@ func (e *eventStream) sendEvent(w io.Writer, entry *trail.Write, v *fsm.View) er
 	return e.printf(w, "id: %d\nevent: %s\ndata: %s\n", entry.Seq, event.Event, text)
 }
 
-// printf writes to the stream with a deadline of eventWriteTimeout.
 func (e *eventStream) printf(w io.Writer, format string, args ...any) error {
 	if err := e.call.extendWriteDeadline(eventWriteTimeout); err != nil {
 		return err

@@ -91,7 +91,6 @@ func (s *service) withObservability(next http.Handler) http.Handler {
 	})
 }
 
-// finishExchange records a completed request in the trace, the metrics and the debug log.
 func (s *service) finishExchange(ex *exchange, r *http.Request) {
 	ex.endSpan()
 	s.Meter.Served(ex.routeName, ex.status, time.Since(ex.startTime))
@@ -121,7 +120,6 @@ func (s *service) recoverPanic(ex *exchange, r *http.Request) {
 	s.writeProblem(ex, r, problems.Internal())
 }
 
-// writeResponse writes a successful response.
 func (s *service) writeResponse(w *exchange, r *http.Request, status int, body any) {
 	switch body := body.(type) {
 	case nil:
@@ -282,8 +280,7 @@ func buildPage[T, Row any, K comparable](
 	return rows, next
 }
 
-// fetchMatching reads page after page until it has limit+1 rows that the caller may see, or the rows run
-// out.
+// fetchMatching reads page after page until it has limit+1 rows that the caller may see, or the rows run out.
 func fetchMatching[K, T any](
 	after K, limit int, fetchPage func(after K, n int) []T, key func(T) K, matches func(T) bool,
 ) []T {
@@ -315,9 +312,8 @@ func readSearchMatcher(q *request.Query) func(text string) bool {
 // This part implements conditional changes: a read returns the object's revision as its ETag, and a write can
 // require it with If-Match.
 
-// applyIfMatch makes a command depend on the revision in If-Match (rule E4). Older nodes can't read that
-// field. So until the upgrade is finalised, this node compares the revisions itself, which misses only
-// a concurrent change.
+// applyIfMatch makes a command depend on the revision in If-Match (rule E4). Older nodes can't read that field. So
+// until the upgrade is finalised, this node compares the revisions itself, which misses only a concurrent change.
 func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body) (err error) {
 	// PutPool has its own field for the expected revision, which every release can read.
 	if c.expectedRevision == 0 || body.GetPutPool() != nil {
@@ -358,9 +354,8 @@ func etag(revision uint64) string { return `"` + strconv.FormatUint(revision, 10
 // pathChecks has the checks of path parameters, by the path up to the parameter. A route runs them
 // before its handler, so the handler can use the values as they are.
 //
-// Handlers check the remaining parameters themselves. They report some of them together with the
-// faults of the query or the body. The ids of leases and tickets are on the hot path, where parsePathID
-// parses them only once.
+// Handlers check the remaining parameters themselves. They report some of them together with the faults of the query or
+// the body. The ids of leases and tickets are on the hot path, where parsePathID parses them only once.
 var pathChecks = map[string]request.Check{
 	"/v1/audit/{seq}":                                  request.NumberUpTo(request.MaxID),
 	"/v1/cluster/members/{id}":                         request.CheckNodeID,
@@ -411,7 +406,6 @@ func withPathChecks(rt *route, handle handlerFunc) handlerFunc {
 	return handle
 }
 
-// checkPathParam returns a bad_request problem if a path parameter fails its check.
 func (c *call) checkPathParam(name string, check request.Check) error {
 	if err := check(name, c.PathValue(name)); err != nil {
 		return request.MalformedField(name, err.Error())

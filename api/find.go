@@ -88,7 +88,6 @@ func (s *nameSearch) matchRequester(user, host, pool string) *apiv1.FoundPerson 
 	return s.matchPerson(user, "")
 }
 
-// searchSeats searches the users and hosts of the current leases and tickets.
 func (s *nameSearch) searchSeats() {
 	visit := func(x seats.SeatUser) {
 		person := s.matchRequester(x.User, x.Client, x.Pool)
@@ -249,8 +248,7 @@ func (s *nameSearch) searchContracts() {
 // maxMatches is the length of each list that a search returns.
 const maxMatches = 25
 
-// topMatches keeps the best matches of a search: an equal name, then those that begin with the text, then
-// the shortest.
+// topMatches keeps the best matches of a search: an equal name, then those that begin with the text, then the shortest.
 type topMatches[T any] struct {
 	list      []*match[T]
 	truncated bool

@@ -58,7 +58,6 @@ func (s *service) deleteGroup(c *call) (any, error) {
 	return s.changeGroup(c, &fsmpb.ChangeGroup{Delete: true})
 }
 
-// changeGroup runs a command on the group in the path, and responds with what changed.
 func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (any, error) {
 	command.Customer = c.customer
 	command.Group = names.Person(c.PathValue("group"))

@@ -183,8 +183,7 @@ func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principa
 	return anonymous, nil
 }
 
-// authenticateWithoutWaiting authenticates with a cancelled context, so that it never waits for the identity
-// provider.
+// authenticateWithoutWaiting authenticates with a cancelled context, so that it never waits for the identity provider.
 func (s *service) authenticateWithoutWaiting(c call) (roles.Principal, error) {
 	ctx, cancel := context.WithCancel(c.Context())
 	cancel()

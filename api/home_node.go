@@ -60,15 +60,13 @@ func (s *service) isAtCallerSite(c *call) (sameSite, known bool) {
 	return strings.EqualFold(site, nodeSite), true
 }
 
-// renewOrExtend commits a renewal. If the cluster is out of reach, the node may extend the lease by
-// itself (rule S2).
+// renewOrExtend commits a renewal. If the cluster is out of reach, the node may extend the lease by itself (rule S2).
 func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renewal}}
 	if !c.acceptsExtension || c.dryRun || !s.Node.View().MayExtendInPartition(renewal.Lease) {
 		return s.runCommand(c, body)
 	}
-	// Wait for the cluster for only four fifths of the remaining time, so that an extension can still reach
-	// the caller.
+	// Wait for the cluster for only four fifths of the remaining time, so that an extension can still reach the caller.
 	deadline, _ := c.ctx.Deadline()
 	ctx, cancel := context.WithTimeout(c.ctx, time.Until(deadline)*4/5)
 	defer cancel()
@@ -157,7 +155,6 @@ func withAwaitedSite(p *problems.Problem, lease uint64, home *fsmpb.AnchorStatus
 	return p.WithFact("waits_for", apiv1.Text(convert.HomeSite(home))).WithFact("ends_by", apiv1.Text(until))
 }
 
-// isSiteIsolated reports whether this node's status lists a site as isolated.
 func (s *service) isSiteIsolated(c *call, site string) bool {
 	sites := s.Node.Status(c.ctx).Riding
 	return sites != nil && slices.ContainsFunc(*sites, func(x apiv1.RidingSite) bool { return x.Site == site })

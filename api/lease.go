@@ -70,7 +70,6 @@ func (s *service) getLease(c *call) (any, error) {
 	return convert.Lease(lease), nil
 }
 
-// readHandleHash reads the field "handle" and returns its hash.
 func readHandleHash(f *request.Form) []byte {
 	hash, _ := readHandle(f)
 	return hash

@@ -78,7 +78,6 @@ func (s *service) listMyPools(c *call) (any, error) {
 	return page, nil
 }
 
-// usableProductsOfPool lists the products of a pool that the caller may use.
 func (s *service) usableProductsOfPool(c *call, v *fsm.View, pool apiv1.Pool) apiv1.MyPool {
 	definition := pool.Definition
 	out := apiv1.MyPool{Name: definition.Name}
@@ -201,9 +200,8 @@ func (s *service) leaveMyTicket(c *call) (any, error) {
 	return apiv1.TicketLeft{Ticket: id, Already: alreadyGone}, nil
 }
 
-// actAsOwner checks that a lease or ticket belongs to the caller. It then replaces the caller's
-// role with that of a client for this user and pool, and the leader authorises the command on that
-// basis.
+// actAsOwner checks that a lease or ticket belongs to the caller. It then replaces the caller's role with that of a
+// client for this user and pool, and the leader authorises the command on that basis.
 func (c *call) actAsOwner(v *fsm.View, lease, ticket uint64) error {
 	pool, user, _ := v.LeaseOrTicketOwner(lease, ticket)
 	if !c.mayManageOwnSeatsIn(v, pool) || names.Key(user) != names.Key(c.personName()) {

@@ -18,8 +18,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This part serves notifications (notices, in the API) and each contract's contact address (its responsible
-// address).
+// This part serves notifications (notices, in the API) and each contract's contact address (its responsible address).
 
 func (s *service) listNotices(c *call) (any, error) {
 	after := c.query.AfterID()

@@ -61,7 +61,6 @@ func (s *service) proposeObservation(c *call, command *fsmpb.Command, body *fsmp
 	return s.proposeWithinQuota(c, command, body)
 }
 
-// readObservedFeature reads the seats, users and expiry dates of one feature of the monitored server.
 func readObservedFeature(f *request.Form) apiv1.ObservedFeature {
 	feature := apiv1.ObservedFeature{
 		Name:     f.Name("name"),

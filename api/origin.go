@@ -68,8 +68,7 @@ func checkoutsInBody(body *fsmpb.Body) (checkouts []*fsmpb.Checkout) {
 	return checkouts
 }
 
-// addSimulatedOrigin is like addOrigin, for a request that is only explained. The query may name another
-// address.
+// addSimulatedOrigin is like addOrigin, for a request that is only explained. The query may name another address.
 func (s *service) addSimulatedOrigin(c *call, v *fsm.View, checkout *fsmpb.Checkout) {
 	checkout.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
 	checkout.VouchedGroups = c.verifiedGroups(v, checkout)

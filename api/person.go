@@ -148,8 +148,7 @@ func (s *service) searchPerson(
 	return search, err
 }
 
-// buildErasure searches for a person's traces, notes them in the response, and returns the command that
-// erases them.
+// buildErasure searches for a person's traces, notes them in the response, and returns the command that erases them.
 func (s *service) buildErasure(
 	c *call, v *fsm.View, spellings []string, out *apiv1.PersonForgotten,
 ) (*fsmpb.ForgetPerson, error) {

@@ -159,8 +159,7 @@ func (f *personFile) isPerson(name string) bool {
 	return slices.Contains(f.spellings, names.LowerASCII(name))
 }
 
-// writeHistory adds the audit entries about the person. It returns the ranges of entries that this node
-// doesn't have.
+// writeHistory adds the audit entries about the person. It returns the ranges of entries that this node doesn't have.
 func (f *personFile) writeHistory() []apiv1.AuditRange {
 	missing := []apiv1.AuditRange{}
 	last := uint64(0)
@@ -220,7 +219,6 @@ func (f *personFile) trackOwnSeats(entry *trail.Write) (found bool) {
 	return found
 }
 
-// writeEntry writes an audit entry with its command and outcome.
 func (f *personFile) writeEntry(entry *trail.Write) {
 	record := apiv1.PersonRecord{Kind: entry.KindName(), Row: entry.Seq, Time: convert.OptionalTime(entry.WallMs)}
 	if body, err := fsm.DecodeBody(entry.Body()); err == nil {

@@ -165,8 +165,7 @@ type pastCheckout struct {
 	actor string
 }
 
-// addPredictions adds whether the person would get a seat of the given product, and of those that they used
-// recently.
+// addPredictions adds whether the person would get a seat of the given product, and of those that they used recently.
 func (s *summary) addPredictions(product string) {
 	s.Chances = []apiv1.PersonChance{}
 	if product != "" {

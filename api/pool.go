@@ -45,7 +45,6 @@ func (s *service) listPools(c *call) (any, error) {
 	return page, nil
 }
 
-// lookUpPool looks up the pool named in the path.
 func (s *service) lookUpPool(c *call) (*fsm.View, seats.PoolStatus, error) {
 	v, err := s.readView(c)
 	if err != nil {
@@ -175,7 +174,6 @@ func (s *service) deletePool(c *call) (any, error) {
 	return s.changePool(c, &fsmpb.DeletePool{Pool: c.PathValue("pool"), Force: force})
 }
 
-// changePool runs a command that changes a pool, and builds the response.
 func (s *service) changePool(c *call, command proto.Message) (any, error) {
 	outcome, err := s.submit(c, command)
 	if err != nil {
@@ -223,7 +221,6 @@ func (s *service) reviewDefinition(
 	change.NoClient = put.Create && !v.HasClientToken(pool)
 }
 
-// applyPools creates or replaces several pools in one step.
 func (s *service) applyPools(c *call) (any, error) {
 	puts := readPoolBatch(c.form)
 	if err := c.form.Finish(); err != nil {
@@ -291,8 +288,7 @@ type poolCacheKey struct{ pool, actor string }
 
 // cachedPool is the response about a pool for one principal and one view.
 type cachedPool struct {
-	// view is a weak pointer, because an old view keeps everything alive that the state has dropped
-	// since.
+	// view is a weak pointer, because an old view keeps everything alive that the state has dropped since.
 	view      weak.Pointer[fsm.View]
 	principal roles.Principal
 	etag      string
@@ -411,9 +407,8 @@ func (s *service) explainPoolChoice(c *call, v *fsm.View, checkout *fsmpb.Checko
 	return out, nil
 }
 
-// previewLosses returns the seats that pools would lose through a new contract or pool definition. It includes
-// only the pools that the caller may list. Call it after a successful dry run, which has brought this
-// node up to date.
+// previewLosses returns the seats that pools would lose through a new contract or pool definition. It includes only the
+// pools that the caller may list. Call it after a successful dry run, which has brought this node up to date.
 func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLoss) {
 	changesSupply := body.GetPutContract() != nil || request.PutPoolCommands(body) != nil
 	if !c.dryRun || !changesSupply || !hasRight(c.principal, roles.MayList) {

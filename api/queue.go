@@ -70,14 +70,12 @@ func (s *service) getTicket(c *call) (any, error) {
 	return ticket, nil
 }
 
-// minPositionWait is the minimum wait before a request returns only because its ticket moved up.
-// Each offer moves every ticket behind it. With hundreds waiting, answering them all at once would
-// cost more than granting the seats.
+// minPositionWait is the minimum wait before a request returns only because its ticket moved up. Each offer moves every
+// ticket behind it. With hundreds waiting, answering them all at once would cost more than granting the seats.
 const minPositionWait = time.Second
 
-// waitForTicket waits until the ticket gets an offer, disappears or moves up, and then returns the
-// node's view. A move only counts after minPositionWait. It also returns when the time is up or the
-// node is draining.
+// waitForTicket waits until the ticket gets an offer, disappears or moves up, and then returns the node's view. A move
+// only counts after minPositionWait. It also returns when the time is up or the node is draining.
 func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.Duration) (*fsm.View, error) {
 	ctx, cancel := context.WithTimeout(c.ctx, request.ShortenToDeadline(c.ctx, wait))
 	defer cancel()
@@ -165,7 +163,6 @@ func (s *service) leaveQueue(c *call) (any, error) {
 	return apiv1.TicketLeft{Ticket: ticket.GetId(), Already: ticket.GetAsk() == nil}, nil
 }
 
-// runTicketCommand runs a command on the ticket in the path, using the handle in the body.
 func (s *service) runTicketCommand(
 	c *call, command func(id uint64, holder []byte) *fsmpb.Body,
 ) (*fsmpb.Outcome, error) {

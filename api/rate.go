@@ -164,7 +164,6 @@ func (c *call) quotaOwner() string {
 	return c.senderForLimits()
 }
 
-// rateLimitProblem counts a rate-limited request and returns its problem.
 func (s *service) rateLimitProblem(kind, sender string, r Rate, wait time.Duration) *problems.Problem {
 	s.Meter.Refused(kind)
 	what := "requests"
@@ -185,8 +184,7 @@ func (s *service) rateLimitProblem(kind, sender string, r Rate, wait time.Durati
 // ceilSeconds rounds a duration up to whole seconds, with a minimum of 1.
 func ceilSeconds(d time.Duration) int64 { return max(1, int64((d+time.Second-1)/time.Second)) }
 
-// SetRates changes Options.Rates for new requests. If the rates differ, all buckets start full
-// again.
+// SetRates changes Options.Rates for new requests. If the rates differ, all buckets start full again.
 func (h *Handler) SetRates(r Rates) {
 	if h.service.rateLimiter.Load().Rates != r {
 		h.service.rateLimiter.Store(limits.NewRateLimiter(r))
@@ -232,7 +230,6 @@ func (s *service) acquireDecodeBudget(c *call, size int) error {
 	return nil
 }
 
-// releaseBodyBudgets releases what a request's body has used of the node's memory budgets.
 func (s *service) releaseBodyBudgets(c *call) {
 	if c.releaseReceiveBudget != nil {
 		c.releaseReceiveBudget()

@@ -90,7 +90,6 @@ func (s *service) reportSource(v *fsm.View) report.Source {
 	return report.Source{Now: s.Node.Wall(), ClockSetbacks: v.ClockSetbacks(), Stats: s.Node.HourlyStats(), State: v}
 }
 
-// readReportQuestion reads the kind of report from the path and its options from the query.
 func (c *call) readReportQuestion() report.Question {
 	query := c.query
 	kind := c.PathValue("report")
@@ -135,7 +134,6 @@ func (c *call) readReportQuestion() report.Question {
 	return question
 }
 
-// rejectConflictingReportOptions rejects the options that don't suit each other or the kind of report.
 func (c *call) rejectConflictingReportOptions(question report.Question) {
 	if question.Kind == "verdict" && question.Pool != "" { // "verdict" is the report with recommendations
 		c.query.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
@@ -151,9 +149,8 @@ func (c *call) rejectConflictingReportOptions(question report.Question) {
 	}
 }
 
-// poolHistoryFilter returns a function that reports whether a principal may see a pool's history at a given
-// time. The pool must be in the principal's scope now, and must have been then. Earlier pools with
-// the same name don't count.
+// poolHistoryFilter returns a function that reports whether a principal may see a pool's history at a given time. The
+// pool must be in the principal's scope now, and must have been then. Earlier pools with the same name don't count.
 func poolHistoryFilter(v *fsm.View, p roles.Principal) func(*fsmpb.Pool, time.Time) bool {
 	created := map[string]int64{}
 	for _, pool := range v.Pools("", "", math.MaxInt) {

@@ -22,16 +22,14 @@ import (
 // command even with the longest names.
 const restagedPartSize = 1000
 
-// restagedName returns the name for the restaged copy of a list. It is derived from the original's
-// checksum.
+// restagedName returns the name for the restaged copy of a list. It is derived from the original's checksum.
 func restagedName(sent *fsmpb.StagedList) string {
 	const checksumBytes = 16
 	return "names-" + hex.EncodeToString(sent.Sha256[:min(checksumBytes, len(sent.Sha256))])
 }
 
-// restageIfRespelled stages a corrected copy of a list if the state spells some of its names differently
-// (rule N1). The original can't be edited in place, because the client refers to it by its
-// checksum.
+// restageIfRespelled stages a corrected copy of a list if the state spells some of its names differently (rule N1). The
+// original can't be edited in place, because the client refers to it by its checksum.
 func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.StagedList) (*fsmpb.StagedList, error) {
 	isComplete := func(list []*fsmpb.ListedAccount) bool {
 		sum := accounts.AccountListChecksum(list)
@@ -85,9 +83,8 @@ func respellListedAccounts(v *fsm.View, serial uint64, list []*fsmpb.ListedAccou
 	return changed
 }
 
-// bodyOfFirstAttempt returns the command recorded for this request id if it is the same request as body
-// (rule E1), or else nil. The two may differ in the spelling of names, and in fields that the API
-// derives from the state.
+// bodyOfFirstAttempt returns the command recorded for this request id if it is the same request as body (rule E1), or
+// else nil. The two may differ in the spelling of names, and in fields that the API derives from the state.
 func (s *service) bodyOfFirstAttempt(c *call, index uint64, body *fsmpb.Body) []byte {
 	v, err := s.viewAt(c.ctx, index)
 	if err != nil {

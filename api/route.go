@@ -212,8 +212,7 @@ type call struct {
 	// expectedRevision is the revision from If-Match, or 0 for any.
 	expectedRevision uint64
 	dryRun           bool
-	// dryRunState is a private copy of the state that includes the earlier steps of a dry run. It is
-	// usually nil.
+	// dryRunState is a private copy of the state that includes the earlier steps of a dry run. It is usually nil.
 	dryRunState *fsm.State
 	// wantsProof is set if the caller asked for a signed response.
 	wantsProof bool
@@ -261,7 +260,6 @@ func (c *call) extendWriteDeadline(d time.Duration) error {
 
 const maxStreamDuration = time.Hour
 
-// serveRoute checks a request, calls its handler and writes the response.
 func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 	w.routeName = rt.name
 	if s.isDraining() && !rt.whileDraining {
@@ -324,8 +322,7 @@ func (s *service) admitAndHandle(c *call, rt *route) (any, error) {
 	return s.withContractNames(c, body), err
 }
 
-// admitRequest authenticates and validates a request for its route, and fills in c. The cheapest checks
-// come first.
+// admitRequest authenticates and validates a request for its route, and fills in c. The cheapest checks come first.
 func (s *service) admitRequest(c *call, rt *route) (err error) {
 	if rt.open {
 		err = s.limitOpenRequest(c.Request)

@@ -17,7 +17,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// scimHandler adapts a handler from package scim to a route handler.
 func scimHandler(handle func(*scim.Request) (*scim.Response, error)) handlerFunc {
 	return func(s *service, c *call) (any, error) {
 		result, err := handle(&scim.Request{
@@ -41,8 +40,7 @@ func scimHandler(handle func(*scim.Request) (*scim.Response, error)) handlerFunc
 	}
 }
 
-// scimProblem turns package scim's own errors into problems. It returns errors from scimCluster
-// unchanged.
+// scimProblem turns package scim's own errors into problems. It returns errors from scimCluster unchanged.
 func scimProblem(err error) error {
 	scimErr, ok := errors.AsType[*scim.Error](err)
 	switch {

@@ -256,8 +256,7 @@ func (c *call) setLogPosition(index, term uint64) {
 
 func (c *call) setViewHeaders(v *fsm.View) { c.setLogPosition(v.Index(), v.Term()) }
 
-// localView returns a view without contacting the leader. Use it for data that never changes, such
-// as the cluster id.
+// localView returns a view without contacting the leader. Use it for data that never changes, such as the cluster id.
 func (s *service) localView(c *call) (*fsm.View, error) {
 	v, err := s.viewAt(c.ctx, 0)
 	if err == nil && v.ClusterID() == "" {
@@ -272,7 +271,6 @@ func (s *service) leaderView(c *call) (*fsm.View, error) {
 	return v, err
 }
 
-// nowMs returns the node's wall clock in Unix milliseconds.
 func (s *service) nowMs() int64 { return s.Node.Wall().UnixMilli() }
 
 // viewAt returns this node's own state, once the node has applied the log up to index.

@@ -337,8 +337,7 @@ type tokenUses struct {
 	isFlushing        bool
 }
 
-// recordUse is called on every use of a token. It only takes the lock if the recorded time is out of
-// date.
+// recordUse is called on every use of a token. It only takes the lock if the recorded time is out of date.
 func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
 	now := s.nowMs()
 	if now-token.LastUsedMs < tokens.TokenUseIntervalMs {
@@ -363,8 +362,7 @@ func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
 	}
 }
 
-// flush proposes the pending uses until none are left. If a proposal fails, a later use of the
-// token tries again.
+// flush proposes the pending uses until none are left. If a proposal fails, a later use of the token tries again.
 func (u *tokenUses) flush(s *service) {
 	for {
 		u.mu.Lock()

@@ -103,7 +103,6 @@ func serverAttributes(host string) []attribute.KeyValue {
 	return []attribute.KeyValue{attribute.String("server.address", name), attribute.Int("server.port", number)}
 }
 
-// endSpan records the response status and ends the span.
 func (e *exchange) endSpan() {
 	if e.span == nil {
 		return
@@ -128,7 +127,6 @@ const (
 // them has a permanent cost. The command line is left out because it reveals file paths.
 var profileNames = []string{cpuProfile, "allocs", "goroutine", "heap"}
 
-// getProfile returns a profile of the process in pprof format.
 func (s *service) getProfile(c *call) (any, error) {
 	if !s.Profiling {
 		return nil, problems.Newf(apiv1.CodeProfilingOff, "Profiling is turned off on node %s.", s.Node.ID())

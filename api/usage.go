@@ -191,8 +191,7 @@ func (s *service) getContractUsage(c *call) (any, error) {
 	return out, err
 }
 
-// readMeteredMonth returns the requested month, cut to the period between the start of metering and
-// now.
+// readMeteredMonth returns the requested month, cut to the period between the start of metering and now.
 func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 	// The signed document has whole seconds. Round up, so that the period is not empty for a
 	// cluster that is less than a second old.
@@ -241,9 +240,8 @@ func readUsageMonthParameter(c *call, now time.Time) (month int64, isValid bool)
 	return month, isValid
 }
 
-// recordDataSetback records that the caller has already seen a higher index than this cluster has
-// reached. That means the cluster was restarted from an older copy of its data, which usage reports disclose
-// in SetBack.
+// recordDataSetback records that the caller has already seen a higher index than this cluster has reached. That means
+// the cluster was restarted from an older copy of its data, which usage reports disclose in SetBack.
 func (s *service) recordDataSetback(c *call, reached uint64) {
 	if previous := s.Node.View().DataRollback(); previous != nil && c.seenIndex <= previous.Seen {
 		return // already recorded
@@ -262,8 +260,7 @@ func (s *service) recordDataSetback(c *call, reached uint64) {
 // maxScrapes limits the number of concurrent scrapes.
 const maxScrapes = 2
 
-// Meter collects request metrics and renders all of the node's metrics. It must be safe for
-// concurrent use.
+// Meter collects request metrics and renders all of the node's metrics. It must be safe for concurrent use.
 type Meter interface {
 	// Began counts a request as in flight until Served is called.
 	Began()

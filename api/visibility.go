@@ -10,8 +10,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// visibility decides what a caller may see of people (rule R6). The search and a person's summary share
-// it.
+// visibility decides what a caller may see of people (rule R6). The search and a person's summary share it.
 type visibility struct {
 	*service
 	call *call

@@ -199,8 +199,7 @@ func VendorNameOfRole(v *fsm.View, role roles.Role, scope roles.Scope) string {
 	return cmp.Or(scope.Vendor, VendorName(v, ""))
 }
 
-// VendorKeys returns the keys of the vendors that a principal may know of, unless they are
-// removed.
+// VendorKeys returns the keys of the vendors that a principal may know of, unless they are removed.
 func VendorKeys(v *fsm.View, p roles.Principal) ([]apiv1.VendorKey, error) {
 	list := []apiv1.VendorKey{}
 	for _, vendor := range v.Vendors(p) {

@@ -50,7 +50,6 @@ func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 	return out
 }
 
-// addCapacityAndFreeSeats fills in the capacity and the free seats of a pool, and of each of its products.
 func addCapacityAndFreeSeats(poolUse *apiv1.PoolUse, status seats.PoolStatus) {
 	poolCapacity, productCapacities := status.Capacities()
 	poolUse.Capacity = &poolCapacity.N
@@ -121,8 +120,7 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	return out
 }
 
-// supplyOf converts what each contract supplies to a pool. It returns nil for a pool with only one
-// contract.
+// supplyOf converts what each contract supplies to a pool. It returns nil for a pool with only one contract.
 func supplyOf(status seats.PoolStatus, shrinks *apiv1.PoolShrinking) *apiv1.PoolSupply {
 	if len(status.Supplies) == 0 {
 		return nil
@@ -268,7 +266,6 @@ func namedSeats(status *fsmpb.LeaseStatus) *[]apiv1.LentSeat {
 	return &list
 }
 
-// contractsOfCharge names the contracts that a lease's seats are charged to.
 func contractsOfCharge(charge *fsmpb.Charge) string {
 	var keys []string
 	for _, x := range charge.GetContracts() {
@@ -360,8 +357,7 @@ func Project(project *fsmpb.ProjectRecord) apiv1.Project {
 	}
 }
 
-// Explanation converts the conditions that a checkout must meet. The checkout would be granted if all of them
-// hold.
+// Explanation converts the conditions that a checkout must meet. The checkout would be granted if all of them hold.
 func Explanation(conditions []seats.Condition) apiv1.Explanation {
 	out := apiv1.Explanation{Granted: true, Conditions: make([]apiv1.Condition, len(conditions))}
 	for i, condition := range conditions {

@@ -40,10 +40,9 @@ func decrement[K comparable](counts map[K]int, key K) {
 	}
 }
 
-// ClientPrefix returns the prefix under which a remote address ("host:port") is limited. This is the
-// address itself for IPv4. For IPv6 it is the /64, because one client can own all of it. All
-// unparsable addresses share the zero Prefix. Headers such as X-Forwarded-For are ignored, because
-// anyone can send them.
+// ClientPrefix returns the prefix under which a remote address ("host:port") is limited. This is the address itself for
+// IPv4. For IPv6 it is the /64, because one client can own all of it. All unparsable addresses share the zero Prefix.
+// Headers such as X-Forwarded-For are ignored, because anyone can send them.
 func ClientPrefix(remote string) netip.Prefix {
 	at, err := netip.ParseAddrPort(remote)
 	if err != nil {
@@ -234,9 +233,8 @@ type QuotaCounter struct {
 	byCustomer map[string]int
 }
 
-// Acquire counts a request until Release is called. It fails if the total has reached maximum, or if the customer
-// has used up the available part of their quota. customer may be empty. running is the customer's count before the
-// call.
+// Acquire counts a request until Release is called. It fails if the total has reached maximum, or if the customer has
+// used up the available part of their quota. customer may be empty. running is the customer's count before the call.
 func (q *QuotaCounter) Acquire(customer string, quota, maximum int) (running int, acquired bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()
@@ -269,8 +267,7 @@ func (q *QuotaCounter) Release(customer string) {
 // recently used bucket is evicted, and its owner starts again with a full one.
 const MaxBuckets = 16_384
 
-// Rate is a rate limit: PerSecond requests on average, and up to Burst at once. If PerSecond is 0,
-// there is no limit.
+// Rate is a rate limit: PerSecond requests on average, and up to Burst at once. If PerSecond is 0, there is no limit.
 type Rate struct {
 	PerSecond, Burst int
 }
@@ -281,8 +278,7 @@ type Rates struct {
 	// Principal applies to each authenticated principal, across all addresses. The root token from
 	// the node's configuration is exempt.
 	Principal Rate
-	// Address applies to each IPv4 address or IPv6 /64, whoever the caller is. Loopback addresses
-	// are exempt.
+	// Address applies to each IPv4 address or IPv6 /64, whoever the caller is. Loopback addresses are exempt.
 	Address Rate
 	// Unauthenticated applies to the requests from one address that fail authentication. Over this limit, the node
 	// stops checking tokens that could be guessed, such as those in its configuration. It also applies to the
@@ -319,8 +315,7 @@ func NewRateLimiter(r Rates) *RateLimiter {
 	}
 }
 
-// Buckets holds a token bucket for each recently used key. The zero value sets no limit. It is safe
-// for concurrent use.
+// Buckets holds a token bucket for each recently used key. The zero value sets no limit. It is safe for concurrent use.
 type Buckets[K comparable] struct {
 	rate  Rate
 	mu    sync.Mutex
@@ -346,8 +341,7 @@ func (b *Buckets[K]) Get(key K) *rate.Limiter {
 	return l
 }
 
-// Take removes n tokens from a key's bucket. If there are too few, it returns how long to wait for
-// them.
+// Take removes n tokens from a key's bucket. If there are too few, it returns how long to wait for them.
 func (b *Buckets[K]) Take(key K, n int, now time.Time) (wait time.Duration, ok bool) {
 	l := b.Get(key)
 	if l == nil || l.AllowN(now, n) {

@@ -70,8 +70,7 @@ func (p *Problem) WithCause(err error) *Problem {
 	return p
 }
 
-// Status returns the HTTP status. An unknown code from a newer node gets 409, like other refusals
-// by a rule.
+// Status returns the HTTP status. An unknown code from a newer node gets 409, like other refusals by a rule.
 func (p *Problem) Status() int {
 	return cmp.Or(StatusOf(p.Code), http.StatusConflict)
 }
@@ -153,8 +152,7 @@ const (
 	ChallengeScope   = `Bearer realm="licet", error="insufficient_scope"`
 )
 
-// Unauthorized returns the problem for a caller who could not be authenticated. The message must
-// not quote the token.
+// Unauthorized returns the problem for a caller who could not be authenticated. The message must not quote the token.
 func Unauthorized(challenge, format string, args ...any) *Problem {
 	p := Newf(apiv1.CodeUnauthorized, format, args...)
 	p.AuthChallenge = challenge

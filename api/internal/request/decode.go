@@ -95,8 +95,7 @@ func DecodeBody(body []byte) (Object, error) {
 	if !utf8.Valid(body) {
 		return nil, errors.New("the body is not UTF-8")
 	}
-	// decodeObject detects duplicate names itself. Unpaired surrogates become U+FFFD, as in
-	// encoding/json.
+	// decodeObject detects duplicate names itself. Unpaired surrogates become U+FFFD, as in encoding/json.
 	d := jsontext.NewDecoder(bytes.NewBuffer(body), jsontext.AllowDuplicateNames(true), jsontext.AllowInvalidUTF8(true))
 	value, err := decodeValue(&bodyDecoder{Decoder: d}, 1)
 	if err == nil {
@@ -117,7 +116,6 @@ func DecodeBody(body []byte) (Object, error) {
 	return object, nil
 }
 
-// decodeEnd rejects any data after the top-level value.
 func decodeEnd(d *jsontext.Decoder) error {
 	_, err := d.ReadToken()
 	switch {
@@ -252,8 +250,7 @@ func WithClippedError(check Check) Check {
 	}
 }
 
-// CheckNodeID validates a node id. It may contain a-z, 0-9 and hyphens, but may not start with a
-// hyphen.
+// CheckNodeID validates a node id. It may contain a-z, 0-9 and hyphens, but may not start with a hyphen.
 func CheckNodeID(field, id string) error {
 	const maxNodeID = 63
 	if id == "" || len(id) > maxNodeID {

@@ -1,6 +1,5 @@
-// Package request reads and validates the parts of an HTTP request: the JSON body, the query and the headers. A
-// [Form] or a [Query] collects faults while a handler reads from it, so that one error can report several
-// mistakes.
+// Package request reads and validates the parts of an HTTP request: the JSON body, the query and the headers. A [Form]
+// or a [Query] collects faults while a handler reads from it, so that one error can report several mistakes.
 package request
 
 import (
@@ -80,8 +79,7 @@ func (f *Form) TextUpTo(name string, maximum int) string {
 	return text
 }
 
-// Document reads a signed document of one of the given kinds. It tolerates the reformatting that
-// e-mail adds.
+// Document reads a signed document of one of the given kinds. It tolerates the reformatting that e-mail adds.
 func (f *Form) Document(name string, kinds ...string) string {
 	earlierFaults := len(f.Faults)
 	given := f.TextUpTo(name, signed.MaxDocument)
@@ -122,8 +120,7 @@ func (f *Form) Text(name string, check Check) string {
 	return text
 }
 
-// Note is like Text, for a note that may be pasted from a web page. It turns special
-// spaces into plain ones.
+// Note is like Text, for a note that may be pasted from a web page. It turns special spaces into plain ones.
 func (f *Form) Note(name string, check Check) string {
 	checkNormalised := func(field, note string) error { return check(field, text.NormaliseSpaces(note)) }
 	return text.NormaliseSpaces(f.Text(name, checkNormalised))
@@ -188,8 +185,7 @@ func (f *Form) ParseNumber(field, path string, value any, minimum, maximum uint6
 	return n
 }
 
-// ParseUint parses an integer in plain decimal notation: no sign, fraction, exponent or leading
-// zero.
+// ParseUint parses an integer in plain decimal notation: no sign, fraction, exponent or leading zero.
 func ParseUint(text string, minimum, maximum uint64) (uint64, error) {
 	n, err := strconv.ParseUint(text, 10, 64)
 	hasLeadingZero := len(text) > 1 && text[0] == '0'
@@ -241,7 +237,6 @@ func (f *Form) Finish() error {
 	return Malformed(f.Faults)
 }
 
-// rejectUnknown adds a fault for each field that was never read.
 func (f *Form) rejectUnknown() {
 	if f.allRead() {
 		return
@@ -407,9 +402,8 @@ func (f *Form) fillList(field *noun.Field, list protoreflect.List) {
 	}
 }
 
-// parseObject reads a nested object with a form of its own, and adds that form's faults to f.
-// field is the field of f that contains the object, such as "products". path names the object in messages, such as
-// "products.cad".
+// parseObject reads a nested object with a form of its own, and adds that form's faults to f. field is the field of f
+// that contains the object, such as "products". path names the object in messages, such as "products.cad".
 func (f *Form) parseObject(field, path string, value any, read func(*Form)) {
 	object, isObject := value.(Object)
 	if !isObject {

@@ -51,9 +51,8 @@ func malformedHeaderf(name, format string, args ...any) error {
 	return MalformedField(name, name+": "+fmt.Sprintf(format, args...))
 }
 
-// IfMatch returns the revision in the If-Match header (RFC 9110), or 0 for any revision. It rejects
-// the header on routes that don't support it, because ignoring it would make a conditional change
-// unconditional.
+// IfMatch returns the revision in the If-Match header (RFC 9110), or 0 for any revision. It rejects the header on
+// routes that don't support it, because ignoring it would make a conditional change unconditional.
 func IfMatch(h http.Header, supported bool) (uint64, error) {
 	const name = "If-Match"
 	tags := h[name]
@@ -104,8 +103,7 @@ func SeenIndex(h http.Header) (uint64, error) {
 	return n, nil
 }
 
-// ProofVersion reads the Licet-Proof-Version header. A later client may name a version that this
-// node doesn't know.
+// ProofVersion reads the Licet-Proof-Version header. A later client may name a version that this node doesn't know.
 func ProofVersion(h http.Header) (uint64, error) {
 	const name = "Licet-Proof-Version"
 	values := h[name]
@@ -120,8 +118,7 @@ func ProofVersion(h http.Header) (uint64, error) {
 	return n, nil
 }
 
-// Timeout returns how long a request may take: the value of Licet-Timeout-Ms, but no more than
-// limit.
+// Timeout returns how long a request may take: the value of Licet-Timeout-Ms, but no more than limit.
 func Timeout(h http.Header, limit time.Duration) (time.Duration, error) {
 	values := h["Licet-Timeout-Ms"]
 	if len(values) == 0 {

@@ -106,8 +106,7 @@ func AreaSpeller(v *fsm.View, contract string, serial uint64) func(typed string)
 	}
 }
 
-// AccountsOf returns a person's accounts in an instance, under any spelling. Usually there is only
-// one.
+// AccountsOf returns a person's accounts in an instance, under any spelling. Usually there is only one.
 func AccountsOf(v *fsm.View, serial uint64, name string) (list []*accounts.Account) {
 	for _, spelled := range names.Spellings(name) {
 		if a, refusal := v.Account(serial, spelled); refusal == nil {
@@ -145,8 +144,7 @@ func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
 	checkout.User = user
 	if len(checkout.Groups) > 0 {
 		spellGroups(checkout.Groups)
-		// During an upgrade, drop the group names that older nodes would reject. No pool can refer to such a group
-		// yet.
+		// During an upgrade, drop the group names that older nodes would reject. No pool can refer to such a group yet.
 		checkout.Groups = slices.DeleteFunc(checkout.Groups, func(name string) bool { return !v.AcceptsGroup(name) })
 	}
 	normaliseCheckoutHost(v, checkout)
@@ -193,8 +191,7 @@ func SentNamesOf(checkout *fsmpb.Checkout) SentNames {
 	return SentNames{checkout.User, checkout.Client}
 }
 
-// HostName returns the client name as it was sent if client is the same machine (rule N1). Otherwise
-// it returns client.
+// HostName returns the client name as it was sent if client is the same machine (rule N1). Otherwise it returns client.
 func (n SentNames) HostName(client string) string {
 	if client != n.Host && names.Machine(client) == names.Machine(n.Host) {
 		return n.Host

@@ -97,8 +97,7 @@ func (s *Search) IsPerson(name string) bool {
 	return slices.Contains(s.Spellings, names.LowerASCII(name))
 }
 
-// addFormerName includes a former name in the search, unless an account has it now or the command has no room for
-// it.
+// addFormerName includes a former name in the search, unless an account has it now or the command has no room for it.
 func (s *Search) addFormerName(name string) {
 	name = names.LowerASCII(name)
 	switch {

@@ -81,7 +81,6 @@ func (w *Set) watchViews(ctx context.Context) {
 	}
 }
 
-// wakeSatisfied wakes and removes the waiters whose condition the view meets.
 func (w *Set) wakeSatisfied(v *fsm.View) {
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -347,7 +347,6 @@ func clearChanged(m, oldFields, newFields protoreflect.Message) {
 	}
 }
 
-// usersOf returns the users in a pool's restrictions and reservations.
 func usersOf(p *fsmpb.Pool) []string {
 	users := restrictedUsers(p.GetRestriction())
 	for _, product := range p.GetProducts() {

@@ -238,7 +238,6 @@ func usersIncludePerson(users, spellings []string) bool {
 	return slices.ContainsFunc(users, func(user string) bool { return slices.Contains(spellings, user) })
 }
 
-// groupsIncludePerson reports whether a person is a member of one of the named groups of a pool.
 func groupsIncludePerson(v *fsm.View, p *seats.Pool, groups, spellings []string) bool {
 	return slices.ContainsFunc(groups, func(name string) bool {
 		group := v.GroupIn(p, name)
