@@ -15,13 +15,6 @@ import (
 // maxBars bounds the named bars of a chart.
 const maxBars = 24
 
-// barRowHeight is the height of a horizontal bar together with its labels. In a Figure, vertical positions are in
-// pixels, and horizontal ones in per cent of the width.
-const barRowHeight = 40.0
-
-// barRowWidth is the whole width of a Figure.
-const barRowWidth = 100
-
 // Bars is a bar chart. The console draws its Figure above a table with the same numbers, and the command line writes
 // its Picture to a file.
 type Bars struct {
@@ -66,66 +59,40 @@ func (c *Bars) Figure() *Figure {
 			figure.Legend = []LegendEntry{{"limit", "capacity"}}
 		}
 	}
-	const maxTicks = 5
-	interval, axisEnd := axisScale(highest, maxTicks)
-	figure.addBarAxis(bottom, interval, axisEnd)
+	interval, axisEnd := axisScale(highest, 5)
+	xOf := func(value uint64) Percent { return Percent(100 * float64(value) / float64(axisEnd)) }
+	figure.addGridLine(bottom)
+	alignments := map[uint64]string{0: "start", axisEnd: "end"}
+	for value := uint64(0); value <= axisEnd; value += interval {
+		figure.addTick(cmp.Or(alignments[value], "middle"), formatTick(value), xOf(value), bottom)
+	}
 	for i, bar := range c.Bars {
-		figure.addBarRow(bar, c.Unit, barRowHeight*float64(i), axisEnd)
+		figure.addBarRow(bar, c.Unit, barRowHeight*float64(i), xOf)
 	}
 	return figure
 }
 
-// barPosition returns the horizontal position of a value on an axis from 0 to axisEnd.
-func barPosition(value, axisEnd uint64) Percent {
-	return Percent(100 * float64(value) / float64(axisEnd))
-}
-
-// addBarAxis draws the horizontal axis at the height y, with a labelled tick at each multiple of interval.
-func (f *Figure) addBarAxis(y float64, interval, axisEnd uint64) {
-	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: barRowWidth, Y: y, Height: 1})
-	for value := uint64(0); value <= axisEnd; value += interval {
-		x := barPosition(value, axisEnd)
-		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: y, Height: 5})
-		align := "middle"
-		switch value {
-		case 0:
-			align = "start"
-		case axisEnd:
-			align = "end"
-		}
-		f.Texts = append(f.Texts, Text{Class: align, Text: formatTick(value), X: x, Y: y + axisLabelOffset})
-	}
-}
-
 // addBarRow draws a bar with its labels, capacity mark and tooltip, in the row that begins at the height y.
-func (f *Figure) addBarRow(bar Bar, unit string, y float64, axisEnd uint64) {
-	const (
-		// The ends of the vertical line that marks the capacity, from the top of the row.
-		markTop    = 18
-		markBottom = 36
-		// Bars use the CSS classes, and so the colours, that other charts have for averages and denials.
-		normalClass = "mean"
-		fullClass   = "refused"
-	)
+func (f *Figure) addBarRow(bar Bar, unit string, y float64, xOf func(uint64) Percent) {
+	const markTop, markBottom = 18, 36 // the ends of the line that marks the capacity, from the top of the row
 	name := fmt.Sprintf("%.32s", bar.Name)
 	value := fmt.Sprint(bar.Value)
-	class := normalClass
+	class := "mean" // bars have the colours that other charts have for averages and denials
 	if bar.Capacity > 0 {
 		value += fmt.Sprint(" of ", bar.Capacity)
-		x := barPosition(bar.Capacity, axisEnd)
+		x := xOf(bar.Capacity)
 		f.Lines = append(f.Lines, Line{"limit solid", x, x, y + markTop, y + markBottom})
 		if bar.Value >= bar.Capacity {
-			class = fullClass
+			class = "refused"
 		}
 	}
 	f.Boxes = append(f.Boxes,
-		Box{Class: "track", Width: barRowWidth, Y: y + barOffset, Height: barHeight},
-		Box{Class: class, Width: barPosition(bar.Value, axisEnd), Y: y + barOffset, Height: barHeight})
+		Box{Class: "track", Width: 100, Y: y + barOffset, Height: barHeight},
+		Box{Class: class, Width: xOf(bar.Value), Y: y + barOffset, Height: barHeight})
 	f.Texts = append(f.Texts,
 		Text{Class: "name", Text: name, Y: y + barLabelOffset},
-		Text{Class: "end", Text: value, X: barRowWidth, Y: y + barLabelOffset})
-	tooltipArea := Box{Width: barRowWidth, Y: y, Height: barRowHeight}
-	f.addTooltip(tooltipArea, y, name, unit+": "+value)
+		Text{Class: "end", Text: value, X: 100, Y: y + barLabelOffset})
+	f.addTooltip(Box{Width: 100, Y: y, Height: barRowHeight}, y, name, unit+": "+value)
 }
 
 // Picture draws the first maxBars bars as labelled columns.
@@ -145,15 +112,13 @@ func (c *Bars) Picture() Picture {
 		const margin = 0.15
 		left := float64(i) + margin
 		right := float64(i) + (1 - margin)
-		centre := float64(i) + 0.5
 		height := float64(bar.Value)
 		series.XValues = append(series.XValues, left, left, right, right)
 		series.YValues = append(series.YValues, 0, height, height, 0)
-		ticks = append(ticks, chartdraw.Tick{Value: centre, Label: fmt.Sprintf("%.24s", bar.Name)})
+		ticks = append(ticks, chartdraw.Tick{Value: float64(i) + 0.5, Label: fmt.Sprintf("%.24s", bar.Name)})
 		highest = max(highest, bar.Value)
 	}
-	ticks = append(ticks, chartdraw.Tick{Value: float64(len(bars))})
-	picture.XAxis.Ticks = ticks
+	picture.XAxis.Ticks = append(ticks, chartdraw.Tick{Value: float64(len(bars))})
 	const maxHorizontalLabels = 8
 	if len(bars) > maxHorizontalLabels {
 		picture.XAxis.TickStyle.TextRotationDegrees = 45
@@ -208,28 +173,22 @@ func Week(week []stats.WeekHour, measure string) *Figure {
 		}
 		// Label every third hour, once for all days.
 		if day == 0 && i%3 == 0 {
-			figure.Texts = append(figure.Texts, weekHourLabel(i, area.X))
+			label := Text{Text: fmt.Sprintf("%02d:00", i), X: area.X, Y: weekGridHeight + 15}
+			if i%2 == 1 {
+				label.Class = "minor"
+			}
+			figure.Texts = append(figure.Texts, label)
 		}
 		figure.addWeekCell(area, hour, busiest, maxDenials)
 	}
 	return figure
 }
 
-// weekHourLabel returns the label below the column of an hour of the day.
-func weekHourLabel(hour int, x Percent) Text {
-	const baseline = 15 // pixels below the grid
-	label := Text{Text: fmt.Sprintf("%02d:00", hour), X: x, Y: weekGridHeight + baseline}
-	if hour%2 == 1 {
-		label.Class = "minor" // hidden on narrow screens
-	}
-	return label
-}
-
 // addWeekCell draws one hour, with its dot and tooltip. busiest and maxDenials are the week's highest values.
 func (f *Figure) addWeekCell(area Box, hour stats.WeekHour, busiest float64, maxDenials uint64) {
 	cell := area
 	cell.Class = "cell unknown"
-	if covered := hour.Hours != 0; !covered {
+	if hour.Hours == 0 {
 		f.Boxes = append(f.Boxes, cell)
 		return
 	}

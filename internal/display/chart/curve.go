@@ -13,8 +13,7 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// curveTop and curveBottom are the edges of the area for a curve's columns, in pixels from the top. Horizontal
-// positions are in per cent of the width.
+// The edges of the area for a curve's columns.
 const curveTop, curveBottom = 22.0, 130.0
 
 // Curve draws a column for each number of seats that a recommendation has simulated for a pool. It shows the unserved
@@ -26,7 +25,6 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 		Kind:   "curve",
 		Label:  metric.title + ", by number of " + measure + "s",
 		Height: curveBottom + axisHeight,
-		// Each entry has a CSS class, which sets the colour, and a text.
 		Legend: []LegendEntry{{"today", "current"}, {"mean", "recommended"}, {"limit", "target"}},
 	}
 	// highlights has the CSS classes of the highlighted columns, by their change from today's seats.
@@ -37,11 +35,27 @@ func Curve(pool recommend.PoolResult, target replay.Target, measure string) *Fig
 		delete(highlights, 0)
 	}
 	highlights[pool.SeatChange()] = "mean"
-	plot := curvePlot{figure: figure, metric: metric}
-	plot.addValueAxis(scenarios)
-	plot.addSizeAxis(scenarios)
+	highest := metric.targetValue
 	for _, scenario := range scenarios {
-		plot.addColumn(scenario, highlights[scenario.SeatChange], measure)
+		highest = max(highest, metric.valueOf(scenario))
+	}
+	yOf := figure.addValueAxis(curveTop, curveBottom, uint64(math.Ceil(highest)), 4)
+	targetY := yOf(metric.targetValue)
+	figure.Lines = []Line{{"limit", 0, 100, targetY, targetY}}
+	slotOf := figure.addSizeAxis(scenarios[0].Size, scenarios[len(scenarios)-1].Size)
+	for _, scenario := range scenarios {
+		value := metric.valueOf(scenario)
+		slot := slotOf(scenario.Size)
+		// A tenth of the slot stays empty on each side.
+		column := Box{Class: "peak", X: slot.X + slot.Width/10, Width: slot.Width * 0.8, Y: yOf(value)}
+		if highlight := highlights[scenario.SeatChange]; highlight != "" {
+			column.Class = highlight
+			column.Y = min(column.Y, curveBottom-3) // keeps the column visible if its value is 0
+		}
+		column.Height = rounded(curveBottom-column.Y, 1)
+		figure.Boxes = append(figure.Boxes, column)
+		valueText := formatDecimal(value, 1) + metric.suffix
+		figure.addTooltip(slot, curveTop, humanize.Plural(scenario.Size, measure), valueText)
 	}
 	return figure
 }
@@ -74,84 +88,23 @@ func chooseCurveMetric(smallest replay.Scenario, target replay.Target) curveMetr
 	}
 }
 
-// curvePlot draws a curve into a figure. Add both axes before the columns, because the axes set the scales.
-type curvePlot struct {
-	figure *Figure
-	metric curveMetric
-	// topValue is the value at the top of the vertical axis.
-	topValue uint64
-	// The horizontal axis begins at smallestSize, and has room for sizeSteps further sizes.
-	smallestSize, sizeSteps uint64
-	// slotWidth is the width of a column with its margins.
-	slotWidth Percent
-}
-
-func (p *curvePlot) yOf(value float64) float64 {
-	return rounded(curveBottom-(curveBottom-curveTop)*value/float64(p.topValue), 1)
-}
-
-// leftOf returns the left edge of the slot for a size.
-func (p *curvePlot) leftOf(size uint64) Percent {
-	return (100 - p.slotWidth) * Percent(size-p.smallestSize) / Percent(p.sizeSteps)
-}
-
-// addValueAxis sets the vertical scale, and draws the grid, its labels and the line of the target.
-func (p *curvePlot) addValueAxis(scenarios []replay.Scenario) {
-	const maxTicks, labelOffset = 4, 4
-	highest := p.metric.targetValue
-	for _, scenario := range scenarios {
-		highest = max(highest, p.metric.valueOf(scenario))
-	}
-	interval, topValue := axisScale(uint64(math.Ceil(highest)), maxTicks)
-	p.topValue = topValue
-	for tick := uint64(0); tick <= topValue; tick += interval {
-		y := p.yOf(float64(tick))
-		p.figure.Boxes = append(p.figure.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
-		p.figure.Texts = append(p.figure.Texts, Text{Class: "left", Text: formatTick(tick), Y: y + labelOffset})
-	}
-	targetY := p.yOf(p.metric.targetValue)
-	p.figure.Lines = []Line{{"limit", 0, 100, targetY, targetY}}
-}
-
-// addSizeAxis sets the horizontal scale, and draws its labels.
-func (p *curvePlot) addSizeAxis(scenarios []replay.Scenario) {
-	const maxTicks = 9
+// addSizeAxis labels a curve's horizontal axis. It returns the function that gives the room for a size's column.
+func (f *Figure) addSizeAxis(smallest, largest uint64) (slotOf func(size uint64) Box) {
 	// A column takes at most a sixth of the width, and at least a hundredth so that it stays visible.
 	const minSlots, maxSlots = 6, 100
-	p.smallestSize = scenarios[0].Size
-	largestSize := scenarios[len(scenarios)-1].Size
-	sizeCount := largestSize - p.smallestSize + 1
+	sizeCount := largest - smallest + 1
 	slots := max(sizeCount, minSlots)
-	p.sizeSteps = slots - 1
-	p.slotWidth = 100 / Percent(min(slots, maxSlots))
-	interval, _ := axisScale(sizeCount, maxTicks)
-	firstTick := (p.smallestSize + interval - 1) / interval * interval // rounded up to a multiple of the interval
-	for tick := firstTick; tick <= largestSize; tick += interval {
-		p.figure.Texts = append(p.figure.Texts, Text{
-			Class: "middle",
-			Text:  formatTick(tick),
-			X:     p.leftOf(tick) + p.slotWidth/2,
-			Y:     curveBottom + axisLabelOffset,
-		})
+	width := 100 / Percent(min(slots, maxSlots))
+	slotOf = func(size uint64) Box {
+		left := (100 - width) * Percent(size-smallest) / Percent(slots-1)
+		return Box{X: left, Width: width, Y: curveTop, Height: curveBottom - curveTop}
 	}
-}
-
-// addColumn draws a scenario's column with its tooltip. highlight is a CSS class, or "" for an ordinary column.
-func (p *curvePlot) addColumn(scenario replay.Scenario, highlight, measure string) {
-	const minHighlightHeight = 3 // keeps a highlighted column visible if its value is 0
-	value := p.metric.valueOf(scenario)
-	left := p.leftOf(scenario.Size)
-	// A tenth of the slot stays empty on each side.
-	column := Box{Class: "peak", X: left + p.slotWidth/10, Width: p.slotWidth * 0.8, Y: p.yOf(value)}
-	if highlight != "" {
-		column.Class = highlight
-		column.Y = min(column.Y, curveBottom-minHighlightHeight)
+	interval, _ := axisScale(sizeCount, 9)
+	for tick := divideRoundingUp(smallest, interval) * interval; tick <= largest; tick += interval {
+		x := slotOf(tick).X + width/2
+		f.Texts = append(f.Texts, Text{"middle", formatTick(tick), x, curveBottom + axisLabelOffset})
 	}
-	column.Height = rounded(curveBottom-column.Y, 1)
-	p.figure.Boxes = append(p.figure.Boxes, column)
-	hover := Box{X: left, Width: p.slotWidth, Y: curveTop, Height: curveBottom - curveTop}
-	valueText := formatDecimal(value, 1) + p.metric.suffix
-	p.figure.addTooltip(hover, curveTop, humanize.Plural(scenario.Size, measure), valueText)
+	return slotOf
 }
 
 const (
@@ -161,14 +114,6 @@ const (
 	// maxShortName is the longest name that leaves room for the forecast's words on a phone.
 	maxShortName = 16
 	dateFormat   = "2 Jan 2006"
-)
-
-// These CSS classes colour the parts of a pool's bar.
-const (
-	forecastClassBackground = "track"
-	forecastClassEnough     = "peak"
-	forecastClassMaybeFull  = "maybe"
-	forecastClassFull       = "refused"
 )
 
 // forecastFigure builds the figure of ForecastBars. Its time axis starts on the last day with data.
@@ -184,15 +129,10 @@ func ForecastBars(days []stats.Point, forecasts []stats.Forecast) *Figure {
 	if len(days) == 0 {
 		return nil
 	}
-	f := &forecastFigure{axisLength: minForecastAxis}
-	f.axisStart = slices.MaxFunc(days, func(a, b stats.Point) int { return a.From.Compare(b.From) }).From
+	f := &forecastFigure{axisStart: slices.MaxFunc(days, byTime).From, axisLength: minForecastAxis}
 	f.Kind = "future"
 	f.Label = "When the seats run out"
-	f.Legend = []LegendEntry{
-		{forecastClassEnough, "enough seats"},
-		{forecastClassMaybeFull, "may be full"},
-		{forecastClassFull, "full on busy days"},
-	}
+	f.Legend = []LegendEntry{{"peak", "enough seats"}, {"maybe", "may be full"}, {"refused", "full on busy days"}}
 	if len(forecasts) > maxBars {
 		f.Label += fmt.Sprintf(", in the first %d of %d pools", maxBars, len(forecasts))
 	}
@@ -219,84 +159,59 @@ func (f *forecastFigure) milestones(forecast stats.Forecast) (maybeFull, full, e
 		return f.axisStart, f.axisStart, f.axisStart
 	}
 	// A date after the end of the forecast is nil.
-	full = end
-	if forecast.RunsOutAt != nil {
-		full = *forecast.RunsOutAt
-	}
-	maybeFull = full
-	if forecast.EarliestRunOut != nil {
-		maybeFull = *forecast.EarliestRunOut
-	}
-	return maybeFull, full, end
+	full = *cmp.Or(forecast.RunsOutAt, &end)
+	return *cmp.Or(forecast.EarliestRunOut, &full), full, end
 }
 
 // byUrgency orders forecasts by their outlook, and then by when their seats run out.
 func (f *forecastFigure) byUrgency(a, b stats.Forecast) int {
 	order := []stats.Outlook{stats.Full, stats.Grows, stats.Enough, stats.Unknown}
 	never := f.axisStart.AddDate(100, 0, 0) // later than any forecast
-	runsOut := func(forecast stats.Forecast) time.Time {
-		switch {
-		case forecast.RunsOutAt != nil:
-			return *forecast.RunsOutAt
-		case forecast.EarliestRunOut != nil:
-			return *forecast.EarliestRunOut
-		}
-		return never
-	}
+	runsOut := func(x stats.Forecast) time.Time { return *cmp.Or(x.RunsOutAt, x.EarliestRunOut, &never) }
 	return cmp.Or(
 		cmp.Compare(slices.Index(order, a.Outlook), slices.Index(order, b.Outlook)),
 		runsOut(a).Compare(runsOut(b)))
 }
 
-// xOf returns the horizontal position of a time.
 func (f *forecastFigure) xOf(at time.Time) Percent {
 	return Percent(100 * max(0, at.Sub(f.axisStart).Hours()) / f.axisLength.Hours())
 }
 
 // addRow adds the bar and the labels of one pool.
 func (f *forecastFigure) addRow(forecast stats.Forecast) {
-	const height = 40.0
 	y := f.Height
-	f.Height += height
+	f.Height += barRowHeight
 	addBar := func(class string, from, to time.Time) {
 		if width := f.xOf(to) - f.xOf(from); width > 0 {
-			f.Boxes = append(
-				f.Boxes,
-				Box{Class: class, X: f.xOf(from), Width: width, Y: y + barOffset, Height: barHeight},
-			)
+			bar := Box{Class: class, X: f.xOf(from), Width: width, Y: y + barOffset, Height: barHeight}
+			f.Boxes = append(f.Boxes, bar)
 		}
 	}
 	maybeFull, full, end := f.milestones(forecast)
-	addBar(forecastClassBackground, f.axisStart, f.axisStart.Add(f.axisLength))
-	addBar(forecastClassEnough, f.axisStart, maybeFull)
-	addBar(forecastClassMaybeFull, maybeFull, full)
-	addBar(forecastClassFull, full, end)
+	addBar("track", f.axisStart, f.axisStart.Add(f.axisLength))
+	addBar("peak", f.axisStart, maybeFull)
+	addBar("maybe", maybeFull, full)
+	addBar("refused", full, end)
 
 	name := fmt.Sprintf("%.32s", forecast.Pool)
-	outlook := describeForecastOutlook(forecast.Outlook, maybeFull, full)
+	outlook := "likely enough until " + maybeFull.Format(dateFormat)
+	switch forecast.Outlook {
+	case stats.Full:
+		outlook = "already full at times"
+	case stats.Unknown:
+		outlook = "not enough data"
+	case stats.Grows:
+		outlook = "runs out around " + full.Format(dateFormat)
+	}
 	outlookClass := "end" // aligned to the right
 	if len(name) > maxShortName {
-		outlookClass = "end minor" // narrow screens hide texts with the CSS class "minor"
+		outlookClass = "end minor" // hidden on narrow screens
 	}
 	f.Texts = append(f.Texts,
 		Text{Class: "name", Text: name, Y: y + barLabelOffset},
 		Text{Class: outlookClass, Text: outlook, X: 100, Y: y + barLabelOffset})
-	// The whole row has a tooltip.
-	f.addTooltip(Box{Width: 100, Y: y, Height: height}, y, name, outlook,
+	f.addTooltip(Box{Width: 100, Y: y, Height: barRowHeight}, y, name, outlook,
 		fmt.Sprintf("recent peak %d of %d", forecast.Peak, forecast.Size))
-}
-
-// describeForecastOutlook returns the text beside a pool's name. The times come from milestones.
-func describeForecastOutlook(outlook stats.Outlook, maybeFull, full time.Time) string {
-	switch outlook {
-	case stats.Full:
-		return "already full at times"
-	case stats.Unknown:
-		return "not enough data"
-	case stats.Grows:
-		return "runs out around " + full.Format(dateFormat)
-	}
-	return "likely enough until " + maybeFull.Format(dateFormat)
 }
 
 // addTimeAxis labels up to seven months, or weeks if the forecast is short. Narrow screens leave out every other one.
@@ -315,19 +230,15 @@ func (f *forecastFigure) addTimeAxis() {
 			ticks = append(ticks, at)
 		}
 	}
-	bottom := f.Height
-	const maxLabels, tickHeight = 7, 5
-	stride := (len(ticks) + maxLabels - 1) / maxLabels // rounded up
-	f.Height += axisHeight
-	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: bottom, Height: 1})
+	const maxLabels = 7
+	stride := divideRoundingUp(len(ticks), maxLabels)
+	f.addGridLine(f.Height)
 	for i := 0; i < len(ticks); i += stride {
 		class := "middle"
-		if labelNumber := i / stride; labelNumber%2 == 1 {
+		if (i/stride)%2 == 1 {
 			class = "middle minor"
 		}
-		x := f.xOf(ticks[i])
-		f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: bottom, Height: tickHeight})
-		label := Text{Class: class, Text: ticks[i].Format(format), X: x, Y: bottom + axisLabelOffset}
-		f.Texts = append(f.Texts, label)
+		f.addTick(class, ticks[i].Format(format), f.xOf(ticks[i]), f.Height)
 	}
+	f.Height += axisHeight
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 	"unicode/utf8"
@@ -26,6 +27,8 @@ const (
 	// A horizontal bar and the baseline of its label are this far below the top of their row.
 	barOffset, barLabelOffset = 21, 15
 	barHeight                 = 12
+	// barRowHeight is the height of a horizontal bar together with its labels.
+	barRowHeight = 40.0
 )
 
 // Figure is a chart as a page draws it in SVG. Horizontal positions are in per cent of its width and
@@ -121,20 +124,45 @@ func (f *Figure) addTooltip(area Box, y float64, tooltip ...string) {
 	f.Spots = append(f.Spots, TooltipArea{area, tooltip, tip})
 }
 
+// addGridLine draws a line across the figure.
+func (f *Figure) addGridLine(y float64) {
+	f.Boxes = append(f.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
+}
+
+// addTick draws a tick with its label below a horizontal axis. Narrow screens hide labels of the class "minor".
+func (f *Figure) addTick(class, label string, x Percent, axisY float64) {
+	f.Boxes = append(f.Boxes, Box{Class: "tick", X: x, Y: axisY, Height: 5})
+	f.Texts = append(f.Texts, Text{class, label, x, axisY + axisLabelOffset})
+}
+
+// addValueAxis draws the grid and the labels of a vertical axis. It returns the function that places a value on it.
+func (f *Figure) addValueAxis(top, bottom float64, highest, maxTicks uint64) (yOf func(value float64) float64) {
+	const labelOffset = 4 // centres a label on its line
+	interval, axisEnd := axisScale(highest, maxTicks)
+	yOf = func(value float64) float64 { return rounded(bottom-(bottom-top)*value/float64(axisEnd), 1) }
+	for tick := uint64(0); tick <= axisEnd; tick += interval {
+		y := yOf(float64(tick))
+		f.addGridLine(y)
+		f.Texts = append(f.Texts, Text{Class: "left", Text: formatTick(tick), Y: y + labelOffset})
+	}
+	return yOf
+}
+
+func divideRoundingUp[N int | uint64](a, b N) N { return (a + b - 1) / b }
+
 // axisScale returns a round distance between ticks so that at most maxTicks reach the highest value, and the value of
 // the last tick. For example, axisScale(43, 5) returns 10 and 50.
 func axisScale(highest, maxTicks uint64) (interval, top uint64) {
 	interval = 1
-	intervals := func() uint64 { return (highest + interval - 1) / interval }
 	// Try 1, 2, 5, 10, 20, 50 and so on.
-	for i := 0; intervals() > maxTicks; i++ {
-		if startsWithTwo := i%3 == 1; startsWithTwo {
+	for i := 0; divideRoundingUp(highest, interval) > maxTicks; i++ {
+		if i%3 == 1 {
 			interval = interval * 5 / 2
 		} else {
 			interval *= 2
 		}
 	}
-	return interval, max(1, intervals()) * interval
+	return interval, max(1, divideRoundingUp(highest, interval)) * interval
 }
 
 // formatDecimal rounds a number, and leaves out the zeros at its end.
@@ -159,12 +187,8 @@ func formatTick(n uint64) string {
 
 // timeAxis returns a chart's horizontal axis, with up to a dozen ticks at whole hours, days or weeks.
 func timeAxis(points []stats.Point, step time.Duration) chartdraw.XAxis {
-	begin := points[0].From
-	end := points[0].From.Add(step)
-	for _, point := range points {
-		begin = minTime(begin, point.From)
-		end = maxTime(end, point.From.Add(step))
-	}
+	begin := slices.MinFunc(points, byTime).From
+	end := slices.MaxFunc(points, byTime).From.Add(step)
 	interval := timeTickInterval(end.Sub(begin))
 	// A tick without a label at each end makes the axis span the whole period.
 	ticks := []chartdraw.Tick{{Value: float64(begin.Unix())}}
@@ -197,19 +221,7 @@ func timeTickInterval(period time.Duration) time.Duration {
 	return 365 * day
 }
 
-func minTime(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return a
-	}
-	return b
-}
-
-func maxTime(a, b time.Time) time.Time {
-	if a.After(b) {
-		return a
-	}
-	return b
-}
+func byTime(a, b stats.Point) int { return a.From.Compare(b.From) }
 
 // countAxis returns a chart's vertical axis, with up to ten ticks at whole numbers and room above the highest
 // value.
@@ -230,7 +242,7 @@ var (
 	blue        = drawing.ColorFromHex("0072b2")
 	vermilion   = drawing.ColorFromHex("d55e00")
 	grey        = drawing.ColorFromHex("555555")
-	dashes      = []float64{6, 4}
+	sizeStyle   = chartdraw.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: []float64{6, 4}}
 	lineColours = []drawing.Color{
 		blue, drawing.ColorFromHex("009e73"), drawing.ColorFromHex("cc79a7"), drawing.ColorFromHex("e69f00"),
 		drawing.ColorFromHex("56b4e9"), grey,
@@ -256,16 +268,11 @@ func (p Picture) Empty() bool { return len(p.chart.Series) == 0 }
 func (p Picture) Draw(w io.Writer, format Format, notes []string) error {
 	chart := p.chart
 	chart.Width = 1200
-	chart.Height = 480 + noteHeight*len(notes)
 	chart.TitleStyle.FontSize = 14
 	chart.TitleStyle.FontColor = drawing.ColorBlack
-	chart.Background.Padding = chartdraw.Box{
-		Top:    70,
-		Left:   25,
-		Right:  30,
-		Bottom: 15 + noteHeight*len(notes),
-		IsSet:  true,
-	}
+	notesHeight := noteHeight * len(notes)
+	chart.Height = 480 + notesHeight
+	chart.Background.Padding = chartdraw.Box{Top: 70, Left: 25, Right: 30, Bottom: 15 + notesHeight, IsSet: true}
 	if chart.XAxis.TickStyle.TextRotationDegrees != 0 {
 		chart.Background.Padding.Right = 100 // room for the last slanted label
 	}
@@ -278,7 +285,7 @@ func (p Picture) Draw(w io.Writer, format Format, notes []string) error {
 	// The library would write the axis's name across its numbers, so the legend shows the name instead.
 	unit := chart.YAxis.Name
 	chart.YAxis.Name = ""
-	chart.Elements = []chartdraw.Renderable{legend(unit, chart.Series), footnotes(notes, chart.Height)}
+	chart.Elements = []chartdraw.Renderable{legend(unit, chart.Series), footnotes(notes, chart.Height-notesHeight)}
 	if format == PNG {
 		return chart.Render(chartdraw.PNG, w)
 	}
@@ -288,27 +295,28 @@ func (p Picture) Draw(w io.Writer, format Format, notes []string) error {
 // legend draws the key to the lines and dots below the title, and the unit above the vertical axis.
 func legend(unit string, all []chartdraw.Series) chartdraw.Renderable {
 	return func(r chartdraw.Renderer, canvas chartdraw.Box, style chartdraw.Style) {
-		write := func(text string, x, y int) int {
-			r.SetFont(style.GetFont())
-			r.SetFontColor(drawing.ColorBlack)
-			r.SetFontSize(10)
-			r.Text(text, x, y)
-			return r.MeasureText(text).Width()
-		}
 		const indent, abovePlot = 50, 20
 		x := canvas.Left + indent
 		y := canvas.Top - abovePlot
-		write(unit, textMargin, y)
+		setFont(r, style, 10)
+		r.Text(unit, textMargin, y)
 		for _, series := range all {
 			if series.GetName() == "" {
 				continue
 			}
 			drawLegendSample(r, series.GetStyle(), x, y)
 			const nameOffset, spacing = 32, 25
-			nameWidth := write(series.GetName(), x+nameOffset, y)
-			x += nameOffset + nameWidth + spacing
+			setFont(r, style, 10)
+			r.Text(series.GetName(), x+nameOffset, y)
+			x += nameOffset + r.MeasureText(series.GetName()).Width() + spacing
 		}
 	}
+}
+
+func setFont(r chartdraw.Renderer, style chartdraw.Style, size float64) {
+	r.SetFont(style.GetFont())
+	r.SetFontColor(drawing.ColorBlack)
+	r.SetFontSize(size)
 }
 
 // drawLegendSample draws a dot or a short line in the style of a series, level with text on the given baseline.
@@ -334,21 +342,16 @@ func drawLegendSample(r chartdraw.Renderer, style chartdraw.Style, left, baselin
 const noteHeight, textMargin = 18, 8
 
 // footnotes draws the report's notes, because a picture is often passed on without the terminal's output.
-func footnotes(notes []string, bottom int) chartdraw.Renderable {
+func footnotes(notes []string, top int) chartdraw.Renderable {
 	return func(r chartdraw.Renderer, _ chartdraw.Box, style chartdraw.Style) {
 		r.ResetStyle()
-		r.SetFont(style.GetFont())
-		r.SetFontColor(drawing.ColorBlack)
-		r.SetFontSize(9)
+		setFont(r, style, 9)
 		const baselineOffset = 10
-		top := bottom - noteHeight*len(notes)
 		for i, note := range notes {
 			r.Text("Note: "+note, textMargin, top+i*noteHeight+baselineOffset)
 		}
 	}
 }
-
-const noCapacity = 0
 
 // Denials charts the requests that got no seat at once, with a bar for each group. counts must be sorted by group.
 func Denials(counts []*replay.DenialCount, by string) *Bars {
@@ -361,9 +364,8 @@ func Denials(counts []*replay.DenialCount, by string) *Bars {
 	var requests uint64
 	for i, count := range counts {
 		requests += count.Attempts
-		isLastOfGroup := i+1 == len(counts) || name(counts[i+1]) != name(count)
-		if isLastOfGroup {
-			bars.Add(name(count), requests, noCapacity)
+		if i+1 == len(counts) || name(counts[i+1]) != name(count) {
+			bars.Add(name(count), requests, 0)
 			requests = 0
 		}
 	}
@@ -377,7 +379,7 @@ func Denials(counts []*replay.DenialCount, by string) *Bars {
 func DenialsBySeats(pool string, list []replay.Scenario) *Bars {
 	bars := &Bars{Label: pool + ": checkouts that would have been denied", Unit: "denials"}
 	for _, scenario := range list {
-		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.SeatChange), scenario.Denials, noCapacity)
+		bars.Add(fmt.Sprintf("%d seats (%+d)", scenario.Size, scenario.SeatChange), scenario.Denials, 0)
 	}
 	return bars
 }
@@ -387,7 +389,7 @@ func DenialsBySeats(pool string, list []replay.Scenario) *Bars {
 func UnservedBySeats(list []replay.Scenario) *Bars {
 	bars := &Bars{Label: "Unserved requests", Unit: "requests"}
 	for _, scenario := range list {
-		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unserved, noCapacity)
+		bars.Add(humanize.Plural(scenario.Size, "seat"), scenario.Unserved, 0)
 	}
 	return bars
 }
@@ -396,7 +398,7 @@ func UnservedBySeats(list []replay.Scenario) *Bars {
 func HoursHeld(list []report.Holder, at time.Time) *Bars {
 	bars := &Bars{Label: "Hours since checkout", Unit: "hours"}
 	for _, holder := range list {
-		bars.Add(holder.User, uint64(max(0, at.Sub(holder.Since).Hours())), noCapacity)
+		bars.Add(holder.User, uint64(max(0, at.Sub(holder.Since).Hours())), 0)
 	}
 	return bars
 }

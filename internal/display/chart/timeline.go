@@ -14,23 +14,10 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This part draws usage over time. Each column has bars for the peak and the average, and a line shows the capacity.
-// Horizontal positions are percentages of the width, and vertical ones are pixels from the top.
-
 // The parts of a timeline, in pixels from its top. Denials have a strip below the usage.
 const (
 	plotTop, plotBottom   = 10.0, 190.0
 	stripTop, stripBottom = 202.0, 232.0
-)
-
-// Further measures, in pixels.
-const (
-	// A text's Y is its baseline. These offsets centre a label on a line, or hang it below the line.
-	centredLabelOffset, hangingLabelOffset = 4, 9
-	timeTickHeight                         = 5
-	// minDenialBarHeight keeps a single denial visible.
-	minDenialBarHeight = 2
-	timelineTooltipTop = plotTop + 12
 )
 
 // timeline builds the figure of Timeline.
@@ -38,9 +25,10 @@ type timeline struct {
 	Figure
 	step         Step
 	columnStarts []time.Time
-	// axisMax is the highest value of the vertical axis, and maxDenials is the most denials in one column.
-	axisMax, maxDenials uint64
-	timeAxisY           float64
+	yOf          func(seats float64) float64
+	// maxDenials is the most denials in one column.
+	maxDenials uint64
+	timeAxisY  float64
 }
 
 // Timeline draws use against capacity from hourly points in order of time. measure is "seat" or
@@ -49,23 +37,31 @@ func Timeline(hours []stats.Point, zone *time.Location, measure string) *Figure 
 	if len(hours) == 0 {
 		return nil
 	}
-	t := newEmptyTimeline(hours[0].From.In(zone), hours[len(hours)-1].From.In(zone))
+	// The columns cover whole days, so that a single hour of data doesn't fill the whole width.
+	from := Daily.start(hours[0].From.In(zone))
+	to := Daily.next(Daily.start(hours[len(hours)-1].From.In(zone)))
+	t := &timeline{step: stepFor(to.Sub(from)), timeAxisY: plotBottom}
+	for at := t.step.start(from); at.Before(to); at = t.step.next(at) {
+		t.columnStarts = append(t.columnStarts, at)
+	}
 	sums := t.step.Sum(hours, zone)
+	var highest uint64
 	for _, point := range sums {
-		t.axisMax = max(t.axisMax, point.Peak, point.Size)
+		highest = max(highest, point.Peak, point.Size)
 		t.maxDenials = max(t.maxDenials, point.Denials)
 	}
 	t.Kind = "timeline"
 	t.Label = fmt.Sprintf("Usage in %ss, per %s", measure, t.step)
-	t.Legend = []LegendEntry{
-		{Class: "peak", Text: "peak"}, {Class: "mean", Text: "average"}, {Class: "limit", Text: "capacity"},
-	}
+	t.Legend = []LegendEntry{{"peak", "peak"}, {"mean", "average"}, {"limit", "capacity"}}
+	t.yOf = t.addValueAxis(plotTop, plotBottom, highest, 6)
 	if t.maxDenials > 0 {
-		t.Legend = append(t.Legend, LegendEntry{Class: "refused", Text: "denials"})
+		t.Legend = append(t.Legend, LegendEntry{"refused", "denials"})
 		t.timeAxisY = stripBottom
+		t.addGridLine(stripBottom)
+		const baseline = stripTop + 9
+		t.Texts = append(t.Texts, Text{Class: "left refused", Text: formatTick(t.maxDenials), Y: baseline})
 	}
 	t.Height = t.timeAxisY + axisHeight
-	t.addCountAxis()
 	t.addTimeAxis()
 	for _, point := range sums {
 		i, _ := slices.BinarySearchFunc(t.columnStarts, point.From, time.Time.Compare)
@@ -76,51 +72,17 @@ func Timeline(hours []stats.Point, zone *time.Location, measure string) *Figure 
 	return &t.Figure
 }
 
-// newEmptyTimeline divides a period into columns. They cover whole days, so that a single hour of data doesn't fill the
-// whole width.
-func newEmptyTimeline(firstHour, lastHour time.Time) *timeline {
-	from := Daily.start(firstHour)
-	to := Daily.next(Daily.start(lastHour))
-	t := &timeline{step: stepFor(to.Sub(from)), timeAxisY: plotBottom}
-	for at := t.step.start(from); at.Before(to); at = t.step.next(at) {
-		t.columnStarts = append(t.columnStarts, at)
-	}
-	return t
-}
-
 // xOf converts a number of columns to a part of the figure's width.
 func (t *timeline) xOf(column float64) Percent {
 	return Percent(100 * column / float64(len(t.columnStarts)))
 }
 
-// yOf converts a number of seats or units to pixels from the top.
-func (t *timeline) yOf(n float64) float64 {
-	return rounded(plotBottom-(plotBottom-plotTop)*n/float64(t.axisMax), 1)
-}
-
-// addCountAxis rounds t.axisMax up to a tick, and draws the grid lines and labels of the vertical axis.
-func (t *timeline) addCountAxis() {
-	const maxTicks = 6
-	var interval uint64
-	interval, t.axisMax = axisScale(t.axisMax, maxTicks)
-	for n := uint64(0); n <= t.axisMax; n += interval {
-		y := t.yOf(float64(n))
-		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: y, Height: 1})
-		t.Texts = append(t.Texts, Text{Class: "left", Text: formatTick(n), Y: y + centredLabelOffset})
-	}
-	if t.maxDenials > 0 {
-		t.Boxes = append(t.Boxes, Box{Class: "grid", Width: 100, Y: stripBottom, Height: 1})
-		label := Text{Class: "left refused", Text: formatTick(t.maxDenials), Y: stripTop + hangingLabelOffset}
-		t.Texts = append(t.Texts, label)
-	}
-}
-
-// addTimeAxis labels up to 14 columns. Narrow screens hide the labels of the class "minor".
+// addTimeAxis labels up to 14 columns.
 func (t *timeline) addTimeAxis() {
 	var labels []Text
 	for i := range t.columnStarts {
 		if text := t.columnLabel(i); text != "" {
-			labels = append(labels, Text{Text: text, X: t.xOf(float64(i) + 0.5), Y: t.timeAxisY + axisLabelOffset})
+			labels = append(labels, Text{Text: text, X: t.xOf(float64(i) + 0.5)})
 		}
 	}
 	if len(labels) == 0 {
@@ -128,18 +90,15 @@ func (t *timeline) addTimeAxis() {
 	}
 	// Thin the labels out evenly. Of 24 labels, for example, every 2nd is drawn, and narrow screens show every 6th.
 	const maxLabels, maxMajorLabels = 14, 5
-	divideRoundingUp := func(a, b int) int { return (a + b - 1) / b }
 	stride := divideRoundingUp(len(labels), maxLabels)
 	drawn := divideRoundingUp(len(labels), stride)
 	majorStride := stride * divideRoundingUp(drawn, maxMajorLabels)
 	for i := 0; i < len(labels); i += stride {
-		label := labels[i]
-		label.Class = "middle"
+		class := "middle"
 		if i%majorStride != 0 {
-			label.Class = "middle minor"
+			class = "middle minor"
 		}
-		t.Texts = append(t.Texts, label)
-		t.Boxes = append(t.Boxes, Box{Class: "tick", X: label.X, Y: t.timeAxisY, Height: timeTickHeight})
+		t.addTick(class, labels[i].Text, labels[i].X, t.timeAxisY)
 	}
 }
 
@@ -150,8 +109,7 @@ func (t *timeline) columnLabel(i int) string {
 	case Hourly:
 		return hourColumnLabel(at, len(t.columnStarts))
 	case Daily:
-		const twoWeeks = 14
-		if len(t.columnStarts) <= twoWeeks {
+		if len(t.columnStarts) <= 14 {
 			return at.Format("Mon 2")
 		}
 		if at.Weekday() == time.Monday {
@@ -172,11 +130,10 @@ func (t *timeline) columnLabel(i int) string {
 func hourColumnLabel(at time.Time, columns int) string {
 	// A day has 23 to 25 hourly columns, because of summer time. Drop the possible extra hour, and round up.
 	days := int(math.Ceil(float64(columns-1) / 24))
-	hoursPerLabel := 3 * days
 	switch {
 	case at.Hour() == 0:
 		return at.Format("2 Jan")
-	case at.Hour()%hoursPerLabel == 0:
+	case at.Hour()%(3*days) == 0:
 		return at.Format("15:04")
 	}
 	return ""
@@ -214,13 +171,14 @@ func (t *timeline) addColumn(i int, point stats.Point) {
 		formatDecimal(point.Average, 1) + " on average",
 	}
 	if point.Denials > 0 {
-		height := max(minDenialBarHeight, (stripBottom-stripTop)*float64(point.Denials)/float64(t.maxDenials))
+		const minHeight = 2 // keeps a single denial visible
+		height := max(minHeight, (stripBottom-stripTop)*float64(point.Denials)/float64(t.maxDenials))
 		addBar("refused", rounded(stripBottom-height, 1), stripBottom)
 		tooltip = append(tooltip, humanize.Plural(point.Denials, "denial"))
 	}
 	t.extendCapacityLine(left, right, t.yOf(float64(point.Size)))
 	wholeColumn := Box{X: left, Width: right - left, Y: plotTop, Height: t.timeAxisY - plotTop}
-	t.addTooltip(wholeColumn, timelineTooltipTop, tooltip...)
+	t.addTooltip(wholeColumn, plotTop+12, tooltip...)
 }
 
 // extendCapacityLine continues the capacity line across a column, with a vertical step if the capacity has changed.
@@ -304,8 +262,7 @@ func (s Step) Sum(hours []stats.Point, zone *time.Location) (sums []stats.Point)
 	hoursInStep := 0.0
 	for _, point := range hours {
 		stepStart := s.start(point.From.In(zone))
-		beginsStep := len(sums) == 0 || !stepStart.Equal(sums[len(sums)-1].From)
-		if beginsStep {
+		if len(sums) == 0 || !stepStart.Equal(sums[len(sums)-1].From) {
 			sums = append(sums, stats.Point{From: stepStart})
 			hoursInStep = 0
 		}
@@ -341,10 +298,15 @@ func Usage(points []stats.Point, step time.Duration, split string) Picture {
 		}
 		if len(lines) > 1 {
 			chart.Series = append(chart.Series, stepLine(cmp.Or(name, "no site"), style, line, step, pointPeak)...)
-		} else {
-			chart.Title = name + ": seats in use, peak per " + stepNames[step]
-			addDetailedUsage(chart, style, line, step)
+			continue
 		}
+		chart.Title = name + ": seats in use, peak per " + stepNames[step]
+		style.FillColor = blue.WithAlpha(60)
+		chart.Series = stepLine("in use", style, line, step, pointPeak)
+		if line[0].Size > 0 {
+			chart.Series = append(chart.Series, stepLine("size", sizeStyle, line, step, pointSize)...)
+		}
+		chart.Series = append(chart.Series, denialDots(line, step)...)
 	}
 	busiest := lines[0]
 	first := busiest[0].From
@@ -355,22 +317,8 @@ func Usage(points []stats.Point, step time.Duration, split string) Picture {
 	return Picture{chart}
 }
 
-// addDetailedUsage draws a chart's only line as a filled area, and adds the size, if it is known, and the denials.
-func addDetailedUsage(chart *chartdraw.Chart, style chartdraw.Style, line []stats.Point, step time.Duration) {
-	style.FillColor = blue.WithAlpha(60)
-	chart.Series = append(chart.Series, stepLine("in use", style, line, step, pointPeak)...)
-	if line[0].Size > 0 {
-		chart.Series = append(chart.Series, stepLine("size", sizeLineStyle(), line, step, pointSize)...)
-	}
-	chart.Series = append(chart.Series, denialDots(line, step)...)
-}
-
 func pointPeak(p stats.Point) uint64 { return p.Peak }
 func pointSize(p stats.Point) uint64 { return p.Size }
-
-func sizeLineStyle() chartdraw.Style {
-	return chartdraw.Style{StrokeColor: grey, StrokeWidth: 1.5, StrokeDashArray: dashes}
-}
 
 // stepLine draws one value of the points as a stepped line, with a gap where points are missing.
 func stepLine(
@@ -450,27 +398,18 @@ func Forecast(days []stats.Point, list []stats.Forecast, split string) Picture {
 		soonest.RunsOutAt.Format(time.DateOnly)
 	// An extra point extends the axis to that day.
 	chart.XAxis = timeAxis(append(days, stats.Point{From: *soonest.RunsOutAt}), day)
-	addForecastTrend(chart, soonest, days[len(days)-1].From)
-	return Picture{chart}
-}
-
-// addForecastTrend draws the pool's size and its growing usage, from the last day with data until the two meet.
-func addForecastTrend(chart *chartdraw.Chart, forecast stats.Forecast, lastDay time.Time) {
-	futureTimes := []float64{float64(lastDay.Unix()), float64(forecast.RunsOutAt.Unix())}
-	// The trend reaches the pool's size on the day that the seats run out. Work back from there to its start.
-	growthPerDay := forecast.GrowthPerWeek / 7
-	remainingGrowth := growthPerDay * forecast.RunsOutAt.Sub(lastDay).Hours() / 24
-	size := float64(forecast.Size)
+	// The trend reaches the pool's size on the day that the seats run out. Work back to the last day with data.
+	lastDay := days[len(days)-1].From
+	times := []float64{float64(lastDay.Unix()), float64(soonest.RunsOutAt.Unix())}
+	remainingGrowth := soonest.GrowthPerWeek / 7 * soonest.RunsOutAt.Sub(lastDay).Hours() / 24
+	size := float64(soonest.Size)
 	chart.Series = append(chart.Series,
-		chartdraw.ContinuousSeries{
-			Style:   sizeLineStyle(),
-			XValues: futureTimes,
-			YValues: []float64{size, size},
-		},
+		chartdraw.ContinuousSeries{Style: sizeStyle, XValues: times, YValues: []float64{size, size}},
 		chartdraw.ContinuousSeries{
 			Name:    "busiest day of the week, if usage keeps growing",
 			Style:   chartdraw.Style{StrokeColor: vermilion, StrokeWidth: 2},
-			XValues: futureTimes,
+			XValues: times,
 			YValues: []float64{size - remainingGrowth, size},
 		})
+	return Picture{chart}
 }
