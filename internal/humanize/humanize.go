@@ -63,8 +63,7 @@ func IsMidnight(t time.Time) bool {
 	return hour+minute+second+t.Nanosecond() == 0
 }
 
-// FirstDay formats the start of a contract as a date. It adds the time of day, unless that is midnight
-// UTC.
+// FirstDay formats the start of a contract as a date. It adds the time of day, unless that is midnight UTC.
 func FirstDay(start time.Time) string {
 	start = start.UTC()
 	if IsMidnight(start) {
@@ -101,9 +100,8 @@ const MaxSafeInteger = 1<<53 - 1
 func ParseUint(input string, minimum, maximum uint64) (uint64, error) {
 	digits := StripSeparators(input)
 	n, err := strconv.ParseUint(digits, 10, 64)
-	hasSign := strings.HasPrefix(digits, "+")
 	hasLeadingZero := len(digits) > 1 && digits[0] == '0'
-	if err != nil || n < minimum || n > maximum || hasSign || hasLeadingZero {
+	if err != nil || n < minimum || n > maximum || hasLeadingZero {
 		return 0, fmt.Errorf("%.40q is not a whole number from %d to %d", input, minimum, maximum)
 	}
 	return n, nil
@@ -120,8 +118,7 @@ func StripSeparators(input string) string {
 	separator, _ := utf8.DecodeRuneInString(input[firstGroupLen:])
 	groups := strings.Split(input, string(separator))
 	for i, group := range groups {
-		hasValidSize := i == 0 || len(group) == groupSize
-		if !IsDigits(group) || !hasValidSize {
+		if !IsDigits(group) || i > 0 && len(group) != groupSize {
 			return input
 		}
 	}
@@ -173,9 +170,10 @@ func ParseTime(input string, end bool) (time.Time, error) {
 	return parsed.UTC(), nil
 }
 
+const day = 24 * time.Hour
+
 // FormatDuration formats a duration in a single unit, such as "3 days", "90 minutes" or "1.5 s".
 func FormatDuration(d time.Duration) string {
-	const day = 24 * time.Hour
 	switch {
 	case d >= 2*day:
 		return fmt.Sprintf("%d days", d/day)
@@ -201,7 +199,6 @@ func FormatOffset(ms int64) string {
 
 // FormatElapsed formats how long somebody has waited or worked, such as "2 h 5 min".
 func FormatElapsed(d time.Duration) string {
-	const day = 24 * time.Hour
 	switch {
 	case d >= 2*day:
 		return Plural(int(d/day), "day")

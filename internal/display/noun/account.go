@@ -13,9 +13,7 @@ import (
 
 type account = apiv1.Account
 
-// AccountColumns defines how the named users of an instance are displayed. Each [Column] has a name for the command
-// line, its visibility there, a title for the console, and a value. If a name has a "|", scripts see its left side
-// and people its right.
+// AccountColumns are the columns of a named user.
 var AccountColumns = Table[account]{
 	{"name", inList, "Name", func(x account) any { return Person(x.Name) }},
 	{"area", inList, "Area", func(x account) any { return x.Area }},
@@ -26,7 +24,7 @@ var AccountColumns = Table[account]{
 }
 
 // AccountState says whether an account is blocked, and why.
-func AccountState(x apiv1.Account) Code {
+func AccountState(x account) Code {
 	reason := x.Reason
 	if x.Dormant {
 		reason = "dormant"
@@ -52,10 +50,10 @@ func SyncResults(synced apiv1.Synced) []string {
 }
 
 // LastLogin returns the [Day] of the user's last login, or nil if they have never logged in.
-func LastLogin(x apiv1.Account) any { return valueOr((*Day)(x.LastLogin), nil) }
+func LastLogin(x account) any { return valueOr((*Day)(x.LastLogin), nil) }
 
 // DormancyExemption says for how long a user is exempt from being blocked as dormant. It is empty if they aren't.
-func DormancyExemption(x apiv1.Account) string {
+func DormancyExemption(x account) string {
 	if x.ExemptUntil != nil {
 		return "until " + humanize.FormatTime(*x.ExemptUntil)
 	}
@@ -81,9 +79,7 @@ func DormancyWarning(dormant apiv1.DormantAccounts) string {
 
 type instance = apiv1.Instance
 
-// InstanceColumns defines how instances are displayed. An instance is an installation of an application that has
-// named users. Each [Column] has a name for the command line, its visibility there, a title for the console, and a
-// value. If a name has a "|", scripts see its left side and people its right.
+// InstanceColumns are the columns of an instance.
 var InstanceColumns = Table[instance]{
 	{"", inConsole, "Instance", func(x instance) any { return x.Name }},
 	{"serial", inBoth, "", func(x instance) any { return x.Serial }},
@@ -91,7 +87,7 @@ var InstanceColumns = Table[instance]{
 	{"name", inBoth, "", func(x instance) any { return x.Name }},
 	{"site", inDetails, "Site", func(x instance) any { return x.Site }},
 	{"state", inBoth, "State", func(x instance) any { return InstanceState(x) }},
-	{"allocated (active)", inList, "", func(x instance) any { return instanceAllocations(x) }},
+	{"allocated (active)", inList, "", instanceAllocations},
 	{"", inConsole, "Allocated users", func(x instance) any {
 		return sumAreas(x, func(a InstanceArea) uint64 { return a.Allocation })
 	}},
@@ -107,7 +103,7 @@ var InstanceColumns = Table[instance]{
 }
 
 // InstanceState returns the state of an instance, as a code and in words.
-func InstanceState(x apiv1.Instance) Code {
+func InstanceState(x instance) Code {
 	if x.State == apiv1.InstanceStateOverAllocation {
 		return Code{string(x.State), "over its limit"}
 	}
@@ -121,23 +117,13 @@ type InstanceArea struct {
 }
 
 // ActiveUsers returns the number of active users, or 0 if it is unknown.
-func (a InstanceArea) ActiveUsers() uint64 {
-	if a.Active == nil {
-		return 0
-	}
-	return *a.Active
-}
+func (a InstanceArea) ActiveUsers() uint64 { return orZero(a.Active) }
 
 // AllowedUsers is how many users may be active.
-func (a InstanceArea) AllowedUsers() uint64 {
-	if a.Limit != nil {
-		return *a.Limit + a.Overdraft
-	}
-	return a.Allocation + a.Overdraft
-}
+func (a InstanceArea) AllowedUsers() uint64 { return *cmp.Or(a.Limit, &a.Allocation) + a.Overdraft }
 
 // AreasOf lists the areas of an instance.
-func AreasOf(x apiv1.Instance) (list []InstanceArea) {
+func AreasOf(x instance) (list []InstanceArea) {
 	for _, name := range sortedKeys(x.Areas) {
 		list = append(list, InstanceArea{x.Areas[name], name})
 	}
@@ -168,7 +154,7 @@ var SenderColumns = Table[apiv1.SenderReport]{
 }
 
 // InstanceWarnings says where an instance uses an overdraft, and whether its senders disagree.
-func InstanceWarnings(x apiv1.Instance) (lines []string) {
+func InstanceWarnings(x instance) (lines []string) {
 	for _, a := range AreasOf(x) {
 		if a.Overdraft > 0 && a.ActiveUsers() > a.Allocation {
 			lines = append(lines, fmt.Sprintf("Area %s has %s beyond its allocation, and may have %d. "+
@@ -211,7 +197,7 @@ func UserWarnings(problems []apiv1.UserWarning, now time.Time) (list []Warning) 
 }
 
 // ShrinkingAreas says which areas of an instance will soon have too few licenses.
-func ShrinkingAreas(x apiv1.Instance, now time.Time) []string {
+func ShrinkingAreas(x instance, now time.Time) []string {
 	var problems []apiv1.UserWarning
 	for _, area := range AreasOf(x) {
 		problems = append(problems, apiv1.UserWarning{Area: area.Name, Shrinks: area.Shrinks})
@@ -228,7 +214,7 @@ func Sentences(warnings []Warning) (list []string) {
 }
 
 // instanceAllocations lists the allocated and the active users of each area, as in "primary 10 (12)".
-func instanceAllocations(x instance) string {
+func instanceAllocations(x instance) any {
 	var areas []string
 	for _, a := range AreasOf(x) {
 		area := a.Name + " " + humanize.FormatUint(a.Allocation)
@@ -249,9 +235,7 @@ func sumAreas(x instance, count func(InstanceArea) uint64) (n uint64) {
 
 type request = apiv1.LicenseRequest
 
-// RequestColumns defines how a customer's requests to the vendor for more licenses are displayed. Each [Column]
-// has a name for the command line, its visibility there, a title for the console, and a value. inBoth means both
-// the list and the details. "product" appears twice, because its position differs between the two.
+// RequestColumns are the columns of a customer's request to the vendor for more licenses.
 var RequestColumns = Table[request]{
 	{"request", inBoth, "Number", func(x request) any { return humanize.FormatUint(x.ID) }},
 	{"", inConsole, "Requested", func(x request) any { return DescribeRequest(x) }},
@@ -265,14 +249,12 @@ var RequestColumns = Table[request]{
 	{"opened", inBoth, "Sent", func(x request) any { return x.Opened }},
 	{"product", inList, "", func(x request) any { return x.Product }},
 	{"closed", inDetails, "", func(x request) any { return valueOr(x.Closed, nil) }},
-	{"answered by revision", inDetails, "", func(x request) any { return showIf(x.Revision != 0, x.Revision) }},
+	{"answered by revision", inDetails, "", func(x request) any { return unlessZero(x.Revision) }},
 	{"answer", inDetails, "Answer", func(x request) any {
-		// The command line shows Code. The console shows Words, which also name the contract's new revision.
 		if x.Revision == 0 {
-			return Code{Code: x.Answer, Words: x.Answer}
+			return Code{x.Answer, x.Answer}
 		}
-		words := humanize.JoinNonEmpty(": ", fmt.Sprint("by revision ", x.Revision), x.Answer)
-		return Code{Code: x.Answer, Words: words}
+		return Code{x.Answer, humanize.JoinNonEmpty(": ", fmt.Sprint("by revision ", x.Revision), x.Answer)}
 	}},
 }
 

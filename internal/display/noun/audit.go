@@ -93,21 +93,14 @@ func LeaseOrTicket(entry apiv1.AuditSeat) string {
 	return ""
 }
 
-// describeChange says how a field changed, such as "size: 5 → 8".
-func describeChange(entry apiv1.AuditChange) string {
-	return fmt.Sprintf("%s: %s → %s", entry.Field, cmp.Or(entry.Before, "none"), cmp.Or(entry.After, "none"))
-}
-
-// maxSummaryParts is how many changes and seat events a summary lists.
-const maxSummaryParts = 3
-
 // SummariseEntry summarises the changes and the seat events of an audit entry on one line.
 func SummariseEntry(entry apiv1.AuditRow, formatTime func(time.Time) string) string {
+	const maxParts = 3
 	var parts []string
-	for _, c := range entry.Changes[:min(len(entry.Changes), maxSummaryParts)] {
-		parts = append(parts, describeChange(c))
+	for _, c := range entry.Changes[:min(len(entry.Changes), maxParts)] {
+		parts = append(parts, fmt.Sprintf("%s: %s → %s", c.Field, cmp.Or(c.Before, "none"), cmp.Or(c.After, "none")))
 	}
-	for _, s := range entry.Seats[:min(len(entry.Seats), maxSummaryParts-len(parts))] {
+	for _, s := range entry.Seats[:min(len(entry.Seats), maxParts-len(parts))] {
 		product := humanize.JoinNonEmpty(" in ", s.Product, s.Pool)
 		event := humanize.JoinNonEmpty(" ", LeaseOrTicket(s), SeatEvent(s, formatTime))
 		parts = append(parts, fmt.Sprintf("%s, %s: %s", s.User, product, event))
@@ -127,12 +120,10 @@ func RepeatedDenials(entry apiv1.AuditRow) string {
 	return "also denied " + humanize.Plural(entry.Repeats, "time") + " before"
 }
 
-// tenYearsInDays is the coverage above which the exact number of days is of no interest.
-const tenYearsInDays = 3653
-
 // AuditCoverage says how many days of history will fit into a node's audit trail. If they are too few, next says
 // what to do.
 func AuditCoverage(node string, coverage *apiv1.HistoryReach) (summary, next string) {
+	const tenYearsInDays = 3653
 	days := humanize.Plural(coverage.ReachDays, "day")
 	switch {
 	case coverage.ReachDays == 0:
@@ -178,8 +169,7 @@ func KeptHostNote(x apiv1.KeptMachine) string {
 		x.Machine, x.Kind, x.Name)
 }
 
-// BlockColumns defines how blocked users are displayed. Each [Column] has a name for the command line, its
-// visibility there, a title for the console, and a value.
+// BlockColumns are the columns of a blocked user.
 var BlockColumns = Table[apiv1.Block]{
 	{"user", inBoth, "User", func(x apiv1.Block) any { return x.Name }},
 	{"since", inBoth, "Since", func(x apiv1.Block) any { return x.Since }},

@@ -14,12 +14,7 @@ import (
 
 type contract = apiv1.Contract
 
-// ContractColumns defines how contracts are displayed. Each [Column] has four parts: its name on the command line,
-// where it appears (in lists, in the details of one contract, in both, or only in the console), its title in the
-// console ("" if the console omits it), and its value.
-//
-// A name such as "grace|grace period" belongs to a renamed column. Scripts still see the old name, on the left, and
-// people see the new one.
+// ContractColumns are the columns of a contract.
 var ContractColumns = Table[contract]{
 	{"id", inList, "Contract", func(x contract) any { return x.ID }},
 	{"contract", inDetails, "", func(x contract) any { return x.ID }},
@@ -32,7 +27,7 @@ var ContractColumns = Table[contract]{
 	{"e-mail", inDetails, "", func(x contract) any { return x.Email }},
 	{"start", inDetails, "", func(x contract) any { return x.Start }},
 	{"expiry", inBoth, "Valid until", func(x contract) any {
-		return Code{Code: humanize.FormatTime(x.Expiry), Words: humanize.LastDay(x.Expiry)}
+		return Code{humanize.FormatTime(x.Expiry), humanize.LastDay(x.Expiry)}
 	}},
 	{"grace|grace period", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
 	{"", inConsole, "Grace period", func(x contract) any {
@@ -48,7 +43,6 @@ var ContractColumns = Table[contract]{
 	{"application", inDetails, "", func(x contract) any { return x.Application }},
 	{"values", inDetails, "", func(x contract) any { return FormatCustomValues(x.Values) }},
 	{"trial", inDetails, "", func(x contract) any { return DescribeTrial(x.TrialDays) }},
-	// The state has two wordings: the first is only for scripts, and the second only for people.
 	{"state|", inBoth, "", func(x contract) any { return contractState(x, "in force", "waits for") }},
 	{"|state", inBoth, "", func(x contract) any { return contractState(x, "active", "starts") }},
 	{"allocated", inList | wideOnly, "", func(x contract) any { return contractAllocations(x) }},
@@ -59,7 +53,7 @@ var ContractColumns = Table[contract]{
 		}
 		return x.VendorKey
 	}},
-	{"cluster|valid on cluster", inDetails, "", func(x contract) any { return describeBoundCluster(x) }},
+	{"cluster|valid on cluster", inDetails, "", describeBoundCluster},
 }
 
 // ContractArea is a part of an application for which a contract grants named users. Accounts is zero
@@ -140,8 +134,7 @@ func DescribeUpdates(product string, until time.Time) string {
 	return fmt.Sprintf("the contract covers releases of %s up to %s", product, humanize.LastDay(until))
 }
 
-// describeBoundCluster says for which cluster the vendor signed a contract.
-func describeBoundCluster(c contract) string {
+func describeBoundCluster(c contract) any {
 	switch {
 	case c.ClusterKey == "":
 		return "any"
@@ -179,7 +172,7 @@ func FutureRevisions(c contract) []apiv1.NextRevision {
 }
 
 // IsRenewed reports whether other contracts or a pending revision continue a contract without a gap (rule C11).
-func IsRenewed(c apiv1.Contract) bool {
+func IsRenewed(c contract) bool {
 	if c.RenewalDue == nil { // the node runs an earlier release
 		return c.Replaced || c.Next != nil && !c.Next.Start.After(c.Ends)
 	}
@@ -187,7 +180,7 @@ func IsRenewed(c apiv1.Contract) bool {
 }
 
 // DescribeRenewalDue gives the last day before a contract needs a renewal.
-func DescribeRenewalDue(c apiv1.Contract) string {
+func DescribeRenewalDue(c contract) string {
 	day := humanize.LastDay(*cmp.Or(c.RenewalDue, &c.Expiry))
 	if c.Replaced {
 		return day + " (already renewed)"
@@ -218,10 +211,10 @@ func contractAllocations(c contract) (areas []string) {
 	return areas
 }
 
-// SharedUserNotes explains how an application's installations (instances) share the named users of c. Contracts for the
-// same customer and application add up their users, so the notes name the contracts that do, and say why others don't
-// (rule I8). They also name each overdraft, the users allowed beyond the purchased number (rule I15).
-func SharedUserNotes(c apiv1.Contract) (lines []string) {
+// SharedUserNotes explains how instances share the named users of c. Contracts for the same customer and application
+// add up their users, so the notes name the contracts that do, and say why others don't (rule I8). They also name each
+// overdraft (rule I15).
+func SharedUserNotes(c contract) (lines []string) {
 	for _, a := range ContractAreasOf(c, nil) {
 		if a.Overdraft > 0 {
 			lines = append(lines, fmt.Sprintf("Area %s has an overdraft of %s, which its instances can use "+
@@ -246,7 +239,7 @@ func SharedUserNotes(c apiv1.Contract) (lines []string) {
 }
 
 // UsersToRemove says how many active users a revision leaves without a license (rule C4).
-func UsersToRemove(c apiv1.Contract) (lines []string) {
+func UsersToRemove(c contract) (lines []string) {
 	deadline := ""
 	if c.Waits {
 		deadline = " by " + humanize.FirstDay(c.Start)
@@ -283,7 +276,7 @@ var seatKinds = map[signed.SeatKind]string{
 	signed.SeatPersonMachine: "user on a host", signed.SeatPerson: "user", signed.SeatMachine: "host",
 }
 
-// DescribeTerms describes the license terms of a product, with one line for each. t may be nil.
+// DescribeTerms describes the license terms of a product, with one line for each. terms may be nil.
 func DescribeTerms(product string, terms *apiv1.Terms) (lines []string) {
 	if terms == nil {
 		return nil
@@ -303,19 +296,18 @@ func DescribeTerms(product string, terms *apiv1.Terms) (lines []string) {
 		addLine("an idle seat of %s can be released after %s at the earliest",
 			product, humanize.Plural(terms.IdleMinutes, "minute"))
 	}
+	days := humanize.Plural(orZero(terms.BorrowDays), "day")
 	switch {
 	case terms.BorrowDays == nil:
 	case *terms.BorrowDays == 0:
 		addLine("%s can't be borrowed", product)
 	case terms.Moves != nil:
 		addLine("%s can be borrowed for at most %s, locked to a host, with up to %s in 12 months",
-			product, humanize.Plural(*terms.BorrowDays, "day"), humanize.Plural(*terms.Moves, "move"))
+			product, days, humanize.Plural(*terms.Moves, "move"))
 	case terms.EarlyReturn:
-		addLine("%s can be borrowed for at most %s, and can be returned early",
-			product, humanize.Plural(*terms.BorrowDays, "day"))
+		addLine("%s can be borrowed for at most %s, and can be returned early", product, days)
 	default:
-		addLine("%s can be borrowed for at most %s, and can't be returned early",
-			product, humanize.Plural(*terms.BorrowDays, "day"))
+		addLine("%s can be borrowed for at most %s, and can't be returned early", product, days)
 	}
 	if len(terms.Values) > 0 {
 		addLine("%s has the custom values %s", product, FormatCustomValues(terms.Values))
@@ -333,12 +325,10 @@ func FormatCustomValues(values map[string]string) string {
 }
 
 // ContractTerms describes the extra seats, update periods and license terms of a contract's products.
-func ContractTerms(c apiv1.Contract) (lines []string) {
+func ContractTerms(c contract) (lines []string) {
 	for _, x := range ContractProductsOf(c) {
-		if x.Extra != nil {
-			for _, extra := range *x.Extra {
-				lines = append(lines, DescribeExtraSeats(x.Name, extra.Quantity, extra.Start, extra.Expiry))
-			}
+		for _, extra := range orZero(x.Extra) {
+			lines = append(lines, DescribeExtraSeats(x.Name, extra.Quantity, extra.Start, extra.Expiry))
 		}
 		if x.UpdatesUntil != nil {
 			lines = append(lines, DescribeUpdates(x.Name, *x.UpdatesUntil))
@@ -349,7 +339,7 @@ func ContractTerms(c apiv1.Contract) (lines []string) {
 }
 
 // ReplacedRevisionNotes warns about each future revision that a newly loaded revision replaces (rule C3).
-func ReplacedRevisionNotes(c apiv1.Contract) (lines []string) {
+func ReplacedRevisionNotes(c contract) (lines []string) {
 	reason := "had not started yet"
 	if c.Ended {
 		reason = "was for a later period"
@@ -364,10 +354,7 @@ func ReplacedRevisionNotes(c apiv1.Contract) (lines []string) {
 
 // RevokedRevisionNotes says which future revisions were dropped because their key was revoked.
 func RevokedRevisionNotes(x apiv1.VendorKeyChange) (lines []string) {
-	if x.Dropped == nil {
-		return nil
-	}
-	for _, d := range *x.Dropped {
+	for _, d := range orZero(x.Dropped) {
 		lines = append(lines, fmt.Sprintf("Contract %s loses revision %d, which was signed with that key and "+
 			"had not started yet. If the revision is genuine, ask the vendor to sign it again with a higher number.",
 			d.Contract, d.Revision))
@@ -377,9 +364,7 @@ func RevokedRevisionNotes(x apiv1.VendorKeyChange) (lines []string) {
 
 type vendor = apiv1.Vendor
 
-// VendorColumns defines how the software vendors whose contracts a cluster accepts are displayed. Each [Column] has a
-// name for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts
-// see its left side and people its right.
+// VendorColumns are the columns of a vendor whose contracts the cluster accepts.
 var VendorColumns = Table[vendor]{
 	{"name", inList, "Vendor", func(x vendor) any { return x.Name }},
 	{"admitted|added", inList, "Added", func(x vendor) any { return valueOr(x.Admitted, "with the cluster") }},
@@ -409,10 +394,10 @@ func DescribeVendorChange(x apiv1.Vendor) string {
 }
 
 // FollowsContracts reports whether a pool takes its size and products from its contracts automatically (rule P11).
-func FollowsContracts(d apiv1.PoolDefinition) bool { return d.Follow != nil && *d.Follow }
+func FollowsContracts(d apiv1.PoolDefinition) bool { return orZero(d.Follow) }
 
 // ShortfallWarning warns about purchased seats that no pool can grant, and names the command that fixes this.
-func ShortfallWarning(c apiv1.Contract, shortfall apiv1.Shortfall) Warning {
+func ShortfallWarning(c contract, shortfall apiv1.Shortfall) Warning {
 	var why, next string
 	update := "licet pool update " + shortfall.Pool
 	switch shortfall.Cause {

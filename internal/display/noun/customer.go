@@ -14,11 +14,8 @@ import (
 
 type customer = apiv1.Customer
 
-// CustomerColumns defines how the customers that a vendor hosts on its cluster are displayed. Each [Column] has a
-// name for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts
-// see its left side and people its right.
-//
-// It is a function, so that the linker can leave it out of the desktop program.
+// CustomerColumns returns the columns of a hosted customer. It is a function, so that the linker can leave it out of
+// the desktop program.
 func CustomerColumns() Table[customer] {
 	return Table[customer]{
 		{"customer", inBoth, "Customer", func(x customer) any { return x.Name }},
@@ -35,15 +32,13 @@ func CustomerColumns() Table[customer] {
 		{"used|in use", inBoth, "Seats in use", func(x customer) any {
 			return showIf(x.Seats+x.Used > 0, Usage{x.Used, x.Seats})
 		}},
-		{"accounts|named users", inBoth | ifUsed, "", func(x customer) any {
-			return showIf(x.Accounts > 0, x.Accounts)
-		}},
+		{"accounts|named users", inBoth | ifUsed, "", func(x customer) any { return unlessZero(x.Accounts) }},
 		{"active", inBoth | ifUsed, "Active users", func(x customer) any {
 			return showIf(x.Accounts > 0, Usage{x.Active, x.Accounts})
 		}},
 		{"refusals|denials", inBoth, "Denials in 30 days", func(x customer) any { return x.Refusals }},
 		{"requests", inDetails | notInPlainList, "Open requests", func(x customer) any {
-			return showIf(x.OpenRequests > 0, x.OpenRequests)
+			return unlessZero(x.OpenRequests)
 		}},
 		{"recommend fewer seats", inDetails, "", func(x customer) any { return x.RecommendFewerSeats }},
 	}
@@ -99,8 +94,7 @@ func DescribeRemoval(removal apiv1.CustomerRemoval) string {
 }
 
 // A vendor can host its customers' licenses on its own cluster. To do so, it adds an order: a signed contract, with
-// optional limits for the pool. The cluster then sets up the customer's pools and credentials. This file describes the
-// result, for the command line and the console.
+// optional limits for the pool. The cluster then sets up the customer's pools and credentials.
 
 // DescribeSetup describes the contract, pools and credentials that a customer has after an order. It shows no
 // secrets.
@@ -125,15 +119,14 @@ func DescribeSetup(setup apiv1.CustomerSetup, order apiv1.CustomerOrder, now tim
 	if startsLater {
 		lines = append(lines, describeFutureOrder(ordered))
 	}
-	orderHasEnded := ordered != nil && !ordered.Ends().After(now)
-	return appendCredentialLines(lines, setup, orderHasEnded)
+	return append(lines, describeCredentials(setup, ordered != nil && !ordered.Ends().After(now))...)
 }
 
 // StillSuspendedNote follows an order of a suspended customer.
 const StillSuspendedNote = "The customer is suspended, and gets no seats until you run `licet customer resume`."
 
-// appendCredentialLines says which credentials an order has created, or why it has created none.
-func appendCredentialLines(lines []string, setup apiv1.CustomerSetup, orderHasEnded bool) []string {
+// describeCredentials says which credentials an order has created, or why it has created none.
+func describeCredentials(setup apiv1.CustomerSetup, orderHasEnded bool) (lines []string) {
 	switch admin := setup.Administrator; {
 	case admin == nil && orderHasEnded:
 		lines = append(lines, "No sign-in credentials are created for an order that has ended.")
@@ -168,14 +161,9 @@ func orderedContract(order apiv1.CustomerOrder) *signed.Contract {
 func ignoredLimitsHint(setup apiv1.CustomerSetup, order apiv1.CustomerOrder) string {
 	asOrdered := func(p apiv1.Pool) bool {
 		d := p.Definition
-		if order.ValidUntil != nil {
-			if d.ValidUntil == nil || !d.ValidUntil.Equal(*order.ValidUntil) {
-				return false
-			}
-		}
+		expiryMatches := order.ValidUntil == nil || d.ValidUntil != nil && d.ValidUntil.Equal(*order.ValidUntil)
 		sizeMatches := order.Size == 0 || order.Size == d.Size
-		fixedMatches := !order.Fixed || IsFixed(d)
-		return sizeMatches && fixedMatches
+		return expiryMatches && sizeMatches && (!order.Fixed || IsFixed(d))
 	}
 	if len(setup.Pools) == 0 || slices.ContainsFunc(setup.Pools, asOrdered) {
 		return ""
@@ -187,14 +175,12 @@ func ignoredLimitsHint(setup apiv1.CustomerSetup, order apiv1.CustomerOrder) str
 	return " To change the pool, run `licet pool update " + name + "` with --size, --valid-until or --fixed."
 }
 
-// describeFutureOrder describes an order that hasn't started yet.
 func describeFutureOrder(doc *signed.Contract) string {
 	// Convert the quantities to the API's form of a contract, which DescribeGrants takes.
 	c := contract{Products: map[string]apiv1.Product{}, Areas: map[string]apiv1.ContractArea{}}
 	for name, x := range doc.Products {
 		// A product needs no quantity of its own if its seats are paid for with units of another product.
-		usesUnits := doc.Terms[name].Uses != ""
-		if x.Quantity > 0 || usesUnits {
+		if x.Quantity > 0 || doc.Terms[name].Uses != "" {
 			c.Products[name] = apiv1.Product{Quantity: x.Quantity}
 		}
 	}
@@ -208,24 +194,22 @@ func describeFutureOrder(doc *signed.Contract) string {
 // describeOrderedPool describes a pool as it is today. If the order starts later, it may change the pool then.
 func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bool) []string {
 	definition := p.Definition
-	until := orderedPoolEndClause(p, startsLater)
 	fixed := ""
 	if IsFixed(definition) {
 		fixed = ", fixed"
 	}
-	seats := humanize.Plural(definition.Size, UnitName(p))
-	// A dropped product is still in the definition, but no contract grants it any more.
-	isDropped := func(name string) bool { return p.Use.Products[name].Dropped }
-	current := slices.DeleteFunc(sortedKeys(definition.Products), isDropped)
+	var current []string
+	for _, product := range CurrentProducts(p) {
+		current = append(current, product.Name)
+	}
 	if len(current) == 0 {
 		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", definition.Name, p.State, fixed)}
 	}
-	products := humanize.AbbreviateList(current)
-	summary := fmt.Sprintf("Pool %s (%s%s) has %s of %s%s.", definition.Name, p.State, fixed, seats, products, until)
-	lines := []string{summary}
+	lines := []string{fmt.Sprintf("Pool %s (%s%s) has %s of %s%s.", definition.Name, p.State, fixed,
+		humanize.Plural(definition.Size, UnitName(p)), humanize.AbbreviateList(current),
+		orderedPoolEndClause(p, startsLater))}
 	if len(definition.MoreContracts) > 0 {
-		contracts := append([]string{definition.Contract}, definition.MoreContracts...)
-		list := humanize.AbbreviateList(contracts)
+		list := humanize.AbbreviateList(ContractsOf(definition))
 		lines = append(lines, "It draws on the contracts "+list+", each until it expires.")
 	}
 	// A suspension also lowers the capacity, but DescribeSetup has already mentioned it.

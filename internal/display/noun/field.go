@@ -113,26 +113,20 @@ func (f *Field) Parse(label, input string) (value any, err error) {
 	case f.Kind == KindNumber:
 		value, err = humanize.ParseUint(input, f.Min, f.Max)
 	case f.Kind == KindTime:
-		const endOfDay = true // for a date without a time
-		value, err = humanize.ParseTime(input, endOfDay)
+		value, err = humanize.ParseTime(input, true) // a date means the end of that day
 	default:
-		return f.parseText(label, input)
+		if f.Kind == KindNote {
+			input = text.NormaliseSpaces(input)
+		}
+		if input == "" && !f.Required {
+			return "", nil
+		}
+		return input, f.Check(label, input)
 	}
 	if err != nil {
 		return nil, errors.New(label + ": " + err.Error())
 	}
 	return value, nil
-}
-
-// parseText is Parse for all kinds of text.
-func (f *Field) parseText(label, input string) (string, error) {
-	if f.Kind == KindNote {
-		input = text.NormaliseSpaces(input)
-	}
-	if input == "" && !f.Required {
-		return "", nil
-	}
-	return input, f.Check(label, input)
 }
 
 // fieldNumbersByType caches the results of fieldNumbersOf.
@@ -201,7 +195,8 @@ const (
 	InList    = inList
 )
 
-// Column is one displayed property of an object of type T.
+// Column is one displayed property of an object of type T. A table has it several times if its position or its value
+// differs between lists, details and the console.
 type Column[T any] struct {
 	// Name is the label on the command line, which lists print in capitals. A column that was renamed
 	// after a release has both names, as in "client|host"; see NameFor.
@@ -215,7 +210,6 @@ type Column[T any] struct {
 
 func (c Column[T]) has(flag visibility) bool { return c.In&flag != 0 }
 
-// hasValues reports whether any of the objects has a value in the column.
 func (c Column[T]) hasValues(objects []T) bool {
 	return slices.ContainsFunc(objects, func(x T) bool { return FormatValue(c.Value(x)) != "" })
 }
@@ -239,8 +233,7 @@ func (t Table[T]) List(objects []T) (header []string, rows [][]string) {
 	rows = make([][]string, len(objects))
 	showOptional := slices.ContainsFunc(t, func(c Column[T]) bool { return c.has(ifUsed) && c.hasValues(objects) })
 	for _, c := range t {
-		unused := c.has(ifUsed) && !showOptional
-		if !c.has(inList) || unused {
+		if !c.has(inList) || c.has(ifUsed) && !showOptional {
 			continue
 		}
 		header = append(header, strings.ToUpper(c.Name))
@@ -265,10 +258,7 @@ func (t Table[T]) Wide() Table[T] {
 // Short returns a table without the wideOnly columns, and without those that would be empty.
 func (t Table[T]) Short(objects []T) Table[T] {
 	return slices.DeleteFunc(t.Wide(), func(c Column[T]) bool {
-		if c.has(wideOnly) {
-			return true
-		}
-		return len(objects) > 0 && !c.hasValues(objects)
+		return c.has(wideOnly) || len(objects) > 0 && !c.hasValues(objects)
 	})
 }
 
@@ -302,7 +292,7 @@ func (t Table[T]) Values(x T, extra ...any) (values []any) {
 	return append(values, extra...)
 }
 
-// The types in this file are values of table cells, which the command line and the web console render differently.
+// The following types are values of table cells, which the command line and the web console render differently.
 
 // Usage is the used part of a capacity. A terminal shows the number, and the console shows a bar.
 type Usage struct{ Used, Size uint64 }
@@ -367,6 +357,14 @@ func valueOr[T any](value *T, fallback any) any {
 	return *value
 }
 
+// orZero returns *value, or the zero value if value is nil.
+func orZero[T any](value *T) (zero T) {
+	if value == nil {
+		return zero
+	}
+	return *value
+}
+
 // showIf returns value if the condition holds, and otherwise nil, which is an empty cell.
 func showIf(condition bool, value any) any {
 	if !condition {
@@ -374,6 +372,9 @@ func showIf(condition bool, value any) any {
 	}
 	return value
 }
+
+// unlessZero returns n, or an empty cell for 0.
+func unlessZero[N int | uint32 | uint64](n N) any { return showIf(n != 0, n) }
 
 // countIfAny returns a text such as "2 seats", or "" if n is 0.
 func countIfAny[N int | uint32 | uint64](n N, singular string) string {
@@ -437,22 +438,14 @@ func compareJSON(path string, before, after any) []Change {
 	// A list that is missing on one side counts as empty there.
 	oldList, _ := before.([]any)
 	newList, _ := after.([]any)
-	if len(oldList) > 0 || len(newList) > 0 {
-		return compareJSONLists(path, oldList, newList)
+	entries := slices.Concat(oldList, newList) // all have the same type
+	if len(entries) == 0 {
+		return compareTexts(path, formatJSONValue(path, before), formatJSONValue(path, after))
 	}
-	return compareTexts(path, formatJSONValue(path, before), formatJSONValue(path, after))
-}
-
-// compareJSONLists compares two lists, at least one of which has entries. It compares objects one by one, and a list
-// of plain values as a whole.
-func compareJSONLists(path string, before, after []any) []Change {
-	sample := slices.Concat(before, after)[0] // all entries have the same type
-	if _, isObject := sample.(map[string]any); isObject {
-		return compareEntries(path, before, after)
+	if _, isObject := entries[0].(map[string]any); isObject {
+		return compareEntries(path, oldList, newList)
 	}
-	oldText := formatList(before, after)
-	newText := formatList(after, before)
-	return compareTexts(path, oldText, newText)
+	return compareTexts(path, formatList(oldList, newList), formatList(newList, oldList))
 }
 
 func compareTexts(path, before, after string) []Change {
@@ -525,8 +518,8 @@ func formatList(list, other []any) string {
 	return "[" + strings.Join(shown, ", ") + "]"
 }
 
-// formatJSONValue writes a value on one line, as YAML would. If path ends in a field that has a unit, such as a number
-// of seconds, the number is shown with that unit. Other plain values are left to the general FormatValue.
+// formatJSONValue writes a value on one line, as YAML would. If path ends in a field that has a unit, the number is
+// shown with that unit.
 func formatJSONValue(path string, value any) string {
 	switch x := value.(type) {
 	case map[string]any:
@@ -546,7 +539,7 @@ func formatJSONValue(path string, value any) string {
 		n, err := strconv.ParseUint(x.String(), 10, 64)
 		field := path[strings.LastIndexByte(path, '.')+1:]
 		if scale, hasUnit := Scales[field]; hasUnit && err == nil {
-			return scale.Format(n, neverDays) // neverDays is the number of days that stands for "never"
+			return scale.Format(n, neverDays)
 		}
 	}
 	return FormatValue(value)

@@ -9,8 +9,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// GroupColumns defines how groups of users, hosts and networks are displayed. Each [Column] has a name for the
-// command line, its visibility there, a title for the console, and a value.
+// GroupColumns are the columns of a group of users, hosts and networks.
 var GroupColumns = Table[apiv1.Group]{
 	{"group", inBoth, "Group", func(x apiv1.Group) any { return x.Name }},
 	{"members", inBoth, "Members", func(x apiv1.Group) any { return x.Size }},

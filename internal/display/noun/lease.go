@@ -11,29 +11,11 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// In a lease, Anchor is the home node, which can keep the lease alive through a network partition until RideUntil.
+// Riding says that it is doing so now. Outside marks a lease that a monitored license server has granted.
 type lease = apiv1.Lease
 
-// homeNodeOf names the node that can keep a lease alive during a network partition.
-func homeNodeOf(x lease) string { return x.Anchor }
-
-// isAtIsolatedNode reports whether the lease's home node is doing so now.
-func isAtIsolatedNode(x lease) bool { return x.Riding }
-
-// partitionGraceEndOf returns until when the home node may do so, or nil if the lease has no home node.
-func partitionGraceEndOf(x lease) *time.Time { return x.RideUntil }
-
-// isExternalLease reports whether the seat was granted by another license server, which licet only monitors.
-func isExternalLease(x lease) bool { return x.Outside }
-
-// LeaseColumns are the columns of a lease. Each [Column] has four fields:
-//
-//   - Its name on the command line. With "client|host", scripts see "client" and people see "host". So "state|" is
-//     only for scripts, and "|state" only for people.
-//   - Where the command line shows it: in a list, in the details of one lease, in both, or not at all (inConsole).
-//   - Its title in the console, or "" to hide it there.
-//   - The function that returns its value.
-//
-// A column appears several times if its position or its value differs between those places.
+// LeaseColumns are the columns of a lease.
 var LeaseColumns = Table[lease]{
 	{"", inConsole, "User", func(x lease) any { return Person(x.User) }},
 	{"lease", inBoth, "", func(x lease) any { return x.ID }},
@@ -46,7 +28,7 @@ var LeaseColumns = Table[lease]{
 	{"count", inDetails, "", func(x lease) any { return SeatCount(x.Count) }},
 	{"count|", inList, "", func(x lease) any { return leaseCount(x) }},
 	{"|count", inList, "", func(x lease) any { return humanize.JoinNonEmpty(" per ", leaseCount(x), countedPer(x)) }},
-	{"units", inDetails, "", func(x lease) any { return showIf(x.Units != 0, x.Units) }},
+	{"units", inDetails, "", func(x lease) any { return unlessZero(x.Units) }},
 	{"contracts", inDetails, "", func(x lease) any { return x.Contracts }},
 	{"seat number", inDetails, "", func(x lease) any { return SeatNumbers(x) }},
 	{"seat name", inDetails, "", func(x lease) any { return showIf(SeatNames(x) != SeatNumbers(x), SeatNames(x)) }},
@@ -54,7 +36,7 @@ var LeaseColumns = Table[lease]{
 		return showIf(x.Reserved != 0, humanize.FormatUint(x.Reserved)+" of "+x.Reservation)
 	}},
 	{"project", inBoth, "", func(x lease) any { return x.Project }},
-	{"", inConsole, "Product", func(x lease) any { return describeLease(x) }},
+	{"", inConsole, "Product", describeLease},
 	{"shares seat", inDetails, "", func(x lease) any { return sharedWith[x.Seat] }},
 	{"idle", inDetails, "", func(x lease) any {
 		return showIf(x.Idle != 0, fmt.Sprintf("%d s of %d s allowed", x.Idle, x.IdleAfter))
@@ -66,7 +48,7 @@ var LeaseColumns = Table[lease]{
 	{"ttl|lease time", inDetails, "", func(x lease) any { return showIf(x.TTL != 0, fmt.Sprint(x.TTL, " s")) }},
 	{"renewals", inDetails, "", func(x lease) any { return x.Renewals }},
 	{"ends|expires", inBoth | wideOnly, "", leaseExpiry},
-	{"anchored at|home node", inDetails, "", func(x lease) any { return homeNodeOf(x) }},
+	{"anchored at|home node", inDetails, "", func(x lease) any { return x.Anchor }},
 	{"", inConsole, "State", leaseLabel},
 	{"", inConsole, "Ends", leaseEndIfUnusual},
 	{"seat", inList | ifUsed, "", func(x lease) any { return SeatNames(x) }},
@@ -75,7 +57,7 @@ var LeaseColumns = Table[lease]{
 
 // MyLeaseColumns are the columns of a lease for its holder.
 var MyLeaseColumns = Table[lease]{
-	{"", inConsole, "Program", func(x lease) any { return describeLease(x) }},
+	{"", inConsole, "Program", describeLease},
 	{"", inConsole, "Host", func(x lease) any { return x.Client }},
 	{"", inConsole, "Since", func(x lease) any { return Since(x.Since) }},
 	{"", inConsole, "Ends", leaseEnd},
@@ -90,12 +72,11 @@ var ProjectColumns = Table[apiv1.Project]{
 	{"since", inBoth, "Since", func(x apiv1.Project) any { return Since(x.Since) }},
 }
 
-// leaseExpiry returns when a lease expires unless it is renewed.
 func leaseExpiry(x lease) any {
 	switch {
-	case isAtIsolatedNode(x):
-		return valueOr(partitionGraceEndOf(x), x.Ends)
-	case isExternalLease(x):
+	case x.Riding:
+		return valueOr(x.RideUntil, x.Ends)
+	case x.Outside:
 		return nil
 	}
 	return x.Ends
@@ -119,17 +100,17 @@ func leaseLabel(x lease) any {
 }
 
 // LeaseState returns the state of a lease as the command line prints it for scripts.
-func LeaseState(x apiv1.Lease) string {
+func LeaseState(x lease) string {
 	switch {
-	case x.Revoked && partitionGraceEndOf(x) != nil:
+	case x.Revoked && x.RideUntil != nil:
 		return "revoked, ends " + FormatValue(leaseEnd(x))
 	case x.Revoked && x.Borrow:
 		return "borrowed, revoked"
 	case x.Revoked:
 		return "revoked, stopping"
-	case isAtIsolatedNode(x):
-		return "in use at isolated " + homeNodeOf(x)
-	case isExternalLease(x):
+	case x.Riding:
+		return "in use at isolated " + x.Anchor
+	case x.Outside:
 		return "outside"
 	case x.Borrow:
 		return "borrowed"
@@ -139,13 +120,11 @@ func LeaseState(x apiv1.Lease) string {
 		return "idle, ending"
 	case isIdle(x):
 		return "idle"
-	default:
-		return "in use"
 	}
+	return inUse
 }
 
-// leaseStateForPeople is like LeaseState, but says "external" for "outside". LeaseState must keep the old word,
-// because scripts parse it.
+// leaseStateForPeople replaces an old word of LeaseState, which scripts parse.
 func leaseStateForPeople(x lease) any {
 	state := LeaseState(x)
 	if state == "outside" {
@@ -189,29 +168,26 @@ func DescribeSeats(product, project string, seats uint64) string {
 	return text
 }
 
-func describeLease(x lease) string {
-	seats := withCost(DescribeSeats(x.Product, x.Project, x.Count), x.Units)
-	return withSeatAndJob(seats, SeatNames(x), x.Job)
+func describeLease(x lease) any {
+	return describeUse(DescribeSeats(x.Product, x.Project, x.Count), x.Units, SeatNames(x), x.Job)
 }
 
-// withSeatAndJob appends the names of a shared resource and of a job, if there are any, so that the console's
-// tables need no columns for them. An example is "hil, seat rig-2, job nightly".
-func withSeatAndJob(held, seat, job string) string {
-	withSeat := humanize.JoinNonEmpty(", seat ", held, seat)
-	return humanize.JoinNonEmpty(", job ", withSeat, job)
+// describeUse appends the units, the shared resource and the job, if there are any, so that the console's tables need
+// no columns for them. An example is "hil, seat rig-2, job nightly".
+func describeUse(seats string, units uint64, resource, job string) string {
+	text := humanize.JoinNonEmpty(", seat ", withCost(seats, units), resource)
+	return humanize.JoinNonEmpty(", job ", text, job)
 }
 
-// leaseEnd explains when a lease will end.
 func leaseEnd(x lease) any {
-	graceEnd := partitionGraceEndOf(x)
 	switch {
-	case x.Revoked && graceEnd != nil: // the home node has yet to confirm the revocation
-		return AtTheLatest{"when node " + homeNodeOf(x) + " is reachable again, at ", *graceEnd}
+	case x.Revoked && x.RideUntil != nil: // the home node has yet to confirm the revocation
+		return AtTheLatest{"when node " + x.Anchor + " is reachable again, at ", *x.RideUntil}
 	case x.Revoked && !x.Borrow:
 		return AtTheLatest{"when its job has stopped, at ", x.Ends}
-	case isAtIsolatedNode(x) && graceEnd != nil:
-		return Until{"kept during the network outage of node " + homeNodeOf(x) + " until ", *graceEnd}
-	case isExternalLease(x):
+	case x.Riding && x.RideUntil != nil:
+		return Until{"kept during the network outage of node " + x.Anchor + " until ", *x.RideUntil}
+	case x.Outside:
 		return "when the monitored server no longer lists it"
 	case x.Borrow:
 		return Until{"borrowed until ", x.Ends}
@@ -221,7 +197,7 @@ func leaseEnd(x lease) any {
 		return Until{"idle, will be released at ", x.Ends}
 	case isIdle(x):
 		return "idle; when the program closes or somebody else needs the seat"
-	case x.SharedWith != nil && len(*x.SharedWith) > 0:
+	case len(orZero(x.SharedWith)) > 0:
 		return "when the program closes; it shares the borrowed seat " + humanize.FormatUint((*x.SharedWith)[0])
 	case x.Seat != "":
 		return "when the last program that shares the seat closes"
@@ -231,8 +207,7 @@ func leaseEnd(x lease) any {
 
 // leaseEndIfUnusual is like leaseEnd, but shows nothing for a lease that is simply in use.
 func leaseEndIfUnusual(x lease) any {
-	unusual := leaseLabel(x) != inUse || isAtIsolatedNode(x)
-	return showIf(unusual, leaseEnd(x))
+	return showIf(leaseLabel(x) != inUse || x.Riding, leaseEnd(x))
 }
 
 // SeatCount is the count that a lease or a ticket shows. The API has 0 for a connection to a project, which shares
@@ -241,9 +216,7 @@ func SeatCount(count uint64) uint64 { return max(count, 1) }
 
 type ticket = apiv1.Ticket
 
-// TicketColumns defines how tickets, which are requests that wait in a pool's queue, are displayed. Each [Column] has
-// a name for the command line, its visibility there, a title for the console, and a value. If a name has a "|",
-// scripts see its left side and people its right.
+// TicketColumns are the columns of a request that waits in a pool's queue.
 var TicketColumns = Table[ticket]{
 	{"ticket", inBoth, "", func(x ticket) any { return x.ID }},
 	{"state", inDetails, "", func(x ticket) any { return x.State }},
@@ -264,9 +237,9 @@ var TicketColumns = Table[ticket]{
 	{"client|host", inBoth, "", func(x ticket) any { return x.Client }},
 	{"count", inDetails, "", func(x ticket) any { return SeatCount(x.Count) }},
 	{"count", inList, "", func(x ticket) any { return withCost(humanize.FormatUint(SeatCount(x.Count)), x.Units) }},
-	{"units", inDetails, "", func(x ticket) any { return showIf(x.Units != 0, x.Units) }},
+	{"units", inDetails, "", func(x ticket) any { return unlessZero(x.Units) }},
 	{"project", inBoth, "", func(x ticket) any { return x.Project }},
-	{"", inConsole, "Product", func(x ticket) any { return describeTicket(x) }},
+	{"", inConsole, "Product", describeTicket},
 	{"since", inDetails, "Since", func(x ticket) any { return Since(x.Since) }},
 	{"ends|expires", inBoth | wideOnly, "", func(x ticket) any { return x.Ends }},
 	{"", inConsole, "Expected", expectedOffer},
@@ -282,9 +255,8 @@ func ticketPriority(x ticket) any {
 	return showIf(x.HeadStart != 0, humanize.FormatUint(uint64(x.HeadStart))+" s")
 }
 
-func describeTicket(x ticket) string {
-	seats := withCost(DescribeSeats(x.Product, x.Project, x.Count), x.Units)
-	text := withSeatAndJob(seats, x.Seat, x.Job)
+func describeTicket(x ticket) any {
+	text := describeUse(DescribeSeats(x.Product, x.Project, x.Count), x.Units, x.Seat, x.Job)
 	if x.HeadStart != 0 {
 		text += ", with a priority of " + humanize.FormatElapsed(time.Duration(x.HeadStart)*time.Second)
 	}
@@ -293,13 +265,13 @@ func describeTicket(x ticket) string {
 
 // MyTicketColumns are the columns of a ticket for the person who waits.
 var MyTicketColumns = Table[ticket]{
-	{"", inConsole, "Program", func(x ticket) any { return describeTicket(x) }},
+	{"", inConsole, "Program", describeTicket},
 	{"", inConsole, "Your position", func(x ticket) any { return QueuePosition(x) }},
 	{"", inConsole, "Expected", expectedOffer},
 }
 
 // QueuePosition returns a ticket's position in its queue. A ticket that has been offered seats has no number.
-func QueuePosition(x apiv1.Ticket) Code {
+func QueuePosition(x ticket) Code {
 	if x.Position == 0 {
 		return Code{"", "next"}
 	}
@@ -307,7 +279,7 @@ func QueuePosition(x apiv1.Ticket) Code {
 }
 
 // FormatEstimatedWait formats a ticket's estimated remaining wait. It returns "" if there is no estimate.
-func FormatEstimatedWait(x apiv1.Ticket) string {
+func FormatEstimatedWait(x ticket) string {
 	if x.EstimatedWait == 0 {
 		return ""
 	}
@@ -331,8 +303,7 @@ func expectedOffer(x ticket) any {
 	return "in about " + humanize.FormatElapsed(estimatedWait(x))
 }
 
-// DenialColumns defines how recently denied requests for a seat are displayed. Each [Column] has a name for the
-// command line, its visibility there, a title for the console, and a value.
+// DenialColumns are the columns of a recent denial.
 var DenialColumns = Table[apiv1.Denial]{
 	{"user", inList, "User", func(x apiv1.Denial) any { return cmp.Or(x.User, "(hidden)") }},
 	{"product", inList, "Product", func(x apiv1.Denial) any { return x.Product }},
@@ -342,10 +313,10 @@ var DenialColumns = Table[apiv1.Denial]{
 	{"last denied", inList, "Last denied", func(x apiv1.Denial) any { return x.Last }},
 	{"times", inList, "Times", func(x apiv1.Denial) any { return x.Times }},
 	{"state", inList, "State", func(x apiv1.Denial) any {
-		if x.Served != nil {
+		switch {
+		case x.Served != nil:
 			return "got a seat"
-		}
-		if x.Queued {
+		case x.Queued:
 			return "joined the queue"
 		}
 		return "no seat"

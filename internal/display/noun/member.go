@@ -13,9 +13,7 @@ import (
 
 type member = apiv1.Member
 
-// MemberColumns defines how the nodes of a cluster are displayed. Each [Column] has a name for the command line, its
-// visibility there, a title for the console, and a value. If a name has a "|", scripts see its left side and people
-// its right.
+// MemberColumns are the columns of a node.
 var MemberColumns = Table[member]{
 	{"id", inList, "Node", func(x member) any { return x.ID }},
 	{"site", inList, "Site", func(x member) any { return x.Site }},
@@ -101,8 +99,7 @@ func ClockWarning(aheadMs int64) (what, next string) {
 
 type token = apiv1.Token
 
-// TokenColumns defines how API tokens are displayed. Each [Column] has a name for the command line, its visibility
-// there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
+// TokenColumns are the columns of an API token.
 var TokenColumns = Table[token]{
 	{"token", inBoth, "", func(x token) any { return x.ID }},
 	{"name", inBoth, "Name", func(x token) any { return x.Name }},
@@ -159,9 +156,7 @@ func TokenScope(x apiv1.Token) string {
 
 type delivery = apiv1.Delivery
 
-// DeliveryColumns defines how the delivery of a notification to one e-mail address or webhook is displayed. Each
-// [Column] has a name for the command line, its visibility there, a title for the console, and a value. If a name has
-// a "|", scripts see its left side and people its right.
+// DeliveryColumns are the columns of a notification's delivery to one e-mail address or webhook.
 var DeliveryColumns = Table[delivery]{
 	{"delivery", inList, "", func(x delivery) any { return x.ID }},
 	{"notice|notification", inList, "", func(x delivery) any { return x.Notice }},

@@ -12,13 +12,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A pool whose Monitoring field is set is a monitored pool: it mirrors a feature of a FlexNet or RLM license server.
-
 type pool = apiv1.Pool
 
-// PoolColumns defines how pools of seats are displayed. Each [Column] has a name for the command line, its visibility
-// there, a title for the console, and a value. If a name has a "|", scripts see its left side and people its right.
-var PoolColumns = withSettingColumns(basePoolColumns, "restriction")
+// PoolColumns are the columns of a pool.
+var PoolColumns = withSettingColumns(basePoolColumns)
 
 // basePoolColumns has the hand-written columns, and the generated columns that need a particular position.
 var basePoolColumns = Table[pool]{
@@ -47,7 +44,7 @@ var basePoolColumns = Table[pool]{
 	{"", inConsole, "Free", func(x pool) any { return DescribeFreeSeats(x) }},
 	{"offered", inList | wideOnly, "", func(x pool) any { return x.Use.Offered }},
 	{"waiting", inList, "Waiting", func(x pool) any { return x.Use.Waiting }},
-	{"products", inList, "Products", func(x pool) any { return productsAndCosts(x) }},
+	{"products", inList, "Products", productsAndCosts},
 	settingColumn("shared"),
 	{"created", inDetails, "", func(x pool) any { return x.Created }},
 	{"valid until", inDetails, "", func(x pool) any { return valueOr(x.Definition.ValidUntil, nil) }},
@@ -56,10 +53,13 @@ var basePoolColumns = Table[pool]{
 	{"free|", inList, "", func(x pool) any { return FormatFreeSeats(x) }},
 	{"|free", inList, "", func(x pool) any { return DescribeFreeSeats(x) }},
 	{"why none|why none free", inList | wideOnly, "", func(x pool) any { return PoolNoneFreeReason(x) }},
-	{"order", inBoth | wideOnly, "Order", func(x pool) any {
-		return showIf(x.Definition.Order != 0, x.Definition.Order)
-	}},
-	{"watches|monitors", inDetails, "", monitoredServer},
+	{"order", inBoth | wideOnly, "Order", func(x pool) any { return unlessZero(x.Definition.Order) }},
+	{"watches|monitors", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
+		if x.Stale {
+			return "server " + x.Server + " (stale)"
+		}
+		return "server " + x.Server
+	})},
 	{"last seen", inBoth | ifUsed, "", ifMonitored(func(x *apiv1.Watch) any { return valueOr(x.Seen, nil) })},
 	{"licenses valid", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
 		return strings.Join(LicenseExpiries(x), "; ")
@@ -114,9 +114,8 @@ func callerGroups(trusted, ignored string) func(pool) any {
 }
 
 // IsFixed reports whether only operators may change a pool's size and end (rule M5).
-func IsFixed(d apiv1.PoolDefinition) bool { return d.Fixed != nil && *d.Fixed }
+func IsFixed(d apiv1.PoolDefinition) bool { return orZero(d.Fixed) }
 
-// describeIdleRelease says when a pool releases idle seats.
 func describeIdleRelease(definition apiv1.PoolDefinition) string {
 	var times []string
 	if definition.IdleAfter != 0 {
@@ -161,9 +160,6 @@ type PoolProduct struct {
 // Title is the product's name, with the units that a seat takes.
 func (x PoolProduct) Title() string { return withCost(x.Name, x.Cost) }
 
-// costsUnits reports whether each seat takes units, so that the pool counts units instead of seats.
-func (x PoolProduct) costsUnits() bool { return x.Cost != 0 }
-
 // CurrentCapacity returns the product's cap or the pool's size, or less if the pool can grant less at present.
 func (x PoolProduct) CurrentCapacity() uint64 {
 	if x.Capacity != nil {
@@ -173,25 +169,23 @@ func (x PoolProduct) CurrentCapacity() uint64 {
 }
 
 // ProductsOf lists the products of a pool.
-func ProductsOf(x apiv1.Pool) (list []PoolProduct) {
+func ProductsOf(x pool) (list []PoolProduct) {
 	for _, name := range sortedKeys(x.Definition.Products) {
 		list = append(list, PoolProduct{x.Definition.Products[name], x.Use.Products[name], name, x.Definition.Size})
 	}
 	return list
 }
 
-// PoolProductColumns defines how the products of a pool are displayed. Each [Column] has a name for the command line,
-// its visibility there, a title for the console, and a value. If a name has a "|", scripts see its left side and
-// people its right.
+// PoolProductColumns are the columns of a pool's product.
 var PoolProductColumns = Table[PoolProduct]{
 	{"product", inList, "Product", func(x PoolProduct) any { return x.Title() }},
-	{"cap", inList, "", func(x PoolProduct) any { return showIf(x.Cap != 0, x.Cap) }},
+	{"cap", inList, "", func(x PoolProduct) any { return unlessZero(x.Cap) }},
 	{"used|in use", inList, "In use", func(x PoolProduct) any { return Usage{x.Used, x.CurrentCapacity()} }},
 	{"", inConsole, "Free", func(x PoolProduct) any {
 		if reason := NoneFreeReason(x.ProductUse); reason != "" {
 			return "none: " + reason
 		}
-		return formatFreeCount(x.Free, x.costsUnits())
+		return formatFreeCount(x.Free, x.Cost != 0)
 	}},
 	{"offered", inList, "", func(x PoolProduct) any { return x.Offered }},
 	{"waiting", inList, "Requests waiting", func(x PoolProduct) any { return x.Waiting }},
@@ -211,7 +205,7 @@ var PoolProductColumns = Table[PoolProduct]{
 		borrowers := formatRestriction(x.BorrowRestriction)
 		return humanize.JoinNonEmpty("; ", formatRestriction(x.Restriction), labelled("to borrow:", borrowers))
 	}},
-	{"free", inList, "", func(x PoolProduct) any { return formatFreeCount(x.Free, x.costsUnits()) }},
+	{"free", inList, "", func(x PoolProduct) any { return formatFreeCount(x.Free, x.Cost != 0) }},
 	{"reserved", inList, "Reserved, unused", func(x PoolProduct) any { return showIf(x.Free != nil, x.Reserved) }},
 	{"why none|why none free", inList, "", func(x PoolProduct) any { return NoneFreeReason(x.ProductUse) }},
 }
@@ -224,7 +218,7 @@ type Reservation struct {
 }
 
 // ReservationsOf lists the reservations of all products of a pool.
-func ReservationsOf(x apiv1.Pool) (list []Reservation) {
+func ReservationsOf(x pool) (list []Reservation) {
 	for _, product := range ProductsOf(x) {
 		for _, r := range product.Reservations {
 			list = append(list, Reservation{r, product.Name, x.Units != ""})
@@ -260,7 +254,7 @@ func formatRestriction(r *apiv1.Restriction) string {
 }
 
 // ProductUsage returns how much of a product is in use in a pool, and how much the pool's definition allows.
-func ProductUsage(x apiv1.Pool, product string) (used, size uint64) {
+func ProductUsage(x pool, product string) (used, size uint64) {
 	size = x.Definition.Size
 	if x.Units == product {
 		// The pool counts units of this product, which all of its other products consume.
@@ -289,14 +283,13 @@ func (line settingLine) column() Column[pool] {
 	}}
 }
 
-// settingColumn returns the generated column for a setting.
 func settingColumn(field string) Column[pool] {
 	i := slices.IndexFunc(settingLines, func(line settingLine) bool { return line.field == field })
 	return settingLines[i].column()
 }
 
-// withSettingColumns inserts all generated columns that a table lacks, in front of the column called nextColumn.
-func withSettingColumns(table Table[pool], nextColumn string) Table[pool] {
+// withSettingColumns inserts all generated columns that a table lacks, in front of the restriction.
+func withSettingColumns(table Table[pool]) Table[pool] {
 	index := func(name string) int {
 		return slices.IndexFunc(table, func(c Column[pool]) bool { return c.Name == name })
 	}
@@ -306,7 +299,7 @@ func withSettingColumns(table Table[pool], nextColumn string) Table[pool] {
 			missing = append(missing, line.column())
 		}
 	}
-	at := index(nextColumn)
+	at := index("restriction")
 	return slices.Concat(table[:at], missing, table[at:])
 }
 
@@ -318,7 +311,7 @@ const warnAfterExpiry = 30 * 24 * time.Hour
 
 // IsMonitored reports whether a pool is active and mirrors a feature that the operator hasn't chosen to
 // ignore.
-func IsMonitored(x apiv1.Pool) bool {
+func IsMonitored(x pool) bool {
 	return x.Watch != nil && !x.Watch.Ignored && x.State == apiv1.PoolStateActive
 }
 
@@ -389,22 +382,7 @@ func LicenseExpiries(x *apiv1.Watch) (list []string) {
 	return list
 }
 
-func expiriesOf(x *apiv1.Watch) []apiv1.Expiry {
-	if x == nil || x.Expiries == nil {
-		return nil
-	}
-	return *x.Expiries
-}
-
-func monitoredServer(x pool) any {
-	if x.Watch == nil {
-		return nil
-	}
-	if x.Watch.Stale {
-		return "server " + x.Watch.Server + " (stale)"
-	}
-	return "server " + x.Watch.Server
-}
+func expiriesOf(x *apiv1.Watch) []apiv1.Expiry { return orZero(orZero(x).Expiries) }
 
 // ifMonitored wraps a column's value function, so that the column is empty for pools that aren't monitored.
 func ifMonitored(value func(*apiv1.Watch) any) func(pool) any {
@@ -460,7 +438,7 @@ func FormatStandby(x apiv1.PoolProduct) string {
 }
 
 // StandbyState says how many of a pool's standby seats are ready, or returns "" if it has none.
-func StandbyState(x apiv1.Pool) string {
+func StandbyState(x pool) string {
 	var items []string
 	for _, s := range x.Use.Standby {
 		wanted := x.Definition.Products[s.Product].Standby[s.Site]

@@ -10,9 +10,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// This file explains to people why a pool has no free seat, or less capacity than its size. The API gives two codes for
-// each product: NoneFree says why no seat is free, and LimitedBy says why the capacity is reduced. Watch is set for a
-// pool that monitors another license server, and Dropped marks a product that no contract grants any more.
+// The API gives two codes for each product of a pool: NoneFree says why no seat is free, and LimitedBy says why the
+// capacity is less than the size. Dropped marks a product that no contract grants any more.
 
 // noneFreeReasons explains the API's codes for why a pool can't grant a seat (rule P9).
 var noneFreeReasons = map[string]string{
@@ -113,8 +112,7 @@ func DenialReasons(pool apiv1.Pool) (list []string) {
 		products[cause] = append(products[cause], p.Name)
 	}
 	for _, cause := range causes {
-		wholePool := len(products[cause]) == len(current)
-		list = append(list, cause.describe(products[cause], wholePool))
+		list = append(list, cause.describe(products[cause], len(products[cause]) == len(current)))
 	}
 	return list
 }
@@ -162,20 +160,18 @@ func IsFull(use apiv1.ProductUse) bool { return use.NoneFree == "in_use" || use.
 // DescribeLosses describes the capacity that pools lose through a change. Pools that stop granting seats come
 // first.
 func DescribeLosses(losses []apiv1.PoolLoss) []string {
-	var stopping, shrinking []string
+	var stopping, shrinking, notes []string
 	for _, loss := range losses {
-		if loss.Stops {
-			stopping = append(stopping, describeLoss(loss))
-		} else {
+		if !loss.Stops {
 			shrinking = append(shrinking, describeLoss(loss))
+			continue
+		}
+		stopping = append(stopping, describeLoss(loss))
+		if loss.Used > 0 && loss.Why != "ended" {
+			notes = []string{"Nobody loses a seat at once. Checkouts resume when enough seats have been checked in."}
 		}
 	}
-	lines := slices.Concat(stopping, shrinking)
-	stopsWhileInUse := func(loss apiv1.PoolLoss) bool { return loss.Used > 0 && loss.Stops && loss.Why != "ended" }
-	if slices.ContainsFunc(losses, stopsWhileInUse) {
-		lines = append(lines, "Nobody loses a seat at once. Checkouts resume when enough seats have been checked in.")
-	}
-	return lines
+	return slices.Concat(stopping, shrinking, notes)
 }
 
 // describeLoss says that a pool will shrink, stop granting seats, or both. From and To are its old and new capacity.
@@ -203,13 +199,12 @@ func describeLoss(loss apiv1.PoolLoss) string {
 
 // NoneFreeReason says why no seat of a product is free. It is empty if some are.
 func NoneFreeReason(use apiv1.ProductUse) string {
-	if use.Dropped {
+	switch {
+	case use.Dropped:
 		return "no longer in a contract"
-	}
-	if use.NoneFree == "in_use" && use.LimitedBy != "" {
+	case use.NoneFree == "in_use" && use.LimitedBy != "":
 		return CapacityReason(use.LimitedBy)
-	}
-	if use.NoneFree == "in_use" && use.Cost != 0 { // the pool counts units, and Cost is the units per seat
+	case use.NoneFree == "in_use" && use.Cost != 0: // the pool counts units
 		return "too few units are left"
 	}
 	return cmp.Or(noneFreeReasons[use.NoneFree], humanize.CodeToWords(use.NoneFree))
@@ -249,7 +244,7 @@ func DescribeFreeSeats(pool apiv1.Pool) string {
 	var most uint64 // in units, if the pool counts units
 	for name, use := range pool.Use.Products {
 		taken += use.Reserved
-		if use.Free != nil && *use.Free > 0 {
+		if orZero(use.Free) > 0 {
 			byProduct[name] = *use.Free
 			most = max(most, *use.Free*cmp.Or(use.Cost, 1))
 		}
@@ -262,8 +257,8 @@ func DescribeFreeSeats(pool apiv1.Pool) string {
 
 // formatFreeCount formats a number of free seats. It adds the word "seats" if the numbers beside it count units.
 func formatFreeCount(n *uint64, amongUnits bool) string {
-	if n != nil && *n > 0 && amongUnits {
+	if orZero(n) > 0 && amongUnits {
 		return humanize.Plural(*n, "seat")
 	}
-	return FormatValue(valueOr(n, nil)) // a missing number is formatted as ""
+	return FormatValue(valueOr(n, nil))
 }

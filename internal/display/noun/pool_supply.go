@@ -19,7 +19,7 @@ func ContractsOf(d apiv1.PoolDefinition) []string {
 
 // UnitName returns the word for what a pool counts: "seat" or "unit". In a pool of units, a seat of each
 // product costs a certain number of them.
-func UnitName(x apiv1.Pool) string { return seatOrUnit(x.Units != "") }
+func UnitName(x pool) string { return seatOrUnit(x.Units != "") }
 
 func seatOrUnit(countsUnits bool) string {
 	if countsUnits {
@@ -29,13 +29,9 @@ func seatOrUnit(countsUnits bool) string {
 }
 
 // FormatAmount formats a quantity, with the word "units" if the pool counts units.
-func FormatAmount(x apiv1.Pool, n uint64) string {
-	return FormatValue(seatsOrUnits(n, x.Units != ""))
-}
+func FormatAmount(x pool, n uint64) string { return FormatValue(seatsOrUnits(n, x.Units != "")) }
 
-// PoolContractColumns defines how the contracts that supply a pool with seats are displayed. Each [Column] has a name
-// for the command line, its visibility there, a title for the console, and a value. If a name has a "|", scripts see
-// its left side and people its right. A [Code] has one text for the command line and one for the console.
+// PoolContractColumns are the columns of a contract that supplies a pool with seats.
 var PoolContractColumns = Table[apiv1.PoolContract]{
 	{"contract", inList, "Contract", func(x apiv1.PoolContract) any { return x.Contract }},
 	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return formatCounts(x.Allotted) }},
@@ -50,11 +46,7 @@ var PoolContractColumns = Table[apiv1.PoolContract]{
 
 // contractTerm formats the last day of a contract, with its grace period if it has one.
 func contractTerm(x apiv1.PoolContract) string {
-	expiry := x.Ends
-	if x.Expiry != nil {
-		expiry = *x.Expiry
-	}
-	return humanize.LastDayWithGrace(expiry, x.Ends)
+	return humanize.LastDayWithGrace(*cmp.Or(x.Expiry, &x.Ends), x.Ends)
 }
 
 func formatCounts(counts map[string]uint64) (list []string) {
@@ -65,12 +57,7 @@ func formatCounts(counts map[string]uint64) (list []string) {
 }
 
 // PoolCapacity returns a pool's size, or less if the pool can grant less at present (rule P9).
-func PoolCapacity(x apiv1.Pool) uint64 {
-	if x.Use.Capacity != nil {
-		return *x.Use.Capacity
-	}
-	return x.Definition.Size
-}
+func PoolCapacity(x pool) uint64 { return *cmp.Or(x.Use.Capacity, &x.Definition.Size) }
 
 // seatsOrUnits returns the value for a column of seats, with the word "units" if n counts units instead.
 func seatsOrUnits(n uint64, countsUnits bool) any {
@@ -85,33 +72,27 @@ func withCost(text string, units uint64) string {
 	return withRemark(text, countIfAny(units, "unit"))
 }
 
-func productsAndCosts(x apiv1.Pool) (list []string) {
-	for _, name := range sortedKeys(x.Definition.Products) {
-		list = append(list, withCost(name, x.Use.Products[name].Cost))
+func productsAndCosts(x pool) any {
+	var titles []string
+	for _, product := range ProductsOf(x) {
+		titles = append(titles, product.Title())
 	}
-	return list
+	return titles
 }
-
-// This part works out a pool's new definition when a contract is added or removed.
-//
-// A pool's size limits all its products together. A product's cap limits that product alone, and 0 means no cap.
-// Supply.Now is the number of seats that the pool's contracts give it today.
 
 // WithContract returns a pool's definition with one more contract. The size and the caps grow by the
 // contract's unallocated seats, unless the contract only starts when the pool's other contracts have
 // ended.
-func WithContract(x apiv1.Pool, c apiv1.Contract) apiv1.PoolDefinition {
+func WithContract(x pool, c apiv1.Contract) apiv1.PoolDefinition {
 	definition := x.Definition
 	definition.MoreContracts = append(slices.Clone(definition.MoreContracts), c.ID)
 	definition.Products = maps.Clone(definition.Products)
 	if FollowsContracts(definition) {
-		// The pool takes its size from its contracts, and an explicit size would turn that off (rule
-		// P11).
+		// The pool takes its size from its contracts, and an explicit size would turn that off (rule P11).
 		definition.Size = 0
 		return definition
 	}
-	startsBeforePoolEnds := x.Ends == nil || c.Start.Before(*x.Ends)
-	if startsBeforePoolEnds {
+	if x.Ends == nil || c.Start.Before(*x.Ends) {
 		growByContract(&definition, x, c)
 	}
 	return definition
@@ -128,8 +109,7 @@ func growByContract(definition *apiv1.PoolDefinition, pool apiv1.Pool, added api
 			product = pool.Units // the product that provides the units
 		}
 		purchased := added.Products[product]
-		allocatedToPools := min(purchased.Quantity, purchased.Promised)
-		return purchased.Quantity - allocatedToPools
+		return purchased.Quantity - min(purchased.Quantity, purchased.Promised)
 	}
 	for name := range definition.Products {
 		definition.Size = max(definition.Size, baseSize+unallocated(name))
@@ -139,8 +119,7 @@ func growByContract(definition *apiv1.PoolDefinition, pool apiv1.Pool, added api
 	}
 	hasGrown := definition.Size > pool.Definition.Size
 	for name, product := range definition.Products {
-		seatsBefore := cmp.Or(product.Cap, baseSize)
-		seats := seatsBefore + unallocated(name)
+		seats := cmp.Or(product.Cap, baseSize) + unallocated(name)
 		// If another product has enlarged the pool beyond this product's seats, this product needs a cap too.
 		outgrown := hasGrown && seats < definition.Size
 		if product.Cap != 0 || outgrown {
@@ -163,7 +142,7 @@ func sizeBeforeAdding(pool apiv1.Pool, added apiv1.Contract) uint64 {
 
 // WithoutContract returns a pool's definition without one of its contracts. If the pool has shrunk and no
 // future contract will refill it, its size is reduced to the remaining seats.
-func WithoutContract(x apiv1.Pool, contract string, now time.Time) (apiv1.PoolDefinition, error) {
+func WithoutContract(x pool, contract string, now time.Time) (apiv1.PoolDefinition, error) {
 	definition := x.Definition
 	contracts := ContractsOf(definition)
 	// A contract's key may be "vendor:id". A pool has one vendor, so the id alone is enough.
@@ -203,18 +182,18 @@ const WarnAhead = 60 * 24 * time.Hour
 // Warning is something that needs attention, and what to do about it.
 type Warning struct{ What, Next string }
 
-// PoolWarnings returns the current and upcoming problems with a pool's units and contracts (rules U1,
-// U2).
-func PoolWarnings(x apiv1.Pool, now time.Time) []Warning {
+// PoolWarnings returns the current and upcoming problems with a pool's units and contracts (rules U1, U2).
+func PoolWarnings(x pool, now time.Time) []Warning {
 	if x.State == apiv1.PoolStateEnded {
 		return nil
 	}
-	return append(unitWarnings(x), supplyWarnings(x, now)...)
+	x.Supply = cmp.Or(x.Supply, &apiv1.PoolSupply{Shrinks: x.Shrinks})
+	return slices.Concat(unitWarnings(x), poolShrinkWarnings(x, now), contractMismatchWarnings(x, now))
 }
 
 // unitWarnings reports the first size, cap, reservation or limit that has too few units for one seat. The
 // administrator probably meant seats.
-func unitWarnings(x apiv1.Pool) []Warning {
+func unitWarnings(x pool) []Warning {
 	if x.Units == "" {
 		return nil
 	}
@@ -252,14 +231,8 @@ func unitWarnings(x apiv1.Pool) []Warning {
 	return nil
 }
 
-// supplyWarnings reports contracts that end soon, or that don't match the pool's other contracts.
-func supplyWarnings(x apiv1.Pool, now time.Time) []Warning {
-	x.Supply = cmp.Or(x.Supply, &apiv1.PoolSupply{Shrinks: x.Shrinks})
-	return append(poolShrinkWarnings(x, now), contractMismatchWarnings(x, now)...)
-}
-
 // poolShrinkWarnings has a warning if the pool will soon lose seats, because a contract ends or grants fewer.
-func poolShrinkWarnings(x apiv1.Pool, now time.Time) []Warning {
+func poolShrinkWarnings(x pool, now time.Time) []Warning {
 	shrink := x.Supply.Shrinks
 	if shrink == nil || shrink.At.Sub(now) > WarnAhead {
 		return nil
@@ -277,7 +250,7 @@ func poolShrinkWarnings(x apiv1.Pool, now time.Time) []Warning {
 }
 
 // contractMismatchWarnings reports the contracts whose seats differ from the pool's other seats.
-func contractMismatchWarnings(x apiv1.Pool, now time.Time) (list []Warning) {
+func contractMismatchWarnings(x pool, now time.Time) (list []Warning) {
 	name := x.Definition.Name
 	unexpired := slices.DeleteFunc(slices.Clone(x.Supply.Contracts), func(c apiv1.PoolContract) bool {
 		return !now.Before(c.Ends)

@@ -15,12 +15,9 @@ import (
 
 // SeatNumbers lists the numbers of the shared resources that a lease holds, such as "1,4".
 func SeatNumbers(x apiv1.Lease) string {
-	if x.SeatNumbers == nil {
-		return ""
-	}
-	texts := make([]string, len(*x.SeatNumbers))
-	for i, n := range *x.SeatNumbers {
-		texts[i] = fmt.Sprint(n)
+	var texts []string
+	for _, n := range orZero(x.SeatNumbers) {
+		texts = append(texts, fmt.Sprint(n))
 	}
 	return strings.Join(texts, ",")
 }
@@ -47,15 +44,14 @@ type Resource struct {
 
 // HasNameOrNumber reports whether name is the seat's name or its number.
 func (x Resource) HasNameOrNumber(name string) bool {
-	hasName := name != "" && x.Name == name
-	return hasName || fmt.Sprint(x.Number) == name
+	return name != "" && x.Name == name || fmt.Sprint(x.Number) == name
 }
 
 // Title is the seat's name, or else its number.
 func (x Resource) Title() string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 
 // Reason says why the seat is out of service. It is empty if the seat is in service.
-func (x Resource) Reason() string { return *cmp.Or(x.OutOfService, new("")) }
+func (x Resource) Reason() string { return orZero(x.OutOfService) }
 
 // HasResources reports whether a pool manages shared resources (rule V4). Such a pool has a built-in contract named
 // "own:POOL". So has a monitored pool, which Watch identifies.
@@ -63,8 +59,7 @@ func HasResources(x apiv1.Pool) bool {
 	return x.Definition.Contract == "own:"+x.Definition.Name && x.Watch == nil
 }
 
-// DefinedResources returns a pool's shared resources. If the definition only has a size, they are numbered from
-// 1.
+// DefinedResources returns a pool's shared resources. If the definition only has a size, they are numbered from 1.
 func DefinedResources(definition apiv1.PoolDefinition) []apiv1.OwnSeat {
 	list := slices.Clone(definition.Seats)
 	if len(list) > 0 {
@@ -85,10 +80,7 @@ func FindResource(list []apiv1.OwnSeat, name string) int {
 func ResourcesOf(definition apiv1.PoolDefinition, leases []apiv1.Lease) (list []Resource) {
 	holders := map[uint32]apiv1.Lease{}
 	for _, l := range leases {
-		if l.SeatNumbers == nil {
-			continue
-		}
-		for _, n := range *l.SeatNumbers {
+		for _, n := range orZero(l.SeatNumbers) {
 			holders[n] = l
 		}
 	}
@@ -104,13 +96,12 @@ func ResourcesOf(definition apiv1.PoolDefinition, leases []apiv1.Lease) (list []
 	return list
 }
 
-// ResourceColumns defines how shared resources and their holders are displayed. Each [Column] has a name for the
-// command line, its visibility there, a title for the console, and a value.
+// ResourceColumns are the columns of a shared resource with its holder.
 var ResourceColumns = Table[Resource]{
 	{"number", inList, "Number", func(x Resource) any { return x.Number }},
 	{"name", inList, "Name", func(x Resource) any { return x.Name }},
 	{"state", inList, "State", func(x Resource) any { return seatState(x) }},
-	{"lease", inList, "", func(x Resource) any { return showIf(x.Lease.ID != 0, x.Lease.ID) }},
+	{"lease", inList, "", func(x Resource) any { return unlessZero(x.Lease.ID) }},
 	{"user", inList, "User", func(x Resource) any { return showIf(x.Lease.ID != 0, Person(x.Lease.User)) }},
 	{"client|host", inList, "Host", func(x Resource) any { return x.Lease.Client }},
 	{"job", inList, "Job", func(x Resource) any { return x.Lease.Job }},

@@ -8,15 +8,13 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// maxDescribedRisks is how many leases DescribeRisks names.
-const maxDescribedRisks = 20
-
 // DescribeRisks says which seats can be in use twice after an operator's action, and for how long. risks may be nil.
 func DescribeRisks(risks *apiv1.SeatsAtRisk, formatTime func(time.Time) string) (lines []string) {
 	if risks == nil {
 		return nil
 	}
-	named := risks.Leases[:min(len(risks.Leases), maxDescribedRisks)]
+	const maxNamed = 20
+	named := risks.Leases[:min(len(risks.Leases), maxNamed)]
 	for _, l := range named {
 		lines = append(lines, describeRisk(l, formatTime))
 	}

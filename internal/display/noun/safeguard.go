@@ -29,16 +29,17 @@ const rollbackNoticePeriod = 30 * 24 * time.Hour
 
 // CheckSafeguards reports the age of the newest backup and of its copy, and whether the recovery file is
 // current. It ignores nodes that are unreachable, or whose version doesn't report this.
-func CheckSafeguards(members []apiv1.Member, now time.Time) (findings []Finding) {
+func CheckSafeguards(members []member, now time.Time) (findings []Finding) {
 	for _, m := range members {
-		if s := m.Safeguards; s != nil && s.BackupFault != "" {
+		s := orZero(m.Safeguards)
+		if s.BackupFault != "" {
 			findings = append(findings, Finding{
 				"backups",
 				fmt.Sprintf("%s could not write its backup: %s", m.ID, s.BackupFault),
 				"Check the node's backup.dir. The node retries every hour.",
 			})
 		}
-		if s := m.Safeguards; s != nil && s.CopyFault != "" {
+		if s.CopyFault != "" {
 			findings = append(findings, Finding{
 				"backups",
 				fmt.Sprintf("%s could not copy its backup: %s", m.ID, s.CopyFault),
@@ -47,16 +48,11 @@ func CheckSafeguards(members []apiv1.Member, now time.Time) (findings []Finding)
 		}
 	}
 	candidates := []Finding{checkLastBackup(members, now), checkLastCopy(members, now), checkRecoveryFile(members)}
-	for _, finding := range candidates {
-		if finding.What != "" {
-			findings = append(findings, finding)
-		}
-	}
-	return findings
+	return append(findings, slices.DeleteFunc(candidates, func(f Finding) bool { return f.What == "" })...)
 }
 
 // memberWithLatest returns the member for which timeOf returns the latest time, or nil if none has a time.
-func memberWithLatest(members []apiv1.Member, timeOf func(*apiv1.Safeguards) *time.Time) (found *apiv1.Member) {
+func memberWithLatest(members []member, timeOf func(*apiv1.Safeguards) *time.Time) (found *apiv1.Member) {
 	for i, m := range members {
 		if m.Safeguards == nil || timeOf(m.Safeguards) == nil {
 			continue
@@ -69,21 +65,23 @@ func memberWithLatest(members []apiv1.Member, timeOf func(*apiv1.Safeguards) *ti
 }
 
 // checkLastBackup reports the age of the newest backup, with advice if it is older than two backup intervals.
-func checkLastBackup(members []apiv1.Member, now time.Time) Finding {
-	interval, anyReported := longestBackupInterval(members)
+func checkLastBackup(members []member, now time.Time) Finding {
+	const maxIntervalSeconds = 1 << 32 // so that the Duration can't overflow
+	var interval time.Duration
+	for _, m := range members {
+		seconds := min(orZero(m.Safeguards).BackupEverySeconds, maxIntervalSeconds)
+		interval = max(interval, time.Duration(seconds)*time.Second)
+	}
 	m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.Backup })
 	switch {
-	case !anyReported:
+	case !anyMember(members, func(*apiv1.Safeguards) bool { return true }): // no node reports its safeguards
 		return Finding{}
 	case interval == 0:
 		return Finding{Check: "backups", What: "no node writes backups: backup.every is 0s"}
 	case m == nil && anyMember(members, func(s *apiv1.Safeguards) bool { return s.BackupFault != "" }):
 		return Finding{} // CheckSafeguards reports the failure itself
 	case m == nil:
-		return Finding{
-			Check: "backups",
-			What:  "there is no backup yet; a node writes its first one a minute after it starts",
-		}
+		return Finding{"backups", "there is no backup yet; a node writes its first one a minute after it starts", ""}
 	}
 	age := max(0, now.Sub(*m.Safeguards.Backup))
 	ageText := humanize.FormatDuration(age.Round(time.Second))
@@ -94,23 +92,14 @@ func checkLastBackup(members []apiv1.Member, now time.Time) Finding {
 	return finding
 }
 
-// longestBackupInterval returns the largest backup.every of the members, and whether any member has reported it.
-func longestBackupInterval(members []apiv1.Member) (interval time.Duration, anyReported bool) {
-	const maxIntervalSeconds = 1 << 32 // so that the Duration can't overflow
-	for _, m := range members {
-		if s := m.Safeguards; s != nil {
-			anyReported = true
-			interval = max(interval, time.Duration(min(s.BackupEverySeconds, maxIntervalSeconds))*time.Second)
-		}
-	}
-	return interval, anyReported
-}
-
-const noRecoveryFile = "no reachable node has a record of a recovery file; " +
-	"without one, losing the cluster's machines also loses its keys"
+const (
+	noRecoveryFile = "no reachable node has a record of a recovery file; " +
+		"without one, losing the cluster's machines also loses its keys"
+	writeRecoveryFile = "Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else."
+)
 
 // CheckBackupCopying returns a warning if nodes write backups, but none is set up to copy them elsewhere.
-func CheckBackupCopying(members []apiv1.Member) []Finding {
+func CheckBackupCopying(members []member) []Finding {
 	writes := anyMember(members, func(s *apiv1.Safeguards) bool { return s.BackupEverySeconds > 0 })
 	if !writes || anyMember(members, func(s *apiv1.Safeguards) bool { return s.Copies }) {
 		return nil
@@ -122,31 +111,28 @@ func CheckBackupCopying(members []apiv1.Member) []Finding {
 }
 
 // MissingSafeguards warns if the copying of backups or the recovery file was never set up.
-func MissingSafeguards(members []apiv1.Member) []Finding {
+func MissingSafeguards(members []member) []Finding {
 	findings := CheckBackupCopying(members)
 	// CheckSafeguards reports a missing recovery file only if a member holds the key of the certificate authority (CA).
 	// Add the warning for the clusters about which it says nothing.
 	lacksCA := func(s *apiv1.Safeguards) bool { return !s.HasAuthority }
-	alreadyReported := checkRecoveryFile(members).What != ""
-	if !alreadyReported && anyMember(members, lacksCA) {
+	if checkRecoveryFile(members).What == "" && anyMember(members, lacksCA) {
 		findings = append(findings, Finding{
 			"recovery", noRecoveryFile,
-			"Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else. " +
-				"If the cluster was installed without `licet init`, run `licet cluster convert`, " +
+			writeRecoveryFile + " If the cluster was installed without `licet init`, run `licet cluster convert`, " +
 				"which also writes the file.",
 		})
 	}
 	return findings
 }
 
-// anyMember reports whether the safeguards of some member pass a test.
-func anyMember(members []apiv1.Member, test func(*apiv1.Safeguards) bool) bool {
+func anyMember(members []member, test func(*apiv1.Safeguards) bool) bool {
 	return slices.ContainsFunc(members, func(m apiv1.Member) bool { return m.Safeguards != nil && test(m.Safeguards) })
 }
 
 // checkLastCopy reports when a backup was last copied off its machine, with advice if that was more than two backup
 // intervals ago.
-func checkLastCopy(members []apiv1.Member, now time.Time) Finding {
+func checkLastCopy(members []member, now time.Time) Finding {
 	latest := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.Copy })
 	switch {
 	case !anyMember(members, func(s *apiv1.Safeguards) bool { return s.Copies }):
@@ -171,26 +157,32 @@ func checkLastCopy(members []apiv1.Member, now time.Time) Finding {
 
 // checkRecoveryFile reports whether the newest recovery file has the current keys. The finding is empty if there is no
 // such file, and no member holds the CA's private key.
-func checkRecoveryFile(members []apiv1.Member) Finding {
-	const next = "Run `licet cluster recovery-file FILE` as root on a node, and keep the file somewhere else."
+func checkRecoveryFile(members []member) Finding {
 	if m := memberWithLatest(members, func(s *apiv1.Safeguards) *time.Time { return s.RecoveryFile }); m != nil {
 		what := fmt.Sprintf("the recovery file was written on %s at %s",
 			m.ID, humanize.FormatTime(*m.Safeguards.RecoveryFile))
 		if m.Safeguards.RecoveryFileOutdated {
-			return Finding{"recovery", what + ", and is outdated: keys have changed since", next}
+			return Finding{"recovery", what + ", and is outdated: keys have changed since", writeRecoveryFile}
 		}
 		return Finding{Check: "recovery", What: what + ", and has the current keys"}
 	}
 	if anyMember(members, func(s *apiv1.Safeguards) bool { return s.HasAuthority }) {
-		return Finding{"recovery", noRecoveryFile, next}
+		return Finding{"recovery", noRecoveryFile, writeRecoveryFile}
 	}
 	return Finding{}
 }
 
 // DescribeRollback says whether the last upgrade can be rolled back, or why not. It is empty if
 // there is no recent upgrade.
-func DescribeRollback(members []apiv1.Member, now time.Time) string {
-	open, closed := findRollbackWindows(members)
+func DescribeRollback(members []member, now time.Time) string {
+	var open, closed *apiv1.Rollback // a node's window that is still open, and the one that closed first
+	for _, m := range members {
+		if window := m.Rollback; window == nil || window.Closed == nil {
+			open = cmp.Or(open, window)
+		} else if closed == nil || window.Closed.Before(*closed.Closed) {
+			closed = window
+		}
+	}
 	switch {
 	case closed != nil && now.Sub(*closed.Closed) < rollbackNoticePeriod:
 		return fmt.Sprintf("You can't roll back to version %s: at %s, %s.",
@@ -200,21 +192,4 @@ func DescribeRollback(members []apiv1.Member, now time.Time) string {
 			"version lacks, and at most until a day after the last node's upgrade.", open.Version)
 	}
 	return ""
-}
-
-// findRollbackWindows looks at the window of time in which each member can roll back. It returns a window that is still
-// open, and the window that closed first. Either may be nil. Closed is when a window closed, and ClosedBy says why.
-func findRollbackWindows(members []apiv1.Member) (open, firstClosed *apiv1.Rollback) {
-	for _, m := range members {
-		window := m.Rollback
-		if window == nil {
-			continue
-		}
-		if window.Closed == nil {
-			open = cmp.Or(open, window)
-		} else if firstClosed == nil || window.Closed.Before(*firstClosed.Closed) {
-			firstClosed = window
-		}
-	}
-	return open, firstClosed
 }

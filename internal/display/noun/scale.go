@@ -51,23 +51,21 @@ var (
 // neverDays is the largest value of the settings that can be "never". It equals base.ForEver.
 const neverDays = 36_500
 
-// Scales has the fields that are durations or sizes, by name.
+// Scales has the fields that are durations or sizes, by name. It includes fieldScales, which is generated from the
+// `unit` keys in api/spec.
 var Scales = func() map[string]Scale {
-	all := maps.Clone(otherScales)
+	all := map[string]Scale{
+		"offline_hours":       {units: timeUnits, each: 3600},
+		"usage_hours":         {units: timeUnits, each: 3600},
+		"job_wait_minutes":    {units: timeUnits, each: 60},
+		"retention_days":      {units: timeUnits, each: secondsPerDay, Never: true},
+		"pseudonym_days":      {units: timeUnits, each: secondsPerDay, Never: true},
+		"request_ttl_seconds": InSeconds,
+		"request_bytes":       {units: sizeUnits, each: 1},
+	}
 	maps.Copy(all, fieldScales)
 	return all
 }()
-
-// otherScales has the fields that are missing from fieldScales, which is generated from the `unit` keys in api/spec.
-var otherScales = map[string]Scale{
-	"offline_hours":       {units: timeUnits, each: 3600},
-	"usage_hours":         {units: timeUnits, each: 3600},
-	"job_wait_minutes":    {units: timeUnits, each: 60},
-	"retention_days":      {units: timeUnits, each: secondsPerDay, Never: true},
-	"pseudonym_days":      {units: timeUnits, each: secondsPerDay, Never: true},
-	"request_ttl_seconds": InSeconds,
-	"request_bytes":       {units: sizeUnits, each: 1},
-}
 
 func (s Scale) isDuration() bool { return s.units[0] == timeUnits[0] }
 
@@ -101,19 +99,11 @@ func (s Scale) ParseWithUnit(input string, maximum uint64) (n uint64, ok bool) {
 	}
 	amount, ok := parseAmount(input, s.units)
 	if !ok && s.isDuration() {
-		amount, ok = parseWholeSeconds(input)
+		d, err := time.ParseDuration(input) // Go's syntax, such as 1h30m
+		amount = uint64(max(d, 0) / time.Second)
+		ok = err == nil && d >= 0 && d%time.Second == 0
 	}
 	return amount / s.each, ok && amount%s.each == 0
-}
-
-// parseWholeSeconds reads a duration in Go's syntax, such as 1h30m. It fails if the duration is negative or has a
-// fraction of a second.
-func parseWholeSeconds(input string) (seconds uint64, ok bool) {
-	d, err := time.ParseDuration(input)
-	if err != nil {
-		return 0, false
-	}
-	return uint64(max(d, 0) / time.Second), d >= 0 && d%time.Second == 0
 }
 
 // Parse reads a value with a unit, or a bare number, which counts the scale's own unit.
@@ -187,6 +177,5 @@ func ParseDuration(input string, minimum, maximum time.Duration) (time.Duration,
 }
 
 func formatBound(d time.Duration) string {
-	const noMaximum = 0                                       // only a scale with Never needs one
-	return InSeconds.Format(uint64(d/time.Second), noMaximum) //nolint:gosec // G115: bounds are not negative
+	return InSeconds.Format(uint64(d/time.Second), 0) //nolint:gosec // G115: bounds are not negative
 }

@@ -23,8 +23,10 @@ const QueueLimit = 1000
 // partition grace period (RideOut) if the cluster has several sites.
 func Defaults(ctx context.Context, c *client.Client) (apiv1.PoolDefinition, error) {
 	pool := apiv1.PoolDefinition{QueueLimit: QueueLimit}
-	severalSites, err := hasSeveralSites(ctx, c)
-	if err != nil || !severalSites {
+	switch members, err := c.Members(ctx); {
+	case client.CodeOf(err) == apiv1.CodeForbidden:
+		// A site's operator is not allowed to list the members, so assume that there are several sites.
+	case err != nil || len(noun.Sites(members.Value.Members)) < 2:
 		return pool, err
 	}
 	status, err := c.Status(ctx)
@@ -34,23 +36,9 @@ func Defaults(ctx context.Context, c *client.Client) (apiv1.PoolDefinition, erro
 	return pool, err
 }
 
-func hasSeveralSites(ctx context.Context, c *client.Client) (bool, error) {
-	members, err := c.Members(ctx)
-	if client.CodeOf(err) == apiv1.CodeForbidden {
-		// A site's operator is not allowed to list the members, so assume that there are several sites.
-		return true, nil
-	}
-	if err != nil {
-		return false, err
-	}
-	return len(noun.Sites(members.Value.Members)) > 1, nil
-}
-
 // Create creates a pool and activates it. That takes two requests, and both can be repeated.
 func Create(
-	ctx context.Context,
-	c *client.Client,
-	pool apiv1.PoolDefinition,
+	ctx context.Context, c *client.Client, pool apiv1.PoolDefinition,
 ) (*client.Answer[apiv1.PoolChange], error) {
 	answer, err := c.CreatePool(ctx, pool)
 	if err != nil || answer.Value.Pool.State != apiv1.PoolStateInactive {
@@ -85,17 +73,22 @@ func explainNotActivated(pool string, err error) error {
 }
 
 // FillSizeAndCaps fills in the size and the product caps that a new pool's definition omits. The size defaults to the
-// contract's unallocated seats. A cap limits the seats of one product within the pool; a product gets one if the
-// contract has fewer of its seats left than the pool's size.
+// contract's unallocated seats. A product gets a cap if fewer of its seats are left than the pool's size.
 func FillSizeAndCaps(ctx context.Context, c *client.Client, pool apiv1.PoolDefinition) (apiv1.PoolDefinition, error) {
 	needsCaps := len(pool.Products) > 1 && !pool.Shared && !noun.HasResources(apiv1.Pool{Definition: pool})
-	isComplete := pool.Size != 0 && !needsCaps
-	if noun.FollowsContracts(pool) || isComplete {
+	if noun.FollowsContracts(pool) || pool.Size != 0 && !needsCaps {
 		return pool, nil
 	}
 	pool.Products = maps.Clone(pool.Products)
 	if existing, err := c.Pool(ctx, pool.Name); err == nil {
-		return fillFromExisting(pool, existing.Value.Definition), nil
+		// A retry must equal the request that created the pool (rule E1). The contract would give other numbers, now
+		// that the seats are allocated.
+		pool.Size = cmp.Or(pool.Size, existing.Value.Definition.Size)
+		for name, product := range pool.Products {
+			product.Cap = cmp.Or(product.Cap, existing.Value.Definition.Products[name].Cap)
+			pool.Products[name] = product
+		}
+		return pool, nil
 	}
 	contract, err := c.Contract(ctx, pool.Contract)
 	switch {
@@ -105,17 +98,6 @@ func FillSizeAndCaps(ctx context.Context, c *client.Client, pool apiv1.PoolDefin
 		return pool, nil // the user may not read the contract, and caps are optional
 	}
 	return pool, err
-}
-
-// fillFromExisting copies the size and caps of an existing pool, so that a retry equals the request that created the
-// pool (rule E1). The contract would give other numbers, now that the seats are allocated.
-func fillFromExisting(pool, existing apiv1.PoolDefinition) apiv1.PoolDefinition {
-	pool.Size = cmp.Or(pool.Size, existing.Size)
-	for name, product := range pool.Products {
-		product.Cap = cmp.Or(product.Cap, existing.Products[name].Cap)
-		pool.Products[name] = product
-	}
-	return pool
 }
 
 // fillFromContract derives the missing size and caps from the seats that the contract has left.

@@ -74,13 +74,12 @@ func Need(x recommendation) string {
 // Reason returns a recommendation's one reason, or its sentence if it comes from an older node.
 func Reason(x recommendation) string { return cmp.Or(x.Reason, x.Sentence) }
 
-// twoDecimals formats a number with two decimals, as amounts of money and their inputs need.
 func twoDecimals(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
 
 // PoolSentences returns the PoolSentence of each pool that was simulated.
-func PoolSentences(product recommend.Recommendation) (lines []string) {
+func PoolSentences(product recommendation) (lines []string) {
 	for _, pool := range product.Pools {
-		if wasSimulated := pool.Why != ""; wasSimulated {
+		if pool.Why != "" {
 			lines = append(lines, PoolSentence(pool))
 		}
 	}
@@ -126,20 +125,16 @@ var Prices = newTable([]column[apiv1.Price]{
 })
 
 // ProductName names a recommendation's product, with its vendor if other vendors use the same name.
-func ProductName(x recommend.Recommendation) string {
+func ProductName(x recommendation) string {
 	return humanize.JoinNonEmpty(" of ", x.Product, x.Vendor)
 }
 
 // Moves says which seats to move, such as "6 from paris to lyon".
 func Moves(list []recommend.Transfer) string {
-	parts := make([]string, len(list))
-	for i, move := range list {
-		parts[i] = fmt.Sprintf(
-			"%d from %s to %s",
-			move.Seats,
-			cmp.Or(move.From, "the contract's unallocated seats"),
-			move.To,
-		)
+	var parts []string
+	for _, move := range list {
+		from := cmp.Or(move.From, "the contract's unallocated seats")
+		parts = append(parts, fmt.Sprintf("%d from %s to %s", move.Seats, from, move.To))
 	}
 	return strings.Join(parts, ", ")
 }
@@ -168,8 +163,7 @@ func WeekGrid(week []stats.WeekHour) (header []string, rows [][]string) {
 		if hourOfDay == 0 {
 			header = append(header, strings.ToUpper(hour.Weekday))
 		}
-		hasData := hour.Hours > 0
-		cell := noun.FormatValue(showIf(hasData, hour.Average))
+		cell := noun.FormatValue(showIf(hour.Hours > 0, hour.Average))
 		if hour.Denials > 0 {
 			cell += "*"
 		}

@@ -49,13 +49,10 @@ func Usage(split string, by string) noun.Table[point] {
 
 // SubjectOf names the pool, product or site of a point.
 func SubjectOf(split string, x stats.Point) string {
-	// Build a table with this one row and only the subject's columns, and join the row's cells.
-	columns := subjectColumns(split, samePoint)
-	_, rows := columns.List([]point{x})
+	_, rows := subjectColumns(split, samePoint).List([]point{x})
 	return noun.FormatValue(rows[0])
 }
 
-// samePoint is the pointOf function for a table whose rows already are points.
 func samePoint(x point) point { return x }
 
 // subjectColumns returns the columns that say which pool, product or site a row is about. split says which of them the
@@ -77,10 +74,9 @@ func subjectColumns[T any](split string, pointOf func(T) point) noun.Table[T] {
 
 // Denials returns the columns of the denials report. by says how its rows are grouped, such as by "reason".
 func Denials(by string) noun.Table[denial] {
-	const nowhere = inConsole // for a column without a title, which the console hides too
 	groupShown := inList
 	if by == "reason" {
-		groupShown = nowhere // the next column already has the reason
+		groupShown = inConsole // hides a column without a title; the next one already has the reason
 	}
 	return newTable([]column[denial]{
 		{by, groupShown, "", func(x denial) any { return x.Group }},
@@ -119,7 +115,6 @@ func Holders(at time.Time) noun.Table[holder] {
 	})
 }
 
-// idleReasonCell says why a lease seems idle. x.Elsewhere is the other host to which the user has moved, if any.
 func idleReasonCell(x holder) any {
 	texts := map[report.Idleness]string{
 		report.Unbroken:  "held for 12 hours without a break",
@@ -201,12 +196,9 @@ var Scenarios = newTable([]column[scenario]{
 		return time.Duration(x.AverageWaitSeconds * float64(time.Second)).Round(time.Second)
 	}},
 	{"", inConsole, "Average wait in minutes", func(x scenario) any { return x.AverageWaitSeconds / 60 }},
-	{
-		"hours lost|hours waited",
-		inList,
-		"Hours that users wait",
-		func(x scenario) any { return x.PeopleWaitSeconds / 3600 },
-	},
+	{"hours lost|hours waited", inList, "Hours that users wait", func(x scenario) any {
+		return x.PeopleWaitSeconds / 3600
+	}},
 	{"held|blocked by rules", inList | ifUsed, "Blocked by rules", func(x scenario) any {
 		return showIf(x.BlockedByRules > 0, x.BlockedByRules)
 	}},
@@ -219,9 +211,7 @@ var Scenarios = newTable([]column[scenario]{
 	}},
 })
 
-// column is a noun.Column that this package can write without field names. The fields are the name on the command
-// line, where the column is shown, its title in the console ("" hides it there), and its value. A name such as
-// "client|host" has the released name for scripts on the left, and the name for people on the right.
+// column is a [noun.Column] that this package can write without field names.
 type column[T any] noun.Column[T]
 
 const (
@@ -276,10 +266,10 @@ func (t Total) Net() string { return recommend.Money(math.Abs(t.Saving-t.Cost), 
 
 // Effect is "saves 4,200 EUR" or "costs 4,200 EUR", or empty if the amount stays the same.
 func (t Total) Effect() string {
-	if t.Cost == t.Saving {
+	switch {
+	case t.Cost == t.Saving:
 		return ""
-	}
-	if t.Cost > t.Saving {
+	case t.Cost > t.Saving:
 		return "costs " + t.Net()
 	}
 	return "saves " + t.Net()

@@ -56,57 +56,11 @@ var workbookParts = []struct{ name, text string }{
 // textColumns are the lower-case headers of the columns that hold names or free text. Their cells stay text even if
 // they look like numbers, because 4100.1 and 4100.10 are different cost centres.
 var textColumns = []string{
-	"account",
-	"actor",
-	"address",
-	"area",
-	"asked by",
-	"by",
-	"client",
-	"contract",
-	"cost centre",
-	"customer",
-	"daemon",
-	"feature",
-	"for",
-	"from node",
-	"group",
-	"host",
-	"id",
-	"instance",
-	"job",
-	"leader",
-	"limit",
-	"machine",
-	"maker",
-	"member",
-	"name",
-	"node",
-	"note",
-	"of",
-	"person",
-	"pool",
-	"pools",
-	"product",
-	"products",
-	"program",
-	"project",
-	"reason",
-	"reservation",
-	"scope",
-	"seat",
-	"sender",
-	"server",
-	"site",
-	"subject",
-	"taken by",
-	"to",
-	"user",
-	"values",
-	"vendor",
-	"version",
-	"webhook",
-	"who waits",
+	"account", "actor", "address", "area", "asked by", "by", "client", "contract", "cost centre", "customer", "daemon",
+	"feature", "for", "from node", "group", "host", "id", "instance", "job", "leader", "limit", "machine", "maker",
+	"member", "name", "node", "note", "of", "person", "pool", "pools", "product", "products", "program", "project",
+	"reason", "reservation", "scope", "seat", "sender", "server", "site", "subject", "taken by", "to", "user", "values",
+	"vendor", "version", "webhook", "who waits",
 }
 
 // writeTable writes rows as worksheet XML. The first row has the headers.
@@ -115,24 +69,18 @@ func writeTable(sheet *bytes.Buffer, rows [][]string) {
 	for n, row := range rows {
 		sheet.WriteString("<row>")
 		for i, cell := range row {
-			switch {
-			case n == 0:
+			if n == 0 {
 				isText[i] = slices.Contains(textColumns, strings.ToLower(cell))
-				writeTextCell(sheet, cell)
-			case !isText[i] && numberPattern().MatchString(cell):
+			} else if !isText[i] && numberPattern().MatchString(cell) {
 				fmt.Fprintf(sheet, "<c><v>%s</v></c>", cell)
-			default:
-				writeTextCell(sheet, cell)
+				continue
 			}
+			sheet.WriteString(`<c t="inlineStr"><is><t xml:space="preserve">`)
+			_ = xml.EscapeText(sheet, []byte(cell)) // writing to a Buffer can't fail
+			sheet.WriteString("</t></is></c>")
 		}
 		sheet.WriteString("</row>")
 	}
-}
-
-func writeTextCell(sheet *bytes.Buffer, text string) {
-	sheet.WriteString(`<c t="inlineStr"><is><t xml:space="preserve">`)
-	_ = xml.EscapeText(sheet, []byte(text)) // writing to a Buffer can't fail
-	sheet.WriteString("</t></is></c>")
 }
 
 // Workbook returns an Excel file with one worksheet, which has the tables below each other. Each table starts with
