@@ -113,25 +113,17 @@ func (f *contractFile) copyProducts() error {
 	return errors.Join(errs...)
 }
 
-// parseClusterKey returns the key in cluster_key, or nil if the contract is valid for any cluster.
-func (f *contractFile) parseClusterKey() (ed25519.PublicKey, error) {
-	if f.ClusterKey == "" {
-		return nil, nil
-	}
-	key, err := signed.ParsePublicKey(
-		[]byte("-----BEGIN PUBLIC KEY-----\n" + f.ClusterKey + "\n-----END PUBLIC KEY-----\n"))
-	if err != nil {
-		return nil, fmt.Errorf("cluster_key: %.80q is not a key in the format that `licet cluster keys` prints",
-			f.ClusterKey)
-	}
-	return key, nil
-}
-
 // parseContract reads a contract's file, and the key of the only cluster that it is for, if there is one.
 func parseContract(name string, text []byte) (*signed.Contract, ed25519.PublicKey, error) {
 	var clusterKey ed25519.PublicKey
 	validate := func(f *contractFile) (err error) {
-		clusterKey, err = f.parseClusterKey()
+		if f.ClusterKey != "" {
+			block := "-----BEGIN PUBLIC KEY-----\n" + f.ClusterKey + "\n-----END PUBLIC KEY-----\n"
+			if clusterKey, err = signed.ParsePublicKey([]byte(block)); err != nil {
+				err = fmt.Errorf("cluster_key: %.80q is not a key in the format that `licet cluster keys` prints",
+					f.ClusterKey)
+			}
+		}
 		return errors.Join(f.copyProducts(), f.Validate(), err)
 	}
 	f, err := command.YAMLFormat[contractFile]{Description: "a contract", Validate: validate}.Read(name, text)

@@ -1,13 +1,11 @@
 package signing
 
 import (
-	"bytes"
 	"crypto"
 	"fmt"
 	"maps"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -45,7 +43,6 @@ func runRenew(s *command.Session) error {
 		return err
 	}
 	var renewed []contractSource
-	var documents []string
 	var problems []string
 	for _, request := range renewals {
 		old, ok := sources[request.id]
@@ -54,38 +51,31 @@ func runRenew(s *command.Session) error {
 				s.Args[0], request.line, request.id))
 			continue
 		}
-		next, document, err := old.renew(request, key)
+		next, err := old.renew(request, key)
 		if err != nil {
 			problems = append(problems, fmt.Sprintf("%s:%d: %v", s.Args[0], request.line, err))
 			continue
 		}
 		renewed = append(renewed, next)
-		documents = append(documents, document)
 	}
 	if len(problems) > 0 {
 		return command.Usagef("Nothing was signed. Fix the list or the contracts, and run the command again.", "%s",
 			strings.Join(problems, "\n"))
 	}
-	for i, src := range renewed {
-		if err := saveSigned(s, src.signedFile(), src.contract, documents[i]); err != nil {
+	var rows [][]string
+	for _, src := range renewed {
+		if err := src.save(s, src.signedFile()); err != nil {
 			return err
 		}
 		if err := s.Save(src.file, src.text, command.PublicMode); err != nil {
 			return err
 		}
+		c := src.contract
+		rows = append(rows, []string{
+			c.ID, humanize.FormatUint(c.Revision), humanize.FormatTime(c.Expiry), updatesCell(c), src.signedFile(),
+		})
 	}
-	return printRenewedContracts(s, renewed)
-}
-
-func printRenewedContracts(s *command.Session, renewed []contractSource) error {
 	return s.PrintValue(map[string]any{"renewed": len(renewed)}, func(p *command.Page) {
-		var rows [][]string
-		for _, src := range renewed {
-			c := src.contract
-			rows = append(rows, []string{
-				c.ID, humanize.FormatUint(c.Revision), humanize.FormatTime(c.Expiry), updatesCell(c), src.signedFile(),
-			})
-		}
 		p.Table([]string{"ID", "REVISION", "EXPIRY", "UPDATES", "FILE"}, rows)
 	})
 }
@@ -128,37 +118,41 @@ func readRenewals(s *command.Session, name string) (list []renewal, err error) {
 	return list, nil
 }
 
-// renew returns the source and the signed document of the contract's next revision, with the extended dates.
-func (src contractSource) renew(request renewal, key crypto.Signer) (next contractSource, document string, err error) {
-	revision, err := src.latestRevision()
+// renew returns the contract's next revision, signed and with the extended dates.
+func (src contractSource) renew(request renewal, key crypto.Signer) (next contractSource, err error) {
+	lastSigned, _, err := readSignedFile(src.signedFile())
 	if err != nil {
-		return next, "", err
+		return next, err
+	}
+	revision := src.contract.Revision
+	if lastSigned != nil && lastSigned.ID == src.contract.ID {
+		revision = max(revision, lastSigned.Revision)
 	}
 	extendsExpiry, products, err := request.datesToExtend(src.contract)
 	if err != nil {
-		return next, "", err
+		return next, err
 	}
 	if days := src.contract.TrialDays; extendsExpiry && days > 0 {
-		return next, "", fmt.Errorf("contract %s is a trial, which expires after %s regardless of its expiry date; "+
+		return next, fmt.Errorf("contract %s is a trial, which expires after %s regardless of its expiry date; "+
 			"to turn it into a purchase, remove trial_days from %s",
 			src.contract.ID, humanize.Plural(days, "day"), src.file)
 	}
-	text := replaceField(src.text, "revision", strconv.FormatUint(revision+1, 10))
+	text := replaceField(src.text, "revision", humanize.FormatUint(revision+1))
 	if extendsExpiry {
 		text = replaceField(text, "expiry", request.until)
 	}
 	for _, name := range products {
 		text = replaceUpdatesDate(text, name, request.until)
 	}
-	c, clusterKey, parseErr := parseContract(src.file, text)
-	if parseErr != nil {
-		return next, "", parseErr
+	next = contractSource{file: src.file, text: text}
+	if next.contract, next.cluster, err = parseContract(src.file, text); err != nil {
+		return next, err
 	}
-	if err := checkDatesExtended(src.contract, c, extendsExpiry, products); err != nil {
-		return next, "", err
+	if err := checkDatesExtended(src.contract, next.contract, extendsExpiry, products); err != nil {
+		return next, err
 	}
-	document, err = SignAndBind(c, clusterKey, key)
-	return contractSource{src.file, text, c, clusterKey}, document, err
+	next.document, err = SignAndBind(next.contract, next.cluster, key)
+	return next, err
 }
 
 // checkDatesExtended checks that each date that a renewal has changed is later than before.
@@ -173,18 +167,6 @@ func checkDatesExtended(old, renewed *signed.Contract, extendsExpiry bool, produ
 		}
 	}
 	return nil
-}
-
-// latestRevision returns the revision in the YAML file, or that of the signed contract next to it if that is higher.
-func (src contractSource) latestRevision() (uint64, error) {
-	lastSigned, _, err := readSignedFile(src.signedFile())
-	if err != nil {
-		return 0, err
-	}
-	if lastSigned != nil && lastSigned.ID == src.contract.ID {
-		return max(src.contract.Revision, lastSigned.Revision), nil
-	}
-	return src.contract.Revision, nil
 }
 
 // datesToExtend returns whether the renewal extends the contract's expiry, and the products whose updates it extends.
@@ -209,9 +191,7 @@ func (r renewal) datesToExtend(c *signed.Contract) (expiry bool, products []stri
 		return true, endingAt(c.Expiry), nil // updates that end with the contract are extended with it
 	}
 	// The contract never expires, so only its updates can be extended.
-	firstProductEnd := c.Updates[updatable[0]]
-	allEndTogether := len(endingAt(firstProductEnd)) == len(updatable)
-	if !allEndTogether {
+	if len(endingAt(c.Updates[updatable[0]])) != len(updatable) {
 		return false, nil, fmt.Errorf("the updates of contract %s expire on different dates; "+
 			"list the products after the date, such as %s,%s,%s", c.ID, c.ID, r.until, updatable[0])
 	}
@@ -225,15 +205,14 @@ var updatesField = regexp.MustCompile(`(?m)^updates:.*(?:\n(?:[ \t#}].*|\r)?$)*`
 func replaceUpdatesDate(text []byte, product, until string) []byte {
 	// Match "PRODUCT: DATE" in block or flow style. Group 1 is everything before the date.
 	entry := regexp.MustCompile(`([\s{,]["']?` + regexp.QuoteMeta(product) + `["']?:\s+)[^\s,}#]+`)
-	return updatesField.ReplaceAllFunc(
-		text,
-		func(field []byte) []byte { return entry.ReplaceAll(field, []byte("${1}"+until)) },
-	)
+	return updatesField.ReplaceAllFunc(text, func(field []byte) []byte {
+		return entry.ReplaceAll(field, []byte("${1}"+until))
+	})
 }
 
 // replaceField replaces the value of a top-level field in YAML text. Comments and formatting are kept.
 func replaceField(text []byte, field, value string) []byte {
 	// Group 1 is "FIELD: ", and group 2 is any space or comment after the value.
 	line := regexp.MustCompile(`(?m)^(` + field + `:[ \t]*)[^ \t#\r\n][^#\r\n]*?([ \t]*(?:#.*)?\r?)$`)
-	return line.ReplaceAll(bytes.Clone(text), []byte("${1}"+value+"${2}"))
+	return line.ReplaceAll(text, []byte("${1}"+value+"${2}"))
 }

@@ -19,7 +19,7 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -56,18 +56,22 @@ func LoadSigner(s *command.Session, defaultFile string) (crypto.Signer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if command := s.String("sign-with"); s.IsSet("sign-with") {
-		public, err := signed.ParsePublicKey(text)
-		if err != nil {
-			return nil, s.Usagef("--key: %s: %v; with --sign-with, --key must be the public key", name, err)
-		}
-		return commandSigner{s, command, public}, nil
-	}
-	if _, err := signed.ParsePublicKey(text); err == nil {
+	switch public, err := signed.ParsePublicKey(text); {
+	case s.IsSet("sign-with") && err == nil:
+		return commandSigner{s, s.String("sign-with"), public}, nil
+	case s.IsSet("sign-with"):
+		return nil, s.Usagef("--key: %s: %v; with --sign-with, --key must be the public key", name, err)
+	case err == nil:
 		return nil, s.Usagef("--key: %s is the public key; pass the private key (vendor.key), or add --sign-with", name)
 	}
-	if text, err = decryptKeyFile(s, name, text); err != nil {
-		return nil, err
+	if block, _ := pem.Decode(text); block != nil && block.Type == encryptedBlock {
+		password, err := s.AskPassword("Password for " + name)
+		if err != nil {
+			return nil, err
+		}
+		if text, err = decryptKey(block, password); err != nil {
+			return nil, s.Usagef("--key: %s: %v", name, err)
+		}
 	}
 	key, err := signed.ParsePrivateKey(text)
 	if err != nil {
@@ -198,15 +202,14 @@ func encryptKey(key []byte, password string) ([]byte, error) {
 	_, _ = rand.Read(derivation.Details.Salt) // it never fails
 	_, _ = rand.Read(encryption.IV)
 	derivation.Details.Rounds = rounds
-	derivation.Details.Hash = pkix.AlgorithmIdentifier{
-		Algorithm:  oidSHA256,
-		Parameters: asn1.NullRawValue,
-	}
+	derivation.Details.Hash = pkix.AlgorithmIdentifier{Algorithm: oidSHA256, Parameters: asn1.NullRawValue}
 	aesCipher, err := k.deriveCipher(password)
 	if err != nil {
 		return nil, err
 	}
-	k.Ciphertext = withPKCS7Padding(block.Bytes) // it is encrypted in place
+	// PKCS #7 fills the last block with bytes whose value is their number. The text is encrypted in place.
+	padding := aes.BlockSize - len(block.Bytes)%aes.BlockSize
+	k.Ciphertext = slices.Concat(block.Bytes, bytes.Repeat([]byte{byte(padding)}, padding))
 	cipher.NewCBCEncrypter(aesCipher, encryption.IV).CryptBlocks(k.Ciphertext, k.Ciphertext)
 	text, err := asn1.Marshal(k)
 	if err != nil {
@@ -215,24 +218,12 @@ func encryptKey(key []byte, password string) ([]byte, error) {
 	return pem.EncodeToMemory(&pem.Block{Type: encryptedBlock, Bytes: text}), nil
 }
 
-// withPKCS7Padding returns a copy of data that fills whole AES blocks. Each added byte has the padding's length as its
-// value.
-func withPKCS7Padding(data []byte) []byte {
-	length := aes.BlockSize - len(data)%aes.BlockSize
-	return append(bytes.Clone(data), bytes.Repeat([]byte{byte(length)}, length)...)
-}
-
-var (
-	errUnsupportedEncryption = errors.New("the key is encrypted in a format that licet doesn't support; " +
-		"re-encrypt it with `openssl pkcs8 -topk8 -v2 aes-256-cbc`")
-	errPassword = errors.New("the password is wrong")
-)
-
 // decryptKey decrypts a private key, and returns it as PEM.
 func decryptKey(block *pem.Block, password string) ([]byte, error) {
 	var k encryptedKey
 	if rest, err := asn1.Unmarshal(block.Bytes, &k); err != nil || len(rest) > 0 || !k.isSupported() {
-		return nil, errUnsupportedEncryption
+		return nil, errors.New("the key is encrypted in a format that licet doesn't support; " +
+			"re-encrypt it with `openssl pkcs8 -topk8 -v2 aes-256-cbc`")
 	}
 	aesCipher, err := k.deriveCipher(password)
 	if err != nil {
@@ -245,30 +236,10 @@ func decryptKey(block *pem.Block, password string) ([]byte, error) {
 	padding, err := asn1.Unmarshal(plaintext, &key) // the bytes after the key are the padding
 	validPadding := len(padding) > 0 && len(padding) <= aes.BlockSize && int(padding[0]) == len(padding)
 	if err != nil || !validPadding {
-		return nil, errPassword
+		return nil, errors.New("the password is wrong")
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: privateBlock, Bytes: key.FullBytes}), nil
 }
-
-// decryptKeyFile returns the unencrypted PEM of a key file. It asks for the password if the file is encrypted.
-func decryptKeyFile(s *command.Session, name string, text []byte) ([]byte, error) {
-	block, _ := pem.Decode(text)
-	if block == nil || block.Type != encryptedBlock {
-		return text, nil
-	}
-	password, err := s.AskPassword("Password for " + name)
-	if err != nil {
-		return nil, err
-	}
-	key, err := decryptKey(block, password)
-	if err != nil {
-		return nil, s.Usagef("--key: %s: %v", name, err)
-	}
-	return key, nil
-}
-
-// defaultRotationDays is how long a key rotation record is valid by default.
-const defaultRotationDays = 30
 
 // endorseVerb is `licet vendor endorse`, which signs a key rotation record (signed.Statement) offline.
 func endorseVerb() command.Verb {
@@ -310,20 +281,6 @@ within its limits. The --limits file looks like this:
 License terms can't get around the limits: each product counts as the number of sessions that
 its seats or units allow, and a limited key can't sign custom values.`
 
-// readLimits reads the file of --limits, which restricts what the added key can sign.
-func readLimits(s *command.Session, name string) (*signed.Limits, error) {
-	text, err := s.ReadFile("--limits", name, command.MaxYAMLSize)
-	if err != nil {
-		return nil, err
-	}
-	// A forgotten value must not lift a limit.
-	limits, err := command.YAMLFormat[signed.Limits]{Description: "a key", RejectBlanks: true}.Read(name, text)
-	if err != nil {
-		return nil, command.Usagef("Fix the limits file; `licet help vendor endorse` shows the format.", "%v", err)
-	}
-	return limits, nil
-}
-
 func runEndorse(s *command.Session) error {
 	key, err := LoadSigner(s, "")
 	if err != nil {
@@ -333,23 +290,19 @@ func runEndorse(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	days = cmp.Or(days, defaultRotationDays)
+	const defaultDays = 30
 	now := time.Now().UTC().Truncate(time.Second)
 	record := &signed.Statement{
 		Cluster: s.String("cluster"),
 		Name:    s.String("name"),
 		Revokes: s.String("revokes"),
 		Issued:  now,
-		Expiry:  now.AddDate(0, 0, int(days)),
+		Expiry:  now.AddDate(0, 0, int(cmp.Or(days, defaultDays))),
 	}
 	if s.IsSet("adds") {
-		text, err := s.ReadPEM("--adds", s.String("adds"))
+		added, err := readPublicKeys(s, "adds", signed.ParsePublicKey)
 		if err != nil {
 			return err
-		}
-		added, err := signed.ParsePublicKey(text)
-		if err != nil {
-			return s.Usagef("--adds: %s: %v", s.String("adds"), err)
 		}
 		record.Adds = hex.EncodeToString(added)
 	}
@@ -358,7 +311,7 @@ func runEndorse(s *command.Session) error {
 	}
 	document, err := record.Sign(key)
 	if err != nil {
-		return s.Usagef("%s", strings.ReplaceAll(err.Error(), "\n", "; "))
+		return s.Usagef("%s", singleLine(err))
 	}
 	if record.Adds != "" && record.Limits == nil {
 		s.Note("programs built with the 0.2.0 client library accept the new key only from a key rotation record " +
@@ -371,10 +324,17 @@ func runEndorse(s *command.Session) error {
 }
 
 // limitKey gives the added key the limits that the flags ask for.
-func limitKey(s *command.Session, record *signed.Statement) (err error) {
+func limitKey(s *command.Session, record *signed.Statement) error {
 	if s.IsSet("limits") {
-		if record.Limits, err = readLimits(s, s.String("limits")); err != nil {
+		name := s.String("limits")
+		text, err := s.ReadFile("--limits", name, command.MaxYAMLSize)
+		if err != nil {
 			return err
+		}
+		// A forgotten value must not lift a limit.
+		format := command.YAMLFormat[signed.Limits]{Description: "a key", RejectBlanks: true}
+		if record.Limits, err = format.Read(name, text); err != nil {
+			return command.Usagef("Fix the limits file; `licet help vendor endorse` shows the format.", "%v", err)
 		}
 	}
 	if !s.Bool("older-programs") {

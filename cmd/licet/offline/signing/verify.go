@@ -1,7 +1,7 @@
 package signing
 
 import (
-	"crypto/ed25519"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -71,7 +71,7 @@ type borrowResult struct {
 }
 
 func runVerify(s *command.Session) error {
-	verifier, at, err := newVerifier(s)
+	verifier, err := newVerifier(s)
 	if err != nil {
 		return err
 	}
@@ -90,7 +90,7 @@ func runVerify(s *command.Session) error {
 	case isBorrowToken && (verifier.User == "" || verifier.Client == ""):
 		return s.Usagef("--user and --client are missing: a borrow token is for one user on one host or device")
 	case isBorrowToken:
-		return verifyBorrow(s, text, verifier, at)
+		return verifyBorrow(s, text, verifier)
 	case s.IsSet("user") || s.IsSet("client"):
 		return s.Usagef("--user and --client are only for borrow tokens")
 	case strings.HasPrefix(document, signed.UsageKind+"."):
@@ -98,24 +98,21 @@ func runVerify(s *command.Session) error {
 	case document == "":
 		return command.Failf(command.ExitRefused, "Ask the sender for a new copy.", "%s is empty", s.Args[0])
 	}
-	return verifyKey(s, text, verifier, at)
+	return verifyKey(s, text, verifier)
 }
 
-// newVerifier creates a verifier from the flags, and returns the time as of which it verifies.
-func newVerifier(s *command.Session) (*client.Verifier, time.Time, error) {
-	if s.IsSet("mark") && s.IsSet("at") {
-		return nil, time.Time{}, s.Usagef("use either --mark, which checks the clock, or --at, which replaces it")
+// newVerifier creates a verifier from the flags. Its clock stands still.
+func newVerifier(s *command.Session) (v *client.Verifier, err error) {
+	at := time.Now().UTC()
+	if s.IsSet("at") {
+		if s.IsSet("mark") {
+			return nil, s.Usagef("use either --mark, which checks the clock, or --at, which replaces it")
+		}
+		if at, err = s.TimeFlag("at", false); err != nil { // a date means the start of that day
+			return nil, err
+		}
 	}
-	at, err := verificationTime(s)
-	if err != nil {
-		return nil, at, err
-	}
-	keys, err := readTrustedKeys(s)
-	if err != nil {
-		return nil, at, err
-	}
-	v := &client.Verifier{
-		Keys:   keys,
+	v = &client.Verifier{
 		User:   s.String("user"),
 		Client: s.String("client"),
 		Mark:   noMark{},
@@ -124,22 +121,26 @@ func newVerifier(s *command.Session) (*client.Verifier, time.Time, error) {
 	if mark := s.String("mark"); mark != "" {
 		v.Mark = client.FileMark(mark)
 	}
-	return v, at, nil
+	v.Keys, err = readTrustedKeys(s, client.ParsePublicKeys)
+	return v, err
 }
 
 // readTrustedKeys reads the file of --public-key.
-func readTrustedKeys(s *command.Session) ([]ed25519.PublicKey, error) {
-	file := s.String("public-key")
-	if file == "" {
-		return nil, s.Usagef("--public-key is missing")
+func readTrustedKeys[K any](s *command.Session, parse func([]byte) (K, error)) (keys K, err error) {
+	if s.String("public-key") == "" {
+		return keys, s.Usagef("--public-key is missing")
 	}
-	public, err := s.ReadPEM("--public-key", file)
+	return readPublicKeys(s, "public-key", parse)
+}
+
+// readPublicKeys reads one or several keys from the file that a flag names.
+func readPublicKeys[K any](s *command.Session, flag string, parse func([]byte) (K, error)) (keys K, err error) {
+	text, err := s.ReadPEM("--"+flag, s.String(flag))
 	if err != nil {
-		return nil, err
+		return keys, err
 	}
-	keys, err := client.ParsePublicKeys(public)
-	if err != nil {
-		return nil, s.Usagef("--public-key: %s: %v", file, err)
+	if keys, err = parse(text); err != nil {
+		return keys, s.Usagef("--%s: %s: %v", flag, s.String(flag), err)
 	}
 	return keys, nil
 }
@@ -161,51 +162,40 @@ func judge(err error) string {
 
 // verifyBorrow verifies and prints a borrow token. A token can be genuine but invalid, for example if it has expired.
 // Such a token is printed too, before the command fails.
-func verifyBorrow(s *command.Session, token string, v *client.Verifier, at time.Time) error {
+func verifyBorrow(s *command.Session, token string, v *client.Verifier) error {
 	borrow, verifyErr := v.VerifyBorrow(token)
 	if borrow == nil {
 		return command.Failf(command.ExitRefused, "Fetch the public keys with `licet cluster keys --out FILE`.",
 			"the borrow token %s: %v", judge(verifyErr), verifyErr)
 	}
-	result := borrowResult{Valid: verifyErr == nil, At: at, Borrow: borrow}
+	result := borrowResult{Valid: verifyErr == nil, At: v.Now(), Borrow: borrow}
 	if grant := borrow.Grant; grant != nil {
 		result.UpdatesUntil = grant.UpdatesUntil
 		result.Values = grant.Values
 	}
-	if err := s.PrintValue(result, func(p *command.Page) { showBorrowResult(p, result) }); err != nil {
-		return err
-	}
-	if verifyErr != nil {
-		next := nextStep(verifyErr, "Borrow the seat again.")
-		return command.Failf(command.ExitRefused, next, "lease %d: %s", borrow.Lease, singleLine(verifyErr))
-	}
-	return nil
-}
-
-func showBorrowResult(p *command.Page, result borrowResult) {
-	borrow := result.Borrow
-	p.Fields(
-		"valid", fmt.Sprint(result.Valid),
-		"lease", humanize.FormatUint(borrow.Lease),
-		"pool", borrow.Pool,
-		"product", borrow.Product,
-		"user", borrow.User,
-		"client", borrow.Client,
-		"count", humanize.FormatUint(borrow.Count),
-		"cluster", borrow.Cluster,
-		"issued", humanize.FormatTime(borrow.Issued),
-		"expiry", humanize.FormatTime(borrow.Expiry),
-	)
-	if result.UpdatesUntil != nil {
-		p.Line("%s", noun.DescribeUpdates(borrow.Product, *result.UpdatesUntil))
-	}
-	for _, line := range noun.DescribeTerms(borrow.Product, &apiv1.Terms{Values: result.Values}) {
-		p.Line("%s", line)
-	}
+	err := s.PrintValue(result, func(p *command.Page) {
+		p.Fields(
+			"valid", fmt.Sprint(result.Valid),
+			"lease", humanize.FormatUint(borrow.Lease),
+			"pool", borrow.Pool,
+			"product", borrow.Product,
+			"user", borrow.User,
+			"client", borrow.Client,
+			"count", humanize.FormatUint(borrow.Count),
+			"cluster", borrow.Cluster,
+			"issued", humanize.FormatTime(borrow.Issued),
+			"expiry", humanize.FormatTime(borrow.Expiry),
+		)
+		if result.UpdatesUntil != nil {
+			p.Line("%s", noun.DescribeUpdates(borrow.Product, *result.UpdatesUntil))
+		}
+		addLines(p, noun.DescribeTerms(borrow.Product, &apiv1.Terms{Values: result.Values}))
+	})
+	return cmp.Or(err, explainInvalid(verifyErr, fmt.Sprint("lease ", borrow.Lease), "Borrow the seat again."))
 }
 
 // verifyKey verifies and prints a license key. As in verifyBorrow, a genuine key is printed even if it is invalid.
-func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time) error {
+func verifyKey(s *command.Session, key string, v *client.Verifier) error {
 	license, phase, verifyErr := v.VerifyLicenseKey(key)
 	if license == nil {
 		const next = "Fetch the instance's key with `licet instance key`, " +
@@ -213,57 +203,55 @@ func verifyKey(s *command.Session, key string, v *client.Verifier, at time.Time)
 		reason := signed.Explain(verifyErr.Error())
 		return command.Failf(command.ExitRefused, next, "the license key %s: %s", judge(verifyErr), reason)
 	}
-	result := licenseKeyResult{State: phase, At: at, Ends: license.Ends(), LicenseKey: license}
-	if err := s.PrintValue(result, func(p *command.Page) { showLicenseKey(p, result) }); err != nil {
-		return err
-	}
-	if verifyErr != nil {
-		next := nextStep(verifyErr, "Ask the vendor for a contract revision with a later expiry.")
-		return command.Failf(command.ExitRefused, next, "instance %d: %s", license.Serial, singleLine(verifyErr))
-	}
-	return nil
+	result := licenseKeyResult{State: phase, At: v.Now(), Ends: license.Ends(), LicenseKey: license}
+	err := s.PrintValue(result, func(p *command.Page) {
+		p.Fields(
+			"state", string(phase),
+			"instance", humanize.FormatUint(license.Serial),
+			"contract", license.Contract,
+			"cluster", license.Cluster,
+			"key revision", humanize.FormatUint(license.Revision),
+			"expiry", humanize.FormatTime(license.Expiry),
+			"grace", fmt.Sprintf("%d days", license.GraceDays),
+			"ends", humanize.FormatTime(result.Ends),
+		)
+		showAreas(p, "ALLOCATION", license.Allocation)
+	})
+	const next = "Ask the vendor for a contract revision with a later expiry."
+	return cmp.Or(err, explainInvalid(verifyErr, fmt.Sprint("instance ", license.Serial), next))
 }
 
-// nextStep returns the next step for a failed verification. Problems with the clock come first, because the other
-// results depend on the time.
-func nextStep(err error, otherwise string) string {
+// explainInvalid returns the failure for a genuine document that is not valid, or nil if err is nil. A problem with the
+// clock replaces the next step, because the other results depend on the time.
+func explainInvalid(err error, subject, next string) error {
 	switch {
+	case err == nil:
+		return nil
 	case errors.Is(err, client.ErrClockTurnedBack):
-		return "Correct the clock. If it was once set ahead by mistake, delete the --mark file."
+		next = "Correct the clock. If it was once set ahead by mistake, delete the --mark file."
 	case errors.Is(err, client.ErrMarkUnreadable), errors.Is(err, client.ErrMarkNotKept):
-		return "Check the --mark file and its directory. If the file is damaged, delete it, " +
+		next = "Check the --mark file and its directory. If the file is damaged, delete it, " +
 			"and licet creates a new one."
 	}
-	return otherwise
+	return command.Failf(command.ExitRefused, next, "%s: %s", subject, singleLine(err))
 }
 
 func singleLine(err error) string { return strings.ReplaceAll(err.Error(), "\n", "; ") }
 
-func verificationTime(s *command.Session) (time.Time, error) {
-	if !s.IsSet("at") {
-		return time.Now().UTC(), nil
-	}
-	const dateMeansEndOfDay = false
-	return s.TimeFlag("at", dateMeansEndOfDay)
-}
-
-func showLicenseKey(p *command.Page, key licenseKeyResult) {
-	p.Fields(
-		"state", string(key.State),
-		"instance", humanize.FormatUint(key.Serial),
-		"contract", key.Contract,
-		"cluster", key.Cluster,
-		"key revision", humanize.FormatUint(key.Revision),
-		"expiry", humanize.FormatTime(key.Expiry),
-		"grace", fmt.Sprintf("%d days", key.GraceDays),
-		"ends", humanize.FormatTime(key.Ends),
-	)
+// showAreas shows a table with a number of users for each area.
+func showAreas(p *command.Page, title string, users map[string]uint64) {
 	var rows [][]string
-	for _, area := range slices.Sorted(maps.Keys(key.Allocation)) {
-		rows = append(rows, []string{area, humanize.FormatUint(key.Allocation[area])})
+	for _, area := range slices.Sorted(maps.Keys(users)) {
+		rows = append(rows, []string{area, humanize.FormatUint(users[area])})
 	}
 	p.Line("")
-	p.Table([]string{"AREA", "ALLOCATION"}, rows)
+	p.Table([]string{"AREA", title}, rows)
+}
+
+func addLines(p *command.Page, lines []string) {
+	for _, line := range lines {
+		p.Line("%s", line)
+	}
 }
 
 const (
@@ -326,11 +314,8 @@ func ShowUsage(s *command.Session, p *command.Page, usage apiv1.ContractUsage, e
 		titles = append(titles, "SEAT HOURS")
 	}
 	showPeaks(p, titles, usage.Products)
-	// Scripts get the title to the left of the |, and people the one to the right.
 	showPeaks(p, []string{"AREA", "MOST ACCOUNTS|PEAK USERS", "OVERDRAFT"}, usage.Areas)
-	for _, line := range usageCaveats(usage) {
-		p.Line("%s", line)
-	}
+	addLines(p, usageCaveats(usage))
 }
 
 // usageTable has the products and the areas in one table, for a spreadsheet.
@@ -387,9 +372,7 @@ func showPeaks(p *command.Page, titles []string, peaks map[string]apiv1.PeakUsag
 		p.Line("")
 		p.Table(titles, peakRows(peaks))
 	}
-	for _, line := range describeUnits(peaks) {
-		p.Line("%s", line)
-	}
+	addLines(p, describeUnits(peaks))
 }
 
 // peakRows returns the name, the peak, the overdraft and the seat hours of each product or area.
