@@ -37,7 +37,8 @@ type entrySet struct {
 	has     map[entry]bool
 }
 
-func (s *entrySet) add(entries []entry) {
+func (s *entrySet) add(entries []entry, lines ...int) {
+	s.lines = append(s.lines, lines...)
 	if s.has == nil {
 		s.has = make(map[entry]bool, len(entries))
 	}
@@ -58,7 +59,6 @@ func (s *entrySet) namesOf(kind entryKind) (list []string) {
 	return list
 }
 
-// splitUsers separates the users into e-mail addresses and login names.
 func (s *entrySet) splitUsers() (emails, logins []string) {
 	for _, user := range s.namesOf(userEntry) {
 		if strings.Contains(user, "@") {
@@ -96,7 +96,6 @@ func (c *converter) parseGroup(l optionLine) {
 			c.ignoresCase = true
 		}
 	case keyword != "GROUP" && keyword != "HOST_GROUP":
-		return
 	case len(l.words) < 3: // GROUP NAME MEMBER...
 		c.warnf(l.number, "the group has no members")
 	default:
@@ -132,8 +131,7 @@ func (c *converter) resolveEntries(line int, kind, name string) []entry {
 	case kind == "GROUP" || kind == "HOST_GROUP":
 		return c.resolveGroup(line, typedName{kind, name})
 	case kind == "HOST" || kind == "INTERNET":
-		allowName := kind == "HOST" // INTERNET takes only addresses
-		return c.resolveHost(line, name, allowName)
+		return c.resolveHost(line, kind, name)
 	case kind == "DISPLAY" || kind == "PROJECT":
 		c.warnf(line, "licet has no rules by %s; use users, groups, hosts or networks instead", kind)
 	default:
@@ -143,11 +141,11 @@ func (c *converter) resolveEntries(line int, kind, name string) []entry {
 	return nil
 }
 
-// resolveHost converts an IP address to networks. If allowName is true, it also accepts a host name.
-func (c *converter) resolveHost(line int, name string, allowName bool) (list []entry) {
+// resolveHost converts an IP address to networks. The kind HOST also accepts a host name, but INTERNET doesn't.
+func (c *converter) resolveHost(line int, kind, name string) (list []entry) {
 	looksLikeIPv4 := strings.Trim(name, "0123456789.*-") == "" && strings.Contains(name, ".")
 	looksLikeIPv6 := strings.Contains(name, ":")
-	if allowName && !looksLikeIPv4 && !looksLikeIPv6 && name != "*" {
+	if kind == "HOST" && !looksLikeIPv4 && !looksLikeIPv6 && name != "*" {
 		if seats.CheckMachine("", name) == nil {
 			c.usesEntryKind[hostEntry] = true
 			return []entry{{hostEntry, strings.ToLower(name)}}
@@ -196,9 +194,7 @@ func (c *converter) convertGroup(g *group) {
 	g.exportedName = g.name
 	if signed.CheckName("group", g.name) != nil || c.usedGroups[names.Key(g.name)] != nil {
 		// The name is invalid or taken, so name the group after the pool and its line, as in "cad-line-12".
-		const maxPrefix = 40
-		prefix := c.poolName[:min(len(c.poolName), maxPrefix)]
-		g.exportedName = fmt.Sprint(prefix, "-line-", g.members[0].line)
+		g.exportedName = fmt.Sprintf("%.40s-line-%d", c.poolName, g.members[0].line)
 	}
 	c.usedGroups[names.Key(g.exportedName)] = g
 	memberType := "USER"
@@ -213,21 +209,12 @@ func (c *converter) convertGroup(g *group) {
 // findCommonMember returns a name that is in both sets, or "". Features often share groups, so the result for two
 // groups is cached.
 func (c *converter) findCommonMember(a, b *entrySet) string {
-	groupA := c.groupOf(a)
-	groupB := c.groupOf(b)
-	if groupA != nil {
-		a = &groupA.entrySet
-	}
-	if groupB != nil {
-		b = &groupB.entrySet
-	}
-	if groupA == nil || groupB == nil {
-		return firstNameInBoth(a, b)
-	}
-	pair := [2]*group{groupA, groupB}
+	pair := [2]*entrySet{c.membersOf(a), c.membersOf(b)}
 	name, cached := c.commonMemberCache[pair]
 	if !cached {
-		name = firstNameInBoth(a, b)
+		name = firstNameInBoth(pair[0], pair[1])
+	}
+	if pair[0] != a && pair[1] != b {
 		c.commonMemberCache[pair] = name
 	}
 	return name
@@ -246,13 +233,13 @@ func firstNameInBoth(a, b *entrySet) string {
 	return ""
 }
 
-// groupOf returns the group that a set refers to, or nil if the set lists its members. A reference to a group is
+// membersOf returns the members of the group that a set refers to, or else the set itself. A reference to a group is
 // the only entry of its set.
-func (c *converter) groupOf(set *entrySet) *group {
+func (c *converter) membersOf(set *entrySet) *entrySet {
 	if set.entries[0].kind != groupEntry {
-		return nil
+		return set
 	}
-	return c.usedGroups[names.Key(set.entries[0].name)]
+	return &c.usedGroups[names.Key(set.entries[0].name)].entrySet
 }
 
 // resolveUser returns the pool's name for a user, which is an e-mail address with --domain. It returns "" if the name
@@ -262,7 +249,8 @@ func (c *converter) resolveUser(line int, user string) string {
 	if !strings.Contains(converted, "@") && c.loginDomain != "" {
 		converted += "@" + c.loginDomain
 	}
-	if !c.acceptUserOrWarn(line, user, converted) {
+	if err := checkUser(user, converted); err != nil {
+		c.warnf(line, "%v", err)
 		return ""
 	}
 	if windowsDomain != "" && c.droppedDomainExample == "" {
@@ -291,34 +279,28 @@ func (c *converter) recordSpelling(line int, user, converted string) {
 	}
 }
 
-// acceptUserOrWarn reports whether a name identifies exactly one person, and adds a warning if not. user is the name in
-// the file, and converted is the name for the pool.
-func (c *converter) acceptUserOrWarn(line int, user, converted string) bool {
+// checkUser fails unless a name identifies exactly one person. user is the name in the file, and converted is the name
+// for the pool.
+func checkUser(user, converted string) error {
 	people, err := accountlist.ParseEntry(converted)
 	isOneName := err == nil && len(people) == 1 && converted != ""
 	switch {
 	case strings.ContainsAny(user, "*?"):
-		c.warnf(line,
-			"%.80s matches several users, but licet needs each name; a restriction can name a whole domain instead",
-			user)
+		return fmt.Errorf("%.80s matches several users, but licet needs each name; "+
+			"a restriction can name a whole domain instead", user)
 	case strings.ContainsAny(user, ",;"):
-		c.warnf(line, "FlexNet reads %.80s as a single name, which can't match any user; separate names with spaces",
-			user)
+		return fmt.Errorf("FlexNet reads %.80s as a single name, which can't match any user; "+
+			"separate names with spaces", user)
 	case !isOneName, strings.Contains(converted, "@") && signed.CheckEmail("user", converted) != nil:
-		c.warnf(line, "%.80q is not a login or an e-mail address", converted)
-	default:
-		return true
+		return fmt.Errorf("%.80q is not a login or an e-mail address", converted)
 	}
-	return false
+	return nil
 }
 
 // splitWindowsDomain splits DOMAIN\login. The domain is optional.
 func splitWindowsDomain(user string) (domain, login string) {
 	at := strings.LastIndexByte(user, '\\')
-	if at < 0 {
-		return "", user
-	}
-	return user[:at], user[at+1:]
+	return user[:max(at, 0)], user[at+1:]
 }
 
 // maxNetworks limits how many networks one address with wildcards can expand to.

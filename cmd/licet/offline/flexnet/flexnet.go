@@ -78,19 +78,6 @@ func runImport(s *command.Session) error {
 	if err := s.Write(pool); err != nil {
 		return err
 	}
-	printNotes(s, c)
-	if len(c.warnings) == 0 {
-		return nil
-	}
-	return command.Failf(command.ExitIncomplete,
-		"Review these lines before you create the pool. "+
-			"See docs/reference/flexnet-options.md for what licet offers instead.",
-		"%s: licet has no exact equivalent for some lines:\n%v",
-		s.Args[0], c.joinWarnings())
-}
-
-// printNotes prints the hints about options that were converted or are not needed.
-func printNotes(s *command.Session, c *converter) {
 	if len(c.serverOptions) > 0 {
 		s.Note("licet does not need these settings of the FlexNet server: %s", strings.Join(c.serverOptions, ", "))
 	}
@@ -101,9 +88,16 @@ func printNotes(s *command.Session, c *converter) {
 		s.Note("the pool omits Windows domains from user names, as licet-seat does: %s. "+
 			"If a program sends the domain too, add that name to the pool", c.droppedDomainExample)
 	}
+	if len(c.warnings) == 0 {
+		return nil
+	}
+	return command.Failf(command.ExitIncomplete,
+		"Review these lines before you create the pool. "+
+			"See docs/reference/flexnet-options.md for what licet offers instead.",
+		"%s: licet has no exact equivalent for some lines:\n%v",
+		s.Args[0], c.joinWarnings())
 }
 
-// joinWarnings returns the warnings as one error, sorted by line.
 func (c *converter) joinWarnings() error {
 	slices.SortStableFunc(c.warnings, func(a, b lineWarning) int { return a.line - b.line })
 	var errs []error
@@ -326,20 +320,12 @@ func (c *converter) formatPoolFile(name string, d *apiv1.PoolDefinition) []byte 
 		fmt.Fprintln(w, "limits:")
 	}
 	for _, limit := range d.Limits {
-		w.writeLimit(limit, c.lineByLimitName[limit.Name])
+		w.writeSources("  ", c.lineByLimitName[limit.Name])
+		product := humanize.JoinNonEmpty(", each: ", yamlString(limit.Product), limit.Each)
+		fmt.Fprintf(w, "  - {name: %s, seats: %d, product: %s%s}\n", yamlString(limit.Name), limit.Seats, product,
+			formatMembers(limit.Users, limit.Groups, limit.Machines, limit.Networks))
 	}
 	return []byte(w.String())
-}
-
-func (w *yamlWriter) writeLimit(limit apiv1.SeatLimit, sourceLine int) {
-	w.writeSources("  ", sourceLine)
-	each := ""
-	if limit.Each != "" {
-		each = ", each: " + limit.Each
-	}
-	members := formatMembers(limit.Users, limit.Groups, limit.Machines, limit.Networks)
-	fmt.Fprintf(w, "  - {name: %s, seats: %d, product: %s%s%s}\n",
-		yamlString(limit.Name), limit.Seats, yamlString(limit.Product), each, members)
 }
 
 // writeNumber writes a setting below its source lines, unless the number is 0.
@@ -366,28 +352,19 @@ func (w *yamlWriter) writeRestriction(indent, field string, access *accessLists,
 		return
 	}
 	fmt.Fprintf(w, "%s%s:\n", indent, field)
-	// The source lines are quoted only once, above the first list that is not empty.
-	var linesToQuote []int
-	writeList := func(name string, list []string) {
-		if len(list) > 0 {
-			w.writeSources(indent+"  ", linesToQuote...)
-			linesToQuote = nil
-			fmt.Fprintf(w, "%s  %s: %s\n", indent, name, yamlList(list))
+	writeLists := func(prefix string, lines []int, lists ...[]string) {
+		for i, name := range []string{"emails", "users", "groups", "machines", "networks"} {
+			if len(lists[i]) > 0 {
+				w.writeSources(indent+"  ", lines...)
+				lines = nil // quote them only above the first list
+				fmt.Fprintf(w, "%s  %s_%s: %s\n", indent, prefix, name, yamlList(lists[i]))
+			}
 		}
 	}
-	linesToQuote = access.include.lines
-	writeList("include_emails", r.IncludeEmails)
-	writeList("include_users", r.IncludeUsers)
-	writeList("include_groups", r.IncludeGroups)
-	writeList("include_machines", r.IncludeMachines)
-	writeList("include_networks", r.IncludeNetworks)
-
-	linesToQuote = access.exclude.lines
-	writeList("exclude_emails", r.ExcludeEmails)
-	writeList("exclude_users", r.ExcludeUsers)
-	writeList("exclude_groups", r.ExcludeGroups)
-	writeList("exclude_machines", r.ExcludeMachines)
-	writeList("exclude_networks", r.ExcludeNetworks)
+	writeLists("include", access.include.lines,
+		r.IncludeEmails, r.IncludeUsers, r.IncludeGroups, r.IncludeMachines, r.IncludeNetworks)
+	writeLists("exclude", access.exclude.lines,
+		r.ExcludeEmails, r.ExcludeUsers, r.ExcludeGroups, r.ExcludeMachines, r.ExcludeNetworks)
 }
 
 func (w *yamlWriter) writeProduct(name string, rules *featureRules, p apiv1.PoolProduct) {

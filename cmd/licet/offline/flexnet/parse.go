@@ -40,7 +40,7 @@ type converter struct {
 	// outputBytesLeft is the remaining budget for the output; see spendOutputBytes. Parsing stops when it is negative.
 	outputBytesLeft int
 	// commonMemberCache caches the results of findCommonMember.
-	commonMemberCache map[[2]*group]string
+	commonMemberCache map[[2]*entrySet]string
 	// rulesByProduct has each feature's rules, and globalRules those for all features, such as INCLUDEALL.
 	rulesByProduct map[string]*featureRules
 	globalRules    featureRules
@@ -126,7 +126,7 @@ func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefin
 		qualifiers:         map[string]map[string]bool{},
 		userSpellings:      map[string]string{},
 		outputBytesLeft:    command.MaxYAMLSize,
-		commonMemberCache:  map[[2]*group]string{},
+		commonMemberCache:  map[[2]*entrySet]string{},
 		lineByLimitName:    map[string]int{},
 	}
 	lines := c.splitOptions(text)
@@ -183,7 +183,11 @@ func (c *converter) parseOption(l optionLine) {
 	case len(l.words) != len(strings.Fields(syntax.form)):
 		c.warnf(l.number, "the line has %d words, but this option needs %d: %s", len(l.words),
 			len(strings.Fields(syntax.form)), syntax.form)
-		c.restrictIfInclude(l, keyword)
+		// Dropping a malformed INCLUDE of any kind could open the feature to everybody.
+		if keyword == "INCLUDEALL" || strings.HasPrefix(keyword, "INCLUDE") && len(l.words) > 1 {
+			rules, _ := c.rulesOf(l)
+			rules.accessList(keyword).add(nil, l.number)
+		}
 	default:
 		syntax.parse(c, l)
 	}
@@ -195,6 +199,15 @@ func (c *converter) warnf(line int, format string, args ...any) {
 
 func (c *converter) notef(format string, args ...any) {
 	c.notes = append(c.notes, fmt.Sprintf(format, args...))
+}
+
+// rulesOf returns the rules of the feature that follows an option's keyword, or the global ones for a keyword such as
+// TIMEOUTALL.
+func (c *converter) rulesOf(l optionLine) (rules *featureRules, convertible bool) {
+	if strings.HasSuffix(l.keyword(), "ALL") {
+		return &c.globalRules, true
+	}
+	return c.findOrAddRules(l, l.words[1])
 }
 
 // parseOverdraft only warns, because a pool has no equivalent of MAX_OVERDRAFT. It still registers the line's feature.
@@ -210,11 +223,7 @@ func (c *converter) parseNumericOption(l optionLine) {
 		c.warnf(l.number, "%v", err)
 		return
 	}
-	rules := &c.globalRules
-	convertible := true
-	if namesFeature := len(l.words) == 3; namesFeature { // KEYWORD FEATURE VALUE
-		rules, convertible = c.findOrAddRules(l, l.words[1])
-	}
+	rules, convertible := c.rulesOf(l)
 	if !convertible {
 		return
 	}
@@ -237,31 +246,19 @@ type lineWarning struct {
 	text string
 }
 
-// This part converts the lines of a FlexNet options file that say who may use or borrow a feature, such as "INCLUDE cad
-// GROUP design". A feature is a product in licet. An entry is a user, group, host or network that an option applies to.
-
-// accessLists has the entries of INCLUDE and EXCLUDE options, and their line numbers.
+// accessLists has the entries of INCLUDE and EXCLUDE options. A line in include closes access to everybody who is not
+// listed, even if the list stays empty.
 type accessLists struct{ include, exclude entrySet }
-
-// restrictToIncluded records a line that closes access to everybody who is not in the include list. The line's number
-// alone has that effect, even if the list stays empty.
-func (a *accessLists) restrictToIncluded(line int) { a.include.lines = append(a.include.lines, line) }
 
 // parseAccess parses INCLUDE and EXCLUDE: for a feature, for all features, and for borrowing.
 func (c *converter) parseAccess(l optionLine) {
-	rules := &c.globalRules
-	convertible := true
-	if namesFeature := len(l.words) == 4; namesFeature { // KEYWORD FEATURE TYPE NAME
-		rules, convertible = c.findOrAddRules(l, l.words[1])
-	}
-	list := rules.accessList(l.keyword())
-	list.lines = append(list.lines, l.number)
+	rules, convertible := c.rulesOf(l)
+	var entries []entry
 	if convertible {
-		last := len(l.words) - 1
-		kind := l.words[last-1]
-		name := l.words[last]
-		list.add(c.resolveEntries(l.number, kind, name))
+		last := len(l.words) - 1 // the line ends with TYPE NAME
+		entries = c.resolveEntries(l.number, l.words[last-1], l.words[last])
 	}
+	rules.accessList(l.keyword()).add(entries, l.number)
 }
 
 // accessList returns the list that an INCLUDE or EXCLUDE of any kind adds to.
@@ -276,26 +273,13 @@ func (rules *featureRules) accessList(keyword string) *entrySet {
 	return &access.exclude
 }
 
-// restrictIfInclude restricts access if a malformed line is an INCLUDE of any kind. Dropping such a line could open the
-// feature to everybody.
-func (c *converter) restrictIfInclude(l optionLine, keyword string) {
-	if keyword == "INCLUDEALL" {
-		c.globalRules.useAccess.restrictToIncluded(l.number)
-	} else if strings.HasPrefix(keyword, "INCLUDE") && len(l.words) > 1 {
-		rules, _ := c.findOrAddRules(l, l.words[1])
-		list := rules.accessList(keyword)
-		list.lines = append(list.lines, l.number) // as in restrictToIncluded, for use or for borrowing
-	}
-}
-
 // seatRule is a reservation (RESERVE) or a limit (MAX). Without entries, it applies to everybody.
 type seatRule struct {
 	entrySet
 	name string
 	// countedPer is seats.EachPerson for a limit that applies to each person separately, and otherwise empty.
-	countedPer string
-	seats      uint64
-	// namesHostsOrNetworks is true if the rule names hosts or networks.
+	countedPer           string
+	seats                uint64
 	namesHostsOrNetworks bool
 }
 
@@ -324,13 +308,11 @@ func (c *converter) parseSeatRule(l optionLine, minSeats uint64) (*featureRules,
 // parseReserve parses RESERVE NUMBER FEATURE TYPE NAME. The reservation is called NAME if licet allows that name, and
 // is otherwise named after its line.
 func (c *converter) parseReserve(l optionLine) {
-	const minSeats = 1
-	rules, reservation := c.parseSeatRule(l, minSeats)
+	rules, reservation := c.parseSeatRule(l, 1)
 	if rules == nil {
 		return
 	}
-	kind, name := l.words[3], l.words[4]
-	reservation.add(c.resolveEntries(l.number, kind, name))
+	reservation.add(c.resolveEntries(l.number, l.words[3], l.words[4]))
 	if len(reservation.entries) == 0 {
 		return
 	}
@@ -349,8 +331,7 @@ func (c *converter) parseReserve(l optionLine) {
 // parseMax parses a limit: MAX NUMBER FEATURE TYPE NAME. As in FlexNet, the order matters. "MAX 5 cad USER ann" is an
 // exception to a later "MAX 1 cad USER ALL_USERS", but is ignored if it follows that line.
 func (c *converter) parseMax(l optionLine) {
-	const minSeats = 0
-	rules, limit := c.parseSeatRule(l, minSeats)
+	rules, limit := c.parseSeatRule(l, 0)
 	if rules == nil {
 		return
 	}
@@ -387,7 +368,7 @@ func (c *converter) parseMax(l optionLine) {
 
 // includeOnlyLimitedUsers restricts a feature to the users who already have a limit of their own.
 func (rules *featureRules) includeOnlyLimitedUsers(line int) {
-	rules.useAccess.restrictToIncluded(line)
+	rules.useAccess.include.add(nil, line)
 	for _, earlier := range rules.limits {
 		if earlier.countedPer == seats.EachPerson {
 			rules.useAccess.include.add(earlier.entries)
@@ -398,11 +379,8 @@ func (rules *featureRules) includeOnlyLimitedUsers(line int) {
 // limitEachGroup gives a limit to each group of users that has none yet.
 func (c *converter) limitEachGroup(rules *featureRules, limit seatRule) {
 	for _, g := range c.groupsInFileOrder {
-		if g.keyword != "GROUP" || rules.lineByLimitTarget[g.typedName] != 0 {
-			continue
-		}
-		fits := c.spendOutputBytes(nil, limit.lines...)
-		if fits {
+		needsLimit := g.keyword == "GROUP" && rules.lineByLimitTarget[g.typedName] == 0
+		if needsLimit && c.spendOutputBytes(nil, limit.lines...) {
 			limit.name = g.name
 			rules.addLimit(limit, c.resolveGroup(limit.lines[0], g.typedName))
 		}
@@ -416,8 +394,7 @@ func (rules *featureRules) addLimit(limit seatRule, entries []entry) {
 	case len(entries) == 0:
 		// Drop the limit, because without entries it would apply to everybody.
 	case limit.seats == 0:
-		rules.useAccess.exclude.lines = append(rules.useAccess.exclude.lines, limit.lines...)
-		rules.useAccess.exclude.add(entries)
+		rules.useAccess.exclude.add(entries, limit.lines...)
 	default:
 		rules.limits = append(rules.limits, limit)
 	}
@@ -429,20 +406,15 @@ type optionLine struct {
 	words  []string
 }
 
-// keyword returns the option's first word in upper case.
 func (l optionLine) keyword() string { return strings.ToUpper(l.words[0]) }
 
 // decodeFile decodes an options file. Like FlexNet, it assumes Windows-1252 if the file is not in Unicode.
 func decodeFile(saved []byte) string {
 	decoded := text.Decode(saved)
-	if utf8.Valid(decoded) {
-		return string(decoded)
+	if !utf8.Valid(decoded) {
+		decoded, _ = charmap.Windows1252.NewDecoder().Bytes(decoded) // any bytes can be decoded
 	}
-	western, err := charmap.Windows1252.NewDecoder().Bytes(decoded)
-	if err != nil {
-		return string(decoded)
-	}
-	return string(western)
+	return string(decoded)
 }
 
 // maxLineLength is how many characters of a line FlexNet reads.
@@ -450,7 +422,7 @@ const maxLineLength = 4000
 
 // splitOptions splits a file into options. A backslash at the end of a line continues the option on the next line.
 func (c *converter) splitOptions(text string) (lines []optionLine) {
-	var current optionLine
+	continued := false // whether the last option takes further words
 	for i, line := range strings.Split(text, "\n") {
 		number := i + 1
 		words, continues := splitWords(line)
@@ -458,24 +430,21 @@ func (c *converter) splitOptions(text string) (lines []optionLine) {
 			c.notef("line %d is longer than the %d characters that FlexNet allows; licet reads all of it",
 				number, maxLineLength)
 		}
-		if len(current.words) > 0 && beginsOption(words) {
-			previousLine := number - 1
-			c.warnf(previousLine, "the line ends with a backslash, so FlexNet reads line %d as part of it; "+
+		if continued && beginsOption(words) {
+			c.warnf(number-1, "the line ends with a backslash, so FlexNet reads line %d as part of it; "+
 				"licet reads it as a separate option", number)
-			lines = append(lines, current)
-			current = optionLine{}
+			continued = false
 		}
-		if len(current.words) == 0 {
-			current.number = number
+		switch {
+		case continued:
+			last := &lines[len(lines)-1]
+			last.words = append(last.words, words...)
+		case len(words) > 0:
+			lines = append(lines, optionLine{number, words})
+		default:
+			continue
 		}
-		current.words = append(current.words, words...)
-		if !continues && len(current.words) > 0 {
-			lines = append(lines, current)
-			current = optionLine{}
-		}
-	}
-	if len(current.words) > 0 {
-		lines = append(lines, current)
+		continued = continues
 	}
 	return lines
 }
@@ -486,24 +455,17 @@ func beginsOption(words []string) bool {
 	if len(words) < 2 {
 		return false
 	}
-	switch keyword := strings.ToUpper(words[0]); keyword {
-	case "MAX", "RESERVE":
-		isNotDigit := func(r rune) bool { return !unicode.IsDigit(r) }
-		return !strings.ContainsFunc(words[1], isNotDigit)
-	default:
-		_, known := featureKeywords[keyword]
-		return known || slices.Contains(groupKeywords, keyword) || slices.Contains(serverKeywords, keyword)
+	keyword := strings.ToUpper(words[0])
+	if keyword == "MAX" || keyword == "RESERVE" {
+		return strings.TrimFunc(words[1], unicode.IsDigit) == ""
 	}
+	_, known := featureKeywords[keyword]
+	return known || slices.Contains(groupKeywords, keyword) || slices.Contains(serverKeywords, keyword)
 }
 
 // straightQuotes undoes the typographic quotes of word processors.
 var straightQuotes = strings.NewReplacer(
-	"\u201c", `"`,
-	"\u201d", `"`,
-	"\u201e", `"`,
-	"\u201f", `"`,
-	"\u00ab", `"`,
-	"\u00bb", `"`,
+	"\u201c", `"`, "\u201d", `"`, "\u201e", `"`, "\u201f", `"`, "\u00ab", `"`, "\u00bb", `"`,
 )
 
 // quotedSpace stands in for a space inside quotes while a line is split into words.
@@ -538,12 +500,8 @@ func splitWords(line string) (words []string, continues bool) {
 // quotedSpace. An unmatched quote encloses nothing.
 func protectQuotedSpaces(line string) string {
 	parts := strings.Split(line, `"`)
-	for i := range parts {
-		afterOpeningQuote := i%2 == 1
-		hasClosingQuote := i < len(parts)-1
-		if afterOpeningQuote && hasClosingQuote {
-			parts[i] = strings.Join(strings.Fields(parts[i]), quotedSpace)
-		}
+	for i := 1; i < len(parts)-1; i += 2 { // the parts between a pair of quotes
+		parts[i] = strings.Join(strings.Fields(parts[i]), quotedSpace)
 	}
 	return strings.Join(parts, "")
 }
@@ -551,14 +509,7 @@ func protectQuotedSpaces(line string) string {
 // The words that begin the lines of files which people mistake for an options file.
 var (
 	licenseKeywords = []string{
-		"SERVER",
-		"VENDOR",
-		"DAEMON",
-		"USE_SERVER",
-		"FEATURE",
-		"INCREMENT",
-		"PACKAGE",
-		"UPGRADE",
+		"SERVER", "VENDOR", "DAEMON", "USE_SERVER", "FEATURE", "INCREMENT", "PACKAGE", "UPGRADE",
 	}
 	rlmLicenseKeywords = []string{"HOST", "ISV", "LICENSE"}
 	rlmKeywords        = []string{
@@ -594,12 +545,11 @@ func checkFileKind(lines []optionLine) error {
 		return fmt.Errorf("line %d: this is a FlexNet license file; pass the options file instead, "+
 			"which is named on the VENDOR line or is in the same directory as VENDOR.opt", line)
 	}
-	// RLM has the seconds of TIMEOUT before the product.
-	isRLMTimeout := func(l optionLine) bool {
-		return l.keyword() == "TIMEOUT" && len(l.words) == 3 && humanize.IsDigits(l.words[1]) &&
-			!humanize.IsDigits(l.words[2])
+	isRLMOption := func(l optionLine) bool {
+		// RLM has the seconds of TIMEOUT before the product.
+		secondsFirst := len(l.words) == 3 && humanize.IsDigits(l.words[1]) && !humanize.IsDigits(l.words[2])
+		return slices.Contains(rlmKeywords, l.keyword()) || l.keyword() == "TIMEOUT" && secondsFirst
 	}
-	isRLMOption := func(l optionLine) bool { return beginsWith(rlmKeywords)(l) || isRLMTimeout(l) }
 	if n, line := count(isRLMOption); n > 0 {
 		return fmt.Errorf("line %d: this is an RLM options file, whose lines look like FlexNet's but have different "+
 			"meanings; write the pool file by hand, starting from `licet pool example`", line)

@@ -14,11 +14,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This part turns the parsed rules of a FlexNet options file into a pool. Each FlexNet feature becomes a product.
-
-// isInFile reports whether the options file sets the option.
-func (o numericOption) isInFile() bool { return o.line != 0 }
-
 // buildDefinition builds the pool from the parsed options. base supplies its name, contract and seat counts. As in
 // FlexNet, each feature has its own seat count. That count becomes the product's cap, and the pool's size is the sum
 // of the caps.
@@ -77,14 +72,13 @@ func (c *converter) mergeIncludeAll() {
 		return
 	}
 	for _, rules := range c.rulesByProduct {
-		fits := c.spendOutputBytes(global.entries, global.lines...)
-		if !fits {
+		if !c.spendOutputBytes(global.entries, global.lines...) {
 			return
 		}
-		merged := entrySet{lines: slices.Concat(global.lines, rules.useAccess.include.lines)}
+		var merged entrySet
+		merged.add(global.entries, global.lines...)
+		merged.add(rules.useAccess.include.entries, rules.useAccess.include.lines...)
 		slices.Sort(merged.lines)
-		merged.add(global.entries)
-		merged.add(rules.useAccess.include.entries)
 		rules.useAccess.include = merged
 	}
 	c.globalRules.useAccess.include = entrySet{}
@@ -96,10 +90,8 @@ func (c *converter) mergeIncludeAll() {
 func (c *converter) convertAccess(access *accessLists, what string) (r *apiv1.Restriction, usable bool) {
 	// EXCLUDE takes precedence over INCLUDE.
 	include, exclude := &access.include, &access.exclude
-	include.entries = slices.DeleteFunc(
-		include.entries,
-		func(e entry) bool { return exclude.has[e] || c.globalRules.useAccess.exclude.has[e] },
-	)
+	isExcluded := func(e entry) bool { return exclude.has[e] || c.globalRules.useAccess.exclude.has[e] }
+	include.entries = slices.DeleteFunc(include.entries, isExcluded)
 	if len(include.lines) > 0 && len(include.entries) == 0 {
 		c.warnf(include.lines[0],
 			"%s is left out: everybody on its INCLUDE lines is excluded or can't be converted, "+
@@ -137,7 +129,13 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 			c.warnf(rule.lines[0], "only %d seats are left to reserve, so the reservation is reduced to that number",
 				remaining)
 		}
-		c.warnOfOverlappingReservation(rule, accepted)
+		for _, earlier := range accepted {
+			if name := c.findCommonMember(&rule.entrySet, &earlier.entrySet); name != "" {
+				c.warnf(rule.lines[0], "%s already belongs to the reservation %s; "+
+					"licet uses only the first reservation of a user", name, earlier.name)
+				break
+			}
+		}
 		accepted = append(accepted, rule)
 		reserved := min(rule.seats, remaining)
 		remaining -= reserved
@@ -159,23 +157,10 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 	}
 }
 
-// warnOfOverlappingReservation warns if a member of a reservation also belongs to an earlier one.
-func (c *converter) warnOfOverlappingReservation(rule seatRule, earlierRules []seatRule) {
-	for _, earlier := range earlierRules {
-		if name := c.findCommonMember(&rule.entrySet, &earlier.entrySet); name != "" {
-			c.warnf(rule.lines[0], "%s already belongs to the reservation %s; "+
-				"licet uses only the first reservation of a user", name, earlier.name)
-			return
-		}
-	}
-}
-
-// convertLimits adds a feature's limits to the pool.
 func (c *converter) convertLimits(rules *featureRules, pool *apiv1.PoolDefinition, product string) {
 	for _, limit := range rules.limits {
 		name := product + "-" + limit.name
-		nameTaken := c.lineByLimitName[name] != 0
-		if signed.CheckName("limit", name) != nil || nameTaken {
+		if signed.CheckName("limit", name) != nil || c.lineByLimitName[name] != 0 {
 			name = fmt.Sprint("limit-", len(pool.Limits)+1)
 		}
 		c.lineByLimitName[name] = limit.lines[0]
@@ -198,11 +183,10 @@ const usualMinTimeoutSeconds = 900
 // convertTimeout returns after how many seconds an idle seat is released, or 0 for never.
 func (c *converter) convertTimeout(rules *featureRules, keyword string) uint32 {
 	timeout := rules.timeout
-	if !timeout.isInFile() {
+	if timeout.line == 0 {
 		return 0
 	}
-	seconds := max(timeout.value, usualMinTimeoutSeconds)
-	seconds = min(seconds, seats.MaxIdle)
+	seconds := min(max(timeout.value, usualMinTimeoutSeconds), seats.MaxIdle)
 	switch {
 	case timeout.value == 0:
 		c.warnf(timeout.line, "%s: a time of 0 is left out", keyword)
@@ -233,14 +217,14 @@ func (c *converter) convertBorrowing(rules *featureRules, product *apiv1.PoolPro
 	}
 	product.LowWater = rules.lowWater.value
 	switch hours := rules.borrowHours; {
-	case hours.isInFile():
+	case hours.line != 0:
 		days := min(hours.value/24, seats.MaxCheckoutDays)
 		if hours.value%24 != 0 || hours.value/24 > seats.MaxCheckoutDays {
 			c.warnf(hours.line, "licet counts whole days, up to %[2]d; the pool turns %[1]d hours into %[3]s",
 				hours.value, seats.MaxCheckoutDays, humanize.Plural(days, "day"))
 		}
 		product.MaxCheckoutDays = uint32(days)
-	case product.BorrowRestriction != nil || rules.lowWater.isInFile(): // the file has only other borrowing options
+	case product.BorrowRestriction != nil || rules.lowWater.line != 0: // the file has only other borrowing options
 		product.MaxCheckoutDays = usualBorrowDays
 		c.notef("%s can be borrowed for %d days, as is usual in FlexNet; compare that with BORROW in the license file",
 			name, usualBorrowDays)
@@ -264,7 +248,7 @@ func (c *converter) convertLinger(d *apiv1.PoolDefinition) uint32 {
 	for name := range d.Products {
 		option := &c.rulesByProduct[name].linger
 		switch {
-		case !option.isInFile():
+		case option.line == 0:
 			continue
 		case allEqual:
 			c.warnf(option.line, "%d seconds is too long; a pool's linger time can be at most %d seconds", option.value,
@@ -309,9 +293,8 @@ func splitFeature(word string) (name, qualifier string) {
 // registerFeature records an option's feature before any option is applied. A feature whose name is a valid product
 // name thus keeps that name, whatever the other features are called.
 func (c *converter) registerFeature(l optionLine) {
-	syntax, known := featureKeywords[l.keyword()]
-	featureIndex := slices.Index(strings.Fields(syntax.form), "FEATURE")
-	if !known || featureIndex < 0 || featureIndex >= len(l.words) {
+	featureIndex := slices.Index(strings.Fields(featureKeywords[l.keyword()].form), "FEATURE")
+	if featureIndex < 0 || featureIndex >= len(l.words) {
 		return
 	}
 	name, qualifier := splitFeature(l.words[featureIndex])
@@ -335,10 +318,7 @@ func (c *converter) assignProductName(line int, name string) string {
 	if product, known := c.products.byFeature[name]; known {
 		return product
 	}
-	product, known := c.products.byFoldedName[names.Key(name)]
-	if !known {
-		product = c.products.fromFlags[names.Key(name)]
-	}
+	product := cmp.Or(c.products.byFoldedName[names.Key(name)], c.products.fromFlags[names.Key(name)])
 	switch {
 	case product != "" && product != name:
 		c.warnf(line, "%s and %s differ only in case, so licet treats them as one product", name, product)
@@ -358,7 +338,7 @@ func (c *converter) assignProductName(line int, name string) string {
 // substituteName derives a product name from a feature name with invalid characters. It prefers a name from
 // --product, then an unused name, and falls back to the line number.
 func (p *productNames) substituteName(line int, name string) string {
-	var unused []string
+	unused := ""
 	for _, replacement := range "_-." {
 		candidate := strings.Map(func(r rune) rune {
 			// Check the character after a letter, because stricter rules apply at the start of a name.
@@ -372,14 +352,11 @@ func (p *productNames) substituteName(line int, name string) string {
 		if wanted := p.fromFlags[names.Key(candidate)]; wanted != "" {
 			return wanted
 		}
-		if p.byFoldedName[names.Key(candidate)] == "" && candidate != "" {
-			unused = append(unused, candidate)
+		if unused == "" && p.byFoldedName[names.Key(candidate)] == "" {
+			unused = candidate
 		}
 	}
-	if len(unused) > 0 {
-		return unused[0]
-	}
-	return fmt.Sprint("feature-", line)
+	return cmp.Or(unused, fmt.Sprint("feature-", line))
 }
 
 // findOrAddRules returns the rules of the feature that an option names. A pool treats all seats of a product alike, so

@@ -95,7 +95,6 @@ func run(s *command.Session) error {
 	return printReport(s, result)
 }
 
-// noteUnusedPatterns adds a note for each pattern of --features that matches nothing.
 func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
 	patterns, _ := s.Features() // parseOptions has checked them
 	for _, pattern := range patterns {
@@ -113,8 +112,7 @@ func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
 // moveDateToZone makes a date in --from or --to mean midnight in the server's zone. A date without a time of day has
 // been parsed as midnight in UTC. Any other time stays unchanged.
 func moveDateToZone(at time.Time, zone *time.Location) time.Time {
-	isMidnightUTC := at.Equal(at.Truncate(24 * time.Hour))
-	if zone == nil || at.IsZero() || !isMidnightUTC {
+	if zone == nil || at.IsZero() || !humanize.IsMidnight(at.UTC()) {
 		return at
 	}
 	return time.Date(at.Year(), at.Month(), at.Day(), 0, 0, 0, 0, zone)
@@ -148,9 +146,7 @@ func parseOptions(s *command.Session) (options logreport.Options, err error) {
 func expandPatterns(args []string) (names []string) {
 	for _, arg := range args {
 		matching, _ := filepath.Glob(arg) // an invalid pattern matches nothing
-		_, err := os.Stat(arg)
-		namesExistingFile := err == nil
-		if namesExistingFile || len(matching) == 0 {
+		if _, err := os.Stat(arg); err == nil || len(matching) == 0 {
 			matching = []string{arg}
 		}
 		names = append(names, matching...)
@@ -160,9 +156,18 @@ func expandPatterns(args []string) (names []string) {
 
 func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) {
 	names := expandPatterns(s.Args)
-	total, err := totalFileSize(s, names)
-	if err != nil {
-		return nil, err
+	var total int64
+	for _, name := range names {
+		switch info, err := os.Stat(name); {
+		case name == "-": // standard input has no known size
+		case err != nil:
+			return nil, s.Usagef("FILE: %v", command.ShortenPathError(err))
+		case info.IsDir():
+			return nil, s.Usagef("FILE: %s is a directory; name its logs, as in %s",
+				name, filepath.Join(name, "*.log*"))
+		default:
+			total += info.Size()
+		}
 	}
 	reader := &serverlog.Reader{Zone: zone}
 	progress := s.NewByteProgress("reading", total)
@@ -178,25 +183,6 @@ func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) 
 		return nil, explainError(s, err)
 	}
 	return log, nil
-}
-
-// totalFileSize adds up the sizes of the files, apart from standard input. It rejects directories and missing files.
-func totalFileSize(s *command.Session, names []string) (int64, error) {
-	total := int64(0)
-	for _, name := range names {
-		info, err := os.Stat(name)
-		switch {
-		case name == "-": // standard input has no known size
-		case err != nil:
-			return 0, s.Usagef("FILE: %v", command.ShortenPathError(err))
-		case info.IsDir():
-			return 0, s.Usagef("FILE: %s is a directory; name its logs, as in %s",
-				name, filepath.Join(name, "*.log*"))
-		default:
-			total += info.Size()
-		}
-	}
-	return total, nil
 }
 
 func readFile(s *command.Session, reader *serverlog.Reader, name string, progress *command.Progress) error {
@@ -228,12 +214,11 @@ func (r contextReader) Read(b []byte) (int, error) {
 	return r.Reader.Read(b)
 }
 
-// analyseLog builds the report, and shows its progress.
 func analyseLog(s *command.Session, log *serverlog.Log, options logreport.Options) (*logreport.Report, error) {
 	total := max(int64(len(log.Entries)), 1)
 	asPercentage := func(n int64) string { return fmt.Sprint(100*n/total, " %") }
-	const noTotal = 0 // a percentage needs no total beside it
-	progress := s.NewProgress("analysing", noTotal, asPercentage)
+	progress := s.NewProgress("analysing", 0, asPercentage) // a percentage needs no total beside it
+	defer progress.Done()
 	var mu sync.Mutex // guards done and progress
 	done := int64(0)
 	options.Progress = func(entries int) {
@@ -244,35 +229,27 @@ func analyseLog(s *command.Session, log *serverlog.Log, options logreport.Option
 	}
 	options.Progress(0) // show 0 % at once
 	result, err := logreport.Analyse(s.Ctx(), log, options)
-	if err == nil {
-		progress.Add(total - done) // end at 100 %
-	}
-	progress.Done()
 	if err != nil {
 		return nil, explainError(s, err)
 	}
+	progress.Add(total - done) // end at 100 %
 	return result, nil
 }
 
 // explainError adds an exit code and a next step to an error from reading or analysing the logs.
 func explainError(s *command.Session, err error) error {
-	if s.Ctx().Err() != nil {
+	next := "FlexNet's debug log is the file after `lmgrd -l`, and RLM's is the one after `rlm -dlog` or DEBUGLOG."
+	switch fault, isFault := errors.AsType[*core.Fault](err); {
+	case s.Ctx().Err() != nil:
 		return command.Failf(command.ExitInternal, "", "the report was interrupted")
-	}
-	if errors.Is(err, serverlog.ErrTooLarge) {
-		return command.Failf(command.ExitRefused,
-			"Leave out the older files, or make a separate report for each vendor daemon.", "%v", err)
-	}
-	if errors.Is(err, serverlog.ErrNoLicenses) {
-		return command.Failf(command.ExitRefused,
-			"Use the license file that lists your features, or leave it out and add --status or --seats.", "%v", err)
-	}
-	if fault, ok := errors.AsType[*core.Fault](err); ok {
+	case errors.Is(err, serverlog.ErrTooLarge):
+		next = "Leave out the older files, or make a separate report for each vendor daemon."
+	case errors.Is(err, serverlog.ErrNoLicenses):
+		next = "Use the license file that lists your features, or leave it out and add --status or --seats."
+	case isFault:
 		return command.Failf(command.ExitNotFound, "Choose another period with --from and --to.", "%v", fault)
 	}
-	return command.Failf(command.ExitRefused,
-		"FlexNet's debug log is the file after `lmgrd -l`, and RLM's is the one after `rlm -dlog` or DEBUGLOG.", "%v",
-		err)
+	return command.Failf(command.ExitRefused, next, "%v", err)
 }
 
 // readOwnedSeats returns how many seats of each feature the company owns, from --status and --seats. The values of

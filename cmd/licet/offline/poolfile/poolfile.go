@@ -112,11 +112,11 @@ func FromFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 
 // FromSettingFlags is FromFlags without the access rules, which need the pool's products.
 func FromSettingFlags(s *command.Session, d *apiv1.PoolDefinition) error {
-	fieldsErr := s.ReadFields(noun.PoolDefinitionFields, d)
-	limitErr := applyLimitFlag(s, d)
-	productsErr := applyProductFlags(s, d)
-	followErr := applyFollowFlag(s, d)
-	return cmp.Or(fieldsErr, limitErr, productsErr, followErr) // the first error
+	return cmp.Or(
+		s.ReadFields(noun.PoolDefinitionFields, d),
+		applyLimitFlag(s, d),
+		applyProductFlags(s, d),
+		applyFollowFlag(s, d))
 }
 
 // applyFollowFlag clears the size of a pool that takes its size from its contracts (rule P11).
@@ -143,8 +143,7 @@ func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	// --product normally adds to the pool's products. In `licet pool create`, it replaces those that came from a file
 	// or a default.
 	mayReplace := s.Bool("replace-products") || s.Command.Name == "create"
-	replacesAll := mayReplace && len(products) > 0
-	if d.Products == nil || replacesAll {
+	if d.Products == nil || mayReplace && len(products) > 0 {
 		d.Products = products
 	} else {
 		maps.Copy(d.Products, products)
@@ -170,29 +169,20 @@ func parseProductFlag(s *command.Session, existing map[string]apiv1.PoolProduct)
 			return nil, s.Usagef("--product: %s is given twice", name)
 		}
 		product := existing[name]
+		if first, rest, hasComma := strings.Cut(capText, ","); hasComma { // a comma also separates products
+			return nil, s.Usagef("--product: %s=%s is ambiguous: it could mean a cap of %s, "+
+				"or a cap of %s and a product %s; write the number without commas, or repeat --product",
+				name, capText, humanize.StripSeparators(capText), first, rest)
+		}
 		if hasCap {
 			var err error
-			if product.Cap, err = parseCap(s, name, capText); err != nil {
-				return nil, err
+			if product.Cap, err = humanize.ParseUint(capText, 0, signed.MaxQuantity); err != nil {
+				return nil, s.Usagef("--product: %s: %v", name, err)
 			}
 		}
 		products[name] = product
 	}
 	return products, nil
-}
-
-// parseCap parses the number in PRODUCT=CAP. It rejects "cad=1,000", because a comma also separates products.
-func parseCap(s *command.Session, product, text string) (uint64, error) {
-	if first, rest, hasComma := strings.Cut(text, ","); hasComma {
-		return 0, s.Usagef("--product: %s=%s is ambiguous: it could mean a cap of %s, "+
-			"or a cap of %s and a product %s; write the number without commas, or repeat --product",
-			product, text, humanize.StripSeparators(text), first, rest)
-	}
-	limit, err := humanize.ParseUint(text, 0, signed.MaxQuantity)
-	if err != nil {
-		return 0, s.Usagef("--product: %s: %v", product, err)
-	}
-	return limit, nil
 }
 
 func checkProduct(s *command.Session, flag string, d *apiv1.PoolDefinition, name string) error {
@@ -384,38 +374,17 @@ func applyRule(d *apiv1.PoolDefinition, product, action, kind, text string) erro
 }
 
 // accessLists returns the lists of a restriction that can contain the subject. A user can be listed by login or by
-// e-mail address.
+// e-mail address. A new entry belongs in the first list.
 func (s ruleSubject) accessLists(r *apiv1.Restriction) (allowed, denied []*[]string) {
-	switch s.kind {
-	case group:
-		return []*[]string{&r.IncludeGroups}, []*[]string{&r.ExcludeGroups}
-	case domain:
-		return []*[]string{&r.IncludeDomains}, []*[]string{&r.ExcludeDomains}
-	}
-	return []*[]string{&r.IncludeUsers, &r.IncludeEmails}, []*[]string{&r.ExcludeUsers, &r.ExcludeEmails}
-}
-
-// listForNewEntry returns the list to which the action "allow" or "deny" adds the subject.
-func (s ruleSubject) listForNewEntry(r *apiv1.Restriction, action string) *[]string {
-	var allowed, denied *[]string
 	switch {
 	case s.kind == group:
-		allowed = &r.IncludeGroups
-		denied = &r.ExcludeGroups
+		return []*[]string{&r.IncludeGroups}, []*[]string{&r.ExcludeGroups}
 	case s.kind == domain:
-		allowed = &r.IncludeDomains
-		denied = &r.ExcludeDomains
+		return []*[]string{&r.IncludeDomains}, []*[]string{&r.ExcludeDomains}
 	case strings.Contains(s.name, "@"):
-		allowed = &r.IncludeEmails
-		denied = &r.ExcludeEmails
-	default:
-		allowed = &r.IncludeUsers
-		denied = &r.ExcludeUsers
+		return []*[]string{&r.IncludeEmails, &r.IncludeUsers}, []*[]string{&r.ExcludeEmails, &r.ExcludeUsers}
 	}
-	if action == "allow" {
-		return allowed
-	}
-	return denied
+	return []*[]string{&r.IncludeUsers, &r.IncludeEmails}, []*[]string{&r.ExcludeUsers, &r.ExcludeEmails}
 }
 
 func (s ruleSubject) isOnAnyList(lists []*[]string) bool {
@@ -444,9 +413,11 @@ func updateRestriction(restriction **apiv1.Restriction, action string, subject r
 		return fmt.Errorf("%.80s is the allow list's only entry, and removing it would let everybody else get seats; "+
 			"allow somebody else too", subject.name)
 	}
-	if action != "clear" {
-		list := subject.listForNewEntry(&updated, action)
-		*list = append(*list, subject.name)
+	switch action {
+	case "allow":
+		*allowed[0] = append(*allowed[0], subject.name)
+	case "deny":
+		*denied[0] = append(*denied[0], subject.name)
 	}
 	*restriction = &updated
 	return nil
@@ -458,11 +429,11 @@ func setReservation(d *apiv1.PoolDefinition, product string, subject ruleSubject
 	if err != nil {
 		return err
 	}
-	if product == "" && len(d.Products) != 1 {
-		return fmt.Errorf("the pool has the products %s; choose one with --for-product", productNames(d))
-	}
 	if product == "" {
-		product = slices.Collect(maps.Keys(d.Products))[0] // the only one
+		if len(d.Products) != 1 {
+			return fmt.Errorf("the pool has the products %s; choose one with --for-product", productNames(d))
+		}
+		product = slices.Collect(maps.Keys(d.Products))[0]
 	}
 	settings := d.Products[product]
 	list := slices.Clone(settings.Reservations)
