@@ -4,10 +4,10 @@ package dev
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/rand"
 	_ "embed" // the sample contract
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"io"
@@ -34,6 +34,7 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // devSites are the nodes of a development cluster, in the order of their ports.
@@ -94,29 +95,29 @@ func Command() *cli.Command {
 			&cli.StringFlag{Name: "heal", Usage: "reconnect the isolated `SITE`"},
 			&cli.BoolFlag{Name: "kill-leader", Usage: "kill the leader of the running cluster, as a crash would"},
 		},
-		Run: func(s *command.Session) error {
-			if s.Bool("kill-leader") {
-				return runKillLeader(s)
-			}
-			if s.IsSet("isolate") || s.IsSet("heal") {
-				return runIsolateOrHeal(s)
-			}
-			if p := s.Int("base-port"); p < 1 || p > maxBasePort {
-				return s.Usagef("--base-port: %d is not between 1 and %d", p, maxBasePort)
-			}
-			return runDev(s.Ctx(), s.String("dir"), s.Int("base-port"), s.Out)
-		},
+		Run: runDev,
 	}.Command()
 }
 
-// runDev prepares the directory if it is new, starts the nodes, says how to use
-// them, and stops them when ctx ends.
-func runDev(ctx context.Context, dir string, basePort int, out io.Writer) error {
-	program, err := os.Executable()
-	if err != nil {
+// runDev simulates a failure of the running cluster, or else runs a cluster until the command is interrupted.
+func runDev(s *command.Session) (err error) {
+	d := &localCluster{dir: s.String("dir"), basePort: s.Int("base-port"), out: s.Out}
+	switch {
+	case s.Bool("kill-leader"):
+		return d.killLeader(s)
+	case s.IsSet("isolate") || s.IsSet("heal"):
+		return d.isolateOrHeal(s)
+	case d.basePort < 1 || d.basePort > maxBasePort:
+		return s.Usagef("--base-port: %d is not between 1 and %d", d.basePort, maxBasePort)
+	}
+	if d.program, err = os.Executable(); err != nil {
 		return err
 	}
-	d := &localCluster{dir: dir, basePort: basePort, program: program, out: out}
+	return d.run(s.Ctx())
+}
+
+// run prepares the directory if it is new, starts the nodes, says how to use them, and stops them when ctx ends.
+func (d *localCluster) run(ctx context.Context) error {
 	if err := d.prepareDirectory(ctx); err != nil {
 		return err
 	}
@@ -153,28 +154,19 @@ func (d *localCluster) printf(format string, args ...any) {
 	fmt.Fprintf(d.out, format, args...)
 }
 
-func (d *localCluster) path(parts ...string) string {
-	return filepath.Join(append([]string{d.dir}, parts...)...)
-}
-
-func (d *localCluster) httpAddress(i int) config.HostPort { return d.address(i) }
-
-func (d *localCluster) nodeAddress(i int) config.HostPort { return d.address(nodePortOffset + i) }
-
-func (d *localCluster) gossipAddress(i int) config.HostPort { return d.address(gossipPortOffset + i) }
+func (d *localCluster) path(name string) string { return filepath.Join(d.dir, name) }
 
 func (d *localCluster) address(offset int) config.HostPort {
 	return config.HostPort(fmt.Sprintf("127.0.0.1:%d", d.basePort+offset))
 }
 
-// prepareDirectory creates or reuses the cluster's directory.
 func (d *localCluster) prepareDirectory(ctx context.Context) error {
 	dir, err := filepath.Abs(d.dir)
 	if err != nil {
 		return err
 	}
 	// The token file shows that an earlier run has prepared the directory.
-	if _, err := os.Stat(filepath.Join(dir, "token")); err == nil {
+	if exists(filepath.Join(dir, "token")) {
 		d.printf("Resuming the cluster in %s (remove the directory to start over).\n", d.dir)
 		return d.writeConfigs(ctx, dir)
 	}
@@ -228,13 +220,12 @@ func (d *localCluster) createSharedFiles(ctx context.Context, dir string) error 
 			return fmt.Errorf("licet %s: %s", strings.Join(args, " "), output.String())
 		}
 	}
-	token, metricsToken := make([]byte, 16), make([]byte, 16)
-	rand.Read(token)
-	rand.Read(metricsToken)
-	return errors.Join(
-		command.Save(ctx, path("token"), []byte(hex.EncodeToString(token)+"\n"), command.SecretMode),
-		command.Save(ctx, path("metrics.token"), []byte(hex.EncodeToString(metricsToken)+"\n"), command.SecretMode),
-	)
+	saveToken := func(name string) error {
+		token := make([]byte, 16)
+		rand.Read(token)
+		return command.Save(ctx, path(name), fmt.Appendf(nil, "%x\n", token), command.SecretMode)
+	}
+	return errors.Join(saveToken("token"), saveToken("metrics.token"))
 }
 
 func exists(file string) bool {
@@ -294,9 +285,7 @@ func (d *localCluster) reportExit(ctx context.Context, site string, c *exec.Cmd)
 	if ctx.Err() != nil {
 		return
 	}
-	if err == nil {
-		err = errors.New("it stopped by itself")
-	}
+	err = cmp.Or(err, errors.New("it stopped by itself"))
 	d.printf("\n%s (process %d) has exited: %v; the last lines of its log:\n%s"+
 		"The other nodes keep running. Restart this one with:\n  %s server --config %s\n",
 		site, c.Process.Pid, err, lastLines(d.path(site+".log"), 3), d.programPath(), d.path(site+".yaml"))
@@ -318,19 +307,12 @@ func lastLines(file string, lines int) string {
 	return strings.Join(last, "")
 }
 
-// waitReady returns when all nodes serve.
 func (d *localCluster) waitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, devReadyTimeout)
 	defer cancel()
 	for i, site := range devSites {
-		for {
-			err := d.checkReady(ctx, i)
-			if err == nil {
-				break
-			}
-			select {
-			case <-time.After(readyPollInterval):
-			case <-ctx.Done():
+		for err := d.checkReady(ctx, i); err != nil; err = d.checkReady(ctx, i) {
+			if !pace.Sleep(ctx, readyPollInterval) {
 				return fmt.Errorf("%s is not ready after %s (%w); see %s:\n%s", site, devReadyTimeout, err,
 					d.path(site+".log"), lastLines(d.path(site+".log"), 5))
 			}
@@ -378,14 +360,8 @@ func trustedCertificates(node config.Config) []byte {
 // writeConfigs writes a configuration for each node that has none. Existing files keep the user's changes, and are
 // adjusted to the current directory and ports.
 func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
-	var peers, seeds []config.HostPort
-	for i := range devSites {
-		peers = append(peers, d.nodeAddress(i))
-		seeds = append(seeds, d.gossipAddress(i))
-	}
 	for i, site := range devSites {
-		defaults := d.defaultNodeConfig(dir, i, peers, seeds)
-		effective, err := d.writeConfig(ctx, filepath.Join(dir, site+".yaml"), defaults)
+		effective, err := d.writeConfig(ctx, filepath.Join(dir, site+".yaml"), d.defaultNodeConfig(dir, i))
 		if err != nil {
 			return command.AsUsageError(
 				fmt.Errorf("%w\nCorrect %s, or remove it to get a new one", err, d.path(site+".yaml")))
@@ -396,7 +372,7 @@ func (d *localCluster) writeConfigs(ctx context.Context, dir string) error {
 }
 
 // defaultNodeConfig returns the initial configuration of the node at devSites[i].
-func (d *localCluster) defaultNodeConfig(dir string, i int, peers, seeds []config.HostPort) config.Config {
+func (d *localCluster) defaultNodeConfig(dir string, i int) config.Config {
 	site := devSites[i]
 	c := config.Defaults()
 	c.Node = config.Node{
@@ -404,14 +380,14 @@ func (d *localCluster) defaultNodeConfig(dir string, i int, peers, seeds []confi
 		ID:        site,
 		Site:      site,
 		DataDir:   filepath.Join(dir, site),
-		Listen:    d.nodeAddress(i),
-		Advertise: d.nodeAddress(i),
+		Listen:    d.address(nodePortOffset + i),
+		Advertise: d.address(nodePortOffset + i),
 	}
-	c.HTTP.Listen = d.httpAddress(i)
-	c.HTTP.Advertise = "http://" + d.httpAddress(i).String()
+	c.HTTP.Listen = d.address(i)
+	c.HTTP.Advertise = "http://" + d.address(i).String()
 	c.Gossip = config.Gossip{
-		Listen:    d.gossipAddress(i),
-		Advertise: d.gossipAddress(i),
+		Listen:    d.address(gossipPortOffset + i),
+		Advertise: d.address(gossipPortOffset + i),
 		KeyFile:   filepath.Join(dir, "gossip.key"),
 	}
 	c.TLS = config.TLS{
@@ -419,11 +395,10 @@ func (d *localCluster) defaultNodeConfig(dir string, i int, peers, seeds []confi
 		Cert: filepath.Join(dir, site+".pem"),
 		Key:  filepath.Join(dir, site+"-key.pem"),
 	}
-	c.Cluster = config.Cluster{
-		Expect:      len(devSites),
-		Peers:       peers,
-		GossipSeeds: seeds,
-		VendorKeys:  []string{filepath.Join(dir, "vendor.pub")},
+	c.Cluster = config.Cluster{Expect: len(devSites), VendorKeys: []string{filepath.Join(dir, "vendor.pub")}}
+	for peer := range devSites {
+		c.Cluster.Peers = append(c.Cluster.Peers, d.address(nodePortOffset+peer))
+		c.Cluster.GossipSeeds = append(c.Cluster.GossipSeeds, d.address(gossipPortOffset+peer))
 	}
 	c.Auth.OperatorTokenFile = filepath.Join(dir, "token")
 	// A directory from an earlier version has no metrics token.
@@ -466,13 +441,11 @@ func (d *localCluster) relocationReplacer(old config.Config, dir string) *string
 	}
 	// All ports are at fixed distances from the base port, so the first peer's port reveals the old base port.
 	if peers := old.Cluster.Peers; len(peers) > 0 {
-		portShift := peers[0].Port() - d.nodeAddress(0).Port()
-		oldCluster := &localCluster{basePort: d.basePort + portShift}
+		portShift := peers[0].Port() - d.address(nodePortOffset).Port()
 		for i := range devSites {
-			pairs = append(pairs,
-				oldCluster.httpAddress(i).String(), d.httpAddress(i).String(),
-				oldCluster.nodeAddress(i).String(), d.nodeAddress(i).String(),
-				oldCluster.gossipAddress(i).String(), d.gossipAddress(i).String())
+			for _, offset := range []int{i, nodePortOffset + i, gossipPortOffset + i} {
+				pairs = append(pairs, d.address(offset+portShift).String(), d.address(offset).String())
+			}
 		}
 	}
 	return strings.NewReplacer(pairs...)
@@ -539,8 +512,7 @@ func (d *localCluster) setLinkState(ctx context.Context, site, state string) err
 	return command.Save(ctx, line.File(d.path(site)), []byte(state+"\n"), command.PublicMode)
 }
 
-// runIsolateOrHeal is `licet dev` with --isolate or --heal.
-func runIsolateOrHeal(s *command.Session) error {
+func (d *localCluster) isolateOrHeal(s *command.Session) error {
 	flag := "heal"
 	state := line.Up
 	message := "Site SITE is connected to the other sites."
@@ -549,7 +521,6 @@ func runIsolateOrHeal(s *command.Session) error {
 		state = line.Cut
 		message = "Site SITE is isolated. Run `licet dev --heal SITE` to reconnect it."
 	}
-	d := &localCluster{dir: s.String("dir")}
 	site := strings.ToLower(s.String(flag))
 	switch {
 	case s.IsSet("isolate") && s.IsSet("heal"):
@@ -572,12 +543,10 @@ func (d *localCluster) errNoCluster() error {
 		"dev: no cluster is running in %s", d.dir)
 }
 
-// runKillLeader is `licet dev --kill-leader`.
-func runKillLeader(s *command.Session) error {
+func (d *localCluster) killLeader(s *command.Session) error {
 	if s.IsSet("isolate") || s.IsSet("heal") {
 		return s.Usagef("--kill-leader can't be combined with --isolate or --heal")
 	}
-	d := &localCluster{dir: s.String("dir")}
 	if !slices.ContainsFunc(devSites, func(site string) bool { return exists(d.path(site + ".pid")) }) {
 		return d.errNoCluster()
 	}

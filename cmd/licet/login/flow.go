@@ -152,16 +152,17 @@ func browserFlow(ctx context.Context, s *command.Session, c *oidc.Client, attemp
 	link := c.SignInURL(attempt)
 	fmt.Fprintf(s.Err, "Sign in with a browser on this machine. If no browser opens, use this link:\n  %s\n",
 		command.Sanitise(link))
-	openBrowser(ctx, s, link)
+	if browser := browserCommand(s); browser != "" {
+		open := s.Shell(context.WithoutCancel(ctx), browser, link) // the browser outlives the command
+		go func() { _ = open.Run() }()                             // the user has the link if it fails
+	}
 	select {
 	case <-ctx.Done():
 		return oidc.Tokens{}, ctx.Err()
 	case query := <-redirects:
 		if query.Has("error") {
-			return oidc.Tokens{}, oidc.RejectionError(
-				cmp.Or(query.Get("error"), "error"),
-				query.Get("error_description"),
-			)
+			code := cmp.Or(query.Get("error"), "error")
+			return oidc.Tokens{}, oidc.RejectionError(code, query.Get("error_description"))
 		}
 		return c.Redeem(ctx, attempt, query.Get("code"))
 	}
@@ -213,15 +214,6 @@ func browserCommand(s *command.Session) string {
 		return "xdg-open"
 	}
 	return ""
-}
-
-func openBrowser(ctx context.Context, s *command.Session, link string) {
-	if browserCommand(s) == "" {
-		return
-	}
-	// The browser outlives the command.
-	c := s.Shell(context.WithoutCancel(ctx), browserCommand(s), link)
-	go func() { _ = c.Run() }() // the user has the link if it fails
 }
 
 // A login with a company account involves three tokens. The identity provider issues an ID token, which says who the
@@ -303,10 +295,8 @@ func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, 
 // checkIDToken fails if the provider has sent no ID token. Every well-formed ID token has an expiry.
 func (login *savedLogin) checkIDToken(t oidc.Tokens) error {
 	if unverifiedClaims(t.IDToken).Expiry == nil {
-		return loginNeededError(
-			"the response from %s contains no ID token; licet's client there needs the scope openid",
-			login.Provider.Issuer,
-		)
+		return loginNeededError("the response from %s contains no ID token; "+
+			"licet's client there needs the scope openid", login.Provider.Issuer)
 	}
 	return nil
 }
@@ -335,9 +325,7 @@ func (login *savedLogin) refresh(ctx context.Context, s *command.Session) error 
 		return err
 	}
 	token, err := login.exchangeToken(ctx, s, tokens)
-	hadClusterToken := oidc.IsLoginToken(login.Token)
-	gotClusterToken := oidc.IsLoginToken(token)
-	if err != nil && hadClusterToken && !gotClusterToken {
+	if err != nil && oidc.IsLoginToken(login.Token) && !oidc.IsLoginToken(token) {
 		// With only the ID token, the user would lack their role until the next refresh. After any other error, the
 		// new token is good enough.
 		return command.Failf(command.ExitUnreachable, "Try again later.",

@@ -72,7 +72,11 @@ func runLogin(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if err := login.lockAndSave(s, path); err != nil {
+	lock, err := lockLogin(s.Ctx(), path)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(login.save(s.Ctx(), path), lock.Close()); err != nil {
 		return err
 	}
 	for _, name := range []string{"LICET_ENDPOINTS", "LICET_TOKEN", "LICET_TOKEN_FILE", connection.Variable} {
@@ -112,7 +116,7 @@ func loginFromArgs(s *command.Session) (*savedLogin, error) {
 		if err != nil {
 			return nil, err
 		}
-		login.CA = certificatesInPEM(pem)
+		login.CA = connection.New(nil, nil, pem, "").CA // only the certificates, as a connection file stores them
 		if login.CA == "" {
 			return nil, s.Usagef("%s: %s contains no certificate", source, name)
 		}
@@ -128,9 +132,6 @@ func loginFromArgs(s *command.Session) (*savedLogin, error) {
 	login.ClientKey, err = filepath.Abs(key)
 	return login, err
 }
-
-// certificatesInPEM returns only the certificates of a PEM text, in the form that a connection file stores.
-func certificatesInPEM(pem []byte) string { return connection.New(nil, nil, pem, "").CA }
 
 // parseClusterArg reads a connection file or a list of URLs. If the argument is empty, it uses the saved cluster.
 func parseClusterArg(s *command.Session, argument string) (*savedLogin, error) {
@@ -172,23 +173,19 @@ func parseClusterArg(s *command.Session, argument string) (*savedLogin, error) {
 // isFile reports whether an argument names an existing file, or has the extension of a connection file.
 func isFile(name string) bool {
 	info, err := os.Stat(name)
-	exists := err == nil && !info.IsDir()
-	return exists || strings.HasSuffix(name, ".licet")
+	return err == nil && !info.IsDir() || strings.HasSuffix(name, ".licet")
 }
 
 // findCredentials gets a token, unless a client certificate stands in for it. It tries --token-file, the connection
 // file, the environment, the identity provider and a prompt, in that order. --device always uses the provider.
-func (login *savedLogin) findCredentials(s *command.Session) error {
-	connectionFileHasToken := login.Token != ""
-	if connectionFileHasToken && !s.IsSet("token-file") && !s.Bool("device") {
-		return nil
+func (login *savedLogin) findCredentials(s *command.Session) (err error) {
+	if login.Token != "" && !s.IsSet("token-file") && !s.Bool("device") {
+		return nil // the token is from the connection file
 	}
-	token, err := s.Token() // from --token-file or the environment
-	if err != nil {
+	if login.Token, err = s.Token(); err != nil { // from --token-file or the environment
 		return err
 	}
-	login.Token = token
-	if token != "" && !s.Bool("device") {
+	if login.Token != "" && !s.Bool("device") {
 		return nil
 	}
 	config, err := login.fetchProvider(s)
@@ -202,10 +199,6 @@ func (login *savedLogin) findCredentials(s *command.Session) error {
 	case login.ClientCert != "":
 		return nil // the certificate identifies the user
 	}
-	return login.promptForToken(s)
-}
-
-func (login *savedLogin) promptForToken(s *command.Session) error {
 	typed, err := s.AskSecret("Token")
 	if errors.Is(err, command.ErrNoTerminal) {
 		return s.Usagef("a token is missing; pass it with --token-file FILE, or with --token-file - on standard input")
@@ -296,7 +289,6 @@ func runLogout(s *command.Session) error {
 		return command.ShortenPathError(err)
 	}
 	wasLoggedIn := err == nil
-	// revoke does nothing if login is nil or has no refresh token.
 	if err := login.revoke(s); err != nil {
 		s.Note("the refresh token was deleted, but not revoked. If somebody may have a copy, "+
 			"end your sessions at %s. Cause: %.300v", login.Provider.Issuer, err)
@@ -343,11 +335,8 @@ func loadLogin(s *command.Session) (*savedLogin, error) {
 	}
 	login := new(savedLogin)
 	if err != nil || json.Unmarshal(text, login) != nil || len(login.Endpoints) == 0 {
-		return nil, command.Usagef(
-			"Run `licet login URL` again, or `licet logout`.",
-			"the saved login in %s is damaged",
-			path,
-		)
+		return nil, command.Usagef("Run `licet login URL` again, or `licet logout`.",
+			"the saved login in %s is damaged", path)
 	}
 	login.Path = path
 	return login, nil
@@ -368,14 +357,6 @@ func lockLogin(ctx context.Context, path string) (*flock.Flock, error) {
 	l := flock.New(path + ".lock")
 	_, err := l.TryLockContext(ctx, retry)
 	return l, err
-}
-
-func (login *savedLogin) lockAndSave(s *command.Session, path string) error {
-	l, err := lockLogin(s.Ctx(), path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(login.save(s.Ctx(), path), l.Close())
 }
 
 // removeLogin deletes the saved login, and returns it unless it was damaged.

@@ -89,30 +89,26 @@ func (r *refresher) startRefresh() <-chan struct{} {
 	if r.attemptDone != nil {
 		return r.attemptDone
 	}
-	// The pause ends early if the user has just logged in again.
-	if !r.pauseIsOver() && !r.hasNewerLogin() {
+	if r.isPausing() {
 		return nil
 	}
 	// The command waits for background tasks. If it exited during the attempt, it would lose the new refresh token.
-	started := r.session.RunInBackground(r.attemptRefresh)
-	if started {
+	if r.session.RunInBackground(r.attemptRefresh) {
 		r.attemptDone = make(chan struct{})
 	}
 	return r.attemptDone
 }
 
-// pauseIsOver reports whether refreshPause has passed since the last attempt, or the token has expired since then.
-// The caller holds r.mu.
-func (r *refresher) pauseIsOver() bool {
+// isPausing reports whether the last attempt is too recent for another. The pause ends early if the token expires, or
+// if another command saves a newer one. The caller holds r.mu.
+func (r *refresher) isPausing() bool {
 	expires := r.login.Provider.Expires
 	expiredMeanwhile := r.lastAttempt.Before(expires) && time.Now().After(expires)
-	return expiredMeanwhile || time.Since(r.lastAttempt) >= refreshPause
-}
-
-// hasNewerLogin reports whether another command has saved a newer token. The caller holds r.mu.
-func (r *refresher) hasNewerLogin() bool {
+	if expiredMeanwhile || time.Since(r.lastAttempt) >= refreshPause {
+		return false
+	}
 	stored, _ := loadLogin(r.session)
-	return r.login.isReplacedBy(stored)
+	return !r.login.isReplacedBy(stored)
 }
 
 func (r *refresher) attemptRefresh() {
@@ -148,9 +144,8 @@ func (login *savedLogin) loadOrRefresh(s *command.Session) (*savedLogin, error) 
 	stored, _ := loadLogin(s)           // a login that can't be read counts as logged out
 	switch {
 	case !login.isSameAccount(stored):
-		return nil, loginNeededError(
-			"you have logged out, or logged in with another account, since this command started",
-		)
+		return nil, loginNeededError("you have logged out, or logged in with another account, " +
+			"since this command started")
 	case login.isReplacedBy(stored):
 		return stored, nil
 	}
