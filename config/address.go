@@ -28,24 +28,12 @@ func (h HostPort) Port() int {
 	return n
 }
 
-// These texts tell the user which values a setting allows.
 const (
 	listenAllowed = "host:port, where host is a name or an IP address (IPv6 in brackets) and port is from 1 to " +
 		"65535; an empty host means all addresses"
 	reachableAllowed = "host:port, where host is a name or an IP address (IPv6 in brackets), but not 0.0.0.0 or ::, " +
 		"and port is from 1 to 65535"
 )
-
-// address returns the kind of a setting with one address.
-func address(field func(*Config) *HostPort, parse func(string) (HostPort, bool), allowed string) kind {
-	return scalar(field, parse, HostPort.String, allowed)
-}
-
-// addresses returns the kind of a setting with a list of addresses that other machines can dial.
-func addresses(field func(*Config) *[]HostPort) kind {
-	const maxItems = 64
-	return listOf(field, parseReachable, HostPort.String, reachableAllowed, maxItems)
-}
 
 // parseListen reads an address to listen on.
 func parseListen(text string) (HostPort, bool) {
@@ -78,14 +66,10 @@ func parseReachable(text string) (HostPort, bool) {
 	return h, err != nil || ip.Zone() == "" && !ip.IsMulticast()
 }
 
-// rejectHostNames wraps a parser so that it rejects host names.
 func rejectHostNames(parse func(string) (HostPort, bool)) func(string) (HostPort, bool) {
 	return func(text string) (HostPort, bool) {
 		h, ok := parse(text)
-		if !ok {
-			return "", false
-		}
-		return h, isIP(h)
+		return h, ok && isIP(h)
 	}
 }
 
@@ -106,17 +90,14 @@ func isHostName(host string) bool {
 
 // isUnspecified reports whether the address stands for all of a machine's addresses.
 func (h HostPort) isUnspecified() bool {
-	if h == "" {
-		return false
-	}
-	ip, err := netip.ParseAddr(h.Host())
-	return h.Host() == "" || (err == nil && ip.IsUnspecified())
+	ip, _ := netip.ParseAddr(h.Host())
+	return h != "" && h.Host() == "" || ip.IsUnspecified()
 }
 
 // isLoopback reports whether the address is known to be reachable only from its own machine.
 func (h HostPort) isLoopback() bool {
-	ip, err := netip.ParseAddr(h.Host())
-	return h.Host() == "localhost" || (err == nil && ip.IsLoopback())
+	ip, _ := netip.ParseAddr(h.Host())
+	return h.Host() == "localhost" || ip.IsLoopback()
 }
 
 // overlaps reports whether listeners on the two addresses would conflict.

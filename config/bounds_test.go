@@ -66,12 +66,11 @@ func TestBounds(t *testing.T) {
 		} {
 			checkValue(t, r.key, strconv.FormatInt(value, 10)+r.unit, allowed)
 		}
-		if k := keyNamed(r.key); !strings.HasSuffix(k.allowedText, r.text) {
+		if k := allKeys.named(r.key); !strings.HasSuffix(k.allowedText, r.text) {
 			t.Errorf("%s says %q, not %q", r.key, k.allowedText, r.text)
 		}
 	}
-	for i := range allKeys {
-		k := &allKeys[i]
+	for _, k := range allKeys {
 		allowed := strings.ReplaceAll(k.allowedText, nodeNameAllowed, "") // its "from" lists characters
 		if strings.Contains(allowed, " from ") && strings.Contains(allowed, " to ") &&
 			!strings.Contains(allowed, "port") && !tested[k.name] {

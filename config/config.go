@@ -21,9 +21,9 @@ import (
 	"unicode/utf8"
 )
 
-// Config is a node's whole configuration. A value that [Load] returned is complete: defaults are filled in,
-// derived values derived, and relative file names resolved. It is plain data: copy it freely, and share it between
-// goroutines as long as nobody writes.
+// Config is a node's whole configuration. The table of keys (keys*.go) says what each field means, and what it allows.
+// A value that [Load] returned is complete: defaults are filled in, derived values derived, and relative file names
+// resolved. It is plain data: copy it freely, and share it between goroutines as long as nobody writes.
 type Config struct {
 	Node      Node
 	HTTP      HTTP
@@ -59,22 +59,17 @@ type HTTP struct {
 	Listen HostPort
 	// Advertise is the base URL at which clients reach this node, without a trailing slash.
 	Advertise string
-	// PublicURL is the base URL of a load balancer in front of all nodes, or empty.
 	PublicURL string
 	// Cert and Key are PEM files, both given or both empty; empty means plain HTTP.
 	Cert string
 	Key  string
 	// ConsoleCert and ConsoleKey are for the names at which browsers open the console; both given or both empty.
 	ConsoleCert, ConsoleKey string
-	// ClientCA is a PEM file of CAs. If it is set, clients need a certificate from one of them.
-	ClientCA string
-	// Insecure allows plain HTTP on an address that other machines reach.
-	Insecure bool
-	// Console serves web pages.
-	Console bool
-	// Profiling serves profiles of the process to operators.
-	Profiling bool
-	// TrustedProxies are the networks whose X-Forwarded-For header is trusted.
+
+	ClientCA       string
+	Insecure       bool
+	Console        bool
+	Profiling      bool
 	TrustedProxies []netip.Prefix
 }
 
@@ -82,10 +77,8 @@ type HTTP struct {
 type Gossip struct {
 	Listen    HostPort
 	Advertise HostPort
-	// KeyFile holds base64 of 16, 24 or 32 bytes; empty means unencrypted gossip.
-	KeyFile string
-	// Insecure allows unencrypted gossip on an address that other machines reach.
-	Insecure bool
+	KeyFile   string
+	Insecure  bool
 }
 
 // TLS names the PEM files with which nodes authenticate each other.
@@ -109,21 +102,16 @@ func (c Config) apiEncrypted() bool { return c.HTTP.Cert != "" || c.APIUsesOwnCe
 
 // Cluster configures how nodes find each other and create the cluster.
 type Cluster struct {
-	// Expect is the number of nodes that create the cluster: 1, 3, 5, 7 or 9. With 0 the node only joins.
 	Expect int
 	// Peers are node addresses ([Node.Advertise] of others; the node's own may be among them).
 	Peers []HostPort
 	// GossipSeeds are gossip addresses, likewise.
-	GossipSeeds []HostPort
-	// VendorKeys are files of public keys, read only when the cluster is formed.
-	VendorKeys []string
-	// JoinTokenFile holds this node's join token. It is empty if the cluster requires none.
+	GossipSeeds      []HostPort
+	VendorKeys       []string
 	JoinTokenFile    string
 	RequireJoinToken bool
-	// Rejoin lets nodes rejoin the cluster under their old names, without an operator.
-	Rejoin bool
-	// PreferredSites lists the sites where the leader should be, best first. Empty means no preference.
-	PreferredSites []string
+	Rejoin           bool
+	PreferredSites   []string
 }
 
 // Autopilot configures how the leader promotes and removes members automatically.
@@ -137,8 +125,7 @@ type Autopilot struct {
 // Auth names the files with the node's static API tokens.
 type Auth struct {
 	OperatorTokenFile string
-	// MetricsTokenFile holds a token that gives access only to /metrics. It may be empty.
-	MetricsTokenFile string
+	MetricsTokenFile  string
 }
 
 // OIDC configures the OpenID Connect identity provider whose tokens the API accepts.
@@ -146,16 +133,12 @@ type OIDC struct {
 	// Issuer is an https URL, exactly as the issuer writes it; empty means that there is none.
 	Issuer string
 	// Audience is the aud claim that tokens must have. It is required with Issuer.
-	Audience string
-	// CA is a PEM file of the CAs that verify the issuer's certificate. Empty means the system's CAs.
-	CA string
-	// GroupClaim is the claim that names groups.
+	Audience   string
+	CA         string
 	GroupClaim string
-	// UserClaim is the claim with the name under which a person has seats.
-	UserClaim string
+	UserClaim  string
 	// LoginClientID is the public client of `licet login`; empty means Audience.
-	LoginClientID string
-	// ClientSecretFile is for signing in to the console; empty for a public client.
+	LoginClientID    string
 	ClientSecretFile string
 	// Roles maps groups to roles, as "ROLE GROUP" or "ROLE?SCOPE GROUP". This package doesn't interpret the
 	// parts. At least one is required with Issuer.
@@ -186,7 +169,6 @@ type Limits struct {
 	RateAddress, RateAddressBurst     int
 	RateUnknown, RateUnknownBurst     int
 
-	// WritesPerSeat limits the daily writes of each customer whom a vendor hosts on the cluster. 0 means no limit.
 	WritesPerSeat int
 
 	Connections, ConnectionsEach int // open connections: in total, and per address
@@ -195,25 +177,23 @@ type Limits struct {
 
 // Audit bounds the files of the audit trail.
 type Audit struct {
-	FileBytes  ByteSize
-	TotalBytes ByteSize // at least twice FileBytes
-	// CopyFile is a file, and CopySyslog the URL of a syslog server, that get a copy of each entry. Both may be
-	// empty.
-	CopyFile   string
-	CopySyslog string
-	// CopySyslogCA is a PEM file of the CAs that verify the syslog server. Empty means the system's CAs.
-	CopySyslogCA string
-	// CopySyslogHeartbeats also sends renewals, ticket keep-alives and repeated denials.
+	FileBytes            ByteSize
+	TotalBytes           ByteSize // at least twice FileBytes
+	CopyFile             string
+	CopySyslog           string
+	CopySyslogCA         string
 	CopySyslogHeartbeats bool
 }
 
 // Backup is the schedule of the node's own backups.
 type Backup struct {
-	Dir   string        // see Config.BackupDir
-	Every time.Duration // 0: never
-	// CopyDir and CopyCommand take each backup off the machine; either or both may be empty.
+	Dir                  string        // see Config.BackupDir
+	Every                time.Duration // 0: never
 	CopyDir, CopyCommand string
 }
+
+// IsCopied reports whether the node copies its backups off the machine.
+func (b Backup) IsCopied() bool { return b.CopyDir != "" || b.CopyCommand != "" }
 
 // BackupDir is where the node's backups go.
 func (c Config) BackupDir() string {
@@ -222,23 +202,20 @@ func (c Config) BackupDir() string {
 
 // Mail configures the SMTP server for notifications.
 type Mail struct {
-	Server HostPort // empty means that there is none
-	// Security is starttls, tls or none.
+	Server   HostPort // empty means that there is none
 	Security string
 	// User is given together with PasswordFile or with OAuthTokenURL, OAuthClientID and OAuthSecretFile.
 	User         string
 	PasswordFile string
 	From         string // an e-mail address; given if Server is
 	Hello        string // a domain name or an address in brackets; empty means the machine's own
-	// CA is a PEM file of the CAs that verify the server's certificate. Empty means the system's CAs.
-	CA string
+	CA           string
 
 	OAuthTokenURL, OAuthClientID, OAuthSecretFile, OAuthScope string
 }
 
 // Webhooks configures the connections to webhooks that receive notifications.
 type Webhooks struct {
-	// CA is a PEM file of the CAs that verify the webhooks' certificates. Empty means the system's CAs.
 	CA string
 }
 
@@ -252,17 +229,16 @@ type Log struct {
 type Tracing struct {
 	// Endpoint is a URL with its path; empty means that there is no tracing.
 	Endpoint string
-	// Ratio is the fraction of requests to trace, from 0 to 1. A request's traceparent header overrides it.
-	Ratio float64
+	Ratio    float64
 }
 
 // Defaults returns the configuration that an empty file would give if no key were mandatory: mandatory keys and
 // those derived from others (the three advertise keys and node.site) are empty.
 func Defaults() Config {
 	var c Config
-	for i := range allKeys {
-		if k := &allKeys[i]; !k.mandatory {
-			k.setTexts(&c, k.splitItems(k.defaultText))
+	for _, k := range c.keys() {
+		if !k.mandatory {
+			k.setTexts(k.splitItems(k.defaultText))
 		}
 	}
 	return c
@@ -271,18 +247,28 @@ func Defaults() Config {
 // ChangedKeys returns the keys whose values differ, split by whether a running node can apply them. Files are compared
 // by name, not by content.
 func ChangedKeys(from, to Config) (reloadable, needRestart []string) {
-	for i := range allKeys {
-		k := &allKeys[i]
-		if slices.Equal(k.getTexts(&from), k.getTexts(&to)) {
-			continue
-		}
-		if k.reloadable {
+	before := from.keys()
+	for i, k := range to.keys() {
+		switch {
+		case slices.Equal(k.getTexts(), before[i].getTexts()):
+		case k.reloadable:
 			reloadable = append(reloadable, k.name)
-		} else {
+		default:
 			needRestart = append(needRestart, k.name)
 		}
 	}
 	return reloadable, needRestart
+}
+
+// WithReloadable returns c with those settings of next that a running node can apply.
+func (c Config) WithReloadable(next Config) Config {
+	nextKeys := next.keys()
+	for i, k := range c.keys() {
+		if k.reloadable {
+			k.setTexts(nextKeys[i].getTexts())
+		}
+	}
+	return c
 }
 
 // ClientEnvironment lists the LICET_ variables that are meant for clients. [Load] ignores them.
@@ -303,55 +289,37 @@ const maxProblems = 20
 // Error lists the problems of a configuration: first the file's by line, then the environment's by name, then
 // the overrides' in order, and finally missing or contradictory keys. It never contains a secret.
 type Error struct {
-	Problems []Problem // 1 to 20
-	Omitted  int       // problems beyond those
+	// Problems has 1 to 20 lines. Each begins with a place: "file:line: section.key", "environment NAME" or
+	// "--set section.key". The rest says what was found and what is allowed.
+	Problems []string
+	Omitted  int // problems beyond those
 }
-
-// Problem is one mistake in a configuration.
-type Problem struct {
-	// Place is "file:line: section.key", "environment NAME" or "--set section.key".
-	Place string
-	// Key is section.key, or empty if the problem concerns no known key.
-	Key string
-	// Text says what was found and what is allowed.
-	Text string
-}
-
-// String formats the problem on one line.
-func (p Problem) String() string { return p.Place + ": " + p.Text }
 
 // Error has one line for each problem.
 func (e *Error) Error() string {
-	lines := make([]string, 0, len(e.Problems)+1)
-	for _, p := range e.Problems {
-		lines = append(lines, p.String())
-	}
+	text := strings.Join(e.Problems, "\n")
 	if e.Omitted > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", e.Omitted))
+		text += fmt.Sprintf("\nand %d more", e.Omitted)
 	}
-	return strings.Join(lines, "\n")
+	return text
 }
 
 // addProblem records a problem and marks key as invalid. key may be empty.
 func (l *loader) addProblem(place, key, format string, args ...any) {
 	l.invalidKeys[key] = true
-	if len(l.problems) == maxProblems {
-		l.omittedProblems++
+	if len(l.err.Problems) == maxProblems {
+		l.err.Omitted++
 		return
 	}
-	l.problems = append(l.problems, Problem{Place: place, Key: key, Text: fmt.Sprintf(format, args...)})
+	l.err.Problems = append(l.err.Problems, place+": "+fmt.Sprintf(format, args...))
 }
 
 // hiddenValue replaces a value that may contain a secret: the value of a setting that names a secret file, a URL
 // with user information, or a pasted PEM block.
 const hiddenValue = "a hidden value (it may be a secret)"
 
-// displayValue quotes a value for an error.
 func (k *key) displayValue(text string) string {
-	if text == "" {
-		return `""`
-	}
-	if k.fileKind == secretFile || strings.Contains(text, "@") || strings.Contains(text, "-----BEGIN") {
+	if text != "" && k.fileKind == secretFile || strings.Contains(text, "@") || strings.Contains(text, "-----BEGIN") {
 		return hiddenValue
 	}
 	return quoteTruncated(text)

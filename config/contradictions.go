@@ -19,13 +19,11 @@ func (l *loader) checkContradictions() {
 	l.checkEncryption()
 	l.checkListeners()
 	l.checkClusterSize()
-	l.checkSwappedLists()
-	l.checkReachable()
+	l.checkPeerLists()
 	l.checkOIDC()
 	l.checkMail()
 	l.checkTimeoutsAndSizes()
-	l.checkAuditSettings()
-	l.checkBackupCopyDir()
+	l.checkStorage()
 }
 
 // fitRaftDefaults makes the defaults of Raft's timeouts follow the timeouts that are set. That also keeps those
@@ -57,17 +55,13 @@ func (l *loader) checkTimeoutsAndSizes() {
 		"the first must not be larger than the second, because a request must fit into one Raft entry")
 }
 
-func (l *loader) checkAuditSettings() {
+func (l *loader) checkStorage() {
 	c := &l.config
 	l.rejectIf(c.Audit.TotalBytes < 2*c.Audit.FileBytes,
 		[]string{"audit.total_bytes", "audit.file_bytes"},
 		"the first must be at least twice the second, or each new file would replace all older ones")
 	l.rejectIf(c.Audit.CopySyslogCA != "" && !strings.HasPrefix(c.Audit.CopySyslog, "tls://"),
 		[]string{"audit.copy_syslog_ca", "audit.copy_syslog"}, "a CA file is only used with a tls:// address")
-}
-
-func (l *loader) checkBackupCopyDir() {
-	c := &l.config
 	relativeCopyDir, err := filepath.Rel(c.Node.DataDir, c.Backup.CopyDir)
 	insideDataDir := err == nil && filepath.IsLocal(relativeCopyDir)
 	l.rejectIf(c.Backup.CopyDir != "" && insideDataDir, []string{"backup.copy_dir", "node.data_dir"},
@@ -82,31 +76,24 @@ func (l *loader) rejectIf(contradicts bool, keys []string, reason string) {
 	if !contradicts || slices.ContainsFunc(keys, isInvalid) {
 		return
 	}
-	place := l.fileLabel() + ": " + keys[0]
-	firstSetKey := ""
-	if i := slices.IndexFunc(keys, l.isSet); i >= 0 {
-		firstSetKey = keys[i]
-		place = l.originByKey[firstSetKey].placeOf(firstSetKey)
-	}
-	settings := make([]string, 0, len(keys))
+	var settings []string
 	for _, k := range keys {
 		settings = append(settings, l.describeSetting(k))
 	}
-	wasInvalid := l.invalidKeys[firstSetKey]
-	l.addProblem(place, firstSetKey, "%s: %s", strings.Join(settings, " and "), reason)
-	l.invalidKeys[firstSetKey] = wasInvalid // so that later checks still cover the key
+	place := l.placeOf(keys[max(0, slices.IndexFunc(keys, l.isSet))])
+	l.addProblem(place, "", "%s: %s", strings.Join(settings, " and "), reason) // later checks still cover the keys
 }
 
 // describeSetting formats a key with its value and the value's source, as in "limits.queue (4096, the default)".
 func (l *loader) describeSetting(name string) string {
-	k := keyNamed(name)
+	k := l.keys.named(name)
 	source := "the default"
 	if l.isSet(name) {
 		source = l.originByKey[name].source
 	} else if k.derivedFrom != "" {
 		source = "derived"
 	}
-	texts := k.getTexts(&l.config)
+	texts := k.getTexts()
 	value := strings.Join(texts, ", ")
 	if k.fileKind != notAFile && value != "" || k.displayValue(value) == hiddenValue {
 		// Never print a secret. A file's name is hidden too, in case somebody has pasted the file's contents instead.
@@ -119,7 +106,6 @@ func (l *loader) describeSetting(name string) string {
 	return fmt.Sprintf("%s (%s, %s)", name, cmp.Or(value, "empty"), source)
 }
 
-// checkOIDC requires the identity provider's settings to be complete or absent.
 func (l *loader) checkOIDC() {
 	o := &l.config.OIDC
 	l.rejectIf(o.Issuer != "" && o.Audience == "", []string{"oidc.issuer", "oidc.audience"},
@@ -131,7 +117,6 @@ func (l *loader) checkOIDC() {
 		"these settings need an identity provider; set oidc.issuer, or remove them")
 }
 
-// onlyOneSet reports whether exactly one of two values is empty.
 func onlyOneSet(a, b string) bool { return (a == "") != (b == "") }
 
 func (l *loader) checkMail() {
@@ -179,12 +164,12 @@ func (l *loader) checkCertificates() {
 // allows it.
 func (l *loader) checkEncryption() {
 	c := &l.config
-	httpKeys := []string{"http.listen", "http.cert", "http.insecure"}
-	gossipKeys := []string{"gossip.listen", "gossip.key_file", "gossip.insecure"}
-	l.rejectIf(!c.HTTP.Listen.isLoopback() && !c.apiEncrypted() && !c.HTTP.Insecure, httpKeys,
+	l.rejectIf(!c.HTTP.Listen.isLoopback() && !c.apiEncrypted() && !c.HTTP.Insecure,
+		[]string{"http.listen", "http.cert", "http.insecure"},
 		"tokens must not be sent unencrypted on an address that other machines can reach; "+
 			"set http.cert and http.key, or set http.insecure to true")
-	l.rejectIf(!c.Gossip.Listen.isLoopback() && c.Gossip.KeyFile == "" && !c.Gossip.Insecure, gossipKeys,
+	l.rejectIf(!c.Gossip.Listen.isLoopback() && c.Gossip.KeyFile == "" && !c.Gossip.Insecure,
+		[]string{"gossip.listen", "gossip.key_file", "gossip.insecure"},
 		"gossip must be encrypted on an address that other machines can reach; "+
 			"set gossip.key_file, or set gossip.insecure to true")
 	l.rejectIf(c.HTTP.Cert != "" && c.HTTP.Insecure, []string{"http.cert", "http.insecure"},
@@ -228,8 +213,9 @@ func (l *loader) checkClusterSize() {
 			"to join them, set cluster.expect to 3 or more")
 }
 
-// checkSwappedLists catches a Raft address in the list of gossip seeds, and a gossip address in the list of peers.
-func (l *loader) checkSwappedLists() {
+// checkPeerLists catches Raft and gossip addresses that are in each other's list, and the default address left in place
+// on a node whose peers are on other machines.
+func (l *loader) checkPeerLists() {
 	c := &l.config
 	isPeer := func(h HostPort) bool { return slices.Contains(c.Cluster.Peers, h) }
 	l.rejectIf(slices.ContainsFunc(c.Cluster.GossipSeeds, isPeer),
@@ -239,11 +225,6 @@ func (l *loader) checkSwappedLists() {
 		[]string{"cluster.peers", "gossip.advertise"}, "peers are node addresses, not gossip addresses")
 	l.rejectIf(slices.Contains(c.Cluster.GossipSeeds, c.Node.Advertise),
 		[]string{"cluster.gossip_seeds", "node.advertise"}, "gossip seeds are gossip addresses, not node addresses")
-}
-
-// checkReachable catches the default address left in place on a node whose peers are on other machines.
-func (l *loader) checkReachable() {
-	c := &l.config
 	isRemote := func(h HostPort) bool { return isIP(h) && !h.isLoopback() }
 	l.rejectIf(c.Node.Advertise.isLoopback() && slices.ContainsFunc(c.Cluster.Peers, isRemote),
 		[]string{"node.advertise", "cluster.peers"}, "peers on other machines cannot reach a loopback address")
@@ -257,13 +238,10 @@ func (l *loader) checkReachable() {
 // with the key.
 func (c Config) CheckFiles() error {
 	var errs []error
-	for i := range allKeys {
-		k := &allKeys[i]
-		if k.fileKind == notAFile {
-			continue
-		}
-		for _, name := range k.getTexts(&c) {
-			if name == "" && !k.isRequired(&c) {
+	keys := c.keys()
+	for _, k := range keys {
+		for _, name := range k.getTexts() {
+			if k.fileKind == notAFile || name == "" && !keys.isRequired(k) {
 				continue
 			}
 			if err := checkFile(k.fileKind, name); err != nil {
@@ -277,7 +255,7 @@ func (c Config) CheckFiles() error {
 func checkFile(kind fileKind, name string) error {
 	info, err := os.Stat(name)
 	switch {
-	case err != nil && kind == directory && errors.Is(err, fs.ErrNotExist):
+	case kind == directory && errors.Is(err, fs.ErrNotExist):
 		return nil
 	case err != nil && kind == secretFile:
 		// If the file doesn't exist, its name may be the secret itself, pasted into the wrong place.
@@ -303,7 +281,6 @@ func checkFile(kind fileKind, name string) error {
 	return f.Close()
 }
 
-// withoutPath is the system's error without the file's name.
 func withoutPath(err error) error {
 	if pathErr, ok := errors.AsType[*fs.PathError](err); ok {
 		return pathErr.Err

@@ -321,7 +321,7 @@ func TestProblemFields(t *testing.T) {
 	if !errors.As(err, &all) {
 		t.Fatalf("got %v", err)
 	}
-	want := Problem{Place: "licet.yaml:11: log.level", Key: "log.level", Text: `found "loud"; allowed: trace, debug, info, warn or error`}
+	want := `licet.yaml:11: log.level: found "loud"; allowed: trace, debug, info, warn or error`
 	if all.Problems[0] != want {
 		t.Errorf("got %+v", all.Problems[0])
 	}
@@ -332,8 +332,7 @@ func TestNoSecretInErrors(t *testing.T) {
 	const secret = "s3cret"
 	pem := "-----BEGIN PRIVATE KEY-----\n" + secret + "\n-----END PRIVATE KEY-----\n"
 	values := []string{pem, " " + secret, secret + "\x01", "~" + secret, "http://admin:" + secret + "@lyon:7001", secret + "@lyon:7101"}
-	for i := range allKeys {
-		k := &allKeys[i]
+	for _, k := range allKeys {
 		for _, value := range values {
 			if k.fileKind != secretFile && !strings.Contains(value, "@") && value != pem {
 				continue

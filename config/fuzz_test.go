@@ -19,8 +19,8 @@ func FuzzConfig(f *testing.F) {
 			checkError(t, err)
 			return
 		}
-		for i := range allKeys {
-			if k := &allKeys[i]; k.mandatory && len(strings.Join(k.getTexts(&c), "")) == 0 {
+		for _, k := range c.keys() {
+			if k.mandatory && len(strings.Join(k.getTexts(), "")) == 0 {
 				t.Errorf("%s is empty", k.name)
 			}
 		}
@@ -43,11 +43,8 @@ func checkError(t *testing.T, err error) {
 	if n := len(all.Problems); n == 0 || n > maxProblems {
 		t.Errorf("%d problems", n)
 	}
-	for _, p := range all.Problems {
-		if p.Key != "" && keyNamed(p.Key) == nil {
-			t.Errorf("no key: %+v", p)
-		}
-		if text := p.String(); len(text) > 2000 || strings.ContainsFunc(text, unicode.IsControl) {
+	for _, text := range all.Problems {
+		if len(text) > 2000 || strings.ContainsFunc(text, unicode.IsControl) {
 			t.Errorf("not one clean line: %q", text)
 		}
 	}

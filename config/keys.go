@@ -78,31 +78,28 @@ var sections = []struct{ name, doc string }{
 	},
 }
 
-// allKeys lists all settings, in the order in which Example prints them.
-var allKeys = slices.Concat(nodeKeys, serviceKeys, outputKeys)
+// keyTable lists settings, in the order in which Example prints them.
+type keyTable []*key
 
-// keyNamed returns the key with this name, or nil.
-func keyNamed(name string) *key {
-	for i := range allKeys {
-		if allKeys[i].name == name {
-			return &allKeys[i]
+// keys returns all settings. They read and write the fields of c.
+func (c *Config) keys() keyTable { return slices.Concat(c.nodeKeys(), c.serviceKeys(), c.outputKeys()) }
+
+// allKeys describes the settings where their values don't matter. Nobody may set them.
+var allKeys = new(Config).keys()
+
+// named returns the key with this name, or nil.
+func (keys keyTable) named(name string) *key {
+	for _, k := range keys {
+		if k.name == name {
+			return k
 		}
 	}
 	return nil
 }
 
-// knownKeyOrEmpty returns name if such a key exists, and "" otherwise.
-func knownKeyOrEmpty(name string) string {
-	if keyNamed(name) == nil {
-		return ""
-	}
-	return name
-}
-
-// isRequired reports whether the key must have a value in this configuration.
-func (k *key) isRequired(c *Config) bool {
-	// A value that is not a list has exactly one item.
-	return k.mandatory && (k.alternativeKey == "" || keyNamed(k.alternativeKey).getTexts(c)[0] == "")
+// isRequired reports whether k must have a value, given the values of the other keys.
+func (keys keyTable) isRequired(k *key) bool {
+	return k.mandatory && (k.alternativeKey == "" || keys.named(k.alternativeKey).getTexts()[0] == "")
 }
 
 func (k *key) section() string {
@@ -135,19 +132,18 @@ func (k *key) splitItems(text string) []string {
 	return items
 }
 
-// keyNamesIn lists a section's keys, for errors.
 func keyNamesIn(section string) string {
 	var names []string
-	for i := range allKeys {
-		if allKeys[i].section() == section {
-			names = append(names, allKeys[i].shortName())
+	for _, k := range allKeys {
+		if k.section() == section {
+			names = append(names, k.shortName())
 		}
 	}
 	return strings.Join(names, ", ")
 }
 
 func sectionNames() string {
-	names := make([]string, 0, len(sections))
+	var names []string
 	for _, s := range sections {
 		names = append(names, s.name)
 	}
@@ -183,24 +179,20 @@ const exampleHead = `# Configuration of a licet node. This file lists every key 
 
 // Example returns a complete configuration file with comments: every key, its meaning, bounds and default.
 func Example() string {
-	var b strings.Builder
-	b.WriteString(exampleHead)
-	writeYAML(&b, true, func(k *key) []string {
+	return exampleHead + allKeys.yaml(true, func(k *key) []string {
 		return k.splitItems(cmp.Or(k.example, k.defaultText))
 	})
-	return b.String()
 }
 
 // YAML writes the configuration as a file that [Load] reads back to the same value, given that file names are
 // absolute or the file is put into the working directory.
 func (c Config) YAML() string {
-	var b strings.Builder
-	writeYAML(&b, false, func(k *key) []string { return k.getTexts(&c) })
-	return strings.TrimPrefix(b.String(), "\n")
+	return strings.TrimPrefix(c.keys().yaml(false, func(k *key) []string { return k.getTexts() }), "\n")
 }
 
-// writeYAML writes every key with the given value, and optionally with its documentation.
-func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
+// yaml writes every key with the given value, and optionally with its documentation.
+func (keys keyTable) yaml(comments bool, value func(*key) []string) string {
+	b := new(strings.Builder)
 	for _, s := range sections {
 		b.WriteString("\n")
 		if comments {
@@ -208,8 +200,7 @@ func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
 		}
 		fmt.Fprintf(b, "%s:\n", s.name)
 		gap := ""
-		for i := range allKeys {
-			k := &allKeys[i]
+		for _, k := range keys {
 			if k.section() != s.name {
 				continue
 			}
@@ -222,9 +213,9 @@ func writeYAML(b *strings.Builder, comments bool, value func(*key) []string) {
 			fmt.Fprintf(b, "  %s: %s\n", k.shortName(), k.formatYAML(value(k)))
 		}
 	}
+	return b.String()
 }
 
-// describeDefault returns a sentence with the key's default, or says that the key is mandatory.
 func (k *key) describeDefault() string {
 	switch {
 	case k.alternativeKey != "":
@@ -237,7 +228,6 @@ func (k *key) describeDefault() string {
 	return "Default: " + cmp.Or(k.defaultText, "empty") + "."
 }
 
-// describeReload returns a sentence for a key that a running node can reload, and "" for other keys.
 func (k *key) describeReload() string {
 	if k.reloadable {
 		return " Reloaded on SIGHUP, without a restart."
@@ -247,7 +237,6 @@ func (k *key) describeReload() string {
 
 const commentWidth = 110
 
-// writeComment writes text as a YAML comment, wrapped at commentWidth.
 func writeComment(b *strings.Builder, indent, text string) {
 	line := indent + "#"
 	for _, word := range strings.Fields(text) {

@@ -43,8 +43,7 @@ func snake(name string) string {
 // The table has each field once, under its name, and each row writes and reads its own field.
 func TestTableIsTheStruct(t *testing.T) {
 	var names []string
-	for i := range allKeys {
-		k := &allKeys[i]
+	for _, k := range allKeys {
 		names = append(names, k.name)
 		text := k.defaultText + k.example
 		switch text {
@@ -71,8 +70,8 @@ func TestTableIsTheStruct(t *testing.T) {
 			text = "true"
 		}
 		var c Config
-		k.setTexts(&c, k.splitItems(text))
-		if got := strings.Join(k.getTexts(&c), ", "); got != text {
+		c.keys().named(k.name).setTexts(k.splitItems(text))
+		if got := strings.Join(c.keys().named(k.name).getTexts(), ", "); got != text {
 			t.Errorf("%s: set %q, got %q", k.name, text, got)
 		}
 		if changed := nonZero(c); !slices.Equal(changed, []string{k.name}) {
@@ -101,8 +100,7 @@ func nonZero(c Config) []string {
 }
 
 func TestTableRows(t *testing.T) {
-	for i := range allKeys {
-		k := &allKeys[i]
+	for _, k := range allKeys {
 		if k.doc == "" || k.allowedText == "" {
 			t.Errorf("%s: no doc or no bounds", k.name)
 		}
@@ -138,7 +136,8 @@ func TestExampleIsComplete(t *testing.T) {
 		if !found || !line.MatchString(body) {
 			t.Errorf("%s does not stand in the example, after a comment", field)
 		}
-		if words := strings.Join(strings.Fields(keyNamed(field).doc)[:3], " "); !strings.Contains(body, "  # "+words) {
+		words := strings.Join(strings.Fields(allKeys.named(field).doc)[:3], " ")
+		if !strings.Contains(body, "  # "+words) {
 			t.Errorf("%s: the example does not say %q", field, words)
 		}
 	}
@@ -150,9 +149,8 @@ func TestExampleLoadsToTheDefaults(t *testing.T) {
 		t.Fatal(err)
 	}
 	defaults := Defaults()
-	for i := range allKeys {
-		k := &allKeys[i]
-		want := k.getTexts(&defaults)
+	for _, k := range allKeys {
+		want := defaults.keys().named(k.name).getTexts()
 		switch {
 		case k.fileKind != notAFile && k.example != "":
 			want = k.splitItems("/etc/licet/" + strings.TrimPrefix(k.example, "/etc/licet/"))
@@ -164,7 +162,7 @@ func TestExampleLoadsToTheDefaults(t *testing.T) {
 		case k.derivedFrom != "":
 			continue // below
 		}
-		if diff := cmp.Diff(want, k.getTexts(&c)); diff != "" {
+		if diff := cmp.Diff(want, c.keys().named(k.name).getTexts()); diff != "" {
 			t.Errorf("%s: -want +got:\n%s", k.name, diff)
 		}
 	}
@@ -220,8 +218,7 @@ func TestDefaults(t *testing.T) {
 
 // Every key can be set from each source, and to the same effect.
 func TestEveryKeyFromEverySource(t *testing.T) {
-	for i := range allKeys {
-		k := &allKeys[i]
+	for _, k := range allKeys {
 		value := k.example + k.defaultText
 		doc := k.section() + ":\n  " + k.shortName() + ": " + k.formatYAML(k.splitItems(value)) + "\n"
 		sources := map[string]error{

@@ -15,17 +15,15 @@ import (
 )
 
 // kind is the type of a key's value: it validates, stores and formats the value. The file, the environment and
-// overrides all use the same syntax.
-//
-// The constructors in this file take a function, field, that returns a pointer to the key's field in a Config.
+// overrides all use the same syntax. A kind is bound to one field of one Config.
 type kind struct {
 	allowedText string // describes the valid values, for errors and the manual
 	isList      bool
 	maxItems    int // for a list
 	fileKind    fileKind
-	normalise   func(text string) (string, bool)     // validates and normalises one value or list item
-	setTexts    func(c *Config, canonical []string)  // stores one value, or a list's items
-	getTexts    func(c *Config) (canonical []string) // the inverse of setTexts
+	normalise   func(text string) (string, bool) // validates and normalises one value or list item
+	setTexts    func(canonical []string)         // stores one value, or a list's items
+	getTexts    func() (canonical []string)      // the inverse of setTexts
 }
 
 // fileKind says what sort of file a value names, and so how CheckFiles checks it.
@@ -38,7 +36,6 @@ const (
 	directory           // a directory, which is created if it is missing
 )
 
-// Length limits for values.
 const (
 	maxLabelBytes        = 63 // a node's name, or one label of a host name
 	maxHostNameBytes     = 253
@@ -61,112 +58,113 @@ func consistsOf(text, set string) bool { return strings.Trim(text, set) == "" }
 
 // scalar returns the kind of a single value of type T. parse also reports whether a text is valid. setTexts can ignore
 // that, because it only gets texts that normalise has accepted.
-func scalar[T any](field func(*Config) *T, parse func(string) (T, bool), format func(T) string, allowed string) kind {
+func scalar[T any](field *T, parse func(string) (T, bool), allowed string) kind {
 	return kind{
 		allowedText: allowed,
-		normalise:   normaliser(parse, format),
-		setTexts:    func(c *Config, texts []string) { *field(c), _ = parse(texts[0]) },
-		getTexts:    func(c *Config) []string { return []string{format(*field(c))} },
+		normalise:   normaliser(parse),
+		setTexts:    func(texts []string) { *field, _ = parse(texts[0]) },
+		getTexts:    func() []string { return []string{formatValue(*field)} },
 	}
 }
 
-// listOf returns the kind of a list of T.
-func listOf[T any](
-	field func(*Config) *[]T, parse func(string) (T, bool), format func(T) string, allowed string, maxItems int,
-) kind {
+func listOf[T any](field *[]T, parse func(string) (T, bool), allowed string, maxItems int) kind {
 	return kind{
 		allowedText: fmt.Sprintf("a list of up to %d items, each %s", maxItems, allowed),
 		isList:      true,
 		maxItems:    maxItems,
-		normalise:   normaliser(parse, format),
-		setTexts: func(c *Config, texts []string) {
-			*field(c) = nil
+		normalise:   normaliser(parse),
+		setTexts: func(texts []string) {
+			*field = nil
 			for _, text := range texts {
 				v, _ := parse(text)
-				*field(c) = append(*field(c), v)
+				*field = append(*field, v)
 			}
 		},
-		getTexts: func(c *Config) []string {
-			var texts []string
-			for _, v := range *field(c) {
-				texts = append(texts, format(v))
+		getTexts: func() (texts []string) {
+			for _, v := range *field {
+				texts = append(texts, formatValue(v))
 			}
 			return texts
 		},
 	}
 }
 
-// normaliser returns a function that normalises a text by parsing and formatting it.
-func normaliser[T any](parse func(string) (T, bool), format func(T) string) func(string) (string, bool) {
+// naming marks the values as names of files.
+func (k kind) naming(file fileKind) kind {
+	k.fileKind = file
+	return k
+}
+
+func normaliser[T any](parse func(string) (T, bool)) func(string) (string, bool) {
 	return func(text string) (string, bool) {
 		v, ok := parse(text)
-		if !ok {
-			return "", false
-		}
-		return format(v), true
+		return formatValue(v), ok
 	}
 }
 
-func formatString(s string) string { return s }
+// formatValue returns the canonical text of a value. A duration has no zeros at its end: 1m instead of 1m0s.
+func formatValue(value any) string {
+	switch v := value.(type) {
+	case float64:
+		return strconv.FormatFloat(v, 'f', -1, 64)
+	case time.Duration:
+		s := v.String()
+		if strings.HasSuffix(s, "m0s") {
+			s = strings.TrimSuffix(s, "0s")
+		}
+		if strings.HasSuffix(s, "h0m") {
+			s = strings.TrimSuffix(s, "0m")
+		}
+		return s
+	}
+	return fmt.Sprint(value)
+}
 
-// orEmpty lets a value be empty.
 func orEmpty[T any](parse func(string) (T, bool)) func(string) (T, bool) {
-	return func(text string) (T, bool) {
+	return func(text string) (none T, _ bool) {
 		if text == "" {
-			var none T
 			return none, true
 		}
 		return parse(text)
 	}
 }
 
-func number[T int | uint64](field func(*Config) *T, minimum, maximum T, unit string) kind {
+func number[T int | uint64](field *T, minimum, maximum T, unit string) kind {
 	parse := func(text string) (T, bool) {
-		// A leading zero would be octal to some YAML readers.
-		if len(text) > 1 && text[0] == '0' {
-			return 0, false
-		}
-		n, err := strconv.ParseUint(text, 10, 31) // 31 bits fit into an int on every platform
-		return T(n), err == nil && T(n) >= minimum && T(n) <= maximum
+		n, ok := parseDecimal(text, 31) // 31 bits fit into an int on every platform
+		return T(n), ok && T(n) >= minimum && T(n) <= maximum
 	}
-	format := func(n T) string { return fmt.Sprint(n) }
-	return scalar(field, parse, format, fmt.Sprintf("a whole number from %d to %d (%s)", minimum, maximum, unit))
+	return scalar(field, parse, fmt.Sprintf("a whole number from %d to %d (%s)", minimum, maximum, unit))
 }
 
-// clusterSize accepts 0 and the odd cluster sizes. An even size tolerates no additional failure.
-func clusterSize(field func(*Config) *int) kind {
-	parse := func(text string) (int, bool) {
-		if !slices.Contains([]string{"0", "1", "3", "5", "7", "9"}, text) {
-			return 0, false
-		}
-		n, err := strconv.Atoi(text)
-		return n, err == nil
-	}
-	return scalar(field, parse, strconv.Itoa,
-		"0, 1, 3, 5, 7 or 9 (an even number tolerates no more failures than the odd number below it, and more than 9 "+
-			"nodes only slow down writes)")
+// parseDecimal rejects a leading zero, which would be octal to some YAML readers.
+func parseDecimal(text string, bits int) (uint64, bool) {
+	n, err := strconv.ParseUint(text, 10, bits)
+	return n, err == nil && (text == "0" || text[0] != '0')
 }
 
-func duration(field func(*Config) *time.Duration, minimum, maximum time.Duration) kind {
+func parseClusterSize(text string) (int, bool) {
+	n, _ := strconv.Atoi(text)
+	return n, slices.Contains([]string{"0", "1", "3", "5", "7", "9"}, text)
+}
+
+const durationAllowed = "a duration with a unit (ms, s, m, h), from "
+
+func duration(field *time.Duration, minimum, maximum time.Duration) kind {
 	parse := func(text string) (time.Duration, bool) {
 		d, err := time.ParseDuration(text)
 		return d, err == nil && d >= minimum && d <= maximum
 	}
-	return scalar(field, parse, formatDuration,
-		fmt.Sprintf("a duration with a unit (ms, s, m, h), from %s to %s",
-			formatDuration(minimum), formatDuration(maximum)))
+	return scalar(field, parse, durationAllowed+formatValue(minimum)+" to "+formatValue(maximum))
 }
 
-// formatDuration leaves out the zeros that time.Duration writes at the end: 1m instead of 1m0s.
-func formatDuration(d time.Duration) string {
-	s := d.String()
-	if strings.HasSuffix(s, "m0s") {
-		s = strings.TrimSuffix(s, "0s")
+// durationOrNever accepts a minute or more, and 0s, which means never.
+func durationOrNever(field *time.Duration, maximum time.Duration) kind {
+	parse := func(text string) (time.Duration, bool) {
+		d, err := time.ParseDuration(text)
+		return d, err == nil && (d == 0 || d >= time.Minute && d <= maximum)
 	}
-	if strings.HasSuffix(s, "h0m") {
-		s = strings.TrimSuffix(s, "0m")
-	}
-	return s
+	return scalar(field, parse, "0s, or "+durationAllowed+"1m to "+formatValue(maximum))
 }
 
 // ByteSize is a number of bytes.
@@ -196,13 +194,12 @@ func parseSize(text string) (ByteSize, bool) {
 			break
 		}
 	}
-	n, err := strconv.ParseUint(text, 10, 63)
+	n, ok := parseDecimal(text, 63)
 	overflows := n > uint64(math.MaxInt64/unit) //nolint:gosec // G115: unit is positive
-	leadingZero := len(text) > 1 && text[0] == '0'
-	return ByteSize(n) * unit, err == nil && !overflows && !leadingZero
+	return ByteSize(n) * unit, ok && !overflows
 }
 
-func size(field func(*Config) *ByteSize, minimum, maximum ByteSize) kind {
+func size(field *ByteSize, minimum, maximum ByteSize) kind {
 	parse := func(text string) (ByteSize, bool) {
 		b, ok := parseSize(text)
 		return b, ok && b >= minimum && b <= maximum
@@ -211,31 +208,18 @@ func size(field func(*Config) *ByteSize, minimum, maximum ByteSize) kind {
 	if maximum >= 1<<30 {
 		units = "KiB, MiB or GiB"
 	}
-	allowed := fmt.Sprintf("bytes, or a whole number of %s, from %s to %s", units, minimum, maximum)
-	return scalar(field, parse, ByteSize.String, allowed)
+	return scalar(field, parse, fmt.Sprintf("bytes, or a whole number of %s, from %s to %s", units, minimum, maximum))
 }
 
-// durationOrNever is like duration, but also accepts 0s, which means never.
-func durationOrNever(field func(*Config) *time.Duration, minimum, maximum time.Duration) kind {
-	parse := func(text string) (time.Duration, bool) {
-		d, err := time.ParseDuration(text)
-		inRange := d >= minimum && d <= maximum
-		return d, err == nil && (d == 0 || inRange)
-	}
-	return scalar(field, parse, formatDuration,
-		fmt.Sprintf("0s, or a duration with a unit (ms, s, m, h), from %s to %s",
-			formatDuration(minimum), formatDuration(maximum)))
-}
-
-func choice(field func(*Config) *string, words ...string) kind {
+func choice(field *string, words ...string) kind {
 	parse := func(text string) (string, bool) { return text, slices.Contains(words, text) }
 	last := len(words) - 1
-	return scalar(field, parse, formatString, strings.Join(words[:last], ", ")+" or "+words[last])
+	return scalar(field, parse, strings.Join(words[:last], ", ")+" or "+words[last])
 }
 
-func boolean(field func(*Config) *bool) kind {
+func boolean(field *bool) kind {
 	parse := func(text string) (value, valid bool) { return text == "true", text == "true" || text == "false" }
-	return scalar(field, parse, strconv.FormatBool, "true or false")
+	return scalar(field, parse, "true or false")
 }
 
 const nodeNameAllowed = "1 to 63 characters from a-z, 0-9 and -, not starting with -"
@@ -249,12 +233,16 @@ const fileAllowed = "a path of 1 to 4096 bytes, without control characters, lead
 
 func parsePath(text string) (string, bool) {
 	name := filepath.Clean(text)
-	printable := utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
 	// Check the cleaned name too, because cleaning can expose a trailing space: "a /" becomes "a ".
-	trimmed := strings.TrimSpace(text) == text && strings.TrimSpace(name) == name
+	trimmed := strings.TrimSpace(name) == name
 	isPEM := strings.Contains(text, "-----BEGIN") // a key or certificate in place of its path
-	ok := text != "" && len(text) <= maxPathValueBytes && printable && trimmed && name[0] != '~' && !isPEM
-	return name, ok
+	return name, isOneLine(text, maxPathValueBytes) && trimmed && name[0] != '~' && !isPEM
+}
+
+// isOneLine reports whether text is 1 to maxBytes of printable text, without spaces at either end.
+func isOneLine(text string, maxBytes int) bool {
+	printable := utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
+	return text != "" && len(text) <= maxBytes && printable && strings.TrimSpace(text) == text
 }
 
 func parseAbsolutePath(text string) (string, bool) {
@@ -263,63 +251,37 @@ func parseAbsolutePath(text string) (string, bool) {
 }
 
 // fileName accepts a path, or an empty value.
-func fileName(field func(*Config) *string, file fileKind) kind {
-	k := scalar(field, orEmpty(parsePath), formatString, fileAllowed)
-	k.fileKind = file
-	return k
+func fileName(field *string, file fileKind) kind {
+	return scalar(field, orEmpty(parsePath), fileAllowed).naming(file)
 }
 
-func requiredFileName(field func(*Config) *string, file fileKind) kind {
-	k := scalar(field, parsePath, formatString, fileAllowed)
-	k.fileKind = file
-	return k
-}
-
-func fileNames(field func(*Config) *[]string, maxItems int) kind {
-	k := listOf(field, parsePath, formatString, fileAllowed, maxItems)
-	k.fileKind = publicFile
-	return k
-}
-
-func ratio(field func(*Config) *float64) kind {
-	parse := func(text string) (float64, bool) {
-		const maxLength = 12
-		isPlainDecimal := text != "" && text[0] != '.' && consistsOf(text, decimalDigits+".")
-		value, err := strconv.ParseFloat(text, 64)
-		return value, err == nil && isPlainDecimal && len(text) <= maxLength && value <= 1
-	}
-	format := func(x float64) string { return strconv.FormatFloat(x, 'f', -1, 64) }
-	return scalar(field, parse, format, "a number from 0 to 1, such as 0.05")
+func parseRatio(text string) (float64, bool) {
+	const maxLength = 12
+	isPlainDecimal := text != "" && text[0] != '.' && consistsOf(text, decimalDigits+".")
+	value, err := strconv.ParseFloat(text, 64)
+	return value, err == nil && isPlainDecimal && len(text) <= maxLength && value <= 1
 }
 
 // shortText accepts one line of text, such as the name of a claim or of a user, or an empty value.
-func shortText(field func(*Config) *string) kind {
-	return scalar(field, orEmpty(parseShortText), formatString, shortTextAllowed)
-}
-
-func requiredShortText(field func(*Config) *string) kind {
-	return scalar(field, parseShortText, formatString, shortTextAllowed)
+func shortText(field *string) kind {
+	return scalar(field, orEmpty(parseShortText), shortTextAllowed)
 }
 
 const shortTextAllowed = "1 to 256 bytes of text, without control characters or leading or trailing spaces"
 
-func parseShortText(text string) (string, bool) {
-	printable := utf8.ValidString(text) && !strings.ContainsFunc(text, unicode.IsControl)
-	return text, text != "" && len(text) <= maxShortTextBytes && printable && strings.TrimSpace(text) == text
-}
+func parseShortText(text string) (string, bool) { return text, isOneLine(text, maxShortTextBytes) }
 
 const roleMappingAllowed = "a role, a space and a group (" + shortTextAllowed + "), such as `operator licet-admins`"
 
 func parseRoleMapping(text string) (string, bool) {
 	role, group, _ := strings.Cut(text, " ")
-	_, validGroup := parseShortText(group)
 	// A role may be followed by a scope in the form of a URL query.
 	const maxRoleBytes = 4096
 	validRole := role != "" && len(role) <= maxRoleBytes && consistsOf(role, alphanumerics+"-?=&_.+%~")
-	return text, validRole && validGroup
+	return text, validRole && isOneLine(group, maxShortTextBytes)
 }
 
-func baseURL(field func(*Config) *string) kind {
+func baseURL(field *string) kind {
 	parse := func(text string) (string, bool) {
 		u, ok := parseWebURL(text)
 		if !ok || strings.TrimSuffix(u.Path, "/") != "" {
@@ -327,7 +289,7 @@ func baseURL(field func(*Config) *string) kind {
 		}
 		return u.Scheme + "://" + u.Host, true
 	}
-	return scalar(field, orEmpty(parse), formatString,
+	return scalar(field, orEmpty(parse),
 		"an http:// or https:// URL with a host (not 0.0.0.0 or ::), an optional port and no path")
 }
 
@@ -346,76 +308,59 @@ func parseWebURL(text string) (*url.URL, bool) {
 	return u, ok
 }
 
-// collectorURL parses the URL of a trace collector. A URL without a path gets OTLP's default path.
-func collectorURL(field func(*Config) *string) kind {
-	parse := func(text string) (string, bool) {
-		u, ok := parseWebURL(text)
-		if !ok || len(text) > maxCollectorURLBytes {
-			return "", false
-		}
-		path := u.EscapedPath()
-		if strings.Trim(path, "/") == "" {
-			path = "/v1/traces"
-		}
-		return u.Scheme + "://" + u.Host + path, true
+// parseCollectorURL gives a URL without a path OTLP's default path.
+func parseCollectorURL(text string) (string, bool) {
+	u, ok := parseWebURL(text)
+	if !ok || len(text) > maxCollectorURLBytes {
+		return "", false
 	}
-	return scalar(field, orEmpty(parse), formatString,
-		"an http:// or https:// URL with a host (not 0.0.0.0 or ::), and an optional port and path")
+	path := u.EscapedPath()
+	if strings.Trim(path, "/") == "" {
+		path = "/v1/traces"
+	}
+	return u.Scheme + "://" + u.Host + path, true
 }
 
-func syslogURL(field func(*Config) *string) kind {
-	parse := func(text string) (string, bool) {
-		if path, local := strings.CutPrefix(text, "unix://"); local {
-			path, ok := parsePath(path)
-			return "unix://" + path, ok && path[0] == '/' && !strings.ContainsAny(path, "?#%")
-		}
-		scheme, host, found := strings.Cut(text, "://")
-		h, ok := parseReachable(host)
-		return scheme + "://" + h.String(), found && ok && slices.Contains([]string{"tls", "tcp", "udp"}, scheme)
+func parseSyslogURL(text string) (string, bool) {
+	if path, local := strings.CutPrefix(text, "unix://"); local {
+		path, ok := parsePath(path)
+		return "unix://" + path, ok && path[0] == '/' && !strings.ContainsAny(path, "?#%")
 	}
-	return scalar(field, orEmpty(parse), formatString,
-		"tls://host:port, tcp://host:port, udp://host:port or unix:///path/of/socket")
+	scheme, host, found := strings.Cut(text, "://")
+	h, ok := parseReachable(host)
+	return scheme + "://" + h.String(), found && ok && slices.Contains([]string{"tls", "tcp", "udp"}, scheme)
 }
 
 // httpsURL accepts an https URL and doesn't normalise it, because issuers are compared byte by byte (OpenID
 // Connect Discovery 1.0, section 4.3).
-func httpsURL(field func(*Config) *string) kind {
+func httpsURL(field *string) kind {
 	parse := func(text string) (string, bool) {
 		_, ok := parseWebURL(text)
 		return text, ok && strings.HasPrefix(text, "https://") && len(text) <= maxIssuerURLBytes
 	}
-	return scalar(field, orEmpty(parse), formatString,
+	return scalar(field, orEmpty(parse),
 		"an https:// URL of up to 256 bytes with a host, and an optional port and path")
 }
 
-// mailAddress accepts an e-mail address without a display name, or an empty value.
-func mailAddress(field func(*Config) *string) kind {
-	parse := func(text string) (string, bool) {
-		local, domain, _ := strings.Cut(text, "@")
-		isForbidden := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`@",;:<>()[]\`, r) }
-		hasBothParts := local != "" && domain != ""
-		validChars := !strings.ContainsFunc(local+domain, isForbidden)
-		return text, hasBothParts && validChars && len(text) <= maxMailAddressBytes
-	}
-	return scalar(field, orEmpty(parse), formatString,
-		"an e-mail address without a display name, such as licet@example.com")
+func parseMailAddress(text string) (string, bool) {
+	local, domain, _ := strings.Cut(text, "@")
+	isForbidden := func(r rune) bool { return r <= ' ' || r > '~' || strings.ContainsRune(`@",;:<>()[]\`, r) }
+	hasBothParts := local != "" && domain != ""
+	validChars := !strings.ContainsFunc(local+domain, isForbidden)
+	return text, hasBothParts && validChars && len(text) <= maxMailAddressBytes
 }
 
-// mailHello accepts a name for SMTP's EHLO command (RFC 5321, 4.1.1.1), or an empty value.
-func mailHello(field func(*Config) *string) kind {
-	parse := func(text string) (string, bool) {
-		if literal, ok := strings.CutPrefix(text, "["); ok {
-			// An address has the form [192.0.2.1] or [IPv6:2001:db8::1].
-			literal, closed := strings.CutSuffix(literal, "]")
-			literal, hasIPv6Tag := strings.CutPrefix(literal, "IPv6:")
-			ip, err := netip.ParseAddr(literal)
-			return text, closed && err == nil && ip.Is6() == hasIPv6Tag && ip.Zone() == ""
-		}
-		labels := strings.Split(text, ".")
-		return text, len(labels) > 1 && len(text) <= maxHostNameBytes && !slices.ContainsFunc(labels, isInvalidLabel)
+// parseMailHello accepts a name for SMTP's EHLO command (RFC 5321, 4.1.1.1).
+func parseMailHello(text string) (string, bool) {
+	if literal, ok := strings.CutPrefix(text, "["); ok {
+		// An address has the form [192.0.2.1] or [IPv6:2001:db8::1].
+		literal, closed := strings.CutSuffix(literal, "]")
+		literal, hasIPv6Tag := strings.CutPrefix(literal, "IPv6:")
+		ip, err := netip.ParseAddr(literal)
+		return text, closed && err == nil && ip.Is6() == hasIPv6Tag && ip.Zone() == ""
 	}
-	return scalar(field, orEmpty(parse), formatString,
-		"a fully qualified domain name, such as node1.example.com, or an address in brackets, such as [192.0.2.1]")
+	labels := strings.Split(text, ".")
+	return text, len(labels) > 1 && len(text) <= maxHostNameBytes && !slices.ContainsFunc(labels, isInvalidLabel)
 }
 
 // parseCertificateHost accepts a host for a certificate: an IP address, or a name that may begin with a wildcard.
@@ -427,7 +372,6 @@ func parseCertificateHost(text string) (string, bool) {
 	return text, len(text) <= maxHostNameBytes && !slices.ContainsFunc(labels, isInvalidLabel)
 }
 
-// isInvalidLabel reports whether text is not a valid label of a domain name.
 func isInvalidLabel(text string) bool {
 	return text == "" || len(text) > maxLabelBytes || !consistsOf(text, alphanumerics+"-") ||
 		strings.Trim(text, "-") != text

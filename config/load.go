@@ -32,35 +32,26 @@ const maxFileBytes = 64 << 10
 // An error about the contents is an [*Error] holding all that is wrong, each with its file and line, variable or
 // override. A file that cannot be read gives the operating system's error, wrapped. The Config is zero then.
 func Load(path string, environ, overrides []string) (Config, error) {
-	var data []byte
-	if path != "" {
-		var err error
-		if data, err = readConfigFile(path); err != nil {
-			return Config{}, err
-		}
+	if path == "" {
+		return load(path, nil, environ, overrides)
 	}
-	return load(path, data, environ, overrides)
-}
-
-func readConfigFile(path string) ([]byte, error) {
 	f, err := os.Open(path)
 	if err != nil {
-		return nil, fmt.Errorf("configuration: %w", err)
+		return Config{}, fmt.Errorf("configuration: %w", err)
 	}
 	// The file may be in UTF-16, with two bytes for each character and for the byte order mark. Read one character more
 	// than the limit, so that loadFile, which checks the size after decoding, notices a file that is too large.
 	const byteOrderMarkBytes = 2
-	const maxEncodedBytes = byteOrderMarkBytes + 2*(maxFileBytes+1)
-	data, err := io.ReadAll(io.LimitReader(f, maxEncodedBytes))
+	data, err := io.ReadAll(io.LimitReader(f, byteOrderMarkBytes+2*(maxFileBytes+1)))
 	if err := errors.Join(err, f.Close()); err != nil {
-		return nil, fmt.Errorf("configuration %s: %w", path, err)
+		return Config{}, fmt.Errorf("configuration %s: %w", path, err)
 	}
-	return data, nil
+	return load(path, data, environ, overrides)
 }
 
-// load is like Load, but takes the file's contents.
 func load(path string, data []byte, environ, overrides []string) (Config, error) {
 	l := &loader{path: path, config: Defaults(), originByKey: map[string]origin{}, invalidKeys: map[string]bool{}}
+	l.keys = l.config.keys()
 	parsed := l.loadFile(data)
 	l.loadEnvironment(environ)
 	l.loadOverrides(overrides)
@@ -70,20 +61,20 @@ func load(path string, data []byte, environ, overrides []string) (Config, error)
 		l.deriveValues()
 		l.checkContradictions()
 	}
-	if len(l.problems) > 0 {
-		return Config{}, &Error{Problems: l.problems, Omitted: l.omittedProblems}
+	if len(l.err.Problems) > 0 {
+		return Config{}, &l.err
 	}
 	return l.config, nil
 }
 
 // loader is the state of one Load.
 type loader struct {
-	path            string
-	config          Config
-	originByKey     map[string]origin // no entry for a default
-	invalidKeys     map[string]bool   // checks that depend on these keys are skipped
-	problems        []Problem
-	omittedProblems int
+	path        string
+	config      Config
+	keys        keyTable          // of config
+	originByKey map[string]origin // no entry for a default
+	invalidKeys map[string]bool   // checks that depend on these keys are skipped
+	err         Error
 }
 
 // origin is where a value comes from: a line of the file, a variable or an override.
@@ -96,9 +87,9 @@ type origin struct {
 func (o origin) placeOf(key string) string {
 	switch {
 	case o.inFile:
-		return o.source + ": " + key
+		return o.source + ": " + quoteIfNeeded(key)
 	case o.source == overrideSource:
-		return o.source + " " + key
+		return o.source + " " + quoteIfNeeded(key)
 	}
 	return o.source // the name of an environment variable already includes the key
 }
@@ -109,20 +100,18 @@ type rawValue struct {
 	origin origin
 }
 
-// assign checks the items and sets the key to them.
 func (l *loader) assign(k *key, items []rawValue, from origin) {
 	l.originByKey[k.name] = from
 	if k.isList && len(items) > k.maxItems {
-		l.addProblem(from.placeOf(k.name), k.name, "found %d items; allowed: %s", len(items), k.allowedText)
+		l.rejectValue(k, from, fmt.Sprintf("%d items", len(items)))
 		return
 	}
-	texts := make([]string, 0, len(items))
+	var texts []string
 	for _, value := range items {
 		canonical, ok := k.normalise(value.text)
 		switch {
 		case !ok:
-			shown := k.displayValue(value.text)
-			l.addProblem(value.origin.placeOf(k.name), k.name, "found %s; allowed: %s", shown, k.allowedText)
+			l.rejectValue(k, value.origin, k.displayValue(value.text))
 		case slices.Contains(texts, canonical):
 			l.addProblem(value.origin.placeOf(k.name), k.name, "found %s twice", k.displayValue(value.text))
 		default:
@@ -130,28 +119,29 @@ func (l *loader) assign(k *key, items []rawValue, from origin) {
 		}
 	}
 	if !l.invalidKeys[k.name] {
-		k.setTexts(&l.config, texts)
+		k.setTexts(texts)
 	}
 }
 
-// checkMandatory reports the mandatory keys that nobody set.
+func (l *loader) rejectValue(k *key, from origin, found string) {
+	l.addProblem(from.placeOf(k.name), k.name, "found %s; allowed: %s", found, k.allowedText)
+}
+
 func (l *loader) checkMandatory() {
-	for i := range allKeys {
-		k := &allKeys[i]
-		empty := strings.Join(k.getTexts(&l.config), "") == ""
-		hasValue := l.isSet(k.name) && !empty
-		alternativeInvalid := k.alternativeKey != "" && l.invalidKeys[k.alternativeKey]
-		alreadyReported := l.invalidKeys[k.name] || alternativeInvalid
-		if !k.isRequired(&l.config) || alreadyReported || hasValue {
-			continue
+	for _, k := range l.keys {
+		hasValue := l.isSet(k.name) && strings.Join(k.getTexts(), "") != ""
+		alreadyReported := l.invalidKeys[k.name] || k.alternativeKey != "" && l.invalidKeys[k.alternativeKey]
+		if l.keys.isRequired(k) && !hasValue && !alreadyReported {
+			l.addProblem(l.placeOf(k.name), k.name,
+				"missing; set it in the file, as %s or with --set %s=...; allowed: %s",
+				k.envName(), k.name, k.allowedText)
 		}
-		place := l.fileLabel() + ": " + k.name
-		if l.isSet(k.name) {
-			place = l.originByKey[k.name].placeOf(k.name)
-		}
-		l.addProblem(place, k.name, "missing; set it in the file, as %s or with --set %s=...; allowed: %s",
-			k.envName(), k.name, k.allowedText)
 	}
+}
+
+// placeOf returns where a key was set, or else its place in the file.
+func (l *loader) placeOf(key string) string {
+	return cmp.Or(l.originByKey[key], l.originAt(0)).placeOf(key)
 }
 
 func (l *loader) isSet(key string) bool {
@@ -177,24 +167,18 @@ func (l *loader) deriveValues() {
 		}
 		c.HTTP.Advertise = scheme + string(host)
 	}
-	l.resolvePaths(filepath.Dir(l.path)) // "." without a file
-}
-
-// resolvePaths resolves relative file names against dir.
-func (l *loader) resolvePaths(dir string) {
-	c := &l.config
-	for i := range allKeys {
-		k := &allKeys[i]
+	dir := filepath.Dir(l.path) // "." without a file
+	for _, k := range l.keys {
 		if k.fileKind == notAFile || l.invalidKeys[k.name] {
 			continue
 		}
-		texts := k.getTexts(c)
+		texts := k.getTexts()
 		for j, name := range texts {
 			if name != "" && !filepath.IsAbs(name) {
 				texts[j] = filepath.Join(dir, name)
 			}
 		}
-		k.setTexts(c, texts)
+		k.setTexts(texts)
 	}
 }
 
@@ -211,7 +195,7 @@ func (l *loader) deriveAdvertise(section string, listen HostPort, advertise *Hos
 		return
 	}
 	if listen.isUnspecified() {
-		l.addProblem(l.originByKey[listenKey].placeOf(listenKey), key,
+		l.addProblem(l.placeOf(listenKey), key,
 			"listens on all addresses (%s), so set %s to the address at which others reach this node", listen, key)
 		return
 	}
@@ -266,8 +250,7 @@ func (l *loader) eachPair(
 			name = section + "." + name
 		}
 		if pair.FirstLine != 0 {
-			place := from.placeOf(quoteIfNeeded(name))
-			l.addProblem(place, knownKeyOrEmpty(name), "duplicate key, first set on line %d", pair.FirstLine)
+			l.addProblem(from.placeOf(name), name, "duplicate key, first set on line %d", pair.FirstLine)
 			// A duplicate section is still read, so that its keys are not also reported as missing.
 			if section != "" {
 				continue
@@ -278,27 +261,22 @@ func (l *loader) eachPair(
 }
 
 func (l *loader) loadSection(section string, from origin, value *yamlfile.Node) {
-	if keyNamesIn(section) == "" {
-		l.addProblem(from.placeOf(quoteIfNeeded(section)), "", "unknown section; allowed: %s", sectionNames())
-		return
+	switch names := keyNamesIn(section); {
+	case names == "":
+		l.addProblem(from.placeOf(section), "", "%s", unknownKeyMessage(section))
+	case value.Kind == yamlfile.Nothing:
+		// A section whose keys are all commented out is an empty one.
+	case value.Kind != yamlfile.Mapping:
+		l.addProblem(from.placeOf(section), "", "found %s; allowed: the keys %s", describeNode(value), names)
+	default:
+		l.eachPair(value, section, func(name string, from origin, value *yamlfile.Node) {
+			if k := l.keys.named(name); k != nil {
+				l.loadValue(k, from, value)
+			} else {
+				l.addProblem(from.placeOf(name), "", "%s", unknownKeyMessage(section))
+			}
+		})
 	}
-	// A section whose keys are all commented out is an empty one.
-	if value.Kind == yamlfile.Nothing {
-		return
-	}
-	if value.Kind != yamlfile.Mapping {
-		l.addProblem(from.placeOf(section), "",
-			"found %s; allowed: the keys %s", describeNode(value), keyNamesIn(section))
-		return
-	}
-	l.eachPair(value, section, func(name string, from origin, value *yamlfile.Node) {
-		k := keyNamed(name)
-		if k == nil {
-			l.addProblem(from.placeOf(quoteIfNeeded(name)), "", "%s", unknownKeyMessage(section))
-			return
-		}
-		l.loadValue(k, from, value)
-	})
 }
 
 // loadValue applies one key's value: a scalar, or a sequence of scalars for a list.
@@ -307,19 +285,18 @@ func (l *loader) loadValue(k *key, from origin, value *yamlfile.Node) {
 	if k.isList {
 		// A list whose items are all commented out is an empty one.
 		if value.Kind != yamlfile.List && value.Kind != yamlfile.Nothing {
-			l.addProblem(from.placeOf(k.name), k.name, "found %s; allowed: %s", describeNode(value), k.allowedText)
+			l.rejectValue(k, from, describeNode(value))
 			return
 		}
 		nodes = value.Items
 	}
 	var items []rawValue
 	for _, node := range nodes {
-		if !node.Kind.Scalar() {
-			place := l.originAt(node.Line).placeOf(k.name)
-			l.addProblem(place, k.name, "found %s; allowed: %s", describeNode(node), k.allowedText)
-			continue
+		if at := l.originAt(node.Line); node.Kind.Scalar() {
+			items = append(items, rawValue{text: node.Text, origin: at})
+		} else {
+			l.rejectValue(k, at, describeNode(node))
 		}
-		items = append(items, rawValue{text: node.Text, origin: l.originAt(node.Line)})
 	}
 	l.assign(k, items, from)
 }
@@ -352,47 +329,34 @@ func (l *loader) loadEnvironment(environ []string) {
 			continue
 		}
 		from := origin{source: "environment " + quoteIfNeeded(variable)}
-		k := keyOfVariable(variable)
-		switch {
-		case k == nil:
-			l.addProblem(from.source, "", "%s%s", unknownVariableMessage(variable), serviceLinkHint(variable))
+		switch i := slices.IndexFunc(l.keys, func(k *key) bool { return k.envName() == variable }); {
+		case i < 0:
+			l.addProblem(from.source, "", "%s", unknownVariableMessage(variable))
 		case seen[variable]:
-			l.addProblem(from.source, k.name, "set twice")
+			l.addProblem(from.source, l.keys[i].name, "set twice")
 		default:
 			seen[variable] = true
-			l.assignText(k, strings.TrimRight(value, "\r\n"), from)
+			l.assignText(l.keys[i], strings.TrimRight(value, "\r\n"), from)
 		}
 	}
-}
-
-func keyOfVariable(variable string) *key {
-	for i := range allKeys {
-		if allKeys[i].envName() == variable {
-			return &allKeys[i]
-		}
-	}
-	return nil
 }
 
 func unknownVariableMessage(variable string) string {
-	section, _, _ := strings.Cut(strings.TrimPrefix(variable, envPrefix), "_")
-	if section != strings.ToUpper(section) {
-		return "unknown variable; variables are named LICET_<SECTION>_<KEY>, in upper case"
+	message := "unknown variable; variables are named LICET_<SECTION>_<KEY>"
+	if section, _, _ := strings.Cut(strings.TrimPrefix(variable, envPrefix), "_"); section == strings.ToUpper(section) {
+		message += ": " + unknownKeyMessage(strings.ToLower(section))
+	} else {
+		message += ", in upper case"
 	}
-	return "unknown variable; variables are named LICET_<SECTION>_<KEY>: " + unknownKeyMessage(strings.ToLower(section))
-}
-
-// serviceLinkHint returns a hint if the variable looks like one that Kubernetes sets in every pod for a Service
-// named licet. Such variables are still rejected, because LICET_HTTP_PORT could also be a mistake.
-func serviceLinkHint(variable string) string {
-	isServiceLink := strings.HasSuffix(variable, "_PORT") || strings.HasSuffix(variable, "_SERVICE_HOST") ||
+	// Kubernetes sets these in every pod for a Service named licet. They are still rejected, because LICET_HTTP_PORT
+	// could also be a mistake.
+	if strings.HasSuffix(variable, "_PORT") || strings.HasSuffix(variable, "_SERVICE_HOST") ||
 		strings.Contains(variable, "_SERVICE_PORT") ||
-		strings.Contains(variable, "_TCP") || strings.Contains(variable, "_UDP")
-	if !isServiceLink {
-		return ""
+		strings.Contains(variable, "_TCP") || strings.Contains(variable, "_UDP") {
+		message += " (Kubernetes sets such variables for a Service; turn that off with enableServiceLinks: " +
+			"false in the pod spec)"
 	}
-	return " (Kubernetes sets such variables for a Service; turn that off with enableServiceLinks: " +
-		"false in the pod spec)"
+	return message
 }
 
 // loadOverrides applies each "section.key=value" in order.
@@ -401,8 +365,8 @@ func (l *loader) loadOverrides(overrides []string) {
 	for _, override := range overrides {
 		name, value, found := strings.Cut(override, "=")
 		from := origin{source: overrideSource}
-		place := from.placeOf(quoteIfNeeded(name))
-		k := keyNamed(name)
+		place := from.placeOf(name)
+		k := l.keys.named(name)
 		section, _, _ := strings.Cut(name, ".")
 		switch {
 		case !found && k == nil:

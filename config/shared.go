@@ -15,7 +15,7 @@ type Settings map[string][]string
 // Set applies an override, section.key=value. The value is not validated until [Load] reads it from a file.
 func (s Settings) Set(override string) error {
 	name, text, ok := strings.Cut(override, "=")
-	k := keyNamed(name)
+	k := allKeys.named(name)
 	switch section, _, _ := strings.Cut(name, "."); {
 	case !ok:
 		return fmt.Errorf("%.80q is not KEY=VALUE", name)
@@ -33,8 +33,7 @@ func (s Settings) Get(name string) string { return strings.Join(s[name], "") }
 func (s Settings) YAML() string {
 	var b strings.Builder
 	section := ""
-	for i := range allKeys {
-		k := &allKeys[i]
+	for _, k := range allKeys {
 		if texts := s[k.name]; len(texts) > 0 {
 			if k.section() != section {
 				section = k.section()
@@ -51,10 +50,9 @@ func (c Config) NodeSettings() Settings { return c.nonDefaultSettings(true) }
 
 func (c Config) nonDefaultSettings(perNode bool) Settings {
 	s := Settings{}
-	defaults := Defaults()
-	for i := range allKeys {
-		if k := &allKeys[i]; k.perNode == perNode && !slices.Equal(k.getTexts(&c), k.getTexts(&defaults)) {
-			s[k.name] = k.getTexts(&c)
+	for _, k := range c.keys() {
+		if k.perNode == perNode && !slices.Equal(k.getTexts(), k.splitItems(k.defaultText)) {
+			s[k.name] = k.getTexts()
 		}
 	}
 	return s
@@ -73,7 +71,7 @@ type Shared struct {
 func (c Config) Shared() (Shared, error) {
 	s := Shared{Settings: c.nonDefaultSettings(false), Files: map[string][]byte{}}
 	for name, texts := range s.Settings {
-		if keyNamed(name).fileKind == notAFile {
+		if allKeys.named(name).fileKind == notAFile {
 			continue
 		}
 		contents, err := os.ReadFile(texts[0])
@@ -112,7 +110,7 @@ func (s Shared) Unpack() (Settings, map[string][]byte, error) {
 		files[file] = contents
 	}
 	for name := range settings {
-		if keyNamed(name) == nil {
+		if allKeys.named(name) == nil {
 			return nil, nil, fmt.Errorf("the cluster has the setting %.80q, which this version of licet does not know",
 				name)
 		}
