@@ -18,23 +18,21 @@ import (
 // APICertificateExpiry returns the earliest expiry of the certificates in http.cert. It returns zero if the setting is
 // empty or the files can't be read; opening the API's port reports that error.
 func APICertificateExpiry(c config.HTTP) (earliest time.Time) {
-	if c.Cert == "" {
-		return earliest
-	}
-	pair, err := readKeyPair(c)
-	if err != nil {
-		return earliest
-	}
+	pair, _ := readKeyPair(c)
 	for _, der := range pair.Certificate {
-		certificate, err := x509.ParseCertificate(der)
-		if err != nil {
-			continue
-		}
-		if earliest.IsZero() || certificate.NotAfter.Before(earliest) {
-			earliest = certificate.NotAfter
+		if certificate, err := x509.ParseCertificate(der); err == nil {
+			earliest = earlierExpiry(earliest, certificate.NotAfter)
 		}
 	}
 	return earliest
+}
+
+// earlierExpiry takes zero to mean never.
+func earlierExpiry(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
 }
 
 // CheckAPIHost returns an error if clients would reject the API's certificate at the advertised or the public
@@ -46,19 +44,15 @@ func CheckAPIHost(c config.HTTP) error {
 
 func checkHost(c config.HTTP, setting, address string) error {
 	advertised, err := url.Parse(address)
-	if err != nil || c.Cert == "" || advertised.Scheme != "https" {
+	if err != nil || advertised.Scheme != "https" {
 		return nil //nolint:nilerr // the configuration was checked before
 	}
 	pair, err := readKeyPair(c)
-	if err != nil || pair.Leaf == nil || pair.Leaf.VerifyHostname(advertised.Hostname()) == nil {
+	if err != nil || pair.Leaf.VerifyHostname(advertised.Hostname()) == nil {
 		return nil //nolint:nilerr // opening the API's port reports unreadable files
 	}
-	hosts := APIHosts(c)
-	if len(hosts) == 0 {
-		hosts = []string{"no host"}
-	}
 	return fmt.Errorf("%s is valid for %s, but not for %s, the host in %s", c.Cert,
-		strings.Join(hosts, ", "), advertised.Hostname(), setting)
+		cmp.Or(strings.Join(APIHosts(c), ", "), "no host"), advertised.Hostname(), setting)
 }
 
 // APIHosts returns the names and addresses in http.cert, if that can be read.
@@ -87,14 +81,14 @@ func apiCAPEM(c config.Config) []byte {
 		return bundle
 	}
 	pair, err := readKeyPair(c.HTTP)
-	if err != nil || pair.Leaf == nil {
+	if err != nil {
 		return nil
 	}
-	topmost := pair.Leaf
+	top := pair.Leaf
 	intermediates := x509.NewCertPool()
 	for _, der := range pair.Certificate[1:] {
 		if issuer, err := x509.ParseCertificate(der); err == nil {
-			topmost = issuer
+			top = issuer
 			intermediates.AddCert(issuer)
 		}
 	}
@@ -114,14 +108,11 @@ func apiCAPEM(c config.Config) []byte {
 		return nil
 	}
 	// Don't pin a leaf that an unknown CA has issued, because it is valid for this node only.
-	if topmost == pair.Leaf && !isSelfSigned(topmost) {
+	selfSigned := top.CheckSignature(top.SignatureAlgorithm, top.RawTBSCertificate, top.Signature) == nil
+	if top == pair.Leaf && !selfSigned {
 		return nil
 	}
-	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: topmost.Raw})
-}
-
-func isSelfSigned(c *x509.Certificate) bool {
-	return c.CheckSignature(c.SignatureAlgorithm, c.RawTBSCertificate, c.Signature) == nil
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: top.Raw})
 }
 
 // readConsoleCertificate reads the company's certificate for browsers. It returns nil if there is none.

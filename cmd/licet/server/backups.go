@@ -2,6 +2,7 @@ package server
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/sha256"
@@ -72,29 +73,23 @@ func newBackupScheduler(c config.Config, log hclog.Logger) *backupScheduler {
 	return b
 }
 
-// awaitBackupPoll sleeps until the next poll, and returns false if ctx ends first. Tests set a short initial delay,
-// which also makes the polls more frequent.
-func awaitBackupPoll(ctx context.Context, initialDelay time.Duration) bool {
-	return pace.SleepUntilBeat(ctx, min(initialDelay, backupPollInterval))
-}
-
-// start writes backups in the background. stop waits for one that is under way.
+// start writes backups in the background. stop waits for one that is under way. Tests set a short initial delay, which
+// also makes the polls more frequent.
 func (b *backupScheduler) start(ctx context.Context, node *cluster.Node, initialDelay time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running, copying sync.WaitGroup
 	running.Go(func() { b.run(ctx, node, initialDelay) })
 	// Copying has its own goroutine, so that a hanging network share doesn't block the backups.
 	copying.Go(func() {
-		for awaitBackupPoll(ctx, initialDelay) {
+		for pace.SleepUntilBeat(ctx, min(initialDelay, backupPollInterval)) {
 			b.copier.copyIfDue(ctx, b.last.Load().Stored, node.Wall)
 		}
 	})
 	return func() {
 		cancel()
 		running.Wait()
-		if !awaitCopies(&copying) {
-			b.log.Warn("copying the backup did not finish before shutdown; it is repeated at the next start")
-		}
+		awaitCopies(&copying, b.log,
+			"copying the backup did not finish before shutdown; it is repeated at the next start")
 	}
 }
 
@@ -108,24 +103,11 @@ type stateGeneration struct {
 	signingKeys string
 }
 
-// ignoreStartupChanges updates the backed-up generation g where it differs from the current one only because the node
-// has restarted. Such differences need no backup.
-func (g *stateGeneration) ignoreStartupChanges(current stateGeneration, lastBackupIndex uint64) {
-	if g.signingKeys == "" {
-		// These are the first keys that the node has seen since its start.
-		g.signingKeys = current.signingKeys
-	}
-	if current.rebuiltAtIndex <= lastBackupIndex {
-		// The node has replayed a part of its log that the last backup already includes.
-		g.rebuiltAtIndex = current.rebuiltAtIndex
-	}
-}
-
 func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDelay time.Duration) {
 	backedUp := stateGeneration{rebuiltAtIndex: node.View().CountedAt()}
 	started := time.Now()
-	for b.config.Backup.Every > 0 && awaitBackupPoll(ctx, initialDelay) {
-		if err := node.Ready(); err != nil {
+	for b.config.Backup.Every > 0 && pace.SleepUntilBeat(ctx, min(initialDelay, backupPollInterval)) {
+		if node.Ready() != nil {
 			continue
 		}
 		view := node.View()
@@ -133,9 +115,13 @@ func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDe
 		last := *b.last.Load()
 		keys := string(slices.Concat(view.SigningKeys()...))
 		current := stateGeneration{rebuiltAtIndex: view.CountedAt(), signingKeys: keys}
-		backedUp.ignoreStartupChanges(current, last.Index)
-		initialDelayOver := time.Since(started) >= initialDelay
-		needed := b.isBackupDue(last, now, initialDelayOver) || current != backedUp
+		// A restart needs no backup, although the node then sees its keys for the first time, and replays a part of its
+		// log that the last backup already includes.
+		backedUp.signingKeys = cmp.Or(backedUp.signingKeys, keys)
+		if current.rebuiltAtIndex <= last.Index {
+			backedUp.rebuiltAtIndex = current.rebuiltAtIndex
+		}
+		needed := b.isBackupDue(last, now, time.Since(started) >= initialDelay) || current != backedUp
 		if !needed || !canSign(node, view) {
 			continue
 		}
@@ -165,8 +151,7 @@ func (b *backupScheduler) isBackupDue(last lastBackup, now time.Time, initialDel
 // canSign reports whether the node has the current signing key. A node that has missed a rotation lacks the key for a
 // moment.
 func canSign(node *cluster.Node, v *fsm.View) bool {
-	signNothing := func(crypto.Signer) (string, error) { return "", nil }
-	_, err := node.Sign(v, signNothing)
+	_, err := node.Sign(v, func(crypto.Signer) (string, error) { return "", nil })
 	return err == nil
 }
 
@@ -207,8 +192,7 @@ func writeAndVerify(path string, node *cluster.Node, v *fsm.View) (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	const withoutPrivateKey = false
-	if err := errors.Join(node.Backup(file, v, withoutPrivateKey), file.Sync()); err != nil {
+	if err := errors.Join(node.Backup(file, v, false), file.Sync()); err != nil { // without the private key
 		return err
 	}
 	size, err := file.Seek(0, io.SeekCurrent)
@@ -229,7 +213,7 @@ func (b *backupScheduler) safeguards() cluster.Safeguards {
 	if last.failure != nil {
 		s.BackupFault = last.failure.Error()
 	}
-	if copied := b.copier.last.Load(); b.copier.isEnabled() {
+	if copied := b.copier.last.Load(); b.copier.settings.Load().IsCopied() {
 		s.CopiesEnabled = true
 		s.LastCopyAt = copied.CopiedAt
 		s.CopyFault = copied.failure
@@ -276,17 +260,12 @@ func newBackupCopier(c config.Config, log hclog.Logger) *backupCopier {
 	return copier
 }
 
-func (c *backupCopier) isEnabled() bool {
-	settings := c.settings.Load()
-	return settings.CopyDir != "" || settings.CopyCommand != ""
-}
-
 // copyIfDue copies a backup unless it is already at the current destinations. A failed copy is retried after
 // copyRetryDelay.
 func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now func() time.Time) {
 	settings := c.settings.Load()
 	last := *c.last.Load()
-	if stored.Path == "" || settings.CopyDir == "" && settings.CopyCommand == "" {
+	if stored.Path == "" || !settings.IsCopied() {
 		return
 	}
 	// A job is one backup with its destinations, so a new backup or a changed setting calls for a new copy.
@@ -297,9 +276,7 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 	if alreadyCopied || failedRecently {
 		return
 	}
-	dirErr := copyToDirectory(settings.CopyDir, stored)
-	commandErr := runCopyCommand(ctx, settings.CopyCommand, stored)
-	err := errors.Join(dirErr, commandErr)
+	err := errors.Join(copyToDirectory(settings.CopyDir, stored), runCopyCommand(ctx, settings.CopyCommand, stored))
 	switch {
 	case ctx.Err() != nil:
 	// An interrupted copy counts neither as a failure nor as a success.
@@ -312,7 +289,6 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 		last.failure = reason
 		last.failedJobHash = job
 		last.failedAt = now()
-		c.last.Store(&last)
 	default:
 		last = lastCopy{CopiedAt: now().UTC(), JobHash: job}
 		c.log.Info("backup copied", "file", stored.Path)
@@ -320,8 +296,8 @@ func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now 
 		if err := atomicfile.WriteDurably(c.stateFile, text); err != nil {
 			c.log.Warn("the time of the copy was not saved", "reason", err)
 		}
-		c.last.Store(&last)
 	}
+	c.last.Store(&last)
 }
 
 // copyToDirectory copies a backup into dir, unless dir is empty. It verifies the copy under a temporary name before

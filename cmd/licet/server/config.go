@@ -19,14 +19,13 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
 
 // Config is `licet cluster config`.
 func Config() *cli.Command {
-	return command.Group(
-		"config",
-		"check a node's configuration file, or print an example",
+	return command.Group("config", "check a node's configuration file, or print an example",
 		command.Verb{
 			Name: "check", Usage: "find every error in a configuration", Args: []string{"FILE"}, Run: runConfigCheck,
 			Flags: []cli.Flag{&cli.StringSliceFlag{Name: "set", Usage: "override a setting: `SECTION.KEY=VALUE`"}},
@@ -37,9 +36,7 @@ func Config() *cli.Command {
 		command.Verb{
 			Name:  "example",
 			Usage: "print a configuration file that explains every key",
-			Run: func(s *command.Session) error {
-				return s.Write([]byte(config.Example()))
-			},
+			Run:   func(s *command.Session) error { return s.Write([]byte(config.Example())) },
 		}.Command(),
 	)
 }
@@ -104,8 +101,7 @@ func checkFileContents(c config.Config) error {
 // asNotYetValid returns the certificate error in err if the certificate is not valid yet, and otherwise nil. The
 // usual cause is a clock that is behind and will soon be set, as after booting a machine without a battery.
 func asNotYetValid(err error) *transport.CertificateError {
-	var certErr *transport.CertificateError
-	if errors.Is(err, transport.ErrNotYetValid) && errors.As(err, &certErr) {
+	if certErr, ok := errors.AsType[*transport.CertificateError](err); ok && errors.Is(err, transport.ErrNotYetValid) {
 		return certErr
 	}
 	return nil
@@ -126,9 +122,7 @@ func awaitCertificates(ctx context.Context, c config.Config, now func() time.Tim
 			log.Warn("waiting: the node's certificate is not valid yet; check this machine's clock",
 				"valid_from", notYetValid.NotBefore.UTC(), "clock", time.Now().UTC())
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, time.Second) {
 			return
 		}
 	}
@@ -137,13 +131,12 @@ func awaitCertificates(ctx context.Context, c config.Config, now func() time.Tim
 // CertificateFiles returns the files of the node's certificate. A node that has the CA key issues its own.
 func CertificateFiles(c config.Config) transport.Files {
 	files := transport.Files{CA: c.TLS.CA, Certificate: c.TLS.Cert, Key: c.TLS.Key}
-	if c.TLS.CaKey == "" {
-		return files
-	}
-	files.Self = &transport.SelfIssue{
-		AuthorityKeyFile: c.TLS.CaKey,
-		Identity:         transport.Identity{Role: transport.RoleNode, Name: c.Node.ID},
-		Hosts:            CertificateHosts(c),
+	if c.TLS.CaKey != "" {
+		files.Self = &transport.SelfIssue{
+			AuthorityKeyFile: c.TLS.CaKey,
+			Identity:         transport.Identity{Role: transport.RoleNode, Name: c.Node.ID},
+			Hosts:            CertificateHosts(c),
+		}
 	}
 	return files
 }
@@ -169,47 +162,39 @@ func LoadCertificates(c config.Config, now func() time.Time) (*transport.Certifi
 	if err == nil {
 		err = certificates.Bind(c.Node.ID, c.Node.Site) // fails unless the certificate is for this node and site
 	}
-	if err != nil && c.TLS.CaKey != "" {
-		return nil, &command.Failure{
-			Exit: command.ExitUsage, Code: "usage", Detail: fmt.Sprintf("tls.ca, tls.ca_key: %v", err), Cause: err,
-			Next: "Check this machine's clock, and that both files are the same as on the other nodes.",
-		}
+	if err == nil {
+		return certificates, nil
 	}
-	if err != nil {
-		return nil, &command.Failure{
-			Exit:   command.ExitUsage,
-			Code:   "usage",
-			Detail: fmt.Sprintf("tls.ca, tls.cert, tls.key: %v", err),
-			Cause:  err,
-			Next: "`licet cluster tls check` explains a certificate. " +
-				"`licet cluster tls node` and `licet cluster tls request` create a new one.",
-		}
+	settings := "tls.ca, tls.cert, tls.key"
+	next := "`licet cluster tls check` explains a certificate. " +
+		"`licet cluster tls node` and `licet cluster tls request` create a new one."
+	if c.TLS.CaKey != "" {
+		settings = "tls.ca, tls.ca_key"
+		next = "Check this machine's clock, and that both files are the same as on the other nodes."
 	}
-	return certificates, nil
+	return nil, &command.Failure{
+		Exit: command.ExitUsage, Code: "usage", Detail: settings + ": " + err.Error(), Next: next, Cause: err,
+	}
 }
 
 // LoadConfig reads a configuration file, applies the environment and --set, and checks the files that it refers to.
 func LoadConfig(s *command.Session, file string) (config.Config, error) {
 	c, err := config.Load(file, s.Environ, s.StringSlice("set"))
-	var configErr *config.Error
-	if errors.As(err, &configErr) {
-		const advice = "Correct the configuration; `licet cluster config example` shows every key."
-		return c, command.Usagef(advice, "%v", err)
+	if _, ok := errors.AsType[*config.Error](err); ok {
+		return c, command.Usagef("Correct the configuration; `licet cluster config example` shows every key.",
+			"%v", err)
 	}
 	if err != nil {
-		const advice = "Specify a configuration file that licet can read. " +
-			"`licet cluster config example` prints an example."
-		return c, command.Usagef(advice, "configuration: %v", command.ShortenPathError(err))
+		return c, command.Usagef("Specify a configuration file that licet can read. "+
+			"`licet cluster config example` prints an example.", "configuration: %v", command.ShortenPathError(err))
 	}
 	if err := c.CheckFiles(); err != nil {
-		const advice = "Put the files where the configuration expects them, or correct the configuration. " +
-			"`licet cluster tls init` creates certificates."
-		return c, command.Usagef(advice, "%v", err)
+		return c, command.Usagef("Put the files where the configuration expects them, or correct the configuration. "+
+			"`licet cluster tls init` creates certificates.", "%v", err)
 	}
 	if _, err := issuerOptions(c.OIDC); err != nil {
-		const advice = "Correct the configuration; " +
-			"docs/sign-in.md has an example, and `licet cluster config example` shows every key."
-		return c, command.Usagef(advice, "%v", err)
+		return c, command.Usagef("Correct the configuration; "+
+			"docs/sign-in.md has an example, and `licet cluster config example` shows every key.", "%v", err)
 	}
 	return c, nil
 }
@@ -253,31 +238,21 @@ func nodeOptions(c config.Config, log hclog.Logger) (cluster.Options, error) {
 		}
 		options.VendorKeys = append(options.VendorKeys, key)
 	}
+	if file := c.Cluster.JoinTokenFile; file != "" {
+		saved, err := ReadSecret("cluster.join_token_file", file, 1)
+		if err != nil {
+			return options, err
+		}
+		// Extract the token from the text, in which it may be wrapped or quoted, as in an e-mail.
+		if options.JoinToken, err = signed.Received(saved, signed.JoinTokenKind); err != nil {
+			return options, fmt.Errorf("cluster.join_token_file: %w", err)
+		}
+	}
 	var err error
-	if c.Cluster.JoinTokenFile != "" {
-		if options.JoinToken, err = readJoinTokenFile(c.Cluster.JoinTokenFile); err != nil {
-			return options, err
-		}
-	}
 	if c.Gossip.KeyFile != "" {
-		if options.Gossip.Key, err = readGossipKeyFile(c.Gossip.KeyFile); err != nil {
-			return options, err
-		}
+		options.Gossip.Key, err = readGossipKeyFile(c.Gossip.KeyFile)
 	}
-	return options, nil
-}
-
-func readJoinTokenFile(file string) (string, error) {
-	saved, err := ReadSecret("cluster.join_token_file", file, 1)
-	if err != nil {
-		return "", err
-	}
-	// Extract the token from the text, in which it may be wrapped or quoted, as in an e-mail.
-	token, err := signed.Received(saved, signed.JoinTokenKind)
-	if err != nil {
-		return "", fmt.Errorf("cluster.join_token_file: %w", err)
-	}
-	return token, nil
+	return options, err
 }
 
 // readGossipKeyFile reads an AES key in base64.

@@ -93,13 +93,12 @@ func (s *apiTLS) Reload() error {
 }
 
 // NotAfter returns when the first of the API's certificates expires, or zero for plain HTTP.
-func (s *apiTLS) NotAfter() time.Time {
-	var notAfter time.Time
+func (s *apiTLS) NotAfter() (notAfter time.Time) {
 	if current := s.current.Load(); current != nil {
 		notAfter = current.notAfter
 	}
-	if s.nodeCerts != nil && (notAfter.IsZero() || s.nodeCerts.NotAfter().Before(notAfter)) {
-		return s.nodeCerts.NotAfter()
+	if s.nodeCerts != nil {
+		return earlierExpiry(notAfter, s.nodeCerts.NotAfter())
 	}
 	return notAfter
 }
@@ -120,13 +119,29 @@ func readKeyPair(files config.HTTP) (tls.Certificate, error) {
 // if any.
 func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 	c = &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}
-	if s.nodeCerts != nil {
-		notAfter, err = s.presentNodeCertificate(c)
+	if s.nodeCerts == nil {
+		pair, err := readKeyPair(s.settings)
+		if err != nil {
+			return nil, time.Time{}, fmt.Errorf("http.cert, http.key: %w", err)
+		}
+		c.Certificates = []tls.Certificate{pair}
+		notAfter = pair.Leaf.NotAfter
 	} else {
-		notAfter, err = s.presentConfiguredCertificate(c)
-	}
-	if err != nil {
-		return nil, time.Time{}, err
+		// Besides the node's own certificate, the company may provide one for browsers.
+		console, err := readConsoleCertificate(s.settings)
+		if err != nil {
+			return nil, time.Time{}, err
+		}
+		if console != nil {
+			notAfter = console.Leaf.NotAfter
+		}
+		c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+			own := s.nodeCerts.APICertificate()
+			if usesConsoleCertificate(hello.ServerName, console, own) {
+				return console, nil
+			}
+			return own, nil
+		}
 	}
 	if c.ClientCAs, err = readCertPool("http.client_ca", s.settings.ClientCA); err != nil {
 		return nil, time.Time{}, err
@@ -137,37 +152,6 @@ func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 		c.SessionTicketsDisabled = true
 	}
 	return c, notAfter, nil
-}
-
-// presentNodeCertificate makes c present the certificate that the node issues for itself. The company may also provide
-// a console certificate for browsers, which is then presented for its own host names. notAfter is the expiry of the
-// console certificate, or zero if there is none.
-func (s *apiTLS) presentNodeCertificate(c *tls.Config) (notAfter time.Time, err error) {
-	console, err := readConsoleCertificate(s.settings)
-	if err != nil {
-		return time.Time{}, err
-	}
-	if console != nil {
-		notAfter = console.Leaf.NotAfter
-	}
-	c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-		own := s.nodeCerts.APICertificate()
-		if usesConsoleCertificate(hello.ServerName, console, own) {
-			return console, nil
-		}
-		return own, nil
-	}
-	return notAfter, nil
-}
-
-// presentConfiguredCertificate makes c present the certificate in http.cert, and returns its expiry.
-func (s *apiTLS) presentConfiguredCertificate(c *tls.Config) (notAfter time.Time, err error) {
-	pair, err := readKeyPair(s.settings)
-	if err != nil {
-		return time.Time{}, fmt.Errorf("http.cert, http.key: %w", err)
-	}
-	c.Certificates = []tls.Certificate{pair}
-	return pair.Leaf.NotAfter, nil
 }
 
 // certificatePrincipal returns the name, role and scope that a client certificate grants.

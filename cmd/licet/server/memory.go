@@ -87,6 +87,5 @@ func gcPercentFor(live, allocated uint64) int {
 
 	percent := 100 * headroom / max(live, 1)
 	percent -= percent % gcPercentStep
-	percent = max(percent, minPercent)
-	return int(min(percent, maxGCPercent))
+	return int(min(max(percent, minPercent), maxGCPercent))
 }

@@ -34,6 +34,7 @@ import (
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/internal/notify"
 	"github.com/licet/licet/internal/oidc"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
 
@@ -110,9 +111,8 @@ func (n Node) SigningKeys(ctx context.Context) (apiv1.SigningKeyList, error) {
 	}
 	holders, err := n.SigningKeyHolders(ctx)
 	for _, h := range holders {
-		hasCurrentKey := len(list.Keys) > 0 && slices.Contains(h.Keys, list.Keys[0].ID)
-		holder := apiv1.SigningKeyHolder{ID: h.ID, Answers: h.Answered, Current: hasCurrentKey}
-		list.Members = append(list.Members, holder)
+		isCurrent := len(list.Keys) > 0 && slices.Contains(h.Keys, list.Keys[0].ID)
+		list.Members = append(list.Members, apiv1.SigningKeyHolder{ID: h.ID, Answers: h.Answered, Current: isCurrent})
 	}
 	return list, err
 }
@@ -125,7 +125,6 @@ func (n Node) RotateSigningKey(
 	return apiv1.SigningKeyRotation{Key: r.ID, Reached: r.Reached, Missed: missedMembers(r.Missed)}, err
 }
 
-// missedMembers lists members that did not answer, sorted by id.
 func missedMembers(missed map[string]string) (list []apiv1.MissedMember) {
 	for _, id := range slices.Sorted(maps.Keys(missed)) {
 		list = append(list, apiv1.MissedMember{ID: id, Reason: missed[id]})
@@ -137,6 +136,9 @@ func missedMembers(missed map[string]string) (list []apiv1.MissedMember) {
 func (n Node) SignJoinToken(_ context.Context, id string, ttl time.Duration) (string, time.Time, error) {
 	return n.Node.SignJoinToken(id, ttl)
 }
+
+// Resumptions implements api.Node.
+func (n Node) Resumptions() api.Resumptions { return n.Node.Resumptions() }
 
 // Leave implements api.Node.
 func (n Node) Leave(ctx context.Context, caller roles.Principal) error {
@@ -208,8 +210,6 @@ func (p Process) CreateCluster(
 // warnOfUnknownVendorKeys warns of each file in cluster.vendor_keys whose key the cluster doesn't know. It
 // waits until the node has caught up, because a vendor may have been added while it was down.
 func warnOfUnknownVendorKeys(ctx context.Context, node Node, files []string, log hclog.Logger) {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	for len(unknownKeyFiles(node.View(), files)) > 0 {
 		// The local view may be behind, so confirm with an up-to-date read.
 		v, _, err := node.Read(ctx, api.ReadConsistency{})
@@ -222,10 +222,8 @@ func warnOfUnknownVendorKeys(ctx context.Context, node Node, files []string, log
 			}
 			return
 		}
-		select {
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, time.Second) {
 			return
-		case <-tick.C:
 		}
 	}
 }
@@ -303,10 +301,8 @@ func newNotificationSender(c config.Config, version string) (*notify.Courier, er
 			return nil, err
 		}
 	}
-	if c.Mail.PasswordFile != "" {
-		if mail.Password, err = readPassword("mail.password_file", c.Mail.PasswordFile); err != nil {
-			return nil, err
-		}
+	if mail.Password, err = readMailPassword(c.Mail.PasswordFile); err != nil {
+		return nil, err
 	}
 	if err := mail.Check(); err != nil {
 		return nil, fmt.Errorf("mail: %w", err)
@@ -315,16 +311,18 @@ func newNotificationSender(c config.Config, version string) (*notify.Courier, er
 	return notify.New(options), nil
 }
 
-// readPassword reads a password file, and keeps trailing spaces, which may be part of the password. Errors name the
-// setting.
-func readPassword(setting, file string) (string, error) {
+// readMailPassword keeps trailing spaces, which may be part of the password. Without a file, there is no password.
+func readMailPassword(file string) (string, error) {
+	if file == "" {
+		return "", nil
+	}
 	saved, err := text.ReadFile(file)
 	if err != nil {
-		return "", fmt.Errorf("%s: %w", setting, err)
+		return "", fmt.Errorf("mail.password_file: %w", err)
 	}
 	password := text.Password(saved)
 	if password == "" {
-		return "", fmt.Errorf("%s: the file is empty", setting)
+		return "", errors.New("mail.password_file: the file is empty")
 	}
 	return password, nil
 }
@@ -374,14 +372,13 @@ func startAuditExports(
 	}
 	return copiers, func() {
 		cancel()
-		if !awaitCopies(&running) {
-			log.Warn("copying the audit trail did not finish before shutdown; it resumes at the next start")
-		}
+		awaitCopies(&running, log,
+			"copying the audit trail did not finish before shutdown; it resumes at the next start")
 	}, nil
 }
 
-// awaitCopies reports whether the copiers have finished within copyStopTimeout.
-func awaitCopies(running *sync.WaitGroup) bool {
+// awaitCopies logs the warning unless the copiers finish within copyStopTimeout.
+func awaitCopies(running *sync.WaitGroup, log hclog.Logger, warning string) {
 	done := make(chan struct{})
 	go func() {
 		running.Wait()
@@ -389,9 +386,8 @@ func awaitCopies(running *sync.WaitGroup) bool {
 	}()
 	select {
 	case <-done:
-		return true
 	case <-time.After(copyStopTimeout):
-		return false
+		log.Warn(warning)
 	}
 }
 
@@ -418,14 +414,11 @@ func newSyslog(c config.Config) (*export.Syslog, error) {
 		return nil, fmt.Errorf("audit.copy_syslog: %w", err)
 	}
 	s := &export.Syslog{URL: address, Node: c.Node.ID}
-	if file := c.Audit.CopySyslogCA; file != "" {
-		authorities, err := readCertPool("audit.copy_syslog_ca", file)
-		if err != nil {
-			return nil, err
-		}
+	authorities, err := readCertPool("audit.copy_syslog_ca", c.Audit.CopySyslogCA)
+	if authorities != nil {
 		s.TLS = &tls.Config{RootCAs: authorities, MinVersion: tls.VersionTLS12}
 	}
-	return s, nil
+	return s, err
 }
 
 // newIssuer creates the verifier for tokens from the configured OpenID Connect provider, without contacting the
@@ -441,15 +434,6 @@ func newIssuer(c config.OIDC, loginKey func() ([]byte, error), log hclog.Logger)
 	o.Log = log
 	o.LoginKey = loginKey
 	return oidc.New(o)
-}
-
-func withIssuer(o api.Options, i *oidc.Issuer) api.Options {
-	if i != nil {
-		o.VerifyOIDCToken = i.Principal
-		o.SignIns = i
-		o.LoginProvider.Relays = i.Relays()
-	}
-	return o
 }
 
 // issuerOptions converts the oidc settings. It reads the files that they refer to, and parses the role mappings.
@@ -501,8 +485,7 @@ func parseRoleMapping(text string) (oidc.Role, error) {
 	if err != nil {
 		return oidc.Role{}, err
 	}
-	hasOneClaim := len(claims) == 1 && userClaim != ""
-	claimIsValid := hasOneClaim && parsedRole == roles.Client && scope.User == ""
+	claimIsValid := len(claims) == 1 && userClaim != "" && parsedRole == roles.Client && scope.User == ""
 	if len(claims) > 0 && !claimIsValid {
 		return oidc.Role{}, errors.New("user_claim= takes exactly one claim, is only for the role client, and can't " +
 			"be combined with user=")
@@ -510,6 +493,3 @@ func parseRoleMapping(text string) (oidc.Role, error) {
 	slices.Sort(scope.Pools)
 	return oidc.Role{Group: group, Role: parsedRole, Scope: scope, UserClaim: userClaim}, nil
 }
-
-// Resumptions implements api.Node.
-func (n Node) Resumptions() api.Resumptions { return n.Node.Resumptions() }

@@ -35,12 +35,14 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 			LeaseClockMs: clock.LeaseMs(),
 			Requests:     uint64(s.View.RequestCount()), //nolint:gosec // G115: a count or a length is not negative
 		},
+		Clock:        clockStatus(s.Clock),
+		TimeAheadMs:  s.TimeAhead.Milliseconds(), // of the cluster's time, compared with this node's clock
+		LostData:     s.DataLost,
+		QuorumLost:   s.QuorumLost,
+		Erased:       n.Erased(), // the index of the last erasure of personal data that is complete on this disk
+		AloneSeconds: uint64(s.IsolatedFor.Seconds()),
+		Riding:       n.gracePeriodSites(),
 	}
-	status.Clock = clockStatus(s.Clock)
-	status.TimeAheadMs = s.TimeAhead.Milliseconds() // of the cluster's time, compared with this node's clock
-	status.LostData = s.DataLost
-	status.QuorumLost = s.QuorumLost
-	status.Erased = n.Erased() // the index of the last erasure of personal data that is complete on this disk
 	if setback := s.View.DataRollback(); setback != nil {
 		// The cluster has gone back to an older copy of its data.
 		status.SetBack = new(time.UnixMilli(setback.WallMs).UTC())
@@ -49,15 +51,12 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 		status.NotReady = s.Fault.Error()
 	}
 	n.addVitals(&status)
-	status.AloneSeconds = uint64(s.IsolatedFor.Seconds())
-	status.Riding = n.gracePeriodSites()
 	if s.Role != cluster.Leader {
 		status.Consensus.LastContactMs = new(s.SinceLeaderContact.Milliseconds())
 	}
 	return status
 }
 
-// gracePeriodSites lists the sites that are in their partition grace period, or returns nil.
 func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
 	sites, thisNodeIsIsolated := n.SitesInGracePeriod()
 	if len(sites) == 0 {
@@ -79,7 +78,6 @@ func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
 	return &list
 }
 
-// addVitals adds the disk space, the retention of the audit trail and the certificates' expiry.
 func (n Node) addVitals(status *apiv1.NodeStatus) {
 	vitals := n.Node.Vitals()
 	if vitals.Disk.Size > 0 {
@@ -88,18 +86,21 @@ func (n Node) addVitals(status *apiv1.NodeStatus) {
 	// ReachDays is how much history the node expects to have room for, and WantedDays how much it should keep.
 	if retention := vitals.TrailRetention; retention != nil {
 		status.History = &apiv1.HistoryReach{
-			ReachDays:  uint64(retention.ExpectedSpan.Hours() / 24),
-			WantedDays: uint64(retention.Wanted.Hours() / 24),
-		}
-		status.History.KeepsRenewals = !retention.DropsHeartbeats // renewals are heartbeats
-		if !retention.OldestEntryTime.IsZero() {
-			status.History.Since = &retention.OldestEntryTime
+			ReachDays:     uint64(retention.ExpectedSpan.Hours() / 24),
+			WantedDays:    uint64(retention.Wanted.Hours() / 24),
+			KeepsRenewals: !retention.DropsHeartbeats, // renewals are heartbeats
+			Since:         timeOrNil(retention.OldestEntryTime),
 		}
 	}
 	status.CertificateEnds = new(vitals.CertificateEnds.UTC())
-	if expiry := n.apiCertificateExpiry().UTC(); !expiry.IsZero() {
-		status.HTTPCertificateEnds = &expiry
+	status.HTTPCertificateEnds = timeOrNil(n.apiCertificateExpiry().UTC())
+}
+
+func timeOrNil(t time.Time) *time.Time {
+	if t.IsZero() {
+		return nil
 	}
+	return &t
 }
 
 // clockStatus converts the result of comparing the nodes' clocks. It returns nil before the first comparison.
@@ -145,7 +146,7 @@ func (n Node) Sample() metrics.Sample {
 		sample.LastBackupAt = b.last.Load().Created
 		sample.BackupInterval = b.config.Backup.Every
 		sample.LastBackupCopyAt = b.copier.last.Load().CopiedAt
-		sample.CopiesBackups = b.copier.isEnabled()
+		sample.CopiesBackups = b.copier.settings.Load().IsCopied()
 	}
 	for target, auditExporter := range n.AuditCopiers {
 		if sample.AuditCopies == nil {
@@ -206,8 +207,6 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	return list, nil
 }
 
-// isHealthyMember reports whether a member responds, has the same state as the others, and is in contact with the
-// leader.
 func isHealthyMember(m cluster.Member) bool {
 	if m.HealthyElsewhere {
 		return true // only this node's link to the member is broken, and other nodes report it as healthy
@@ -216,7 +215,6 @@ func isHealthyMember(m cluster.Member) bool {
 	return m.Reachable && !m.HasDiverged && (m.Leader || recentContact)
 }
 
-// addLinks fills in a member's links, its backlog, and the settings by which they are judged.
 func addLinks(member *apiv1.Member, m cluster.Member) {
 	member.HeartbeatTimeoutMs = m.HeartbeatTimeout.Milliseconds()
 	if len(m.PreferredSites) > 0 {
@@ -240,24 +238,17 @@ func addLinks(member *apiv1.Member, m cluster.Member) {
 	}
 }
 
-// addMaintenanceStatus fills in what a member says about its certificates, backups, gossip and last upgrade.
 func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
-	optional := func(t time.Time) *time.Time {
-		if t.IsZero() {
-			return nil
-		}
-		return &t
-	}
-	member.CertificateEnds = optional(m.CertificateEnds)
+	member.CertificateEnds = timeOrNil(m.CertificateEnds)
 	if s := m.Safeguards; s != nil {
 		member.Safeguards = &apiv1.Safeguards{
-			Backup:               optional(s.LastBackupAt),
+			Backup:               timeOrNil(s.LastBackupAt),
 			BackupEverySeconds:   uint64(s.BackupEvery.Seconds()),
 			BackupFault:          s.BackupFault,
 			Copies:               s.CopiesEnabled,
-			Copy:                 optional(s.LastCopyAt),
+			Copy:                 timeOrNil(s.LastCopyAt),
 			CopyFault:            s.CopyFault,
-			RecoveryFile:         optional(s.RecoveryFileWrittenAt),
+			RecoveryFile:         timeOrNil(s.RecoveryFileWrittenAt),
 			RecoveryFileOutdated: s.RecoveryFileOutdated,
 			HasAuthority:         s.HasCAKey,
 		}
@@ -266,6 +257,6 @@ func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 		member.Gossip = &apiv1.MemberGossip{Address: g.Address, NoTCP: g.NoTcp, NoUDP: g.NoUdp}
 	}
 	if r := m.Rollback; r != nil {
-		member.Rollback = &apiv1.Rollback{Version: r.Version, ClosedBy: r.Blocker, Closed: optional(r.BlockedAt)}
+		member.Rollback = &apiv1.Rollback{Version: r.Version, ClosedBy: r.Blocker, Closed: timeOrNil(r.BlockedAt)}
 	}
 }

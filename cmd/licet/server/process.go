@@ -38,6 +38,7 @@ import (
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/metrics"
+	"github.com/licet/licet/internal/oidc"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
 )
@@ -68,9 +69,11 @@ func (p Process) wallClock() func() time.Time {
 
 // Run runs a node until ctx ends, the node leaves its cluster, or it fails.
 func (p Process) Run(ctx context.Context, c config.Config) error {
-	recordExit(c, nil) // clear the failure of an earlier run
+	_ = os.Remove(lastFailureFile(c)) // usually there is no failure of an earlier run
 	err := p.run(ctx, c)
-	recordExit(c, err)
+	if err != nil {
+		recordFailure(c, err)
+	}
 	return err
 }
 
@@ -96,12 +99,12 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	if err := meter.InstallGlobalSink(); err != nil {
 		return err
 	}
-	traces, err := startTracing(ctx, c, p.Version, log.Named("tracing"))
+	tracer, stopTracing, err := startTracing(ctx, c, p.Version, log.Named("tracing"))
 	if err != nil {
 		return err
 	}
 	// Tracing stops last, so that it covers the shutdown.
-	defer traces.stop()
+	defer stopTracing()
 	awaitCertificates(ctx, c, p.wallClock(), log)
 	if ctx.Err() != nil {
 		return nil // the node was stopped while it waited
@@ -117,7 +120,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	secrets := &secretFiles{config: c, certificates: certificates, log: log}
 	node, err = p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
 		o.Metrics = meter
-		o.Tracer = traces.tracer()
+		o.Tracer = tracer
 		o.Safeguards = backups.safeguards
 		o.SecretFiles = secrets
 		o.CertificateEnds = func() time.Time { return earliestExpiry(allCertificates) }
@@ -138,8 +141,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 		AuditCopiers: auditExports, backups: backups,
 	}
 	meter.RegisterNode(apiNode.Sample)
-	options := apiOptions(c, apiNode, tokens, meter, traces.tracer(), log)
-	handler, err := api.New(withIssuer(options, issuer))
+	handler, err := api.New(apiOptions(c, apiNode, tokens, issuer, meter, tracer, log))
 	if err != nil {
 		return errors.Join(err, listener.Close(), node.Stop(ctx))
 	}
@@ -235,7 +237,15 @@ func (p Process) startNode(
 	if err != nil {
 		return nil, fmt.Errorf("node.listen: open node port: %w", err)
 	}
-	if link := watchSimulatedLink(ctx, c.Node.DataDir, log); link != nil {
+	// `licet dev` passes the traffic between nodes through a link, so that it can simulate a network partition.
+	link := line.Watch(ctx, c.Node.DataDir, func(state string) {
+		event := "simulated network partition ended"
+		if state == line.Cut {
+			event = "simulated network partition started; this node is isolated"
+		}
+		log.Warn(event, "file", line.File(c.Node.DataDir))
+	})
+	if link != nil {
 		listener = link.Listener(listener)
 		options.Dial = link.Dial
 	}
@@ -257,19 +267,6 @@ func (p Process) startNode(
 	return node, err
 }
 
-// watchSimulatedLink returns the link through which `licet dev` passes the traffic between nodes, so that it can
-// simulate a network partition. It returns nil for an ordinary node.
-func watchSimulatedLink(ctx context.Context, dataDir string, log hclog.Logger) *line.Line {
-	return line.Watch(ctx, dataDir, func(state string) {
-		event := "simulated network partition ended"
-		if state == line.Cut {
-			event = "simulated network partition started; this node is isolated"
-		}
-		log.Warn(event, "file", line.File(dataDir))
-	})
-}
-
-// openAPI loads the node's certificates and opens the API's port.
 func (p Process) openAPI(
 	ctx context.Context, c config.Config, meter *metrics.Metrics, log hclog.Logger,
 ) (net.Listener, *apiTLS, *transport.Certificates, error) {
@@ -277,7 +274,6 @@ func (p Process) openAPI(
 	if err != nil {
 		return nil, nil, nil, err
 	}
-	// The API presents either the node's certificate or, if nodeCerts stays nil, what its own settings say.
 	var nodeCerts *transport.Certificates
 	if c.APIUsesOwnCertificate() {
 		nodeCerts = certificates
@@ -294,10 +290,7 @@ func (p Process) openAPI(
 
 func earliestExpiry(certificates []reloadable) (first time.Time) {
 	for _, r := range certificates {
-		expiry := r.source.NotAfter()
-		if !expiry.IsZero() && (first.IsZero() || expiry.Before(first)) {
-			first = expiry
-		}
+		first = earlierExpiry(first, r.source.NotAfter())
 	}
 	return first
 }
@@ -315,10 +308,10 @@ func (p Process) newLog(c config.Config) (hclog.Logger, *loggerSet) {
 }
 
 func apiOptions(
-	c config.Config, node Node, tokens []api.Token,
+	c config.Config, node Node, tokens []api.Token, issuer *oidc.Issuer,
 	meter *metrics.Metrics, tracer trace.Tracer, log hclog.Logger,
 ) api.Options {
-	return api.Options{
+	o := api.Options{
 		Node:              node,
 		Tokens:            tokens,
 		VerifyCertificate: certificatePrincipal,
@@ -339,6 +332,12 @@ func apiOptions(
 		Profiling:         c.HTTP.Profiling,
 		TrustedProxies:    c.HTTP.TrustedProxies,
 	}
+	if issuer != nil {
+		o.VerifyOIDCToken = issuer.Principal
+		o.SignIns = issuer
+		o.LoginProvider.Relays = issuer.Relays()
+	}
+	return o
 }
 
 // LastFailure says why a node last stopped. It stays in the data directory until the node runs again, so that
@@ -362,13 +361,8 @@ func ReadLastFailure(c config.Config) *LastFailure {
 	return &last
 }
 
-// recordExit records the error with which a node has stopped, or removes the record if the error is nil. It leaves
-// alone a directory that doesn't have this node's data.
-func recordExit(c config.Config, reason error) {
-	if reason == nil {
-		_ = os.Remove(lastFailureFile(c)) // usually there is none
-		return
-	}
+// recordFailure leaves alone a directory that doesn't have this node's data.
+func recordFailure(c config.Config, reason error) {
 	identity, err := cluster.DirectoryOf(c.Node.DataDir)
 	if err != nil || identity.Node != c.Node.ID || identity.Cluster == "" {
 		return
@@ -521,8 +515,15 @@ func loadConfigAndRun(s *command.Session) error {
 		return err
 	}
 	process := Process{ReadConfig: readConfig, Logs: s.Err, Version: s.Program.Version}
-	err = process.Run(s.Ctx(), c)
-	return explainNotMember(ExplainPortInUse(err))
+	err = ExplainPortInUse(process.Run(s.Ctx(), c))
+	if !errors.Is(err, cluster.ErrNotMember) {
+		return err
+	}
+	return &command.Failure{
+		Exit: command.ExitNotMember, Code: "not_member", Detail: err.Error(), Cause: err,
+		Next: "Don't restart the node with this data. To bring the machine back, empty the data directory, " +
+			"start the node and run `licet cluster replace` with its id.",
+	}
 }
 
 // stayDown says why the node has stopped. Unless a restart may fix the failure, the process waits to be stopped.
@@ -536,19 +537,6 @@ func stayDown(s *command.Session, err error) error {
 		<-s.Ctx().Done()
 	}
 	return command.ProgramExit{Code: code}
-}
-
-// explainNotMember adds an exit code and a next step to the error of a node that was removed or has left.
-func explainNotMember(err error) error {
-	if !errors.Is(err, cluster.ErrNotMember) {
-		return err
-	}
-	return &command.Failure{
-		Exit: command.ExitNotMember, Code: "not_member", Detail: err.Error(), Cause: err,
-		Next: "Don't restart the node with this data. " +
-			"To bring the machine back, empty the data directory, start the node and " +
-			"run `licet cluster replace` with its id.",
-	}
 }
 
 // ExplainPortInUse adds a next step to an "address already in use" error, and returns other errors unchanged.

@@ -66,12 +66,12 @@ func TestTakenOver(t *testing.T) {
 		if reloaded, _ := config.ChangedKeys(load(), next); len(reloaded) != 1 {
 			t.Errorf("%s=%s changes %v", key, value, reloaded)
 		}
-		if reloaded, fixed := config.ChangedKeys(mergeReloadable(load(), next), next); len(reloaded)+len(fixed) > 0 {
+		if reloaded, fixed := config.ChangedKeys(load().WithReloadable(next), next); len(reloaded)+len(fixed) > 0 {
 			t.Errorf("%s: after a reload, %v and %v are still to be taken over", key, reloaded, fixed)
 		}
 	}
 	next := load("raft.trailing_logs=99", "log.level=warn")
-	_, needRestart := config.ChangedKeys(mergeReloadable(load(), next), next)
+	_, needRestart := config.ChangedKeys(load().WithReloadable(next), next)
 	if !slices.Equal(needRestart, []string{"raft.trailing_logs"}) {
 		t.Errorf("what needs a restart was taken over: %v", needRestart)
 	}

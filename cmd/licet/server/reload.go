@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // reloadable is something that a running node can read again: a certificate, the tokens or the configuration. If a
@@ -34,17 +35,9 @@ const filePollInterval = 3 * time.Second
 // watchedFiles returns the files that a running node reloads when they change.
 func watchedFiles(c config.Config) []string {
 	return []string{
-		c.TLS.CA,
-		c.TLS.CaKey,
-		c.TLS.Cert,
-		c.TLS.Key,
-		c.HTTP.Cert,
-		c.HTTP.Key,
-		c.HTTP.ConsoleCert,
-		c.HTTP.ConsoleKey,
-		c.HTTP.ClientCA,
-		c.Auth.OperatorTokenFile,
-		c.Auth.MetricsTokenFile,
+		c.TLS.CA, c.TLS.CaKey, c.TLS.Cert, c.TLS.Key,
+		c.HTTP.Cert, c.HTTP.Key, c.HTTP.ConsoleCert, c.HTTP.ConsoleKey, c.HTTP.ClientCA,
+		c.Auth.OperatorTokenFile, c.Auth.MetricsTokenFile,
 	}
 }
 
@@ -112,15 +105,11 @@ const (
 
 // watchExpiry warns of certificates that are about to expire, at once and each day, until ctx ends.
 func watchExpiry(ctx context.Context, log hclog.Logger, certificates ...reloadable) {
-	tick := time.NewTicker(expiryCheckInterval)
-	defer tick.Stop()
 	for {
 		for _, r := range certificates {
 			r.warnIfExpiring(log, time.Now())
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, expiryCheckInterval) {
 			return
 		}
 	}
@@ -171,33 +160,13 @@ func (r *configReloader) Reload() error {
 	r.handler.SetMaxBody(int64(next.Limits.BodyBytes))
 	r.handler.SetRates(ratesOf(next.Limits))
 	r.copier.settings.Store(&next.Backup)
-	r.current = mergeReloadable(r.current, next)
+	r.current = r.current.WithReloadable(next)
 	r.log.Info("configuration changed", "keys", strings.Join(reloaded, ", "))
 	return nil
 }
 
 // NotAfter returns zero, because a configuration doesn't expire.
 func (r *configReloader) NotAfter() time.Time { return time.Time{} }
-
-// mergeReloadable returns current with the reloadable settings of next.
-func mergeReloadable(current, next config.Config) config.Config {
-	current.Log.Level = next.Log.Level
-	current.Autopilot = next.Autopilot
-	current.Backup.CopyDir = next.Backup.CopyDir
-	current.Backup.CopyCommand = next.Backup.CopyCommand
-	current.Limits.MaxClockSkew = next.Limits.MaxClockSkew
-	current.Limits.BodyBytes = next.Limits.BodyBytes
-	current.Limits.RatePrincipal = next.Limits.RatePrincipal
-	current.Limits.RatePrincipalBurst = next.Limits.RatePrincipalBurst
-	current.Limits.RateAddress = next.Limits.RateAddress
-	current.Limits.RateAddressBurst = next.Limits.RateAddressBurst
-	current.Limits.RateUnknown = next.Limits.RateUnknown
-	current.Limits.RateUnknownBurst = next.Limits.RateUnknownBurst
-	current.Limits.WritesPerSeat = next.Limits.WritesPerSeat
-	current.Cluster.RequireJoinToken = next.Cluster.RequireJoinToken
-	current.Cluster.PreferredSites = next.Cluster.PreferredSites
-	return current
-}
 
 func ratesOf(l config.Limits) api.Rates {
 	return api.Rates{

@@ -59,7 +59,7 @@ func readNode(t *testing.T, c config.Config) string {
 	add(nil, err)
 	_, err = newNotificationSender(c, "")
 	add(nil, err)
-	add(readPassword("mail.password_file", c.Mail.PasswordFile))
+	add(readMailPassword(c.Mail.PasswordFile))
 	add(ReadSecret("mail.oauth_secret_file", c.Mail.OAuthSecretFile, 1))
 	signsIn, err := issuerOptions(c.OIDC)
 	all = append(all, signsIn.ClientSecret)

@@ -77,28 +77,19 @@ func (s *secretFiles) Replace(files map[string][]byte) error {
 		if files[setting] == nil {
 			continue
 		}
-		if err := s.replaceFile(setting, path, files[setting]); err != nil {
-			return err
+		oldContent, err := os.ReadFile(path)
+		if err == nil {
+			err = atomicfile.WriteDurably(path, files[setting])
 		}
-	}
-	return nil
-}
-
-// replaceFile is Replace for one file. The caller holds s.mu.
-func (s *secretFiles) replaceFile(setting, path string, content []byte) error {
-	oldContent, err := os.ReadFile(path)
-	if err != nil {
-		return fmt.Errorf("%s: %w", setting, err)
-	}
-	if err := atomicfile.WriteDurably(path, content); err != nil {
-		return fmt.Errorf("%s: %w", setting, err)
-	}
-	loadErr := s.certificates.Reload()
-	if loadErr == nil {
-		loadErr = s.reloadTokens()
-	}
-	if loadErr != nil {
-		return errors.Join(loadErr, atomicfile.WriteDurably(path, oldContent))
+		if err != nil {
+			return fmt.Errorf("%s: %w", setting, err)
+		}
+		if err = s.certificates.Reload(); err == nil {
+			err = s.reloadTokens()
+		}
+		if err != nil {
+			return errors.Join(err, atomicfile.WriteDurably(path, oldContent))
+		}
 	}
 	return nil
 }
@@ -112,9 +103,14 @@ func (s *secretFiles) Describe() (authorities []byte, obstacle error) {
 			return nil, fmt.Errorf("it can't write the file for %s in %s: %w", setting, dir, errors.Unwrap(err))
 		}
 	}
-	if s.wouldReplaceClientCA() {
-		return nil, errors.New("its http.client_ca contains the cluster's CA, so each client first needs a " +
-			"certificate from a different CA")
+	clientCAs, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA)
+	if clientCAs != nil && s.config.TLS.CaKey != "" {
+		// The cluster's CA issued the node's own certificate. So if clientCAs accept it, they include the CA that
+		// Replace would change.
+		if _, err := s.certificates.APICertificate().Leaf.Verify(x509.VerifyOptions{Roots: clientCAs}); err == nil {
+			return nil, errors.New("its http.client_ca contains the cluster's CA, so each client first needs a " +
+				"certificate from a different CA")
+		}
 	}
 	return text.ReadPEM(s.config.TLS.CA)
 }
@@ -125,17 +121,6 @@ func tryCreatingFileIn(dir string) error {
 		return err
 	}
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
-}
-
-// wouldReplaceClientCA reports whether Replace would change a CA that also vouches for client certificates.
-func (s *secretFiles) wouldReplaceClientCA() bool {
-	clientCAs, _ := readCertPool("http.client_ca", s.config.HTTP.ClientCA)
-	if clientCAs == nil || s.config.TLS.CaKey == "" {
-		return false
-	}
-	// The cluster's CA issued the node's own certificate. So if clientCAs accept it, they include that CA.
-	_, err := s.certificates.APICertificate().Leaf.Verify(x509.VerifyOptions{Roots: clientCAs})
-	return err == nil
 }
 
 // Reload reads the token files again.
@@ -178,8 +163,7 @@ func updateConnectionFile(c config.Config) error {
 	_, _, isAPIToken := connection.ParseToken(existing.Token)
 	hasOperatorToken := existing.Token != "" && !isAPIToken
 	isPrivate := info.Mode().Perm() == command.SecretMode
-	sameEndpoints := slices.Equal(existing.Endpoints, updated.Endpoints)
-	if !isPrivate || !hasOperatorToken || !sameEndpoints {
+	if !isPrivate || !hasOperatorToken || !slices.Equal(existing.Endpoints, updated.Endpoints) {
 		return nil
 	}
 	updated.CA = cmp.Or(updated.CA, existing.CA)
@@ -259,11 +243,8 @@ func (dir InvitationDir) redeem(id, name string, welcome func() error) error {
 		return fmt.Errorf("the token was already used by the maximum number of machines: %s",
 			strings.Join(machines, ", "))
 	}
-	if err := welcome(); err != nil {
+	if err := welcome(); err != nil || isRetry {
 		return err
-	}
-	if isRetry {
-		return nil
 	}
 	// Without O_CREATE, an invitation that was withdrawn meanwhile stays withdrawn.
 	file, err := os.OpenFile(path, os.O_WRONLY|os.O_APPEND, 0)

@@ -27,16 +27,13 @@ const (
 	traceFlushTimeout = 3 * time.Second
 )
 
-// tracing sends spans to an OpenTelemetry collector. A nil pointer is valid, and means that tracing is off.
-type tracing struct {
-	provider *sdk.TracerProvider
-	log      hclog.Logger
-}
-
-// startTracing returns nil if the configuration names no collector. It does not wait for one.
-func startTracing(ctx context.Context, c config.Config, version string, log hclog.Logger) (*tracing, error) {
+// startTracing sends spans to an OpenTelemetry collector, without waiting for it. The tracer is nil if the
+// configuration names none. stop sends the queued spans, for up to traceFlushTimeout.
+func startTracing(
+	ctx context.Context, c config.Config, version string, log hclog.Logger,
+) (_ trace.Tracer, stop func(), _ error) {
 	if c.Tracing.Endpoint == "" {
-		return nil, nil
+		return nil, func() {}, nil
 	}
 	// Without a handler, the library prints its errors to standard error.
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { log.Warn("tracing", "reason", err) }))
@@ -48,9 +45,9 @@ func startTracing(ctx context.Context, c config.Config, version string, log hclo
 		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{Enabled: false}),
 	)
 	if err != nil {
-		return nil, fmt.Errorf("tracing.endpoint: %w", err)
+		return nil, nil, fmt.Errorf("tracing.endpoint: %w", err)
 	}
-	return &tracing{log: log, provider: sdk.NewTracerProvider(
+	provider := sdk.NewTracerProvider(
 		sdk.WithSampler(sdk.ParentBased(sdk.TraceIDRatioBased(c.Tracing.Ratio))),
 		sdk.WithResource(resource.NewSchemaless(
 			attribute.String("service.name", "licet"), attribute.String("service.version", version),
@@ -63,27 +60,14 @@ func startTracing(ctx context.Context, c config.Config, version string, log hclo
 			sdk.WithBatchTimeout(traceInterval),
 			sdk.WithExportTimeout(traceTimeout),
 		),
-	)}, nil
-}
-
-// tracer is nil if there is no tracing.
-func (t *tracing) tracer() trace.Tracer {
-	if t == nil {
-		return nil
-	}
-	return t.provider.Tracer("licet")
-}
-
-// stop sends the queued spans, for up to traceFlushTimeout.
-func (t *tracing) stop() {
-	if t == nil {
-		return
-	}
-	ctx, cancel := context.WithTimeout(context.Background(), traceFlushTimeout)
-	defer cancel()
-	if err := t.provider.Shutdown(ctx); err != nil {
-		t.log.Warn("the last spans were not sent", "reason", err)
-	}
+	)
+	return provider.Tracer("licet"), func() {
+		ctx, cancel := context.WithTimeout(context.Background(), traceFlushTimeout)
+		defer cancel()
+		if err := provider.Shutdown(ctx); err != nil {
+			log.Warn("the last spans were not sent", "reason", err)
+		}
+	}, nil
 }
 
 // loggingExporter wraps an exporter. It logs once when exports begin to fail, and once when they work again.
