@@ -30,11 +30,7 @@ func Convert() *cli.Command {
 				Name:  "dir",
 				Usage: "`DIRECTORY` with the node's " + configFile + " (default: " + systemConfigDir + ")",
 			},
-			&cli.StringSliceFlag{
-				Name: "set",
-				Usage: "a setting for the configuration: `KEY=VALUE`, such as backup.copy_dir=/mnt/share/licet; " +
-					"you can repeat the flag",
-			},
+			setFlag("backup.copy_dir=/mnt/share/licet"),
 		},
 		About: "Run it as root on each node, one at a time. CA-KEY is the ca-key.pem that make-secrets or\n" +
 			"`licet cluster tls init` created; - reads it from standard input.\n" +
@@ -71,8 +67,16 @@ func runConvert(s *command.Session) error {
 	inst.keepNetworkSettings(oldConfig, contents.Shared)
 	// The recovery file is written before any change, so that a wrong name or password leaves nothing half done.
 	recoveryFile := s.String("recovery-file")
-	saveRecoveryFile := func(staged config.Config) error { return inst.saveRecoveryFile(staged, recoveryFile) }
-	newConfig, err := inst.install(contents.Shared, saveRecoveryFile)
+	newConfig, err := inst.install(contents.Shared, func(staged config.Config) error {
+		if recoveryFile == "" {
+			return nil
+		}
+		contents, err := recovery.Collect(staged)
+		if err != nil {
+			return err
+		}
+		return writeRecoveryFile(s, staged, contents, recoveryFile, s.AskNewPassword)
+	})
 	if err != nil {
 		return err
 	}
@@ -80,14 +84,8 @@ func runConvert(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	started := members != nil
-	return s.PrintValue(map[string]any{
-		"cluster": contents.Cluster,
-		"node":    newConfig.Node.ID,
-		"config":  inst.configPath(),
-		"started": started,
-	}, func(p *command.Page) {
-		if !started {
+	return s.PrintValue(inst.result(newConfig, contents.Cluster, members), func(p *command.Page) {
+		if members == nil {
 			p.Line(
 				"Node %s is converted. Restart it, and wait for `licet cluster ready` before you convert the next node.",
 				newConfig.Node.ID)
@@ -140,22 +138,6 @@ func (inst *installer) keepNetworkSettings(oldConfig config.Config, shared confi
 	}
 }
 
-// saveRecoveryFile does nothing if name is empty.
-func (inst *installer) saveRecoveryFile(c config.Config, name string) error {
-	if name == "" {
-		return nil
-	}
-	contents, err := recovery.Collect(c)
-	if err != nil {
-		return err
-	}
-	password, err := inst.AskNewPassword()
-	if err != nil {
-		return err
-	}
-	return writeRecoveryFile(inst.Session, c, contents, name, password)
-}
-
 const gossipPort = "7201"
 
 // chooseGossipAddresses makes gossip listen on the same interfaces as the node port, if it is encrypted. Otherwise it
@@ -180,8 +162,7 @@ func (inst *installer) chooseGossipAddresses(shared config.Shared) {
 	// Keep the advertised address of an existing configuration, unless it is the loopback default or --host overrides
 	// it.
 	advertise := config.HostPort(inst.settings.Get("gossip.advertise"))
-	hostOverridden := inst.hasConfig && inst.IsSet("host")
-	if advertise == "" || isLoopback(advertise.Host()) || hostOverridden {
+	if advertise == "" || isLoopback(advertise.Host()) || inst.overridesHost() {
 		ip := inst.advertisedIP()
 		if ip == "" {
 			return

@@ -4,11 +4,15 @@ import (
 	"crypto/rand"
 	"encoding/base64"
 	"errors"
+	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/recovery"
@@ -67,11 +71,9 @@ func runInit(s *command.Session) error {
 		return err
 	}
 	var clusterID string
-	c, err := inst.install(shared, func(c config.Config) error {
-		return inst.withDataDirRollback(func() (err error) {
-			clusterID, err = createCluster(s, c, recovered)
-			return err
-		})
+	c, err := inst.install(shared, func(c config.Config) (err error) {
+		clusterID, err = inst.createCluster(c, recovered)
+		return err
 	})
 	if err != nil {
 		return err
@@ -84,21 +86,17 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return inst.printCreated(c, clusterID, join, members != nil)
+	return inst.printCreated(c, clusterID, join, members)
 }
 
-func (inst *installer) printCreated(c config.Config, id string, join joinCommand, started bool) error {
+func (inst *installer) printCreated(c config.Config, id string, join joinCommand, members []apiv1.Member) error {
 	console, _ := server.ConsoleURL(c) // install has checked it
-	return inst.PrintValue(map[string]any{
-		"cluster":    id,
-		"node":       c.Node.ID,
-		"config":     inst.configPath(),
-		"console":    console,
-		"invitation": join,
-		"started":    started,
-	}, func(p *command.Page) {
+	result := inst.result(c, id, members)
+	result["console"] = console
+	result["invitation"] = join
+	return inst.PrintValue(result, func(p *command.Page) {
 		p.Line("Node %s created cluster %s.", c.Node.ID, id)
-		if !started {
+		if members == nil {
 			inst.printStartHint(p)
 		}
 		p.Line("")
@@ -122,7 +120,7 @@ func (inst *installer) printCreated(c config.Config, id string, join joinCommand
 }
 
 func printBackupHint(p *command.Page, c config.Config) {
-	if c.Backup.CopyDir == "" && c.Backup.CopyCommand == "" {
+	if !c.Backup.IsCopied() {
 		p.Line("Backups are written to %s. To copy them off the machine, set "+
 			"backup.copy_dir or backup.copy_command on a node.", c.BackupDir())
 	} else {
@@ -138,7 +136,7 @@ func caValidity() transport.Validity {
 // newKey returns a random 256-bit key.
 func newKey() []byte {
 	key := make([]byte, 32)
-	_, _ = rand.Read(key) // it never fails
+	rand.Read(key)
 	return key
 }
 
@@ -174,19 +172,31 @@ func initialSecrets(s *command.Session, recovered *recovery.Contents) (config.Sh
 }
 
 // createCluster bootstraps the cluster in the data directory. The running server never does that, so a node that
-// loses its data can't create a second cluster.
-func createCluster(s *command.Session, c config.Config, recovered *recovery.Contents) (string, error) {
+// loses its data can't create a second cluster. After a failure, it removes what it has added to the directory.
+func (inst *installer) createCluster(c config.Config, recovered *recovery.Contents) (id string, err error) {
+	before, err := os.ReadDir(inst.dataDir())
+	if err != nil {
+		return "", inst.explainFileError(err)
+	}
 	var discoveryTime time.Duration
 	if recovered != nil {
 		// Nodes of the lost cluster may still be running with the same CA, so look for them first.
 		discoveryTime = cluster.DefaultCreateAfter
-		keyFile := cluster.SigningKeyFile(c.Node.DataDir)
-		if err := s.Save(keyFile, recovered.SigningKeys, command.SecretMode); err != nil {
-			return "", err
+		err = inst.Save(cluster.SigningKeyFile(c.Node.DataDir), recovered.SigningKeys, command.SecretMode)
+	}
+	if err == nil {
+		id, err = server.Process{Version: inst.Program.Version}.CreateCluster(inst.Ctx(), c, discoveryTime)
+	}
+	if err == nil {
+		return id, nil
+	}
+	after, _ := os.ReadDir(inst.dataDir()) // it could be read a moment ago
+	for _, e := range after {
+		if !slices.ContainsFunc(before, func(old os.DirEntry) bool { return old.Name() == e.Name() }) {
+			_ = os.RemoveAll(filepath.Join(inst.dataDir(), e.Name())) // the first error is the one to report
 		}
 	}
-	id, err := server.Process{Version: s.Program.Version}.CreateCluster(s.Ctx(), c, discoveryTime)
-	return id, server.ExplainPortInUse(err)
+	return "", server.ExplainPortInUse(err)
 }
 
 // RecoveryFile is `licet cluster recovery-file`.
@@ -215,21 +225,22 @@ func runRecoveryFile(s *command.Session) error {
 		return command.Failf(command.ExitRefused, "Run the command as root on a node that is a member of the cluster.",
 			"recovery-file: %v", command.ShortenPathError(err))
 	}
-	password, err := readNewPassword(s)
+	name := s.Args[0]
+	askPassword := func() (string, error) { return readNewPassword(s) }
+	if err := writeRecoveryFile(s, c, contents, name, askPassword); err != nil {
+		return err
+	}
+	result := map[string]string{"file": name, "cluster": contents.Cluster}
+	return s.PrintValue(result, func(p *command.Page) { printRecoveryFileHint(p, name, contents.Cluster) })
+}
+
+func writeRecoveryFile(
+	s *command.Session, c config.Config, contents *recovery.Contents, name string, askPassword func() (string, error),
+) error {
+	password, err := askPassword()
 	if err != nil {
 		return err
 	}
-	name := s.Args[0]
-	if err := writeRecoveryFile(s, c, contents, name, password); err != nil {
-		return err
-	}
-	return s.PrintValue(map[string]string{
-		"file":    name,
-		"cluster": contents.Cluster,
-	}, func(p *command.Page) { printRecoveryFileHint(p, name, contents.Cluster) })
-}
-
-func writeRecoveryFile(s *command.Session, c config.Config, contents *recovery.Contents, name, password string) error {
 	sealed, err := contents.Seal(password)
 	if err != nil {
 		return err
@@ -253,8 +264,7 @@ func printRecoveryFileHint(p *command.Page, name, cluster string) {
 // readNewPassword gets the password for a new recovery file. If the file goes to a pipe, the password can come from
 // standard input, because `kubectl exec` passes no environment variables.
 func readNewPassword(s *command.Session) (string, error) {
-	toStdout := s.Args[0] == "-"
-	if !toStdout || s.Getenv(command.PasswordVariable) != "" || s.Terminal(s.Out) != nil {
+	if s.Args[0] != "-" || s.Getenv(command.PasswordVariable) != "" || s.Terminal(s.Out) != nil {
 		return s.AskNewPassword()
 	}
 	text, err := s.ReadFile("the password", "-", command.MaxInputSize)

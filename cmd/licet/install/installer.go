@@ -67,11 +67,15 @@ func installFlags(more ...cli.Flag) []cli.Flag {
 			Usage: "`DIRECTORY` for the configuration, with the data below it " +
 				"(default: " + systemConfigDir + ", and " + systemDataDir + " for the data)",
 		},
-		&cli.StringSliceFlag{
-			Name:  "set",
-			Usage: "a setting for the configuration: `KEY=VALUE`, such as node.site=lyon; you can repeat the flag",
-		},
+		setFlag("node.site=lyon"),
 	}, more...)
+}
+
+func setFlag(example string) cli.Flag {
+	return &cli.StringSliceFlag{
+		Name:  "set",
+		Usage: "a setting for the configuration: `KEY=VALUE`, such as " + example + "; you can repeat the flag",
+	}
 }
 
 // newInstaller chooses the settings for a new node, without changing anything. It fails if the machine already has a
@@ -81,9 +85,14 @@ func newInstaller(s *command.Session, joining bool) (*installer, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := inst.chooseName(); err != nil {
-		return nil, err
+	host, _ := os.Hostname() // without one, the check below asks for --name
+	short, _, _ := strings.Cut(strings.ToLower(host), ".")
+	name := cmp.Or(s.String("name"), inst.nodeID(), short)
+	if !command.IsNodeID(name) {
+		return nil, s.Usagef("%.80q is not a valid node name: set --name, using a-z, 0-9 and "+
+			"hyphens, and don't start with a hyphen", name)
 	}
+	inst.settings["node.id"] = []string{name}
 	if !filepath.IsAbs(inst.dataDir()) {
 		inst.settings["node.data_dir"] = []string{filepath.Join(inst.configDir, inst.dataDir())}
 	}
@@ -160,18 +169,6 @@ func (inst *installer) nodeID() string { return inst.settings.Get("node.id") }
 // dataDir is absolute, so that the configuration means the same wherever it is read.
 func (inst *installer) dataDir() string { return inst.settings.Get("node.data_dir") }
 
-func (inst *installer) chooseName() error {
-	host, _ := os.Hostname() // without one, the check below asks for --name
-	short, _, _ := strings.Cut(strings.ToLower(host), ".")
-	name := cmp.Or(inst.String("name"), inst.nodeID(), short)
-	if !command.IsNodeID(name) {
-		return inst.Usagef("%.80q is not a valid node name: set --name, using a-z, 0-9 and "+
-			"hyphens, and don't start with a hyphen", name)
-	}
-	inst.settings["node.id"] = []string{name}
-	return nil
-}
-
 // inspectDataDir fails if the data directory belongs to another node, or to a current or former member. The exception
 // is a repeated join of a node that was never reached, for which it sets inst.joinedButUnreached.
 func (inst *installer) inspectDataDir(joining bool) error {
@@ -236,10 +233,13 @@ func (inst *installer) explainFileError(err error) error {
 	return command.Failf(command.ExitInternal, next, "%s: %v", inst.Name(), command.ShortenPathError(err))
 }
 
-func (inst *installer) chooseAddresses() error {
-	host, err := inst.chooseAdvertisedHost()
-	if err != nil {
-		return err
+func (inst *installer) chooseAddresses() (err error) {
+	host := strings.Trim(inst.String("host"), "[]") // an IPv6 address may come in brackets
+	host = cmp.Or(host, config.HostPort(inst.settings.Get("node.advertise")).Host())
+	if host == "" {
+		if host, err = inst.detectHost(); err != nil {
+			return err
+		}
 	}
 	if net.ParseIP(host) == nil && strings.ContainsAny(host, ":/ ") {
 		return inst.Usagef("--host: %.80q is not a host name or an IP address; "+
@@ -254,23 +254,9 @@ func (inst *installer) chooseAddresses() error {
 	return nil
 }
 
-// chooseAdvertisedHost returns the name or address at which others reach this machine: the one from --host, from the
-// settings, or from the machine itself.
-func (inst *installer) chooseAdvertisedHost() (string, error) {
-	if host := strings.Trim(inst.String("host"), "[]"); host != "" { // an IPv6 address may come in brackets
-		return host, nil
-	}
-	if advertised := inst.settings.Get("node.advertise"); advertised != "" {
-		if host := config.HostPort(advertised).Host(); host != "" {
-			return host, nil
-		}
-	}
-	return inst.detectHost()
-}
-
 // setAddresses completes the listen and advertise settings in one section of the configuration. For example, the listen
 // address ":7001" becomes "0.0.0.0:7001", and is advertised as "https://HOST:7001". An existing advertise address
-// stays, unless --host overrides an earlier configuration.
+// normally stays.
 func (inst *installer) setAddresses(section, scheme, host, defaultPort string) {
 	listenKey := section + ".listen"
 	listenHost, port, err := net.SplitHostPort(inst.settings.Get(listenKey))
@@ -280,11 +266,13 @@ func (inst *installer) setAddresses(section, scheme, host, defaultPort string) {
 		port = defaultPort
 	}
 	advertiseKey := section + ".advertise"
-	hostOverridden := inst.hasConfig && inst.IsSet("host")
-	if inst.settings.Get(advertiseKey) == "" || hostOverridden {
+	if inst.settings.Get(advertiseKey) == "" || inst.overridesHost() {
 		inst.settings[advertiseKey] = []string{scheme + net.JoinHostPort(host, port)}
 	}
 }
+
+// overridesHost reports whether --host replaces the host of an earlier configuration.
+func (inst *installer) overridesHost() bool { return inst.hasConfig && inst.IsSet("host") }
 
 // detectHost returns the machine's fully qualified name if that resolves to one of its addresses, because names
 // change less often. Otherwise it returns an address, preferably IPv4.
@@ -315,15 +303,12 @@ func localAddresses() (addresses []string) {
 
 // preferIPv4 returns the first IPv4 address, or else the first address, or "".
 func preferIPv4(addresses []string) string {
-	if len(addresses) == 0 {
-		return ""
-	}
 	for _, ip := range addresses {
 		if !strings.Contains(ip, ":") {
 			return ip
 		}
 	}
-	return addresses[0]
+	return cmp.Or(addresses...)
 }
 
 // install writes the node's configuration and secrets, either all or none. It writes and checks them in a staging
@@ -355,16 +340,14 @@ func (inst *installer) install(shared config.Shared, prepare func(config.Config)
 	if err := prepare(c); err != nil {
 		return c, err
 	}
-	moveErr := inst.moveIntoPlace(stagingDir, files)
-	chownErr := inst.chownToServiceUser(inst.configDir)
-	if err := errors.Join(moveErr, chownErr); err != nil {
-		return c, inst.explainFileError(err)
-	}
+	// Root has written the files. The user who runs the node owns the configuration's directory.
+	err = errors.Join(inst.moveIntoPlace(stagingDir, files), chownLike(inst.configDir, inst.configDir))
 	// An existing member already has its data directory, and may be using it.
-	if !inst.isConverting {
-		if err := inst.chownToServiceUser(inst.dataDir()); err != nil {
-			return c, inst.explainFileError(err)
-		}
+	if err == nil && !inst.isConverting {
+		err = chownLike(inst.configDir, inst.dataDir())
+	}
+	if err != nil {
+		return c, inst.explainFileError(err)
 	}
 	return config.Load(inst.configPath(), nil, nil)
 }
@@ -380,24 +363,6 @@ func loadAndCheckConfig(path string) (config.Config, error) {
 	return c, err
 }
 
-// withDataDirRollback runs prepare. If that fails, it removes what was added to the data directory.
-func (inst *installer) withDataDirRollback(prepare func() error) error {
-	before, err := os.ReadDir(inst.dataDir())
-	if err != nil {
-		return inst.explainFileError(err)
-	}
-	if err = prepare(); err == nil {
-		return nil
-	}
-	after, _ := os.ReadDir(inst.dataDir()) // it could be read a moment ago
-	for _, e := range after {
-		if !slices.ContainsFunc(before, func(old fs.DirEntry) bool { return old.Name() == e.Name() }) {
-			_ = os.RemoveAll(filepath.Join(inst.dataDir(), e.Name())) // the first error is the one to report
-		}
-	}
-	return err
-}
-
 // moveIntoPlace moves the files from the staging directory to the node's directory. The configuration comes last,
 // because the service starts as soon as that file exists. An existing file with different contents is kept under
 // another name, because it may be the only copy of a key. Only an old join token is overwritten.
@@ -406,8 +371,7 @@ func (inst *installer) moveIntoPlace(stagingDir string, files map[string][]byte)
 	for _, name := range append(names, configFile) {
 		path := filepath.Join(inst.configDir, name)
 		old, err := os.ReadFile(path)
-		differs := err == nil && !bytes.Equal(old, files[name])
-		if differs && name != joinTokenFile {
+		if err == nil && !bytes.Equal(old, files[name]) && name != joinTokenFile {
 			backup := path + time.Now().UTC().Format(".before-20060102T150405Z")
 			if err := os.Rename(path, backup); err != nil {
 				return err
@@ -420,7 +384,3 @@ func (inst *installer) moveIntoPlace(stagingDir string, files map[string][]byte)
 	}
 	return nil
 }
-
-// chownToServiceUser gives files that root has written to the user who runs the node. That user owns the
-// configuration's directory.
-func (inst *installer) chownToServiceUser(path string) error { return chownLike(inst.configDir, path) }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
@@ -43,41 +44,42 @@ func Join() *cli.Command {
 	}.Command()
 }
 
-// readInvitationArgument parses INVITATION, from the argument or from standard input.
-func readInvitationArgument(s *command.Session) (transport.Invitation, error) {
+// runJoin exchanges the invitation for the cluster's settings and secrets (the welcome).
+func runJoin(s *command.Session) error {
 	token := s.Args[0]
 	if token == "-" {
 		text, err := s.ReadFile("INVITATION", "-", command.MaxInputSize)
 		if err != nil {
-			return transport.Invitation{}, err
+			return err
 		}
 		token = string(text)
 	}
 	invitation, err := transport.ParseInvitation(token)
 	if err != nil {
-		return transport.Invitation{}, command.Usagef("Copy the whole join command again, or run "+
+		return command.Usagef("Copy the whole join command again, or run "+
 			"`licet cluster invite` on a node to get a new one.", "join: INVITATION: %v", err)
 	}
-	return invitation, nil
+	inst, err := newInstaller(s, true)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(s.Ctx(), nodeRequestTimeout)
+	defer cancel()
+	answer, err := invitation.Accept(ctx, inst.nodeID())
+	if err != nil {
+		return explainInvitationError(err, invitation.Address)
+	}
+	var welcome server.Welcome
+	if err := json.Unmarshal(answer, &welcome); err != nil || welcome.Files == nil {
+		return command.Failf(command.ExitInternal, "Install the cluster's version of licet on this machine.",
+			"the response from the node at %s can't be read", invitation.Address)
+	}
+	return inst.join(welcome, invitation.Address)
 }
 
-// runJoin exchanges the invitation for the cluster's settings and secrets (the welcome), installs them on this machine,
-// and starts the node if it can.
-func runJoin(s *command.Session) error {
-	invitation, err := readInvitationArgument(s)
-	if err != nil {
-		return err
-	}
-	const joining = true
-	inst, err := newInstaller(s, joining)
-	if err != nil {
-		return err
-	}
-	welcome, err := fetchWelcome(s.Ctx(), invitation, inst.nodeID())
-	if err != nil {
-		return err
-	}
-	peers := slices.Concat(welcome.Peers, []string{invitation.Address})
+// join installs the cluster's settings and secrets on this machine, and starts the node if it can.
+func (inst *installer) join(welcome server.Welcome, inviter string) error {
+	peers := slices.Concat(welcome.Peers, []string{inviter})
 	slices.Sort(peers)
 	inst.settings["cluster.peers"] = slices.Compact(peers)
 	// The node presents this second token when it starts and asks to become a member. welcome.Files is part of
@@ -92,31 +94,20 @@ func runJoin(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	started := members != nil // otherwise the operator has to start the node
-	return s.PrintValue(map[string]any{
-		"cluster": welcome.Cluster,
-		"node":    c.Node.ID,
-		"config":  inst.configPath(),
-		"started": started,
-	}, func(p *command.Page) {
-		if !started {
+	return inst.PrintValue(inst.result(c, welcome.Cluster, members), func(p *command.Page) {
+		if members == nil {
 			p.Line("Node %s is ready to join cluster %s, as %s.", c.Node.ID, welcome.Cluster, c.Node.Advertise)
 			inst.printStartHint(p)
 			return
 		}
-		var names []string
-		for _, member := range members {
-			names = append(names, member.ID)
-		}
+		names := joinNames(members, func(m apiv1.Member) string { return m.ID })
 		p.Line("Node %s has joined cluster %s, which has %s: %s.",
-			c.Node.ID, welcome.Cluster, humanize.Plural(len(members), "member"), strings.Join(names, ", "))
+			c.Node.ID, welcome.Cluster, humanize.Plural(len(members), "member"), names)
 		if len(members) == 2 {
 			p.Line("Add a third node: with two, the cluster stops if either one fails.")
 		}
-		p.Line(
-			"Clients learn of the new node when they next contact the cluster. Give running programs five minutes\n" +
-				"for that before you stop or replace the nodes that they know.",
-		)
+		p.Line("Clients learn of the new node when they next contact the cluster. " +
+			"Give running programs five minutes\nfor that before you stop or replace the nodes that they know.")
 	})
 }
 
@@ -136,23 +127,6 @@ func (inst *installer) undoUnreachedJoin(config.Config) error {
 	return nil
 }
 
-// fetchWelcome presents the invitation to the node that issued it, and returns the cluster's settings and secrets.
-func fetchWelcome(ctx context.Context, invitation transport.Invitation, name string) (*server.Welcome, error) {
-	ctx, cancel := context.WithTimeout(ctx, nodeRequestTimeout)
-	defer cancel()
-	answer, err := invitation.Accept(ctx, name)
-	if err != nil {
-		return nil, explainInvitationError(err, invitation.Address)
-	}
-	welcome := new(server.Welcome)
-	if err := json.Unmarshal(answer, welcome); err != nil || welcome.Files == nil {
-		return nil, command.Failf(command.ExitInternal, "Install the cluster's version of licet on this machine.",
-			"the response from the node at %s can't be read", invitation.Address)
-	}
-	return welcome, nil
-}
-
-// explainInvitationError says why the request to the inviting node at address has failed, and what to do next.
 func explainInvitationError(err error, address string) error {
 	const inviteHint = "`licet cluster invite`, run as root on a running node, prints a new join command."
 	declined, isDeclined := errors.AsType[transport.Declined](err)

@@ -79,14 +79,9 @@ func RevokeNode() *cli.Command {
 func runRevokeNode(s *command.Session) error {
 	r := &revocation{Session: s}
 	hasNode := len(s.Args) > 0
-	modes := 0
-	for _, given := range []bool{hasNode, s.Bool("no-member"), s.Bool("finish")} {
-		if given {
-			modes++
-		}
-	}
+	modes := filter([]bool{hasNode, s.Bool("no-member"), s.Bool("finish")}, func(given bool) bool { return given })
 	switch {
-	case modes != 1:
+	case len(modes) != 1:
 		return s.Usagef("specify exactly one of NODE, --no-member and --finish")
 	case s.Bool("force") && s.Bool("no-member"):
 		return s.Usagef("--force requires NODE or --finish")
@@ -113,9 +108,11 @@ func (r *revocation) begin() error {
 	// A node's name is normally revoked only once. But if a later run has removed the node and was then interrupted,
 	// that run must be completed.
 	interruptedAfterRemoval := r.lastMarker.Name == health.RevocationBegun && !r.isStillMember
-	mayRevokeAgain := interruptedAfterRemoval || r.Bool("force")
-	if revokedAt := r.revokedAt(); !revokedAt.IsZero() && !mayRevokeAgain {
-		return r.reportAlreadyRevoked(revokedAt)
+	mayRevokeAgain := r.revokedNode == "" || interruptedAfterRemoval || r.Bool("force")
+	for _, marker := range slices.Backward(r.markers) {
+		if marker.Name == health.RevocationDoneName(r.revokedNode) && !mayRevokeAgain {
+			return r.reportAlreadyRevoked(marker.Created)
+		}
 	}
 	// The order matters. Until the CA is replaced, an attacker can pose as a member and fetch keys. Until the tokens
 	// are replaced, they can export the signing key. So the signing key is rotated last.
@@ -131,16 +128,6 @@ func (r *revocation) begin() error {
 		r.rotateKeys,
 		markDone,
 	)
-}
-
-// revokedAt returns when a node of this name was last revoked, or zero.
-func (r *revocation) revokedAt() time.Time {
-	for _, mark := range slices.Backward(r.markers) {
-		if r.revokedNode != "" && mark.Name == health.RevocationDoneName(r.revokedNode) {
-			return mark.Created
-		}
-	}
-	return time.Time{}
 }
 
 // reportAlreadyRevoked responds to a repeated command, which would otherwise remove the node's replacement, and
@@ -171,20 +158,28 @@ func (r *revocation) reportAlreadyRevoked(at time.Time) error {
 // runSteps runs the steps in order, unless this is a dry run, and then prints the plan.
 func (r *revocation) runSteps(p revocationPlan, steps ...func() error) error {
 	p.DryRun = r.Bool("dry-run")
-	if !p.DryRun {
-		for _, step := range steps {
-			if err := step(); err != nil {
-				failure, _ := command.AsFailure(err)
-				return &command.Failure{
-					Exit: command.ExitInternal, Code: string(apiv1.CodeRotationIncomplete), Cause: err,
-					Detail: "The command was interrupted, so some of the stolen secrets still work: " + failure.Detail,
-					Next: "Run the same command again when `licet status --all` shows " +
-						"that the other members are healthy.",
-				}
-			}
+	if p.DryRun {
+		return r.PrintValue(p, p.show)
+	}
+	if err := runInOrder(steps...); err != nil {
+		failure, _ := command.AsFailure(err)
+		return &command.Failure{
+			Exit: command.ExitInternal, Code: string(apiv1.CodeRotationIncomplete), Cause: err,
+			Detail: "The command was interrupted, so some of the stolen secrets still work: " + failure.Detail,
+			Next:   "Run the same command again when `licet status --all` shows that the other members are healthy.",
 		}
 	}
 	return r.PrintValue(p, p.show)
+}
+
+// runInOrder stops at the first error.
+func runInOrder(steps ...func() error) error {
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // retryChange retries a cluster operation for up to stepTimeout. The client doesn't retry such operations itself.
@@ -198,32 +193,24 @@ func (r *revocation) retryChange(change func() error) error {
 	}
 }
 
+// removeNode removes the node from the cluster. If it is the leader, another node takes over first.
 func (r *revocation) removeNode() error {
 	if !r.isStillMember {
 		return nil
 	}
 	return r.retryChange(func() error {
-		err := r.handOverAndRemoveMember()
+		status, err := r.api.Status(r.Ctx())
+		if err == nil && status.Value.Leader == r.revokedNode {
+			_, err = r.api.TransferLeadership(r.Ctx(), "") // to any voter
+		}
+		if err == nil {
+			_, err = r.api.RemoveMember(r.Ctx(), r.revokedNode)
+		}
 		if client.CodeOf(err) == apiv1.CodeMemberNotFound {
 			return nil // an earlier attempt has succeeded
 		}
 		return err
 	})
-}
-
-// handOverAndRemoveMember removes the node from the cluster. If it is the leader, another node takes over first.
-func (r *revocation) handOverAndRemoveMember() error {
-	status, err := r.api.Status(r.Ctx())
-	if err != nil {
-		return err
-	}
-	if status.Value.Leader == r.revokedNode {
-		if _, err := r.api.TransferLeadership(r.Ctx(), ""); err != nil { // to any voter
-			return err
-		}
-	}
-	_, err = r.api.RemoveMember(r.Ctx(), r.revokedNode)
-	return err
 }
 
 // isProgramToken reports whether a token is one that desktops, jobs or applications work with.
@@ -250,11 +237,8 @@ func (r *revocation) revokeTokens(matches func(apiv1.Token) bool) error {
 	const rounds = 10
 	for range rounds {
 		tokens, err := health.AllTokens(r.Ctx(), r.api.Tokens)
-		if err != nil {
+		if err != nil || !slices.ContainsFunc(tokens, matches) {
 			return err
-		}
-		if !slices.ContainsFunc(tokens, matches) {
-			return nil
 		}
 		for _, t := range filter(tokens, matches) {
 			_, err := r.api.RevokeToken(r.Ctx(), t.ID)

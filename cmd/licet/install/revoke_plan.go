@@ -43,27 +43,24 @@ func (list *sentences) addIf(applies bool, format string, args ...any) {
 	}
 }
 
+func (list *sentences) show(page *command.Page, title string) {
+	if len(*list) > 0 {
+		page.Line("%s", title)
+	}
+	for _, line := range *list {
+		page.Line("- %s", command.Sanitise(line))
+	}
+}
+
 func (p revocationPlan) show(page *command.Page) {
 	changesTitle := "These changes were made:"
 	if p.DryRun {
 		changesTitle = "This is a dry run, and nothing was changed. Without --dry-run:"
 	}
-	for _, part := range []struct {
-		title string
-		lines sentences
-	}{
-		{changesTitle, p.Changes},
-		{"\nThese keep working until you run --finish, both for your programs and for an attacker:", p.StillValid},
-		{"\nPrograms may stop for these reasons:", p.Risks},
-		{"\nWhat you must do afterwards:", p.ToDo},
-	} {
-		if len(part.lines) > 0 {
-			page.Line("%s", part.title)
-		}
-		for _, line := range part.lines {
-			page.Line("- %s", command.Sanitise(line))
-		}
-	}
+	p.Changes.show(page, changesTitle)
+	p.StillValid.show(page, "\nThese keep working until you run --finish, both for your programs and for an attacker:")
+	p.Risks.show(page, "\nPrograms may stop for these reasons:")
+	p.ToDo.show(page, "\nWhat you must do afterwards:")
 }
 
 // planToBegin describes the first phase of a revocation, given the tokens and signing keys that the stolen machine
@@ -126,7 +123,6 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p revocat
 	return p
 }
 
-// planToFinish describes the effects of --finish.
 func (r *revocation) planToFinish(stolen []apiv1.Token) (p revocationPlan) {
 	used := joinNames(r.tokensStillInUse(stolen), func(t apiv1.Token) string {
 		return fmt.Sprintf("%s (id %d, last used at about %s)", t.Name, t.ID, humanize.FormatTime(*t.Used))
@@ -158,10 +154,8 @@ func (r *revocation) tokensStillInUse(stolen []apiv1.Token) []apiv1.Token {
 		return t.ID > r.lastMarker.ID && isProgramToken(t) && t.Used != nil
 	})
 	return filter(stolen, func(t apiv1.Token) bool {
-		if t.Used == nil || t.State != apiv1.TokenStateActive {
-			return false
-		}
-		return !newTokenWasUsed || t.Leases > 0 || time.Since(*t.Used) < recentUsePeriod
+		return t.Used != nil && t.State == apiv1.TokenStateActive &&
+			(!newTokenWasUsed || t.Leases > 0 || time.Since(*t.Used) < recentUsePeriod)
 	})
 }
 
@@ -180,7 +174,7 @@ func (r *revocation) externalSecrets() string {
 	list.addIf(c.OIDC.ClientSecretFile != "", "oidc.client_secret_file")
 	list.addIf(c.Mail.PasswordFile != "", "mail.password_file")
 	list.addIf(c.Mail.OAuthSecretFile != "", "mail.oauth_secret_file")
-	list.addIf(c.Backup.CopyDir != "" || c.Backup.CopyCommand != "", "the credentials for copying backups")
+	list.addIf(c.Backup.IsCopied(), "the credentials for copying backups")
 	return strings.Join(list, ", ")
 }
 
@@ -254,12 +248,7 @@ func (r *revocation) inspectCluster() (err error) {
 		return command.Failf(command.ExitRefused, "Run the command on another node.",
 			"this machine is node %s itself. Nothing was changed.", r.revokedNode)
 	}
-	for _, step := range []func() error{r.connect, r.findMembers, r.probeMembers, r.loadAffectedObjects} {
-		if err := step(); err != nil {
-			return err
-		}
-	}
-	return nil
+	return runInOrder(r.connect, r.findMembers, r.probeMembers, r.loadAffectedObjects)
 }
 
 // findMembers lists the remaining members. It rejects an unknown node name, because after a typo the stolen node

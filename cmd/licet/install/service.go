@@ -38,11 +38,9 @@ func (inst *installer) systemctl(verb string) error {
 
 // hasService reports whether systemd runs this node, as it does with the Linux package.
 func (inst *installer) hasService() bool {
-	if _, err := os.Stat("/run/systemd/system"); err != nil {
-		return false // systemd is not running
-	}
+	_, err := os.Stat("/run/systemd/system") // it exists while systemd is running
 	// `systemctl cat` succeeds only if the service is installed.
-	return inst.configDir == systemConfigDir && inst.systemctl("cat") == nil
+	return err == nil && inst.configDir == systemConfigDir && inst.systemctl("cat") == nil
 }
 
 // stopService stops a previously configured node that is waiting without data, to free its data directory.
@@ -56,8 +54,16 @@ func (inst *installer) stopService() error {
 // startService writes the connection file, starts the service, and waits until the node is a full member. It returns
 // the cluster's members, or nil if there is no service and the operator has to start the node.
 func (inst *installer) startService(c config.Config) ([]apiv1.Member, error) {
-	local, err := inst.writeConnectionFile(c)
-	if err != nil || !inst.hasService() {
+	local, err := server.LocalConnection(c)
+	if err != nil {
+		return nil, err
+	}
+	// With this file, commands on this machine need no flags. It has the operator token, and is protected like it.
+	path := filepath.Join(inst.configDir, connection.DefaultName)
+	if err := inst.Save(path, local.Text(), command.SecretMode); err != nil {
+		return nil, err
+	}
+	if err := chownLike(inst.configDir, path); err != nil || !inst.hasService() {
 		return nil, err
 	}
 	if err := inst.systemctl("restart"); err != nil {
@@ -69,6 +75,11 @@ func (inst *installer) startService(c config.Config) ([]apiv1.Member, error) {
 	}
 	defer node.Close()
 	return inst.awaitFullMember(node, c)
+}
+
+// result is the JSON output of an installation. members comes from startService.
+func (inst *installer) result(c config.Config, cluster string, members []apiv1.Member) map[string]any {
+	return map[string]any{"cluster": cluster, "node": c.Node.ID, "config": inst.configPath(), "started": members != nil}
 }
 
 // awaitFullMember polls the node until checkFullMember succeeds, for up to startTimeout.
@@ -134,20 +145,6 @@ func checkFullMember(ctx context.Context, node *client.Client, c config.Config) 
 		return nil, errors.New("it is not a voter yet")
 	}
 	return answer.Value.Members, nil
-}
-
-// writeConnectionFile writes a connection file with the operator's token beside the configuration, so that
-// commands on this machine need no flags. The file is protected like the token's own file.
-func (inst *installer) writeConnectionFile(c config.Config) (connection.File, error) {
-	file, err := server.LocalConnection(c)
-	if err != nil {
-		return file, err
-	}
-	path := filepath.Join(inst.configDir, connection.DefaultName)
-	if err := inst.Save(path, file.Text(), command.SecretMode); err != nil {
-		return file, err
-	}
-	return file, inst.chownToServiceUser(path)
 }
 
 // printStartHint explains how to start the node on a machine without the systemd service.
