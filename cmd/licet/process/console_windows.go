@@ -82,8 +82,7 @@ func (c *console) reattach() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.detached {
-		attached := c.attach()
-		c.detached = !attached
+		c.detached = !c.attach()
 	}
 }
 
@@ -103,11 +102,8 @@ func (c *console) mayBeShownBy(window windows.HWND) bool {
 		return true // the classic console, or Windows Terminal
 	}
 	hasNoOwner := windows.HWND(root) == c.window
-	if c.detached || !hasNoOwner {
-		return false
-	}
-	inOtherTerminal := !windows.IsWindowVisible(c.window) || classOf(c.window) == "PseudoConsoleWindow"
-	return inOtherTerminal
+	return !c.detached && hasNoOwner &&
+		(!windows.IsWindowVisible(c.window) || classOf(c.window) == "PseudoConsoleWindow")
 }
 
 func classOf(window windows.HWND) string {

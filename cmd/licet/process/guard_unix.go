@@ -181,10 +181,7 @@ func (g *guard) watch(control <-chan controlMessage) {
 			forwardTimer = nil
 			g.forwardPending()
 		case exit, open := <-exits:
-			if !open {
-				return
-			}
-			if g.handleExit(exit, len(exits) > 0) {
+			if !open || g.handleExit(exit, len(exits) > 0) {
 				return
 			}
 		case <-enforceTimer.C:
@@ -332,8 +329,7 @@ func (g *guard) cancelRemainingProcesses(programExit syscall.WaitStatus) {
 func (g *guard) signalMembers(sig syscall.Signal, skipLicetGroup bool) {
 	for pid := range g.members() {
 		group, err := unix.Getpgid(pid)
-		skipped := skipLicetGroup && group == g.licetGroupID
-		if err == nil && !skipped {
+		if err == nil && (!skipLicetGroup || group != g.licetGroupID) {
 			_ = unix.Kill(pid, sig) // it may have ended meanwhile
 		}
 	}
@@ -341,8 +337,7 @@ func (g *guard) signalMembers(sig syscall.Signal, skipLicetGroup bool) {
 
 // members returns the job's processes. It includes the program even if the system can't list processes.
 func (g *guard) members() map[int]processInfo {
-	excluded := map[int]processInfo{g.witness.pid: {}}
-	all := descendants(os.Getpid(), excluded)
+	all := descendants(os.Getpid(), map[int]processInfo{g.witness.pid: {}})
 	if g.programPID != 0 {
 		all[g.programPID] = processInfo{}
 	}

@@ -151,8 +151,7 @@ func (j *Job) SetDeadline(until time.Time) { j.sendToGuard(controlMessage{Until:
 func (j *Job) Terminate() { j.sendToGuard(controlMessage{End: true}) }
 
 func (j *Job) members() map[int]processInfo {
-	excluded := map[int]processInfo{int(j.witnessPID.Load()): {}}
-	return descendants(j.guard.Process.Pid, excluded)
+	return descendants(j.guard.Process.Pid, map[int]processInfo{int(j.witnessPID.Load()): {}})
 }
 
 // Names returns the names of the job's processes, by their ids.
@@ -167,23 +166,17 @@ func (j *Job) Names() map[int]string {
 // Activity returns the job's processor time, and when its terminal was last read. known is false if no process of the
 // job was found.
 func (j *Job) Activity() (activity Activity, known bool) {
-	activity.LastInputStamp = j.lastTerminalReadNanos()
+	// A terminal is a character device, and reading from it updates its access time.
+	var stat unix.Stat_t
+	in, isFile := j.guard.Stdin.(*os.File)
+	if isFile && unix.Fstat(int(in.Fd()), &stat) == nil && stat.Mode&unix.S_IFMT == unix.S_IFCHR {
+		activity.LastInputStamp = stat.Atim.Nano()
+	}
 	for _, member := range j.members() {
 		activity.CPUTime += member.cpuTime
 		known = true
 	}
 	return activity, known
-}
-
-// lastTerminalReadNanos returns when the job's terminal was last read, in Unix nanoseconds, or 0 if it has none. A
-// terminal is a character device, and reading from it updates its access time.
-func (j *Job) lastTerminalReadNanos() int64 {
-	var stat unix.Stat_t
-	in, isFile := j.guard.Stdin.(*os.File)
-	if !isFile || unix.Fstat(int(in.Fd()), &stat) != nil || stat.Mode&unix.S_IFMT != unix.S_IFCHR {
-		return 0
-	}
-	return stat.Atim.Nano()
 }
 
 // processInfo is one entry of the system's process table.

@@ -124,8 +124,7 @@ func (j *Job) watch() {
 		}
 		j.mu.Unlock()
 		members := j.members()
-		allExited := programExited && len(members) == 0
-		if leaveRunning || allExited {
+		if leaveRunning || programExited && len(members) == 0 {
 			return
 		}
 		j.console.detachIfJobHasWindow(members)
@@ -243,17 +242,8 @@ func (j *Job) resume() bool {
 	return false
 }
 
-// Activity returns the signs that somebody is using the job: its processor time, and the time of the last input.
+// Activity returns the job's processor time, without licet's own, and the time of the last input.
 func (j *Job) Activity() (activity Activity, known bool) {
-	cpuTime, known := j.cpuTimeOfMembers()
-	if !known {
-		return Activity{}, false
-	}
-	return Activity{CPUTime: cpuTime, LastInputStamp: j.lastInputTick()}, true
-}
-
-// cpuTimeOfMembers returns the processor time that the job has used, without licet's own.
-func (j *Job) cpuTimeOfMembers() (cpuTime time.Duration, known bool) {
 	// JOBOBJECT_BASIC_ACCOUNTING_INFORMATION, with times in units of 100 ns.
 	var accounting struct {
 		user, kernel, _, _ int64
@@ -262,12 +252,13 @@ func (j *Job) cpuTimeOfMembers() (cpuTime time.Duration, known bool) {
 	var created, ended, kernel, user windows.Filetime
 	if callJobInformation(j, queryJob, windows.JobObjectBasicAccountingInformation, &accounting) != nil ||
 		windows.GetProcessTimes(windows.CurrentProcess(), &created, &ended, &kernel, &user) != nil {
-		return 0, false
+		return Activity{}, false
 	}
 	units := func(t windows.Filetime) int64 { return int64(t.HighDateTime)<<32 | int64(t.LowDateTime) }
 	jobTime := accounting.user + accounting.kernel
 	ownTime := units(user) + units(kernel)
-	return time.Duration(jobTime-ownTime) * 100 * time.Nanosecond, true
+	cpuTime := time.Duration(jobTime-ownTime) * 100 * time.Nanosecond
+	return Activity{CPUTime: cpuTime, LastInputStamp: j.lastInputTick()}, true
 }
 
 // lastInputTick returns the system's tick count when the keyboard or mouse was last used. It returns 0 unless one of

@@ -41,7 +41,6 @@ func adoptOrphans() {
 	_ = unix.Prctl(unix.PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) // only emulators refuse; orphans then leave the job
 }
 
-// numericEntries returns the entries of a directory whose names are numbers.
 func numericEntries(dir string) (ids []int) {
 	entries, _ := os.ReadDir(dir) // a process that has ended has none
 	for _, e := range entries {

@@ -29,7 +29,7 @@ func checkSelfDeadlock(
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	outer := slices.DeleteFunc(parseOuterSeats(s), func(o outerSeat) bool { return !o.isHeld(ctx, c) })
-	check := deadlockCheck{checkout: checkout, outer: outer, ownLeases: ownLeases}
+	check := deadlockCheck{client: c, checkout: checkout, outer: outer, ownLeases: ownLeases}
 	for _, l := range ownLeases {
 		if l.Pool == checkout.Pool && l.Product != checkout.Product {
 			check.ownWeight += weightOfLease(l)
@@ -48,11 +48,12 @@ func checkSelfDeadlock(
 	if len(answers) == 0 { // the explanation is about a single pool
 		answers = []apiv1.PoolAnswer{{Pool: checkout.Pool, Conditions: explanation.Value.Conditions}}
 	}
-	return check.checkPools(ctx, c, answers)
+	return check.checkPools(ctx, answers)
 }
 
 // deadlockCheck checks a request against the seats that can't be released while the request waits.
 type deadlockCheck struct {
+	client   *client.Client
 	checkout apiv1.Checkout
 	outer    []outerSeat
 	// ownWeight is the weight of the other products that this job holds in the request's pool.
@@ -62,7 +63,7 @@ type deadlockCheck struct {
 }
 
 // checkPools returns an error if every pool in which the request could wait has a condition that will never be met.
-func (check deadlockCheck) checkPools(ctx context.Context, c *client.Client, answers []apiv1.PoolAnswer) error {
+func (check deadlockCheck) checkPools(ctx context.Context, answers []apiv1.PoolAnswer) error {
 	causesWait := []string{"limit", "seats", "queue"}
 	deniesOutright := func(condition apiv1.Condition) bool { return !slices.Contains(causesWait, condition.Name) }
 	blockedPool := ""
@@ -71,16 +72,26 @@ func (check deadlockCheck) checkPools(ctx context.Context, c *client.Client, ans
 		if slices.ContainsFunc(failed, deniesOutright) {
 			continue // that pool would not serve it anyway
 		}
-		isPermanent := func(cause apiv1.Condition) bool { return check.failsForever(ctx, c, answer.Pool, cause) }
+		isPermanent := func(cause apiv1.Condition) bool { return check.failsForever(ctx, answer.Pool, cause) }
 		if !slices.ContainsFunc(failed, isPermanent) {
 			return nil
 		}
 		blockedPool = answer.Pool
 	}
-	if blockedPool == "" {
+	switch {
+	case blockedPool == "":
 		return nil
+	case len(check.outer) == 0:
+		return command.Failf(command.ExitRefused,
+			"Ask for fewer seats, or ask the operator for a larger pool or a higher limit.",
+			"pool %s, or what it allows you, is too small for %s together with the job's other seats",
+			blockedPool, check.checkout.Product)
 	}
-	return check.errorFor(blockedPool)
+	return command.Failf(command.ExitRefused,
+		"To use the outer job's seat, start the program without a second licet run. If it needs more seats, "+
+			"add --count or --also to the outer licet run.",
+		"this command would wait forever: it runs inside a job that already holds the seats it needs from pool %s",
+		blockedPool)
 }
 
 // anyPool and anyProduct are wildcards for outerWeight.
@@ -98,9 +109,7 @@ func (check deadlockCheck) outerWeight(pool, product string) (sum uint64) {
 
 // failsForever reports whether a condition of the checkout will fail as long as this job and the enclosing ones hold
 // their seats.
-func (check deadlockCheck) failsForever(
-	ctx context.Context, c *client.Client, pool string, condition apiv1.Condition,
-) bool {
+func (check deadlockCheck) failsForever(ctx context.Context, pool string, condition apiv1.Condition) bool {
 	lacksCapacity := condition.Code == apiv1.CodePoolFull || condition.Code == apiv1.CodeLimitReached
 	if check.checkout.Seat != "" && !lacksCapacity {
 		// The request waits for one particular resource, which an enclosing job may hold.
@@ -108,44 +117,34 @@ func (check deadlockCheck) failsForever(
 			return o.pool == pool && strings.Contains(o.resourceNames, "/"+check.checkout.Seat+"/")
 		})
 	}
-	return check.blockedByOwnSeats(ctx, c, pool, condition) || check.blockedByOuterSeats(ctx, c, pool, condition)
+	return check.blockedByOwnSeats(ctx, pool, condition) || check.blockedByOuterSeats(ctx, pool, condition)
 }
 
 // blockedByOuterSeats reports whether the outer seats would keep the request above the condition's limit, even after
 // all unrelated jobs have released theirs. The kind of limit decides which seats count. For the pool's size, the job's
 // own seats count too.
-func (check deadlockCheck) blockedByOuterSeats(
-	ctx context.Context, c *client.Client, pool string, condition apiv1.Condition,
-) bool {
-	var heldWeight, limit uint64
+func (check deadlockCheck) blockedByOuterSeats(ctx context.Context, pool string, condition apiv1.Condition) bool {
+	// Most limits, such as a product's cap, cover one product in one pool. limit is 0 if the condition has none.
+	held, limit := check.outerWeight(pool, check.checkout.Product), numericFact(condition, "limit")
+	heldInPool := check.outerWeight(pool, anyProduct)
 	switch condition.Code {
 	case apiv1.CodeQuantityReached: // the contract's quantity, which covers all pools
-		heldWeight = check.outerWeight(anyPool, check.checkout.Product)
-		limit = numericFact(condition, "limit")
-		return heldWeight > 0 && heldWeight+check.requestedWeight(condition) > limit
+		held = check.outerWeight(anyPool, check.checkout.Product)
+		return held > 0 && held+check.requestedWeight(condition) > limit
 	case apiv1.CodePoolFull: // the pool's size, which covers all products
-		heldWeight = check.outerWeight(pool, anyProduct) + check.ownWeight
-		limit = numericFact(condition, "limit")
+		held = heldInPool + check.ownWeight
 	case apiv1.CodeLimitReached: // one of the pool's limits for users, groups or hosts
-		heldWeight = check.outerWeight(pool, check.checkout.Product)
 		limit = numericFact(condition, "max")
-	default: // such as the product's cap; limit is 0 if the condition has none
-		heldWeight = check.outerWeight(pool, check.checkout.Product)
-		limit = numericFact(condition, "limit")
 	}
-	neverFits := heldWeight > 0 && limit > 0 && heldWeight+check.requestedWeight(condition) > limit
-	return neverFits || check.outerJobsHoldAll(ctx, c, pool)
-}
-
-// outerJobsHoldAll reports whether the enclosing jobs hold all of a pool's seats that are in use. Nobody else can then
-// release a seat.
-func (check deadlockCheck) outerJobsHoldAll(ctx context.Context, c *client.Client, pool string) bool {
-	heldWeight := check.outerWeight(pool, anyProduct)
-	if heldWeight == 0 {
+	if held > 0 && limit > 0 && held+check.requestedWeight(condition) > limit {
+		return true
+	}
+	if heldInPool == 0 {
 		return false
 	}
-	current, err := c.Pool(ctx, pool)
-	return err == nil && current.Value.Use.Used <= heldWeight
+	// If the enclosing jobs hold all seats that are in use, nobody else can release one.
+	current, err := check.client.Pool(ctx, pool)
+	return err == nil && current.Value.Use.Used <= heldInPool
 }
 
 // numericFact returns one of the numbers with which the cluster explains a condition, such as "limit".
@@ -159,20 +158,6 @@ func (check deadlockCheck) requestedWeight(condition apiv1.Condition) uint64 {
 	seats := max(check.checkout.Count, 1)
 	unitsPerSeat := numericFact(condition, "cost") // 0 unless the pool counts units
 	return max(numericFact(condition, "asked"), seats*unitsPerSeat)
-}
-
-func (check deadlockCheck) errorFor(pool string) error {
-	if len(check.outer) == 0 {
-		return command.Failf(command.ExitRefused,
-			"Ask for fewer seats, or ask the operator for a larger pool or a higher limit.",
-			"pool %s, or what it allows you, is too small for %s together with the job's other seats",
-			pool, check.checkout.Product)
-	}
-	return command.Failf(command.ExitRefused,
-		"To use the outer job's seat, start the program without a second licet run. If it needs more seats, "+
-			"add --count or --also to the outer licet run.",
-		"this command would wait forever: it runs inside a job that already holds the seats it needs from pool %s",
-		pool)
 }
 
 const (
@@ -195,31 +180,22 @@ type outerSeat struct {
 	resourceNames string
 }
 
-func newOuterSeat(l apiv1.Lease) outerSeat {
-	names := strings.ReplaceAll(noun.SeatNumbers(l)+","+noun.SeatNames(l), ",", "/")
-	return outerSeat{
-		pid:           os.Getpid(),
-		leaseID:       l.ID,
-		pool:          l.Pool,
-		product:       l.Product,
-		weight:        weightOfLease(l),
-		resourceNames: "/" + names + "/",
-	}
+// formatOuterSeat returns the entry of heldVariable for a lease of this job.
+func formatOuterSeat(l apiv1.Lease) string {
+	names := "/" + strings.Join(resourcesOf(l), "/") + "/"
+	return fmt.Sprintf(heldFormat, os.Getpid(), l.ID, l.Pool, l.Product, weightOfLease(l), names)
+}
+
+// resourcesOf returns the numbers and names of a lease's shared resources.
+func resourcesOf(l apiv1.Lease) []string {
+	return strings.Split(noun.SeatNumbers(l)+","+noun.SeatNames(l), ",")
 }
 
 func weightOfLease(l apiv1.Lease) uint64 { return max(l.Count, l.Units, 1) }
 
-func (o outerSeat) String() string {
-	return fmt.Sprintf(heldFormat, o.pid, o.leaseID, o.pool, o.product, o.weight, o.resourceNames)
-}
-
-// parseOuterSeats returns the seats that the environment names.
 func parseOuterSeats(s *command.Session) (list []outerSeat) {
 	entries := strings.Split(s.Getenv(heldVariable), ",")
-	if len(entries) > maxOuterSeats {
-		entries = entries[len(entries)-maxOuterSeats:]
-	}
-	for _, entry := range entries {
+	for _, entry := range entries[max(0, len(entries)-maxOuterSeats):] {
 		var o outerSeat
 		_, err := fmt.Sscanf(entry, heldFormat, &o.pid, &o.leaseID, &o.pool, &o.product, &o.weight, &o.resourceNames)
 		if err == nil {
@@ -255,13 +231,11 @@ func processExists(pid int) bool {
 
 // blockedByOwnSeats reports whether a limit, a reservation or a contract's units leave no room for the request beside
 // the job's other seats.
-func (check deadlockCheck) blockedByOwnSeats(
-	ctx context.Context, c *client.Client, pool string, condition apiv1.Condition,
-) bool {
+func (check deadlockCheck) blockedByOwnSeats(ctx context.Context, pool string, condition apiv1.Condition) bool {
 	if len(check.ownLeases) == 0 {
 		return false
 	}
-	current, err := c.Pool(ctx, pool)
+	current, err := check.client.Pool(ctx, pool)
 	if err != nil {
 		return false // the check runs again with the ticket's next update
 	}
@@ -277,7 +251,7 @@ func (check deadlockCheck) blockedByOwnSeats(
 		// The free seats are reserved for others. If only this job uses the pool, no further seat will become free.
 		return check.ownWeight > 0 && current.Value.Use.Used <= check.ownWeight
 	case apiv1.CodeQuantityReached:
-		units := check.ownUnitsInSupplyOf(ctx, c, current.Value)
+		units := check.ownUnitsInSupplyOf(ctx, current.Value)
 		return units > 0 && units+check.requestedWeight(condition) > numericFact(condition, "limit")
 	}
 	return false
@@ -287,7 +261,7 @@ func (check deadlockCheck) blockedByOwnSeats(
 // of its own, except that the Shared pools of a contract use a common one. Pool.Units names the kind of units, and is
 // empty for a pool of seats. If several contracts are involved, the source of a lease's units is uncertain, and the
 // lease doesn't count.
-func (check deadlockCheck) ownUnitsInSupplyOf(ctx context.Context, c *client.Client, pool apiv1.Pool) (sum uint64) {
+func (check deadlockCheck) ownUnitsInSupplyOf(ctx context.Context, pool apiv1.Pool) (sum uint64) {
 	definition := pool.Definition
 	if pool.Units == "" || len(definition.MoreContracts) > 0 {
 		return 0
@@ -296,12 +270,11 @@ func (check deadlockCheck) ownUnitsInSupplyOf(ctx context.Context, c *client.Cli
 		if l.Contracts != definition.Contract {
 			continue
 		}
-		other, err := c.Pool(ctx, l.Pool)
+		other, err := check.client.Pool(ctx, l.Pool)
 		if err != nil {
 			continue // the job then keeps waiting, and asks again later
 		}
-		bothShared := definition.Shared && other.Value.Definition.Shared
-		sameSupply := l.Pool == definition.Name || bothShared
+		sameSupply := l.Pool == definition.Name || definition.Shared && other.Value.Definition.Shared
 		if other.Value.Units == pool.Units && sameSupply {
 			sum += l.Units
 		}

@@ -19,8 +19,8 @@ import (
 // explainDenial adds to a denial what only `licet run` knows, or what the cluster has left out. For example, "the
 // queue is full" doesn't say why the request had to wait. The denial is changed in place, inside err.
 func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout, err error) error {
-	var denial *client.Error
-	if !errors.As(err, &denial) {
+	denial, ok := errors.AsType[*client.Error](err)
+	if !ok {
 		return err
 	}
 	advice := denial.Next
@@ -32,8 +32,7 @@ func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout
 	defer cancel()
 	if denial.Status == http.StatusConflict {
 		// An enclosing `licet run` may be holding the very seats that this job needs.
-		var deadlock *command.Failure
-		if errors.As(checkSelfDeadlock(ctx, s, c, checkout, nil), &deadlock) {
+		if deadlock, ok := errors.AsType[*command.Failure](checkSelfDeadlock(ctx, s, c, checkout, nil)); ok {
 			denial.Detail += "\n" + deadlock.Detail
 			denial.Next = deadlock.Next
 			return err
@@ -186,8 +185,7 @@ func failedConditionClause(condition apiv1.Condition) string {
 	case apiv1.CodeQueueAhead:
 		return fmt.Sprintf("the free seats of pool %s are held for earlier requests", facts["pool"])
 	}
-	sentence := condition.Detail
-	return strings.ToLower(sentence[:1]) + trimFullStop(sentence[1:])
+	return strings.ToLower(condition.Detail[:1]) + trimFullStop(condition.Detail[1:])
 }
 
 func failedConditions(conditions []apiv1.Condition) []apiv1.Condition {

@@ -14,8 +14,6 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/urfave/cli/v2"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
@@ -55,26 +53,27 @@ const aboutJob = "Signals reach the program as they would without licet. While l
 	"same signal, which shells report as 128 plus the signal number. See `licet help exit-codes` for\n" +
 	"the other statuses, and docs/reference/run.md for the limitations of each operating system."
 
-func jobFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{
-			Name:  "on-loss",
-			Usage: "`ACTION` when the seat is lost: \"terminate\" the program, or only \"warn\" (default terminate)",
-		},
-		&cli.StringFlag{
-			Name: "leftovers",
-			Usage: "`ACTION` for processes that outlive the program: \"wait\" for them, \"end\" them, " +
-				"or \"leave\" them running without a seat (default wait)",
-		},
-	}
-}
-
+// job is a program with its flags. Once it has started, it is paused while its lease is overdue, and terminated if the
+// seat is lost. The rules are stricter for a shared resource, because two jobs must never use one at the same time.
 type job struct {
 	session           *command.Session
 	path              string
 	args              []string
 	onLoss, leftovers string
 	signals           process.Signals
+
+	// The fields below are set once the job runs.
+	seats     *seatSet
+	processes *process.Job
+	// allowance has the deadline at which the job is paused. Each renewal of the seat moves the deadline forward.
+	allowance allowance
+	lastUsage usageSample
+	// terminatedForLoss is true if the job was told to end because the seat was lost.
+	terminatedForLoss bool
+	// cancelSignal is a signal that told the job to end while it was paused, and so couldn't handle it. killTimer then
+	// runs. If the seat comes back in time, both are cleared. Otherwise licet kills the job, and clears only killTimer.
+	cancelSignal os.Signal
+	killTimer    <-chan time.Time
 }
 
 // newJob checks the job's flags and finds its program, which is the first of args. The caller closes the job.
@@ -130,71 +129,48 @@ func startError(name string, err error) error {
 	return command.Failf(code, "", "%.200s can't be run: %v", name, err)
 }
 
-// runningJob is a job that has started. It is paused while its lease is overdue, and terminated if the seat is lost.
-// The rules are stricter for a shared resource, because two jobs must never use one at the same time.
-type runningJob struct {
-	*job
-	seats     heldSeats
-	processes *process.Job
-	// allowance has the deadline at which the job is paused. Each renewal of the seat moves the deadline forward.
-	allowance allowance
-	lastUsage usageSample
-	// terminatedForLoss is true if the job was told to end because the seat was lost.
-	terminatedForLoss bool
-	// cancelSignal is a signal that told the job to end while it was paused, and so couldn't handle it. killTimer then
-	// runs. If the seat comes back in time, both are cleared. Otherwise licet kills the job, and clears only killTimer.
-	cancelSignal os.Signal
-	killTimer    <-chan time.Time
-}
-
 // run starts the program, and returns when all of the job has ended.
-func (j *job) run(seat heldSeats) error {
-	r := &runningJob{job: j, seats: seat}
-	r.allowance = allowance{
+func (j *job) run(seats *seatSet) error {
+	j.seats = seats
+	j.allowance = allowance{
 		// With --on-loss warn, the job is never paused or terminated.
 		enforced:          j.onLoss == lossTerminate,
-		hasSharedResource: seat.hasSharedResource(),
+		hasSharedResource: seats.hasSharedResource(),
 	}
-	r.allowance.update(wallClock(), seat.Left())
+	j.allowance.update(wallClock(), seats.left())
 	var err error
-	r.processes, err = process.Start(process.Program{
+	j.processes, err = process.Start(process.Program{
 		Path: j.path,
 		Args: j.args,
-		Env:  seat.environ(j.session.Environ),
+		Env:  seats.environ(j.session.Environ),
 		In:   j.session.In,
 		Out:  j.session.Out,
 		Err:  j.session.Err,
 		Terms: process.Terms{
-			Tied:      r.allowance.enforced, // the job ends if licet is killed
-			Exclusive: r.allowance.hasSharedResource,
+			Tied:      j.allowance.enforced, // the job ends if licet is killed
+			Exclusive: j.allowance.hasSharedResource,
 			Leave:     j.leftovers == leftoversLeave,
-			Until:     r.allowance.deadline,
+			Until:     j.allowance.deadline,
 		},
 	}, j.signals)
 	if err != nil {
 		return startError(j.args[0], err)
 	}
-	j.session.Err = r.processes.NoteWriter()
-	r.watch()
-	return r.exitAfterJob()
+	j.session.Err = j.processes.NoteWriter()
+	j.watch()
+	return j.exitAfterJob()
 }
 
 // exitAfterJob returns the error that gives licet its exit status, once all of the job has ended.
-func (r *runningJob) exitAfterJob() error {
-	status := r.processes.Status()
+func (j *job) exitAfterJob() error {
+	status := j.processes.Status()
 	switch {
-	case r.terminatedForLoss:
-		if poolProblem := r.seats.describeEndedPool(); poolProblem != "" {
-			next := cmp.Or(desktop.LicenseAdvice(r.seats.Err()), "Ask the operator which pool to use now.")
-			return command.Failf(command.ExitSeatLost, next, "%s, and %s; the program was terminated",
-				r.lossReason(), poolProblem)
-		}
-		return command.Failf(command.ExitSeatLost, r.adviceAfterLoss(), "%s; the program was terminated",
-			r.lossReason())
+	case j.terminatedForLoss:
+		return j.lossError()
 	case status.Err != nil:
-		return startError(r.args[0], status.Err)
-	case r.cancelSignal != nil && r.killTimer == nil: // licet has killed the paused job on behalf of the signal
-		return exitBySignal(r.cancelSignal)
+		return startError(j.args[0], status.Err)
+	case j.cancelSignal != nil && j.killTimer == nil: // licet has killed the paused job on behalf of the signal
+		return exitBySignal(j.cancelSignal)
 	case status.Signal != 0:
 		return exitBySignal(status.Signal)
 	default:
@@ -202,124 +178,125 @@ func (r *runningJob) exitAfterJob() error {
 	}
 }
 
-// lossReason says why the seat is lost, as the first half of a sentence.
-func (r *runningJob) lossReason() string { return trimFullStop(r.seats.Err().Error()) }
-
-func (r *runningJob) adviceAfterLoss() string {
-	switch client.CodeOf(r.seats.Err()) {
-	case apiv1.CodeNoLeader:
-		return "Start the program again when the license servers are back."
-	case apiv1.CodeUnauthorized:
-		return "Ask your administrator for a new connection file or token, and start the program again."
+// lossError is the error for a job that licet has terminated because its seat was lost.
+func (j *job) lossError() error {
+	reason, next := j.lossReason(), desktop.LicenseAdvice(j.seats.Err())
+	switch poolProblem, code := j.seats.describeEndedPool(), client.CodeOf(j.seats.Err()); {
+	case poolProblem != "":
+		reason += ", and " + poolProblem
+		next = cmp.Or(next, "Ask the operator which pool to use now.")
+	case code == apiv1.CodeNoLeader:
+		next = "Start the program again when the license servers are back."
+	case code == apiv1.CodeUnauthorized:
+		next = "Ask your administrator for a new connection file or token, and start the program again."
 	}
-	return cmp.Or(desktop.LicenseAdvice(r.seats.Err()), "Start the program again.")
+	return command.Failf(command.ExitSeatLost, cmp.Or(next, "Start the program again."),
+		"%s; the program was terminated", reason)
 }
+
+// lossReason says why the seat is lost, as the first half of a sentence.
+func (j *job) lossReason() string { return trimFullStop(j.seats.Err().Error()) }
 
 // watch forwards signals, and pauses or terminates the job when it has no seat. It returns when all processes have
 // exited.
-func (r *runningJob) watch() {
-	lost := r.seats.Lost()
-	events := r.seats.Events()
-	ended := r.processes.ProgramExited()
+func (j *job) watch() {
+	lost := j.seats.lostCtx.Done()
+	ended := j.processes.ProgramExited()
 	ticker := time.NewTicker(pollInterval)
 	defer ticker.Stop()
 	var leftoverTimer <-chan time.Time
 	for {
 		select {
 		case <-ticker.C:
-			r.reportUse()
-		case e, open := <-events:
-			r.handleEvent(e)
-			if !open {
-				events = nil
-			}
-		case sig := <-r.signals.C:
-			r.forwardSignal(sig)
-		case <-r.killTimer:
-			r.killTimer = nil
-			r.processes.Terminate()
-			r.session.Note("licet is killing the program, because it can't be allowed to clean up without its seat")
+			j.reportUse()
+		case e := <-j.seats.events:
+			j.handleEvent(e)
+		case sig := <-j.signals.C:
+			j.forwardSignal(sig)
+		case <-j.killTimer:
+			j.killTimer = nil
+			j.processes.Terminate()
+			j.session.Note("licet is killing the program, because it can't be allowed to clean up without its seat")
 		case <-lost:
 			lost = nil
-			r.handleLoss()
+			j.handleLoss()
 		case <-ended:
 			ended = nil
 			// Most leftover processes exit by themselves in a moment, so wait before telling the user about them.
 			leftoverTimer = time.After(time.Second)
-			if r.leftovers == leftoversEnd {
-				r.processes.Terminate()
+			if j.leftovers == leftoversEnd {
+				j.processes.Terminate()
 			}
 		case <-leftoverTimer:
-			r.noteLeftovers()
-		case <-r.processes.AllExited():
+			j.noteLeftovers()
+		case <-j.processes.AllExited():
 			return
 		}
-		r.updateDeadline()
+		j.updateDeadline()
 	}
 }
 
 // updateDeadline tells the job for how long it may run, and reacts if the job has been paused or resumed.
-func (r *runningJob) updateDeadline() {
-	if r.terminatedForLoss {
+func (j *job) updateDeadline() {
+	if j.terminatedForLoss {
 		return
 	}
 	now := wallClock()
-	if r.allowance.update(now, r.seats.Left()) {
-		r.processes.SetDeadline(r.allowance.deadline)
+	if j.allowance.update(now, j.seats.left()) {
+		j.processes.SetDeadline(j.allowance.deadline)
 	}
-	wasPaused := r.allowance.paused
-	r.allowance.paused = r.allowance.isPastDeadline(now)
-	justPaused := r.allowance.paused && !wasPaused
+	wasPaused := j.allowance.paused
+	j.allowance.paused = j.allowance.isPastDeadline(now)
 	switch {
-	case justPaused && r.seats.Err() == nil: // handleLoss reports a seat that is lost for good
-		r.session.Note("the program is paused until it has a seat")
-	case !r.allowance.paused && r.killTimer != nil:
+	case j.allowance.paused && !wasPaused && j.seats.Err() == nil: // handleLoss reports a seat that is lost for good
+		j.session.Note("the program is paused until it has a seat")
+	case !j.allowance.paused && j.killTimer != nil:
 		// The seat is back in time, so the program can handle the signal itself.
-		r.cancelSignal = nil
-		r.killTimer = nil
+		j.cancelSignal = nil
+		j.killTimer = nil
 	}
 }
 
 // forwardSignal passes a signal to the job. A paused program may run for a while to handle it, unless it uses a
 // shared resource, which another job may have by now.
-func (r *runningJob) forwardSignal(sig os.Signal) {
-	r.processes.Forward(sig)
+func (j *job) forwardSignal(sig os.Signal) {
+	j.processes.Forward(sig)
 	switch now := wallClock(); {
 	case !process.IsCancelSignal(sig):
 		// The signal doesn't ask the job to end, so the job needs no time to clean up.
-	case !r.allowance.hasSharedResource:
-		r.allowance.cleanupUntil = now.Add(process.TerminationGrace)
-	case r.allowance.isPastDeadline(now) && r.cancelSignal == nil:
+	case !j.allowance.hasSharedResource:
+		j.allowance.cleanupUntil = now.Add(process.TerminationGrace)
+	case j.allowance.isPastDeadline(now) && j.cancelSignal == nil:
 		// The job is paused and must stay so. Wait a while for its seat to come back, and otherwise kill it.
-		r.cancelSignal = sig
-		r.killTimer = time.After(regainTimeout)
+		j.cancelSignal = sig
+		j.killTimer = time.After(regainTimeout)
 	}
 }
 
 // handleLoss reacts to a lost seat. It terminates the job before it prints a note, because printing may block.
-func (r *runningJob) handleLoss() {
-	if !r.allowance.enforced {
-		r.session.Note("%s; the program keeps running", r.lossReason())
+func (j *job) handleLoss() {
+	if !j.allowance.enforced {
+		j.session.Note("%s; the program keeps running", j.lossReason())
 		return
 	}
-	r.terminatedForLoss = true
-	r.processes.Terminate()
+	j.terminatedForLoss = true
+	j.processes.Terminate()
 	grace := process.TerminationGrace
-	if r.allowance.hasSharedResource && !r.allowance.deadline.IsZero() {
+	if j.allowance.hasSharedResource && !j.allowance.deadline.IsZero() {
 		// Another job may get the shared resource at the deadline, so the clean-up can't last beyond it.
-		grace = min(grace, time.Until(r.allowance.deadline).Round(time.Second/10))
+		grace = min(grace, time.Until(j.allowance.deadline).Round(time.Second/10))
 	}
 	if grace <= 0 {
-		r.session.Note("%s; licet is killing the program, because another job may have the seat", r.lossReason())
+		j.session.Note("%s; licet is killing the program, because another job may have the seat", j.lossReason())
 		return
 	}
-	r.session.Note("%s; licet is asking the program to exit, and will kill it after %s", r.lossReason(), grace)
+	j.session.Note("%s; licet is asking the program to exit, and will kill it after %s", j.lossReason(), grace)
 }
 
 // noteLeftovers names the processes that are still running after the program has exited.
-func (r *runningJob) noteLeftovers() {
-	leftovers := r.processes.Names()
-	if len(leftovers) == 0 || r.terminatedForLoss || r.leftovers != leftoversWait {
+func (j *job) noteLeftovers() {
+	leftovers := j.processes.Names()
+	if len(leftovers) == 0 || j.terminatedForLoss || j.leftovers != leftoversWait {
 		return
 	}
 	const maxShown = 5
@@ -328,11 +305,9 @@ func (r *runningJob) noteLeftovers() {
 	for _, pid := range pids[:min(len(pids), maxShown)] {
 		names = append(names, fmt.Sprintf("%s (%d)", command.Sanitise(leftovers[pid]), pid))
 	}
-	r.session.Note(
-		"the program has exited, but licet keeps the seat until the processes that it started exit too: %s. Use "+
-			"--leftovers end to terminate them, or --leftovers leave to let them run without a seat",
-		strings.Join(names, ", "),
-	)
+	j.session.Note("the program has exited, but licet keeps the seat until the processes that it started exit too: "+
+		"%s. Use --leftovers end to terminate them, or --leftovers leave to let them run without a seat",
+		strings.Join(names, ", "))
 }
 
 const (
@@ -352,52 +327,51 @@ type usageSample struct {
 // decrease, when a process exits.
 func (u usageSample) usedSince(before usageSample) bool {
 	cpuTime := (u.CPUTime - before.CPUTime).Abs()
-	elapsed := u.at.Sub(before.at)
-	return u.LastInputStamp != before.LastInputStamp || cpuTime > elapsed/busyDivisor
+	return u.LastInputStamp != before.LastInputStamp || cpuTime > u.at.Sub(before.at)/busyDivisor
 }
 
 // reportUse marks the seat as active if the program was used, so that the seat is not released as idle (rule L1). If
 // the system can't measure activity, the program counts as used.
-func (r *runningJob) reportUse() {
+func (j *job) reportUse() {
 	sample := usageSample{at: time.Now()}
 	// Allow half a poll of slack, so that a tick which comes slightly early is not skipped.
-	if sample.at.Sub(r.lastUsage.at) < usageInterval-pollInterval/2 {
+	if sample.at.Sub(j.lastUsage.at) < usageInterval-pollInterval/2 {
 		return
 	}
+	seat := j.seats.singleSeat()
 	measured := false
-	if r.seats.IdleAfter() > 0 {
-		sample.Activity, measured = r.processes.Activity()
+	if seat != nil && seat.IdleAfter() > 0 {
+		sample.Activity, measured = j.processes.Activity()
 	}
-	canCompare := measured && !r.lastUsage.at.IsZero()
+	canCompare := measured && !j.lastUsage.at.IsZero()
 	// A job that waits for a seat, or that licet has paused, doesn't count as idle.
-	blocked := r.allowance.waitingForSeat || r.allowance.paused
-	if !canCompare || blocked || sample.usedSince(r.lastUsage) {
-		r.seats.Active()
+	blocked := j.allowance.waitingForSeat || j.allowance.paused
+	if seat != nil && (!canCompare || blocked || sample.usedSince(j.lastUsage)) {
+		seat.Active()
 	}
-	r.lastUsage = sample
+	j.lastUsage = sample
 }
 
 // handleEvent records whether the job is idle or waits for a seat, and tells the user what happened to the seat (rule
 // L2).
-func (r *runningJob) handleEvent(e client.SeatEvent) {
+func (j *job) handleEvent(e client.SeatEvent) {
 	switch e.Kind {
 	case client.SeatWarned:
-		r.session.Note("the program appears to be idle. Its seat will be released in %s unless you use it",
+		j.session.Note("the program appears to be idle. Its seat will be released in %s unless you use it",
 			e.Left.Round(time.Second))
 	case client.SeatKept:
-		r.session.Note("the program keeps its seat")
+		j.session.Note("the program keeps its seat")
 	case client.SeatReleased:
-		r.allowance.releasedAsIdle = true
-		r.session.Note("%v. The program stays open, and gets a seat again when you next use it", e.Err)
+		j.allowance.releasedAsIdle = true
+		j.session.Note("%v. The program stays open, and gets a seat again when you next use it", e.Err)
 	case client.SeatWaiting:
-		r.allowance.waitingForSeat = true
-		r.seats.noteWait(e)
+		j.allowance.waitingForSeat = true
 	case client.SeatCutOff, client.SeatEnding, client.SeatAllWell, client.SeatLicenseEnding:
-		r.session.Note("%s", e.Message)
+		j.session.Note("%s", e.Message)
 	case client.SeatRegained:
-		r.allowance.releasedAsIdle = false
-		r.allowance.waitingForSeat = false
-		r.allowance.cleanupUntil = time.Time{}
-		r.seats.noteWait(e)
+		j.allowance.releasedAsIdle = false
+		j.allowance.waitingForSeat = false
+		j.allowance.cleanupUntil = time.Time{}
+		j.session.Note("the program has a seat again")
 	}
 }

@@ -35,16 +35,31 @@ import (
 
 // Command is `licet run`.
 func Command() *cli.Command {
-	wait := &cli.StringFlag{
-		Name:  "wait",
-		Usage: "give up after `DURATION`, such as 10m; 0 does not wait at all (default: wait as long as it takes)",
-	}
 	return command.Verb{
 		Name:  "run",
 		Usage: "run a program with a seat",
 		Args:  []string{"[POOL]", "PRODUCT", "PROGRAM..."},
 		Run:   runProgram,
-		Flags: slices.Concat(seatrequest.Flags(), []cli.Flag{alsoFlag(), wait}, jobFlags()),
+		Flags: append(seatrequest.Flags(),
+			&cli.StringSliceFlag{
+				Name: "also",
+				Usage: "also check out `SEATS` of another product: PRODUCT or POOL/PRODUCT, " +
+					"optionally followed by =COUNT or @SEAT; you can repeat the flag",
+			},
+			&cli.StringFlag{
+				Name:  "wait",
+				Usage: "give up after `DURATION`, such as 10m; 0 does not wait at all (default: wait as long as it takes)",
+			},
+			&cli.StringFlag{
+				Name:  "on-loss",
+				Usage: "`ACTION` when the seat is lost: \"terminate\" the program, or only \"warn\" (default terminate)",
+			},
+			&cli.StringFlag{
+				Name: "leftovers",
+				Usage: "`ACTION` for processes that outlive the program: \"wait\" for them, \"end\" them, " +
+					"or \"leave\" them running without a seat (default wait)",
+			},
+		),
 		About: "licet waits for a seat, runs the program, and renews the lease while the program runs. Use it\n" +
 			"for CI jobs, and for tools that you can't modify. Without POOL, licet chooses among the pools\n" +
 			"that you may use.\n\n" +
@@ -126,14 +141,12 @@ func runProgram(s *command.Session) error {
 // jobClient returns the client for a job. A desktop that has borrowed its seat offline, by exchanging files, has no
 // connection file. Such a desktop uses the addresses that were saved with the borrowed seat.
 func jobClient(s *command.Session, checkout apiv1.Checkout) (*client.Client, error) {
-	if !isOffline(s) {
-		return s.Client()
+	if isOffline(s) {
+		if endpoints := desktop.Open(s.Getenv).EndpointsOf(desktop.Request{Checkout: checkout}); endpoints != nil {
+			return client.New(client.Options{Endpoints: endpoints, Timeout: seatrequest.OfflineTimeout})
+		}
 	}
-	endpoints := desktop.Open(s.Getenv).EndpointsOf(desktop.Request{Checkout: checkout})
-	if endpoints == nil {
-		return s.Client() // its error asks for a connection file
-	}
-	return client.New(client.Options{Endpoints: endpoints, Timeout: seatrequest.OfflineTimeout})
+	return s.Client() // on a desktop that knows no cluster, its error asks for a connection file
 }
 
 // clusterOf returns the cluster whose stored seats a job may use. Without a connection file, that is any cluster.
@@ -157,13 +170,9 @@ func isOffline(s *command.Session) bool {
 // form looks like `licet run PRODUCT -- PROGRAM ARGUMENT`. If both could be meant, the function asks the cluster
 // whether such a pool has such a product, and if so removes the placeholder for the omitted pool from s.Args.
 func rewriteLegacyArgs(s *command.Session) error {
-	// licet-seat never had that form, and must start a borrowed seat without the network.
-	if s.Program.Desktop {
-		return nil
-	}
-	// The old form arrives in s.Args as the placeholder, POOL, PRODUCT and PROGRAM.
-	const oldFormArgs = 4
-	if s.Args[0] != command.OmittedArg || len(s.Args) < oldFormArgs {
+	// licet-seat never had that form, and must start a borrowed seat without the network. The old form arrives in
+	// s.Args as the placeholder, POOL, PRODUCT and PROGRAM.
+	if s.Program.Desktop || s.Args[0] != command.OmittedArg || len(s.Args) < 4 {
 		return nil
 	}
 	pool, product, program := s.Args[1], s.Args[2], s.Args[3]
@@ -186,6 +195,14 @@ func rewriteLegacyArgs(s *command.Session) error {
 	return nil
 }
 
+// fitsOnlyOldForm reports whether the words on both sides of the dashes mean POOL -- PRODUCT, and can't also mean
+// PRODUCT -- PROGRAM. Both forms fit `licet run cad -- cad test` if a pool, its product and a program are named cad.
+func fitsOnlyOldForm(pool apiv1.PoolDefinition, beforeDashes, afterDashes string) bool {
+	_, fitsOldForm := pool.Products[afterDashes]
+	_, startsWithProduct := pool.Products[beforeDashes]
+	return fitsOldForm && !(startsWithProduct && isExecutable(afterDashes))
+}
+
 // readPoolLocallyFirst reads a pool from one node's local state, so that a job at an isolated site doesn't wait for
 // the other nodes. The local state may lack a new pool, so "not found" is confirmed with an up-to-date read.
 func readPoolLocallyFirst(s *command.Session, c *client.Client, pool string) (*client.Answer[apiv1.Pool], error) {
@@ -197,20 +214,11 @@ func readPoolLocallyFirst(s *command.Session, c *client.Client, pool string) (*c
 	return answer, err
 }
 
-// fitsOnlyOldForm reports whether the words on both sides of the dashes mean POOL -- PRODUCT, and can't also mean
-// PRODUCT -- PROGRAM. Both forms fit `licet run cad -- cad test` if a pool, its product and a program are named cad.
-func fitsOnlyOldForm(pool apiv1.PoolDefinition, beforeDashes, afterDashes string) bool {
-	_, fitsOldForm := pool.Products[afterDashes]
-	_, startsWithProduct := pool.Products[beforeDashes]
-	return fitsOldForm && !(startsWithProduct && isExecutable(afterDashes))
-}
-
 func isExecutable(name string) bool {
 	_, err := exec.LookPath(name)
 	return err == nil
 }
 
-// variablePrefix returns the prefix of the environment variables for one of a job's products.
 func variablePrefix(product string) string {
 	return "LICET_OF_" + strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToUpper(product)) + "_"
 }
@@ -231,21 +239,13 @@ func (set *seatSet) environ(inherited []string) []string {
 		}
 		// Of the borrowed seats, only shared resources can block a nested job.
 		if !lease.Borrow || lease.SeatNumbers != nil {
-			held = humanize.JoinNonEmpty(",", held, newOuterSeat(lease).String())
+			held = humanize.JoinNonEmpty(",", held, formatOuterSeat(lease))
 		}
 	}
 	return append(seatrequest.WithoutVariables(environ, heldVariable+"="), heldVariable+"="+held)
 }
 
 const maxProducts = 16
-
-func alsoFlag() cli.Flag {
-	return &cli.StringSliceFlag{
-		Name: "also",
-		Usage: "also check out `SEATS` of another product: PRODUCT or POOL/PRODUCT, " +
-			"optionally followed by =COUNT or @SEAT; you can repeat the flag",
-	}
-}
 
 // addAlsoCheckouts returns the first request, and those of --also.
 func addAlsoCheckouts(s *command.Session, first apiv1.Checkout) ([]apiv1.Checkout, error) {

@@ -194,7 +194,11 @@ func (set *seatSet) confirmSeats(ctx context.Context) bool {
 		return true // the only seat has just been granted
 	}
 	for i, req := range set.requests {
-		err := set.confirmSeat(ctx, req)
+		// If the job is willing to queue, retry through an outage for as long as the lease lasts.
+		seat := req.seat.Load()
+		keepWaiting := func(err error) bool { return req.checkout.Queue && seat.Left() > 0 && set.onOutage(err) }
+		start := func() error { return seat.Start(ctx) }
+		err := set.client.RetryInOutage(client.WithOutageHandler(ctx, keepWaiting), start)
 		if err == nil {
 			continue
 		}
@@ -209,14 +213,6 @@ func (set *seatSet) confirmSeats(ctx context.Context) bool {
 		return false
 	}
 	return true
-}
-
-// confirmSeat confirms the seat of one request. If the job is willing to queue, it retries through an outage for as
-// long as the lease lasts.
-func (set *seatSet) confirmSeat(ctx context.Context, req *productRequest) error {
-	seat := req.seat.Load()
-	keepWaiting := func(err error) bool { return req.checkout.Queue && seat.Left() > 0 && set.onOutage(err) }
-	return set.client.RetryInOutage(client.WithOutageHandler(ctx, keepWaiting), func() error { return seat.Start(ctx) })
 }
 
 func (set *seatSet) handleUpdate(ctx context.Context, update seatUpdate) {
@@ -284,12 +280,9 @@ func (set *seatSet) handleSeatEvent(ctx context.Context, req *productRequest, e 
 	}
 	// The job gets the event first, so that it is paused before its other seats are released.
 	set.forwardEvent(ctx, e)
-	if e.Kind != client.SeatWaiting {
-		return
-	}
 	// beginWaiting can make the job release its other seats. That is pointless during an outage, because no other job
 	// could check them out.
-	if !desktop.IsUnanswered(e.Err) {
+	if e.Kind == client.SeatWaiting && !desktop.IsUnanswered(e.Err) {
 		set.beginWaiting(req, e.Ticket != nil && e.Ticket.OutOfService != "")
 	}
 }
@@ -303,29 +296,11 @@ func (set *seatSet) forwardEvent(ctx context.Context, e client.SeatEvent) {
 	}
 }
 
-// heldSeats is a running job's view of its seats.
-type heldSeats interface {
-	// Lost is closed when a seat is lost for good, and Err then says why.
-	Lost() <-chan struct{}
-	Err() error
-	// Left is how long the job may keep running without a renewal.
-	Left() time.Duration
-	Events() <-chan client.SeatEvent
-	// IdleAfter is how long the job may be idle before its seat is released, or 0. Active says that it isn't idle.
-	IdleAfter() time.Duration
-	Active()
-	hasSharedResource() bool
-	environ(inherited []string) []string
-	// noteWait reports a wait in the middle of the job: the events SeatWaiting and SeatRegained.
-	noteWait(e client.SeatEvent)
-	describeEndedPool() string
-}
+// Err says why the job can't get or keep its seats.
+func (set *seatSet) Err() error { return context.Cause(set.lostCtx) }
 
-func (set *seatSet) Lost() <-chan struct{}           { return set.lostCtx.Done() }
-func (set *seatSet) Err() error                      { return context.Cause(set.lostCtx) }
-func (set *seatSet) Events() <-chan client.SeatEvent { return set.events }
-
-func (set *seatSet) Left() time.Duration {
+// left is how long the job may keep running without a renewal.
+func (set *seatSet) left() time.Duration {
 	left := time.Duration(math.MaxInt64)
 	for _, req := range set.requests {
 		seat := req.seat.Load()
@@ -346,27 +321,8 @@ func (set *seatSet) singleSeat() *desktop.Seat {
 	return set.requests[0].seat.Load()
 }
 
-func (set *seatSet) IdleAfter() time.Duration {
-	if seat := set.singleSeat(); seat != nil {
-		return seat.IdleAfter()
-	}
-	return 0
-}
-
-func (set *seatSet) Active() {
-	if seat := set.singleSeat(); seat != nil {
-		seat.Active()
-	}
-}
-
 func (set *seatSet) hasSharedResource() bool {
 	return slices.ContainsFunc(set.requests, func(req *productRequest) bool {
 		return isSharedResourceLease(req.initialLease)
 	})
-}
-
-func (set *seatSet) noteWait(e client.SeatEvent) {
-	if e.Kind == client.SeatRegained {
-		set.session.Note("the program has a seat again")
-	}
 }

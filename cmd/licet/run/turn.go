@@ -111,21 +111,18 @@ func anyHasSeat(requests []*productRequest) bool {
 
 // startYieldTimer limits how long the job keeps its seats while it waits for a group.
 func (set *seatSet) startYieldTimer(group []*productRequest) {
-	waited := time.Since(set.waitingSince)
+	limit := time.Since(set.waitingSince)
 	turn := firstTurnLength
 	for range set.expiredTurns {
 		turn = min(turnGrowthFactor*turn, maxTurnLength)
 	}
 	set.limitedByTurn = false
-	var limit time.Duration
 	switch {
 	case slices.ContainsFunc(group, func(req *productRequest) bool { return req.outOfService }):
 		limit = 0 // the job waits for a resource, such as a test rig, whose repair can take long
-	case anyHasSeat(group) && turn < waited:
+	case anyHasSeat(group) && turn < limit:
 		limit = turn
 		set.limitedByTurn = true
-	default:
-		limit = waited
 	}
 	set.yieldTimer = time.After(limit + randomDuration(2*limit)) // one to three times the limit
 }
@@ -138,10 +135,8 @@ func randomDuration(limit time.Duration) time.Duration {
 func (set *seatSet) yieldSeats() {
 	if !set.yieldNoted {
 		set.yieldNoted = true
-		set.session.Note(
-			"the job lets others use its other seats while it waits for %s, and checks them out again later",
-			set.awaitedRequest.checkout.Product,
-		)
+		set.session.Note("the job lets others use its other seats while it waits for %s, and checks them out again later",
+			set.awaitedRequest.checkout.Product)
 	}
 	if set.limitedByTurn {
 		set.expiredTurns++

@@ -32,7 +32,7 @@ func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLi
 	select {
 	case <-set.ready:
 		return nil
-	case <-set.Lost():
+	case <-set.lostCtx.Done():
 		set.close()
 		return set.explainFailedWait()
 	case <-timeout:
@@ -60,7 +60,15 @@ func (set *seatSet) explainFailedWait() error {
 	return explainDenial(set.session, set.client, set.awaitedRequest.checkout, set.Err())
 }
 
-// startRequest starts the goroutine that checks out a seat, forwards its updates, and releases it when stopped.
+// requestRunner is the goroutine of one request. It checks out a seat, tells the user about the wait, forwards the
+// seat's updates, and releases the seat when it is stopped.
+type requestRunner struct {
+	set     *seatSet
+	request *productRequest
+	stopped <-chan struct{}
+	waitLog
+}
+
 func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 	// If the job has had a shared resource before, ask for the same one again.
 	checkout := rig.RequestSame(req.checkout, req.initialLease)
@@ -70,40 +78,40 @@ func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 		cancel()
 		<-done
 	}
-	send := func(update seatUpdate) {
-		select {
-		case set.updates <- update:
-		case <-ctx.Done():
-		}
-	}
-	// If another request already reports on the wait for this pool, this one prints only its position in the queue.
-	samePool := func(other *productRequest) bool { return other.waiting && other.checkout.Pool == checkout.Pool }
-	log := &waitLog{set: set, request: req, positionOnly: slices.ContainsFunc(set.requests, samePool)}
+	r := &requestRunner{set: set, request: req, stopped: ctx.Done()}
+	r.positionOnly = slices.ContainsFunc(set.requests, func(other *productRequest) bool {
+		return other.waiting && other.checkout.Pool == checkout.Pool
+	})
 	go func() {
 		defer close(done)
-		if err := set.acquireAndKeepSeat(ctx, checkout, log, send); err != nil {
-			send(seatUpdate{request: req, err: err})
+		if err := r.acquireAndKeepSeat(ctx, checkout); err != nil {
+			r.send(seatUpdate{err: err})
 		}
 	}()
 }
 
-// acquireAndKeepSeat gets a seat for log.request, and holds it until ctx ends. It replaces a borrowed seat that ends
-// before then.
-func (set *seatSet) acquireAndKeepSeat(
-	ctx context.Context, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
-) error {
+func (r *requestRunner) send(update seatUpdate) {
+	update.request = r.request
+	select {
+	case r.set.updates <- update:
+	case <-r.stopped:
+	}
+}
+
+// acquireAndKeepSeat gets a seat, and holds it until ctx ends. It replaces a borrowed seat that ends before then.
+func (r *requestRunner) acquireAndKeepSeat(ctx context.Context, checkout apiv1.Checkout) error {
 	checkoutCtx := ctx
-	if len(set.requests) > 1 {
+	if len(r.set.requests) > 1 {
 		// During a network partition, the cluster normally keeps a seat taken so that its program can keep working.
 		// This job may still have to wait for other seats, so defer that protection until confirmSeats.
 		checkoutCtx = client.WithDeferredStart(ctx)
 	}
-	seat, err := set.acquireSeat(checkoutCtx, checkout, log, send)
+	seat, err := r.acquireSeat(checkoutCtx, checkout)
 	if err != nil {
 		return err
 	}
-	for set.watchSeat(ctx, log.request, seat, log, send) {
-		if seat, err = set.replaceBorrowedSeat(ctx, seat, checkout, log, send); err != nil {
+	for r.watchSeat(ctx, seat) {
+		if seat, err = r.replaceBorrowedSeat(ctx, seat, checkout); err != nil {
 			return err
 		}
 	}
@@ -112,12 +120,12 @@ func (set *seatSet) acquireAndKeepSeat(
 
 // replaceBorrowedSeat checks out an ordinary seat after a borrowed seat was returned or has expired, so that the
 // program can keep running.
-func (set *seatSet) replaceBorrowedSeat(
-	ctx context.Context, old *desktop.Seat, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
+func (r *requestRunner) replaceBorrowedSeat(
+	ctx context.Context, old *desktop.Seat, checkout apiv1.Checkout,
 ) (*desktop.Seat, error) {
 	checkout.Queue = false // the program is already running, so it can't wait in a queue
 	if !errors.Is(old.Err(), client.ErrBorrowEnded) {
-		seat, err := set.acquireSeat(ctx, checkout, log, send)
+		seat, err := r.acquireSeat(ctx, checkout)
 		if err != nil {
 			return nil, fmt.Errorf("the borrowed seat was returned, and no other seat is available: %w", err)
 		}
@@ -130,7 +138,7 @@ func (set *seatSet) replaceBorrowedSeat(
 	defer timer.Stop()
 	ticks := time.Tick(pollInterval)
 	for ctx.Err() == nil {
-		if seat, err := set.acquireSeat(ctx, checkout, log, send); err == nil {
+		if seat, err := r.acquireSeat(ctx, checkout); err == nil {
 			return seat, nil
 		}
 		<-ticks
@@ -141,21 +149,19 @@ func (set *seatSet) replaceBorrowedSeat(
 // watchSeat forwards a seat's updates until ctx ends, and then releases the seat. If a borrowed seat is returned or
 // expires, watchSeat returns true at once, and the caller replaces the seat. A shared resource that expires is lost
 // instead.
-func (set *seatSet) watchSeat(
-	ctx context.Context, req *productRequest, seat *desktop.Seat, log *waitLog, send func(seatUpdate),
-) (borrowEnded bool) {
+func (r *requestRunner) watchSeat(ctx context.Context, seat *desktop.Seat) (borrowEnded bool) {
 	// The tracker maintains a desktop's entry for this seat, and notices if another process returns the borrow.
 	var tracker *desktop.Tracker
 	var ticks <-chan time.Time
-	if set.session.Program.Desktop {
-		request := desktop.Request{Checkout: req.checkout, Cluster: set.cluster}
-		tracker = desktop.Open(set.session.Getenv).Track(seat, request)
+	if r.set.session.Program.Desktop {
+		request := desktop.Request{Checkout: r.request.checkout, Cluster: r.set.cluster}
+		tracker = desktop.Open(r.set.session.Getenv).Track(seat, request)
 		ticks = time.Tick(pollInterval)
 	}
 	defer func() {
 		// After a failed check-in or renewal, the cluster may still have the lease. The tracker needs that error to
 		// decide whether to keep the entry. checkIn itself tells the user if it fails.
-		err := set.checkIn(seat)
+		err := r.set.checkIn(seat)
 		if errors.Is(seat.Err(), client.ErrLost) {
 			err = seat.Err()
 		}
@@ -163,11 +169,11 @@ func (set *seatSet) watchSeat(
 			tracker.Stop(err)
 		}
 	}()
-	if req.checkout.Queue {
+	if r.request.checkout.Queue {
 		// This only sets an option: if the lease expires while the job is suspended, queue again instead of failing.
 		seat.WaitAfterSleep()
 	}
-	send(seatUpdate{request: req, seat: seat})
+	r.send(seatUpdate{seat: seat})
 	events := seat.Events()
 	for {
 		select {
@@ -176,8 +182,8 @@ func (set *seatSet) watchSeat(
 				events = nil
 				continue
 			}
-			send(seatUpdate{request: req, event: e})
-			log.handleEvent(ctx, e)
+			r.send(seatUpdate{event: e})
+			r.handleEvent(ctx, e)
 		case <-ticks:
 			if tracker.WasReturned() {
 				return true
@@ -186,7 +192,7 @@ func (set *seatSet) watchSeat(
 			if errors.Is(seat.Err(), client.ErrBorrowEnded) && !isSharedResourceLease(seat.Lease()) {
 				return true
 			}
-			send(seatUpdate{request: req, err: seat.Err()})
+			r.send(seatUpdate{err: seat.Err()})
 			// The program may still be running, and the cluster may still count the seat as taken. Delay the check-in
 			// until the job has ended, so that it doesn't hand another job a seat or test rig that is still in use.
 			<-ctx.Done()
@@ -197,103 +203,76 @@ func (set *seatSet) watchSeat(
 
 func isSharedResourceLease(lease apiv1.Lease) bool { return lease.SeatNumbers != nil }
 
-// checkIn releases a seat. If that fails, it prints a note and returns the error.
+// checkIn releases a seat. If that fails, it tells the user when the seat becomes free, and returns the error.
 func (set *seatSet) checkIn(seat *desktop.Seat) error {
 	err := seat.Close()
-	if err != nil {
-		set.noteFailedCheckIn(seat, err)
+	if err == nil {
+		return nil
 	}
+	outlook := "it stays taken until its lease has expired and its home node can reach the cluster, " +
+		"or until the partition grace period is over"
+	switch lease := seat.Lease(); {
+	case lease.Anchor == "" && seat.CutUntil().IsZero(): // no home node, and no partition grace period
+		outlook = "it becomes free when the cluster lets its lease expire, " +
+			"at the earliest one lease time (TTL) after the last renewal"
+	case isSharedResourceLease(lease):
+		outlook += fmt.Sprintf(". Your next job on this host may get it meanwhile. If no job will run here, "+
+			"`licet lease revoke %d --force` at a site that has a quorum frees it now", lease.ID)
+	case client.CodeOf(err) == apiv1.CodeNoLeader && lease.Project == "" && !lease.Watched:
+		// An isolated node lets the next program on this host resume the lease, unless the lease belongs to a project
+		// or to a monitored (Watched) pool (rule S7).
+		outlook += ". Until then, you can start a program with it again on this host"
+	}
+	set.session.Note("the seat could not be released (%s); %s", trimFullStop(err.Error()), outlook)
 	return err
 }
 
-// noteFailedCheckIn tells the user when a seat that could not be released becomes free.
-func (set *seatSet) noteFailedCheckIn(seat *desktop.Seat, err error) {
-	lease := seat.Lease()
-	if lease.Anchor == "" && seat.CutUntil().IsZero() { // no home node, and no partition grace period
-		set.session.Note(
-			"the seat could not be released (%s); it becomes free when the cluster lets its lease expire, "+
-				"at the earliest one lease time (TTL) after the last renewal",
-			trimFullStop(err.Error()),
-		)
-		return
-	}
-	next := ""
-	if isSharedResourceLease(lease) {
-		next = fmt.Sprintf(". Your next job on this host may get it meanwhile. If no job will run here, "+
-			"`licet lease revoke %d --force` at a site that has a quorum frees it now", lease.ID)
-	} else if client.CodeOf(err) == apiv1.CodeNoLeader && lease.Project == "" && !lease.Watched {
-		// An isolated node lets the next program on this host resume the lease, unless the lease belongs to a project
-		// or to a monitored (Watched) pool (rule S7).
-		next = ". Until then, you can start a program with it again on this host"
-	}
-	set.session.Note(
-		"the seat could not be released (%s); it stays taken until its lease has expired and its home "+
-			"node can reach the cluster, or until the partition grace period is over%s",
-		trimFullStop(err.Error()),
-		next,
-	)
-}
-
-// acquireSeat checks out a seat for log.request, and waits in the queue if necessary. It fails if the job would wait
-// for its own seats.
-func (set *seatSet) acquireSeat(
-	ctx context.Context, checkout apiv1.Checkout, log *waitLog, send func(seatUpdate),
-) (*desktop.Seat, error) {
-	ctx, abort := context.WithCancelCause(client.WithOutageHandler(ctx, set.onOutage))
+// acquireSeat checks out a seat, and waits in the queue if necessary. It fails if the job would wait for its own
+// seats.
+func (r *requestRunner) acquireSeat(ctx context.Context, checkout apiv1.Checkout) (*desktop.Seat, error) {
+	ctx, abort := context.WithCancelCause(client.WithOutageHandler(ctx, r.set.onOutage))
 	// If licet is killed, a later job on this host may take over the lease. That job must wait for KillGrace, by when
 	// this job's program has been stopped. With --on-loss warn, the program keeps running, so no job may take over.
 	ctx = resume.WithDelay(ctx, desktop.KillGrace)
-	if set.session.String("on-loss") == lossWarn {
+	if r.set.session.String("on-loss") == lossWarn {
 		ctx = resume.WithDelay(ctx, resume.Never)
 	}
 	var deadlock error
 	onTicket := func(t apiv1.Ticket) {
-		log.request.queuedPool.Store(&t.Pool)
+		r.request.queuedPool.Store(&t.Pool)
 		if t.State != apiv1.TicketStateWaiting || deadlock != nil {
 			return
 		}
 		// Check this before sending the update, which may make the job release the seats that block it.
-		deadlock = set.checkDeadlock(ctx, checkout)
+		deadlock = r.set.checkDeadlock(ctx, checkout)
 		if deadlock != nil {
 			abort(deadlock)
 			return
 		}
-		send(seatUpdate{request: log.request, ticket: &t})
+		r.send(seatUpdate{ticket: &t})
 		if ctx.Err() == nil {
-			log.noteTicket(ctx, t)
+			r.noteTicket(ctx, t)
 		}
 	}
-	onBorrowBusy := func() {
-		log.noteBorrowBusy()
-		send(seatUpdate{request: log.request, ticket: new(apiv1.Ticket)}) // an empty ticket just means "waiting"
-	}
-	seat, err := set.holdSeat(ctx, checkout, onTicket, onBorrowBusy)
-	if compatible, retry := set.checkoutForOlderNode(checkout, log.request, err); retry {
-		seat, err = set.holdSeat(ctx, compatible, onTicket, onBorrowBusy)
+	seat, err := r.holdSeat(ctx, checkout, onTicket)
+	// Older nodes reject the fields Job and Seat. Try again with only the values that the user has given explicitly.
+	if code := client.CodeOf(err); code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest {
+		compatible := checkout
+		compatible.Seat = r.request.checkout.Seat
+		if !r.set.session.IsSet("job") {
+			compatible.Job = ""
+		}
+		if compatible.Job != checkout.Job || compatible.Seat != checkout.Seat {
+			seat, err = r.holdSeat(ctx, compatible, onTicket)
+		}
 	}
 	if deadlock != nil {
 		if seat != nil {
-			_ = set.checkIn(seat) // checkIn has reported the error
+			_ = r.set.checkIn(seat) // checkIn has reported the error
 		}
 		return nil, deadlock
 	}
 	return seat, err
-}
-
-// checkoutForOlderNode removes the fields Job and Seat from a checkout, because older nodes reject them. It keeps the
-// values that the user has given explicitly. retry is true if the removed fields may have caused err.
-func (set *seatSet) checkoutForOlderNode(
-	checkout apiv1.Checkout, req *productRequest, err error,
-) (compatible apiv1.Checkout, retry bool) {
-	compatible = checkout
-	compatible.Seat = req.checkout.Seat // as the user gave it
-	if !set.session.IsSet("job") {
-		compatible.Job = ""
-	}
-	code := client.CodeOf(err)
-	rejected := code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
-	differs := compatible.Job != checkout.Job || compatible.Seat != checkout.Seat
-	return compatible, rejected && differs
 }
 
 // checkDeadlock is checkSelfDeadlock with the job's current leases.
@@ -308,10 +287,10 @@ func (set *seatSet) checkDeadlock(ctx context.Context, checkout apiv1.Checkout) 
 }
 
 // holdSeat checks out a seat. On a desktop, it prefers a seat that is already borrowed.
-func (set *seatSet) holdSeat(
-	ctx context.Context, checkout apiv1.Checkout, onTicket func(apiv1.Ticket), onBorrowBusy func(),
+func (r *requestRunner) holdSeat(
+	ctx context.Context, checkout apiv1.Checkout, onTicket func(apiv1.Ticket),
 ) (*desktop.Seat, error) {
-	s, c := set.session, set.client
+	s, c := r.set.session, r.set.client
 	if !s.Program.Desktop {
 		seat, err := c.Hold(ctx, checkout, onTicket)
 		if err != nil {
@@ -319,11 +298,17 @@ func (set *seatSet) holdSeat(
 		}
 		return &desktop.Seat{Seat: seat}, nil
 	}
-	request := desktop.Request{Checkout: checkout, Cluster: set.cluster, NoConnectionFile: isOffline(s)}
+	request := desktop.Request{Checkout: checkout, Cluster: r.set.cluster, NoConnectionFile: isOffline(s)}
 	// An enclosing job would never free the borrowed seat, so don't wait for it.
 	holdsProduct := func(o outerSeat) bool { return o.product == checkout.Product && processExists(o.pid) }
 	if !slices.ContainsFunc(parseOuterSeats(s), holdsProduct) {
-		request.OnBorrowBusy = onBorrowBusy
+		request.OnBorrowBusy = func() {
+			if r.printedPosition == 0 { // a borrowed seat has no queue, so say this only once
+				r.printedPosition = 1
+				s.Note("waiting for your borrowed seat of %s, which another job is using", checkout.Product)
+			}
+			r.send(seatUpdate{ticket: new(apiv1.Ticket)}) // an empty ticket just means "waiting"
+		}
 	}
 	return desktop.Open(s.Getenv).Take(ctx, c, request, onTicket)
 }
@@ -354,107 +339,92 @@ const (
 	maxHoldersShown = 5
 )
 
-// waitLog tells the user about the wait for one product: the queue position, the cause, and who holds the seats.
+// waitLog is what the user was told about the wait for one product: the queue position, the cause, and who holds the
+// seats.
 type waitLog struct {
-	set             *seatSet
-	request         *productRequest
 	printedPosition uint64
 	printedCause    string
 	printedLeaseIDs []uint64
 	lastQueryAt     time.Time
 	// outOfServiceReason is why the resource was out of service at lastQueryAt, or "".
 	outOfServiceReason string
-	// positionOnly is true if another product's log already reports on the same pool.
+	// positionOnly is true if another product's log already reports on the same pool. This one then has only the
+	// position in the queue.
 	positionOnly bool
 }
 
 // describeWanted names what the job waits for. seat is a specific shared resource, or "" if any seat will do. It is the
 // one that the user named, or the one that the job had before it was suspended.
-func (w *waitLog) describeWanted(seat string) string {
-	switch checkout := w.request.checkout; {
+func (r *requestRunner) describeWanted(seat string) string {
+	switch checkout := r.request.checkout; {
 	case seat != "":
 		return "seat " + seat + " of " + checkout.Product
-	case len(w.set.requests) > 1:
+	case len(r.set.requests) > 1:
 		return "a seat of " + checkout.Product
 	}
 	return "a seat"
 }
 
-// noteTicket reports only what has changed, because the client also passes on unchanged tickets.
-func (w *waitLog) noteTicket(ctx context.Context, t apiv1.Ticket) {
-	if t.Position != w.printedPosition {
-		w.printedPosition = t.Position
+// noteTicket reports a ticket's position, why it has to wait and who holds the seats. It prints only what has changed,
+// because the client also passes on unchanged tickets.
+func (r *requestRunner) noteTicket(ctx context.Context, t apiv1.Ticket) {
+	if t.Position != r.printedPosition {
+		r.printedPosition = t.Position
 		estimate := seatrequest.CommaClause(noun.FormatEstimatedWait(t))
-		w.set.session.Note("waiting for %s: position %d in the queue%s", w.describeWanted(t.Seat), t.Position, estimate)
+		r.set.session.Note("waiting for %s: position %d in the queue%s", r.describeWanted(t.Seat), t.Position, estimate)
 	}
-	upToDate := time.Since(w.lastQueryAt) < holdersInterval && t.OutOfService == w.outOfServiceReason
-	if upToDate || w.positionOnly || w.set.session.JSON() {
+	upToDate := time.Since(r.lastQueryAt) < holdersInterval && t.OutOfService == r.outOfServiceReason
+	if upToDate || r.positionOnly || r.set.session.JSON() {
 		return
 	}
-	w.lastQueryAt = time.Now()
-	w.outOfServiceReason = t.OutOfService
-	w.noteCauseAndHolders(ctx, t)
-}
-
-// noteCauseAndHolders asks the cluster why a ticket has to wait and who holds the seats, and prints what has changed.
-func (w *waitLog) noteCauseAndHolders(ctx context.Context, t apiv1.Ticket) {
+	r.lastQueryAt = time.Now()
+	r.outOfServiceReason = t.OutOfService
 	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
 	defer cancel()
 	// Ask about the pool and the seat that the ticket waits for, which the original request may have left open.
-	checkout := w.request.checkout
+	checkout := r.request.checkout
 	checkout.Pool = t.Pool
 	checkout.Vendor = ""
 	checkout.Seat = t.Seat
-	if cause, _ := whyNoSeat(ctx, w.set.client, checkout); cause != "" && cause != w.printedCause {
-		w.printedCause = cause
-		w.set.session.Note("%s", cause)
+	if cause, _ := whyNoSeat(ctx, r.set.client, checkout); cause != "" && cause != r.printedCause {
+		r.printedCause = cause
+		r.set.session.Note("%s", cause)
 	}
-	w.noteHolders(blockingLeases(ctx, w.set.client, checkout))
-}
-
-// noteBorrowBusy says once that the job waits for a borrowed seat, which has no queue.
-func (w *waitLog) noteBorrowBusy() {
-	if w.printedPosition == 0 {
-		w.printedPosition = 1
-		w.set.session.Note("waiting for your borrowed seat of %s, which another job is using",
-			w.request.checkout.Product)
-	}
+	r.noteHolders(blockingLeases(ctx, r.set.client, checkout))
 }
 
 // noteHolders prints who holds the first few leases, unless the same leases were printed last time.
-func (w *waitLog) noteHolders(leases []apiv1.Lease) {
+func (r *requestRunner) noteHolders(leases []apiv1.Lease) {
 	shown := leases[:min(len(leases), maxHoldersShown)]
 	var ids []uint64
 	for _, l := range shown {
 		ids = append(ids, l.ID)
 	}
-	if len(ids) == 0 || slices.Equal(ids, w.printedLeaseIDs) {
+	if len(ids) == 0 || slices.Equal(ids, r.printedLeaseIDs) {
 		return
 	}
-	w.printedLeaseIDs = ids
+	r.printedLeaseIDs = ids
 	for _, l := range shown {
 		heldFor := humanize.FormatElapsed(time.Since(l.Since))
-		w.set.session.Note("%s on %s has had %s for %s%s",
+		r.set.session.Note("%s on %s has had %s for %s%s",
 			l.User, l.Client, describeSeats(l), heldFor, seatrequest.CommaClause(l.Job))
 	}
 	if len(leases) > len(shown) {
-		w.set.session.Note("more seats are in use than are listed here")
+		r.set.session.Note("more seats are in use than are listed here")
 	}
 }
 
 // blockingLeases returns the leases that a request waits for, as far as the token may read them. Leases of the
 // requested product come first.
 func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checkout) []apiv1.Lease {
-	leases := readableLeases(ctx, c, checkout.Pool)
-	sameProduct := leases[:0] // filters in place
-	var otherProducts []apiv1.Lease
-	for _, l := range leases {
+	var sameProduct, otherProducts []apiv1.Lease
+	for _, l := range readableLeases(ctx, c, checkout.Pool) {
 		switch {
 		case l.Pool != checkout.Pool:
 			continue
 		case l.Product != checkout.Product:
 			otherProducts = append(otherProducts, l)
-		case checkout.Seat == "" || leaseHasResource(l, checkout.Seat):
+		case checkout.Seat == "" || slices.Contains(resourcesOf(l), checkout.Seat):
 			sameProduct = append(sameProduct, l)
 		}
 	}
@@ -482,12 +452,6 @@ func readableLeases(ctx context.Context, c *client.Client, pool string) (leases 
 	return leases
 }
 
-// leaseHasResource reports whether a lease has a shared resource, given its name or number.
-func leaseHasResource(l apiv1.Lease, seat string) bool {
-	numbersAndNames := noun.SeatNumbers(l) + "," + noun.SeatNames(l) // both are comma-separated lists
-	return slices.Contains(strings.Split(numbersAndNames, ","), seat)
-}
-
 func describeSeats(l apiv1.Lease) string {
 	switch {
 	case l.SeatNumbers == nil:
@@ -510,20 +474,20 @@ func (set *seatSet) noteGranted(l apiv1.Lease) {
 }
 
 // handleEvent reports on the wait of a job that has already started, but has lost or released its seat.
-func (w *waitLog) handleEvent(ctx context.Context, e client.SeatEvent) {
+func (r *requestRunner) handleEvent(ctx context.Context, e client.SeatEvent) {
 	switch {
 	case e.Kind == client.SeatLapsed, e.Kind == client.SeatReleased:
 		// A new wait begins, so forget what was printed during the last one.
-		*w = waitLog{set: w.set, request: w.request}
+		r.waitLog = waitLog{}
 	case e.Kind != client.SeatWaiting:
 		// The event is not about a wait.
 	case e.Ticket != nil:
-		w.request.queuedPool.Store(&e.Ticket.Pool)
-		w.noteTicket(ctx, *e.Ticket)
+		r.request.queuedPool.Store(&e.Ticket.Pool)
+		r.noteTicket(ctx, *e.Ticket)
 	case client.CodeOf(e.Err) == apiv1.CodeUnauthorized:
-		w.set.session.Note("waiting until you run `licet login` in another terminal: %v", e.Err)
+		r.set.session.Note("waiting until you run `licet login` in another terminal: %v", e.Err)
 	default:
-		w.set.session.Note("waiting for %s: %v", w.describeWanted(w.request.checkout.Seat), e.Err)
+		r.set.session.Note("waiting for %s: %v", r.describeWanted(r.request.checkout.Seat), e.Err)
 	}
 }
 
