@@ -150,35 +150,31 @@ const (
 type screen struct {
 	command.Streams
 	file *os.File
-	// keyboard is the input in raw mode, and oldState is its mode before. Both are nil if the input is not a
-	// terminal.
-	keyboard *os.File
-	oldState *term.State
+	// restoreKeyboard ends the input's raw mode.
+	restoreKeyboard func()
 }
 
 // openScreen switches the terminal to its alternate screen. It calls stop when the user presses q or Ctrl-C.
 func openScreen(streams command.Streams, file *os.File, stop context.CancelFunc) *screen {
-	scr := &screen{Streams: streams, file: file}
+	s := &screen{Streams: streams, file: file, restoreKeyboard: func() {}}
 	if keyboard, ok := streams.In.(*os.File); ok && term.IsTerminal(int(keyboard.Fd())) {
 		if oldState, err := term.MakeRaw(int(keyboard.Fd())); err == nil {
-			scr.keyboard = keyboard
-			scr.oldState = oldState
-			go scr.waitForQuitKey(stop)
+			// It fails only if the terminal is gone.
+			s.restoreKeyboard = func() { _ = term.Restore(int(keyboard.Fd()), oldState) }
+			go stopAtQuitKey(keyboard, stop)
 		}
 	}
-	fmt.Fprint(scr.file, screenOpen+screenHome+"Connecting to the cluster ...")
-	return scr
+	fmt.Fprint(file, screenOpen+screenHome+"Connecting to the cluster ...")
+	return s
 }
 
-// waitForQuitKey calls stop after q or Ctrl-C. The read can't be cancelled, so it may block until the process exits.
-func (s *screen) waitForQuitKey(stop context.CancelFunc) {
+// stopAtQuitKey may block until the process exits, because the read can't be cancelled.
+func stopAtQuitKey(keyboard *os.File, stop context.CancelFunc) {
+	defer stop()
 	const ctrlC = 3
 	key := make([]byte, 1)
-	for {
-		n, err := s.keyboard.Read(key)
-		isQuitKey := n == 1 && (key[0] == 'q' || key[0] == ctrlC)
-		if err != nil || isQuitKey {
-			stop()
+	for key[0] != 'q' && key[0] != ctrlC {
+		if _, err := keyboard.Read(key); err != nil {
 			return
 		}
 	}
@@ -186,9 +182,7 @@ func (s *screen) waitForQuitKey(stop context.CancelFunc) {
 
 func (s *screen) close() {
 	fmt.Fprint(s.file, screenClose)
-	if s.oldState != nil {
-		_ = term.Restore(int(s.keyboard.Fd()), s.oldState) // it fails only if the terminal is gone
-	}
+	s.restoreKeyboard()
 }
 
 // draw shows as many lines as there is room for, notes first. After a failure, notes already has the error.
@@ -295,7 +289,13 @@ func readOverview(s *command.Session, c *client.Client, rows int) (*overview, er
 	}
 	o.fetchTickets(s, c, smallTableRows)
 	o.shownNodes = min(len(o.Members), smallTableRows)
-	o.Pools = o.Pools[:min(len(o.Pools), o.rowsLeftForPools(rows))]
+	poolRows := rows - headlineRows - tableOverhead
+	for _, n := range []int{o.shownNodes, len(o.Tickets)} {
+		if n > 0 {
+			poolRows -= n + tableOverhead
+		}
+	}
+	o.Pools = o.Pools[:min(len(o.Pools), max(poolRows, 1))]
 	o.Usage = fetchUsage(s, c, o.Pools)
 	return o, nil
 }
@@ -308,31 +308,16 @@ func (o *overview) fetchTickets(s *command.Session, c *client.Client, limit int)
 		if pool.Use.Waiting == 0 || room <= 0 {
 			continue
 		}
-		if tickets, err := c.Tickets(s.Ctx(), pool.Definition.Name, 0, room, client.Stale()); err == nil {
-			o.addTickets(tickets.Value.Tickets)
+		answer, err := c.Tickets(s.Ctx(), pool.Definition.Name, 0, room, client.Stale())
+		if err != nil {
+			continue
 		}
-	}
-}
-
-// rowsLeftForPools returns how many pools fit on the screen beside the other tables, but at least 1.
-func (o *overview) rowsLeftForPools(screenRows int) int {
-	poolRows := screenRows - headlineRows - tableOverhead
-	if o.shownNodes > 0 {
-		poolRows -= o.shownNodes + tableOverhead
-	}
-	if len(o.Tickets) > 0 {
-		poolRows -= len(o.Tickets) + tableOverhead
-	}
-	return max(poolRows, 1)
-}
-
-// addTickets skips a duplicate and subtracts it from the total, because a request that named no pool waits in several.
-func (o *overview) addTickets(list []apiv1.Ticket) {
-	for _, t := range list {
-		if !slices.ContainsFunc(o.Tickets, func(shown apiv1.Ticket) bool { return shown.ID == t.ID }) {
-			o.Tickets = append(o.Tickets, t)
-		} else if o.totalWaiting > 0 {
-			o.totalWaiting--
+		for _, t := range answer.Value.Tickets {
+			if !slices.ContainsFunc(o.Tickets, func(shown apiv1.Ticket) bool { return shown.ID == t.ID }) {
+				o.Tickets = append(o.Tickets, t)
+			} else if o.totalWaiting > 0 {
+				o.totalWaiting-- // a request that named no pool waits in several
+			}
 		}
 	}
 }
@@ -382,9 +367,7 @@ func (o *overview) showPools(p *command.Page) {
 			highWater, denials := peakAndDenials(usage)
 			peak = humanize.FormatUint(highWater)
 			denied = humanize.FormatUint(denials)
-			if dataFrom == nil {
-				dataFrom = usage.KeptFrom
-			}
+			dataFrom = cmp.Or(dataFrom, usage.KeptFrom)
 		}
 		rows = append(rows, []string{
 			pool.Definition.Name,
@@ -401,11 +384,10 @@ func (o *overview) showPools(p *command.Page) {
 		})
 	}
 	// If a heading has a "|", scripts see its left side and people its right.
-	header := []string{
+	p.Table([]string{
 		"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE|", "|FREE",
 		"WHY NONE|WHY NONE FREE",
-	}
-	p.Table(header, rows)
+	}, rows)
 	if dataFrom != nil {
 		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.",
 			humanize.FormatTime(*dataFrom))

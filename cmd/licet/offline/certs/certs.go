@@ -141,15 +141,15 @@ func parseIdentity(s *command.Session, text string, isClient bool) (transport.Id
 		return transport.Identity{Role: transport.RoleClient, Name: text}, nil
 	}
 	id, site, hasSite := strings.Cut(text, "@")
+	identity := transport.Identity{Role: transport.RoleNode, Name: id, Site: site}
+	const allowed = "use a-z, 0-9 and hyphens, with no hyphen at either end"
 	switch {
 	case !command.IsNodeID(id):
-		return transport.Identity{},
-			s.Usagef("%.80q is not a valid node id: use a-z, 0-9 and hyphens, with no hyphen at either end", id)
+		return identity, s.Usagef("%.80q is not a valid node id: "+allowed, id)
 	case hasSite && !command.IsNodeID(site):
-		return transport.Identity{},
-			s.Usagef("%.80q is not a valid site name: use a-z, 0-9 and hyphens, with no hyphen at either end", site)
+		return identity, s.Usagef("%.80q is not a valid site name: "+allowed, site)
 	}
-	return transport.Identity{Role: transport.RoleNode, Name: id, Site: site}, nil
+	return identity, nil
 }
 
 // pairFiles returns the paths of an identity's certificate and key.
@@ -210,10 +210,6 @@ func runInit(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	// Nothing is written until all certificates have been issued.
-	if err := command.MakePrivateDirectory(dir); err != nil {
-		return err
-	}
 	if err := authority.Pair().Write(ca, caKey); err != nil {
 		return writeError(err)
 	}
@@ -252,9 +248,6 @@ func runIssue(s *command.Session, kind transport.Role) error {
 	if err != nil {
 		return err
 	}
-	if err := command.MakePrivateDirectory(s.String("dir")); err != nil {
-		return err
-	}
 	return writeAndListCertificates(s, identities, pairs)
 }
 
@@ -269,31 +262,16 @@ func readAuthority(s *command.Session) (*transport.Authority, error) {
 }
 
 func parseValidity(s *command.Session) (transport.Validity, error) {
-	days := uint64(defaultDays)
-	if s.IsSet("days") {
-		var err error
-		if days, err = noun.InDays.Parse(s.String("days"), 1, maxDays); err != nil {
-			return transport.Validity{}, s.Usagef("--days: %v", err)
-		}
-	}
-	return transport.Validity{For: time.Duration(days) * 24 * time.Hour}, nil
-}
-
-// parseHostsFlag returns the items of --hosts, or nil for `licet cluster tls client`, which has no such flag.
-func parseHostsFlag(s *command.Session) ([]string, error) {
-	isHostsFlag := func(f cli.Flag) bool { return f.Names()[0] == "hosts" }
-	if !slices.ContainsFunc(s.Command.Flags, isHostsFlag) {
-		return nil, nil
-	}
-	return s.ListFlag("hosts")
+	days, err := s.ScaledFlag("days", noun.InDays, 1, maxDays)
+	return transport.Validity{For: time.Duration(cmp.Or(days, defaultDays)) * 24 * time.Hour}, err
 }
 
 // issueCertificates returns a new certificate and key for each identity, without writing them. It fails if their files
-// already exist.
+// already exist. Once all have been issued, it creates their directory.
 func issueCertificates(
 	s *command.Session, authority *transport.Authority, identities []transport.Identity,
 ) ([]transport.Pair, error) {
-	hosts, err := parseHostsFlag(s)
+	hosts, err := s.ListFlag("hosts") // `licet cluster tls client` has no such flag, and so no hosts
 	if err != nil {
 		return nil, err
 	}
@@ -316,16 +294,15 @@ func issueCertificates(
 			return nil, err
 		}
 	}
-	return pairs, nil
+	return pairs, command.MakePrivateDirectory(dir)
 }
 
 // writeAndListCertificates prints the names of the files that were already written, and then those of the certificates.
 func writeAndListCertificates(
 	s *command.Session, identities []transport.Identity, pairs []transport.Pair, written ...string,
 ) error {
-	dir := s.String("dir")
 	for i, identity := range identities {
-		cert, key := pairFiles(dir, identity)
+		cert, key := pairFiles(s.String("dir"), identity)
 		if err := pairs[i].Write(cert, key); err != nil {
 			return writeError(err)
 		}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"time"
 
@@ -84,20 +85,25 @@ func runDebugBackup(s *command.Session) error {
 	})
 }
 
-func showCounts(p *command.Page, counts []fsm.Count) {
+// showTable prints an empty line, and a table with a row for each item.
+func showTable[T any](p *command.Page, header []string, items []T, row func(T) []string) {
+	var rows [][]string
+	for _, item := range items {
+		rows = append(rows, row(item))
+	}
 	p.Line("")
+	p.Table(header, rows)
+}
+
+func showCounts(p *command.Page, counts []fsm.Count) {
 	labels := map[string]string{
 		"accounts":   "accounts|named users",
 		"notices":    "notices|notifications",
 		"audit rows": "audit rows|audit entries",
 	}
-	var rows [][]string
-	for _, c := range counts {
-		n := uint64(c.N) //nolint:gosec // G115: a count or a length is not negative
-		label := cmp.Or(labels[c.Name], c.Name)
-		rows = append(rows, []string{p.ChooseWording(label), humanize.FormatUint(n)})
-	}
-	p.Table([]string{"HOLDS|CONTENTS", "NUMBER"}, rows)
+	showTable(p, []string{"HOLDS|CONTENTS", "NUMBER"}, counts, func(c fsm.Count) []string {
+		return []string{p.ChooseWording(cmp.Or(labels[c.Name], c.Name)), strconv.Itoa(c.N)}
+	})
 }
 
 // dataSummary is the output of `licet cluster debug data`. Terms, votes and indexes are Raft's. First and Last are the
@@ -254,51 +260,23 @@ func showData(p *command.Page, data dataSummary) {
 		"digest", data.Digest,
 		"state's clock", humanize.FormatTime(data.Clock),
 	)
-	showStoredMembers(p, data.Members)
-	showSnapshots(p, data.Snapshots)
+	showTable(p, []string{"MEMBER", "ROLE", "ADDRESS"}, data.Members, func(m memberSummary) []string {
+		return []string{m.ID, m.Role, m.Address}
+	})
+	showTable(p, []string{"SNAPSHOT", "INDEX", "SIZE", "STATE"}, data.Snapshots, func(s snapshotSummary) []string {
+		state := cmp.Or(s.Fault, p.ChooseWording("whole|intact"))
+		return []string{s.ID, humanize.FormatUint(s.Index), command.FormatMebibytes(s.Bytes), state}
+	})
 	showCounts(p, data.Counts)
-	showTokens(p, data.Tokens)
-	showLogEntries(p, data.Entries)
+	if len(data.Tokens) > 0 {
+		showTable(p, []string{"TOKEN", "NAME", "ROLE", "SCOPE", "CREATED", "EXPIRES"}, data.Tokens, tokenSummary.row)
+	}
+	showTable(p, []string{"ENTRY", "TERM", "TIME", "WHAT"}, data.Entries, func(e entrySummary) []string {
+		at := humanize.FormatTimeOr(e.Time, "")
+		return []string{humanize.FormatUint(e.Index), humanize.FormatUint(e.Term), at, describeEntry(e)}
+	})
 	showBrokenEntries(p, data,
 		"Entry %d (%s) triggers a bug in this version of licet. `licet cluster recover` skips it.")
-}
-
-func showStoredMembers(p *command.Page, members []memberSummary) {
-	var rows [][]string
-	for _, m := range members {
-		rows = append(rows, []string{m.ID, m.Role, m.Address})
-	}
-	p.Line("")
-	p.Table([]string{"MEMBER", "ROLE", "ADDRESS"}, rows)
-}
-
-func showSnapshots(p *command.Page, snapshots []snapshotSummary) {
-	var rows [][]string
-	for _, snapshot := range snapshots {
-		state := p.ChooseWording("whole|intact")
-		if snapshot.Fault != "" {
-			state = snapshot.Fault
-		}
-		size := command.FormatMebibytes(snapshot.Bytes)
-		rows = append(rows, []string{snapshot.ID, humanize.FormatUint(snapshot.Index), size, state})
-	}
-	p.Line("")
-	p.Table([]string{"SNAPSHOT", "INDEX", "SIZE", "STATE"}, rows)
-}
-
-func showLogEntries(p *command.Page, entries []entrySummary) {
-	var rows [][]string
-	for _, entry := range entries {
-		at := ""
-		if entry.Time != nil {
-			at = humanize.FormatTime(*entry.Time)
-		}
-		rows = append(rows, []string{
-			humanize.FormatUint(entry.Index), humanize.FormatUint(entry.Term), at, describeEntry(entry),
-		})
-	}
-	p.Line("")
-	p.Table([]string{"ENTRY", "TERM", "TIME", "WHAT"}, rows)
 }
 
 // showBrokenEntries prints a line for each log entry that this version fails to apply. format takes the entry's index
@@ -342,8 +320,7 @@ type tokenSummary struct {
 
 const maxShownTokens = 100
 
-func summariseTokens(v *fsm.View) []tokenSummary {
-	var list []tokenSummary
+func summariseTokens(v *fsm.View) (list []tokenSummary) {
 	for _, token := range v.Tokens(0, maxShownTokens) {
 		summary := tokenSummary{
 			ID:   token.ID,
@@ -366,21 +343,7 @@ func summariseTokens(v *fsm.View) []tokenSummary {
 	return list
 }
 
-func showTokens(p *command.Page, list []tokenSummary) {
-	if len(list) == 0 {
-		return
-	}
-	var rows [][]string
-	for _, token := range list {
-		rows = append(rows, []string{
-			humanize.FormatUint(token.ID),
-			token.Name,
-			string(token.Role),
-			token.Scope,
-			humanize.FormatTime(token.Created),
-			humanize.FormatTimeOr(token.Expires, "never"),
-		})
-	}
-	p.Line("")
-	p.Table([]string{"TOKEN", "NAME", "ROLE", "SCOPE", "CREATED", "EXPIRES"}, rows)
+func (t tokenSummary) row() []string {
+	created, expires := humanize.FormatTime(t.Created), humanize.FormatTimeOr(t.Expires, "never")
+	return []string{humanize.FormatUint(t.ID), t.Name, string(t.Role), t.Scope, created, expires}
 }

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,14 +60,10 @@ func runRecover(s *command.Session) error {
 		return inspectionFailure(err, "Choose another node to recover from, or restore a backup into a new cluster.")
 	}
 	if leader := findRunningLeader(s.Ctx(), c, info); leader != "" {
-		return command.Failf(
-			command.ExitRefused,
+		return command.Failf(command.ExitRefused,
 			"To bring this node back, empty its data directory, start it and run `licet cluster replace "+info.Node+"`. "+
 				"To recover from this node anyway, stop the other nodes first.",
-			"cluster %s needs no recovery: node %s is its leader",
-			info.Cluster,
-			leader,
-		)
+			"cluster %s needs no recovery: node %s is its leader", info.Cluster, leader)
 	}
 	summary := summariseData(c.Node.DataDir, info)
 	isOtherNode := func(homeNode string) bool {
@@ -154,6 +151,7 @@ func showPossibleLoss(p *command.Page, d dataSummary) {
 			others = append(others, m.ID)
 		}
 	}
+	otherNodes := cmp.Or(strings.Join(others, " and "), "other nodes")
 	p.Fields(
 		"node", d.Node,
 		"cluster", d.Cluster,
@@ -164,7 +162,7 @@ func showPossibleLoss(p *command.Page, d dataSummary) {
 	p.Line("")
 	p.Line("If you recover from this node:")
 	p.Line("- Writes that reached only %s are lost, even if they were acknowledged. "+
-		"This node has nothing after index %d (%s).", formatNodes(others), d.Last, humanize.FormatTime(d.Clock))
+		"This node has nothing after index %d (%s).", otherNodes, d.Last, humanize.FormatTime(d.Clock))
 	p.Line("- If this data directory is a copy, never start a node from the original again.")
 	p.Line("- This node's last log entries are treated as committed, even if they never reached a quorum.")
 	showBrokenEntries(p, d, "- Entry %d (%s) triggers a bug in this version of licet and will be skipped.")
@@ -177,14 +175,7 @@ func showPossibleLoss(p *command.Page, d dataSummary) {
 		}
 	}
 	p.Line("- Don't start %s again before you have emptied their data directories. "+
-		"Then add each node back with `licet cluster replace`.", formatNodes(others))
-}
-
-func formatNodes(ids []string) string {
-	if len(ids) == 0 {
-		return "other nodes"
-	}
-	return strings.Join(ids, " and ")
+		"Then add each node back with `licet cluster replace`.", otherNodes)
 }
 
 // BackupSummary describes a backup file in the output of commands.
@@ -222,12 +213,11 @@ func OpenBackup(s *command.Session, name string, source io.Reader) (*backup.Back
 	b, err := backup.Read(source)
 	switch {
 	case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNewer), errors.Is(err, store.ErrSnapshotVersion):
-		const next = "Use another copy of the backup, or the version of licet that wrote it."
-		return nil, command.Failf(command.ExitRefused, next, "%.200s: %v", name, err)
+		return nil, command.Failf(command.ExitRefused,
+			"Use another copy of the backup, or the version of licet that wrote it.", "%.200s: %v", name, err)
 	case err != nil:
 		return nil, s.Usagef("%v", command.ShortenPathError(err))
-	}
-	if !s.IsSet("public-key") {
+	case !s.IsSet("public-key"):
 		return b, nil
 	}
 	keyFile := s.String("public-key")
