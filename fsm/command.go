@@ -194,6 +194,8 @@ func readCommand(c *fsmpb.Command, data []byte, text string) {
 			c.Customer = text[from:to]
 		case 12:
 			c.Site = text[from:to]
+		case 13:
+			c.MayRecall = varint != 0
 		case 15:
 			c.Expected = varint
 		}

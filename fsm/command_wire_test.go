@@ -132,3 +132,28 @@ func TestShapeOfNestedBulks(t *testing.T) {
 	}
 	checkDecoded(t, data)
 }
+
+// A field that the hand-written decoder misses would send each entry that has it through the slow decoder.
+func TestEntryDecoderReadsEveryField(t *testing.T) {
+	command := &fsmpb.Command{
+		Actor: "a", RequestId: "r", Body: []byte{1}, ActorName: "n", Ip: "i", Groups: []string{"g"}, Expected: 1,
+		Anchor: "h", Proof: true, TrustedKeys: []string{"k"}, Away: true, Customer: "c", Site: "s", MayRecall: true,
+	}
+	entry := &fsmpb.Entry{Format: 1, Term: 2, WallMs: 3, PauseMs: 4, Commands: []*fsmpb.Command{command}}
+	for _, m := range []protoreflect.Message{entry.ProtoReflect(), command.ProtoReflect()} {
+		fields := m.Descriptor().Fields()
+		for i := range fields.Len() {
+			if !m.Has(fields.Get(i)) {
+				t.Errorf("this test must set %s", fields.Get(i).FullName())
+			}
+		}
+	}
+	data, err := proto.Marshal(entry)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got fsm.EntryDecoder
+	if err := got.UnmarshalVT(data); err != nil || !proto.Equal(&got.Entry, entry) {
+		t.Errorf("decoded %v (%v), want %v", &got.Entry, err, entry)
+	}
+}
