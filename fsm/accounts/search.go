@@ -196,7 +196,11 @@ func (t *Tables) OnlyAccountWithEmail(serial uint64, email string) *Account {
 func (t *Tables) AccountsOfPerson(spellings []string) (list []*Account) {
 	for _, i := range t.ListedInstances() {
 		for _, name := range spellings {
-			if a := cmp.Or(t.accountNamed(i.Serial, name), t.OnlyAccountWithEmail(i.Serial, name)); a != nil {
+			a := t.accountNamed(i.Serial, name)
+			if a == nil {
+				a = t.OnlyAccountWithEmail(i.Serial, name)
+			}
+			if a != nil {
 				list = append(list, a)
 				break
 			}

@@ -305,12 +305,12 @@ func (s *State) SeparatesCustomers(a, b string) bool {
 
 // isOrWasHosted reports whether the cluster hosts a customer, or has done so in the past.
 func (t *Tables) isOrWasHosted(customer string) bool {
-	if t.HasRule(rules.CustomersHaveRecords) {
-		return t.IsHosted(customer) // the customer's record stays even after their removal
+	if hosted := t.IsHosted(customer); hosted || t.HasRule(rules.CustomersHaveRecords) {
+		return hosted // the customer's record stays even after their removal
 	}
 	// Earlier rules keep no such record, so a revoked token without a site is the only trace of a former customer.
 	revoked := store.RowsOwned(t.RevokedTokenTable, t.revokedOf, []string{customer}, 0, MaxTokens)
-	return t.IsHosted(customer) || slices.ContainsFunc(revoked, func(x *Token) bool { return x.Scope.Site == "" })
+	return slices.ContainsFunc(revoked, func(x *Token) bool { return x.Scope.Site == "" })
 }
 
 // CheckPersonRole checks that a person's company account can be given the role.
