@@ -50,8 +50,9 @@ func (c Config) NodeSettings() Settings { return c.nonDefaultSettings(true) }
 
 func (c Config) nonDefaultSettings(perNode bool) Settings {
 	s := Settings{}
-	for _, k := range c.keys() {
-		if k.perNode == perNode && !slices.Equal(k.getTexts(), k.splitItems(k.defaultText)) {
+	defaults := new(Defaults()).keys()
+	for i, k := range c.keys() {
+		if k.perNode == perNode && !slices.Equal(k.getTexts(), defaults[i].getTexts()) {
 			s[k.name] = k.getTexts()
 		}
 	}
