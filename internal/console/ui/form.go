@@ -58,13 +58,13 @@ type Form struct {
 	Validate func() error
 	// DryRun usually makes the same API calls as Apply, but its context tells the API to change nothing. It returns the
 	// preview: sentences that say what would happen. The user confirms them before Apply is called. The API's
-	// warnings are added to them. If there are neither, no confirmation is needed.
+	// warnings are added to them. If there are neither, no confirmation is needed. An error hides the preview.
 	DryRun func(ctx context.Context) ([]string, error)
 	// DryRunOnOpen shows the dry run as soon as the form opens, for a form that needs no input.
 	DryRunOnOpen bool
 	// ListEdits returns old and new values after the dry run. The user confirms these too.
 	ListEdits func() []Edit
-	// Apply makes the change and returns a confirmation message.
+	// Apply makes the change and returns a confirmation message, which is shown only if there is no error.
 	Apply func(context.Context) (string, error)
 	// ResultPage can be set by Apply, to show a one-off page instead of redirecting.
 	ResultPage *Page

@@ -380,7 +380,7 @@ func importOrSyncFile(
 	if synchronise || maxLeavers > 0 {
 		lines, err = syncList(ctx, req, list.Accounts, maxLeavers)
 	} else {
-		var imported apiv1.Imported
+		var imported apiv1.Imported // an import adds all users of the list, or none
 		imported, err = withStagedList(ctx, req, list.Accounts, req.Client.ImportStaged)
 		lines = []string{fmt.Sprintf("New users: %d active, %d blocked.", imported.Active, imported.Blocked)}
 	}
