@@ -3,7 +3,6 @@ package report
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -18,7 +17,6 @@ import (
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
-	"github.com/licet/licet/internal/report/stats"
 )
 
 // Source says where a report's data comes from, and what the user who asked for it may see. Only Path and OnProgress
@@ -239,59 +237,6 @@ func (r *reportRun) reportProgress() error {
 		r.stopErr = r.source.OnProgress(r.percentDone)
 	}
 	return r.stopErr
-}
-
-func (r *reportRun) notef(format string, args ...any) {
-	if note := fmt.Sprintf(format, args...); !slices.Contains(r.Notes, note) {
-		r.Notes = append(r.Notes, note)
-	}
-}
-
-// addRemarkf adds a remark about a period. The files of statistics store remarks and recognise them by their text, so
-// callers must never change their format strings. To reword a remark for users, edit remarkWording.
-func (r *reportRun) addRemarkf(from, to time.Time, format string, args ...any) {
-	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...)})
-}
-
-// addGapf adds a remark that makes the report leave out a period.
-func (r *reportRun) addGapf(from, to time.Time, format string, args ...any) {
-	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...), IsGap: true})
-}
-
-func (r *reportRun) addRemarks(list []core.Remark, from, to time.Time) {
-	for _, remark := range list {
-		if remark.Overlaps(from, to) {
-			r.addRemark(remark)
-		}
-	}
-}
-
-func (r *reportRun) addRemark(added core.Remark) {
-	if slices.ContainsFunc(r.remarks, func(known core.Remark) bool { return added.Text == known.Text }) {
-		return
-	}
-	r.remarks = append(r.remarks, added)
-	if added.IsGap {
-		r.gaps = append(r.gaps, [2]time.Time{added.From, added.To})
-	}
-}
-
-// noteRemarks puts the remarks about the report's time before its other notes. One sentence replaces all
-// remarks beyond core.MaxNotes.
-func (r *reportRun) noteRemarks() {
-	var notes []string
-	from, _ := stats.StepAround(r.From, r.question.Step())
-	for _, remark := range r.remarks {
-		if remark.Overlaps(from, time.Time{}) {
-			notes = append(notes, r.remarkText(remark))
-		}
-	}
-	notes = slices.Compact(notes)
-	if len(notes) > core.MaxNotes {
-		notes = append(notes[:core.MaxNotes],
-			"the audit trail has more gaps, restored backups or clock corrections than are listed here")
-	}
-	r.Notes = append(notes, r.Notes...)
 }
 
 // partFor returns a run for the same question about another span. It has its own period, notes and position.

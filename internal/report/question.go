@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
@@ -240,45 +239,3 @@ func (s Source) stateOfAllCustomers() *fsm.View {
 
 // askedByCustomer reports whether a hosted customer has asked, who must learn nothing about the others (rule M1).
 func (r *reportRun) askedByCustomer() bool { return r.source.customerPools != nil }
-
-// hideFromCustomer is for details that may reveal the node's files or other pools.
-func (r *reportRun) hideFromCustomer(text string) string {
-	if r.askedByCustomer() {
-		return ""
-	}
-	return text
-}
-
-// remarkWording translates the stored texts of remarks into today's terms. The files of statistics contain these texts,
-// and a remark is recognised by its text, so the stored wording must stay as the releases wrote it.
-var remarkWording = strings.NewReplacer(
-	"the trail begins with row ", "the audit trail begins with entry ",
-	"seats that were taken before are", "seats that were checked out earlier are",
-	"the report knows nothing before", "the report has no data before",
-	"this node has no rows", "this node has no audit entries",
-	"this node has no figures", "this node has no statistics",
-	" rows are missing", " audit entries are missing",
-	"row ", "audit entry ",
-	"so seats are unknown", "so usage is unknown",
-	"leaves that time out", "leaves that period out",
-	"seats that were out then", "seats that were in use then",
-	"what happened at a later time before that counts for that moment",
-	"earlier events with a later timestamp count as having happened at that moment",
-)
-
-// remarkText returns the text to show for a remark. The stored text counts the audit entries of all customers, so a
-// hosted customer gets only its times.
-func (r *reportRun) remarkText(note core.Remark) string {
-	switch {
-	case !r.askedByCustomer():
-		return remarkWording.Replace(note.Text)
-	case note.IsGap:
-		return fmt.Sprintf("history is missing from %s to %s; the report leaves that period out",
-			humanize.FormatTime(note.From), humanize.FormatTime(note.To))
-	case note.From.IsZero():
-		return "the report has no data before " + humanize.FormatTime(r.From) +
-			", and may miss seats that were checked out earlier"
-	}
-	return "history has a break at " + humanize.FormatTime(note.From) +
-		", such as a restored backup, so later statistics may be inexact"
-}

@@ -5,16 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/internal/calc"
@@ -250,169 +247,4 @@ func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]
 func (r *reportRun) asksAboutUnitsOf(stock *fsmpb.Stock) bool {
 	product := r.question.Product
 	return product == "" || product == stock.Units || base.QuantitiesFromProto(stock.Costs).Get(product) != 0
-}
-
-// monitoredSummary collects what a report can't know of monitored pools, for its notes (rules O7, O8). All parts of a
-// report share one, which may be nil.
-type monitoredSummary struct {
-	// worstOrigin is the least reliable source of any hour so far.
-	worstOrigin stats.Origin
-	// lackedLog is true if licet had only a server's status for some time, and not its log.
-	lackedLog bool
-	// staleFrom and staleTo span the hours in which a pool was stale.
-	staleFrom, staleTo time.Time
-}
-
-func (m *monitoredSummary) add(hour *stats.Hour) {
-	if m == nil {
-		return
-	}
-	m.worstOrigin = max(m.worstOrigin, hour.Origin)
-	m.lackedLog = m.lackedLog || hour.OnlyPolled()
-	if hour.Origin == stats.OriginStale {
-		if m.staleFrom.IsZero() || hour.From.Before(m.staleFrom) {
-			m.staleFrom = hour.From
-		}
-		m.staleTo = calc.Later(m.staleTo, hour.To)
-	}
-}
-
-func (r *reportRun) noteMonitored() {
-	lastUpdates := r.monitoredServers()
-	hasMonitoredPools := len(lastUpdates) > 0
-	for _, pool := range r.source.pools {
-		if r.source.State == nil && pool.Watch != nil {
-			hasMonitoredPools = true
-		}
-	}
-	if hasMonitoredPools && r.monitored.worstOrigin == stats.OriginLicet { // the report has read none of their hours
-		// The hourly statistics say when a pool was stale. The report is valid without them, so a failure is a note.
-		// visitHours itself adds each hour to the summary.
-		scan := r.partFor(r.question.Span)
-		scan.question.From = r.From
-		scan.monitored = r.monitored
-		if err := scan.visitHours(stats.PerPoolProduct, func(*stats.Hour) {}); err != nil {
-			r.notef("licet could not tell whether a monitored pool was stale in this period%s",
-				r.hideFromCustomer(": "+err.Error()))
-		}
-	}
-	for _, server := range slices.Sorted(maps.Keys(lastUpdates)) {
-		r.notef("the pools of server %s are monitored, and were last updated at %s",
-			server, humanize.FormatTime(lastUpdates[server]))
-	}
-	if r.monitored.lackedLog {
-		r.notef("without its log (`licet observe --log`), licet can't see a monitored server's denials, " +
-			"or seats that are checked out and in again between two observations")
-	}
-	if r.monitored.worstOrigin == stats.OriginStale {
-		r.notef("a monitored pool was stale at times between %s and %s; its usage then is unknown, and is left out",
-			humanize.FormatTime(r.monitored.staleFrom), humanize.FormatTime(r.monitored.staleTo))
-	}
-}
-
-// monitoredServers returns when each monitored server in the report was last updated. Only a running node knows.
-func (r *reportRun) monitoredServers() map[string]time.Time {
-	lastUpdates := map[string]time.Time{}
-	if r.source.State == nil {
-		return lastUpdates
-	}
-	for pool, at := range r.source.State.MonitoredPools {
-		selected := r.question.Matches(pool.Name, pool.Products[0].Name) && !pool.Monitoring.Ignored
-		if selected && r.source.maySee(pool.Pool, at) {
-			lastUpdates[pool.Monitoring.Server] = calc.Later(lastUpdates[pool.Monitoring.Server], at)
-		}
-	}
-	return lastUpdates
-}
-
-// notePools records which of the ledger's pools count units (rule U2), and their definitions if there is no state.
-func (r *reportRun) notePools() {
-	if r.unitPools == nil {
-		return // this run only reads entries, and writes no notes
-	}
-	for name, pool := range core.OnlyPools(r.source.customerPools, r.ledger.Pools) {
-		// A hosted customer sees only their own pools, but an earlier pool of the same name may have been another
-		// customer's. A customer's report always has a State.
-		ofOtherCustomer := r.askedByCustomer() &&
-			r.source.State.CustomerOf(pool.Pool.Contract) != r.source.State.Customer()
-		if pool.Stock.GetUnits() != "" && !ofOtherCustomer {
-			r.unitPools[name] = pool.Stock
-		}
-		if r.source.State == nil {
-			r.source.pools[name] = pool.PoolRecord
-		}
-	}
-}
-
-// noteDeletedUnitPool adds a deleted pool to r.unitPools if its contract prices the hour's product in units. The
-// statistics themselves don't say what they count.
-func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
-	view := r.source.State
-	if view == nil || r.unitPools == nil || hour.Level != stats.PerPoolProduct {
-		return
-	}
-	key := poolProduct{hour.Pool, hour.Product}
-	if r.source.pools[hour.Pool] != nil || r.checkedForUnits[key] {
-		return
-	}
-	r.checkedForUnits[key] = true
-	contract := view.ContractNamed(hour.Contract)
-	if contract == nil || contract.Doc.Terms[hour.Product].Uses == "" {
-		return
-	}
-	terms := contract.Doc.Terms[hour.Product]
-	costs := base.QuantitiesFromProto(r.unitPools[hour.Pool].GetCosts())
-	costs = costs.With(base.Quantities{{Name: hour.Product, N: terms.Cost}})
-	r.unitPools[hour.Pool] = &fsmpb.Stock{Units: terms.Uses, Costs: costs.Proto()}
-}
-
-// loadPools takes the pools' definitions from a node's state, and a hosted customer's list of pools.
-func (r *reportRun) loadPools() {
-	r.source.pools = map[string]*fsmpb.PoolRecord{}
-	if r.source.State == nil {
-		return
-	}
-	r.source.customerPools = r.source.State.VisiblePoolNames()
-	r.source.sizesAddUp = true
-	for _, pool := range r.source.State.PoolDefinitions() {
-		r.source.pools[pool.Name] = pool.Proto()
-		r.source.sizesAddUp = r.source.sizesAddUp && !pool.Shared
-		if pool.Stock.GetUnits() != "" {
-			r.unitPools[pool.Name] = pool.Stock
-		}
-	}
-}
-
-func (r *reportRun) noteUnits() {
-	if r.question.Kind == "denials" || r.question.Kind == "holders" {
-		return
-	}
-	for _, name := range slices.Sorted(maps.Keys(r.unitPools)) {
-		costs := base.QuantitiesFromProto(r.unitPools[name].Costs)
-		lacksAskedProduct := r.question.Product != "" && costs.Get(r.question.Product) == 0
-		if !r.answerIncludesPool(name) || lacksAskedProduct {
-			continue
-		}
-		const note = "the numbers for %s are units, not seats (units per seat: %s)"
-		var perProduct []string
-		for _, cost := range costs {
-			if r.question.Kind != "usage" || r.question.SplitBy != stats.ByProduct {
-				perProduct = append(perProduct, fmt.Sprint(cost.Name, " ", cost.N))
-			} else if r.question.Matches(name, cost.Name) {
-				r.notef(note, cost.Name, fmt.Sprint(cost.N))
-			}
-		}
-		if perProduct != nil {
-			r.notef(note, "pool "+name, strings.Join(perProduct, ", "))
-		}
-	}
-}
-
-// answerIncludesPool reports whether the answer is about a pool, so that a note may name the pool.
-func (r *reportRun) answerIncludesPool(name string) bool {
-	if r.question.Pool != "" {
-		return r.question.Pool == name
-	}
-	userSeesAllPools := r.source.MaySeePool == nil
-	return userSeesAllPools || slices.ContainsFunc(r.Points, func(p stats.Point) bool { return p.Pool == name })
 }

@@ -4,13 +4,73 @@ import (
 	"cmp"
 	"time"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
+
+// loadPools takes the pools' definitions from a node's state, and a hosted customer's list of pools.
+func (r *reportRun) loadPools() {
+	r.source.pools = map[string]*fsmpb.PoolRecord{}
+	if r.source.State == nil {
+		return
+	}
+	r.source.customerPools = r.source.State.VisiblePoolNames()
+	r.source.sizesAddUp = true
+	for _, pool := range r.source.State.PoolDefinitions() {
+		r.source.pools[pool.Name] = pool.Proto()
+		r.source.sizesAddUp = r.source.sizesAddUp && !pool.Shared
+		if pool.Stock.GetUnits() != "" {
+			r.unitPools[pool.Name] = pool.Stock
+		}
+	}
+}
+
+// notePools records which of the ledger's pools count units (rule U2), and their definitions if there is no state.
+func (r *reportRun) notePools() {
+	if r.unitPools == nil {
+		return // this run only reads entries, and writes no notes
+	}
+	for name, pool := range core.OnlyPools(r.source.customerPools, r.ledger.Pools) {
+		// A hosted customer sees only their own pools, but an earlier pool of the same name may have been another
+		// customer's. A customer's report always has a State.
+		ofOtherCustomer := r.askedByCustomer() &&
+			r.source.State.CustomerOf(pool.Pool.Contract) != r.source.State.Customer()
+		if pool.Stock.GetUnits() != "" && !ofOtherCustomer {
+			r.unitPools[name] = pool.Stock
+		}
+		if r.source.State == nil {
+			r.source.pools[name] = pool.PoolRecord
+		}
+	}
+}
+
+// noteDeletedUnitPool adds a deleted pool to r.unitPools if its contract prices the hour's product in units. The
+// statistics themselves don't say what they count.
+func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
+	view := r.source.State
+	if view == nil || r.unitPools == nil || hour.Level != stats.PerPoolProduct {
+		return
+	}
+	key := poolProduct{hour.Pool, hour.Product}
+	if r.source.pools[hour.Pool] != nil || r.checkedForUnits[key] {
+		return
+	}
+	r.checkedForUnits[key] = true
+	contract := view.ContractNamed(hour.Contract)
+	if contract == nil || contract.Doc.Terms[hour.Product].Uses == "" {
+		return
+	}
+	terms := contract.Doc.Terms[hour.Product]
+	costs := base.QuantitiesFromProto(r.unitPools[hour.Pool].GetCosts())
+	costs = costs.With(base.Quantities{{Name: hour.Product, N: terms.Cost}})
+	r.unitPools[hour.Pool] = &fsmpb.Stock{Units: terms.Uses, Costs: costs.Proto()}
+}
 
 // supply is what some pools offer of one line of their contracts.
 type supply struct {
