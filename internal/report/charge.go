@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -91,7 +90,7 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 	// The answer is the same for everybody, so try whether DisplayName replaces an arbitrary name.
 	namesHiddenOn := map[int64]bool{}
 	for _, record := range reader.records {
-		namesHiddenOn[record.Date.Unix()] = b.source.nameAt("person", "", calc.Later(record.Date, b.From)) != ""
+		namesHiddenOn[record.Date.Unix()] = b.source.nameAt("person", "", core.Later(record.Date, b.From)) != ""
 	}
 	return reader.eachPool(func(name string) error {
 		seatMs := map[usage]int64{}
@@ -168,7 +167,7 @@ func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
 			row.Pool = key.pool
 		}
 		charge := cmp.Or(merged[row], row)
-		if hours := ms / float64(calc.HourMs); key.isReserved {
+		if hours := ms / float64(core.HourMs); key.isReserved {
 			charge.ReservedHours += hours
 		} else {
 			charge.SeatHours += hours
@@ -250,7 +249,7 @@ func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
 		if (hour.Level == stats.PerPool) != (r.unitPools[hour.Pool] != nil) {
 			return
 		}
-		total := calc.Entry(&costs, r.billedAs(hour.Pool, hour.Product))
+		total := core.Entry(&costs, r.billedAs(hour.Pool, hour.Product))
 		hours := hour.CoveredTime().Hours()
 		total.contract = cmp.Or(total.contract, hour.Contract)
 		total.hours += hours

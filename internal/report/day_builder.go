@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // A day record stores one day's events, so that reports needn't read the audit entries again. It has two pages of
@@ -80,7 +79,7 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 		return
 	}
 	b.advance(b.ledger.Now)
-	b.seqBeforeLastEvent = calc.SubOrZero(b.ledger.LastSeq, 1)
+	b.seqBeforeLastEvent = core.SubOrZero(b.ledger.LastSeq, 1)
 	pool := b.findOrAddPool(event.Pool)
 	switch event.Kind {
 	case events.UsageChanged:
@@ -147,7 +146,7 @@ func (b *dayBuilder) advance(now time.Time) {
 	if !b.periodHasBegun() {
 		return
 	}
-	for end := b.date.Add(calc.Day); !now.Before(end) && b.err == nil; end = end.Add(calc.Day) {
+	for end := b.date.Add(core.Day); !now.Before(end) && b.err == nil; end = end.Add(core.Day) {
 		if record := b.buildRecord(end, nil); b.onDayFinished != nil {
 			b.err = b.onDayFinished(record)
 		} else {
@@ -161,7 +160,7 @@ func (b *dayBuilder) advance(now time.Time) {
 
 // openDay starts a day with the current pools, leases and tickets, so that each day's record can be read alone.
 func (b *dayBuilder) openDay(at time.Time) {
-	b.date = at.Truncate(calc.Day)
+	b.date = at.Truncate(core.Day)
 	b.dayStartsAfterSeq = b.seqBeforeLastEvent
 	for name, pool := range b.pools {
 		b.restartMeters(pool, at)

@@ -16,13 +16,12 @@ import (
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
 
 const (
 	// maxCachedSpan is the longest period whose records are cached together.
-	maxCachedSpan = 2 * calc.Day
+	maxCachedSpan = 2 * core.Day
 	// maxCachedPeriods bounds HourlyStats.periodCache.
 	maxCachedPeriods = 16
 	// A hosted customer's report tries lockAttempts times to lock currentDays, and waits for lockWait each time.
@@ -160,14 +159,14 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 // midnight. For a hosted customer, it can also be the time at which the cluster was created.
 func (r *dayReader) canUseCurrentDays(from time.Time) bool {
 	isRecent := !from.After(r.source.Now) && r.source.Now.Sub(from) <= maxCachedSpan
-	return isRecent && (from.Equal(from.Truncate(calc.Day)) || r.askedByCustomer() && from.Equal(r.clusterCreated))
+	return isRecent && (from.Equal(from.Truncate(core.Day)) || r.askedByCustomer() && from.Equal(r.clusterCreated))
 }
 
 // UpdateToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to
 // read what all customers have done since the last report. The audit files must have all entries up to source.LastSeq,
 // and source.Now must be that entry's time.
 func (h *HourlyStats) UpdateToday(source Source) {
-	h.currentDays.CompareAndSwap(nil, newCurrentDays(source.Now.UTC().Truncate(calc.Day), source))
+	h.currentDays.CompareAndSwap(nil, newCurrentDays(source.Now.UTC().Truncate(core.Day), source))
 	current := h.currentDays.Load()
 	if current == nil {
 		return // ClearCaches has run in between
@@ -235,7 +234,7 @@ const (
 // are gone, because they contain names. The files must have all entries up to source.LastSeq, and source.Now is that
 // entry's time. It must not run at the same time as EraseDayRecords or audit.Erase.
 func UpdateDayRecords(source Source) error {
-	today := source.Now.UTC().Truncate(calc.Day)
+	today := source.Now.UTC().Truncate(core.Day)
 	trailStart, _, err := source.trailStart(time.Time{})
 	if core.IsNoEntries(err) {
 		return nil
@@ -243,7 +242,7 @@ func UpdateDayRecords(source Source) error {
 	if err != nil {
 		return err
 	}
-	from := calc.Later(calc.CeilDay(trailStart), today.Add(-maxDayRecords*calc.Day))
+	from := core.Later(core.CeilDay(trailStart), today.Add(-maxDayRecords*core.Day))
 	// Keep the records of the days in [from, today), and delete all other files.
 	stored := map[string]bool{}
 	for _, date := range source.daysWithRecord() {
@@ -293,7 +292,7 @@ func dayRecordFiles(dir string) (paths []string) {
 func (s Source) writeMissingDayRecords(from, today time.Time, stored map[string]bool) error {
 	firstMissing := from
 	for stored[s.dayRecordPath(firstMissing)] {
-		firstMissing = firstMissing.Add(calc.Day)
+		firstMissing = firstMissing.Add(core.Day)
 	}
 	if !firstMissing.Before(today) {
 		return nil

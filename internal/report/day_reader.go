@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/replay"
 )
 
@@ -47,7 +46,7 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 		reader.clusterCreated = trailStart
 	}
 	if kind == dayrecord.RequestsPage {
-		reader.readFrom = calc.Later(r.From.Truncate(calc.Day).Add(-calc.Day), trailStart)
+		reader.readFrom = core.Later(r.From.Truncate(core.Day).Add(-core.Day), trailStart)
 	}
 	defer func() {
 		for _, record := range reader.records {
@@ -131,7 +130,7 @@ func (r *dayReader) loadPage(i int, key dayrecord.PageKey) (err error) {
 	if r.buffer, err = record.ReadPage(key, r.buffer[:0]); err == nil {
 		return nil
 	}
-	rebuilt, buildErr := r.buildRecords(record.Date, record.Date.Add(calc.Day))
+	rebuilt, buildErr := r.buildRecords(record.Date, record.Date.Add(core.Day))
 	if buildErr != nil || len(rebuilt) == 0 {
 		return cmp.Or(buildErr, err)
 	}
@@ -160,7 +159,7 @@ func (r *dayReader) openRecords() error {
 	end := r.endTime(r.source.Now)
 	groups := dayrecord.GroupMask(r.source.customerPools)
 	for _, date := range r.source.daysWithRecord() {
-		if date.Before(coveredUntil) || date.Add(calc.Day).After(end) {
+		if date.Before(coveredUntil) || date.Add(core.Day).After(end) {
 			continue // the day is not entirely within the period
 		}
 		record, err := dayrecord.Open(r.source.dayRecordPath(date), &r.buffer, groups, r.wantsPage)
@@ -175,7 +174,7 @@ func (r *dayReader) openRecords() error {
 		before, err := r.buildRecords(coveredUntil, date)
 		r.records = append(r.records, before...)
 		r.records = append(r.records, record)
-		coveredUntil = date.Add(calc.Day)
+		coveredUntil = date.Add(core.Day)
 		r.Until = coveredUntil
 		if err := cmp.Or(err, r.reportProgress()); err != nil {
 			return err
@@ -183,7 +182,7 @@ func (r *dayReader) openRecords() error {
 	}
 	// The cache of the current days starts only at midnight, so a hosted customer's report takes the time before that
 	// from the cache of past periods.
-	midnight := calc.CeilDay(coveredUntil)
+	midnight := core.CeilDay(coveredUntil)
 	if !r.isPastEnd(midnight) && r.canCacheForCustomers(coveredUntil, midnight) {
 		before, err := r.buildRecords(coveredUntil, midnight)
 		r.records = append(r.records, before...)
@@ -215,7 +214,7 @@ func (r *dayReader) buildRecords(from, to time.Time) (list []*dayrecord.Record, 
 		} else {
 			list, err = part.buildDayRecords(r)
 		}
-		r.Until = calc.Later(r.Until, part.Until)
+		r.Until = core.Later(r.Until, part.Until)
 		return err
 	})
 	if core.IsNoEntries(err) {

@@ -2,7 +2,7 @@
 // report. This package finds and caches the data, and limits it to what the user may see. The calculations are in
 // these packages, each of which imports only earlier ones:
 //
-//   - core has the types that all of them share.
+//   - core has the types and the arithmetic that all of them share.
 //   - events turns audit entries into events, such as checkouts and denials.
 //   - stats sums events up to hourly statistics, usage and forecasts.
 //   - dayrecord stores each day's events, by pool.

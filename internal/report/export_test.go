@@ -6,7 +6,6 @@ import (
 
 	"github.com/licet/licet/e2e/seed"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -23,8 +22,8 @@ func (s Source) Hours(span core.Span, levels stats.Level) (list []stats.Hour, er
 // WriteBusyYear stores statistics of pools that differ in each hour.
 func WriteBusyYear(trail string, from time.Time, pools int) error {
 	draw := seed.Rand("busy year")
-	for date := from; date.Before(from.Add(365 * calc.Day)); date = date.Add(calc.Day) {
-		d := &stats.DayWriter{DayHeader: stats.DayHeader{From: date, To: date.Add(calc.Day)}}
+	for date := from; date.Before(from.Add(365 * core.Day)); date = date.Add(core.Day) {
+		d := &stats.DayWriter{DayHeader: stats.DayHeader{From: date, To: date.Add(core.Day)}}
 		for i := range pools * 24 {
 			at := date.Add(time.Duration(i%24) * time.Hour)
 			d.Add(&stats.Hour{

@@ -7,7 +7,6 @@ import (
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // Holder is an active lease, with any signs that it is idle.
@@ -59,7 +58,7 @@ func (h *HolderList) Add(event *events.Event) {
 		return
 	}
 	key := events.UserKey{Pool: event.Pool, Product: event.Product, User: event.User}
-	if last := calc.Entry(&h.lastCheckout, key); !event.At.Before(last.At) {
+	if last := core.Entry(&h.lastCheckout, key); !event.At.Before(last.At) {
 		last.At = event.At
 		last.Host = event.Host
 	}
@@ -129,7 +128,7 @@ func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at
 // readCustomerSeats fills the ledger for a hosted customer without the audit trail, which covers all customers. It
 // takes the active leases from the state, and the recent checkouts from the day records, which are stored by pool.
 func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
-	r.Until = calc.Later(r.source.Now, r.source.State.Clock().Wall()).UTC()
+	r.Until = core.Later(r.source.Now, r.source.State.Clock().Wall()).UTC()
 	r.ledger = events.NewLedger(visit)
 	r.ledger.Now = r.Until
 	for outcome := range r.source.State.Seats {
@@ -161,7 +160,7 @@ func (r *reportRun) updateRenewals() {
 			status, _ = r.source.State.Lease(lease.ID)
 		}
 		record := status.GetLease()
-		renewed := calc.TimeFromMs(record.GetHeardMs())
+		renewed := core.TimeFromMs(record.GetHeardMs())
 		known := record != nil && !renewed.After(r.Until)
 		// A renewal after the report's period doesn't say whether the program was unused in that period.
 		lease.ReportedIdle = record.GetOverdue() && (known || r.question.To.IsZero())
@@ -171,7 +170,7 @@ func (r *reportRun) updateRenewals() {
 			continue
 		}
 		if known {
-			lease.RenewedAt = calc.Later(lease.RenewedAt, renewed)
+			lease.RenewedAt = core.Later(lease.RenewedAt, renewed)
 		} else {
 			r.notef("the renewals of this period were compacted, " +
 				"so leases may have been renewed later than the report shows")

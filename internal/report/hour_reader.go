@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -101,7 +100,7 @@ func (r *hourReader) usableDays() []time.Time {
 		return nil
 	}
 	return slices.DeleteFunc(stats.StoredDays(r.source.Path), func(date time.Time) bool {
-		return !date.Add(calc.Day).After(r.visitedUntil) || r.isPastEnd(date)
+		return !date.Add(core.Day).After(r.visitedUntil) || r.isPastEnd(date)
 	})
 }
 
@@ -152,16 +151,16 @@ func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) 
 	from = stored.From
 	to = stored.To
 	if r.visitedUntil.After(from) && r.visitedUntil.Before(to) {
-		from = calc.CeilHour(r.visitedUntil)
+		from = core.CeilHour(r.visitedUntil)
 		if from.After(r.visitedUntil) && !canComputePartHour(r.visitedUntil) {
-			from = calc.Later(stored.From, r.visitedUntil.Truncate(time.Hour))
+			from = core.Later(stored.From, r.visitedUntil.Truncate(time.Hour))
 			r.notef(widenedNote, humanize.FormatTime(r.visitedUntil))
 		}
 	}
 	if end := r.question.To; end.Before(to) && end.After(from) {
 		to = end.Truncate(time.Hour)
 		if to.Before(end) && !canComputePartHour(to) {
-			to = calc.CeilHour(end)
+			to = core.CeilHour(end)
 			r.notef(widenedNote, humanize.FormatTime(end))
 		}
 	}
@@ -209,11 +208,11 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 	// Memory must have every change since the cursor, and the period must end after the first of them. A period from
 	// 7:00 to 8:00, before the cluster existed, passes only the first test. computeFromEntries reports it as empty.
 	if r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From) {
-		r.From = cmp.Or(r.From, calc.Later(r.visitedUntil, r.recent.From))
+		r.From = cmp.Or(r.From, core.Later(r.visitedUntil, r.recent.From))
 		r.addRemarks(r.recent.Remarks, r.visitedUntil, part.question.To)
 		aggregator.VisitHour = r.emit
 		r.recent.Feed(aggregator)
-		r.Until = part.endTime(calc.Later(r.source.Now, r.recent.LastEntryAt))
+		r.Until = part.endTime(core.Later(r.source.Now, r.recent.LastEntryAt))
 		r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
 	} else {
 		err = r.computeFromEntries(part, aggregator)
@@ -289,10 +288,10 @@ func (r *hourReader) findEntriesFrom() time.Time {
 	}
 	for _, snapshot := range audit.ListSeatSnapshots(r.source.Path) {
 		if first != nil && snapshot.Seq+1 >= first.FirstSeq() {
-			return calc.TimeFromMs(snapshot.WithCorrectedTime(r.source.ClockSetbacks).WallMs)
+			return core.TimeFromMs(snapshot.WithCorrectedTime(r.source.ClockSetbacks).WallMs)
 		}
 	}
-	return calc.TimeFromMs(calc.EndOfTimeMs)
+	return core.TimeFromMs(core.EndOfTimeMs)
 }
 
 func (r *hourReader) emit(hour *stats.Hour) {
@@ -314,7 +313,7 @@ func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 		}
 		if r.source.MaySeePool != nil && label.Level&stats.SumLevels == 0 {
 			pool := &fsmpb.Pool{Name: label.Pool, Site: label.Site, Contract: label.Contract}
-			if !r.source.MaySeePool(pool, calc.TimeFromMs(label.CreatedMs)) {
+			if !r.source.MaySeePool(pool, core.TimeFromMs(label.CreatedMs)) {
 				return false
 			}
 		}

@@ -21,7 +21,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -94,9 +93,9 @@ func (h *HourlyStats) readCached(key levelKey, hosted, withSteps bool) (*stats.S
 const (
 	// maxSilence is the longest time without audit entries that gets statistics. A clock that jumps years ahead must
 	// not fill the directory with empty days.
-	maxSilence = 35 * calc.Day
+	maxSilence = 35 * core.Day
 	// MaxDays is how many days of statistics a node keeps: five years with two leap days, and room for one such jump.
-	MaxDays = 5*365 + 2 + int(maxSilence/calc.Day)
+	MaxDays = 5*365 + 2 + int(maxSilence/core.Day)
 	// maxEntriesBehind is how many audit entries a cache may be behind for a report to update and use it.
 	maxEntriesBehind = 20_000
 )
@@ -199,7 +198,7 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 		entry = auditdir.WithCorrectedTime(entry, source.ClockSetbacks)
 		failure = run.applyEntry(entry)
 		if failure == nil {
-			h.advance(calc.TimeFromMs(entry.WallMs))
+			h.advance(core.TimeFromMs(entry.WallMs))
 			h.lastCountedSeq.Store(entry.Seq)
 		}
 		failure = cmp.Or(failure, h.aggregator.Err)
@@ -219,7 +218,7 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 func (h *HourlyStats) advance(to time.Time) {
 	h.aggregator.SkipSilence(to, maxSilence)
 	h.aggregator.AdvanceTo(to.UnixMilli())
-	h.recent.LastEntryAt = calc.Later(h.recent.LastEntryAt, to)
+	h.recent.LastEntryAt = core.Later(h.recent.LastEntryAt, to)
 }
 
 // recentChangesOf returns the recent changes of one pool, or of all if pool is empty, at least up to the source's last
@@ -249,10 +248,10 @@ func (h *HourlyStats) addHour(hour *stats.Hour) {
 
 // switchDay begins a new day if the hour is not in the current one.
 func (h *HourlyStats) switchDay(hour time.Time) {
-	if !hour.Truncate(calc.Day).Equal(h.today.From.Truncate(calc.Day)) {
+	if !hour.Truncate(core.Day).Equal(h.today.From.Truncate(core.Day)) {
 		// The aggregator calls this function, so an error is stored there for readNewEntries to find.
 		h.aggregator.Err = cmp.Or(h.aggregator.Err, h.saveToday())
-		h.today = &stats.DayWriter{DayHeader: stats.DayHeader{From: calc.Later(hour, h.run.From)}}
+		h.today = &stats.DayWriter{DayHeader: stats.DayHeader{From: core.Later(hour, h.run.From)}}
 	}
 }
 
@@ -307,7 +306,7 @@ func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 			continue // the day is counted again if its audit entries are still there
 		}
 		// If the clock was set back after the file was written, the file is valid only up to the time that was set.
-		end := calc.TimeFromMs(setbacks.CorrectedMs(stored.LastSetbackSeq, stored.To.UnixMilli())).Truncate(time.Hour)
+		end := core.TimeFromMs(setbacks.CorrectedMs(stored.LastSetbackSeq, stored.To.UnixMilli())).Truncate(time.Hour)
 		if !end.After(stored.From) { // none of the day's hours is valid
 			if err := os.Remove(stats.DayPath(h.dir, date)); err != nil {
 				return err
@@ -350,7 +349,7 @@ func (h *HourlyStats) startRun(source Source) error {
 	}
 	h.recent = stats.NewRecentChanges(run.From, !hasSnapshot)
 	if hasSnapshot {
-		h.recent.From = calc.TimeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
+		h.recent.From = core.TimeFromMs(run.pendingSnapshot.WallMs).Add(time.Millisecond)
 	}
 	if !storedUntil.IsZero() {
 		// The files cover the time before, so seek's remarks don't apply. Only lost later entries are a gap.

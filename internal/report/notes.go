@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -130,7 +129,7 @@ func (m *monitoredSummary) add(hour *stats.Hour) {
 		if m.staleFrom.IsZero() || hour.From.Before(m.staleFrom) {
 			m.staleFrom = hour.From
 		}
-		m.staleTo = calc.Later(m.staleTo, hour.To)
+		m.staleTo = core.Later(m.staleTo, hour.To)
 	}
 }
 
@@ -176,7 +175,7 @@ func (r *reportRun) monitoredServers() map[string]time.Time {
 	for pool, at := range r.source.State.MonitoredPools {
 		selected := r.question.Matches(pool.Name, pool.Products[0].Name) && !pool.Monitoring.Ignored
 		if selected && r.source.maySee(pool.Pool, at) {
-			lastUpdates[pool.Monitoring.Server] = calc.Later(lastUpdates[pool.Monitoring.Server], at)
+			lastUpdates[pool.Monitoring.Server] = core.Later(lastUpdates[pool.Monitoring.Server], at)
 		}
 	}
 	return lastUpdates

@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -103,16 +102,16 @@ func (s Source) jointSize(parts []stats.Part, at time.Time) (least, most uint64)
 			keys = []string{part.Contract} // the pool has since moved to another contract
 		}
 		for _, line := range linesOf(record, part.Product) {
-			x := calc.Entry(&supplies, line)
+			x := core.Entry(&supplies, line)
 			x.pooled += part.Size
-			first := calc.Entry(&x.contracts, part.Contract)
+			first := core.Entry(&x.contracts, part.Contract)
 			first.largest = max(first.largest, part.Size)
 			if !pool.Shared {
 				first.promised += part.Size
 			}
 			for _, key := range keys {
 				granted, certain := s.grantedAt(key, line, at)
-				c := calc.Entry(&x.contracts, key)
+				c := core.Entry(&x.contracts, key)
 				c.granted = min(granted, c.granted+part.Size)
 				x.uncertain = x.uncertain || !certain
 			}
@@ -154,7 +153,7 @@ func (s Source) grantedAt(key, line string, at time.Time) (granted uint64, certa
 		return 0, false
 	}
 	c := s.State.ContractNamed(key)
-	certain = c.ReducedAfterLease.Get(line) == 0 || s.Now.Sub(at) <= calc.Day // a reduction has no date
+	certain = c.ReducedAfterLease.Get(line) == 0 || s.Now.Sub(at) <= core.Day // a reduction has no date
 	if former, err := signed.ReadContract(c.Former.GetDocument()); err == nil {
 		reducedByRenewal := former.Products[line].Quantity > c.Doc.Products[line].Quantity
 		certain = (certain || reducedByRenewal) && !at.Before(former.Start)

@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
@@ -86,7 +85,7 @@ func (q Question) Step() time.Duration {
 	case "month":
 		return stats.Month
 	}
-	return calc.Day
+	return core.Day
 }
 
 // ParseChanges parses a comma-separated list for Question.SeatChanges.

@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
@@ -105,7 +104,7 @@ func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 		}
 	}
 	// The state has only today's contracts, so don't use it for a period that ended a day or more ago.
-	endedLongAgo := r.isPastEnd(r.source.Now.Add(-calc.Day))
+	endedLongAgo := r.isPastEnd(r.source.Now.Add(-core.Day))
 	if view := r.source.State; view != nil && !endedLongAgo {
 		product.LoadBoughtSeats(view)
 	}
@@ -143,7 +142,7 @@ func (r *dayReader) simulatePools(products []*recommend.ProductUsage) error {
 		r.percentDone = max(r.percentDone, 100*i/len(products))
 		for _, pool := range product.PoolUsages {
 			// Polling a monitored server doesn't show who was denied, so there is nothing to replay.
-			if pool.IsOnlyPolled() || product.CoveredTime < stats.MinTrendDays*calc.Day {
+			if pool.IsOnlyPolled() || product.CoveredTime < stats.MinTrendDays*core.Day {
 				continue
 			}
 			demand, err := r.readDemand(pool.Pool, pool.Product)
@@ -210,7 +209,7 @@ func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]
 	span := core.Span{Product: only, From: r.question.From, To: r.question.To}
 	err := r.runSubreport(span, statisticsPercent, func(part *reportRun) error {
 		err := part.visitSums(levels, func(sum *stats.Hour) {
-			calc.Entry(&products, recommend.ProductKey{Name: sum.Product, VendorID: sum.Contract}).AddHour(sum)
+			core.Entry(&products, recommend.ProductKey{Name: sum.Product, VendorID: sum.Contract}).AddHour(sum)
 		}, addPool)
 		r.From = part.From
 		r.Until = part.Until

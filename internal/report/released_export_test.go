@@ -7,9 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -103,10 +103,10 @@ func Observed(h *stats.Hour) (stale, full time.Duration, source string) {
 		stats.OriginMonitored: "observed",
 		stats.OriginStale:     "lost",
 	}
-	return h.StaleTime(), time.Duration(h.FullMs&calc.Mask48) * time.Millisecond, sources[h.Origin]
+	return h.StaleTime(), time.Duration(h.FullMs&core.Mask48) * time.Millisecond, sources[h.Origin]
 }
 
 // Logged returns the part of an hour in which licet read the monitored servers' logs.
 func Logged(h *stats.Hour) time.Duration {
-	return time.Duration(h.LoggedMs&calc.Mask48) * time.Millisecond
+	return time.Duration(h.LoggedMs&core.Mask48) * time.Millisecond
 }

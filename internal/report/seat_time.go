@@ -10,9 +10,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // sharesPerSeat is the unit in which the people on a shared seat split it. It is divisible by all numbers up to 16.
@@ -66,7 +66,7 @@ func (b *dayBuilder) addUsage(pool *poolDay, event *events.Event) {
 // addShares runs meters up to a moment, leaving out the gaps in the history, and then changes what they count.
 func (b *dayBuilder) addShares(meters []*meter, shares int64, at time.Time) {
 	for _, m := range meters {
-		from := calc.Later(m.countedUntil, b.From).UnixMilli()
+		from := core.Later(m.countedUntil, b.From).UnixMilli()
 		ms := at.UnixMilli() - from
 		for _, gap := range b.gaps {
 			ms -= max(0, min(gap[1].UnixMilli(), at.UnixMilli())-max(gap[0].UnixMilli(), from))
@@ -76,7 +76,7 @@ func (b *dayBuilder) addShares(meters []*meter, shares int64, at time.Time) {
 			counted = min(counted, m.limit)
 		}
 		m.seatMs += float64(counted) / sharesPerSeat * float64(max(ms, 0))
-		m.countedUntil = calc.Later(m.countedUntil, at)
+		m.countedUntil = core.Later(m.countedUntil, at)
 		m.shares += shares
 	}
 }
@@ -84,7 +84,7 @@ func (b *dayBuilder) addShares(meters []*meter, shares int64, at time.Time) {
 // metersOf returns the meter of a consumer's own account, and then that of their reservation, if they have one.
 func (b *dayBuilder) metersOf(pool *poolDay, who consumer) []*meter {
 	verified := slices.Concat(splitGroups(who.VerifiedGroups), b.storedGroupsOf(pool, who.Payer))
-	meters := []*meter{calc.Entry(&pool.meters, account{
+	meters := []*meter{core.Entry(&pool.meters, account{
 		events.SeatTimeUsed, who.product, who.User, who.CostCentre, events.JoinGroups(verified), who.ClaimedGroups,
 	})}
 	groups := groupsIn(pool.rules().TrustsCaller(), verified, splitGroups(who.ClaimedGroups))
@@ -96,7 +96,7 @@ func (b *dayBuilder) metersOf(pool *poolDay, who consumer) []*meter {
 		members.Groups = nil
 		if slices.ContainsFunc(reservation.Groups, isOwnGroup) || pool.requester(who.Payer).Matches(members) {
 			// Only the first reservation counts (rule P7).
-			return append(meters, calc.Entry(&pool.meters, accountOf(events.ReservationUsed, who.product, reservation)))
+			return append(meters, core.Entry(&pool.meters, accountOf(events.ReservationUsed, who.product, reservation)))
 		}
 	}
 	return meters
@@ -115,8 +115,8 @@ func (b *dayBuilder) restartMeters(pool *poolDay, at time.Time) {
 	pool.meters = map[account]*meter{}
 	for _, product := range pool.rules().Products {
 		for _, reservation := range product.Reservations {
-			shares := int64(reservation.Seats&calc.Mask48) * sharesPerSeat
-			calc.Entry(&pool.meters, accountOf(events.ReservationUsed, product.Name, reservation)).limit = shares
+			shares := int64(reservation.Seats&core.Mask48) * sharesPerSeat
+			core.Entry(&pool.meters, accountOf(events.ReservationUsed, product.Name, reservation)).limit = shares
 			if !pool.definition.PoolDeleted {
 				reserved := accountOf(events.SeatsReserved, product.Name, reservation)
 				pool.meters[reserved] = &meter{shares: shares, countedUntil: at}

@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // readEvents reads the audit entries and visits the events of all pools, whether the user may see them or not. A
@@ -30,11 +29,11 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 			return false
 		}
 		entry = auditdir.WithCorrectedTime(entry, r.source.ClockSetbacks)
-		entryTime := calc.TimeFromMs(entry.WallMs)
+		entryTime := core.TimeFromMs(entry.WallMs)
 		if entry.Fold != nil {
 			r.lastCompactedAt = entryTime
 		}
-		latestTime = calc.Later(latestTime, entryTime)
+		latestTime = core.Later(latestTime, entryTime)
 		if r.isPastEnd(entryTime) {
 			return false
 		}
@@ -42,7 +41,7 @@ func (r *reportRun) readEvents(visit func(*events.Event)) error {
 		return applyErr == nil
 	})
 	r.notePools()
-	r.Until = r.endTime(calc.Later(latestTime, r.ledger.Now))
+	r.Until = r.endTime(core.Later(latestTime, r.ledger.Now))
 	r.poolFound = r.poolFound || r.ledger.Pools[r.question.Pool] != nil
 	return cmp.Or(applyErr, readErr)
 }
@@ -90,7 +89,7 @@ func (r *reportRun) listSnapshots() {
 // report's end.
 func (r *reportRun) firstSnapshotFrom(seq uint64) *audit.SeatSnapshot {
 	i := slices.IndexFunc(r.snapshots, func(s audit.SeatSnapshot) bool { return s.Seq >= seq })
-	if i < 0 || r.isPastEnd(calc.TimeFromMs(r.snapshots[i].WallMs)) || r.source.endsBefore(r.snapshots[i].Seq) {
+	if i < 0 || r.isPastEnd(core.TimeFromMs(r.snapshots[i].WallMs)) || r.source.endsBefore(r.snapshots[i].Seq) {
 		return nil
 	}
 	return &r.snapshots[i]
@@ -104,7 +103,7 @@ func (s Source) endsBefore(seq uint64) bool { return !s.isOfflineReport() && seq
 func (r *reportRun) skipBreakBefore(entry *trail.Write) {
 	if missing := r.ledger.MissingBefore(entry); missing > 0 {
 		why := fmt.Sprintf("%d rows are missing", missing)
-		r.skipToSnapshot(entry.FirstSeq()-1, calc.TimeFromMs(entry.WallMs), why, ". Another node may have them")
+		r.skipToSnapshot(entry.FirstSeq()-1, core.TimeFromMs(entry.WallMs), why, ". Another node may have them")
 	} else if r.ledger.LastEntryOmitsChanges {
 		why := fmt.Sprintf("row %d changed more seats than it lists, so seats are unknown", r.ledger.LastSeq)
 		r.skipToSnapshot(r.ledger.LastSeq, r.ledger.Now, why, "")
@@ -137,7 +136,7 @@ func (r *reportRun) noteRestoreOrSetback(entry *trail.Write) {
 		r.addRemarkf(now, now,
 			"the cluster's time was set back from %s to %s; "+
 				"what happened at a later time before that counts for that moment",
-			humanize.FormatTime(calc.TimeFromMs(setback.FromMs)), humanize.FormatTime(calc.TimeFromMs(setback.ToMs)))
+			humanize.FormatTime(core.TimeFromMs(setback.FromMs)), humanize.FormatTime(core.TimeFromMs(setback.ToMs)))
 	}
 }
 
@@ -147,7 +146,7 @@ func (r *reportRun) skipToSnapshot(seq uint64, gapEnd time.Time, why, advice str
 	gapStart := r.ledger.Now
 	r.pendingSnapshot = r.firstSnapshotFrom(seq)
 	if r.pendingSnapshot != nil {
-		gapEnd = calc.TimeFromMs(r.pendingSnapshot.WallMs)
+		gapEnd = core.TimeFromMs(r.pendingSnapshot.WallMs)
 	}
 	until, caveat := r.effectOfBreak(gapEnd)
 	r.addRemark(core.Remark{
@@ -161,9 +160,9 @@ func (r *reportRun) skipToSnapshot(seq uint64, gapEnd time.Time, why, advice str
 // snapshot. Without a snapshot, the effect never ends, and caveat has a clause for the remark that says so.
 func (r *reportRun) effectOfBreak(at time.Time) (until time.Time, caveat string) {
 	if r.pendingSnapshot != nil {
-		return calc.Later(at, calc.TimeFromMs(r.pendingSnapshot.WallMs)), ""
+		return core.Later(at, core.TimeFromMs(r.pendingSnapshot.WallMs)), ""
 	}
-	return calc.TimeFromMs(calc.EndOfTimeMs), ", and seats that were out then may not be counted"
+	return core.TimeFromMs(core.EndOfTimeMs), ", and seats that were out then may not be counted"
 }
 
 // seek sets r.startAfterSeq so that reading starts at the last snapshot before neededFrom, or else at the first audit
@@ -183,12 +182,12 @@ func (r *reportRun) seek(neededFrom time.Time) error {
 		return core.Faultf(core.NoEntries, "the audit trail is empty")
 	}
 	first = auditdir.WithCorrectedTime(first, r.source.ClockSetbacks)
-	trailStart := calc.TimeFromMs(first.WallMs)
+	trailStart := core.TimeFromMs(first.WallMs)
 	if r.isPastEnd(trailStart) {
 		return core.Faultf(core.NoEntries, "the audit trail has no entries for this period; it begins at %s",
 			humanize.FormatTime(trailStart))
 	}
-	r.From = calc.Later(r.question.From, trailStart)
+	r.From = core.Later(r.question.From, trailStart)
 	r.startAfterSeq = first.FirstSeq() - 1
 	r.listSnapshots()
 	if r.startAfterSeq > 0 {
@@ -197,7 +196,7 @@ func (r *reportRun) seek(neededFrom time.Time) error {
 	// An offline report has no LastSeq, and so skips no entries: they can be verified, but snapshots can't.
 	for i, snapshot := range r.snapshots {
 		inRange := r.startAfterSeq <= snapshot.Seq && snapshot.Seq <= r.source.LastSeq
-		if inRange && calc.TimeFromMs(snapshot.WallMs).Before(neededFrom) {
+		if inRange && core.TimeFromMs(snapshot.WallMs).Before(neededFrom) {
 			r.pendingSnapshot = &r.snapshots[i]
 		}
 	}
@@ -211,15 +210,15 @@ func (r *reportRun) seek(neededFrom time.Time) error {
 func (r *reportRun) seekInTrimmedTrail(first *trail.Write, neededFrom time.Time) {
 	r.pendingSnapshot = r.firstSnapshotFrom(r.startAfterSeq)
 	if r.pendingSnapshot == nil {
-		r.addRemarkf(time.Time{}, calc.TimeFromMs(calc.EndOfTimeMs),
+		r.addRemarkf(time.Time{}, core.TimeFromMs(core.EndOfTimeMs),
 			"the trail begins with row %d, at %s; seats that were taken before are not counted, "+
 				"so more may have been in use",
-			first.Seq, humanize.FormatTime(calc.TimeFromMs(first.WallMs)))
+			first.Seq, humanize.FormatTime(core.TimeFromMs(first.WallMs)))
 		return
 	}
-	if at := calc.TimeFromMs(r.pendingSnapshot.WallMs); at.After(neededFrom) {
+	if at := core.TimeFromMs(r.pendingSnapshot.WallMs); at.After(neededFrom) {
 		// Nothing is known before the snapshot, so go on as if the user had asked for a period that starts there.
-		r.From = calc.Later(r.question.From, at)
+		r.From = core.Later(r.question.From, at)
 		r.question.From = r.From
 		r.addRemarkf(time.Time{}, at,
 			"the report knows nothing before %s: older history was deleted, or this node never had it",

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -24,7 +24,7 @@ func (r *reportRun) answerUsage() error {
 	}
 	points, err := usage.Points(r.Until)
 	r.Points = slices.DeleteFunc(points, func(p stats.Point) bool {
-		return !usage.SpansGaps() && r.gaps.Overlap(calc.Later(p.From, r.question.From), p.From.Add(usage.Step))
+		return !usage.SpansGaps() && r.gaps.Overlap(core.Later(p.From, r.question.From), p.From.Add(usage.Step))
 	})
 	for i, point := range r.Points {
 		r.Points[i].Pool = cmp.Or(point.Pool, subjects[point.Product].Pool)
@@ -40,7 +40,7 @@ func (r *reportRun) answerUsageForecast() error {
 		split = stats.ByPoolProduct
 	}
 	from := r.question.From
-	r.question.From = from.Truncate(calc.Day)
+	r.question.From = from.Truncate(core.Day)
 	usage := r.newUsage()
 	if err := r.visitSplit(split, usage.Add); err != nil {
 		return err
@@ -50,7 +50,7 @@ func (r *reportRun) answerUsageForecast() error {
 	r.Points = slices.DeleteFunc(points, func(p stats.Point) bool {
 		return slices.ContainsFunc(r.gaps, func(gap [2]time.Time) bool { return p.From.Before(gap[1]) })
 	})
-	r.From = calc.Later(r.From, from)
+	r.From = core.Later(r.From, from)
 	r.Forecasts = stats.Forecasts(r.Points)
 	return err
 }

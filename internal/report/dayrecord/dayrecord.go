@@ -26,7 +26,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/internal/varint"
 )
 
@@ -111,16 +110,16 @@ func Compress(encoded []byte) []byte { return bytes.Clone(zstdEncoder().EncodeAl
 // Write stores a record whose pages are in memory.
 func (r *Record) Write(path string) error {
 	var pages []byte
-	index := varint.AppendNumbers(nil, uint64(max(r.Date.Unix(), 0)), r.StartsAfterSeq, calc.OneIf(r.HasRemarks))
+	index := varint.AppendNumbers(nil, uint64(max(r.Date.Unix(), 0)), r.StartsAfterSeq, core.OneIf(r.HasRemarks))
 	var groups [indexGroups][]byte
 	for key, page := range r.Pages {
 		group := &groups[groupOf(key.Pool)]
 		*group = varint.AppendText(*group, key.Pool)
 		*group = varint.AppendText(*group, page.Products)
-		kind := calc.OneIf(key.Kind == SeatTimePage) // RequestsPage is 0, and SeatTimePage is 1
+		kind := core.OneIf(key.Kind == SeatTimePage) // RequestsPage is 0, and SeatTimePage is 1
 		offset := uint64(len(pages))
 		size := uint64(len(page.Compressed))
-		*group = varint.AppendNumbers(*group, kind, calc.OneIf(page.HasDenials), offset, size)
+		*group = varint.AppendNumbers(*group, kind, core.OneIf(page.HasDenials), offset, size)
 		pages = append(pages, page.Compressed...)
 	}
 	for _, group := range &groups {
@@ -276,7 +275,7 @@ func (d *Decoder) Decode(data []byte, date time.Time, visit func(*events.Event))
 			}
 			d.eventsByDetails[string(details)] = event
 		}
-		event.At = calc.TimeFromMs(midnight + int64(ms)) //nolint:gosec // G115: see AppendEvent
+		event.At = core.TimeFromMs(midnight + int64(ms)) //nolint:gosec // G115: see AppendEvent
 		event.LeaseID = lease
 		event.TicketID = ticket
 		if event.Kind.IsSeatTime() {

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/core"
 )
 
 // holding is a number of occupied seats, and who is charged for them. It belongs to a lease, to several leases that
@@ -157,7 +157,7 @@ func (l *Ledger) beginLease(
 		Seats:             record.Count,
 		GrantedAt:         since,
 		RenewedAt:         since,
-		ExpiresAt:         calc.TimeFromMs(status.EndsMs),
+		ExpiresAt:         core.TimeFromMs(status.EndsMs),
 		Borrowed:          record.Borrow,
 		AtMonitoredServer: record.Outside,
 		SharedKey:         sharedKeyOf(record),
@@ -298,7 +298,7 @@ func (l *Ledger) enqueue(status *fsmpb.TicketStatus, reason refusals.Code) {
 	}
 	checkout := record.Ask
 	queued := &ticket{
-		id: record.Id, checkout: checkout, expiresAt: calc.TimeFromMs(status.EndsMs), waitReason: reason,
+		id: record.Id, checkout: checkout, expiresAt: core.TimeFromMs(status.EndsMs), waitReason: reason,
 		offer: holding{payers: []Payer{payerOf(checkout)}, product: checkout.Product},
 	}
 	if reason == "" {
@@ -325,8 +325,8 @@ func (p *poolState) guessQueueReason(queued *ticket) refusals.Code {
 	// In a pool that is counted in units, a seat can cost several of them.
 	costPerSeat := max(base.QuantitiesFromProto(p.Stock.GetCosts()).Get(product), 1)
 	needed := max(queued.checkout.Count, 1) * costPerSeat
-	poolFull := p.seatsInUse > calc.SignedDiff(p.Pool.Size, needed)
-	capReached := p.seatsInUseByProduct[product] > calc.SignedDiff(seats.UsableSeats(p.Pool, product), needed)
+	poolFull := p.seatsInUse > core.SignedDiff(p.Pool.Size, needed)
+	capReached := p.seatsInUseByProduct[product] > core.SignedDiff(seats.UsableSeats(p.Pool, product), needed)
 	switch {
 	case p.Watch.GetStale():
 		return refusals.PoolStale

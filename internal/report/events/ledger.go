@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/input/names"
-	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/core"
 )
 
 // KindRestore is the command number of the audit entry that marks a restored backup.
@@ -72,7 +72,7 @@ func (l *Ledger) Apply(entry *trail.Write) error {
 	if err != nil {
 		return err
 	}
-	if entry.WallMs < 0 || entry.WallMs > calc.EndOfTimeMs {
+	if entry.WallMs < 0 || entry.WallMs > core.EndOfTimeMs {
 		return fmt.Errorf("audit entry %d: its time is outside the years 1970 to 9900", entry.Seq)
 	}
 	l.advanceTo(entry)
@@ -121,7 +121,7 @@ func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	// Only a renewal omits the pool.
 	if known := l.Leases[status.GetLease().GetId()]; known != nil && status.GetLease().GetPool() == "" {
 		known.RenewedAt = l.Now
-		known.ExpiresAt = calc.TimeFromMs(status.EndsMs)
+		known.ExpiresAt = core.TimeFromMs(status.EndsMs)
 	}
 	l.emitGroup(outcome)
 	if l.entriesListChanges {
@@ -152,7 +152,7 @@ func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) 
 
 // clampTime converts a time from an audit entry, and limits it to the entry's corrected time. A wrong clock may have
 // put it later.
-func (l *Ledger) clampTime(ms int64) time.Time { return calc.TimeFromMs(min(ms, l.Now.UnixMilli())) }
+func (l *Ledger) clampTime(ms int64) time.Time { return core.TimeFromMs(min(ms, l.Now.UnixMilli())) }
 
 // applyListedChanges applies an outcome that lists its changes of seats and pools, and emits its denial, if any.
 func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
@@ -265,7 +265,7 @@ func (l *Ledger) advanceTo(entry *trail.Write) {
 	if entry.WallMs != l.Now.UnixMilli() {
 		l.FlushPendingChange()
 	}
-	l.Now = calc.TimeFromMs(entry.WallMs)
+	l.Now = core.TimeFromMs(entry.WallMs)
 	if l.LastEntryOmitsChanges || l.MissingBefore(entry) > 0 {
 		l.lastGapEnd = l.Now
 	}
@@ -283,7 +283,7 @@ func (l *Ledger) MissingBefore(entry *trail.Write) uint64 {
 	if l.LastSeq == 0 {
 		return 0
 	}
-	return calc.SubOrZero(entry.FirstSeq(), l.LastSeq+1)
+	return core.SubOrZero(entry.FirstSeq(), l.LastSeq+1)
 }
 
 // expiryGrace is how long after its expiry a lease is presumed to have ended, if audit entries are missing.
@@ -317,7 +317,7 @@ func (l *Ledger) resetAfterRestore() {
 // and 3, then lease 1 ends and lease 3 begins. It calls pauseOrStop after each item, and stops at its error.
 func (l *Ledger) LoadSnapshot(snapshot audit.SeatSnapshot, pauseOrStop func() error) error {
 	l.FlushPendingChange() // emits a buffered event while l.Now is still its time
-	l.Now = calc.TimeFromMs(snapshot.WallMs)
+	l.Now = core.TimeFromMs(snapshot.WallMs)
 	l.LastSeq = snapshot.Seq
 	// The snapshot is complete, so missing or abridged audit entries before it no longer matter.
 	l.lastGapEnd = time.Time{}
@@ -393,7 +393,7 @@ func (l *Ledger) restoreTicket(status *fsmpb.TicketStatus) {
 		offeredSeats = queued.seatsWanted() * cost
 	}
 	l.setOffer(queued, offeredSeats)
-	queued.expiresAt = calc.TimeFromMs(status.EndsMs)
+	queued.expiresAt = core.TimeFromMs(status.EndsMs)
 	l.markOfferDue(l.poolByTicket[queued.id])
 }
 

@@ -8,7 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/core"
 )
 
 type poolState struct {
@@ -114,7 +114,7 @@ func (l *Ledger) updateMonitoredPools(outcome *fsmpb.Outcome) {
 // beginExternalLease adds a lease that a monitored server, or an isolated node, has granted.
 func (l *Ledger) beginExternalLease(change *fsmpb.SeatChange) {
 	atMonitoredServer := change.Event == fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN
-	status := &fsmpb.LeaseStatus{EndsMs: calc.EndOfTimeMs, Lease: &fsmpb.LeaseRecord{
+	status := &fsmpb.LeaseStatus{EndsMs: core.EndOfTimeMs, Lease: &fsmpb.LeaseRecord{
 		Id:         change.Lease,
 		Pool:       change.Pool,
 		Product:    change.Product,

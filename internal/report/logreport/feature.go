@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
@@ -60,7 +59,7 @@ type loggedFeature struct {
 func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.Location) error {
 	periods := f.daemon.loggedPeriods
 	until := time.Unix(min(periods[len(periods)-1].Until, report.Until.Unix()), 0).UTC()
-	from := calc.Later(report.From, time.Unix(periods[0].From, 0)).UTC()
+	from := core.Later(report.From, time.Unix(periods[0].From, 0)).UTC()
 	if until.Before(from) {
 		// The log has nothing about this feature's daemon in the report's period.
 		f.Seats = 0
@@ -68,7 +67,7 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 	}
 	// The extra second keeps the log's last line in the report.
 	f.until = until.Add(time.Second)
-	f.lastYear = core.Span{Pool: f.Feature, From: calc.Later(from, core.YearBefore(f.until))}
+	f.lastYear = core.Span{Pool: f.Feature, From: core.Later(from, core.YearBefore(f.until))}
 	f.usage = recommend.NewPoolUsage(f.Feature)
 	defer func() { f.usage.DailyUsage = recommend.DailyUsage{} }() // frees the days
 	f.History = func() ([]stats.Point, []stats.WeekHour, error) { return f.history(from, zone) }
@@ -83,8 +82,8 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 		return err
 	}
 	// The report states its own period, but a daemon's log may be much shorter.
-	if f.usage.CoveredTime < min(report.Until.Sub(report.From)-calc.Week, recommend.HighCertaintyDays*calc.Day) {
-		f.usage.AddReasonf(recommend.MediumCertainty, "Its log covers only %d days.", f.usage.CoveredTime/calc.Day)
+	if f.usage.CoveredTime < min(report.Until.Sub(report.From)-core.Week, recommend.HighCertaintyDays*core.Day) {
+		f.usage.AddReasonf(recommend.MediumCertainty, "Its log covers only %d days.", f.usage.CoveredTime/core.Day)
 	}
 	f.recommendOrExplain(ctx)
 	return ctx.Err()
@@ -153,7 +152,7 @@ func (p *logPlayer) collectDemand(ctx context.Context) *replay.Demand {
 			requests++
 		}
 		if requests > maxRequests {
-			demand.From = calc.Later(demand.From, time.Unix(entry.At+1, 0).UTC())
+			demand.From = core.Later(demand.From, time.Unix(entry.At+1, 0).UTC())
 			break
 		}
 	}
@@ -220,10 +219,10 @@ func (f *loggedFeature) computeStatistics(from time.Time) error {
 		if entry.At >= from.Unix() {
 			f.LastLineAt = time.Unix(entry.At, 0).UTC()
 			f.FirstLineAt = cmp.Or(f.FirstLineAt, f.LastLineAt)
-			f.Checkouts += calc.OneIf(entry.Kind == serverlog.Checkout)
-			f.Denials += calc.OneIf(entry.Kind.IsDenial())
-			f.Queued += calc.OneIf(entry.Kind == serverlog.Queued)
-			f.Substituted += calc.OneIf(entry.Kind == serverlog.Substituted)
+			f.Checkouts += core.OneIf(entry.Kind == serverlog.Checkout)
+			f.Denials += core.OneIf(entry.Kind.IsDenial())
+			f.Queued += core.OneIf(entry.Kind == serverlog.Queued)
+			f.Substituted += core.OneIf(entry.Kind == serverlog.Substituted)
 			holder := f.log.Holders[entry.HolderIndex]
 			people[events.PersonOf(&fsmpb.Checkout{User: holder.User, Client: holder.Host})] = true
 		}
@@ -248,8 +247,8 @@ func newAggregator(from time.Time, visit func(*stats.Hour)) *stats.Aggregator {
 }
 
 func (f *loggedFeature) history(from time.Time, zone *time.Location) ([]stats.Point, []stats.WeekHour, error) {
-	timeline := &stats.Usage{Step: calc.Day}
-	if f.until.Sub(from) <= 3*calc.Day {
+	timeline := &stats.Usage{Step: core.Day}
+	if f.until.Sub(from) <= 3*core.Day {
 		timeline.Step = time.Hour
 	}
 	var week stats.WeekSums

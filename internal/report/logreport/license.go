@@ -12,8 +12,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/recommend"
 )
 
@@ -144,9 +142,9 @@ func (f *loggedFeature) inheritSeats(parent *loggedFeature) {
 	// the package actually gives: if the files have 10 licenses and the user says 12, f gains the seats of 2.
 	licensed := parent.license.Seats * seatsPerLicense
 	actual := parent.Seats * seatsPerLicense
-	f.Seats = min(calc.SubOrZero(f.Seats+actual, licensed), signed.MaxQuantity)
+	f.Seats = min(core.SubOrZero(f.Seats+actual, licensed), signed.MaxQuantity)
 	f.seatsOverridden = parent.seatsOverridden
-	f.license.ChangedOn = calc.Later(f.license.ChangedOn, parent.license.ChangedOn)
+	f.license.ChangedOn = core.Later(f.license.ChangedOn, parent.license.ChangedOn)
 	if named := parent.license.Named; f.license.Named.Seats == 0 {
 		named.Seats *= seatsPerLicense
 		f.license.Named = named
@@ -273,7 +271,7 @@ func (f *loggedFeature) addLicenseDetails() {
 	f.Permanent = min(f.license.PermanentSeats, f.Seats)
 	if f.Permanent > 0 && f.SeatsNeeded != nil {
 		f.Sentence += fmt.Sprintf(" The license for %s is permanent, which leaves %d to order.",
-			humanize.Plural(f.Permanent, "seat"), calc.SubOrZero(*f.SeatsNeeded, f.Permanent))
+			humanize.Plural(f.Permanent, "seat"), core.SubOrZero(*f.SeatsNeeded, f.Permanent))
 		f.Reason = "You own " + humanize.Plural(f.Permanent, "permanent seat") + ". " + f.Reason
 		if f.Permanent == f.Seats && *f.SeatsNeeded < f.Seats {
 			f.Advice = recommend.Keep // there is no renewal to drop them from
@@ -292,7 +290,7 @@ type namedUse struct {
 
 func (f *loggedFeature) namedUseSince(from time.Time) (use namedUse) {
 	var firsts, lasts []int64
-	for _, period := range f.namesInLog(calc.Later(from, f.lastYear.From)) {
+	for _, period := range f.namesInLog(core.Later(from, f.lastYear.From)) {
 		if period.From == 0 {
 			use.denied++
 		} else {
@@ -329,7 +327,7 @@ func (f *loggedFeature) countNamedSeats() (besideOthers uint64) {
 		f.usage.NamedSeats = max(used, f.seatsForNames(recent.overlapping))
 		return 0
 	}
-	f.idleReservedSeats = min(f.idleReservedSeats+used, calc.SubOrZero(owned, f.usage.Peak))
+	f.idleReservedSeats = min(f.idleReservedSeats+used, core.SubOrZero(owned, f.usage.Peak))
 	return used
 }
 
@@ -365,5 +363,5 @@ func (f *loggedFeature) recommendByNames() {
 		f.Range = &recommend.Range{Lowest: lowest, Highest: highest, Why: f.Why, Topics: []string{"named users"}}
 		f.Certainty = "low"
 	}
-	f.Reason = phrase.FirstSentence(f.Why)
+	f.Reason = recommend.FirstSentence(f.Why)
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/monitor/serverlog"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/recommend"
 )
 
@@ -40,7 +40,7 @@ type logPlayer struct {
 }
 
 // stuckAfter is how long a checkout that never ends must have lasted to suggest that its check-in is missing.
-const stuckAfter = 14 * calc.Day
+const stuckAfter = 14 * core.Day
 
 type heldSeats struct {
 	lease, seats uint64
@@ -165,7 +165,7 @@ func (p *logPlayer) checkOut(at int64, holder uint32, seats uint64) {
 	p.lastLeaseID++
 	p.seatsInUse += seats
 	p.holdings[holder] = append(p.holdings[holder], heldSeats{p.lastLeaseID, seats, at})
-	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: calc.SignedDiff(seats, 0)})
+	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: core.SignedDiff(seats, 0)})
 	p.emit(at, events.Event{
 		Kind:        events.Granted,
 		LeaseID:     p.lastLeaseID,
@@ -206,7 +206,7 @@ func (p *logPlayer) checkIn(at int64, holder uint32, seats uint64) {
 
 func (p *logPlayer) release(at int64, checkout heldSeats) {
 	p.seatsInUse -= checkout.seats
-	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: calc.SignedDiff(0, checkout.seats)})
+	p.emit(at, events.Event{Kind: events.UsageChanged, Seats: core.SignedDiff(0, checkout.seats)})
 	p.emit(at, events.Event{Kind: events.Released, LeaseID: checkout.lease})
 }
 
@@ -227,7 +227,7 @@ func (p *logPlayer) updateMaxStuck(at int64) {
 	var stuck uint64
 	for _, held := range p.holdings {
 		for _, checkout := range held {
-			stuck += calc.OneIf(at-checkout.since > int64(stuckAfter/time.Second))
+			stuck += core.OneIf(at-checkout.since > int64(stuckAfter/time.Second))
 		}
 	}
 	p.maxStuckCheckouts = max(p.maxStuckCheckouts, stuck)

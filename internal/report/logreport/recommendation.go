@@ -12,8 +12,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
@@ -29,7 +27,7 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context) {
 	usage.Size = cmp.Or(f.Seats, usage.Peak+f.idleReservedSeats, 1)
 	usage.FromLogFile = true
 	usage.SizeUnknown = f.Seats == 0
-	if usage.CoveredTime >= stats.MinTrendDays*calc.Day {
+	if usage.CoveredTime >= stats.MinTrendDays*core.Day {
 		player := logPlayer{loggedFeature: f, poolSize: usage.Size}
 		usage.Simulate(player.collectDemand(ctx), target, f.until)
 		player = logPlayer{loggedFeature: f, poolSize: usage.Size, everybodyWaits: true}
@@ -38,7 +36,7 @@ func (f *loggedFeature) makeRecommendation(ctx context.Context) {
 	f.explainMissingLines()
 	if namedSeats > 0 {
 		// The log doesn't say whether a checkout took a named seat.
-		seats := max(calc.SubOrZero(usage.SeatsNeeded(), f.idleReservedSeats), namedSeats)
+		seats := max(core.SubOrZero(usage.SeatsNeeded(), f.idleReservedSeats), namedSeats)
 		usage.AddAlternative(fmt.Sprintf("If the named users work at the busiest times, you need only %d. "+
 			"The server's options file says who they are.", seats), "named users", seats)
 		usage.AddReasonf(recommend.MediumCertainty, "The number includes %s.",
@@ -77,7 +75,7 @@ func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string 
 	needed := humanize.Plural(*f.SeatsNeeded, "seat")
 	switch {
 	case result.Peak == 0:
-		return phrase.FirstSentence(result.Sentence) // what to drop depends on the license
+		return recommend.FirstSentence(result.Sentence) // what to drop depends on the license
 	case result.Range != nil:
 		return fmt.Sprintf("You need %s seats, and the log alone can't tell how many.", result.Range)
 	case f.Seats > 0 && result.SeatsToBuy > 0:
@@ -92,7 +90,7 @@ func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string 
 func (f *loggedFeature) explainMissingLines() {
 	if f.stuckCheckouts > 0 {
 		// The more of the peak the stuck checkouts explain, the lower the certainty.
-		f.usage.AddReasonf(recommend.CertaintyBetween(f.usage.Peak, calc.SubOrZero(f.usage.Peak, f.stuckCheckouts)),
+		f.usage.AddReasonf(recommend.CertaintyBetween(f.usage.Peak, core.SubOrZero(f.usage.Peak, f.stuckCheckouts)),
 			"The log has no check-in for %s after more than two weeks. If lines are missing, you need fewer seats.",
 			humanize.Plural(f.stuckCheckouts, "checkout"))
 	}
@@ -135,7 +133,7 @@ func (f *loggedFeature) outgrowsLicenseFiles() bool {
 	if f.seatsOverridden || len(f.license.SeatsByFile) == 0 || f.usage.Peak <= f.Seats {
 		return false
 	}
-	since := calc.Later(f.until.Add(-core.RecentTime), f.license.ChangedOn.Add(calc.Day))
+	since := core.Later(f.until.Add(-core.RecentTime), f.license.ChangedOn.Add(core.Day))
 	return f.Seats > 0 && f.gatherEvidence(f.sharingRule).exceedsSeatsSince(since)
 }
 
@@ -147,8 +145,8 @@ func findPrerequisites(log *serverlog.Log, features []*loggedFeature, until time
 	checkouts := make([]uint64, len(features))
 	denials := make([]uint64, len(features))
 	for _, entry := range recent {
-		checkouts[entry.FeatureIndex] += calc.OneIf(entry.Kind == serverlog.Checkout)
-		denials[entry.FeatureIndex] += calc.OneIf(entry.Kind == serverlog.DeniedNoSeat)
+		checkouts[entry.FeatureIndex] += core.OneIf(entry.Kind == serverlog.Checkout)
+		denials[entry.FeatureIndex] += core.OneIf(entry.Kind == serverlog.DeniedNoSeat)
 	}
 	// candidates has, for each holder, the often denied feature that they currently have checked out, or nil.
 	candidates := make([]*loggedFeature, len(log.Holders)+1)
@@ -216,7 +214,7 @@ func (f *loggedFeature) assumeReservations() (reservedInLog uint64) {
 	reservedInLog = f.log.ReservedSeats(slices.Concat(f.reservationIndexes, f.daemon.startIndexes), f.until)
 	f.idleReservedSeats = reservedInLog
 	if f.Seats != 0 {
-		f.idleReservedSeats = min(reservedInLog, calc.SubOrZero(f.Seats, f.usage.Peak))
+		f.idleReservedSeats = min(reservedInLog, core.SubOrZero(f.Seats, f.usage.Peak))
 	}
 	return reservedInLog
 }
@@ -235,7 +233,7 @@ func (f *loggedFeature) explainReservations(reservedInLog uint64) {
 	if reservedInLog > 0 {
 		// licet has only assumed that 3 seats were idle. If all reserved seats were in use, the logged usage includes
 		// them, and 3 fewer are needed. But the 5 reservations always need 5 seats.
-		seats := max(calc.SubOrZero(usage.SeatsNeeded(), f.idleReservedSeats), reservedInLog)
+		seats := max(core.SubOrZero(usage.SeatsNeeded(), f.idleReservedSeats), reservedInLog)
 		usage.AddAlternative(fmt.Sprintf("If the reserved seats are in use at busy times, you need %d. "+
 			"To settle that, add --status with the server's status at such a time.", seats), "reservations", seats)
 	}

@@ -20,8 +20,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
@@ -114,7 +112,7 @@ func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report,
 	zone := cmp.Or(options.Zone, time.UTC)
 	from, until := log.Span()
 	report := &Report{
-		From: calc.Later(from, options.From), Until: until, Lines: log.Lines, Unreadable: log.Unreadable.Lines,
+		From: core.Later(from, options.From), Until: until, Lines: log.Lines, Unreadable: log.Unreadable.Lines,
 		Target: replay.DefaultTarget(), Features: []*FeatureUsage{}, HasLicenseFile: log.HasLicenseFile(),
 	}
 	if !options.To.IsZero() && !options.To.After(until) {
@@ -167,7 +165,7 @@ func (r *Report) addAnalysedFeatures(features []*loggedFeature) {
 		feature.recommendFromBusiestComponent()
 	}
 	for _, feature := range features {
-		feature.Reason = cmp.Or(feature.Reason, phrase.FirstSentence(feature.Sentence))
+		feature.Reason = cmp.Or(feature.Reason, recommend.FirstSentence(feature.Sentence))
 		feature.addLicenseDetails()
 		if !feature.FirstLineAt.IsZero() || feature.Seats > 0 {
 			r.Features = append(r.Features, &feature.FeatureUsage)
@@ -194,8 +192,8 @@ func (f *FeatureUsage) recommendationForSorting() *recommend.Recommendation {
 	case !result.NeedsDecision() && (f.Range != nil || f.ShortageDenials > 0 && f.Seats == 0):
 		result.Advice = recommend.Check
 	case result.NeedsDecision() && f.SeatsNeeded != nil:
-		result.SeatsToBuy = calc.SubOrZero(*f.SeatsNeeded, f.Seats)
-		result.SeatsToDrop = calc.SubOrZero(f.Seats, *f.SeatsNeeded)
+		result.SeatsToBuy = core.SubOrZero(*f.SeatsNeeded, f.Seats)
+		result.SeatsToDrop = core.SubOrZero(f.Seats, *f.SeatsNeeded)
 	}
 	if result.SeatsToDrop > 0 {
 		result.Advice = recommend.Drop // all features with spare seats sort together

@@ -8,7 +8,7 @@ import (
 
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
-	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/recommend"
 )
 
@@ -105,7 +105,7 @@ func (f *loggedFeature) findParallelUsers() {
 			open[entry.HolderIndex]++
 		}
 		if entry.Kind == serverlog.CheckIn {
-			open[entry.HolderIndex] = calc.SubOrZero(open[entry.HolderIndex], 1)
+			open[entry.HolderIndex] = core.SubOrZero(open[entry.HolderIndex], 1)
 		}
 		if len(daemon.parallelUsers) >= minEvidence {
 			return
@@ -207,13 +207,13 @@ func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing) sharingEvidence {
 }
 
 // recentExcess is how long an excess disproves a sharing rule. Before that, the server may have had more seats.
-const recentExcess = 2 * calc.Week
+const recentExcess = 2 * core.Week
 
 // exceedsSeatsSince reports whether the rule would mean more seats in use than the server has.
 func (e sharingEvidence) exceedsSeatsSince(since time.Time) bool {
 	excess := time.Unix(e.lastExcessAt, 0)
 	// If denials went on after the last excess, the server may have lost seats in between.
-	deniedLater := time.Unix(e.lastDenialAt, 0).Sub(excess) >= calc.Day
+	deniedLater := time.Unix(e.lastDenialAt, 0).Sub(excess) >= core.Day
 	return excess.After(since) && !deniedLater
 }
 

@@ -8,18 +8,17 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/stats"
 )
 
 const (
 	// HighCertaintyDays is how many days of history a recommendation needs for high certainty. Less could miss a busy
 	// season.
-	HighCertaintyDays = 48 * calc.DaysPerWeek
+	HighCertaintyDays = 48 * core.DaysPerWeek
 	halfYearWeeks     = 26
 	// minIdleDaysToDrop is for how long nobody must have used a product before licet recommends dropping it.
-	minIdleDaysToDrop = halfYearWeeks * calc.DaysPerWeek
+	minIdleDaysToDrop = halfYearWeeks * core.DaysPerWeek
 	// A product is hardly used if its peak is at most a fifth of its seats, or if it was used on at most a tenth of
 	// the days.
 	hardlyUsedSeatRatio, hardlyUsedDayRatio = 5, 10
@@ -49,7 +48,7 @@ type builder struct {
 func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recommendation {
 	b := &builder{Recommendation: initial, ProductUsage: p, until: until}
 	b.Product = p.Name
-	b.Days = int(p.CoveredTime / calc.Day)
+	b.Days = int(p.CoveredTime / core.Day)
 	b.Moves = []Transfer{}
 	b.Price = p.PriceCents / 100
 	b.Peak = p.HighestPeak()
@@ -128,14 +127,14 @@ func (p *PoolUsage) hasUnexplainedDenials() bool {
 // mayShrink reports whether licet may recommend fewer seats for the pool. The real peak of a new or polled pool is
 // unknown, and a shared or ended pool has no seats of its own.
 func (p *PoolUsage) mayShrink() bool {
-	return p.CoveredTime >= stats.MinTrendDays*calc.Day && !p.IsOnlyPolled() &&
+	return p.CoveredTime >= stats.MinTrendDays*core.Day && !p.IsOnlyPolled() &&
 		!p.isShared() && !p.Definition.GetEnded() && !p.VendorForbidsFewerSeats
 }
 
 // seatsAbovePeak returns the seats that were never in use. A pool keeps at least one seat, and room for the users of
 // the product's deleted pools.
 func (p *PoolUsage) seatsAbovePeak() uint64 {
-	return calc.SubOrZero(p.Size, max(p.Peak+p.DeletedPoolsPeak, 1))
+	return core.SubOrZero(p.Size, max(p.Peak+p.DeletedPoolsPeak, 1))
 }
 
 // isUnused reports whether nobody has had or requested a seat in the whole period, and licet may say so. A product
@@ -246,7 +245,7 @@ func (b *builder) describeActions() string {
 		parts = append(parts,
 			"drop "+humanize.Plural(b.SeatsToDrop, b.SeatOrUnit)+b.formatIfPriced(" to save %s a year", b.Saving))
 	}
-	actions := phrase.JoinAnd(parts)
+	actions := joinAnd(parts)
 	if actions != "" {
 		actions = strings.ToUpper(actions[:1]) + actions[1:] + "."
 	}

@@ -9,8 +9,6 @@ import (
 
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
@@ -59,7 +57,7 @@ func (p *PoolUsage) addRetryAlternatives(demand *replay.Demand, seatsFor seatCou
 	}
 	try := func(other *replay.Demand, condition string) {
 		other.NumberUserDays()
-		if seats := seatsFor(other); calc.SignedDiff(seats, p.Size) != p.changeToMeetTarget {
+		if seats := seatsFor(other); core.SignedDiff(seats, p.Size) != p.changeToMeetTarget {
 			why := fmt.Sprintf("%s, %s may need %d. %s", condition, p.displayName(), seats, nextStep)
 			p.AddAlternative(why, "jobs", seats)
 		}
@@ -135,14 +133,14 @@ func (r *Range) widenFor(pool *PoolUsage) {
 		if negligible || forbidden {
 			continue
 		}
-		fewer = max(fewer, calc.SubOrZero(pool.SeatsNeeded(), other.seats))
-		more = max(more, calc.SubOrZero(other.seats, pool.SeatsNeeded()))
+		fewer = max(fewer, core.SubOrZero(pool.SeatsNeeded(), other.seats))
+		more = max(more, core.SubOrZero(other.seats, pool.SeatsNeeded()))
 		if !strings.Contains(r.Why, other.why) {
 			r.Why = strings.TrimSpace(r.Why + " " + other.why)
 			r.Topics = slices.Compact(append(r.Topics, other.topic))
 		}
 	}
-	r.Lowest = calc.SubOrZero(r.Lowest, fewer)
+	r.Lowest = core.SubOrZero(r.Lowest, fewer)
 	r.Highest += more
 }
 
@@ -186,7 +184,7 @@ func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, wanted uint64, seatsFo
 	// The other days need the lower of their peak (20) and their replay (18). The replay can need fewer seats, because
 	// the target allows some requests to go unserved.
 	replayedSeats := seatsIgnoring(demand, seatsFor, func(at time.Time) bool {
-		return slices.ContainsFunc(dates, at.Truncate(calc.Day).Equal)
+		return slices.ContainsFunc(dates, at.Truncate(core.Day).Equal)
 	})
 	busy := &BusyDays{Pool: p.Pool, SeatsForOtherDays: max(min(replayedSeats, ordinaryPeak), minSeats)}
 	for _, date := range dates {
@@ -196,12 +194,12 @@ func (p *PoolUsage) warnOfBusyDays(demand *replay.Demand, wanted uint64, seatsFo
 		// The exceptional days hardly raise the recommendation, so only say what they would need.
 		p.AddReasonf(MediumCertainty,
 			"The demand for %s was far higher than usual on %s. To serve everybody on such a day, "+
-				"you would need %d.", p.displayName(), phrase.JoinAnd(busy.Days), nthHighestPeak(p.dailyDemand(), 1))
+				"you would need %d.", p.displayName(), joinAnd(busy.Days), nthHighestPeak(p.dailyDemand(), 1))
 		return
 	}
 	why := fmt.Sprintf("Without %s, %s needs only %d. Find out what happened on %s, "+
 		"and choose %d only if it will happen again.", humanize.Plural(len(dates), "busy day"),
-		p.displayName(), busy.SeatsForOtherDays, phrase.JoinAnd(busy.Days), wanted)
+		p.displayName(), busy.SeatsForOtherDays, joinAnd(busy.Days), wanted)
 	p.busyDays = busy
 	p.AddAlternative(why, "busy days", busy.SeatsForOtherDays, wanted)
 }
@@ -284,7 +282,7 @@ func countExceptionalDays(seatsWithout func(n int) uint64, maxCount int, wanted 
 func seatsIgnoring(demand *replay.Demand, seatsFor seatCounter, ignored func(time.Time) bool) uint64 {
 	var changed []*replay.Request
 	for _, request := range demand.Requests {
-		if request.CountsInResults && ignored(calc.TimeFromMs(request.AtMs)) {
+		if request.CountsInResults && ignored(core.TimeFromMs(request.AtMs)) {
 			request.CountsInResults = false
 			changed = append(changed, request)
 		}
@@ -300,16 +298,16 @@ func seatsIgnoring(demand *replay.Demand, seatsFor seatCounter, ignored func(tim
 // target over the whole period. A quiet season looks like a team that has left, so no seats are dropped for that
 // reason. But none are bought for a shortage that ended half a year ago.
 func (p *PoolUsage) warnOfFallenDemand(demand *replay.Demand, wanted uint64, seatsFor seatCounter) {
-	weeks := min(core.RecentWeeks, len(p.days)/calc.DaysPerWeek/3)
-	if weeks*calc.DaysPerWeek < stats.MinTrendDays || p.deniesAllLately() {
+	weeks := min(core.RecentWeeks, len(p.days)/core.DaysPerWeek/3)
+	if weeks*core.DaysPerWeek < stats.MinTrendDays || p.deniesAllLately() {
 		return
 	}
 	startOfLast := func(weeks int) time.Time {
-		return p.days[max(0, len(p.days)-weeks*calc.DaysPerWeek)].From // p.days has no gaps of a log
+		return p.days[max(0, len(p.days)-weeks*core.DaysPerWeek)].From // p.days has no gaps of a log
 	}
 	recent := seatsIgnoring(demand, seatsFor, startOfLast(weeks).After)
 	why := fmt.Sprintf("In the last %d weeks, %s needed only %d.", weeks, p.displayName(), recent)
-	if p.Peak > 0 && calc.Later(p.lastUsed, p.lastDenied).Before(startOfLast(weeks)) {
+	if p.Peak > 0 && core.Later(p.lastUsed, p.lastDenied).Before(startOfLast(weeks)) {
 		recent = 0 // a replay has at least one seat
 		why = poolsWithVerb([]*PoolUsage{p}, "has", "") + " been unused since " + p.lastUsed.Format(DateLayout) + "."
 	}
@@ -322,7 +320,7 @@ func (p *PoolUsage) warnOfFallenDemand(demand *replay.Demand, wanted uint64, sea
 	}
 	why += fmt.Sprintf(" Choose %d only if the earlier demand will return.", wanted)
 	p.AddAlternative(why, "falling demand", recent, wanted)
-	lacking := calc.SubOrZero(seatsIgnoring(demand, seatsFor, startOfLast(halfYearWeeks).After), p.Size)
+	lacking := core.SubOrZero(seatsIgnoring(demand, seatsFor, startOfLast(halfYearWeeks).After), p.Size)
 	if lacking < p.Shortfall {
 		p.Shortfall = lacking
 		p.AddReasonf(MediumCertainty, "licet recommends buying only what %s lacked in the last %d weeks.",
@@ -337,7 +335,7 @@ func (p *PoolUsage) countIdleSeats(demand *replay.Demand, wanted uint64, seatsFo
 	}
 	demand.WithoutOvernightSessions(func() {
 		if seats := seatsFor(demand); CertaintyBetween(seats, wanted) != HighCertainty {
-			p.idleSeats = calc.SubOrZero(min(wanted, p.SeatsNeeded()), seats)
+			p.idleSeats = core.SubOrZero(min(wanted, p.SeatsNeeded()), seats)
 		}
 	})
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
@@ -22,7 +21,7 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	denied := p.currentDenials(demand, until)
 	var times []time.Time
 	for _, request := range denied {
-		times = append(times, calc.TimeFromMs(request.AtMs))
+		times = append(times, core.TimeFromMs(request.AtMs))
 	}
 	if countDays(times) < minShortageDays {
 		return
@@ -36,7 +35,7 @@ func (p *PoolUsage) keepSeatsIfDenied(demand *replay.Demand, until time.Time) {
 	if simulated < seatsToKeep {
 		// SpareSeats is how many of p.Size to drop: normally 10-10 = 0. If p.Size was estimated at 12 from an old peak,
 		// but usage has reached only 10 since the denials began, the other 2 still count as spare.
-		p.SpareSeats = calc.SubOrZero(p.Size, seatsToKeep)
+		p.SpareSeats = core.SubOrZero(p.Size, seatsToKeep)
 		p.AddReasonf(HighCertainty, "Users of %s were denied for lack of seats on %d days in the last %d weeks, "+
 			"so it keeps its seats.", p.displayName(), countDays(times), core.RecentWeeks)
 	}
@@ -52,7 +51,7 @@ func (p *PoolUsage) warnOfUnusableSeats(demand *replay.Demand, denied []*replay.
 	for _, request := range denied {
 		taken := request.SeatsInUseBefore + demand.Definition.Watch.GetReserved()
 		// If a request for 1 seat was denied with 7 of 10 taken, seats 8 to 10 were unusable: 10+1-(7+1) = 3.
-		counts = append(counts, calc.SubOrZero(size+1, taken+max(demand.MaxSeatsPerLease, request.Quantity)))
+		counts = append(counts, core.SubOrZero(size+1, taken+max(demand.MaxSeatsPerLease, request.Quantity)))
 	}
 	slices.Sort(counts)
 	if unusable := counts[(len(counts)-1)/2]; unusable > 0 {
@@ -83,7 +82,7 @@ func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (deni
 		if !demand.IsTrueDenial(request, until) || request.AtMs < from.UnixMilli() || len(p.days) == 0 {
 			continue
 		}
-		if i := p.dayIndex(calc.TimeFromMs(request.AtMs)); i != denialDay {
+		if i := p.dayIndex(core.TimeFromMs(request.AtMs)); i != denialDay {
 			denialDay = i
 			peakSoFar = nthHighestPeak(p.days[p.dayIndex(from):i+1], 1)
 			usageRoseLater = nthHighestPeak(p.days[i:], minShortageDays) > peakSoFar
@@ -105,7 +104,7 @@ func (p *PoolUsage) currentDenials(demand *replay.Demand, until time.Time) (deni
 
 const (
 	// recentlyFullPeriod is how long ago a polled pool may have been full for that day to suggest a shortage.
-	recentlyFullPeriod = 8 * calc.Week
+	recentlyFullPeriod = 8 * core.Week
 	// Time without data lowers the certainty once it reaches 1/staleTimeDivisor of the time with data.
 	staleTimeDivisor = 50
 )
@@ -122,7 +121,7 @@ type logCoverage struct {
 func (c *logCoverage) addHour(hour *stats.Hour) {
 	if hour.LoggedMs == 0 {
 		c.currentBreak += hour.CoveredTime()
-		if c.currentBreak > calc.Day {
+		if c.currentBreak > core.Day {
 			*c = logCoverage{}
 		}
 		return
@@ -136,7 +135,7 @@ func (c *logCoverage) addHour(hour *stats.Hour) {
 
 // IsOnlyPolled reports whether the pool counts as polled. A pool in a report on a log file never does.
 func (p *PoolUsage) IsOnlyPolled() bool {
-	return p.Monitored && !p.FromLogFile && p.logCoverage.length < stats.MinTrendDays*calc.Day
+	return p.Monitored && !p.FromLogFile && p.logCoverage.length < stats.MinTrendDays*core.Day
 }
 
 // MonitoredPoolDefinition returns a pool without rules, for replaying a monitored server's requests.
@@ -150,7 +149,7 @@ func MonitoredPoolDefinition(name, product string, size uint64, watch *fsmpb.Wat
 // AdaptDemandIfMonitored prepares the replay of a monitored pool for the time that its log covers.
 func (p *PoolUsage) AdaptDemandIfMonitored(demand *replay.Demand) {
 	if p.Monitored && demand.Definition != nil {
-		demand.From = calc.Later(demand.From, p.logCoverage.from)
+		demand.From = core.Later(demand.From, p.logCoverage.from)
 		demand.Definition = MonitoredPoolDefinition(
 			p.Pool, p.Product, demand.Definition.Pool.Size, demand.Definition.Watch)
 	}
@@ -168,7 +167,7 @@ func (b *builder) explainMonitored() {
 		case !pool.IsOnlyPolled() || b.Advice == TooEarly: // there is nothing to explain
 		case pool.logCoverage.length > 0:
 			b.AddReasonf(LowCertainty, "licet has read the log of pool %s for only %d of the %d days that it needs.",
-				pool.Pool, pool.logCoverage.length/calc.Day, stats.MinTrendDays)
+				pool.Pool, pool.logCoverage.length/core.Day, stats.MinTrendDays)
 		default:
 			b.AddReasonf(LowCertainty, "Pool %s is only polled, and was full for %s. Add --log to `licet observe`, "+
 				"or run `licet report logs` on the server's debug log.", pool.Pool,

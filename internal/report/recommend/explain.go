@@ -10,8 +10,6 @@ import (
 
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
-	"github.com/licet/licet/internal/report/internal/phrase"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
@@ -57,7 +55,7 @@ func (b *builder) explain() {
 		b.AddReasonf(HighCertainty, "You pay %s a year for %s that nobody used.",
 			Money(b.UnusedCost, b.Currency), humanize.Plural(b.UnusedSeats, b.SeatOrUnit))
 	}
-	if b.Advice == HardlyUsed && b.Days < 52*calc.DaysPerWeek {
+	if b.Advice == HardlyUsed && b.Days < 52*core.DaysPerWeek {
 		b.AddReasonf(MediumCertainty, "Check that nobody needs it in the rest of the year.")
 	}
 	b.explainTrend()
@@ -108,8 +106,8 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 		b.AddReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
 			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", pool.Pool,
 			pool.sizeThatAvoidsBuying)
-	case pool.CoveredTime < HighCertaintyDays*calc.Day && b.Days >= HighCertaintyDays:
-		b.AddReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.CoveredTime/calc.Day)
+	case pool.CoveredTime < HighCertaintyDays*core.Day && b.Days >= HighCertaintyDays:
+		b.AddReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.CoveredTime/core.Day)
 	case pool.Shortfall == 0: // the other cases are ways to do without buying
 	case definition.Linger > 0:
 		b.AddReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.",
@@ -192,12 +190,12 @@ func (b *builder) mainReason() string {
 		}
 		today.Add(scenario.Service)
 	}
-	reason := phrase.FirstSentence(b.Sentence)
+	reason := FirstSentence(b.Sentence)
 	switch first := b.PoolUsages[0]; {
 	case b.Advice == TooEarly || b.Advice == Check:
 		return reason
 	case b.mainCaveat != "":
-		return phrase.FirstSentence(b.mainCaveat)
+		return FirstSentence(b.mainCaveat)
 	case b.Advice == Buy && today.UnservedUserDays > 0:
 		reason = fmt.Sprintf("Today %s of a day's users find no seat in time.", unservedShare(today))
 	case first.SizeUnknown && first.wasSimulated() && b.SeatsNeeded() != b.Peak:
@@ -212,3 +210,15 @@ func (b *builder) mainReason() string {
 	}
 	return reason
 }
+
+// joinAnd joins the parts of a sentence as "a, b and c".
+func joinAnd(parts []string) string {
+	last := len(parts) - 1
+	if last < 1 {
+		return strings.Join(parts, "")
+	}
+	return strings.Join(parts[:last], ", ") + " and " + parts[last]
+}
+
+// FirstSentence returns a text up to the end of its first sentence.
+func FirstSentence(text string) string { return strings.TrimSpace(strings.SplitAfter(text, ". ")[0]) }

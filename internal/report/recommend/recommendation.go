@@ -15,7 +15,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/replay"
 )
 
@@ -121,7 +121,7 @@ type PoolResult struct {
 }
 
 // SeatChange is the recommended change to the pool's seats. It is negative if the pool can give some up.
-func (p PoolResult) SeatChange() int64 { return calc.SignedDiff(p.Shortfall, p.SpareSeats) }
+func (p PoolResult) SeatChange() int64 { return core.SignedDiff(p.Shortfall, p.SpareSeats) }
 
 // NeedsDecision reports whether somebody should act on the recommendation.
 func (r *Recommendation) NeedsDecision() bool { return r.Advice != Keep && r.Advice != TooEarly }
@@ -149,7 +149,7 @@ func (p PoolResult) SeatsNeeded() uint64 { return p.Size + p.Shortfall - p.Spare
 
 // SeatsNeeded is how many seats the recommendation leaves the product with.
 func (r *Recommendation) SeatsNeeded() uint64 {
-	return calc.SubOrZero(cmp.Or(r.OwnedSeats, r.Seats)+r.SeatsToBuy, r.SeatsToDrop)
+	return core.SubOrZero(cmp.Or(r.OwnedSeats, r.Seats)+r.SeatsToBuy, r.SeatsToDrop)
 }
 
 // Polled reports whether the pool is monitored, and the recommendation is not based on its server's log.
@@ -277,20 +277,20 @@ func (b *builder) sumPoolNeeds() (needed, dedicatedNeed, usedOrNeeded uint64) {
 // seats that were bought. If the contracts are unknown, the draft stands.
 func (b *builder) reconcileWithContracts() {
 	needed, dedicated, usedOrNeeded := b.sumPoolNeeds()
-	b.UnusedSeats = calc.SubOrZero(b.OwnedSeats, max(usedOrNeeded, needed))
+	b.UnusedSeats = core.SubOrZero(b.OwnedSeats, max(usedOrNeeded, needed))
 	if b.boughtSeats == 0 {
 		return
 	}
 	// Buy only what the contracts lack too: 2 instead of 5 in the example. The other 3 are ownedElsewhere. No move can
 	// supply them, because pool A doesn't draw on their contract.
-	notYetBought := min(b.SeatsToBuy, calc.SubOrZero(needed, b.boughtSeats))
+	notYetBought := min(b.SeatsToBuy, core.SubOrZero(needed, b.boughtSeats))
 	// The pools can also be larger than the contracts allow. If they have and need 20 seats, but the contracts with
 	// their overdraft cover only 15, the company must buy 5, although no pool lacks a seat.
-	overallocated := calc.SubOrZero(dedicated, b.boughtSeats+b.overdraftSeats)
+	overallocated := core.SubOrZero(dedicated, b.boughtSeats+b.overdraftSeats)
 	buy := max(notYetBought, overallocated)
-	b.ownedElsewhere = calc.SubOrZero(b.SeatsToBuy, buy)
+	b.ownedElsewhere = core.SubOrZero(b.SeatsToBuy, buy)
 	b.SeatsToBuy = buy
-	b.SeatsToDrop = calc.SubOrZero(b.boughtSeats, needed)
+	b.SeatsToDrop = core.SubOrZero(b.boughtSeats, needed)
 }
 
 // adjustDropForSpecialCases drops all seats of a product that nobody wants. It drops none if the seats are protected,

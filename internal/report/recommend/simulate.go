@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/replay"
 )
 
@@ -87,7 +87,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	// The peak with unlimited seats is a good first guess at the seats that serve everybody.
 	const practicallyUnlimited = signed.MaxQuantity / 2
 	unlimitedPeak := search.scenario(practicallyUnlimited).PeakSeats
-	changeForPeak := calc.SignedDiff(unlimitedPeak, demand.CurrentSeats())
+	changeForPeak := core.SignedDiff(unlimitedPeak, demand.CurrentSeats())
 	changeToServeAll := search.smallestChange(servesEverybody, changeForPeak)
 	fastBest := search.smallestChange(target.MetBy, min(0, changeToServeAll))
 	bestChange := fastBest
@@ -108,7 +108,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 		variant.minChange = search.minChange
 		difference := variant.smallestChange(target.MetBy, fastBest) - fastBest
 		search.err = cmp.Or(search.err, variant.err)
-		return uint64(max(1, calc.SignedDiff(p.Size, 0)+bestChange+difference))
+		return uint64(max(1, core.SignedDiff(p.Size, 0)+bestChange+difference))
 	}
 	// There is no number to doubt if the pool needs other settings, or has no seats of its own.
 	hasNumber := !p.blockedByRules && !p.isShared() && search.err == nil
@@ -162,7 +162,7 @@ func (p *PoolUsage) buildSimulation(search *seatSearch, bestChange, changeToServ
 		Until:     search.until,
 		Shortfall: p.Shortfall,
 		Unserved:  unservedToday,
-		Served:    calc.SubOrZero(unservedToday, search.scenario(p.SeatChange()).Unserved),
+		Served:    core.SubOrZero(unservedToday, search.scenario(p.SeatChange()).Unserved),
 		Curve:     search.curve(p.SeatChange(), bestChange, changeToServeAll, points),
 	}
 }
@@ -171,7 +171,7 @@ func (p *PoolUsage) buildSimulation(search *seatSearch, bestChange, changeToServ
 func WithAvoidedDenials(list []replay.Scenario) []replay.Scenario {
 	today := (&Simulation{Curve: list}).ScenarioFor(0)
 	for i := range list {
-		list[i].DenialsAvoided = calc.SignedDiff(today.Denials, list[i].Denials)
+		list[i].DenialsAvoided = core.SignedDiff(today.Denials, list[i].Denials)
 	}
 	return list
 }
@@ -182,7 +182,7 @@ func (p *PoolUsage) chooseChange(
 	today replay.Scenario, bestChange int64, target replay.Target, replayed time.Duration,
 ) {
 	p.changeToMeetTarget = bestChange
-	p.isPartialReplay = replayed < p.CoveredTime-2*calc.Day
+	p.isPartialReplay = replayed < p.CoveredTime-2*core.Day
 	// A partial replay may miss the days with a shortage, so consult the statistics too.
 	oftenShort := today.ShortageDays >= minShortageDays || p.isPartialReplay && p.shortageDays() >= minShortageDays
 	hasShortage := bestChange > 0 && oftenShort
@@ -238,7 +238,7 @@ type seatSearch struct {
 }
 
 func newSeatSearch(demand *replay.Demand, until time.Time) *seatSearch {
-	minChange := calc.SignedDiff(demand.MinimumSeats(), demand.CurrentSeats())
+	minChange := core.SignedDiff(demand.MinimumSeats(), demand.CurrentSeats())
 	return &seatSearch{Demand: demand, until: until, minChange: minChange, scenarios: map[int64]replay.Scenario{}}
 }
 
@@ -284,7 +284,7 @@ func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int6
 // smallest that serves everybody.
 func (s *seatSearch) curve(recommended, meetsTarget, servesAll int64, extraPoints int) (list []replay.Scenario) {
 	// The curve starts 5 % of today's seats, and at least two seats, below the lowest number of interest.
-	margin := max(2, calc.SignedDiff(s.CurrentSeats()/20, 0))
+	margin := max(2, core.SignedDiff(s.CurrentSeats()/20, 0))
 	from := max(s.minChange, min(0, meetsTarget)-margin)
 	to := max(servesAll, meetsTarget)
 	wanted := []int64{from, to, 0, recommended, max(s.minChange, recommended-1), meetsTarget}

@@ -8,7 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -119,8 +119,8 @@ func (d *DailyUsage) AddHour(hour *stats.Hour) {
 	if hour.StaleTime() > 0 && hour.CoveredTime() <= 0 && hour.Peak == 0 {
 		return // hours without data would look like a day without demand
 	}
-	if len(d.days) == 0 || hour.From.Sub(d.days[len(d.days)-1].From) >= calc.Day {
-		d.days = append(d.days, stats.Point{From: hour.From.Truncate(calc.Day)})
+	if len(d.days) == 0 || hour.From.Sub(d.days[len(d.days)-1].From) >= core.Day {
+		d.days = append(d.days, stats.Point{From: hour.From.Truncate(core.Day)})
 	}
 	last := &d.days[len(d.days)-1]
 	last.Peak = max(last.Peak, hour.Peak)
@@ -143,7 +143,7 @@ func (p *PoolUsage) AddHour(hour *stats.Hour) {
 	p.ShortageDenials += hour.ShortageDenials + hour.Queued
 	p.Denials += hour.Denials
 	p.Monitored = hour.Origin != stats.OriginLicet
-	p.FullHours += float64(hour.FullMs) / float64(calc.HourMs)
+	p.FullHours += float64(hour.FullMs) / float64(core.HourMs)
 	if p.Monitored {
 		p.logCoverage.addHour(hour)
 	}
@@ -164,7 +164,7 @@ func (p *PoolUsage) CountFullDay(hour *stats.Hour) {
 	if !hour.WasFull() {
 		return
 	}
-	date := hour.From.Truncate(calc.Day)
+	date := hour.From.Truncate(core.Day)
 	if i, known := slices.BinarySearchFunc(p.fullDates, date, time.Time.Compare); !known {
 		p.fullDates = slices.Insert(p.fullDates, i, date)
 		p.FullDays++
@@ -178,14 +178,14 @@ func (p *PoolUsage) shortageDays() int { return countDays(p.shortageHours) }
 func countDays(times []time.Time) int {
 	days := map[time.Time]bool{}
 	for _, at := range times {
-		days[at.UTC().Truncate(calc.Day)] = true
+		days[at.UTC().Truncate(core.Day)] = true
 	}
 	return len(days)
 }
 
 // dayIndex returns the index in d.days of a moment's day. If that day is missing, it takes the next one, or the last.
 func (d *DailyUsage) dayIndex(at time.Time) int {
-	i, _ := slices.BinarySearchFunc(d.days, at.Truncate(calc.Day), func(p stats.Point, date time.Time) int {
+	i, _ := slices.BinarySearchFunc(d.days, at.Truncate(core.Day), func(p stats.Point, date time.Time) int {
 		return p.From.Compare(date)
 	})
 	return min(i, len(d.days)-1)
@@ -228,7 +228,7 @@ func (b *builder) explainTrend() {
 	if days < 2*stats.MinTrendDays {
 		return
 	}
-	weeksAhead := min(52, stats.HorizonFactor*days/calc.DaysPerWeek)
+	weeksAhead := min(52, stats.HorizonFactor*days/core.DaysPerWeek)
 	// Where requests can wait, the seats cover only a part of the peak.
 	coveredShare := min(1, float64(b.SeatsNeeded())/trend.EndPeak)
 	extraSeats := uint64(math.Ceil(coveredShare * trend.GrowthPerWeek * float64(weeksAhead)))
@@ -255,9 +255,9 @@ func (b *builder) measureDemandTrend() (sum stats.Trend, days int) {
 		}
 		if pool.wasSimulated() && pool.ShortageDenials > 0 {
 			// The demand of denied users is known only for the simulated period.
-			from = calc.Later(from, pool.Simulation.From)
+			from = core.Later(from, pool.Simulation.From)
 		}
-		unknown := func(p stats.Point) bool { return p.From.Before(from) || p.From.Add(calc.Day).After(until) }
+		unknown := func(p stats.Point) bool { return p.From.Before(from) || p.From.Add(core.Day).After(until) }
 		known := slices.DeleteFunc(pool.dailyDemand(), unknown)
 		pools = append(pools, known)
 		days = min(days, len(known))
@@ -272,5 +272,5 @@ func (b *builder) measureDemandTrend() (sum stats.Trend, days int) {
 
 // deniesAllLately reports whether the pool has stopped granting seats, as it does after an expiry.
 func (p *PoolUsage) deniesAllLately() bool {
-	return p.Peak > 0 && p.lastDenied.Sub(p.lastUsed) > calc.Week
+	return p.Peak > 0 && p.lastDenied.Sub(p.lastUsed) > core.Week
 }

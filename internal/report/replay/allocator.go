@@ -17,8 +17,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // fastAllocator replaces the state machine for pools in which only the number of seats matters. A recommendation
@@ -86,7 +86,7 @@ func (a *fastAllocator) serveNext() *Request {
 const replayName = "replay"
 
 // renewalIntervalMs is just below the longest possible lease time, which a replay's leases have.
-const renewalIntervalMs = 29 * 24 * calc.HourMs
+const renewalIntervalMs = 29 * 24 * core.HourMs
 
 // stateAllocator replays requests in a private instance of licet's state machine, so that all of the pool's rules
 // apply. Its first error ends the replay.
@@ -235,7 +235,7 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 	a.distinct.rewriteSeatList(pool, run.Definition.Pool.Size)
 	// Load a contract that a dummy vendor has signed, and create and activate the pool.
 	vendor := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
-	document, err := run.replayContract(calc.TimeFromMs(run.nowMs), calc.TimeFromMs(run.untilMs)).Sign(vendor)
+	document, err := run.replayContract(core.TimeFromMs(run.nowMs), core.TimeFromMs(run.untilMs)).Sign(vendor)
 	run.err = err
 	public := vendor.Public().(ed25519.PublicKey)
 	initialise := &fsmpb.Initialise{

@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // MaxRequests bounds the attempts, and so also the requests, that a report keeps for one pool.
@@ -210,7 +209,7 @@ func (d *Demand) endLease(event *events.Event) {
 		return
 	}
 	request.releasedMs = event.At.UnixMilli()
-	d.seatsInUse = calc.SubOrZero(d.seatsInUse, request.lastAttempt().checkout.Count)
+	d.seatsInUse = core.SubOrZero(d.seatsInUse, request.lastAttempt().checkout.Count)
 	isNewMillisecond := len(d.justEndedLeases) > 0 && d.justEndedLeases[0].releasedMs != request.releasedMs
 	if isNewMillisecond || len(d.justEndedLeases) > maxJustEnded {
 		d.justEndedLeases = d.justEndedLeases[:0]
@@ -221,7 +220,7 @@ func (d *Demand) endLease(event *events.Event) {
 
 // includesAttempt reports whether an attempt is in the report's period, and for its product.
 func (d *Demand) includesAttempt(attempted *attempt) bool {
-	at := calc.TimeFromMs(attempted.AtMs)
+	at := core.TimeFromMs(attempted.AtMs)
 	inPeriod := !at.Before(d.From) && (d.To.IsZero() || at.Before(d.To))
 	return inPeriod && !d.Gaps.Overlap(at, at) && d.includesProduct(attempted.checkout.Product)
 }
@@ -300,7 +299,7 @@ func (d *Demand) addAttempt(event *events.Event) *Request {
 			// Limit the memory by forgetting everybody who has no open request.
 			maps.DeleteFunc(d.requesters, func(_ requesterKey, h *requester) bool { return h.openRequest == nil })
 		}
-		user = calc.Entry(&d.requesters, requesterKeyOf(event))
+		user = core.Entry(&d.requesters, requesterKeyOf(event))
 	}
 	if user.openRequest != nil && !user.openRequest.isContinuedBy(event, max(d.AllowedWait, promptRetryWindow)) {
 		user.openRequest = nil
@@ -406,8 +405,8 @@ func (d *Demand) noteQueueHost(event *events.Event) {
 	if !event.Checkout.Queue || event.Checkout.Job != "" || d.queueHosts[event.Checkout.User].isFarm() {
 		return
 	}
-	user := calc.Entry(&d.queueHosts, event.Checkout.User)
-	today := event.At.UnixMilli() / calc.Day.Milliseconds()
+	user := core.Entry(&d.queueHosts, event.Checkout.User)
+	today := event.At.UnixMilli() / core.Day.Milliseconds()
 	if user.day != today {
 		*user = queueHosts{day: today}
 	}

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // Queueing is the reason shown for a request that was not denied, but had to wait in the queue.
@@ -97,14 +97,14 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 	}
 	if c.GroupOf != nil {
 		key.group = c.GroupOf(&events.Event{
-			At:      calc.TimeFromMs(attempt.AtMs),
+			At:      core.TimeFromMs(attempt.AtMs),
 			Pool:    demand.Pool,
 			Product: attempt.checkout.Product,
 			Site:    request.site,
 			User:    person.User,
 		})
 	}
-	count := calc.Entry(&c.counts, key)
+	count := core.Entry(&c.counts, key)
 	if count.people == nil {
 		*count = DenialCount{
 			Group:      key.group,
@@ -129,7 +129,7 @@ func (c *DenialCounter) Counts() []*DenialCount {
 			cmp.Compare(b.Attempts, a.Attempts),
 			cmp.Compare(a.Reason, b.Reason),
 			cmp.Compare(a.Setting, b.Setting),
-			cmp.Compare(calc.OneIf(b.IsShortage), calc.OneIf(a.IsShortage)), // shortages first
+			cmp.Compare(core.OneIf(b.IsShortage), core.OneIf(a.IsShortage)), // shortages first
 		)
 	})
 	return list

@@ -8,8 +8,8 @@ import (
 
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // A monitored server's log gives queued requests no ids, so each user's requests are assumed to leave the queue in
@@ -85,7 +85,7 @@ func (d *Demand) assumeDeniedSizes() {
 			sizesByUser[user] = sizesByUser[user].add(request.lastAttempt().Quantity)
 			allSizes = allSizes.add(request.lastAttempt().Quantity)
 		}
-		free := calc.SubOrZero(capacity, used)
+		free := core.SubOrZero(capacity, used)
 		// A denied attempt asked for more than were free. Take the user's latest checkout that was so large, or else
 		// anybody's, or else the latest of any size.
 		for i := range len(request.laterAttempts) + 1 {
@@ -97,7 +97,7 @@ func (d *Demand) assumeDeniedSizes() {
 		}
 		if granted {
 			used += request.lastAttempt().Quantity
-			held.push(cmp.Or(request.releasedMs, calc.EndOfTimeMs), request)
+			held.push(cmp.Or(request.releasedMs, core.EndOfTimeMs), request)
 		}
 	}
 }

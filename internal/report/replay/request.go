@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // One wish for a seat must count only once, so repetitions are linked in three ways:
@@ -99,7 +99,7 @@ func (r *Request) countCheckouts() (count int64) {
 
 // leasePeriod returns when the request had its seats. from is 0 if it got none.
 func (r *Request) leasePeriod() (from, to int64) {
-	return r.grantedMs, cmp.Or(r.releasedMs, calc.EndOfTimeMs)
+	return r.grantedMs, cmp.Or(r.releasedMs, core.EndOfTimeMs)
 }
 
 // endedWithoutSeat reports whether the request got no seat, and doesn't wait in a queue.
@@ -124,7 +124,7 @@ func (r *Request) isContinuedBy(event *events.Event, maxPause time.Duration) boo
 	if r.isStillQueued() {
 		return true
 	}
-	return event.PauseSince(calc.TimeFromMs(max(r.lastAttempt().AtMs, r.dequeuedMs))) <= maxPause
+	return event.PauseSince(core.TimeFromMs(max(r.lastAttempt().AtMs, r.dequeuedMs))) <= maxPause
 }
 
 // ShouldCount reports whether a request counts in the results. Retries, and requests outside the report's period,
@@ -223,7 +223,7 @@ func (s *schedule) pop() scheduled {
 // but at least once.
 const (
 	minRetryPauseMs = 60_000
-	patienceMs      = calc.HourMs / 2
+	patienceMs      = core.HourMs / 2
 )
 
 // anyHour is the index in requestsByHour that has the requests of all hours.
@@ -244,15 +244,15 @@ func (d *Demand) FillInAssumptions() {
 		}
 		request.CountsInResults = d.ShouldCount(request)
 		if request.grantedMs == 0 {
-			byHour := calc.Entry(&finished, request.checkout.Product)
+			byHour := core.Entry(&finished, request.checkout.Product)
 			// Take the time to borrow, or else a sample, if possible from the same hour of the day.
-			request.holdMs = cmp.Or(int64(request.checkout.BorrowDays)*24*calc.HourMs,
+			request.holdMs = cmp.Or(int64(request.checkout.BorrowDays)*24*core.HourMs,
 				sampleHoldTime(byHour[request.hourOfDay()], request),
 				sampleHoldTime(byHour[anyHour], request),
-				calc.HourMs)
+				core.HourMs)
 			continue
 		}
-		request.holdMs = cmp.Or(request.releasedMs, calc.EndOfTimeMs) - request.grantedMs
+		request.holdMs = cmp.Or(request.releasedMs, core.EndOfTimeMs) - request.grantedMs
 		// A server's log has whole seconds, and a script's checkouts within one second must not all overlap.
 		if request.holdMs <= 0 && !isMonitored {
 			request.holdMs = 1
@@ -281,9 +281,9 @@ func assumedRetryPause(retryPauses map[string]int64, request *Request) int64 {
 	return minRetryPauseMs
 }
 
-func (r *Request) day() int64 { return r.AtMs / calc.Day.Milliseconds() }
+func (r *Request) day() int64 { return r.AtMs / core.Day.Milliseconds() }
 
-func (r *Request) hourOfDay() int64 { return r.AtMs / calc.HourMs % 24 }
+func (r *Request) hourOfDay() int64 { return r.AtMs / core.HourMs % 24 }
 
 // runsOneAtATime reports whether the requester rarely asks for seats while their previous request still has some.
 func (r *requester) runsOneAtATime() bool { return !r.isFrequent(r.overlappingRequests) }
@@ -312,7 +312,7 @@ func (d *Demand) observedBehaviour() (finished map[string]*requestsByHour, retry
 			continue
 		}
 		if request.releasedMs > request.grantedMs {
-			byHour := calc.Entry(&finished, request.checkout.Product)
+			byHour := core.Entry(&finished, request.checkout.Product)
 			hour := request.hourOfDay()
 			byHour[hour] = append(byHour[hour], request)
 			byHour[anyHour] = append(byHour[anyHour], request)

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // A user who is denied three times and then gets a seat wanted one seat, not four. This file tells retries from new
@@ -70,7 +70,7 @@ func (r *Request) markAsRetryOf(earlier *Request) {
 // script that never gets a seat would count only once. If only one of two denials was for lack of seats, they stay
 // apart, because linking them would hide one of the reasons.
 func (r *Request) mayBeRetryOf(earlier *Request) bool {
-	inTime := earlier.AtMs <= r.AtMs && r.AtMs-earlier.retryChainStartMs < calc.Day.Milliseconds()
+	inTime := earlier.AtMs <= r.AtMs && r.AtMs-earlier.retryChainStartMs < core.Day.Milliseconds()
 	// A request that predates the recorded events has no known pause. A queued batch job counts as work of its own.
 	if !inTime || r.predatesStart || r.isJob {
 		return false
@@ -98,11 +98,11 @@ func (r *requester) notePause(event *events.Event) (denied *Request, pause time.
 	previous := r.latestRequest
 	if previous != nil && previous.endedWithoutSeat() {
 		failedAtMs := max(r.lastAttemptMs, previous.dequeuedMs) // a queued request fails when it leaves the queue
-		pause = event.PauseSince(calc.TimeFromMs(failedAtMs))
+		pause = event.PauseSince(core.TimeFromMs(failedAtMs))
 		r.pausesAfterDenial.add(pause)
 		return previous, pause
 	}
-	pause = event.PauseSince(calc.TimeFromMs(r.lastAttemptMs))
+	pause = event.PauseSince(core.TimeFromMs(r.lastAttemptMs))
 	r.pausesAfterCheckout.add(pause)
 	if previous != nil && previous.releasedMs == 0 { // the previous request still has its seats
 		r.overlappingRequests++
@@ -218,7 +218,7 @@ func (d *Demand) retriesChangeHosts() bool {
 	for _, request := range slices.Backward(d.Requests) {
 		user := byName[request.checkout.User]
 		if user == nil {
-			user = &history{nextRequestMs: calc.EndOfTimeMs}
+			user = &history{nextRequestMs: core.EndOfTimeMs}
 			byName[request.checkout.User] = user
 			users = append(users, user)
 		}

@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // A Request has both what really happened (such as grantedMs), and what happens in the current replay (such as
@@ -240,7 +239,7 @@ func (s *simulation) sumResults() {
 			continue
 		}
 		s.RequestCount++
-		s.Jobs += calc.OneIf(request.isJob)
+		s.Jobs += core.OneIf(request.isJob)
 		outcome := dayServed
 		if request.firstDenial != "" {
 			outcome = s.countDelayed(request)
@@ -286,7 +285,7 @@ func (s *simulation) countDelayed(request *Request) uint8 {
 		// The job lacked seats, because they were taken or reserved for others. Each job needs its own seat, so a seat
 		// for another of the user's requests doesn't end its wait.
 		s.JobWaitSeconds += secondsWaited(request.replayGrantedMs)
-		s.JobsLost += calc.OneIf(request.replayGrantedMs == 0 && request.replayEndedMs != 0)
+		s.JobsLost += core.OneIf(request.replayGrantedMs == 0 && request.replayEndedMs != 0)
 	case request.isJob:
 		// More seats would not have helped this job.
 	case shortage:
@@ -467,7 +466,7 @@ func (d *Demand) findJobSubmitters() map[*requester]*jobSubmitter {
 		if !isRepeated || !who.isFrequent(who.parallelStarts) {
 			continue
 		}
-		submitter := calc.Entry(&submitters, who)
+		submitter := core.Entry(&submitters, who)
 		if !request.gaveUp() {
 			submitter.denials += request.countCheckouts() - 1 // every checkout before the last was denied
 		}

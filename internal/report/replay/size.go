@@ -9,8 +9,8 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool. In a pool of
@@ -101,9 +101,9 @@ func (d *Demand) KeepLatestRequests(limit int) {
 		return
 	}
 	oldestKept := d.Requests[len(d.Requests)-limit]
-	d.From = calc.Later(d.From, calc.TimeFromMs(oldestKept.AtMs).Truncate(calc.Day))
+	d.From = core.Later(d.From, core.TimeFromMs(oldestKept.AtMs).Truncate(core.Day))
 	// Keep one more day, so that the replay has seats in use when the period begins.
-	start := d.From.Add(-calc.Day).UnixMilli()
+	start := d.From.Add(-core.Day).UnixMilli()
 	d.Requests = slices.DeleteFunc(d.Requests, func(request *Request) bool {
 		endedEarlier := request.releasedMs != 0 && request.releasedMs < start
 		return request.AtMs < start && (request.grantedMs == 0 || endedEarlier)
@@ -124,7 +124,7 @@ func (d *Demand) dailyPeaks(period func(*Request) (from, to int64)) map[int64]ui
 		for changes.nextTime() < 2*untilMs {
 			change := changes.pop()
 			atMs := change.at / 2
-			midnight := atMs - atMs%calc.Day.Milliseconds()
+			midnight := atMs - atMs%core.Day.Milliseconds()
 			seatCount := change.request.lastAttempt().Quantity
 			if change.at%2 == 1 {
 				used += seatCount
@@ -145,7 +145,7 @@ func (d *Demand) dailyPeaks(period func(*Request) (from, to int64)) map[int64]ui
 		changes.push(2*from+1, request)
 		changes.push(2*max(to, from+1), request) // a period lasts at least 1 ms
 	}
-	applyChangesBefore(calc.EndOfTimeMs)
+	applyChangesBefore(core.EndOfTimeMs)
 	return peaks
 }
 
@@ -167,7 +167,7 @@ func (d *Demand) peakSince(since int64) (peak uint64) {
 func (d *Demand) HiddenDemand() map[int64]uint64 {
 	peaks := d.dailyPeaks((*Request).periodWithoutShortage)
 	for date, used := range d.dailyPeaks((*Request).leasePeriod) {
-		peaks[date] = calc.SubOrZero(peaks[date], used)
+		peaks[date] = core.SubOrZero(peaks[date], used)
 	}
 	return peaks
 }
@@ -179,5 +179,5 @@ func (r *Request) periodWithoutShortage() (from, to int64) {
 	if r.retryOf != nil || blockedByRule {
 		return 0, 0
 	}
-	return r.AtMs, min(r.AtMs+r.holdMs, calc.EndOfTimeMs)
+	return r.AtMs, min(r.AtMs+r.holdMs, core.EndOfTimeMs)
 }

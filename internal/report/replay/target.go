@@ -2,8 +2,8 @@ package replay
 
 import (
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // Scenario is the result of one replay: what would have happened to the recorded requests with a given number of
@@ -159,7 +159,7 @@ func (d *Demand) WithoutOvernightSessions(replay func()) {
 	var ordinary int
 	var hours, squares float64
 	for _, request := range d.Requests {
-		switch length := float64(request.holdMs) / float64(calc.HourMs); {
+		switch length := float64(request.holdMs) / float64(core.HourMs); {
 		case request.isJob || request.borrowed || request.checkout.BorrowDays > 0:
 		case length > 12:
 			overnight[request] = request.holdMs
@@ -174,7 +174,7 @@ func (d *Demand) WithoutOvernightSessions(replay func()) {
 	}
 	for request := range overnight {
 		// The mean is weighted by length, so that a script's many short checkouts don't lower it.
-		request.holdMs = int64(squares / hours * float64(calc.HourMs))
+		request.holdMs = int64(squares / hours * float64(core.HourMs))
 	}
 	replay()
 	for request, holdMs := range overnight {

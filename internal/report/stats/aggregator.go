@@ -9,7 +9,6 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // wholePool takes the place of a product's name where all products of a pool are meant together.
@@ -151,7 +150,7 @@ func (a *Aggregator) AdvanceTo(ms int64) {
 		end := a.hourEndMs
 		a.closeHour(end)
 		if a.AfterHour != nil {
-			a.Err = a.AfterHour(calc.TimeFromMs(end))
+			a.Err = a.AfterHour(core.TimeFromMs(end))
 		}
 	}
 	a.nowMs = max(a.nowMs, ms)
@@ -161,7 +160,7 @@ func (a *Aggregator) AdvanceTo(ms int64) {
 // AdvanceTo would report each of its hours.
 func (a *Aggregator) SkipSilence(to time.Time, limit time.Duration) {
 	switch {
-	case a.hasStarted() && to.Sub(calc.TimeFromMs(a.nowMs)) > limit:
+	case a.hasStarted() && to.Sub(core.TimeFromMs(a.nowMs)) > limit:
 		a.AdvanceTo(a.hourEndMs) // close the current hour
 		a.openHour(to.Truncate(time.Hour).UnixMilli())
 	case !a.hasStarted() && a.pools != nil && to.Sub(a.From) > limit:
@@ -183,7 +182,7 @@ func (a *Aggregator) closeHour(at int64) {
 	a.nowMs = at
 	for _, counter := range a.orderedCounters {
 		counter.addElapsedTime(at)
-		counter.To = calc.TimeFromMs(at)
+		counter.To = core.TimeFromMs(at)
 		counter.Deleted = counter.liveCount == 0
 		counter.Steps = encodeSteps(counter.steps)
 		if counter.changedThisHour || counter.To.After(counter.From) { // Finish may close an hour that has just begun
@@ -197,12 +196,12 @@ func (a *Aggregator) closeHour(at int64) {
 // openHour resets the counters for the hour, or the rest of the hour, that starts at a time.
 func (a *Aggregator) openHour(at int64) {
 	a.nowMs = at
-	a.hourEndMs = at - at%calc.HourMs + calc.HourMs
+	a.hourEndMs = at - at%core.HourMs + core.HourMs
 	a.turns = turns{}
 	for _, counter := range a.orderedCounters {
 		counter.Hour = Hour{
 			Label: counter.Label,
-			From:  calc.TimeFromMs(at),
+			From:  core.TimeFromMs(at),
 			Peak:  uint64(max(counter.seatsInUse, 0)),
 			Size:  counter.Size,
 		}
@@ -329,7 +328,7 @@ func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, delet
 	if a.pools == nil {
 		a.counters = map[Label]*hourCounter{}
 	}
-	pool := calc.Entry(&a.pools, name)
+	pool := core.Entry(&a.pools, name)
 	if pool.contributions == nil {
 		pool.contributions = map[string]*contribution{wholePool: {}}
 	}
@@ -338,9 +337,9 @@ func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, delet
 	}
 	pool.definition = definition
 	pool.deleted = deleted
-	pool.excluded = a.IncludesPool != nil && !a.IncludesPool(definition.Pool, calc.TimeFromMs(ms))
+	pool.excluded = a.IncludesPool != nil && !a.IncludesPool(definition.Pool, core.TimeFromMs(ms))
 	for _, product := range definition.Pool.Products {
-		calc.Entry(&pool.contributions, product.Name)
+		core.Entry(&pool.contributions, product.Name)
 	}
 	for _, product := range slices.Sorted(maps.Keys(pool.contributions)) {
 		a.attachContribution(pool, product)
@@ -361,7 +360,7 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 		}
 		counter := a.counters[label]
 		if counter == nil {
-			counter = &hourCounter{Hour: Hour{Label: label, From: calc.TimeFromMs(a.nowMs)}, countedUntilMs: a.nowMs}
+			counter = &hourCounter{Hour: Hour{Label: label, From: core.TimeFromMs(a.nowMs)}, countedUntilMs: a.nowMs}
 			a.counters[label] = counter
 			a.orderedCounters = append(a.orderedCounters, counter)
 		}

@@ -16,7 +16,6 @@ import (
 
 	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
 	"github.com/licet/licet/internal/report/internal/varint"
 )
 
@@ -139,10 +138,10 @@ func (w *DayWriter) Add(hour *Hour) {
 	series := w.seriesFor(hour.Label, hourOfDay)
 	stored := storedHour{
 		Hour:         *hour,
-		deleted:      calc.OneIf(hour.Deleted),
+		deleted:      core.OneIf(hour.Deleted),
 		skippedHours: uint64(max(hourOfDay-series.nextHour, 0)),
 		lateStartMs:  uint64(max(hour.From.Sub(start).Milliseconds(), 0)),
-		earlyEndMs:   uint64(max(calc.HourMs-hour.To.Sub(start).Milliseconds(), 0)),
+		earlyEndMs:   uint64(max(core.HourMs-hour.To.Sub(start).Milliseconds(), 0)),
 	}
 	var mask uint64
 	var changed []byte
@@ -224,7 +223,7 @@ func ReadLevel(dir string, date time.Time, level Level, withSteps bool) (*Stored
 	switch {
 	case stored.Format != dayFormat:
 		return nil, fmt.Errorf("the file has format %d, and this version reads %d", stored.Format, dayFormat)
-	case !stored.From.Truncate(calc.Day).Equal(date), !stored.From.Before(stored.To), stored.To.Sub(date) > calc.Day:
+	case !stored.From.Truncate(core.Day).Equal(date), !stored.From.Before(stored.To), stored.To.Sub(date) > core.Day:
 		return nil, varint.ErrDamaged
 	}
 	data, err := readMember(archive, levelMembers[level])
@@ -284,7 +283,7 @@ func readMember(archive *zip.ReadCloser, name string) ([]byte, error) {
 // VisitHours decodes and visits the hours that begin at or after from and before to. The Hour is valid only during
 // the call, which must not change it.
 func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
-	midnight := d.From.Truncate(calc.Day).UnixMilli()
+	midnight := d.From.Truncate(core.Day).UnixMilli()
 	first := from.UnixMilli()
 	end := to.UnixMilli()
 	var hour storedHour
@@ -293,7 +292,7 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 		hour = storedHour{Hour: Hour{Label: series.Label}}
 		in := varint.Reader{Data: series.encodedHours}
 		steps := varint.Reader{Data: series.encodedSteps}
-		for start := midnight; len(in.Data) > 0; start += calc.HourMs {
+		for start := midnight; len(in.Data) > 0; start += core.HourMs {
 			mask := in.Uint64()
 			for i := 0; mask != 0 && i < len(fields); i++ {
 				if mask&1 != 0 {
@@ -302,10 +301,10 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 				mask >>= 1
 			}
 			hour.Steps = steps.Bytes()
-			start += int64(hour.skippedHours&31) * calc.HourMs // masked, so that a damaged file can't overflow
-			if fromMs := start + int64(hour.lateStartMs&calc.Mask48); first <= fromMs && fromMs < end {
-				hour.From = calc.TimeFromMs(fromMs)
-				hour.To = calc.TimeFromMs(start + calc.HourMs - int64(hour.earlyEndMs&calc.Mask48))
+			start += int64(hour.skippedHours&31) * core.HourMs // masked, so that a damaged file can't overflow
+			if fromMs := start + int64(hour.lateStartMs&core.Mask48); first <= fromMs && fromMs < end {
+				hour.From = core.TimeFromMs(fromMs)
+				hour.To = core.TimeFromMs(start + core.HourMs - int64(hour.earlyEndMs&core.Mask48))
 				hour.Deleted = hour.deleted != 0
 				visit(&hour.Hour)
 			}

@@ -8,14 +8,13 @@ import (
 
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 const (
 	// MinTrendDays is how many whole days a trend needs: three of each day of the week.
-	MinTrendDays = 3 * calc.DaysPerWeek
+	MinTrendDays = 3 * core.DaysPerWeek
 	// recentDays is the number of latest days that decide whether a pool is already full.
-	recentDays = 4 * calc.DaysPerWeek
+	recentDays = 4 * core.DaysPerWeek
 	// HorizonFactor limits how far a forecast looks ahead, as a multiple of the length of its history.
 	HorizonFactor = 2
 )
@@ -60,7 +59,7 @@ type Forecast struct {
 }
 
 // Horizon is how far the forecast looks ahead.
-func (f Forecast) Horizon() time.Duration { return time.Duration(HorizonFactor*f.Days) * calc.Day }
+func (f Forecast) Horizon() time.Duration { return time.Duration(HorizonFactor*f.Days) * core.Day }
 
 // Forecasts returns a forecast for each pool or product. days must be sorted as Usage.WholeDays returns them.
 func Forecasts(days []Point) []Forecast {
@@ -121,11 +120,11 @@ func (f Forecast) runOutDate(days []Point, growth Trend, perWeek float64) *time.
 	}
 	// weeklyPeaks projects each week's peak to today, the latest week first. Use as many weeks as the trend does.
 	currentPeak := typicalPeak(weeklyPeaks(days, perWeek)[:growth.WeeksPerPeak])
-	daysAhead := math.Ceil(max(0, calc.DaysPerWeek*(float64(f.Size)-currentPeak)/perWeek))
+	daysAhead := math.Ceil(max(0, core.DaysPerWeek*(float64(f.Size)-currentPeak)/perWeek))
 	if daysAhead > float64(HorizonFactor*len(days)) {
 		return nil
 	}
-	return new(days[len(days)-1].From.Add(time.Duration(daysAhead) * calc.Day))
+	return new(days[len(days)-1].From.Add(time.Duration(daysAhead) * core.Day))
 }
 
 // significantStdErrs is the number of standard errors above which a growth is unlikely to be chance.
@@ -187,10 +186,10 @@ func (t Trend) GrowthPercent() float64 { return 100 * (t.EndPeak - t.StartPeak) 
 // weeklyPeaks returns the peak of each whole week, the latest first. It adds the growth since each day, at perWeek
 // seats a week. For example, if perWeek is 2, a peak of 10 three weeks ago counts as 16.
 func weeklyPeaks(days []Point, perWeek float64) []float64 {
-	peaks := make([]float64, len(days)/calc.DaysPerWeek)
-	for age := range calc.DaysPerWeek * len(peaks) {
-		peak := float64(days[len(days)-1-age].Peak) + perWeek*float64(age)/calc.DaysPerWeek
-		week := age / calc.DaysPerWeek
+	peaks := make([]float64, len(days)/core.DaysPerWeek)
+	for age := range core.DaysPerWeek * len(peaks) {
+		peak := float64(days[len(days)-1-age].Peak) + perWeek*float64(age)/core.DaysPerWeek
+		week := age / core.DaysPerWeek
 		peaks[week] = max(peaks[week], peak)
 	}
 	return peaks
@@ -202,8 +201,8 @@ func workingDayPeaks(days []Point) []float64 {
 	peaks := weeklyPeaks(days, 0)
 	for i, highest := range peaks {
 		var sum, count float64
-		weekStart := len(days) - calc.DaysPerWeek*(i+1)
-		for _, point := range days[weekStart : weekStart+calc.DaysPerWeek] {
+		weekStart := len(days) - core.DaysPerWeek*(i+1)
+		for _, point := range days[weekStart : weekStart+core.DaysPerWeek] {
 			if 2*float64(point.Peak) >= highest {
 				sum += float64(point.Peak)
 				count++

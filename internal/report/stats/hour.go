@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // Level says how an Hour groups seats: by pool, product or site. Levels can be combined with a bitwise or.
@@ -86,7 +85,7 @@ type Hour struct {
 
 // StaleTime is the time for which the usage of monitored pools is unknown.
 func (h *Hour) StaleTime() time.Duration {
-	return time.Duration(h.StaleMs&calc.Mask48) * time.Millisecond
+	return time.Duration(h.StaleMs&core.Mask48) * time.Millisecond
 }
 
 // CoveredTime is the length of time that the statistics cover.
@@ -167,7 +166,7 @@ func (r *RecentChanges) Add(c *Change) {
 	r.changesByPool[c.pool] = append(r.changesByPool[c.pool], numberedChange{*c, r.lastNumber})
 	r.uncollapsedCount++
 	if r.uncollapsedCount > maxRecentChanges {
-		newest := calc.Later(r.LastEntryAt, calc.TimeFromMs(c.atMs))
+		newest := core.Later(r.LastEntryAt, core.TimeFromMs(c.atMs))
 		r.CollapseBefore(newest.Add(time.Millisecond))
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/varint"
 )
 
@@ -108,7 +108,7 @@ func (s *Sums) Add(part *Hour) {
 	if label.Level == 0 {
 		return
 	}
-	day := calc.Entry(&s.open, label)
+	day := core.Entry(&s.open, label)
 	hour := part.From.Hour()
 	if day[hour] == nil {
 		day[hour] = &sum{Hour: Hour{Label: label, From: part.From, StaleMs: part.StaleMs, Deleted: true}}
@@ -125,7 +125,7 @@ func (x *sum) add(part *Hour) {
 	if part.From.Before(x.From) {
 		x.From = part.From
 	}
-	x.To = calc.Later(x.To, part.To)
+	x.To = core.Later(x.To, part.To)
 	if !part.Deleted {
 		x.Size += part.Size
 		x.Deleted = false
@@ -157,7 +157,7 @@ func (s *Sums) Flush() {
 			if peak, known := s.counted[x.countedKey()]; inexact && known {
 				x.Peak = min(x.Peak, peak)
 			} else if inexact {
-				s.InexactUntil = calc.Later(s.InexactUntil, x.To)
+				s.InexactUntil = core.Later(s.InexactUntil, x.To)
 			}
 			if len(x.parts) > 0 {
 				if !slices.Equal(x.parts, sized) { // SizeOf is too slow to call for every hour

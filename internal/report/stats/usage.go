@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/internal/calc"
 )
 
 // MaxPoints bounds how many points a report of usage has.
@@ -23,12 +22,12 @@ const (
 )
 
 // Month stands for a calendar month of UTC as the length of a step.
-const Month = 31 * calc.Day
+const Month = 31 * core.Day
 
 // StepAround returns the start and the end of the hour, day or Month that contains a time.
 func StepAround(at time.Time, step time.Duration) (start, end time.Time) {
 	if step == Month {
-		start = at.UTC().Truncate(calc.Day).AddDate(0, 0, 1-at.UTC().Day())
+		start = at.UTC().Truncate(core.Day).AddDate(0, 0, 1-at.UTC().Day())
 		return start, start.AddDate(0, 1, 0)
 	}
 	return at.Truncate(step), at.Truncate(step).Add(step)
@@ -112,11 +111,11 @@ func (u *Usage) Add(hour *Hour) {
 	if hour.Level&(PerSite|PerSiteProduct) == 0 {
 		point.Size = hour.Size
 	}
-	if hour.WasFull() && (point.FullDays == 0 || hour.From.Sub(series.lastFullDay) >= calc.Day) {
+	if hour.WasFull() && (point.FullDays == 0 || hour.From.Sub(series.lastFullDay) >= core.Day) {
 		point.FullDays++
-		series.lastFullDay = hour.From.Truncate(calc.Day)
+		series.lastFullDay = hour.From.Truncate(core.Day)
 	}
-	series.coveredTime += hour.To.Sub(calc.Later(hour.From, series.lastHourEnd)) // the two hours may overlap
+	series.coveredTime += hour.To.Sub(core.Later(hour.From, series.lastHourEnd)) // the two hours may overlap
 	series.seatMs += hour.SeatMs
 	series.lastHourEnd = hour.To
 	series.deleted = hour.Deleted
@@ -128,7 +127,7 @@ func (u *Usage) findOrAddSeries(hour *Hour) *pointSeries {
 	if hour.Level&(PerSite|PerSiteProduct) != 0 {
 		key = seriesKey{site: hour.Site}
 	}
-	series := calc.Entry(&u.series, key)
+	series := core.Entry(&u.series, key)
 	if series.existsSince.IsZero() {
 		series.seriesKey = key
 		series.existsSince = hour.From
@@ -183,7 +182,7 @@ func (u *Usage) Points(until time.Time) ([]Point, error) {
 	})
 	for _, key := range keys {
 		series := u.series[key]
-		u.finishPoint(series, calc.TimeFromMs(min(series.pointEnd.UnixMilli(), until.UnixMilli())))
+		u.finishPoint(series, core.TimeFromMs(min(series.pointEnd.UnixMilli(), until.UnixMilli())))
 		all = append(all, series.points...)
 		series.points = nil
 	}
@@ -227,7 +226,7 @@ type WeekHour struct {
 }
 
 // WeekSums adds up Hours by the 168 hours of the week, from Monday 0:00 on.
-type WeekSums [calc.DaysPerWeek * 24]struct {
+type WeekSums [core.DaysPerWeek * 24]struct {
 	WeekHour
 	seatMs  uint64
 	covered time.Duration
@@ -236,7 +235,7 @@ type WeekSums [calc.DaysPerWeek * 24]struct {
 // Add counts an hour under its weekday and time in a zone.
 func (w *WeekSums) Add(hour *Hour, zone *time.Location) {
 	at := hour.From.Truncate(time.Hour).In(zone)
-	daysSinceMonday := (int(at.Weekday()) + calc.DaysPerWeek - 1) % calc.DaysPerWeek
+	daysSinceMonday := (int(at.Weekday()) + core.DaysPerWeek - 1) % core.DaysPerWeek
 	sum := &w[daysSinceMonday*24+at.Hour()]
 	sum.seatMs += hour.SeatMs
 	sum.covered += hour.CoveredTime()
@@ -250,7 +249,7 @@ func (w *WeekSums) List() []WeekHour {
 	for i := range w {
 		hour := w[i].WeekHour
 		daysSinceMonday := i / 24
-		weekday := (time.Monday + time.Weekday(daysSinceMonday)) % calc.DaysPerWeek
+		weekday := (time.Monday + time.Weekday(daysSinceMonday)) % core.DaysPerWeek
 		hour.Weekday = weekday.String()[:len("Mon")]
 		hour.Hour = i % 24
 		hour.Hours = w[i].covered.Hours()

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"errors"
 
-	"github.com/licet/licet/internal/report/internal/calc"
+	"github.com/licet/licet/internal/report/core"
 )
 
 // MaxDataSize bounds what a damaged file can make a reader allocate.
@@ -33,7 +33,7 @@ func (r *Reader) Uint64() uint64 {
 }
 
 // Int48 reads a number and keeps its low 48 bits, so that it can't be negative.
-func (r *Reader) Int48() int64 { return int64(r.Uint64() & calc.Mask48) }
+func (r *Reader) Int48() int64 { return int64(r.Uint64() & core.Mask48) }
 
 // Bytes reads a string that is prefixed with its length. The result points into the data.
 func (r *Reader) Bytes() []byte {
