@@ -79,7 +79,14 @@ func (r *hourReader) read() error {
 	r.entriesFrom = sync.OnceValue(r.findEntriesFrom)
 	r.checkedForUnits = map[poolProduct]bool{}
 	r.recent = r.source.Stats.recentChangesOf(r.source, r.question.Pool)
-	days := r.usableDays()
+	// Normally, a period that the recent changes cover is short, and needs no files. But if they go back to the
+	// cluster's creation, Covers is true for any period, and says nothing about its length. Use the files then.
+	var days []time.Time
+	if !r.recent.Covers(r.visitedUntil) || r.recent.CoversAllHistory {
+		days = slices.DeleteFunc(stats.StoredDays(r.source.Path), func(date time.Time) bool {
+			return !date.Add(core.Day).After(r.visitedUntil) || r.isPastEnd(date)
+		})
+	}
 	for i, date := range days {
 		r.percentDone = 100 * i / len(days)
 		if err := cmp.Or(r.visitDay(date), r.reportProgress()); err != nil {
@@ -91,17 +98,6 @@ func (r *hourReader) read() error {
 		return nil
 	}
 	return r.computeHoursUntil(r.question.To)
-}
-
-func (r *hourReader) usableDays() []time.Time {
-	// Normally, a period that the recent changes cover is short, and needs no files. But if they go back to the
-	// cluster's creation, Covers is true for any period, and says nothing about its length. Use the files then.
-	if r.recent.Covers(r.visitedUntil) && !r.recent.CoversAllHistory {
-		return nil
-	}
-	return slices.DeleteFunc(stats.StoredDays(r.source.Path), func(date time.Time) bool {
-		return !date.Add(core.Day).After(r.visitedUntil) || r.isPastEnd(date)
-	})
 }
 
 // visitDay visits the hours of a stored day. It skips a file that it can't use, and that day is then computed from
@@ -193,9 +189,7 @@ func (r *hourReader) hasFoundData() bool { return !r.From.IsZero() }
 // computeHoursUntil computes and emits the hours from visitedUntil up to a time, which is either r.question.To, which
 // may be zero, or the end of a hole in the stored files.
 func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
-	part := r.partFor(r.question.Span)
-	part.question.From = r.visitedUntil
-	part.question.To = to
+	part := r.partFor(core.Span{Pool: r.question.Pool, Product: r.question.Product, From: r.visitedUntil, To: to})
 	aggregator := &stats.Aggregator{
 		Span:         part.question.Span,
 		Levels:       r.levels,

@@ -208,10 +208,7 @@ func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 		return err
 	}
 	run.ledger.FlushPendingChange()
-	if run.ledger.CanSwitchToTotals(view) {
-		// The ledger has caught up. From now on it needs only the totals, and can forget the single leases.
-		run.ledger.SwitchToTotals(view)
-	}
+	run.ledger.TrySwitchToTotals(view)
 	return h.saveToday()
 }
 

@@ -26,7 +26,13 @@ func (r *reportRun) answerRecommendations() error {
 	if err != nil {
 		return err
 	}
-	if err := r.simulateDemand(products); err != nil {
+	span := core.Span{Product: r.question.Product, From: r.From, To: r.question.To}
+	err = r.runSubreport(span, 100, func(part *reportRun) error {
+		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
+			return reader.simulatePools(products)
+		})
+	})
+	if err != nil && !core.IsNoEntries(err) {
 		return err
 	}
 	if err := r.countDaysFilledTogether(products); err != nil {
@@ -104,23 +110,9 @@ func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 		}
 	}
 	// The state has only today's contracts, so don't use it for a period that ended a day or more ago.
-	endedLongAgo := r.isPastEnd(r.source.Now.Add(-core.Day))
-	if view := r.source.State; view != nil && !endedLongAgo {
+	if view := r.source.State; view != nil && !r.isPastEnd(r.source.Now.Add(-core.Day)) {
 		product.LoadBoughtSeats(view)
 	}
-}
-
-func (r *reportRun) simulateDemand(products []*recommend.ProductUsage) error {
-	span := core.Span{Product: r.question.Product, From: r.From, To: r.question.To}
-	err := r.runSubreport(span, 100, func(part *reportRun) error {
-		return part.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
-			return reader.simulatePools(products)
-		})
-	})
-	if core.IsNoEntries(err) {
-		return nil
-	}
-	return err
 }
 
 // simulatePools replays up to two pools in the background while it reads the next. When OnProgress pauses the report,

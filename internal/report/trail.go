@@ -57,9 +57,8 @@ func (r *reportRun) applyEntry(entry *trail.Write) error {
 	r.noteRestoreOrSetback(entry)
 	r.Rows++
 	if r.source.LastSeq > r.startAfterSeq {
-		done := entry.Seq - r.startAfterSeq
 		total := r.source.LastSeq - r.startAfterSeq
-		r.percentDone = int(min(100, 100*done/total))
+		r.percentDone = int(min(100, 100*(entry.Seq-r.startAfterSeq)/total))
 	}
 	return cmp.Or(r.loadDueSnapshot(entry.Seq), r.reportProgress())
 }

@@ -215,19 +215,15 @@ func IsShortage(code refusals.Code) bool {
 // one total for each product of a pool instead of every lease. That needs rules.ChangesAddUp, under which
 // each change says exactly how many seats it takes or frees.
 
-// CanSwitchToTotals reports whether the ledger still tracks single leases, has reached a view's last audit entry, and
-// can rely on the following entries to list their changes of seats exactly. view may be nil.
-func (l *Ledger) CanSwitchToTotals(view *fsm.View) bool {
+// TrySwitchToTotals forgets all leases, and continues with the totals of a view, which may be nil. It does so only once
+// the ledger has reached the view's last audit entry, and can rely on the following entries to list their changes.
+func (l *Ledger) TrySwitchToTotals(view *fsm.View) {
 	if view == nil || l.totalsOnly || !view.HasRule(rules.ChangesAddUp) {
-		return false
+		return
 	}
-	last, _, _ := view.Chain()
-	return l.LastSeq == last && l.entriesListChanges
-}
-
-// SwitchToTotals forgets all leases, and continues with the totals of a view. The ledger must be at that view's last
-// audit entry.
-func (l *Ledger) SwitchToTotals(view *fsm.View) {
+	if last, _, _ := view.Chain(); l.LastSeq != last || !l.entriesListChanges {
+		return
+	}
 	l.totalsOnly = true
 	for _, held := range l.leaseHoldings() {
 		l.findOrAddTotal(held.pool, held.product).seats += held.seats

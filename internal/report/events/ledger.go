@@ -32,7 +32,7 @@ type Ledger struct {
 	sharedHoldings map[SharedKey]*sharedHolding
 	poolByTicket   map[uint64]*poolState
 	inferenceState
-	// totalsOnly is true if the ledger counts only the seats of each pool and product; see SwitchToTotals.
+	// totalsOnly is true if the ledger counts only the seats of each pool and product; see TrySwitchToTotals.
 	totalsOnly bool
 	pending    pendingChange
 	// OutcomeCache may be nil.

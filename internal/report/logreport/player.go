@@ -78,8 +78,7 @@ func (p *logPlayer) play() {
 			pending = pending[1:]
 		}
 		p.updateMaxStuck(end)
-		gapFollows := i+1 < len(p.daemon.loggedPeriods) && period.Until < last
-		if gapFollows {
+		if i+1 < len(p.daemon.loggedPeriods) && period.Until < last {
 			p.releaseAll(period.Until)
 			p.emitDefinition(period.Until, &fsmpb.Watch{Reserved: p.idleReservedSeats, Logged: true, Stale: true})
 		}

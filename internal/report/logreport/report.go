@@ -308,12 +308,11 @@ func mergeOwnedFeatures(
 		irrelevant := func(d *loggedDaemon) bool { return d.checkouts == 0 || !item.isServedBy(d) }
 		activeDaemons := slices.DeleteFunc(slices.Clone(daemons), irrelevant)
 		i := slices.IndexFunc(byName[name], func(f *loggedFeature) bool { return item.isServedBy(f.daemon) })
-		mayBeInOtherLog := len(item.Daemons) == 0 || len(activeDaemons) < len(item.Daemons)
 		var feature *loggedFeature
 		switch {
 		case i >= 0:
 			feature = byName[name][i]
-		case mayBeInOtherLog:
+		case len(item.Daemons) == 0 || len(activeDaemons) < len(item.Daemons): // it may be in another log
 			absent = append(absent, item.Name)
 			continue
 		default:

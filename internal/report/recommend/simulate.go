@@ -86,8 +86,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 	servesEverybody := replay.Target{}.MetBy // an empty target tolerates no waiting
 	// The peak with unlimited seats is a good first guess at the seats that serve everybody.
 	const practicallyUnlimited = signed.MaxQuantity / 2
-	unlimitedPeak := search.scenario(practicallyUnlimited).PeakSeats
-	changeForPeak := core.SignedDiff(unlimitedPeak, demand.CurrentSeats())
+	changeForPeak := core.SignedDiff(search.scenario(practicallyUnlimited).PeakSeats, demand.CurrentSeats())
 	changeToServeAll := search.smallestChange(servesEverybody, changeForPeak)
 	fastBest := search.smallestChange(target.MetBy, min(0, changeToServeAll))
 	bestChange := fastBest
@@ -249,8 +248,6 @@ func (s *seatSearch) scenario(change int64) replay.Scenario {
 	return s.scenarios[change]
 }
 
-var errTargetUnreachable = errors.New("no number of seats meets the target")
-
 // smallestChange returns the smallest change that meets a condition. It widens an interval around a guess until high
 // meets the condition and low doesn't, and then bisects it.
 func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int64) int64 {
@@ -261,7 +258,7 @@ func (s *seatSearch) smallestChange(meets func(replay.Scenario) bool, guess int6
 		low = high
 		high += step
 		if high > signed.MaxQuantity/2 {
-			s.err = errTargetUnreachable
+			s.err = errors.New("no number of seats meets the target")
 		}
 	}
 	// If the guess is too large, move down. minChange-1 is never replayed, and counts as failing the condition.

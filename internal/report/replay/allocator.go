@@ -34,12 +34,10 @@ type fastAllocator struct {
 // free and nobody waits.
 func (d *Demand) AllowsFastReplay() bool {
 	pool := d.Definition.GetPool()
-	if pool == nil || d.usesNamedSeatsOrPriority {
+	if pool == nil || d.usesNamedSeatsOrPriority || needsStateMachine(pool) || len(pool.Limits)+len(pool.Seats) > 0 {
 		return false
 	}
-	hasRules := needsStateMachine(pool) || len(pool.Limits)+len(pool.Seats) > 0
-	resizesOneOfSeveral := len(pool.Products) > 1 && d.resizedProduct() != nil
-	if hasRules || resizesOneOfSeveral {
+	if len(pool.Products) > 1 && d.resizedProduct() != nil {
 		return false
 	}
 	return !slices.ContainsFunc(pool.Products, func(product *fsmpb.PoolProduct) bool {

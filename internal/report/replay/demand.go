@@ -19,8 +19,6 @@ const MaxRequests = 1_000_000
 // maxRepeats bounds an event's Repeats. The audit trail merges identical denials into one entry, and counts them.
 const maxRepeats = 1 << 32
 
-const maxJustEnded = 100
-
 // Demand is the history of one pool's requests: who wanted seats, when and for how long. Feed it the pool's events
 // with Add. Then count its denials, or replay it with another number of seats.
 type Demand struct {
@@ -153,9 +151,15 @@ func (d *Demand) addLease(event *events.Event) {
 		d.seatsInUse += replaced.lastAttempt().checkout.Count
 		return
 	}
-	request := d.findOrAddGrantedRequest(event)
+	request := d.requestsByTicket[event.TicketID]
+	if request == nil && len(d.serverQueue) > 0 {
+		request = d.takeFromServerQueue(event)
+	}
 	if request == nil {
-		return
+		request = d.addAttempt(event)
+	}
+	if request == nil {
+		return // OnlyDenied leaves it out
 	}
 	request.grantedMs = max(event.At.UnixMilli(), d.StartMs)
 	request.borrowed = event.LeaseRecord.GetBorrow()
@@ -172,19 +176,6 @@ func (r *Request) noteServed(atMs int64) {
 	if primary := cmp.Or(r.primary, r); primary.servedMs == 0 {
 		primary.servedMs = atMs
 	}
-}
-
-// findOrAddGrantedRequest returns the request that a new lease serves, or nil if OnlyDenied leaves it out.
-func (d *Demand) findOrAddGrantedRequest(event *events.Event) *Request {
-	if queued := d.requestsByTicket[event.TicketID]; queued != nil {
-		return queued
-	}
-	if len(d.serverQueue) > 0 {
-		if queued := d.takeFromServerQueue(event); queued != nil {
-			return queued
-		}
-	}
-	return d.addAttempt(event)
 }
 
 // replacedRequest returns the request whose lease has just ended because the event's lease takes its seats, or nil. A
@@ -210,6 +201,7 @@ func (d *Demand) endLease(event *events.Event) {
 	}
 	request.releasedMs = event.At.UnixMilli()
 	d.seatsInUse = core.SubOrZero(d.seatsInUse, request.lastAttempt().checkout.Count)
+	const maxJustEnded = 100
 	isNewMillisecond := len(d.justEndedLeases) > 0 && d.justEndedLeases[0].releasedMs != request.releasedMs
 	if isNewMillisecond || len(d.justEndedLeases) > maxJustEnded {
 		d.justEndedLeases = d.justEndedLeases[:0]

@@ -104,8 +104,7 @@ func (r *Request) leasePeriod() (from, to int64) {
 
 // endedWithoutSeat reports whether the request got no seat, and doesn't wait in a queue.
 func (r *Request) endedWithoutSeat() bool {
-	gotNoSeat := r.denialCode != "" && r.grantedMs == 0 && r.servedMs == 0
-	return gotNoSeat && !r.movedToOtherPool && !r.isStillQueued()
+	return r.denialCode != "" && r.grantedMs == 0 && r.servedMs == 0 && !r.movedToOtherPool && !r.isStillQueued()
 }
 
 func (r *Request) isStillQueued() bool { return r.queuedMs != 0 && r.dequeuedMs == 0 }
@@ -121,20 +120,16 @@ func (r *Request) isContinuedBy(event *events.Event, maxPause time.Duration) boo
 	if r.servedMs != 0 || r.movedToOtherPool {
 		return false
 	}
-	if r.isStillQueued() {
-		return true
-	}
-	return event.PauseSince(core.TimeFromMs(max(r.lastAttempt().AtMs, r.dequeuedMs))) <= maxPause
+	lastSeenMs := max(r.lastAttempt().AtMs, r.dequeuedMs)
+	return r.isStillQueued() || event.PauseSince(core.TimeFromMs(lastSeenMs)) <= maxPause
 }
 
 // ShouldCount reports whether a request counts in the results. Retries, and requests outside the report's period,
 // don't. Callers store the answer in request.CountsInResults.
 func (d *Demand) ShouldCount(request *Request) bool {
 	personAlreadyWaits := request.primary != nil && !request.isJob
-	if request.predatesStart || request.retryOf != nil || personAlreadyWaits {
-		return false
-	}
-	return d.includesAttempt(&request.attempt)
+	isNewWish := !request.predatesStart && request.retryOf == nil && !personAlreadyWaits
+	return isNewWish && d.includesAttempt(&request.attempt)
 }
 
 // outcome says whether a person's request got a seat in time.
@@ -285,7 +280,6 @@ func (r *Request) day() int64 { return r.AtMs / core.Day.Milliseconds() }
 
 func (r *Request) hourOfDay() int64 { return r.AtMs / core.HourMs % 24 }
 
-// runsOneAtATime reports whether the requester rarely asks for seats while their previous request still has some.
 func (r *requester) runsOneAtATime() bool { return !r.isFrequent(r.overlappingRequests) }
 
 // RefineHoldTimes corrects the guess of how long each denied request would have held its seats. A retry shows how long

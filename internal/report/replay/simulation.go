@@ -270,8 +270,7 @@ func (s *simulation) sumResults() {
 // expected to wait, so only the length of its wait counts, and whether it gave up.
 func (s *simulation) countDelayed(request *Request) uint8 {
 	shortage := events.IsShortage(request.firstDenial)
-	wasQueued := request.replayQueuedMs != 0
-	if request.day() != s.lastShortageDay && (wasQueued || shortage) {
+	if request.day() != s.lastShortageDay && (request.replayQueuedMs != 0 || shortage) {
 		s.lastShortageDay = request.day()
 		s.ShortageDays++
 	}
@@ -409,9 +408,8 @@ const (
 
 // jobSubmitter summarises the denials of a requester who often starts several programs at once.
 type jobSubmitter struct {
-	// servedRequests counts the requests that were denied and then granted. denials counts the denials on the way, and
-	// so leaves out the requests that gave up.
-	servedRequests, denials int64
+	// served counts the requests that were denied and then granted, and denials the denials of all that didn't give up.
+	served, denials int64
 	// The latest shortage is a run of this requester's denials without a long pause; see trackShortage.
 	shortageStartMs, shortageEndMs int64
 }
@@ -435,11 +433,10 @@ func (d *Demand) AsParallelJobs() *Demand {
 	}
 	for _, request := range d.Requests {
 		submitter := submitters[request.requester]
-		limitReached := len(parallel.Requests) > len(d.Requests)+maxParallelJobs
 		switch {
-		case submitter == nil || limitReached:
+		case submitter == nil || len(parallel.Requests) > len(d.Requests)+maxParallelJobs:
 			parallel.Requests = append(parallel.Requests, request)
-		case submitter.pollsForSeats() && !request.gaveUp():
+		case submitter.served > 0 && submitter.denials > pollingDenials*submitter.served && !request.gaveUp():
 			// The jobs poll for a seat, so this one may have waited since the shortage began.
 			at := submitter.trackShortage(request)
 			if !request.wasRetried { // a chain of retries is one job, which its last request adds
@@ -471,7 +468,7 @@ func (d *Demand) findJobSubmitters() map[*requester]*jobSubmitter {
 			submitter.denials += request.countCheckouts() - 1 // every checkout before the last was denied
 		}
 		if request.grantedMs != 0 {
-			submitter.servedRequests++
+			submitter.served++
 		}
 	}
 	return submitters
@@ -480,17 +477,11 @@ func (d *Demand) findJobSubmitters() map[*requester]*jobSubmitter {
 // trackShortage updates the current shortage with a request. It returns when that shortage began, or the request's own
 // time if there was none. Call it in order of time.
 func (s *jobSubmitter) trackShortage(request *Request) int64 {
-	isRetry := request.retryOf != nil
-	lastShortageIsOver := request.AtMs > s.shortageEndMs+promptRetryWindow.Milliseconds()
-	if !isRetry && lastShortageIsOver {
+	if request.retryOf == nil && request.AtMs > s.shortageEndMs+promptRetryWindow.Milliseconds() {
 		s.shortageStartMs = request.AtMs
 	}
-	if request.denialCode != "" || isRetry {
+	if request.denialCode != "" || request.retryOf != nil {
 		s.shortageEndMs = request.lastAttempt().AtMs
 	}
 	return s.shortageStartMs
-}
-
-func (s *jobSubmitter) pollsForSeats() bool {
-	return s.servedRequests > 0 && s.denials > pollingDenials*s.servedRequests
 }

@@ -16,9 +16,8 @@ import (
 // resizedProduct returns the product whose seats a replay changes, or nil if it changes the whole pool. In a pool of
 // units, all products share them, so only a product with a cap can be resized by itself.
 func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
-	countsSeats := d.Definition.Stock.GetUnits() == ""
 	for _, product := range d.Definition.Pool.Products {
-		if product.Name == d.Product && (product.Cap != 0 || countsSeats) {
+		if product.Name == d.Product && (product.Cap != 0 || d.Definition.Stock.GetUnits() == "") {
 			return product
 		}
 	}

@@ -295,13 +295,6 @@ func (p *trackedPool) hasProduct(product string) bool {
 	return product == wholePool || p.isUndefined() || (&seats.Pool{Pool: p.definition.Pool}).Product(product) != nil
 }
 
-func (p *trackedPool) capacityFor(product string) uint64 {
-	if p.definition.Watch != nil {
-		return p.definition.Pool.Size // the product's cap doesn't apply to the users of a monitored server
-	}
-	return seats.UsableSeats(p.definition.Pool, product)
-}
-
 // contribution is what a pool, or one of its products, adds to its counters. It remembers the values, so that
 // detachContribution can subtract exactly what was added.
 // Once the pool or its product is deleted, it is no longer live: its seats still count, but sums leave out its size.
@@ -349,7 +342,10 @@ func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, delet
 func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 	part := pool.contributions[product]
 	poolHasProduct := pool.hasProduct(product)
-	part.size = pool.capacityFor(product)
+	part.size = pool.definition.Pool.Size
+	if pool.definition.Watch == nil { // the product's cap doesn't apply to the users of a monitored server
+		part.size = seats.UsableSeats(pool.definition.Pool, product)
+	}
 	part.isLive = poolHasProduct && !pool.deleted
 	if pool.excluded || (a.Product != "" && a.Product != product) {
 		return

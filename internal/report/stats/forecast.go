@@ -148,15 +148,8 @@ func TrendOf(days []Point) Trend {
 	trend.StartPeak = typicalPeak(peaks[weeksApart:])
 	trend.EndPeak = typicalPeak(peaks[:trend.WeeksPerPeak])
 	trend.GrowthPerWeek = (trend.EndPeak - trend.StartPeak) / float64(weeksApart)
-	// EndPeak - StartPeak is a difference of two averages, each with the variance deviation² / WeeksPerPeak.
-	deviation := weeklyPeakDeviation(peaks, trend)
-	trend.stdErr = deviation * math.Sqrt(2/float64(trend.WeeksPerPeak)) / float64(weeksApart)
-	return trend
-}
 
-// weeklyPeakDeviation estimates the standard deviation of a week's peak, from the changes between consecutive weeks
-// that the trend's growth doesn't explain.
-func weeklyPeakDeviation(peaks []float64, trend Trend) float64 {
+	// Estimate the standard deviation of a week's peak from the weekly changes that the growth doesn't explain.
 	var jumps []float64
 	for i := 1; i < len(peaks); i++ {
 		jumps = append(jumps, math.Abs(peaks[i-1]-peaks[i]-trend.GrowthPerWeek))
@@ -166,7 +159,10 @@ func weeklyPeakDeviation(peaks []float64, trend Trend) float64 {
 	const deviationPerQuartile = 0.85
 	deviation := deviationPerQuartile * jumps[3*len(jumps)/4]
 	// A few weeks can be alike by chance, but the peaks of independent users vary by at least this much.
-	return max(deviation, math.Sqrt(trend.EndPeak)/4, 1)
+	deviation = max(deviation, math.Sqrt(trend.EndPeak)/4, 1)
+	// EndPeak - StartPeak is a difference of two averages, each with the variance deviation² / WeeksPerPeak.
+	trend.stdErr = deviation * math.Sqrt(2/float64(trend.WeeksPerPeak)) / float64(weeksApart)
+	return trend
 }
 
 // Plus returns the trend of two pools together, which must cover the same weeks.

@@ -177,11 +177,10 @@ func (u *Usage) Points(until time.Time) ([]Point, error) {
 		return nil, err
 	}
 	all := make([]Point, 0, u.pointCount)
-	keys := slices.SortedFunc(maps.Keys(u.series), func(a, b seriesKey) int {
+	sorted := slices.SortedFunc(maps.Values(u.series), func(a, b *pointSeries) int {
 		return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.product, b.product), cmp.Compare(a.site, b.site))
 	})
-	for _, key := range keys {
-		series := u.series[key]
+	for _, series := range sorted {
 		u.finishPoint(series, core.TimeFromMs(min(series.pointEnd.UnixMilli(), until.UnixMilli())))
 		all = append(all, series.points...)
 		series.points = nil
@@ -248,8 +247,7 @@ func (w *WeekSums) List() []WeekHour {
 	list := make([]WeekHour, len(w))
 	for i := range w {
 		hour := w[i].WeekHour
-		daysSinceMonday := i / 24
-		weekday := (time.Monday + time.Weekday(daysSinceMonday)) % core.DaysPerWeek
+		weekday := (time.Monday + time.Weekday(i/24)) % core.DaysPerWeek
 		hour.Weekday = weekday.String()[:len("Mon")]
 		hour.Hour = i % 24
 		hour.Hours = w[i].covered.Hours()
