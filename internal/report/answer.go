@@ -190,7 +190,7 @@ func (r *reportRun) answerHolders() error {
 	return nil
 }
 
-// reportRun is one report while it is being made: the question, the position in the audit trail, and the answer so far.
+// reportRun is one report while it is being made.
 type reportRun struct {
 	Answer
 	source   Source
@@ -215,8 +215,7 @@ type reportRun struct {
 	// follows compacted entries.
 	poolFound       bool
 	lastCompactedAt time.Time
-	// stopErr is the first error of source.OnProgress.
-	stopErr error
+	stopErr         error
 }
 
 // endTime returns where the report ends, if the history reaches up to now.

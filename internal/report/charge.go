@@ -154,7 +154,7 @@ func (b *bill) nameOf(payer, user string, namesHidden bool) (name string, needsP
 	return payer, false
 }
 
-// charges lists the bill by payer and product. It adds up the pools, except for reservations.
+// charges adds up the pools of each payer and product, except for reservations.
 func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
 	merged := map[Charge]Charge{}
 	hoursByProduct := map[string]float64{}
@@ -196,8 +196,7 @@ func (r *reportRun) loadPrices() base.Quantities {
 	return r.source.Prices
 }
 
-// billedAs returns the pool and product that a seat is paid under. In a pool of units, that is the product that
-// grants the units.
+// billedAs returns what a seat is paid under. In a pool of units, that is the product that grants the units.
 func (r *reportRun) billedAs(pool, product string) poolProduct {
 	return poolProduct{pool, cmp.Or(r.unitPools[pool].GetUnits(), product)}
 }
@@ -233,7 +232,6 @@ type poolCost struct {
 	contract                          string
 }
 
-// sumPoolCosts adds up the seats that each pool owned and used in the report's period.
 func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
 	span := r.question.Span
 	span.From = r.From

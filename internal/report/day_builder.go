@@ -20,7 +20,7 @@ import (
 //	Monday   her grant                         Ann: 4 seat-hours
 //	Tuesday  her grant again, and her release  Ann: 2 seat-hours
 
-// dayBuilder reads audit entries, and sorts their events into one dayrecord.Record for each day.
+// dayBuilder sorts the events of audit entries into one dayrecord.Record for each day.
 type dayBuilder struct {
 	*reportRun
 	// date is the day that is being built. Reading may start before the run's period, to learn which leases and tickets
@@ -47,9 +47,8 @@ type poolDay struct {
 	consumers       map[consumer]*consumption
 	meters          map[account]*meter
 	pages           [dayrecord.PageKindCount][]byte
-	// products are the products that occur in the events. hasDenials is true if a request got no seat at once.
-	products   map[string]bool
-	hasDenials bool
+	products        map[string]bool
+	hasDenials      bool
 }
 
 // readNewEntries processes the audit entries that it has not seen yet. The first call starts where the run does.
@@ -123,7 +122,6 @@ func (b *dayBuilder) findOrAddPool(name string) *poolDay {
 	return pool
 }
 
-// appendToPages adds an event to the page of requests. A definition goes into both pages.
 func (p *poolDay) appendToPages(date time.Time, event *events.Event) {
 	p.pages[dayrecord.RequestsPage] = dayrecord.AppendEvent(p.pages[dayrecord.RequestsPage], date, event)
 	p.products[event.Product] = true
@@ -184,8 +182,7 @@ func (b *dayBuilder) openDay(at time.Time) {
 	}
 }
 
-// buildRecord returns the current day up to a moment. The record has the pages that reader wants, or all pages if
-// reader is nil.
+// buildRecord returns the current day up to a moment, with the pages that reader wants, or all if reader is nil.
 func (b *dayBuilder) buildRecord(until time.Time, reader *dayReader) *dayrecord.Record {
 	record := &dayrecord.Record{
 		Date:           b.date,

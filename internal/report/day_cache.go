@@ -21,8 +21,7 @@ import (
 
 const (
 	// maxCachedSpan is the longest period whose records are cached together.
-	maxCachedSpan = 2 * core.Day
-	// maxCachedPeriods bounds HourlyStats.periodCache.
+	maxCachedSpan    = 2 * core.Day
 	maxCachedPeriods = 16
 	// A hosted customer's report tries lockAttempts times to lock currentDays, and waits for lockWait each time.
 	lockAttempts, lockWait = 300, 100 * time.Millisecond
@@ -107,8 +106,7 @@ func (h *HourlyStats) WarmCaches(source Source, view *fsm.View) {
 // previous one stopped, so that a node reads today's audit entries only once.
 type currentDays struct {
 	from time.Time
-	// setbackCount is how often the cluster's clock had been set back. Another setback changes the times of earlier
-	// entries, and so invalidates the cache.
+	// setbackCount is as in periodKey, so another setback invalidates the cache.
 	setbackCount int
 	// semaphore guards the fields below. Unlike with a mutex, a wait for it can time out.
 	semaphore chan struct{}
@@ -323,8 +321,7 @@ func EraseDayRecords(dir string, eraser *trail.Eraser, beforeMs int64, pauseOrSt
 	return nil
 }
 
-// eraseDayRecord rewrites one file without the forgotten names. It deletes the file if it is too old, is damaged, or
-// can't be erased with certainty.
+// eraseDayRecord rewrites one file, or deletes it if it is too old, is damaged, or can't be erased with certainty.
 func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, pauseOrStop func() error) error {
 	allPages := func(_, _ []byte, _ int) bool { return true }
 	record, err := dayrecord.Open(path, new([]byte), dayrecord.GroupMask(nil), allPages)

@@ -123,8 +123,7 @@ func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 	return nil
 }
 
-// loadPage reads a page of the i-th record into the buffer. If the record is damaged, it is rebuilt from the audit
-// entries.
+// loadPage reads a page of the i-th record into the buffer. It rebuilds a damaged record from the audit entries.
 func (r *dayReader) loadPage(i int, key dayrecord.PageKey) (err error) {
 	record := r.records[i]
 	if r.buffer, err = record.ReadPage(key, r.buffer[:0]); err == nil {
@@ -152,8 +151,7 @@ func (r *dayReader) readDemand(pool, product string) (*replay.Demand, error) {
 	return demand, r.visitEvents(pool, demand.Add)
 }
 
-// openRecords opens the stored records of the period, and builds the records for the time before, between and after
-// them.
+// openRecords opens the stored records of the period, and builds those before, between and after them.
 func (r *dayReader) openRecords() error {
 	coveredUntil := r.readFrom // r.records has the records up to this time
 	end := r.endTime(r.source.Now)

@@ -33,14 +33,10 @@ type Idleness string
 // The signs that a seat is idle. The audit trail shows that a program renews its lease, but not whether anybody
 // is using the program.
 const (
-	// Lingers: the seat was checked in, and is kept for its user for a while.
-	Lingers Idleness = "lingers"
-	// Unused: its program reports that nobody has used it for longer than the pool allows (rule L1).
-	Unused Idleness = "unused"
-	// Elsewhere: its user has since checked out the same product on another host.
-	Elsewhere Idleness = "elsewhere"
-	// Unbroken: it has been held for longer than anybody works without a break.
-	Unbroken Idleness = "unbroken"
+	Lingers   Idleness = "lingers"   // it was checked in, and is kept for its user for a while
+	Unused    Idleness = "unused"    // its program reports no use for longer than the pool allows (rule L1)
+	Elsewhere Idleness = "elsewhere" // its user has since checked out the same product on another host
+	Unbroken  Idleness = "unbroken"  // it has been held for longer than anybody works without a break
 )
 
 // HolderList builds the report on who has seats, and which of these seats seem idle.

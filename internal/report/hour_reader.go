@@ -29,9 +29,8 @@ type hourReader struct {
 	levels stats.Level
 	visit  func(*stats.Hour)
 	// sums is flushed after each stored day and each computed hour. It is empty unless visit adds to it.
-	sums stats.Sums
-	// recent has the latest changes, which a running node keeps in memory. It may be nil.
-	recent *stats.RecentChanges
+	sums   stats.Sums
+	recent *stats.RecentChanges // may be nil
 	// visitedUntil is the reader's position, which only moves forward.
 	visitedUntil time.Time
 	// entriesFrom is the time from which the audit entries show who had seats. It is computed only if it is needed.
@@ -100,8 +99,7 @@ func (r *hourReader) read() error {
 	return r.computeHoursUntil(r.question.To)
 }
 
-// visitDay visits the hours of a stored day. It skips a file that it can't use, and that day is then computed from
-// the audit entries if they still exist.
+// visitDay skips a file that it can't use, and that day is then computed from the audit entries if they still exist.
 func (r *hourReader) visitDay(date time.Time) error {
 	// An offline report prefers the audit entries to the stored statistics, because entries can be verified.
 	if r.source.isOfflineReport() && r.entriesCover(date) {
@@ -166,7 +164,6 @@ func (r *hourReader) usablePeriod(stored *stats.StoredDay) (from, to time.Time) 
 	return from, to
 }
 
-// fillUpTo computes the hours between visitedUntil and the next stored hour, or else notes a gap.
 func (r *hourReader) fillUpTo(to time.Time) error {
 	switch {
 	case !r.visitedUntil.Before(to):
@@ -199,7 +196,7 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 			return r.reportProgress()
 		},
 	}
-	// Memory must have every change since the cursor, and the period must end after the first of them. A period from
+	// Memory must have every change since visitedUntil, and the period must end after the first of them. A period from
 	// 7:00 to 8:00, before the cluster existed, passes only the first test. computeFromEntries reports it as empty.
 	if r.recent.Covers(r.visitedUntil) && !part.isPastEnd(r.recent.From) {
 		r.From = cmp.Or(r.From, core.Later(r.visitedUntil, r.recent.From))
@@ -210,8 +207,7 @@ func (r *hourReader) computeHoursUntil(to time.Time) (err error) {
 		r.poolFound = r.poolFound || r.recent.HasPool(r.question.Pool)
 	} else {
 		err = r.computeFromEntries(part, aggregator)
-		// A period without entries is not an error if the report has stored hours before or after it. No hour was
-		// emitted, so the cursor stays, and the data so far ends there.
+		// A period without entries is not an error if the report has stored hours before or after it.
 		storedHoursFollow := !to.Equal(r.question.To)
 		if core.IsNoEntries(err) && (r.hasFoundData() || storedHoursFollow) {
 			r.Until = r.visitedUntil
@@ -270,7 +266,6 @@ func (r *hourReader) canCompute(from time.Time) bool {
 	return r.recent.Covers(from) || r.entriesCover(from)
 }
 
-// entriesCover reports whether the audit entries show who had seats at a time.
 func (r *hourReader) entriesCover(at time.Time) bool { return !at.Before(r.entriesFrom()) }
 
 // findEntriesFrom returns zero for a whole audit trail. If old entries have been deleted, the trail shows who had seats

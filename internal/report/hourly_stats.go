@@ -120,10 +120,9 @@ type HourlyStats struct {
 
 	mu sync.Mutex
 	// run reads the audit trail. It is nil before the first update and after an error.
-	run        *reportRun
-	aggregator *stats.Aggregator
-	recent     *stats.RecentChanges
-	// today is the day that is being counted.
+	run          *reportRun
+	aggregator   *stats.Aggregator
+	recent       *stats.RecentChanges
 	today        *stats.DayWriter
 	todayUnsaved bool
 	// setbackSeq is the newestSetbackSeq at the time when run started. Another setback makes the run start again.
@@ -173,8 +172,7 @@ func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSet
 	return nil
 }
 
-// readNewEntries processes the new audit entries. It stops before an audit entry that needs a seat snapshot which
-// doesn't exist yet.
+// readNewEntries stops before an audit entry that needs a seat snapshot which doesn't exist yet.
 func (h *HourlyStats) readNewEntries(source Source, view *fsm.View) error {
 	run := h.run
 	snapshotsListed := false
@@ -243,7 +241,6 @@ func (h *HourlyStats) addHour(hour *stats.Hour) {
 	h.today.Add(hour)
 }
 
-// switchDay begins a new day if the hour is not in the current one.
 func (h *HourlyStats) switchDay(hour time.Time) {
 	if !hour.Truncate(core.Day).Equal(h.today.From.Truncate(core.Day)) {
 		// The aggregator calls this function, so an error is stored there for readNewEntries to find.
@@ -271,7 +268,6 @@ func (h *HourlyStats) finishHour(end time.Time) error {
 	return cmp.Or(h.aggregator.Err, h.run.source.OnProgress(0))
 }
 
-// saveToday writes the current day if it has changed, and deletes the days beyond MaxDays.
 func (h *HourlyStats) saveToday() error {
 	if !h.todayUnsaved {
 		return nil
@@ -376,7 +372,6 @@ func (h *HourlyStats) startRun(source Source) error {
 	return run.loadDueSnapshot(run.startAfterSeq)
 }
 
-// newestSetbackSeq returns the number of the audit entry at which the cluster's clock was last set back, or 0.
 func newestSetbackSeq(list base.ClockSetbacks) uint64 {
 	if len(list) == 0 {
 		return 0

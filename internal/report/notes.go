@@ -25,7 +25,6 @@ func (r *reportRun) addRemarkf(from, to time.Time, format string, args ...any) {
 	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...)})
 }
 
-// addGapf adds a remark that makes the report leave out a period.
 func (r *reportRun) addGapf(from, to time.Time, format string, args ...any) {
 	r.addRemark(core.Remark{From: from, To: to, Text: fmt.Sprintf(format, args...), IsGap: true})
 }
@@ -48,8 +47,7 @@ func (r *reportRun) addRemark(added core.Remark) {
 	}
 }
 
-// noteRemarks puts the remarks about the report's time before its other notes. One sentence replaces all
-// remarks beyond core.MaxNotes.
+// noteRemarks puts the remarks about the report's time before its other notes.
 func (r *reportRun) noteRemarks() {
 	var notes []string
 	from, _ := stats.StepAround(r.From, r.question.Step())
@@ -114,8 +112,7 @@ type monitoredSummary struct {
 	// worstOrigin is the least reliable source of any hour so far.
 	worstOrigin stats.Origin
 	// lackedLog is true if licet had only a server's status for some time, and not its log.
-	lackedLog bool
-	// staleFrom and staleTo span the hours in which a pool was stale.
+	lackedLog          bool
 	staleFrom, staleTo time.Time
 }
 

@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// loadPools takes the pools' definitions from a node's state, and a hosted customer's list of pools.
 func (r *reportRun) loadPools() {
 	r.source.pools = map[string]*fsmpb.PoolRecord{}
 	if r.source.State == nil {

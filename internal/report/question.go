@@ -179,8 +179,8 @@ func (r *reportRun) applyFilters() {
 	r.restrictToUnitPools()
 }
 
-// restrictToUnitPools handles a question about a product such as "credits", in whose units the seats of other products
-// are priced. Nobody checks out credits, so a usage report shows the pools that spend them instead.
+// restrictToUnitPools handles a question about a product of units, such as "credits". Nobody checks out credits, so a
+// usage report shows the pools that spend them instead.
 func (r *reportRun) restrictToUnitPools() {
 	units := r.question.Product
 	pools := map[string]bool{}

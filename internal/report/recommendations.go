@@ -82,7 +82,6 @@ func (r *reportRun) countDaysFilledTogether(products []*recommend.ProductUsage) 
 	})
 }
 
-// settings returns the cluster's settings, or the defaults for a report without a running node.
 func (r *reportRun) settings() base.Settings {
 	if r.source.State == nil {
 		return base.DefaultSettings
@@ -97,7 +96,6 @@ func (r *reportRun) target() replay.Target {
 	}
 }
 
-// countOwnedSeats finds out how many seats a product's contracts grant, and how many of them are in no pool.
 func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 	if r.source.UnallocatedSeats == nil {
 		return
@@ -182,7 +180,6 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 	return slices.DeleteFunc(list, func(p *recommend.ProductUsage) bool { return len(p.PoolUsages) == 0 }), err
 }
 
-// readUsageOf reads the hourly statistics of either the pools of seats, or the pools of units.
 func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]*recommend.ProductUsage, error) {
 	pools := map[poolProduct]*recommend.PoolUsage{}
 	products := map[recommend.ProductKey]*recommend.ProductUsage{}
@@ -233,8 +230,7 @@ func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]
 	return slices.Collect(maps.Values(products)), nil
 }
 
-// asksAboutUnitsOf reports whether the question covers a pool's units: it names no product, the units themselves, or a
-// product that costs some of them.
+// asksAboutUnitsOf reports whether the question names no product, a pool's units, or a product that costs some.
 func (r *reportRun) asksAboutUnitsOf(stock *fsmpb.Stock) bool {
 	product := r.question.Product
 	return product == "" || product == stock.Units || base.QuantitiesFromProto(stock.Costs).Get(product) != 0

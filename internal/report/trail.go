@@ -63,7 +63,6 @@ func (r *reportRun) applyEntry(entry *trail.Write) error {
 	return cmp.Or(r.loadDueSnapshot(entry.Seq), r.reportProgress())
 }
 
-// loadDueSnapshot loads the pending snapshot into the ledger, once reading has reached its audit entry.
 func (r *reportRun) loadDueSnapshot(seq uint64) error {
 	if r.pendingSnapshot == nil || r.pendingSnapshot.Seq > seq {
 		return nil
@@ -76,7 +75,6 @@ func (r *reportRun) loadDueSnapshot(seq uint64) error {
 // isOfflineReport reports whether the report has only the files, and no running node.
 func (s Source) isOfflineReport() bool { return s.LastSeq == 0 }
 
-// listSnapshots lists the seat snapshots, with their times corrected for clock setbacks.
 func (r *reportRun) listSnapshots() {
 	r.snapshots = audit.ListSeatSnapshots(r.source.Path)
 	for i, snapshot := range r.snapshots {
@@ -84,8 +82,7 @@ func (r *reportRun) listSnapshots() {
 	}
 }
 
-// firstSnapshotFrom returns the first snapshot at or after an audit entry. It returns nil if there is none before the
-// report's end.
+// firstSnapshotFrom returns the first snapshot at or after an audit entry and before the report's end, or nil.
 func (r *reportRun) firstSnapshotFrom(seq uint64) *audit.SeatSnapshot {
 	i := slices.IndexFunc(r.snapshots, func(s audit.SeatSnapshot) bool { return s.Seq >= seq })
 	if i < 0 || r.isPastEnd(core.TimeFromMs(r.snapshots[i].WallMs)) || r.source.endsBefore(r.snapshots[i].Seq) {
@@ -94,11 +91,9 @@ func (r *reportRun) firstSnapshotFrom(seq uint64) *audit.SeatSnapshot {
 	return &r.snapshots[i]
 }
 
-// endsBefore reports whether an audit entry is newer than the last one that the report may read.
 func (s Source) endsBefore(seq uint64) bool { return !s.isOfflineReport() && seq > s.LastSeq }
 
-// skipBreakBefore checks whether entries before this one are missing, or don't list all their changes. If so, the
-// report leaves out the time until the next seat snapshot.
+// skipBreakBefore leaves out the time until the next seat snapshot, if entries or some of their changes are missing.
 func (r *reportRun) skipBreakBefore(entry *trail.Write) {
 	if missing := r.ledger.MissingBefore(entry); missing > 0 {
 		why := fmt.Sprintf("%d rows are missing", missing)
@@ -123,7 +118,6 @@ func (r *reportRun) neededSnapshotSeq(entry *trail.Write) uint64 {
 	return 0
 }
 
-// noteRestoreOrSetback adds a remark if the entry that was just applied restored a backup or set the clock back.
 func (r *reportRun) noteRestoreOrSetback(entry *trail.Write) {
 	now := r.ledger.Now
 	if entry.Kind == events.KindRestore {

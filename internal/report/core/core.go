@@ -38,8 +38,7 @@ const RecentTime = RecentWeeks * Week
 // the customer sees.
 type CustomerPools []string
 
-// Contains reports whether a pool is in the set. The name is a byte slice, so that reading a file's index doesn't
-// allocate.
+// Contains reports whether a pool is in the set. It takes bytes, so that reading a file's index doesn't allocate.
 func (pools CustomerPools) Contains(pool []byte) bool {
 	return pools == nil || slices.ContainsFunc(pools, func(name string) bool { return name == string(pool) })
 }
@@ -144,17 +143,13 @@ func SignedDiff(a, b uint64) int64 { return int64(a&Mask48) - int64(b&Mask48) }
 // SubOrZero returns a-b, or 0 if b is greater.
 func SubOrZero(a, b uint64) uint64 { return a - min(a, b) }
 
+// Lengths of time in UTC.
 const (
-	// Day is the length of a day in UTC.
-	Day = 24 * time.Hour
-	// DaysPerWeek is the length of a week in days.
+	Day         = 24 * time.Hour
 	DaysPerWeek = 7
-	// Week is the length of a week.
-	Week = DaysPerWeek * Day
+	Week        = DaysPerWeek * Day
+	HourMs      = int64(time.Hour / time.Millisecond)
 )
-
-// HourMs is an hour in milliseconds.
-const HourMs = int64(time.Hour / time.Millisecond)
 
 // CeilHour rounds a time up to a whole hour.
 func CeilHour(at time.Time) time.Time { return at.Add(time.Hour - 1).Truncate(time.Hour) }
@@ -162,8 +157,7 @@ func CeilHour(at time.Time) time.Time { return at.Add(time.Hour - 1).Truncate(ti
 // CeilDay rounds a time up to a midnight of UTC.
 func CeilDay(at time.Time) time.Time { return at.Add(Day - 1).Truncate(Day) }
 
-// EndOfTimeMs is the end of the year 9900 in Unix milliseconds. No audit entry is later, so it also stands for
-// "never".
+// EndOfTimeMs is the end of the year 9900 in Unix milliseconds. No audit entry is later, so it also means "never".
 const EndOfTimeMs = 250_271_596_800_000
 
 // TimeFromMs converts Unix milliseconds to a time in UTC.

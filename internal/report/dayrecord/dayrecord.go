@@ -31,12 +31,9 @@ import (
 
 // The kinds of pages. Files store these numbers.
 const (
-	// RequestsPage has a pool's checkouts, denials, tickets and check-ins.
-	RequestsPage = iota
-	// SeatTimePage has the time for which each account used the pool's seats.
-	SeatTimePage
-	// PageKindCount must stay last.
-	PageKindCount
+	RequestsPage  = iota // a pool's checkouts, denials, tickets and check-ins
+	SeatTimePage         // the time for which each account used the pool's seats
+	PageKindCount        // must stay last
 )
 
 // headerSize is the size of the two big-endian uint32 that start a file: the index's length and its CRC-32.

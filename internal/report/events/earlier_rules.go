@@ -37,7 +37,6 @@ type inferenceState struct {
 	ticketsExamined uint64
 }
 
-// inferChanges works out the changes of seats from one command's outcome.
 func (l *Ledger) inferChanges(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	switch {
 	case outcome.Refusal != nil:
@@ -94,7 +93,6 @@ func (l *Ledger) inferDenial(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outco
 	l.emitDenial(checkout, body, outcome.Refusal)
 }
 
-// inferGrant begins a new lease, and removes the ticket or the lingering lease that it replaces.
 func (l *Ledger) inferGrant(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	record := outcome.GetLease().Lease
 	checkout := l.checkoutOf(body, outcome)
@@ -198,7 +196,6 @@ func (l *Ledger) inferPool(body *fsmpb.Body, changed *fsmpb.PoolChanged) {
 	l.definePool(changed.Pool, changed.Deleted)
 }
 
-// inferCheckIn ends a lease, or lets it linger if its user checked it in and the pool has a linger time.
 func (l *Ledger) inferCheckIn(id uint64, checkedIn bool) {
 	lease := l.Leases[id]
 	if lease != nil && checkedIn && lease.Project == "" && l.findOrAddPool(lease.Pool).Pool.Linger > 0 {

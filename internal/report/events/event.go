@@ -33,8 +33,7 @@ type Event struct {
 	Repeats uint64
 	// Seats is the change in the seats in use for UsageChanged, and seat-milliseconds for seat time.
 	Seats int64
-	// PartitionSeatMs is seat time from a network partition that has only now become known, for UsageChanged (rule
-	// S10).
+	// PartitionSeatMs is seat time from a network partition that is known only now, for UsageChanged (rule S10).
 	PartitionSeatMs uint64
 	// Reason is set for Denied, Queued and TicketMoved.
 	Reason            refusals.Code
@@ -50,8 +49,7 @@ type Event struct {
 	// Definition is the pool from now on, for PoolDefined. A deleted pool disappears with its last lease.
 	Definition  *fsmpb.PoolRecord
 	PoolDeleted bool
-	// CarriedOver is true if a day record repeats the event from an earlier day, because its lease or ticket is still
-	// active.
+	// CarriedOver is true if a day record repeats an earlier day's event, because its lease or ticket is still active.
 	CarriedOver bool
 }
 
@@ -60,32 +58,20 @@ type Kind int
 
 // The kinds of events. Day records store their numbers.
 const (
-	// UsageChanged: the number of seats in use changed.
-	UsageChanged Kind = iota
-	// Granted: a lease began.
-	Granted
-	// Denied: a checkout was denied.
-	Denied
-	// Queued: a checkout waits for a seat.
-	Queued
-	// Released: a lease ended, or lingers from now on.
-	Released
-	// PoolDefined: a pool was created, changed, switched on or off.
-	PoolDefined
-	// Dequeued: a ticket left the queue, with or without a seat.
-	Dequeued
-	// TicketMoved: a ticket that named no pool has come from another pool's queue.
-	TicketMoved
-	// SeatTimeUsed says that a user has used Event.Seats seat-milliseconds. Only day records have this kind.
-	SeatTimeUsed
-	// ServerQueued and ServerDequeued: a request entered or left a monitored server's own queue. It has no ticket.
-	ServerQueued
-	ServerDequeued
-	// SeatsReserved and ReservationUsed are like SeatTimeUsed, for a reservation and for the part of it that was used.
-	SeatsReserved
-	ReservationUsed
-	// GroupChanged: a stored group got or lost members. It belongs to no pool.
-	GroupChanged
+	UsageChanged    Kind = iota // the number of seats in use changed
+	Granted                     // a lease began
+	Denied                      // a checkout was denied
+	Queued                      // a checkout waits for a seat
+	Released                    // a lease ended, or lingers from now on
+	PoolDefined                 // a pool was created, changed, switched on or off
+	Dequeued                    // a ticket left the queue, with or without a seat
+	TicketMoved                 // a ticket that named no pool has come from another pool's queue
+	SeatTimeUsed                // a user has used Event.Seats seat-milliseconds; only in day records
+	ServerQueued                // a request entered a monitored server's own queue, and has no ticket
+	ServerDequeued              // such a request left that queue
+	SeatsReserved               // like SeatTimeUsed, for a reservation
+	ReservationUsed             // like SeatTimeUsed, for the part of a reservation that was used
+	GroupChanged                // a stored group got or lost members; it belongs to no pool
 )
 
 // IsSeatTime reports whether Event.Seats is in seat-milliseconds.
@@ -270,8 +256,7 @@ func (l *Ledger) dropTotals() {
 	l.totalsOnly = false
 }
 
-// pendingChange is the net change of one total at one moment. Combining changes keeps the number of events low during
-// a burst.
+// pendingChange is the net change of one total at one moment. It keeps the number of events low during a burst.
 type pendingChange struct {
 	total *holding
 	seats int64
@@ -301,8 +286,7 @@ func (l *Ledger) addToTotal(change *fsmpb.SeatChange, outcome *fsmpb.Outcome) bo
 	return true
 }
 
-// FlushPendingChange emits the pending change. It must be called before the time advances, and before any other change
-// of seats.
+// FlushPendingChange emits the pending change. Call it before the time advances, and before any other change of seats.
 func (l *Ledger) FlushPendingChange() {
 	if pending := l.pending; pending.total != nil {
 		l.pending = pendingChange{}

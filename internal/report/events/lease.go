@@ -43,8 +43,7 @@ type Lease struct {
 	SharedKey SharedKey
 }
 
-// sharedHolding has seats that several leases share: a project token, or the seat of one person or host with several
-// sessions.
+// sharedHolding has seats that several leases share: a project token, or the seat of one person's or host's sessions.
 type sharedHolding struct {
 	holding         holding
 	leaseCount      int
@@ -69,7 +68,6 @@ func sharedKeyOf(record *fsmpb.LeaseRecord) SharedKey {
 // UserKey identifies one user of a product in a pool.
 type UserKey struct{ Pool, Product, User string }
 
-// setSeats sets how many seats a holding has, and emits the change.
 func (l *Ledger) setSeats(held *holding, seats int64) {
 	delta := seats - held.seats
 	if delta == 0 {
@@ -93,7 +91,6 @@ func (l *Ledger) emitUsage(held *holding, seats int64, partitionSeatMs uint64) {
 	})
 }
 
-// leaseHoldings returns the holdings of all pools' leases.
 func (l *Ledger) leaseHoldings() (list []*holding) {
 	for _, lease := range l.Leases {
 		list = append(list, &lease.ownHolding)
@@ -104,7 +101,6 @@ func (l *Ledger) leaseHoldings() (list []*holding) {
 	return list
 }
 
-// holdings returns the holdings of a pool that have seats.
 func (l *Ledger) holdings(pool *poolState) []*holding {
 	if pool.seatsInUse == 0 {
 		return nil
@@ -218,10 +214,9 @@ func (l *Ledger) emitRelease(lease *Lease, at time.Time) {
 	})
 }
 
-// endLease removes a lease, and frees the seats that it still has.
 func (l *Ledger) endLease(id uint64) { l.endLeaseAt(id, l.Now) }
 
-// endLeaseAt is like endLease, for a lease whose holder finished at an earlier time.
+// endLeaseAt removes a lease whose holder finished at a given time, and frees the seats that it still has.
 func (l *Ledger) endLeaseAt(id uint64, at time.Time) {
 	lease := l.Leases[id]
 	if lease == nil {
@@ -251,7 +246,6 @@ func (l *Ledger) SharedSeats(session *Lease) (perSession, total int64) {
 // UserKey returns the lease's pool, product and user.
 func (l *Lease) UserKey() UserKey { return UserKey{l.Pool, l.Product, l.User} }
 
-// convertProject moves a project and its connections to another product.
 func (l *Ledger) convertProject(key SharedKey, product string, seats int64) {
 	project := l.sharedHoldings[key]
 	if project == nil || project.holding.product == product {
@@ -274,8 +268,7 @@ func (l *Ledger) SortedLeases() []*Lease {
 	})
 }
 
-// ticket is a request in a pool's queue. When its turn comes, it gets an offer: seats that are held for it until it
-// claims them.
+// ticket is a request in a pool's queue.
 type ticket struct {
 	id         uint64
 	checkout   *fsmpb.Checkout
@@ -358,7 +351,6 @@ func (p *poolState) queueIndex(id uint64) int {
 	return i
 }
 
-// setOffer sets how many seats are held for a ticket. With 0 it has no offer.
 func (l *Ledger) setOffer(queued *ticket, seats int64) {
 	pool := l.poolByTicket[queued.id]
 	if hasOffer := seats > 0; hasOffer != queued.hasOffer() {
@@ -375,7 +367,6 @@ func (l *Ledger) setOffer(queued *ticket, seats int64) {
 
 func (l *Ledger) removeTicket(id uint64) { l.dequeue(id, "") }
 
-// dequeue is removeTicket with a reason for the Dequeued event. It ignores an unknown ticket.
 func (l *Ledger) dequeue(id uint64, reason refusals.Code) {
 	pool := l.poolByTicket[id]
 	if pool == nil {

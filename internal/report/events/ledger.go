@@ -22,9 +22,8 @@ import (
 // KindRestore is the command number of the audit entry that marks a restored backup.
 const KindRestore = 10000
 
-// Ledger turns the audit trail into the events that reports count. It reads audit entries in order, tracks who has
-// which seats, and emits an Event for each change. It knows of seats that were checked out before its first entry only
-// from a seat snapshot.
+// Ledger turns audit entries into events. It knows of seats that were checked out before its first entry only from a
+// seat snapshot.
 type Ledger struct {
 	emit           func(*Event)
 	Pools          map[string]*poolState
@@ -104,8 +103,7 @@ func (l *Ledger) Apply(entry *trail.Write) error {
 	return nil
 }
 
-// needsCheckoutDetails reports whether the ledger must know who asked for what. For totals, that matters only in a
-// denial.
+// needsCheckoutDetails reports whether it matters who asked for what. For totals, it does only in a denial.
 func (l *Ledger) needsCheckoutDetails(o *fsmpb.Outcome) bool { return !l.totalsOnly || isRefusal(o) }
 
 func isRefusal(o *fsmpb.Outcome) bool { return o.Refusal != nil }
@@ -150,11 +148,9 @@ func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) 
 	l.emit(event)
 }
 
-// clampTime converts a time from an audit entry, and limits it to the entry's corrected time. A wrong clock may have
-// put it later.
+// clampTime limits a time from an audit entry to the entry's corrected time. A wrong clock may have put it later.
 func (l *Ledger) clampTime(ms int64) time.Time { return core.TimeFromMs(min(ms, l.Now.UnixMilli())) }
 
-// applyListedChanges applies an outcome that lists its changes of seats and pools, and emits its denial, if any.
 func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	changes := outcome.SeatChanges
 	var checkout *fsmpb.Checkout
@@ -232,7 +228,6 @@ func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout,
 	}
 }
 
-// applySeatCount adds the seats of a change, which may be negative, to those that a lease occupies.
 func (l *Ledger) applySeatCount(lease *Lease, change *fsmpb.SeatChange) {
 	held := l.holdingOf(lease)
 	l.setSeats(held, max(held.seats+change.Seats, 0))

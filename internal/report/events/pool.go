@@ -71,8 +71,7 @@ func (l *Ledger) findOrAddPool(name string) *poolState {
 	return pool
 }
 
-// applyContractDrivenPools applies the pools that a command has created or changed because they follow their contracts
-// (rules M11, P11).
+// applyContractDrivenPools applies the pools that changed because they follow their contracts (rules M11, P11).
 func (l *Ledger) applyContractDrivenPools(outcome *fsmpb.Outcome) {
 	for _, record := range outcome.Followed {
 		switch {

@@ -28,19 +28,16 @@ type loggedFeature struct {
 	// These are indexes into log.Entries.
 	entryIndexes, reservationIndexes []uint32
 	idleReservedSeats                uint64
-	// seatsOverridden is true if the number of seats comes from the user or the server's status, and not the license
-	// files.
+	// seatsOverridden is true if Seats comes from the user or the server's status, and not from the license files.
 	seatsOverridden bool
 	// hasServerStatus is true if the server's status lists the feature, and statusShowsCheckout if it is in use there.
 	hasServerStatus, statusShowsCheckout bool
-	// prerequisite is a feature that is often denied, and that most users of this one check out first.
-	prerequisite *loggedFeature
-	analyseOnce  func() error
-	license      serverlog.License
+	prerequisite                         *loggedFeature
+	analyseOnce                          func() error
+	license                              serverlog.License
 	// packages are those that contain the feature, and components are the features that it contains.
 	packages, components []*loggedFeature
-	// sharingRule says which sessions share one seat, for example those of the same user on the same host.
-	sharingRule serverlog.Sharing
+	sharingRule          serverlog.Sharing
 	// exceedsSeats is true if, under every sharing rule that licet has tried, more seats are in use than exist.
 	exceedsSeats      bool
 	unmatchedCheckIns int
@@ -179,7 +176,6 @@ func (p *logPlayer) collectDemand(ctx context.Context) *replay.Demand {
 	return demand
 }
 
-// flushOpenGrants moves the grants that were held back into a Demand, in the order of their leases.
 func flushOpenGrants(demand *replay.Demand, pending map[uint64]events.Event) {
 	if len(pending) == 0 {
 		return

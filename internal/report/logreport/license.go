@@ -208,8 +208,7 @@ func (f *loggedFeature) licensesFor(component *loggedFeature, seats uint64) uint
 	return (seats + perLicense - 1) / perLicense
 }
 
-// licensesNeeded returns how many licenses of the package f cover a component's recommended seats, or its peak if it
-// has no recommendation.
+// licensesNeeded returns how many licenses of the package f cover a component's recommended seats, or else its peak.
 func (f *loggedFeature) licensesNeeded(component *loggedFeature) uint64 {
 	if component.SeatsNeeded == nil {
 		return f.licensesFor(component, component.Peak)

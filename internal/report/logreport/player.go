@@ -31,8 +31,7 @@ type logPlayer struct {
 	seatsInUse        uint64
 	lastLeaseID       uint64
 	unmatchedCheckIns int
-	// maxStuckCheckouts is the most checkouts that had lasted for stuckAfter when the daemon restarted or the log
-	// ended.
+	// maxStuckCheckouts is the most that had lasted for stuckAfter when the daemon restarted or the log ended.
 	maxStuckCheckouts uint64
 	checkoutCache     map[checkoutKey]*fsmpb.Checkout
 	// reusedEvent saves millions of allocations.
@@ -102,7 +101,6 @@ func (p *logPlayer) emit(at int64, event events.Event) {
 	p.visitEvent(&p.reusedEvent)
 }
 
-// emitDefinition emits the event that defines the feature as a monitored pool.
 func (p *logPlayer) emitDefinition(at int64, watch *fsmpb.Watch) {
 	p.emit(at, events.Event{
 		Kind:       events.PoolDefined,

@@ -86,7 +86,6 @@ func (f *loggedFeature) renewalSentence(result recommend.Recommendation) string 
 	return "You need " + needed + "."
 }
 
-// explainMissingLines lowers the certainty if check-ins may be missing, or if many denials were left out.
 func (f *loggedFeature) explainMissingLines() {
 	if f.stuckCheckouts > 0 {
 		// The more of the peak the stuck checkouts explain, the lower the certainty.

@@ -185,7 +185,6 @@ func compareFeatures(a, b *FeatureUsage) int {
 	)
 }
 
-// recommendationForSorting returns what recommend.ByUrgency compares.
 func (f *FeatureUsage) recommendationForSorting() *recommend.Recommendation {
 	result := &recommend.Recommendation{Advice: cmp.Or(f.Advice, recommend.Keep)}
 	switch {

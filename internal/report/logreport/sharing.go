@@ -117,7 +117,6 @@ func (f *loggedFeature) findParallelUsers() {
 	}
 }
 
-// addSharingAlternative adds the recommendation under another rule to the range.
 func (f *loggedFeature) addSharingAlternative(ctx context.Context, rule serverlog.Sharing) error {
 	variant := *f
 	variant.sharingRule = rule
@@ -142,7 +141,6 @@ func (f *loggedFeature) addSharingAlternative(ctx context.Context, rule serverlo
 	return nil
 }
 
-// sharingSentence says how the sessions were counted, unless each took its own seat.
 func (f *loggedFeature) sharingSentence() string {
 	if !f.sharingRule.Shared {
 		return ""
@@ -209,7 +207,6 @@ func (f *loggedFeature) gatherEvidence(rule serverlog.Sharing) sharingEvidence {
 // recentExcess is how long an excess disproves a sharing rule. Before that, the server may have had more seats.
 const recentExcess = 2 * core.Week
 
-// exceedsSeatsSince reports whether the rule would mean more seats in use than the server has.
 func (e sharingEvidence) exceedsSeatsSince(since time.Time) bool {
 	excess := time.Unix(e.lastExcessAt, 0)
 	// If denials went on after the last excess, the server may have lost seats in between.

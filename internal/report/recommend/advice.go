@@ -210,8 +210,7 @@ func (b *builder) adviseSufficient() {
 	}
 }
 
-// adviseKeep recommends keeping the current seats. peak is a phrase such as "usage peaked at 3 of 5 seats".
-func (b *builder) adviseKeep(peak string) {
+func (b *builder) adviseKeep(peakPhrase string) {
 	// licet can't claim that the target is met if the replay misses it, or if there were denials and no replay.
 	short := b.poolsWhere(func(p *PoolUsage) bool {
 		return p.changeToMeetTarget > 0 || p.ShortageDenials > 0 && !p.wasSimulated()
@@ -223,11 +222,10 @@ func (b *builder) adviseKeep(peak string) {
 	case slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.Denials+p.ShortageDenials > 0 }):
 		b.setAdvicef(Keep, "Your current %ss meet the target. %s", b.SeatOrUnit, noNeedToBuy)
 	default:
-		b.setAdvicef(Keep, "Nobody had to wait for a seat, and %s. %s", peak, noNeedToBuy)
+		b.setAdvicef(Keep, "Nobody had to wait for a seat, and %s. %s", peakPhrase, noNeedToBuy)
 	}
 }
 
-// describeActions says in whole sentences what to move, buy and drop, and what that costs or saves.
 func (b *builder) describeActions() string {
 	var parts []string
 	if b.seatsMoved > 0 {
@@ -257,7 +255,6 @@ func (b *builder) describeActions() string {
 
 const noNeedToBuy = "You don't need to buy more."
 
-// formatIfPriced formats a phrase with an amount of money, or returns "" if the product has no price.
 func (b *builder) formatIfPriced(format string, amount float64) string {
 	if b.Price == 0 {
 		return ""

@@ -102,7 +102,6 @@ func CertaintyBetween(a, b uint64) int {
 	return LowCertainty
 }
 
-// addCaveats adds the pools' reasons and busy days, and a range if their alternatives differ enough.
 func (b *builder) addCaveats() {
 	bounds := Range{Lowest: b.SeatsNeeded(), Highest: b.SeatsNeeded()}
 	for _, pool := range b.PoolUsages {
@@ -217,11 +216,9 @@ func daysInUse(days []stats.Point) []stats.Point {
 	return slices.DeleteFunc(slices.Clone(days), func(day stats.Point) bool { return day.Peak == 0 })
 }
 
-// isFarAbove reports whether a number of seats exceeds another by more than a quarter, and by more than one.
 func isFarAbove(a, b uint64) bool { return a > b+max(1, b/4) }
 
-// exceptionalDays returns the few days whose demand was far above the rest, and the seats that cover the peak of all
-// other days.
+// exceptionalDays returns the few days whose demand was far above the rest, and the seats for the other days' peak.
 func (p *PoolUsage) exceptionalDays(demand *replay.Demand, minSeats, wanted uint64) (dates []time.Time, peak uint64) {
 	days := daysInUse(p.dailyDemand())
 	slices.SortStableFunc(days, func(a, b stats.Point) int { return cmp.Compare(b.Peak, a.Peak) })

@@ -138,7 +138,7 @@ func (p *PoolUsage) IsOnlyPolled() bool {
 	return p.Monitored && !p.FromLogFile && p.logCoverage.length < stats.MinTrendDays*core.Day
 }
 
-// MonitoredPoolDefinition returns a pool without rules, for replaying a monitored server's requests.
+// MonitoredPoolDefinition returns a pool without rules, because a monitored server doesn't apply licet's.
 func MonitoredPoolDefinition(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.PoolRecord {
 	return &fsmpb.PoolRecord{Active: true, Watch: watch, Pool: &fsmpb.Pool{
 		Name: name, Contract: contracts.ResourceContractKey(name), Size: size, QueueLimit: seats.MaxQueue,

@@ -24,20 +24,13 @@ type Advice string
 
 // The kinds of advice.
 const (
-	// TooEarly means that there is too little history.
-	TooEarly Advice = "too_little_history"
-	// Buy means that the product needs more seats. Some may also be moved.
-	Buy Advice = "buy"
-	// Move means that free seats elsewhere cover the shortage.
-	Move Advice = "move"
-	// Check means that people got no seat, but a rule is the cause or the report can't name a number.
-	Check Advice = "check"
-	// Keep means that there are enough seats.
-	Keep Advice = "enough"
-	// Drop means that fewer seats would meet the target.
-	Drop Advice = "drop"
-	// HardlyUsed means that most seats were never needed.
-	HardlyUsed Advice = "hardly_used"
+	TooEarly   Advice = "too_little_history" // licet needs more days of data
+	Buy        Advice = "buy"                // the product needs more seats, and some may also be moved
+	Move       Advice = "move"               // free seats elsewhere cover the shortage
+	Check      Advice = "check"              // people got no seat, but a rule is the cause or the number is unknown
+	Keep       Advice = "enough"             // the current seats are right
+	Drop       Advice = "drop"               // fewer seats would meet the target
+	HardlyUsed Advice = "hardly_used"        // most seats were never needed
 )
 
 // Recommendation says how many seats of a product to buy, move or drop, over all its pools.
@@ -126,8 +119,7 @@ func (p PoolResult) SeatChange() int64 { return core.SignedDiff(p.Shortfall, p.S
 // NeedsDecision reports whether somebody should act on the recommendation.
 func (r *Recommendation) NeedsDecision() bool { return r.Advice != Keep && r.Advice != TooEarly }
 
-// ByUrgency orders recommendations for display: shortages first, then savings, each with the largest first, then the
-// rest.
+// ByUrgency orders recommendations for display: shortages, then savings, each with the largest first, then the rest.
 func ByUrgency(a, b *Recommendation) int {
 	order := []Advice{Buy, Move, Check, Drop, HardlyUsed, Keep, TooEarly}
 	return cmp.Or(cmp.Compare(slices.Index(order, a.Advice), slices.Index(order, b.Advice)),
@@ -160,7 +152,6 @@ func (p *PoolUsage) ContractIDs() []string {
 	return append([]string{p.Contract}, p.Definition.GetPool().GetMoreContracts()...)
 }
 
-// isShared reports whether the pool has no seats of its own, and draws on its contracts' unallocated seats instead.
 func (p *PoolUsage) isShared() bool { return p.Definition.GetPool().GetShared() }
 
 // LoadBoughtSeats adds up the product's seats and overdraft in all of the customer's current contracts, including those

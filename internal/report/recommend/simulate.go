@@ -142,7 +142,6 @@ func (p *PoolUsage) readRecordedDemand(demand *replay.Demand, until time.Time) e
 		}
 	}
 	if p.ShortageDenials > 0 {
-		// Seats ran out, so note how much higher each day's peak would have been with enough of them.
 		p.hiddenDemand = demand.HiddenDemand()
 	}
 	return nil

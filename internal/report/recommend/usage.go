@@ -84,10 +84,8 @@ type PoolUsage struct {
 	idleSeats       uint64
 	// changeToMeetTarget is the smallest change of seats that meets the target.
 	changeToMeetTarget int64
-	// hiddenDemand is the result of replay.Demand.HiddenDemand.
-	hiddenDemand map[int64]uint64
-	// busyDays is set if the pool needed far more seats on a few days than on all others.
-	busyDays *BusyDays
+	hiddenDemand       map[int64]uint64
+	busyDays           *BusyDays
 	// blockedByRules is true if the pool misses the target because of its settings.
 	blockedByRules bool
 	// sizeThatAvoidsBuying is set by tryLargerPool.
@@ -171,10 +169,9 @@ func (p *PoolUsage) CountFullDay(hour *stats.Hour) {
 	}
 }
 
-// shortageDays counts the days on which somebody got no seat at once.
 func (p *PoolUsage) shortageDays() int { return countDays(p.shortageHours) }
 
-// countDays counts the distinct days of UTC among some times.
+// countDays counts the distinct days of UTC.
 func countDays(times []time.Time) int {
 	days := map[time.Time]bool{}
 	for _, at := range times {

@@ -92,7 +92,7 @@ type stateAllocator struct {
 	run      *simulation
 	state    *fsm.State
 	logIndex uint64
-	// handle is the secret that proves ownership of a lease or ticket. All requests use the same one.
+	// handle is the same for all requests.
 	handle []byte
 	// distinct is nil if the seats are interchangeable, and its methods accept that.
 	distinct                          *distinctSeats
@@ -101,8 +101,8 @@ type stateAllocator struct {
 	mayHaveOffers                     bool
 }
 
-// execute applies a command at the replay's current time. It first renews all leases and tickets once for each
-// renewalIntervalMs that has passed, so that none of them expires. It returns nil after an error.
+// execute applies a command at the replay's current time, and returns nil after an error. It first renews all leases
+// and tickets once for each renewalIntervalMs that has passed, so that none of them expires.
 func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
 	for a.lastRenewalMs+renewalIntervalMs <= a.run.nowMs {
 		a.lastRenewalMs += renewalIntervalMs
@@ -118,7 +118,6 @@ func (a *stateAllocator) execute(body *fsmpb.Body) *fsmpb.Outcome {
 	return a.applyAt(a.run.nowMs, body)
 }
 
-// applyAt applies a command as the next log entry. It returns nil after an error.
 func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	a.logIndex++
 	command, err := fsm.NewCommand(replayName, strconv.FormatUint(a.logIndex, 10), body)
@@ -231,7 +230,6 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 	}
 	adaptPoolForReplay(pool)
 	a.distinct.rewriteSeatList(pool, run.Definition.Pool.Size)
-	// Load a contract that a dummy vendor has signed, and create and activate the pool.
 	vendor := ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	document, err := run.replayContract(core.TimeFromMs(run.nowMs), core.TimeFromMs(run.untilMs)).Sign(vendor)
 	run.err = err
@@ -273,7 +271,7 @@ func adaptPoolForReplay(pool *fsmpb.Pool) {
 	// An unset TrustCallerGroups means true in a stored pool, but false in a new one, so set it explicitly.
 	pool.TrustCallerGroups = new((&seats.Pool{Pool: pool}).TrustsCaller())
 	for _, product := range pool.Products {
-		// Seat and Sessions say which sessions share a seat. replayContract supplies the values that were in effect.
+		// replayContract supplies the Seat and Sessions that were in effect.
 		product.Seat = ""
 		product.Sessions = 0
 		product.Restriction = nil
@@ -339,9 +337,8 @@ func (d *Demand) distinctSeats() *distinctSeats {
 	return distinct
 }
 
-// rewriteSeatList rewrites the list of seats for a resized pool. If the pool has grown, the new seats have no names. If
-// it has shrunk, it keeps the seats that were requested by name first. realSize is the size before the resizing. If s
-// is nil, the seats are interchangeable, and the pool gets no list.
+// rewriteSeatList adapts the list of seats to a pool that was resized from realSize. New seats have no names, and a
+// smaller pool first keeps the seats that were requested by name. If s is nil, the pool gets no list.
 func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 	realSeats := pool.Seats
 	pool.Seats = nil
@@ -358,7 +355,6 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 			realSeats = append(realSeats, &fsmpb.OwnSeat{Number: n})
 		}
 	}
-	// Copy the seats without their names. Those that somebody has requested come first.
 	s.numberByName = map[string]string{}
 	var requested, others []*fsmpb.OwnSeat
 	for _, original := range realSeats {

@@ -16,7 +16,7 @@ import (
 // MaxRequests bounds the attempts, and so also the requests, that a report keeps for one pool.
 const MaxRequests = 1_000_000
 
-// maxRepeats bounds an event's Repeats. The audit trail merges identical denials into one entry, and counts them.
+// maxRepeats bounds an event's Repeats.
 const maxRepeats = 1 << 32
 
 // Demand is the history of one pool's requests: who wanted seats, when and for how long. Feed it the pool's events
@@ -30,18 +30,16 @@ type Demand struct {
 
 	// StartMs is where the recorded history begins. A lease or ticket that was already active counts as requested then.
 	StartMs int64
-	// OnlyDenied leaves out the requests that got a seat at once. That is enough for counting denials, but not for a
-	// replay.
+	// OnlyDenied leaves out the requests that got a seat at once. That is enough to count denials, but not to replay.
 	OnlyDenied bool
 	// Gaps are the periods that the audit trail lacks. Attempts in them are not counted.
 	Gaps core.Gaps
 
 	// Definition is the pool's latest definition.
-	Definition   *fsmpb.PoolRecord
-	Requests     []*Request
-	AttemptCount int
-	userDayCount int
-	// requesters has each user's open request and recent attempts.
+	Definition                        *fsmpb.PoolRecord
+	Requests                          []*Request
+	AttemptCount                      int
+	userDayCount                      int
 	requesters                        map[requesterKey]*requester
 	requestsByLease, requestsByTicket map[uint64]*Request
 	// serverQueue has each user's requests in a monitored server's queue, the oldest first.
@@ -54,9 +52,8 @@ type Demand struct {
 	// contractsExhaustedMs is the time of the last denial because the pool's contracts had no seat left, or 0 if the
 	// pool's size or contracts have changed since. Such a denial shows that the pool has fewer seats than its size
 	// says. If a pool of size 20 then peaks at 15, contractLimit is 15, and counts as its real size. 0 means no limit.
-	contractsExhaustedMs int64
-	contractLimit        uint64
-	// usesNamedSeatsOrPriority is true if any request asked for a particular seat, or for priority in the queue.
+	contractsExhaustedMs     int64
+	contractLimit            uint64
 	usesNamedSeatsOrPriority bool
 	// finalised is true if finalise has run since the last event.
 	finalised bool
@@ -108,8 +105,6 @@ func (d *Demand) Add(event *events.Event) {
 	}
 }
 
-// setDefinition stores the pool's new definition. If the pool has a new size or other contracts, its contracts no
-// longer count as used up.
 func (d *Demand) setDefinition(next *fsmpb.PoolRecord) {
 	old, pool := d.Definition.GetPool(), next.Pool
 	sameSeats := old.GetSize() == pool.Size && old.GetContract() == pool.Contract &&
@@ -238,7 +233,7 @@ func (d *Demand) finalise() error {
 		// Only a replay needs the rest. A scheduler may restart a denied job on another host, so link those retries
 		// too, if the history shows that pattern.
 		d.RetriesAcrossHosts = d.retriesChangeHosts() && d.LinkRetriesAcrossHosts()
-		d.FillInAssumptions()
+		d.FillInAssumptions() // with another number of seats, other requests are denied
 		d.contractLimit = d.findContractLimit()
 	}
 	d.finalised = true
@@ -390,7 +385,7 @@ type queueHosts struct {
 	hosts []string
 }
 
-// isFarm reports whether the user queues from so many hosts that they are probably a compute farm. q may be nil.
+// isFarm reports whether the user is probably a compute farm. q may be nil.
 func (q *queueHosts) isFarm() bool { return q != nil && len(q.hosts) >= minFarmHosts }
 
 func (d *Demand) noteQueueHost(event *events.Event) {

@@ -14,8 +14,8 @@ import (
 // Queueing is the reason shown for a request that was not denied, but had to wait in the queue.
 const Queueing refusals.Code = "queued"
 
-// DenialCount is one row of the denials report: the denied or queued attempts of one group, for one reason. A denial is
-// a true denial if the user got no seat within Demand.AllowedWait of the first attempt.
+// DenialCount is one row of the denials report: the denied or queued attempts of one group, for one reason. "In time"
+// means within Demand.AllowedWait of the first attempt.
 type DenialCount struct {
 	// Group is a user, a pool, a product, a site, an hour or a day. It is empty if the report isn't grouped.
 	Group  string        `json:"of,omitempty"`

@@ -25,13 +25,10 @@ import (
 //	promptly tries again                     another attempt of the same Request
 //	gives up, but comes back later           a retry: a new Request, whose retryOf is the denied one
 //	asks again while she waits in the queue  a new Request, whose primary is the waiting one
-//
-// A request has a ticket while it is in the queue, and a lease while it has its seats.
 
 // Request is one user's wish for seats. Times are Unix milliseconds, and 0 for what has not happened.
 type Request struct {
-	// attempt is the first attempt.
-	attempt
+	attempt       // the first one
 	laterAttempts []attempt
 	// grantedMs and releasedMs are the times of its lease. queuedMs and dequeuedMs are the times of its ticket.
 	grantedMs, releasedMs, queuedMs, dequeuedMs int64
@@ -64,8 +61,7 @@ type Request struct {
 	replayState
 }
 
-// attempt is one checkout, together with the identical denied checkouts that the audit trail has compacted into the
-// same entry.
+// attempt is one checkout, with the identical denied ones that the audit trail has compacted into the same entry.
 type attempt struct {
 	checkout *fsmpb.Checkout
 	// AtMs is the time of the last checkout. The repeats came before it, intervalMs apart.
@@ -89,7 +85,6 @@ func (r *Request) attemptAt(i int) *attempt {
 
 func (r *Request) lastAttempt() *attempt { return r.attemptAt(len(r.laterAttempts)) }
 
-// countCheckouts counts the checkouts of all attempts, including the compacted repeats.
 func (r *Request) countCheckouts() (count int64) {
 	for i := range len(r.laterAttempts) + 1 {
 		count += 1 + r.attemptAt(i).repeats
@@ -102,7 +97,6 @@ func (r *Request) leasePeriod() (from, to int64) {
 	return r.grantedMs, cmp.Or(r.releasedMs, core.EndOfTimeMs)
 }
 
-// endedWithoutSeat reports whether the request got no seat, and doesn't wait in a queue.
 func (r *Request) endedWithoutSeat() bool {
 	return r.denialCode != "" && r.grantedMs == 0 && r.servedMs == 0 && !r.movedToOtherPool && !r.isStillQueued()
 }
@@ -141,8 +135,7 @@ const (
 	undecided                // the report ends too early to tell
 )
 
-// outcomeOf says whether a request got a seat in time, which is at most d.AllowedWait after its first attempt. servedMs
-// is when it got the seat, or 0 if it got none. endMs is the end of the report.
+// outcomeOf judges a request that got its seat at servedMs, or none if that is 0, in a report that ends at endMs.
 func (d *Demand) outcomeOf(request *Request, servedMs, endMs int64) outcome {
 	switch deadline := request.AtMs + d.AllowedWait.Milliseconds(); {
 	case servedMs != 0 && servedMs <= deadline:
@@ -159,8 +152,7 @@ func (d *Demand) IsTrueDenial(request *Request, until time.Time) bool {
 		d.outcomeOf(request, request.servedMs, until.UnixMilli()) == unserved
 }
 
-// schedule is a min-heap of requests by time. A recommendation schedules millions, for which container/heap allocates
-// too much.
+// schedule is a min-heap of requests by time. container/heap would allocate too much for millions of them.
 type schedule []scheduled
 
 type scheduled struct {
@@ -168,7 +160,6 @@ type scheduled struct {
 	request *Request
 }
 
-// nextTime returns the earliest time, or math.MaxInt64 if the schedule is empty.
 func (s *schedule) nextTime() int64 {
 	if len(*s) == 0 {
 		return math.MaxInt64
@@ -192,7 +183,6 @@ func (s *schedule) push(at int64, request *Request) {
 	heap[i] = scheduled{at, request}
 }
 
-// pop removes and returns the earliest entry.
 func (s *schedule) pop() scheduled {
 	heap := *s
 	last := len(*s) - 1
@@ -221,11 +211,10 @@ const (
 	patienceMs      = core.HourMs / 2
 )
 
-// anyHour is the index in requestsByHour that has the requests of all hours.
-const anyHour = 24
-
-// requestsByHour groups requests by the hour of the day in which they were made.
+// requestsByHour groups requests by the hour of the day in which they were made. The index anyHour has them all.
 type requestsByHour [anyHour + 1][]*Request
+
+const anyHour = 24
 
 // FillInAssumptions fills in what a replay needs and the audit trail doesn't record: how long a denied user would have
 // kept their seat, and whether a user who got a seat would have retried after a denial.

@@ -113,7 +113,8 @@ func (r *requester) notePause(event *events.Event) (denied *Request, pause time.
 	return nil, 0
 }
 
-// isFrequent reports whether overlappingRequests or parallelStarts exceeds a fifth of the requester's checkouts.
+// isFrequent reports whether overlappingRequests or parallelStarts exceeds a fifth of the requester's checkouts, which
+// all count in class 0.
 func (r *requester) isFrequent(times int32) bool { return 5*times > r.pausesAfterCheckout[0] }
 
 // pauseLimits are the upper ends of the classes of pauses. An attempt after a longer pause is never a retry.
@@ -137,7 +138,6 @@ func (p *pauseCounts) add(pause time.Duration) {
 	}
 }
 
-// inClass returns the number of pauses in one class, without the longer ones.
 func (p *pauseCounts) inClass(class int) int32 { return p[class] - p[class+1] }
 
 // retryEvidence counts the attempts that followed a denial after one class of pause, and how many of them new work

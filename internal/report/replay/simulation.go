@@ -60,8 +60,7 @@ func (d *Demand) Simulate(extraSeats int64, until time.Time, fast bool) (Scenari
 	return run.Scenario, run.err
 }
 
-// simulation is one replay. It sends the recorded requests to an allocator in order of time, and sums up the results
-// in a Scenario.
+// simulation is one replay. It sends the recorded requests to an allocator in order of time.
 type simulation struct {
 	*Demand
 	Scenario
@@ -91,8 +90,7 @@ type replayState struct {
 type progress struct {
 	// attemptIndex is the current attempt, and checkoutsSent is how many of its checkouts were denied or skipped.
 	attemptIndex, checkoutsSent int64
-	// firstDenial is why it got no seat at first.
-	firstDenial refusals.Code
+	firstDenial                 refusals.Code
 	// A request ends when it gives up or checks in. replayServedMs is when its user got a seat: through this request, a
 	// retry, or another request that has this one as its primary.
 	replayQueuedMs, replayGrantedMs, replayServedMs, replayEndedMs int64
@@ -104,8 +102,7 @@ type progress struct {
 type allocator interface {
 	// checkOut returns why a request gets no seats at once, or "" if it does, and whether it was queued instead.
 	checkOut(request *Request, checkout *fsmpb.Checkout) (reason refusals.Code, queued bool)
-	// release checks in a request's seats, or gives up its ticket. With nil, it frees the seats whose linger time is
-	// over.
+	// release checks in a request's seats, or gives up its ticket. With nil, it frees the seats whose linger has ended.
 	release(request *Request)
 	// serveNext gives seats to the next ticket that can have them. It returns nil if there is none.
 	serveNext() *Request
@@ -187,7 +184,6 @@ func (s *simulation) startLease(request *Request) {
 	s.releases.push(s.nowMs+request.holdMs, request)
 }
 
-// tryCheckout sends one checkout of a request's current attempt.
 func (s *simulation) tryCheckout(request *Request) {
 	attempt, _ := request.nextAttempt()
 	// The recorded result stands, unless the number of seats could have changed it.

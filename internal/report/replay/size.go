@@ -51,9 +51,8 @@ func (d *Demand) resizedPool(size uint64) *fsmpb.Pool {
 	return pool
 }
 
-// findContractLimit returns how many seats the pool's contracts really supplied, or 0 if they never ran out. Contracts
-// can run out before the pool is full: one of them may have ended, or other pools may share their seats. The pool's
-// peak usage then shows the limit.
+// findContractLimit returns how many seats the pool's contracts really supplied, or 0 if they never ran out. They can
+// run out before the pool is full, if one of them has ended, or other pools share their seats.
 func (d *Demand) findContractLimit() uint64 {
 	if d.contractsExhaustedMs == 0 {
 		return 0
@@ -162,7 +161,8 @@ func (d *Demand) peakSince(since int64) (peak uint64) {
 	return peak
 }
 
-// HiddenDemand returns by how much each day's peak would have been higher if nobody had lacked a seat.
+// HiddenDemand returns by how much each day's peak would have been higher if nobody had lacked a seat. Its keys are
+// midnights in Unix milliseconds.
 func (d *Demand) HiddenDemand() map[int64]uint64 {
 	peaks := d.dailyPeaks((*Request).periodWithoutShortage)
 	for date, used := range d.dailyPeaks((*Request).leasePeriod) {

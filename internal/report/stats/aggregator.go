@@ -20,11 +20,9 @@ type Change struct {
 	atMs                   int64
 	seatDelta, ticketDelta int64
 	denials                uint64
-	// partitionSeatMs is seat time from a network partition that has only now become known.
-	partitionSeatMs uint64
+	partitionSeatMs        uint64
 	// definition is set if the change defines or deletes the pool.
-	definition *fsmpb.PoolRecord
-	// A shortage is a lack of seats, as opposed to a rule of the pool.
+	definition                           *fsmpb.PoolRecord
 	deniedForShortage, queuedForShortage bool
 	poolDeleted                          bool
 }
@@ -393,7 +391,6 @@ func (a *Aggregator) detachContribution(part *contribution) {
 	part.counters = nil
 }
 
-// labelsOf returns the labels under which a product of a pool counts.
 func labelsOf(record *fsmpb.PoolRecord, product string) []Label {
 	site := record.Pool.Site
 	own := Label{

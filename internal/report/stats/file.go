@@ -95,7 +95,6 @@ type Series struct {
 	encodedHours, encodedSteps []byte
 }
 
-// openSeries is a Series that is being written.
 type openSeries struct {
 	Series
 	previousHour storedHour
@@ -312,8 +311,7 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 	}
 }
 
-// CustomerSeries returns the series of a customer's pools, from a list that is sorted by pool. If own is nil, it
-// returns all series.
+// CustomerSeries returns the series of a customer's pools, or all if own is nil, from a list that is sorted by pool.
 func CustomerSeries(own core.CustomerPools, all []Series) (list []Series) {
 	if own == nil {
 		return all

@@ -24,14 +24,10 @@ type Outlook string
 
 // The outlooks.
 const (
-	// Unknown: there are too few days to tell.
-	Unknown Outlook = "unknown"
-	// Full: all seats were in use within the last four weeks. Usage can't grow further, so there is no trend.
-	Full Outlook = "full"
-	// Grows: the seats will be used up.
-	Grows Outlook = "grows"
-	// Enough: usage isn't growing, or grows too slowly to predict when seats will run out.
-	Enough Outlook = "enough"
+	Unknown Outlook = "unknown" // there are too few days to tell
+	Full    Outlook = "full"    // all seats were in use in the last four weeks, so usage can't show a trend
+	Grows   Outlook = "grows"   // the seats will be used up
+	Enough  Outlook = "enough"  // usage isn't growing, or grows too slowly to predict when seats will run out
 )
 
 // Forecast is when a pool, or a product of it, will have no seats left on its busiest day of the week.

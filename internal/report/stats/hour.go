@@ -20,16 +20,11 @@ type Level uint8
 
 // The levels. The sums save a report on all pools from reading each of them.
 const (
-	// PerPool is all products of a pool.
-	PerPool Level = 1 << iota
-	// PerPoolProduct is one product in one pool.
-	PerPoolProduct
-	// PerProduct is one product in all pools.
-	PerProduct
-	// PerSite is all pools of a site.
-	PerSite
-	// PerSiteProduct stands in for PerSite if a report is about one product.
-	PerSiteProduct
+	PerPool        Level = 1 << iota // all products of a pool
+	PerPoolProduct                   // one product in one pool
+	PerProduct                       // one product in all pools
+	PerSite                          // all pools of a site
+	PerSiteProduct                   // stands in for PerSite if a report is about one product
 
 	// WithSteps is no level. It asks a file for the Steps of the hours too, which take longer to read than the rest.
 	WithSteps
@@ -76,9 +71,8 @@ type Hour struct {
 	Denials, ShortageDenials, Queued uint64
 	// Deleted means that the pool or product no longer existed at the end.
 	Deleted bool
-	// The rest is for monitored pools, which mirror another license server. StaleMs is the time without current data
-	// for any of the Label's pools. FullMs is the time without a free seat, and is 0 for sums. LoggedMs is the time
-	// in which licet read the logs of all their servers.
+	// The rest is for monitored pools. StaleMs is the time without current data for any of the Label's pools. FullMs is
+	// the time without a free seat, and is 0 for sums. LoggedMs is the time in which licet read all their logs.
 	StaleMs, FullMs, LoggedMs uint64
 	Origin                    Origin
 }
@@ -101,13 +95,11 @@ func (h *Hour) WasFull() bool {
 // Origin says how licet knows about the seats in an Hour. Files store these numbers.
 type Origin uint64
 
+// The origins.
 const (
-	// OriginLicet means that licet itself granted all the seats.
-	OriginLicet Origin = iota
-	// OriginMonitored means that some of the seats are a monitored server's.
-	OriginMonitored
-	// OriginStale means that a monitored server's data was out of date for a while.
-	OriginStale
+	OriginLicet     Origin = iota // licet itself granted all the seats
+	OriginMonitored               // some of the seats are a monitored server's
+	OriginStale                   // a monitored server's data was out of date for a while
 )
 
 func originOf(record *fsmpb.PoolRecord) Origin {

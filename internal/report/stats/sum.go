@@ -18,7 +18,6 @@ const maxSteps = 10_000
 
 type step struct{ turn, seats int64 }
 
-// turns numbers the turns of an hour.
 type turns struct {
 	number  int64
 	falling bool
