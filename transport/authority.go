@@ -43,8 +43,6 @@ const backdating = 5 * time.Minute
 
 var (
 	errNotPositive   = errors.New("validity must be positive")
-	errEmptyName     = errors.New("the CA needs a name")
-	errNotSigner     = errors.New("key cannot sign")
 	errAfterCAExpiry = errors.New("the CA is not valid at that time")
 
 	hostNameGrammar = lazy.Regexp(`^` + hostLabel + `(\.` + hostLabel + `)*$`)
@@ -75,7 +73,7 @@ func NewAuthority(name string, validity Validity) (*Authority, error) {
 // makeAuthority creates a self-signed CA that allows maxPathLen levels of intermediate CAs.
 func makeAuthority(name string, validity Validity, maxPathLen int) (*Authority, error) {
 	if name == "" {
-		return nil, errEmptyName
+		return nil, errors.New("the CA needs a name")
 	}
 	from, until, err := validity.bounds()
 	if err != nil {
@@ -99,7 +97,7 @@ func makeAuthority(name string, validity Validity, maxPathLen int) (*Authority, 
 	if err != nil {
 		return nil, err
 	}
-	return pair.toAuthority(key)
+	return authorityFromPEM(pair.Certificate, pair.Key)
 }
 
 // LoadAuthority reads an authority from the PEM files that Pair.Write has
@@ -109,8 +107,8 @@ func LoadAuthority(certificateFile, keyFile string) (*Authority, error) {
 	if err != nil {
 		return nil, err
 	}
-	if !loaded.Leaf.IsCA || !loaded.Leaf.BasicConstraintsValid {
-		return nil, fmt.Errorf("%s: %w", certificateFile, newCertificateError(loaded.Leaf, errNotAuthority))
+	if err := checkIsCA(loaded.Leaf); err != nil {
+		return nil, fmt.Errorf("%s: %w", certificateFile, err)
 	}
 	authority, err := authorityFromTLS(loaded)
 	if err != nil {
@@ -131,13 +129,13 @@ func authorityFromPEM(certificate, key []byte) (*Authority, error) {
 func authorityFromTLS(loaded tls.Certificate) (*Authority, error) {
 	key, ok := loaded.PrivateKey.(crypto.Signer)
 	if !ok {
-		return nil, errNotSigner
+		return nil, errors.New("key cannot sign")
 	}
 	pair, err := encodePair("CERTIFICATE", loaded.Leaf.Raw, key)
 	if err != nil {
 		return nil, err
 	}
-	return pair.toAuthority(key)
+	return &Authority{pair: pair, certificate: loaded.Leaf, key: key}, nil
 }
 
 // Pair returns the authority's own certificate and key, for Pair.Write.
@@ -166,22 +164,24 @@ func (a *Authority) Issue(identity Identity, validity Validity, hosts ...string)
 
 // newTemplate returns a certificate template without the fields that applyConstraints sets.
 func newTemplate(identity Identity, hosts []string) (*x509.Certificate, error) {
-	names, addresses, err := splitHosts(hosts)
-	if err != nil {
-		return nil, err
+	template := &x509.Certificate{Subject: pkix.Name{CommonName: identity.Name}}
+	for _, host := range hosts {
+		switch address := net.ParseIP(host); {
+		case address != nil:
+			template.IPAddresses = append(template.IPAddresses, address)
+		case len(host) <= maxHostNameBytes && hostNameGrammar().MatchString(strings.TrimPrefix(host, "*.")):
+			template.DNSNames = append(template.DNSNames, host)
+		default:
+			return nil, fmt.Errorf("host %q is neither an IP address nor a host name (without port)", host)
+		}
 	}
-	uris, err := identity.uris()
-	if err != nil {
-		return nil, err
-	}
-	usage := []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
+	template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageClientAuth}
 	if identity.Role == RoleNode {
-		usage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
+		template.ExtKeyUsage = []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth}
 	}
-	return &x509.Certificate{
-		Subject: pkix.Name{CommonName: identity.Name}, URIs: uris, DNSNames: names, IPAddresses: addresses,
-		ExtKeyUsage: usage,
-	}, nil
+	var err error
+	template.URIs, err = identity.uris()
+	return template, err
 }
 
 func (a *Authority) issueWithNewKey(template *x509.Certificate, validity Validity) (Pair, error) {
@@ -195,8 +195,7 @@ func (a *Authority) issueWithNewKey(template *x509.Certificate, validity Validit
 	return signCertificate(template, a.certificate, key, a.key)
 }
 
-// applyConstraints sets the template's validity, which ends no later than the CA's, and marks it as not being a
-// CA.
+// applyConstraints sets the template's validity, which ends no later than the CA's, and marks it as a leaf.
 func (a *Authority) applyConstraints(template *x509.Certificate, validity Validity) error {
 	from, until, err := validity.bounds()
 	if err != nil {
@@ -225,26 +224,10 @@ func signCertificate(template, parent *x509.Certificate, key, signer crypto.Sign
 	return encodePair("CERTIFICATE", raw, key)
 }
 
-func splitHosts(hosts []string) (names []string, addresses []net.IP, err error) {
-	for _, host := range hosts {
-		switch address := net.ParseIP(host); {
-		case address != nil:
-			addresses = append(addresses, address)
-		case len(host) <= maxHostNameBytes && hostNameGrammar().MatchString(strings.TrimPrefix(host, "*.")):
-			names = append(names, host)
-		default:
-			return nil, nil, fmt.Errorf("host %q is neither an IP address nor a host name (without port)", host)
-		}
-	}
-	return names, addresses, nil
-}
-
 const requestType = "CERTIFICATE REQUEST"
 
+// The object identifiers of the extended key usage extension and its values (RFC 5280, 4.2.1.12).
 var (
-	errNoRequest = errors.New("contains no PEM certificate request")
-
-	// The object identifiers of the extended key usage extension and its values (RFC 5280, 4.2.1.12).
 	usageExtension = asn1.ObjectIdentifier{2, 5, 29, 37}
 	usageOIDs      = map[x509.ExtKeyUsage]asn1.ObjectIdentifier{
 		x509.ExtKeyUsageServerAuth: {1, 3, 6, 1, 5, 5, 7, 3, 1},
@@ -260,9 +243,9 @@ func NewRequest(identity Identity, hosts ...string) (Pair, error) {
 	if err != nil {
 		return Pair{}, fmt.Errorf("request certificate of %s: %w", identity, err)
 	}
-	usages := make([]asn1.ObjectIdentifier, len(template.ExtKeyUsage))
-	for i, usage := range template.ExtKeyUsage {
-		usages[i] = usageOIDs[usage]
+	var usages []asn1.ObjectIdentifier
+	for _, usage := range template.ExtKeyUsage {
+		usages = append(usages, usageOIDs[usage])
 	}
 	value, err := asn1.Marshal(usages)
 	if err != nil {
@@ -287,7 +270,7 @@ func NewRequest(identity Identity, hosts ...string) (Pair, error) {
 func (a *Authority) Sign(request []byte, identity Identity, validity Validity) ([]byte, error) {
 	block, _ := pem.Decode(request)
 	if block == nil || block.Type != requestType {
-		return nil, errNoRequest
+		return nil, errors.New("contains no PEM certificate request")
 	}
 	csr, err := x509.ParseCertificateRequest(block.Bytes)
 	if err != nil {
@@ -394,7 +377,6 @@ func (s *certState) issueOwnCertificates() (err error) {
 	return err
 }
 
-// issueBy returns a new certificate for this node, signed by the given CA.
 func (s *certState) issueBy(a *Authority) (tls.Certificate, error) {
 	// Never start before the CA does. If the clock is earlier than that, the certificate is not valid yet and
 	// the node waits. Issue subtracts backdating from the start, so it is added here.
@@ -420,15 +402,22 @@ func KeyMatchesCA(authorities, key []byte) bool {
 	return false
 }
 
-// readAuthorityKey reads the CA's private key, and finds the trusted CA that it belongs to. authorities names
-// the CA file in errors.
+// readAuthorityKey reads the former CAs and the CA's private key, and finds the trusted CA that the key belongs to.
+// authorities names the CA file in errors.
 func (s *certState) readAuthorityKey(authorities string) error {
 	key, err := text.ReadPEM(s.selfIssue.AuthorityKeyFile)
 	if err != nil {
 		return fmt.Errorf("read the CA's private key: %w", err)
 	}
-	if s.formerCAs, err = parseFormerCAs(key); err != nil {
-		return fmt.Errorf("%s: %w", s.selfIssue.AuthorityKeyFile, err)
+	for block, rest := pem.Decode(key); block != nil; block, rest = pem.Decode(rest) {
+		if block.Type != formerCABlockType {
+			continue
+		}
+		former, err := authorityFromPEM(block.Bytes, block.Bytes) // the block has both the certificate and the key
+		if err != nil {
+			return fmt.Errorf("%s: a previous CA is damaged: %w", s.selfIssue.AuthorityKeyFile, err)
+		}
+		s.formerCAs = append(s.formerCAs, former)
 	}
 	for _, certificate := range s.trustedCAs {
 		encoded := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate.Raw})
@@ -490,20 +479,6 @@ func (c *Certificates) AuthorityKey() []byte {
 // HasFormerAuthority reports whether the node still serves clients that trust only a former CA.
 func (c *Certificates) HasFormerAuthority() bool { return len(c.current.Load().formerCAs) > 0 }
 
-func parseFormerCAs(keyFile []byte) (list []*Authority, _ error) {
-	for block, rest := pem.Decode(keyFile); block != nil; block, rest = pem.Decode(rest) {
-		if block.Type != formerCABlockType {
-			continue
-		}
-		a, err := authorityFromPEM(block.Bytes, block.Bytes) // the block has both the certificate and the key
-		if err != nil {
-			return nil, fmt.Errorf("a previous CA is damaged: %w", err)
-		}
-		list = append(list, a)
-	}
-	return list, nil
-}
-
 // issueAPICertificate returns a certificate that chains to the current CA, and to each former CA that has not
 // expired.
 func (s *certState) issueAPICertificate() (tls.Certificate, error) {
@@ -537,10 +512,6 @@ func (s *certState) issueAPICertificate() (tls.Certificate, error) {
 		chain.Certificate = append(chain.Certificate, bridge)
 	}
 	return chain, nil
-}
-
-func isBridge(c *x509.Certificate) bool {
-	return slices.Equal(c.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth})
 }
 
 // trackConn registers a connection, so that Reload closes it when the peer's CA is no longer trusted. If an idle

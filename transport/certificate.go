@@ -2,7 +2,6 @@ package transport
 
 import (
 	"cmp"
-	"crypto"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -94,11 +93,7 @@ func LoadCertificates(files Files) (*Certificates, error) {
 func (c *Certificates) Bind(id, site string) error {
 	c.reloadMu.Lock()
 	defer c.reloadMu.Unlock()
-	leaf := c.current.Load().nodeCert.Leaf
-	if err := checkNode(leaf, id); err != nil {
-		return fmt.Errorf("%s: %w", c.files.Certificate, err)
-	}
-	if err := checkSite(leaf, site); err != nil {
+	if err := checkNodeAtSite(c.current.Load().nodeCert.Leaf, id, site); err != nil {
 		return fmt.Errorf("%s: %w", c.files.Certificate, err)
 	}
 	c.site = site
@@ -115,9 +110,10 @@ func (c *Certificates) Reload() error {
 	if err != nil {
 		return fmt.Errorf("can't reload the certificates, so the current ones stay in use: %w", err)
 	}
-	err = checkNode(loaded.nodeCert.Leaf, c.Identity().Name)
-	if err == nil && c.site != "" {
-		err = checkSite(loaded.nodeCert.Leaf, c.site)
+	if c.site == "" {
+		_, err = checkNode(loaded.nodeCert.Leaf, c.Identity().Name)
+	} else {
+		err = checkNodeAtSite(loaded.nodeCert.Leaf, c.Identity().Name, c.site)
 	}
 	if err != nil {
 		return fmt.Errorf("can't reload the certificates, so the current ones stay in use: %s: %w",
@@ -125,9 +121,7 @@ func (c *Certificates) Reload() error {
 	}
 	c.current.Store(loaded)
 	for conn := range c.openConns.Range {
-		if conn, ok := conn.(*nodeConn); ok {
-			c.closeIfUntrusted(conn)
-		}
+		c.closeIfUntrusted(conn.(*nodeConn))
 	}
 	return nil
 }
@@ -161,7 +155,7 @@ func (s *certState) loadIdentity() (err error) {
 // connections, so the certificate must be valid for a server and for a client.
 func (s *certState) verifyOwn() (identity Identity, notAfter time.Time, err error) {
 	for _, usage := range []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth} {
-		chain, err := s.verifyNode(s.nodeChain, usage, anyNode)
+		chain, err := s.verifyNode(s.nodeChain, usage, "")
 		if err != nil {
 			return Identity{}, time.Time{}, err
 		}
@@ -198,7 +192,13 @@ func readAuthorities(file string) ([]*x509.Certificate, error) {
 	}
 	var authorities []*x509.Certificate
 	for block, rest := pem.Decode(content); block != nil; block, rest = pem.Decode(rest) {
-		authority, err := parseAuthority(block)
+		if block.Type != "CERTIFICATE" {
+			return nil, fmt.Errorf("%s: contains a %q block, but only certificates are allowed", file, block.Type)
+		}
+		authority, err := x509.ParseCertificate(block.Bytes)
+		if err == nil {
+			err = checkIsCA(authority)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", file, err)
 		}
@@ -210,21 +210,14 @@ func readAuthorities(file string) ([]*x509.Certificate, error) {
 	return authorities, nil
 }
 
-func parseAuthority(block *pem.Block) (*x509.Certificate, error) {
-	if block.Type != "CERTIFICATE" {
-		return nil, fmt.Errorf("contains a %q block, but only certificates are allowed", block.Type)
-	}
-	authority, err := x509.ParseCertificate(block.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	if !authority.IsCA || !authority.BasicConstraintsValid {
-		return nil, newCertificateError(authority, errNotAuthority)
-	}
-	return authority, nil
-}
-
 var errNotAuthority = errors.New("certificate is not a CA certificate")
+
+func checkIsCA(certificate *x509.Certificate) error {
+	if !certificate.IsCA || !certificate.BasicConstraintsValid {
+		return newCertificateError(certificate, errNotAuthority)
+	}
+	return nil
+}
 
 // Pair is a certificate and its private key, each in PEM.
 type Pair struct {
@@ -256,16 +249,6 @@ func (p Pair) String() string { return "certificate and key" }
 
 // GoString keeps the key out of %#v output.
 func (p Pair) GoString() string { return p.String() }
-
-// toAuthority returns the certificate authority for a pair whose certificate is valid PEM. key is the parsed p.Key.
-func (p Pair) toAuthority(key crypto.Signer) (*Authority, error) {
-	block, _ := pem.Decode(p.Certificate)
-	certificate, err := x509.ParseCertificate(block.Bytes)
-	if err != nil {
-		return nil, err
-	}
-	return &Authority{pair: p, certificate: certificate, key: key}, nil
-}
 
 // writeNew links a finished temporary file into place: unlike a rename, a link does not replace what is there.
 func writeNew(file string, content []byte, mode fs.FileMode) (err error) {
@@ -348,9 +331,6 @@ func (i Identity) String() string {
 	return text
 }
 
-// AllowsSite reports whether the certificate allows its node to run at a site.
-func (i Identity) AllowsSite(site string) bool { return i.Site == "" || i.Site == site }
-
 // IdentityOf reads the identity from a certificate, without verifying the certificate. URIs of other schemes are
 // ignored. The error is ErrNoRole, ErrSeveralRoles (also for a repeated role), ErrUnknownRole, ErrInvalidSite or
 // ErrInvalidAccess.
@@ -362,53 +342,27 @@ func IdentityOf(certificate *x509.Certificate) (Identity, error) {
 	if len(roles) > 1 {
 		return Identity{}, ErrSeveralRoles
 	}
-	identity, err := parseIdentity(roles[0])
-	if err != nil {
-		return Identity{}, err
-	}
-	identity, err = identity.withAccess(urisOf(certificate, accessScheme))
-	if err != nil {
-		return Identity{}, err
-	}
-	return identity.withSite(urisOf(certificate, siteScheme))
-}
-
-// withSite adds the site, which only nodes have.
-func (i Identity) withSite(sites []string) (Identity, error) {
-	if len(sites) == 0 {
-		return i, nil
-	}
-	i.Site = strings.TrimPrefix(sites[0], siteScheme+":")
-	if len(sites) > 1 || i.Role != RoleNode || !nameGrammar().MatchString(i.Site) {
-		return Identity{}, ErrInvalidSite
-	}
-	return i, nil
-}
-
-// withAccess adds the access from a certificate's licet-role URIs. Only a client may have such a URI, and only one.
-func (i Identity) withAccess(uris []string) (Identity, error) {
-	if len(uris) == 0 {
-		return i, nil
-	}
-	i.Access = strings.TrimPrefix(uris[0], accessScheme+":")
-	if len(uris) > 1 || i.Role != RoleClient || !accessGrammar().MatchString(i.Access) {
-		return Identity{}, ErrInvalidAccess
-	}
-	return i, nil
-}
-
-func parseIdentity(uri string) (Identity, error) {
-	kind, name, _ := strings.Cut(strings.TrimPrefix(uri, roleScheme+":"), ":")
-	identity := Identity{Role: Role(kind), Name: name}
-	knownRole := identity.Role == RoleNode || identity.Role == RoleClient
-	if !knownRole || !nameGrammar().MatchString(name) {
+	role, name, _ := strings.Cut(strings.TrimPrefix(roles[0], roleScheme+":"), ":")
+	i := Identity{Role: Role(role), Name: name}
+	if i.Role != RoleNode && i.Role != RoleClient || !nameGrammar().MatchString(name) {
 		return Identity{}, ErrUnknownRole
 	}
-	return identity, nil
+	if uris := urisOf(certificate, accessScheme); len(uris) > 0 {
+		i.Access = strings.TrimPrefix(uris[0], accessScheme+":")
+		if len(uris) > 1 || i.Role != RoleClient || !accessGrammar().MatchString(i.Access) {
+			return Identity{}, ErrInvalidAccess
+		}
+	}
+	if uris := urisOf(certificate, siteScheme); len(uris) > 0 {
+		i.Site = strings.TrimPrefix(uris[0], siteScheme+":")
+		if len(uris) > 1 || i.Role != RoleNode || !nameGrammar().MatchString(i.Site) {
+			return Identity{}, ErrInvalidSite
+		}
+	}
+	return i, nil
 }
 
-func urisOf(certificate *x509.Certificate, scheme string) []string {
-	var texts []string
+func urisOf(certificate *x509.Certificate, scheme string) (texts []string) {
 	for _, uri := range certificate.URIs {
 		if uri.Scheme == scheme {
 			texts = append(texts, uri.String())

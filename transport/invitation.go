@@ -69,8 +69,7 @@ func (c *Certificates) Invite(address string, until time.Time) (Invitation, erro
 	}
 	i := Invitation{Address: address}
 	copy(i.secret[:], pinOf(authority.certificate))
-	expiry := uint64(max(0, until.Unix()))
-	binary.BigEndian.PutUint64(i.secret[pinBytes:], expiry)
+	binary.BigEndian.PutUint64(i.secret[pinBytes:], uint64(max(0, until.Unix())))
 	_, err := rand.Read(i.secret[randomOffset:])
 	return i, err
 }
@@ -169,7 +168,7 @@ func (i Invitation) verifyInvitingNode(state tls.ConnectionState) error {
 		}
 	}
 	// If no certificate matches the pin, nothing is trusted, and the verification fails.
-	_, err := pinned.verifyNode(state.PeerCertificates, x509.ExtKeyUsageServerAuth, anyNode)
+	_, err := pinned.verifyNode(state.PeerCertificates, x509.ExtKeyUsageServerAuth, "")
 	return err
 }
 

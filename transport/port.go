@@ -9,6 +9,8 @@ import (
 	"net"
 	"sync"
 	"time"
+
+	"github.com/licet/licet/internal/system/pace"
 )
 
 const defaultMaxHandshakes = 64
@@ -99,7 +101,11 @@ func (p *Port) Close() error {
 
 // acceptAll accepts connections until the port or its listener closes. Each handshake runs in its own goroutine.
 func (p *Port) acceptAll() {
-	defer p.closeBacklogs()
+	defer func() { // tell both servers that no more connections will arrive
+		if err := errors.Join(p.raftBacklog.Close(), p.rpcBacklog.Close()); err != nil {
+			p.options.OnRejected(nil, err)
+		}
+	}()
 	const minPause, maxPause = 5 * time.Millisecond, time.Second
 	var pause time.Duration
 	for p.takeHandshakeSlot() {
@@ -122,18 +128,9 @@ func (p *Port) acceptAll() {
 		}
 		// The process is probably out of file descriptors. That is temporary, so back off and retry.
 		pause = min(max(2*pause, minPause), maxPause)
-		select {
-		case <-time.After(pause):
-		case <-p.ctx.Done():
+		if !pace.Sleep(p.ctx, pause) {
 			return
 		}
-	}
-}
-
-// closeBacklogs tells both servers that no more connections will arrive.
-func (p *Port) closeBacklogs() {
-	if err := errors.Join(p.raftBacklog.Close(), p.rpcBacklog.Close()); err != nil {
-		p.options.OnRejected(nil, err)
 	}
 }
 
@@ -226,10 +223,8 @@ func (b *backlog) push(conn *nodeConn) error {
 	}
 }
 
-func (b *backlog) next() (*nodeConn, error) { return b.nextUntil(nil) }
-
-// nextUntil is next, but gives up when stop is closed.
-func (b *backlog) nextUntil(stop <-chan struct{}) (*nodeConn, error) {
+// acceptUntil returns the next *nodeConn, but gives up when stop is closed.
+func (b *backlog) acceptUntil(stop <-chan struct{}) (net.Conn, error) {
 	// Check done first, because the second select chooses at random if a connection is waiting too.
 	select {
 	case <-b.done:
@@ -247,13 +242,7 @@ func (b *backlog) nextUntil(stop <-chan struct{}) (*nodeConn, error) {
 }
 
 // Accept implements net.Listener.
-func (b *backlog) Accept() (net.Conn, error) {
-	conn, err := b.next()
-	if err != nil {
-		return nil, err // not a typed nil
-	}
-	return conn, nil
-}
+func (b *backlog) Accept() (net.Conn, error) { return b.acceptUntil(nil) }
 
 // Addr implements net.Listener.
 func (b *backlog) Addr() net.Addr { return b.address }
@@ -286,13 +275,7 @@ type temporaryListener struct {
 }
 
 // Accept implements net.Listener.
-func (b temporaryListener) Accept() (net.Conn, error) {
-	conn, err := b.nextUntil(b.ctx.Done())
-	if err != nil {
-		return nil, err // not a typed nil
-	}
-	return conn, nil
-}
+func (b temporaryListener) Accept() (net.Conn, error) { return b.acceptUntil(b.ctx.Done()) }
 
 // Close implements net.Listener.
 func (b temporaryListener) Close() error {
@@ -366,7 +349,7 @@ func (c *nodeConn) untrack() {
 func (s *certState) serverHandshake(ctx context.Context, raw net.Conn, allowInvited bool) (*nodeConn, error) {
 	accepted := &nodeConn{}
 	config := s.tlsConfig(func(presented []*x509.Certificate) (err error) {
-		accepted.peerChain, err = s.verifyNode(presented, x509.ExtKeyUsageClientAuth, anyNode)
+		accepted.peerChain, err = s.verifyNode(presented, x509.ExtKeyUsageClientAuth, "")
 		return err
 	}, ProtocolRaft, ProtocolRPC)
 	if allowInvited {
@@ -398,11 +381,9 @@ type Dial func(ctx context.Context, address string) (net.Conn, error)
 
 // handshake performs the client's side of the handshake on raw, and reports rejections to onRefused. It closes
 // raw on error.
-func (d dialer) handshake(
-	ctx context.Context, raw net.Conn, address, protocol, expectedNode string,
-) (*nodeConn, error) {
+func (d dialer) handshake(ctx context.Context, raw net.Conn, address, protocol, wantNode string) (*nodeConn, error) {
 	current := d.certificates.renewedState()
-	connected, err := current.clientHandshake(ctx, raw, protocol, expectedNode, d.greeting)
+	connected, err := current.clientHandshake(ctx, raw, protocol, wantNode, d.greeting)
 	if err != nil {
 		d.reportRefusal(address, err)
 		return nil, errors.Join(err, ignoreClosed(raw.Close()))
@@ -435,7 +416,7 @@ func (s *certState) explainAlert(err error) error {
 	if !isAlert || errors.Is(err, ErrRefusedByPeer) {
 		return err
 	}
-	if alert.Err.Error() == noProtocolAlert {
+	if alert.Err.Error() == "tls: no application protocol" { // the server speaks none of the client's protocols
 		return fmt.Errorf("%w: %w", ErrProtocol, err)
 	}
 	if _, _, ownErr := s.verifyOwn(); ownErr != nil {
@@ -443,9 +424,6 @@ func (s *certState) explainAlert(err error) error {
 	}
 	return fmt.Errorf("%w (%w)", ErrRefusedByPeer, err)
 }
-
-// noProtocolAlert is the alert of a server that speaks none of the client's protocols.
-const noProtocolAlert = "tls: no application protocol"
 
 // clientHandshake performs the client's side of the TLS handshake. wantNode is the expected node id, or empty for any
 // node. The caller closes raw on error.
@@ -472,39 +450,32 @@ func (s *certState) clientHandshake(
 // stores the verified chain in that connection.
 func (s *certState) tlsConfig(verify func([]*x509.Certificate) error, protocols ...string) *tls.Config {
 	return &tls.Config{
-		MinVersion: tls.VersionTLS13,
-		NextProtos: protocols,
-		GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
-			return &s.nodeCert, nil
-		},
-		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			return &s.nodeCert, nil
-		},
+		MinVersion:           tls.VersionTLS13,
+		NextProtos:           protocols,
+		GetCertificate:       func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return &s.nodeCert, nil },
+		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &s.nodeCert, nil },
 		// The standard verification doesn't check roles, gives unhelpful errors, and requires host names.
 		// VerifyConnection replaces it, and runs in every handshake before either end can use the connection.
 		ClientAuth:         tls.RequireAnyClientCert,
 		InsecureSkipVerify: true, //nolint:gosec // G402: VerifyConnection runs in every handshake instead
-		VerifyConnection: func(state tls.ConnectionState) error {
-			return verify(state.PeerCertificates)
-		},
+		VerifyConnection:   func(state tls.ConnectionState) error { return verify(state.PeerCertificates) },
 		// A resumed session could outlive the certificate and the CA that authenticated it.
 		SessionTicketsDisabled: true,
 	}
 }
 
-// dial opens a connection and does the client's half of the handshake on it.
-func (d dialer) dial(ctx context.Context, address, protocol, expectedNode string) (*nodeConn, error) {
-	open := d.dialPlain
-	if open == nil {
-		open = func(ctx context.Context, address string) (net.Conn, error) {
-			return new(net.Dialer).DialContext(ctx, "tcp", address)
-		}
+func (d dialer) dial(ctx context.Context, address, protocol, wantNode string) (*nodeConn, error) {
+	var raw net.Conn
+	var err error
+	if d.dialPlain != nil {
+		raw, err = d.dialPlain(ctx, address)
+	} else {
+		raw, err = new(net.Dialer).DialContext(ctx, "tcp", address)
 	}
-	raw, err := open(ctx, address)
 	if err != nil {
 		return nil, err
 	}
-	return d.handshake(ctx, raw, address, protocol, expectedNode)
+	return d.handshake(ctx, raw, address, protocol, wantNode)
 }
 
 // ignoreClosed drops net.ErrClosed, which is expected because a cancelled handshake has already closed its

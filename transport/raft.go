@@ -33,11 +33,10 @@ type RaftOptions struct {
 // RaftLayer carries Raft over a Port. With raft.ServerAddress as its Address it is a raft.StreamLayer. The
 // type parameter keeps this package from importing Raft. RaftLayer is safe for concurrent use.
 type RaftLayer[Address ~string] struct {
-	dialer             dialer
-	backlog            *backlog
-	advertise          net.Addr
-	addressAndGreeting func(string) (string, string)
-	resolveAddress     func(string) string
+	dialer    dialer
+	backlog   *backlog
+	advertise net.Addr
+	options   RaftOptions
 
 	ctx       context.Context // ends when the layer closes
 	cancel    context.CancelFunc
@@ -48,18 +47,9 @@ type RaftLayer[Address ~string] struct {
 // for the incoming connections.
 func NewRaftLayer[Address ~string](port *Port, options RaftOptions) *RaftLayer[Address] {
 	d := dialer{certificates: port.options.Certificates, onRefused: options.OnRefused, dialPlain: options.Dial}
-	layer := &RaftLayer[Address]{
-		dialer:             d,
-		backlog:            port.raftBacklog,
-		advertise:          port.Addr(),
-		addressAndGreeting: options.AddressAndGreeting,
-		resolveAddress:     options.ResolveAddress,
-	}
+	layer := &RaftLayer[Address]{dialer: d, backlog: port.raftBacklog, advertise: port.Addr(), options: options}
 	if options.Advertise != "" {
 		layer.advertise = hostPort(options.Advertise)
-	}
-	if layer.addressAndGreeting == nil {
-		layer.addressAndGreeting = func(address string) (string, string) { return address, "" }
 	}
 	layer.ctx, layer.cancel = context.WithCancel(context.Background()) //nolint:gosec // G118: Close calls it
 	return layer
@@ -67,24 +57,16 @@ func NewRaftLayer[Address ~string](port *Port, options RaftOptions) *RaftLayer[A
 
 // Accept waits for the next node that connects to speak Raft. After Close the error is net.ErrClosed.
 func (l *RaftLayer[Address]) Accept() (net.Conn, error) {
-	conn, err := l.backlog.next()
+	conn, err := l.backlog.Accept()
 	if err != nil {
 		return nil, err
 	}
-	return l.openConns.add(conn)
+	return l.openConns.add(conn.(*nodeConn))
 }
 
 // NodeAddress returns "node@address", which makes Dial accept only that node at the address.
 func NodeAddress[ID, Address ~string](node ID, address Address) Address {
 	return Address(node) + "@" + address
-}
-
-// splitNodeAddress is the reverse of NodeAddress. For a plain address, node is empty, and Dial accepts any node.
-func splitNodeAddress(text string) (node, address string) {
-	if node, address, found := strings.Cut(text, "@"); found {
-		return node, address
-	}
-	return "", text
 }
 
 // Dial connects to the node at address to speak Raft with it, within timeout,
@@ -98,12 +80,16 @@ func (l *RaftLayer[Address]) Dial(address Address, timeout time.Duration) (net.C
 	}
 	ctx, cancel := context.WithTimeout(l.ctx, timeout)
 	defer cancel()
+	node, networkAddress, hasNode := strings.Cut(string(address), "@") // see NodeAddress
+	if !hasNode {
+		node, networkAddress = "", string(address) // any node will do
+	}
 	dialer := l.dialer // a copy, because the greeting differs between connections
-	node, raftAddress := splitNodeAddress(string(address))
-	networkAddress, greeting := l.addressAndGreeting(raftAddress)
-	dialer.greeting = greeting
-	if l.resolveAddress != nil {
-		networkAddress = l.resolveAddress(networkAddress)
+	if l.options.AddressAndGreeting != nil {
+		networkAddress, dialer.greeting = l.options.AddressAndGreeting(networkAddress)
+	}
+	if l.options.ResolveAddress != nil {
+		networkAddress = l.options.ResolveAddress(networkAddress)
 	}
 	conn, err := dialer.dial(ctx, networkAddress, ProtocolRaft, node)
 	if l.ctx.Err() != nil && err != nil {
@@ -129,12 +115,7 @@ func (l *RaftLayer[Address]) Close() error {
 }
 
 // Disconnect closes the connections to nodes that are not wanted any more, in either direction.
-func (l *RaftLayer[Address]) Disconnect(unwanted func(node string) bool) {
-	l.openConns.drop(func(conn *trackedConn) bool {
-		identity, err := IdentityOf(conn.peerChain[0])
-		return err != nil || unwanted(identity.Name)
-	})
-}
+func (l *RaftLayer[Address]) Disconnect(unwanted func(node string) bool) { l.openConns.drop(unwanted) }
 
 // hostPort is an advertised address as a net.Addr. Its host name is not resolved, because the IP address may
 // change.
@@ -170,18 +151,18 @@ func (s *connSet) add(conn *nodeConn) (net.Conn, error) {
 		return nil, errors.Join(net.ErrClosed, conn.abort())
 	}
 	if s.conns == nil {
-		s.conns = make(map[*trackedConn]struct{})
+		s.conns = map[*trackedConn]struct{}{}
 	}
 	member := &trackedConn{nodeConn: conn, set: s}
 	s.conns[member] = struct{}{}
 	return member, nil
 }
 
-func (s *connSet) drop(unwanted func(*trackedConn) bool) {
+func (s *connSet) drop(unwanted func(node string) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for conn := range s.conns {
-		if unwanted(conn) {
+		if identity, err := IdentityOf(conn.peerChain[0]); err != nil || unwanted(identity.Name) {
 			_ = conn.abort() // whoever uses it finds it closed
 			delete(s.conns, conn)
 		}
@@ -200,11 +181,7 @@ func (s *connSet) close() error {
 	return errors.Join(errs...)
 }
 
-var (
-	errNotFromPort = errors.New("connection does not come from a Port, so nobody has verified its peer")
-	errClientOnly  = errors.New("credentials are for dialling only")
-	errServerOnly  = errors.New("credentials are for serving only")
-)
+var errNotFromPort = errors.New("connection does not come from a Port, so nobody has verified its peer")
 
 // ServerCredentials returns the credentials for a gRPC server on Port.RPCListener. The Port has already done the TLS
 // handshake, and the credentials reject connections from anywhere else. Handlers identify the caller with
@@ -227,10 +204,10 @@ func CallerNodeID(ctx context.Context) (id string, ok bool) {
 		return "", false
 	}
 	leaf := verifiedLeaf(caller.AuthInfo)
-	if leaf == nil || checkNode(leaf, anyNode) != nil {
+	if leaf == nil {
 		return "", false
 	}
-	identity, err := IdentityOf(leaf)
+	identity, err := checkNode(leaf, "")
 	return identity.Name, err == nil
 }
 
@@ -241,10 +218,7 @@ func CheckPeer(other *peer.Peer, id, site string) error {
 	if leaf == nil {
 		return ErrNoCertificate
 	}
-	if err := checkNode(leaf, id); err != nil {
-		return err
-	}
-	return checkSite(leaf, site)
+	return checkNodeAtSite(leaf, id, site)
 }
 
 func verifiedLeaf(auth credentials.AuthInfo) *x509.Certificate {
@@ -277,7 +251,7 @@ func (serverCredentials) ServerHandshake(raw net.Conn) (net.Conn, credentials.Au
 }
 
 func (serverCredentials) ClientHandshake(context.Context, string, net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return nil, nil, errServerOnly
+	return nil, nil, errors.New("credentials are for serving only")
 }
 
 func (s serverCredentials) Clone() credentials.TransportCredentials { return s }
@@ -299,7 +273,7 @@ func (c clientCredentials) ClientHandshake(
 }
 
 func (clientCredentials) ServerHandshake(net.Conn) (net.Conn, credentials.AuthInfo, error) {
-	return nil, nil, errClientOnly
+	return nil, nil, errors.New("credentials are for dialling only")
 }
 
 func (c clientCredentials) Clone() credentials.TransportCredentials { return c }

@@ -11,7 +11,7 @@ import (
 // can't be set, the connection's deadlines still end it.
 //
 // It also asks for BBR, if the kernel has it. The default congestion control would fill the router's queue on a slow
-// line, where heartbeats and renewals then wait, and would crawl on a long line that loses packets.
+// link, where heartbeats and renewals then wait, and would crawl on a long link that loses packets.
 func tuneForTransfers(conn *net.TCPConn, timeout time.Duration) {
 	// Keep-alives cover the wait for an answer, when all data has been acknowledged.
 	_ = conn.SetKeepAliveConfig(net.KeepAliveConfig{Enable: true, Idle: timeout / 2, Interval: time.Second})

@@ -5,6 +5,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -44,22 +45,21 @@ type CertificateError struct {
 
 // Error returns one line with the reason, the certificate and the cause.
 func (e *CertificateError) Error() string {
-	var text strings.Builder
-	text.WriteString(e.Reason.Error())
+	text := e.Reason.Error()
 	if e.Want != "" {
 		what := "node"
 		if errors.Is(e.Reason, ErrWrongSite) {
 			what = "site"
 		}
-		fmt.Fprintf(&text, " (expected %s %s)", what, e.Want)
+		text += fmt.Sprintf(" (expected %s %s)", what, e.Want)
 	}
-	fmt.Fprintf(&text, ": subject %s, role %s, issuer %s, valid from %s to %s",
+	text += fmt.Sprintf(": subject %s, role %s, issuer %s, valid from %s to %s",
 		quote(e.Subject), describeRoles(e.Roles), quote(e.Issuer),
 		e.NotBefore.UTC().Format(time.RFC3339), e.NotAfter.UTC().Format(time.RFC3339))
 	if e.Cause != nil {
-		fmt.Fprintf(&text, ": %s", quote(e.Cause.Error()))
+		text += ": " + quote(e.Cause.Error())
 	}
-	return text.String()
+	return text
 }
 
 // Unwrap returns the reason and the cause.
@@ -105,11 +105,8 @@ func quote(text string) string {
 	return fmt.Sprintf("%q", text)
 }
 
-// anyNode stands for an expected node id, if every node will do.
-const anyNode = ""
-
-// verifyNode checks that the presented certificates, leaf first, belong to the node want of this cluster. It returns
-// the chain from the leaf to the CA.
+// verifyNode checks that the presented certificates, leaf first, belong to the node want of this cluster, or to any
+// of its nodes if want is empty. It returns the chain from the leaf to the CA.
 func (s *certState) verifyNode(
 	presented []*x509.Certificate, usage x509.ExtKeyUsage, want string,
 ) ([]*x509.Certificate, error) {
@@ -119,13 +116,10 @@ func (s *certState) verifyNode(
 	}
 	// Check the role before reporting a wrong key usage. A client's certificate fails both checks, and "not a node
 	// certificate" is the more helpful error.
-	if err := checkNode(presented[0], want); err != nil {
+	if _, err := checkNode(presented[0], want); err != nil {
 		return nil, err
 	}
-	if chainErr != nil {
-		return nil, chainErr
-	}
-	return chain, nil
+	return chain, chainErr
 }
 
 // verifyChain verifies the presented certificates against the trusted CAs, without checking their role.
@@ -137,7 +131,8 @@ func (s *certState) verifyChain(presented []*x509.Certificate, usage x509.ExtKey
 	now := s.now()
 	intermediates := x509.NewCertPool()
 	for _, certificate := range presented[1:] {
-		if !isBridge(certificate) { // a bridge is for API clients, and must not authenticate a node
+		isBridge := slices.Equal(certificate.ExtKeyUsage, []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth})
+		if !isBridge { // a bridge is for API clients, and must not authenticate a node
 			intermediates.AddCert(certificate)
 		}
 	}
@@ -155,62 +150,51 @@ func (s *certState) verifyChain(presented []*x509.Certificate, usage x509.ExtKey
 	return chains[0], nil
 }
 
-// checkNode checks that a certificate is that of the expected node.
-func checkNode(leaf *x509.Certificate, expectedNode string) error {
+// checkNode checks that a certificate is that of the node want, or of any node if want is empty.
+func checkNode(leaf *x509.Certificate, want string) (Identity, error) {
 	identity, err := IdentityOf(leaf)
 	switch {
 	case err != nil:
-		return newCertificateError(leaf, err)
+		return Identity{}, newCertificateError(leaf, err)
 	case identity.Role != RoleNode:
-		return newCertificateError(leaf, ErrWrongRole)
-	case expectedNode != anyNode && identity.Name != expectedNode:
+		return Identity{}, newCertificateError(leaf, ErrWrongRole)
+	case want != "" && identity.Name != want:
 		refusal := newCertificateError(leaf, ErrWrongNode)
-		refusal.Want = expectedNode
-		return refusal
+		refusal.Want = want
+		return Identity{}, refusal
 	}
-	return nil
+	return identity, nil
 }
 
-// checkSite checks that a node's certificate is valid for the site. Call checkNode first.
-func checkSite(leaf *x509.Certificate, site string) error {
-	identity, err := IdentityOf(leaf)
-	if err != nil {
-		return newCertificateError(leaf, err)
-	}
-	if !identity.AllowsSite(site) {
+// checkNodeAtSite is like checkNode, and also checks that the certificate allows the node to run at the site.
+func checkNodeAtSite(leaf *x509.Certificate, want, site string) error {
+	identity, err := checkNode(leaf, want)
+	if err == nil && identity.Site != "" && identity.Site != site {
 		refusal := newCertificateError(leaf, ErrWrongSite)
 		refusal.Want = site
 		return refusal
 	}
-	return nil
+	return err
 }
 
 // rejectionReason chooses the error for a certificate that has already failed verification.
 func (s *certState) rejectionReason(leaf *x509.Certificate, now time.Time, cause error) error {
+	isInvalidIssuer := func(ca *x509.Certificate) bool {
+		return (now.Before(ca.NotBefore) || now.After(ca.NotAfter)) && leaf.CheckSignatureFrom(ca) == nil
+	}
 	var invalid x509.CertificateInvalidError
 	switch {
 	case now.Before(leaf.NotBefore):
 		return ErrNotYetValid
 	case now.After(leaf.NotAfter):
 		return ErrExpired
-	case s.isIssuerOutsideValidity(leaf, now):
+	case slices.ContainsFunc(s.trustedCAs, isInvalidIssuer):
 		return ErrAuthorityInvalid
 	case errors.As(cause, &invalid) && invalid.Reason == x509.IncompatibleUsage:
 		return ErrUsage
 	default:
 		return ErrForeignAuthority
 	}
-}
-
-// isIssuerOutsideValidity reports whether leaf was signed by a trusted CA that has expired or is not valid yet.
-func (s *certState) isIssuerOutsideValidity(leaf *x509.Certificate, now time.Time) bool {
-	for _, authority := range s.trustedCAs {
-		invalid := now.Before(authority.NotBefore) || now.After(authority.NotAfter)
-		if invalid && leaf.CheckSignatureFrom(authority) == nil {
-			return true
-		}
-	}
-	return false
 }
 
 // CertificateInfo describes a certificate that Examine has verified.
@@ -279,10 +263,8 @@ func readCertState(files Files) (*certState, error) {
 			return nil, err
 		}
 	}
-	if state.nodeChain, err = readPresentedChain(files.Certificate); err != nil {
-		return nil, err
-	}
-	return state, nil
+	state.nodeChain, err = readPresentedChain(files.Certificate)
+	return state, err
 }
 
 // readPresentedChain parses the certificates in a PEM file, which must contain at least one.
