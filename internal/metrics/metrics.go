@@ -10,6 +10,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -82,8 +83,33 @@ func Families() []Family {
 	return slices.Concat(nodeFamilies, seatFamilies, requestFamilies, raftFamilies)
 }
 
-// by lists the labels of a family.
-func by(labels ...string) []string { return labels }
+func newCounter(name, help string) Family   { return newFamily(name, counter, help) }
+func newGauge(name, help string) Family     { return newFamily(name, gauge, help) }
+func newHistogram(name, help string) Family { return newFamily(name, histogram, help) }
+
+// newFamily takes a time's or a size's unit from the name, where Prometheus' conventions put it.
+func newFamily(name, kind, help string) Family {
+	f := Family{Name: name, Type: kind, Help: help}
+	switch {
+	case strings.Contains(name, "_timestamp_seconds"):
+		f.Unit = "seconds since 1970"
+	case strings.Contains(name, "_seconds"):
+		f.Unit = "seconds"
+	case strings.Contains(name, "_bytes"):
+		f.Unit = "bytes"
+	}
+	return f
+}
+
+func (f Family) by(labels ...string) Family {
+	f.Labels = labels
+	return f
+}
+
+func (f Family) in(unit string) Family {
+	f.Unit = unit
+	return f
+}
 
 func findFamily(list []Family, name string) Family {
 	i := slices.IndexFunc(list, func(f Family) bool { return f.Name == name })
@@ -147,8 +173,6 @@ func (m factory) gaugeVec(name string) *prometheus.GaugeVec {
 	return v
 }
 
-func (m factory) gauge(name string) prometheus.Gauge { return m.gaugeVec(name).WithLabelValues() }
-
 // maxPeers limits how many series a label from a library can create. Such a label is usually the id of a peer, and the
 // series of former peers are never deleted. All further peers share one series, with the value otherLabel.
 const maxPeers = 32
@@ -156,8 +180,6 @@ const maxPeers = 32
 // Sink passes the values that libraries report to hashicorp/go-metrics on to Prometheus. It drops those that have
 // no entry in mappings, so that only documented metrics are exported. It is safe for concurrent use.
 type Sink struct{ byName map[string]*libraryMetric }
-
-var _ hashicorp.MetricSink = (*Sink)(nil)
 
 // recordFunc adds a value to one Prometheus series.
 type recordFunc func(value float64)
@@ -197,7 +219,6 @@ func newSink(registry *prometheus.Registry) *Sink {
 	return s
 }
 
-// registerFamily registers the Prometheus metric that a mapping refers to.
 func (m factory) registerFamily(spec mapping) recorderFactory {
 	switch findFamily(m.families, spec.family).Type {
 	case counter:
@@ -207,19 +228,8 @@ func (m factory) registerFamily(spec mapping) recorderFactory {
 		vec := m.gaugeVec(spec.family)
 		return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Set }
 	}
-	vec := m.histogramVec(spec.family, spec.histogramBuckets())
+	vec := m.histogramVec(spec.family, spec.buckets)
 	return func(values ...string) recordFunc { return vec.WithLabelValues(values...).Observe }
-}
-
-// histogramBuckets chooses the buckets for a long operation, for any other duration, or for a size.
-func (spec mapping) histogramBuckets() []float64 {
-	switch {
-	case spec.isSlow:
-		return snapshotBuckets
-	case spec.scale == secondsPerMs:
-		return latencyBuckets
-	}
-	return byteBuckets
 }
 
 // record passes a library's value on to its Prometheus series. It joins the key by hand to avoid an allocation.

@@ -2,89 +2,48 @@ package metrics
 
 // raftFamilies are the metrics that come from the Raft, log store and gossip libraries, through a [Sink] and mappings.
 var raftFamilies = []Family{
-	{"licet_raft_apply_total", counter, nil, "", "Log entries that this node submitted to Raft as the leader."},
-	{"licet_raft_barriers_total", counter, nil, "", "Barriers that this node requested from Raft."},
-	{"licet_raft_verify_leader_total", counter, nil, "", "Leadership checks that this node requested from Raft."},
-	{
-		"licet_raft_state_changes_total", counter, by("state"), "",
-		"Times that this node became a follower, a candidate or the leader.",
-	},
-	{
-		"licet_raft_timeouts_total", counter, by("timeout"), "",
-		"Times that this node lost contact with the leader (heartbeat) or, as the leader, with the quorum (lease).",
-	},
-	{
-		"licet_raft_commit_seconds", histogram, nil, "seconds",
-		"Leader only: time until a log entry is stored on a quorum of nodes.",
-	},
-	{
-		"licet_raft_dispatch_seconds", histogram, nil, "seconds",
-		"Leader only: time to write log entries to its own disk.",
-	},
-	{
-		"licet_raft_fsm_enqueue_seconds", histogram, nil, "seconds",
-		"Time that committed entries wait for the state machine.",
-	},
-	{
-		"licet_raft_leader_contact_seconds", histogram, nil, "seconds",
-		"Leader only: time since followers last responded.",
-	},
-	{
-		"licet_raft_election_seconds", histogram, by("step"), "seconds",
-		"Duration of a candidate's round of voting, by step: pre_vote or vote.",
-	},
-	{
-		"licet_raft_rpc_seconds", histogram, by("rpc"), "seconds",
-		"Time to handle a message from another node, by rpc: append_entries, heartbeat, request_vote or " +
-			"install_snapshot.",
-	},
-	{
-		"licet_raft_store_seconds", histogram, nil, "seconds",
-		"Followers only: time to write the leader's log entries to disk.",
-	},
-	{
-		"licet_raft_replication_seconds", histogram, by("rpc", "peer"), "seconds",
-		"Leader only: round-trip time to a peer, by rpc: append_entries, heartbeat or install_snapshot.",
-	},
-	{"licet_raft_replicated_entries_total", counter, by("peer"), "", "Leader only: log entries sent to a peer."},
-	{
-		"licet_raft_snapshot_seconds", histogram, by("step"), "seconds",
-		"Duration of a snapshot, by step: create, persist, compact (deleting the old log) or take (all steps).",
-	},
-	{"licet_raft_restore_seconds", histogram, nil, "seconds", "Time to restore the state from a snapshot."},
-	{"licet_boltdb_get_seconds", histogram, nil, "seconds", "Time to read a log entry from disk."},
-	{"licet_boltdb_store_seconds", histogram, nil, "seconds", "Time to write log entries to disk in one transaction."},
-	{
-		"licet_boltdb_batch_bytes", histogram, nil, "bytes",
-		"Size of the log entries written to disk in one transaction.",
-	},
-	{
-		"licet_gossip_health_score", gauge, nil, "",
-		"How slowly this node responds to gossip: 0 is healthy, and higher is worse.",
-	},
-	{"licet_gossip_nodes", gauge, by("state"), "", "Nodes known to gossip, by state."},
-	{"licet_gossip_probe_seconds", histogram, nil, "seconds", "Time to probe another node."},
-	{"licet_gossip_round_seconds", histogram, nil, "seconds", "Duration of a round of gossip."},
-	{
-		"licet_gossip_push_pull_seconds", histogram, nil, "seconds",
-		"Duration of a full exchange of gossip state with another node.",
-	},
-	{
-		"licet_gossip_degraded_total", counter, by("what"), "",
-		"Gossip probes and timeouts that were extended because this node is slow.",
-	},
-	{
-		"licet_gossip_messages_total", counter, by("message"), "",
-		"Gossip messages about nodes, by message: alive, suspect or dead.",
-	},
-	{
-		"licet_gossip_connections_total", counter, by("direction"), "",
-		"TCP connections for gossip, by direction: in or out.",
-	},
-	{
-		"licet_gossip_bytes_total", counter, by("protocol", "direction"), "bytes",
-		"Gossip traffic, excluding incoming TCP.",
-	},
+	newCounter("licet_raft_apply_total", "Log entries that this node submitted to Raft as the leader."),
+	newCounter("licet_raft_barriers_total", "Barriers that this node requested from Raft."),
+	newCounter("licet_raft_verify_leader_total", "Leadership checks that this node requested from Raft."),
+	newCounter("licet_raft_state_changes_total",
+		"Times that this node became a follower, a candidate or the leader.").by("state"),
+	newCounter("licet_raft_timeouts_total",
+		"Times that this node lost contact with the leader (heartbeat) or, as the leader, "+
+			"with the quorum (lease).").by("timeout"),
+	newHistogram("licet_raft_commit_seconds", "Leader only: time until a log entry is stored on a quorum of nodes."),
+	newHistogram("licet_raft_dispatch_seconds", "Leader only: time to write log entries to its own disk."),
+	newHistogram("licet_raft_fsm_enqueue_seconds", "Time that committed entries wait for the state machine."),
+	newHistogram("licet_raft_leader_contact_seconds", "Leader only: time since followers last responded."),
+	newHistogram("licet_raft_election_seconds",
+		"Duration of a candidate's round of voting, by step: pre_vote or vote.").by("step"),
+	newHistogram("licet_raft_rpc_seconds",
+		"Time to handle a message from another node, by rpc: append_entries, heartbeat, request_vote or "+
+			"install_snapshot.").by("rpc"),
+	newHistogram("licet_raft_store_seconds", "Followers only: time to write the leader's log entries to disk."),
+	newHistogram("licet_raft_replication_seconds",
+		"Leader only: round-trip time to a peer, by rpc: append_entries, "+
+			"heartbeat or install_snapshot.").by("rpc", "peer"),
+	newCounter("licet_raft_replicated_entries_total", "Leader only: log entries sent to a peer.").by("peer"),
+	newHistogram("licet_raft_snapshot_seconds",
+		"Duration of a snapshot, by step: create, persist, "+
+			"compact (deleting the old log) or take (all steps).").by("step"),
+	newHistogram("licet_raft_restore_seconds", "Time to restore the state from a snapshot."),
+	newHistogram("licet_boltdb_get_seconds", "Time to read a log entry from disk."),
+	newHistogram("licet_boltdb_store_seconds", "Time to write log entries to disk in one transaction."),
+	newHistogram("licet_boltdb_batch_bytes", "Size of the log entries written to disk in one transaction."),
+	newGauge("licet_gossip_health_score",
+		"How slowly this node responds to gossip: 0 is healthy, and higher is worse."),
+	newGauge("licet_gossip_nodes", "Nodes known to gossip, by state.").by("state"),
+	newHistogram("licet_gossip_probe_seconds", "Time to probe another node."),
+	newHistogram("licet_gossip_round_seconds", "Duration of a round of gossip."),
+	newHistogram("licet_gossip_push_pull_seconds", "Duration of a full exchange of gossip state with another node."),
+	newCounter("licet_gossip_degraded_total",
+		"Gossip probes and timeouts that were extended because this node is slow.").by("what"),
+	newCounter("licet_gossip_messages_total",
+		"Gossip messages about nodes, by message: alive, suspect or dead.").by("message"),
+	newCounter("licet_gossip_connections_total",
+		"TCP connections for gossip, by direction: in or out.").by("direction"),
+	newCounter("licet_gossip_bytes_total", "Gossip traffic, excluding incoming TCP.").by("protocol", "direction"),
 }
 
 // secondsPerMs converts the libraries' timings, which are in milliseconds, to seconds.
@@ -100,21 +59,21 @@ type mapping struct {
 	libraryLabel string
 	// scale converts the reported value to the family's unit.
 	scale float64
-	// isSlow gives a histogram the buckets for long operations, such as snapshots.
-	isSlow bool
+	// buckets apply if the family is a histogram.
+	buckets []float64
 }
 
-// plain maps a value that needs no conversion.
+// plain maps a count or a size, which needs no conversion.
 func plain(family string, labelValues ...string) mapping {
-	return mapping{family: family, labelValues: labelValues, scale: 1}
+	return mapping{family: family, labelValues: labelValues, scale: 1, buckets: byteBuckets}
 }
 
 func timing(family string, labelValues ...string) mapping {
-	return mapping{family: family, labelValues: labelValues, scale: secondsPerMs}
+	return mapping{family: family, labelValues: labelValues, scale: secondsPerMs, buckets: latencyBuckets}
 }
 
 func slowTiming(family string, labelValues ...string) mapping {
-	return mapping{family: family, labelValues: labelValues, scale: secondsPerMs, isSlow: true}
+	return mapping{family: family, labelValues: labelValues, scale: secondsPerMs, buckets: snapshotBuckets}
 }
 
 func (spec mapping) per(libraryLabel string) mapping {

@@ -1,6 +1,7 @@
 package metrics
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -10,73 +11,45 @@ import (
 
 // requestFamilies are the metrics that are updated as requests are handled.
 var requestFamilies = []Family{
-	{
-		"licet_http_request_seconds", histogram, by("route", "class"), "seconds",
-		"Duration of HTTP requests, by route and status class.",
-	},
-	{"licet_http_requests_underway", gauge, nil, "", "HTTP requests in progress."},
-	{
-		"licet_refused_total", counter, by("kind"), "",
-		"Requests and connections rejected by this node's limits, by kind: " +
-			"rate_principal, rate_address and rate_unknown (status 429), waits, connections or connections_of_address.",
-	},
-	{
-		"licet_commands_total", counter, by("kind", "outcome"), "",
-		"Writes that this node received and the cluster processed. The outcome is ok, queued or an error code. " +
-			"Each item of a bulk request counts; retries of the same request don't.",
-	},
-	{
-		"licet_command_faults_total", counter, by("code"), "",
-		"Writes that this node received and could not complete, by error code. " +
-			"With outcome_unknown, the cluster may still have applied the write.",
-	},
-	{
-		"licet_propose_seconds", histogram, nil, "seconds",
-		"Time from a write's arrival at this node to its outcome, including retries. " +
-			"Excludes renewals that are delayed for batching.",
-	},
-	{
-		"licet_forward_seconds", histogram, nil, "seconds",
-		"Round-trip time of a batch of writes forwarded from this node to the leader.",
-	},
-	{
-		"licet_commit_seconds", histogram, nil, "seconds",
-		"Leader only: time until a log entry is on the disks of a quorum and applied.",
-	},
-	{"licet_apply_seconds", histogram, nil, "seconds", "Time to apply a log entry to this node's state."},
-	{
-		"licet_queue_wait_seconds", histogram, nil, "seconds",
-		"Time that a write waited on this node before its batch was sent.",
-	},
-	{
-		"licet_batch_commands", histogram, by("path"), "commands",
-		"Writes per batch, by path: commit (a log entry) or forward (a batch sent to the leader).",
-	},
-	{"licet_batch_bytes", histogram, nil, "bytes", "Size of the log entries that this node proposed."},
-	{
-		"licet_read_index_seconds", histogram, nil, "seconds",
-		"Time to confirm with the leader that a read is up to date.",
-	},
-	{
-		"licet_ticket_wait_seconds", histogram, nil, "seconds",
-		"Time that a queued request waited before it was offered a seat. " +
-			"Only the leader that made the offer records it.",
-	},
-	{"licet_snapshot_seconds", histogram, nil, "seconds", "Time to write a snapshot of the state."},
-	{"licet_snapshot_faults_total", counter, nil, "", "Snapshots that could not be written."},
-	{
-		"licet_miscounts_total", counter, nil, "",
-		"Times that this node found that its running counts don't match its data. The cluster then recounts.",
-	},
-	{
-		"licet_extensions_total", counter, nil, "",
-		"Leases that this node renewed locally because it was isolated by a network partition.",
-	},
-	{
-		"licet_leader_changes_total", counter, nil, "",
-		"Times that this node learned of a leader: at startup, after a change of leader, or after a period without " +
-			"one.",
-	},
+	newHistogram("licet_http_request_seconds",
+		"Duration of HTTP requests, by route and status class.").by("route", "class"),
+	newGauge("licet_http_requests_underway", "HTTP requests in progress."),
+	newCounter("licet_refused_total",
+		"Requests and connections rejected by this node's limits, by kind: "+
+			"rate_principal, rate_address and rate_unknown (status 429), waits, "+
+			"connections or connections_of_address.").by("kind"),
+	newCounter("licet_commands_total",
+		"Writes that this node received and the cluster processed. The outcome is ok, queued or an error code. "+
+			"Each item of a bulk request counts; retries of the same request don't.").by("kind", "outcome"),
+	newCounter("licet_command_faults_total",
+		"Writes that this node received and could not complete, by error code. "+
+			"With outcome_unknown, the cluster may still have applied the write.").by("code"),
+	newHistogram("licet_propose_seconds",
+		"Time from a write's arrival at this node to its outcome, including retries. "+
+			"Excludes renewals that are delayed for batching."),
+	newHistogram("licet_forward_seconds",
+		"Round-trip time of a batch of writes forwarded from this node to the leader."),
+	newHistogram("licet_commit_seconds",
+		"Leader only: time until a log entry is on the disks of a quorum and applied."),
+	newHistogram("licet_apply_seconds", "Time to apply a log entry to this node's state."),
+	newHistogram("licet_queue_wait_seconds", "Time that a write waited on this node before its batch was sent."),
+	newHistogram("licet_batch_commands",
+		"Writes per batch, by path: commit (a log entry) or forward (a batch sent to the "+
+			"leader).").by("path").in("commands"),
+	newHistogram("licet_batch_bytes", "Size of the log entries that this node proposed."),
+	newHistogram("licet_read_index_seconds", "Time to confirm with the leader that a read is up to date."),
+	newHistogram("licet_ticket_wait_seconds",
+		"Time that a queued request waited before it was offered a seat. "+
+			"Only the leader that made the offer records it."),
+	newHistogram("licet_snapshot_seconds", "Time to write a snapshot of the state."),
+	newCounter("licet_snapshot_faults_total", "Snapshots that could not be written."),
+	newCounter("licet_miscounts_total",
+		"Times that this node found that its running counts don't match its data. The cluster then recounts."),
+	newCounter("licet_extensions_total",
+		"Leases that this node renewed locally because it was isolated by a network partition."),
+	newCounter("licet_leader_changes_total",
+		"Times that this node learned of a leader: at startup, after a change of leader, or after a period without "+
+			"one."),
 }
 
 // Requests has the metrics that writes and reads update. Updates allocate nothing, and hold locks only briefly.
@@ -115,7 +88,7 @@ func newRequests(registry *prometheus.Registry) Requests {
 		IsolatedRenewals:  create.counter("licet_extensions_total"),
 		Miscounts:         create.counter("licet_miscounts_total"),
 		httpDurations:     create.histogramVec("licet_http_request_seconds", latencyBuckets),
-		inFlight:          create.gauge("licet_http_requests_underway"),
+		inFlight:          create.gaugeVec("licet_http_requests_underway").WithLabelValues(),
 		commands:          create.counterVec("licet_commands_total"),
 		faults:            create.counterVec("licet_command_faults_total"),
 		refused:           create.counterVec("licet_refused_total"),
@@ -167,13 +140,10 @@ var statusClasses = [6]string{"other", "1xx", "2xx", "3xx", "4xx", "5xx"}
 // Served records an HTTP request. route is as in the API's description, such as "POST /v1/checkouts", or
 // empty for an unknown path. A status of 0 means that the client had disconnected.
 func (r *Requests) Served(route string, status int, took time.Duration) {
-	if route == "" {
-		route = otherLabel
-	}
 	class := 0
 	if status >= 100 && status < 600 {
 		class = status / 100
 	}
 	r.inFlight.Dec()
-	r.httpDurations.WithLabelValues(route, statusClasses[class]).Observe(took.Seconds())
+	r.httpDurations.WithLabelValues(cmp.Or(route, otherLabel), statusClasses[class]).Observe(took.Seconds())
 }

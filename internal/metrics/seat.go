@@ -15,80 +15,57 @@ import (
 
 // seatFamilies are the metrics about contracts, pools and seats, which each scrape reads from the replicated state.
 var seatFamilies = []Family{
-	{"licet_contracts", gauge, nil, "", "Contracts, including expired ones."},
-	{"licet_contracts_key_revoked", gauge, nil, "", "Unexpired contracts whose vendor key was revoked."},
-	{
-		"licet_contract_end_timestamp_seconds", gauge, by("contract"), "seconds since 1970",
-		"Time at which a contract expires, including its grace period. Omitted for a hosted trial after the purchase.",
-	},
-	{"licet_contract_seats", gauge, by("contract", "product"), "seats", "Seats of a product that the contract grants."},
-	{
-		"licet_contract_seats_used", gauge, by("contract", "product"), "seats",
-		"Seats of a product in use, across all pools of the contract.",
-	},
-	{
-		"licet_token_end_timestamp_seconds", gauge, nil, "seconds since 1970",
-		"Earliest expiry of an API token that is valid for more than a day and is past half of its lifetime; " +
-			"0 if there is none.",
-	},
-	{"licet_pools", gauge, nil, "", "Pools."},
-	{"licet_leases", gauge, nil, "", "Leases, including borrowed seats but excluding lingering leases."},
-	{"licet_tickets_waiting", gauge, nil, "", "Queued requests waiting for a seat, across all pools."},
-	{
-		"licet_notice_deliveries", gauge, by("state"), "",
-		"Notification deliveries, by state: waiting (for the next attempt) or dead (given up).",
-	},
-	{"licet_projects_open", gauge, nil, "", "Projects that hold a project token."},
-	{"licet_pool_active", gauge, by("pool"), "", "1 if the pool is active, 0 if it is inactive or has expired."},
-	{
-		"licet_pool_full", gauge, by("pool"), "",
-		"1 while all seats of the pool are in use. Reports count any day on which this happens as full.",
-	},
-	{
-		"licet_pool_stale", gauge, by("pool", "server"), "",
-		"For a monitored pool: 1 while licet has no recent data on the free seats of its license server.",
-	},
-	{
-		"licet_pool_license_end_timestamp_seconds", gauge, by("pool", "server"), "seconds since 1970",
-		"Time at which the first of a monitored pool's licenses expire, if the server has said so.",
-	},
-	{
-		"licet_pool_observed_timestamp_seconds", gauge, by("pool", "server"), "seconds since 1970",
-		"Time at which licet last received data for a monitored pool.",
-	},
-	{
-		"licet_pool_seats_used", gauge, by("pool", "product"), "seats",
-		"Seats in use by leases, projects, lingering leases and offers. If the pool counts units, the used, " +
-			"reserved, offered and borrowed seats are in units, but the free seats are not.",
-	},
-	{
-		"licet_pool_seats_free", gauge, by("pool", "product"), "seats",
-		"Seats that a user without a reservation could check out now, including overdraft.",
-	},
-	{"licet_pool_seats_reserved", gauge, by("pool", "product"), "seats", "Reserved seats that are not in use."},
-	{
-		"licet_pool_none_free", gauge, by("pool", "product", "reason"), "",
-		"1 while no seat is free, unless a following pool has dropped the product. " +
-			"The reason label has the same values as none_free in the API.",
-	},
-	{
-		"licet_pool_seats_offered", gauge, by("pool", "product"), "seats",
-		"Seats offered to queued requests and not claimed yet.",
-	},
-	{"licet_pool_seats_borrowed", gauge, by("pool", "product"), "seats", "Borrowed seats."},
-	{"licet_pool_tickets_waiting", gauge, by("pool", "product"), "", "Queued requests waiting for a seat."},
-	{
-		"licet_pool_oldest_ticket_age_seconds", gauge, by("pool"), "seconds",
-		"Age of the first ticket in the pool's queue. It only advances when the cluster processes a write.",
-	},
-	{
-		"licet_pool_wait_estimate_seconds", gauge, by("pool"), "seconds",
-		"Estimated wait for the first waiting request in the queue; 0 if the pool has not made an offer yet.",
-	},
-	{
-		"licet_pool_series_omitted", gauge, nil, "",
-		"Pool and product pairs that exceed the limit on series, and are added up under _other.",
-	},
+	newGauge("licet_contracts", "Contracts, including expired ones."),
+	newGauge("licet_contracts_key_revoked", "Unexpired contracts whose vendor key was revoked."),
+	newGauge("licet_contract_end_timestamp_seconds",
+		"Time at which a contract expires, including its grace period. "+
+			"Omitted for a hosted trial after the purchase.").by("contract"),
+	newGauge("licet_contract_seats",
+		"Seats of a product that the contract grants.").by("contract", "product").in("seats"),
+	newGauge("licet_contract_seats_used",
+		"Seats of a product in use, across all pools of the contract.").by("contract", "product").in("seats"),
+	newGauge("licet_token_end_timestamp_seconds",
+		"Earliest expiry of an API token that is valid for more than a day and is past half of its lifetime; "+
+			"0 if there is none."),
+	newGauge("licet_pools", "Pools."),
+	newGauge("licet_leases", "Leases, including borrowed seats but excluding lingering leases."),
+	newGauge("licet_tickets_waiting", "Queued requests waiting for a seat, across all pools."),
+	newGauge("licet_notice_deliveries",
+		"Notification deliveries, by state: waiting (for the next attempt) or dead (given up).").by("state"),
+	newGauge("licet_projects_open", "Projects that hold a project token."),
+	newGauge("licet_pool_active", "1 if the pool is active, 0 if it is inactive or has expired.").by("pool"),
+	newGauge("licet_pool_full",
+		"1 while all seats of the pool are in use. Reports count any day on which this happens as full.").by("pool"),
+	newGauge("licet_pool_stale",
+		"For a monitored pool: 1 while licet has no recent data on the free seats of its "+
+			"license server.").by("pool", "server"),
+	newGauge("licet_pool_license_end_timestamp_seconds",
+		"Time at which the first of a monitored pool's licenses expire, "+
+			"if the server has said so.").by("pool", "server"),
+	newGauge("licet_pool_observed_timestamp_seconds",
+		"Time at which licet last received data for a monitored pool.").by("pool", "server"),
+	newGauge("licet_pool_seats_used",
+		"Seats in use by leases, projects, lingering leases and offers. If the pool counts units, the used, "+
+			"reserved, offered and borrowed seats are in units, "+
+			"but the free seats are not.").by("pool", "product").in("seats"),
+	newGauge("licet_pool_seats_free",
+		"Seats that a user without a reservation could check out now, "+
+			"including overdraft.").by("pool", "product").in("seats"),
+	newGauge("licet_pool_seats_reserved", "Reserved seats that are not in use.").by("pool", "product").in("seats"),
+	newGauge("licet_pool_none_free",
+		"1 while no seat is free, unless a following pool has dropped the product. "+
+			"The reason label has the same values as none_free in the API.").by("pool", "product", "reason"),
+	newGauge("licet_pool_seats_offered",
+		"Seats offered to queued requests and not claimed yet.").by("pool", "product").in("seats"),
+	newGauge("licet_pool_seats_borrowed", "Borrowed seats.").by("pool", "product").in("seats"),
+	newGauge("licet_pool_tickets_waiting", "Queued requests waiting for a seat.").by("pool", "product"),
+	newGauge("licet_pool_oldest_ticket_age_seconds",
+		"Age of the first ticket in the pool's queue. It only advances when the cluster processes a write.").by("pool"),
+	newGauge("licet_pool_wait_estimate_seconds",
+		"Estimated wait for the first waiting request in the queue; "+
+			"0 if the pool has not made an offer yet.").by("pool"),
+	newGauge("licet_pool_series_omitted",
+		"Pool and product pairs that exceed the limit on series, and are added up under _other."),
 }
 
 const (
@@ -127,7 +104,7 @@ func (e emitter) emitSeats(v *fsm.View) {
 	readPage := func(after string) []seats.PoolStatus { return v.Pools("", after, pageSize) }
 	pools := readAllPages(readPage, func(p seats.PoolStatus) string { return p.Name })
 	e.emitContracts(v)
-	overflow, omitted := e.emitPoolsWithinLimits(v, pools)
+	e.emitPoolsWithinLimits(v, pools)
 	e.gauge("licet_token_end_timestamp_seconds", float64(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
 	e.gauge("licet_pools", float64(len(pools)))
 	e.gauge("licet_leases", float64(v.LeaseCount()))
@@ -136,17 +113,13 @@ func (e emitter) emitSeats(v *fsm.View) {
 	e.gauge("licet_notice_deliveries", float64(waiting), "waiting")
 	e.gauge("licet_notice_deliveries", float64(dead), "dead")
 	e.gauge("licet_projects_open", float64(v.ProjectCount()))
-	e.gauge("licet_pool_series_omitted", float64(omitted))
-	if omitted > 0 {
-		e.emitProduct(overflow)
-	}
 }
 
-// emitPoolsWithinLimits emits the metrics of each pool that fits within the limits on series. It returns the summed
-// seats of the other pools, and the number of their products.
-func (e emitter) emitPoolsWithinLimits(v *fsm.View, pools []seats.PoolStatus) (overflow productSeats, omitted int) {
-	overflow = productSeats{pool: otherLabel, product: otherLabel}
-	exported := 0
+// emitPoolsWithinLimits emits the metrics of each pool that fits within the limits on series. It sums up the seats of
+// the other pools.
+func (e emitter) emitPoolsWithinLimits(v *fsm.View, pools []seats.PoolStatus) {
+	overflow := productSeats{pool: otherLabel, product: otherLabel}
+	var exported, omitted int
 	exportedByCustomer := map[string]int{}
 	for _, p := range pools {
 		// customer is the hosted customer whose quota applies to the pool, or "".
@@ -166,7 +139,10 @@ func (e emitter) emitPoolsWithinLimits(v *fsm.View, pools []seats.PoolStatus) (o
 		exported += len(p.Products)
 		exportedByCustomer[customer] += len(p.Products)
 	}
-	return overflow, omitted
+	e.gauge("licet_pool_series_omitted", float64(omitted))
+	if omitted > 0 {
+		e.emitProduct(overflow)
+	}
 }
 
 // readAllPages collects a paginated list. Each page starts after the name of the previous page's last row.
@@ -206,7 +182,6 @@ func (e emitter) emitContracts(v *fsm.View) {
 	e.gauge("licet_contracts_key_revoked", float64(revoked))
 }
 
-// seatsOf returns the seat counts of the pool's product with index i.
 func seatsOf(p seats.PoolStatus, i int) productSeats {
 	use := p.Use.Products[i]
 	free := p.Free[i]
@@ -241,8 +216,12 @@ func (e emitter) emitProduct(x productSeats) {
 func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
 	e.gauge("licet_pool_active", boolToFloat(p.Active && !p.HasEnded), p.Name)
 	e.gauge("licet_pool_full", boolToFloat(isPoolFull(p)), p.Name)
-	if p.Monitoring != nil && !p.Monitoring.Ignored {
-		e.emitMonitoredServer(p)
+	if m := p.Monitoring; m != nil && !m.Ignored {
+		if len(m.Expiries) > 0 {
+			e.gauge("licet_pool_license_end_timestamp_seconds", float64(m.Expiries[0].EndsMs)/1000, p.Name, m.Server)
+		}
+		e.gauge("licet_pool_stale", boolToFloat(m.Stale), p.Name, m.Server)
+		e.gauge("licet_pool_observed_timestamp_seconds", float64(p.ObservedAt.Unix()), p.Name, m.Server)
 	}
 	if p.Use.Waiting > 0 {
 		e.emitPoolQueue(v, p)
@@ -254,15 +233,6 @@ func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
 func isPoolFull(p seats.PoolStatus) bool {
 	occupied := p.Use.GetUsed() + p.Monitoring.GetReserved()
 	return seats.Full(occupied, seats.UsableSeats(p.Pool.Pool, "")) || p.Monitoring.GetNoRoom() // "": all products
-}
-
-func (e emitter) emitMonitoredServer(p seats.PoolStatus) {
-	server := p.Monitoring.Server
-	if expiries := p.Monitoring.Expiries; len(expiries) > 0 {
-		e.gauge("licet_pool_license_end_timestamp_seconds", float64(expiries[0].EndsMs)/1000, p.Name, server)
-	}
-	e.gauge("licet_pool_stale", boolToFloat(p.Monitoring.Stale), p.Name, server)
-	e.gauge("licet_pool_observed_timestamp_seconds", float64(p.ObservedAt.Unix()), p.Name, server)
 }
 
 // emitPoolQueue emits the age of the first queued request (ticket), and the estimated wait of the first one that has
