@@ -58,25 +58,12 @@ func (m *Mail) tlsConfig() *tls.Config {
 	return &tls.Config{ServerName: m.Host, RootCAs: m.RootCAs, MinVersion: tls.VersionTLS12}
 }
 
-// dial returns a connection that ends with ctx.
-func (m *Mail) dial(ctx context.Context) (net.Conn, error) {
-	conn, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(m.Host, strconv.Itoa(m.Port)))
-	if err != nil {
-		return nil, err
-	}
-	context.AfterFunc(ctx, func() { _ = conn.Close() })
-	if m.Security == "tls" {
-		return tls.Client(conn, m.tlsConfig()), nil
-	}
-	return conn, nil
-}
-
 // newSMTPClient returns a client for one delivery attempt on an open connection. conn may be nil if the client is
 // created only to validate the settings.
 func (m *Mail) newSMTPClient(conn net.Conn) (*mail.Client, error) {
 	policy := map[string]mail.TLSPolicy{
 		"starttls": mail.TLSMandatory,
-		"tls":      mail.TLSOpportunistic, // dial has already encrypted the connection, so STARTTLS isn't needed
+		"tls":      mail.TLSOpportunistic, // the connection is already encrypted, so STARTTLS isn't needed
 		"none":     mail.NoTLS,
 	}[m.Security]
 	return mail.NewClient(m.Host,
@@ -146,7 +133,7 @@ func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notice
 	if err != nil && !message.IsDelivered() {
 		return server.classifyError(err)
 	}
-	return delivered()
+	return notices.Attempt{Delivered: true}
 }
 
 // classifyError separates temporary errors from a permanent rejection of the address or the message. A rejected
@@ -229,18 +216,15 @@ type session struct {
 // close ignores errors, because an accepted e-mail is delivered however the connection ends.
 func (s session) close() { _ = s.client.CloseWithSMTPClient(s.connection) }
 
-// openSession connects and logs in. Errors complete the sentence "The mail server …".
+// openSession logs in with the first method that succeeds. Errors complete the sentence "The mail server …".
 func (c *Courier) openSession(ctx context.Context, m *Mail) (session, error) {
 	secret, methods, err := c.credentials(ctx, m)
 	if err != nil {
 		return session{}, fmt.Errorf("was not contacted, because mail.oauth_token_url returned no token: %w", err)
 	}
 	s, err := m.connect(ctx)
-	if err != nil {
+	if err != nil || m.User == "" { // without a user, no login is configured
 		return s, err
-	}
-	if m.User == "" {
-		return s, nil // no login is configured
 	}
 	_, offered := s.connection.Extension("AUTH")
 	usable := slices.DeleteFunc(slices.Clone(methods), func(method string) bool {
@@ -250,18 +234,9 @@ func (c *Courier) openSession(ctx context.Context, m *Mail) (session, error) {
 		s.close()
 		return session{}, fmt.Errorf("offers the login methods [%s], but this node needs one of %v", offered, methods)
 	}
-	return c.tryLoginMethods(ctx, m, s, usable, secret)
-}
-
-// tryLoginMethods returns a session for the first method that succeeds. The first attempt uses s. Each further one
-// needs a new connection, because the library hangs up after a failed login.
-func (c *Courier) tryLoginMethods(
-	ctx context.Context, m *Mail, s session, methods []string, secret string,
-) (session, error) {
 	var loginErrors []string
-	for n, method := range methods {
-		var err error
-		if n > 0 {
+	for n, method := range usable {
+		if n > 0 { // the library hangs up after a failed login
 			if s, err = m.connect(ctx); err != nil {
 				break
 			}
@@ -329,10 +304,16 @@ func (m *Mail) fetchToken(ctx context.Context) (*oauth2.Token, error) {
 	return token, err
 }
 
+// connect returns a session that ends with ctx.
 func (m *Mail) connect(ctx context.Context) (session, error) {
-	conn, err := m.dial(ctx)
+	tcp, err := new(net.Dialer).DialContext(ctx, "tcp", net.JoinHostPort(m.Host, strconv.Itoa(m.Port)))
 	if err != nil {
 		return session{}, fmt.Errorf("can't be reached: %w", err)
+	}
+	context.AfterFunc(ctx, func() { _ = tcp.Close() })
+	conn := tcp
+	if m.Security == "tls" {
+		conn = tls.Client(tcp, m.tlsConfig())
 	}
 	var s session
 	if s.client, err = m.newSMTPClient(conn); err == nil {

@@ -93,7 +93,13 @@ func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key
 	c.setWebhookHeaders(request, deliveryID(delivery), body, key)
 	response, err := c.client.Do(request)
 	if err != nil {
-		return unreachableFailure(err)
+		attempt := temporaryFailure("The webhook can't be reached: %v.", err)
+		if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
+			attempt.Reason += " Add its CA to every node's configuration, as `webhooks.ca`."
+		} else if errors.Is(err, context.DeadlineExceeded) {
+			attempt.Reason += " It did not respond in time. Check the firewall and the proxy."
+		}
+		return attempt
 	}
 	defer response.Body.Close()
 	// Read the body, so that the receiver can finish its response. Never show it to anybody, or a webhook could be used
@@ -105,18 +111,18 @@ func (c *Courier) callWebhook(ctx context.Context, delivery *notices.Letter, key
 // setWebhookHeaders adds the headers of the Standard Webhooks specification, with an Ed25519 signature (scheme v1a).
 func (c *Courier) setWebhookHeaders(request *http.Request, id string, body []byte, key ed25519.PrivateKey) {
 	timestamp := strconv.FormatInt(time.Now().Unix(), 10)
+	signature := ed25519.Sign(key, append([]byte(id+"."+timestamp+"."), body...))
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("User-Agent", c.options.UserAgent)
 	request.Header.Set("Webhook-Id", id)
 	request.Header.Set("Webhook-Timestamp", timestamp)
-	request.Header.Set("Webhook-Signature", signWebhook(key, id, timestamp, body))
+	request.Header.Set("Webhook-Signature", "v1a,"+base64.StdEncoding.EncodeToString(signature))
 }
 
-// attemptFromResponse returns the result of a delivery to which the webhook at url has responded.
 func attemptFromResponse(response *http.Response, url string) notices.Attempt {
 	switch {
 	case response.StatusCode/100 == 2:
-		return delivered()
+		return notices.Attempt{Delivered: true}
 	case response.StatusCode == http.StatusGone:
 		attempt := permanentFailure("The webhook responded with HTTP 410 (Gone), so it is now disabled. " +
 			"Set a new URL with `licet settings webhook update`.")
@@ -125,27 +131,15 @@ func attemptFromResponse(response *http.Response, url string) notices.Attempt {
 	}
 	attempt := temporaryFailure("The webhook responded with HTTP %d.", response.StatusCode)
 	if response.StatusCode/100 == 3 {
-		attempt = temporaryFailure("The webhook responded with HTTP %d. licet does not follow redirects, "+
-			"so set the webhook's URL to the redirect's target.", response.StatusCode)
+		attempt.Reason += " licet does not follow redirects, so set the webhook's URL to the redirect's target."
 	}
-	attempt.PauseMs = parseRetryAfter(response.Header.Get("Retry-After"), time.Now()).Milliseconds()
-	return attempt
-}
-
-// unreachableFailure explains why a request got no response.
-func unreachableFailure(err error) notices.Attempt {
-	attempt := temporaryFailure("The webhook can't be reached: %v.", err)
-	if _, untrusted := errors.AsType[x509.UnknownAuthorityError](err); untrusted {
-		attempt.Reason += " Add its CA to every node's configuration, as `webhooks.ca`."
-	} else if errors.Is(err, context.DeadlineExceeded) {
-		attempt.Reason += " It did not respond in time. Check the firewall and the proxy."
-	}
+	attempt.PauseMs = parseRetryAfter(response.Header.Get("Retry-After")).Milliseconds()
 	return attempt
 }
 
 // parseRetryAfter reads how long a receiver wants the sender to wait, given in seconds or as a date (RFC 9110,
 // 10.2.3). It returns 0 if the value is missing or malformed. The state machine limits the delay.
-func parseRetryAfter(text string, now time.Time) time.Duration {
+func parseRetryAfter(text string) time.Duration {
 	if seconds, err := strconv.ParseUint(text, 10, 32); err == nil {
 		return time.Duration(seconds) * time.Second
 	}
@@ -153,12 +147,7 @@ func parseRetryAfter(text string, now time.Time) time.Duration {
 	if err != nil {
 		return 0
 	}
-	return max(0, at.Sub(now))
-}
-
-func signWebhook(key ed25519.PrivateKey, id, timestamp string, body []byte) string {
-	content := append([]byte(id+"."+timestamp+"."), body...)
-	return "v1a," + base64.StdEncoding.EncodeToString(ed25519.Sign(key, content))
+	return max(0, time.Until(at))
 }
 
 // workflowPath is in the address of every Workflows webhook of Teams, whichever cloud hosts it.
@@ -230,9 +219,7 @@ func disableTriggers(text string) string {
 	var b strings.Builder
 	copiedUpTo := 0
 	for _, match := range chatTriggers().FindAllStringSubmatchIndex(text, -1) {
-		end := match[1]
-		harmless := match[2] >= 0 // the start of the capturing group, or -1
-		if !harmless {
+		if end := match[1]; match[2] < 0 { // the capturing group has not matched
 			b.WriteString(text[copiedUpTo:end] + "\u200b")
 			copiedUpTo = end
 		}
@@ -283,8 +270,6 @@ func (c *Courier) Deliver(ctx context.Context, delivery *notices.Letter, key ed2
 func deliveryID(delivery *notices.Letter) string {
 	return fmt.Sprintf("notice-%s-%d", delivery.Cluster, delivery.ID)
 }
-
-func delivered() notices.Attempt { return notices.Attempt{Delivered: true} }
 
 func temporaryFailure(format string, a ...any) notices.Attempt {
 	return notices.Attempt{Reason: fmt.Sprintf(format, a...)}

@@ -26,28 +26,21 @@ type Wording struct {
 // between builds. All kinds share notices.Notice, so the meaning of a general field, such as Size, depends on the kind.
 func Compose(n *notices.Notice) Wording {
 	switch n.Kind {
-	case notices.AreaFilling:
-		return areaFillingText(n)
+	case notices.AreaFilling, notices.AreaShrinks, notices.AccountsDormant, notices.SendersDisagree:
+		return instanceText(n)
 	case notices.AreaOver:
 		return areaOverText(n)
-	case notices.AreaShrinks:
-		return areaShrinksText(n)
 	case notices.AreaLimit:
 		return areaLimitText(n)
-	case notices.PoolFilling:
-		return poolFillingText(n)
-	case notices.PoolExpires:
-		return poolExpiresText(n)
-	case notices.PoolShrinks:
-		return shrinkText(n)
-	case notices.SeatsOffered:
-		return seatOfferedText(n)
+	case notices.PoolFilling, notices.PoolExpires, notices.PoolShrinks, notices.SeatsOffered:
+		return poolText(n)
 	case notices.SeatsDenied:
 		return deniedText(n)
 	case notices.ContractExpires, notices.GraceBegun, notices.ContractOver:
-		return contractEndText(n)
-	case notices.AccountsDormant:
-		return dormantUsersText(n)
+		if n.Size > 0 {
+			return partialEndText(n)
+		}
+		return contractText(n)
 	case notices.RequestDone:
 		return requestClosedText(n)
 	case notices.RequestOpened:
@@ -57,8 +50,8 @@ func Compose(n *notices.Notice) Wording {
 	}
 }
 
-// infrastructureText is about API tokens, nodes, copies of applications and monitored servers. It also covers test
-// notifications, and the kinds that this build doesn't know.
+// infrastructureText is about API tokens, nodes and monitored servers. It also covers test notifications, and the
+// kinds that this build doesn't know.
 func infrastructureText(n *notices.Notice) Wording {
 	switch n.Kind {
 	case notices.TokenExpires:
@@ -85,12 +78,26 @@ func infrastructureText(n *notices.Notice) Wording {
 			"Run `licet doctor --config /etc/licet/licet.yaml` on that machine to see which file is affected, " +
 				"and replace the certificate.",
 		}
-	case notices.SendersDisagree:
-		return copiesDisagreeText(n)
 	case notices.ServerDown:
-		return serverDownText(n)
+		return Wording{
+			fmt.Sprintf("Monitored server %s is down", n.Server),
+			fmt.Sprintf("licet has had no status from license server %s since %s. "+
+				"Jobs that need its %s wait until it is back.",
+				n.Server, formatTime(n.SinceMs), humanize.Plural(n.Size, "pool")),
+			"Check that the license server is running, and that the job with `licet observe` works.",
+		}
 	case notices.LicensesExpire:
-		return serverLicensesExpireText(n)
+		lastValidMs := n.EndMs - 1 // the end is exclusive
+		pools := "pool " + n.Pool
+		if n.Size > 1 {
+			pools += " and " + humanize.Plural(n.Size-1, "other pool")
+		}
+		return Wording{
+			fmt.Sprintf("Licenses of server %s expire in %s", n.Server, formatDays(n.Days)),
+			fmt.Sprintf("Monitored server %s has licenses that are valid only until %s, in %s.",
+				n.Server, formatDate(lastValidMs), pools),
+			"Ask the vendor for a new license file, and install it on that server.",
+		}
 	case notices.NoticeTest:
 		return Wording{
 			"Test notification", "This is a test notification from licet. Delivery is working.", "No action is needed.",
@@ -100,14 +107,6 @@ func infrastructureText(n *notices.Notice) Wording {
 		"Notification from licet", fmt.Sprintf("There is a notification of the kind %s.", n.Kind),
 		"Ask your license administrator.",
 	}
-}
-
-// contractEndText is about a contract that will end, or has ended.
-func contractEndText(n *notices.Notice) Wording {
-	if n.Size > 0 {
-		return partialEndText(n)
-	}
-	return contractText(n)
 }
 
 // contractText is about the end of a contract whose instances have no other contract to fall back on.
@@ -155,30 +154,6 @@ func partialEndText(n *notices.Notice) Wording {
 	}
 }
 
-func serverDownText(n *notices.Notice) Wording {
-	return Wording{
-		fmt.Sprintf("Monitored server %s is down", n.Server),
-		fmt.Sprintf("licet has had no status from license server %s since %s. "+
-			"Jobs that need its %s wait until it is back.",
-			n.Server, formatTime(n.SinceMs), humanize.Plural(n.Size, "pool")),
-		"Check that the license server is running, and that the job with `licet observe` works.",
-	}
-}
-
-func serverLicensesExpireText(n *notices.Notice) Wording {
-	lastValidMs := n.EndMs - 1 // the end is exclusive
-	pools := "pool " + n.Pool
-	if n.Size > 1 {
-		pools += " and " + humanize.Plural(n.Size-1, "other pool")
-	}
-	return Wording{
-		fmt.Sprintf("Licenses of server %s expire in %s", n.Server, formatDays(n.Days)),
-		fmt.Sprintf("Monitored server %s has licenses that are valid only until %s, in %s.",
-			n.Server, formatDate(lastValidMs), pools),
-		"Ask the vendor for a new license file, and install it on that server.",
-	}
-}
-
 // areaShortageAdvice is the next step for an area that is short of named-user licenses.
 const areaShortageAdvice = "Block or delete users who no longer need access, ask your license administrator to " +
 	"allocate more of the contract's licenses to the instance, or ask the vendor for more."
@@ -196,23 +171,40 @@ func describeAreaUsage(n *notices.Notice) string {
 	return numbers
 }
 
-func areaFillingText(n *notices.Notice) Wording {
-	return Wording{
-		fmt.Sprintf("Instance %s is using %d %% of its licenses (%s)", n.Instance, n.Percent, n.Area),
-		fmt.Sprintf("In %s (contract %s), %s, which is %d %% or more.",
-			describeArea(n), n.Contract, describeAreaUsage(n), n.Percent),
-		areaShortageAdvice,
-	}
-}
-
-func areaShrinksText(n *notices.Notice) Wording {
-	return Wording{
-		fmt.Sprintf("Instance %s will have too few licenses in %s (%s)", n.Instance, formatDays(n.Days), n.Area),
-		fmt.Sprintf("Licenses of contract %s end on %s. The contracts for %s will then have %s for %s.",
-			n.Contract, formatTime(n.EndMs), describeArea(n),
-			humanize.Plural(n.Allocation, "license"), humanize.Plural(n.Active, "active user")),
-		"Ask the vendor for more, or block or delete users who no longer need access. " +
-			"After a trial, the newest users otherwise lose their licenses.",
+func instanceText(n *notices.Notice) Wording {
+	switch n.Kind {
+	case notices.AreaFilling:
+		return Wording{
+			fmt.Sprintf("Instance %s is using %d %% of its licenses (%s)", n.Instance, n.Percent, n.Area),
+			fmt.Sprintf("In %s (contract %s), %s, which is %d %% or more.",
+				describeArea(n), n.Contract, describeAreaUsage(n), n.Percent),
+			areaShortageAdvice,
+		}
+	case notices.AreaShrinks:
+		return Wording{
+			fmt.Sprintf("Instance %s will have too few licenses in %s (%s)", n.Instance, formatDays(n.Days), n.Area),
+			fmt.Sprintf("Licenses of contract %s end on %s. The contracts for %s will then have %s for %s.",
+				n.Contract, formatTime(n.EndMs), describeArea(n),
+				humanize.Plural(n.Allocation, "license"), humanize.Plural(n.Active, "active user")),
+			"Ask the vendor for more, or block or delete users who no longer need access. " +
+				"After a trial, the newest users otherwise lose their licenses.",
+		}
+	case notices.AccountsDormant:
+		users := humanize.Plural(n.Blocked, "user")
+		return Wording{
+			fmt.Sprintf("Instance %s: %s blocked as dormant", n.Instance, users),
+			fmt.Sprintf("In instance %s (contract %s), %s had not logged in for %s and lost their license.",
+				n.Instance, n.Contract, users, formatDays(n.Days)),
+			"No action is needed. These users get a license back at their next login, if one is free. " +
+				"The instance's list of users shows them as dormant.",
+		}
+	default: // SendersDisagree
+		return Wording{
+			fmt.Sprintf("Copies of instance %s report different numbers of users", n.Instance),
+			fmt.Sprintf("Several installations report as instance %s (contract %s), and have disagreed "+
+				"for 30 minutes. The highest number counts.", n.Instance, n.Contract),
+			"The instance's page in the console lists the senders. " + noun.SeparateCopiesHint,
+		}
 	}
 }
 
@@ -259,55 +251,42 @@ func areaLimitText(n *notices.Notice) Wording {
 	}
 }
 
-func copiesDisagreeText(n *notices.Notice) Wording {
-	return Wording{
-		fmt.Sprintf("Copies of instance %s report different numbers of users", n.Instance),
-		fmt.Sprintf("Several installations report as instance %s (contract %s), and have disagreed "+
-			"for 30 minutes. The highest number counts.", n.Instance, n.Contract),
-		"The instance's page in the console lists the senders. " + noun.SeparateCopiesHint,
-	}
-}
-
-func dormantUsersText(n *notices.Notice) Wording {
-	users := humanize.Plural(n.Blocked, "user")
-	return Wording{
-		fmt.Sprintf("Instance %s: %s blocked as dormant", n.Instance, users),
-		fmt.Sprintf("In instance %s (contract %s), %s had not logged in for %s and lost their license.",
-			n.Instance, n.Contract, users, formatDays(n.Days)),
-		"No action is needed. These users get a license back at their next login, if one is free. " +
-			"The instance's list of users shows them as dormant.",
-	}
-}
-
-func poolExpiresText(n *notices.Notice) Wording {
-	return Wording{
-		fmt.Sprintf("Pool %s expires in %s", n.Pool, formatDays(n.Days)),
-		fmt.Sprintf("Pool %s (contract %s) expires on %s, in %s.",
-			n.Pool, n.Contract, formatTime(n.EndMs), formatDays(n.Days)),
-		"If you still need the pool, ask your license administrator to extend it.",
-	}
-}
-
-func seatOfferedText(n *notices.Notice) Wording {
-	return Wording{
-		fmt.Sprintf("A seat of %s is free for you in pool %s", n.Product, n.Pool),
-		fmt.Sprintf("You were waiting for a seat of %s in pool %s. One is held for you until %s, "+
-			"and then goes to the next in the queue.", n.Product, n.Pool, formatTime(n.EndMs)),
-		"Start the application now, or request the seat again in the same way as before.",
-	}
-}
-
-func poolFillingText(n *notices.Notice) Wording {
-	unit := "seats"
-	if n.Product != "" { // this notification names a product only if the pool counts units
-		unit = "units"
-	}
-	return Wording{
-		fmt.Sprintf("Pool %s has reached %d %% of its %s", n.Pool, n.Percent, unit),
-		fmt.Sprintf("During this hour, %d of the %d %s in pool %s (contract %s) were in use at the same time, "+
-			"which is %d %% or more.", n.Used, n.Size, unit, n.Pool, n.Contract, n.Percent),
-		"Ask users to close programs that they aren't using, ask your license administrator to enlarge the pool, " +
-			"or ask the vendor for more seats.",
+func poolText(n *notices.Notice) Wording {
+	switch n.Kind {
+	case notices.PoolFilling:
+		unit := "seats"
+		if n.Product != "" { // this notification names a product only if the pool counts units
+			unit = "units"
+		}
+		return Wording{
+			fmt.Sprintf("Pool %s has reached %d %% of its %s", n.Pool, n.Percent, unit),
+			fmt.Sprintf("During this hour, %d of the %d %s in pool %s (contract %s) were in use at the same time, "+
+				"which is %d %% or more.", n.Used, n.Size, unit, n.Pool, n.Contract, n.Percent),
+			"Ask users to close programs that they aren't using, ask your license administrator to enlarge the pool, " +
+				"or ask the vendor for more seats.",
+		}
+	case notices.PoolExpires:
+		return Wording{
+			fmt.Sprintf("Pool %s expires in %s", n.Pool, formatDays(n.Days)),
+			fmt.Sprintf("Pool %s (contract %s) expires on %s, in %s.",
+				n.Pool, n.Contract, formatTime(n.EndMs), formatDays(n.Days)),
+			"If you still need the pool, ask your license administrator to extend it.",
+		}
+	case notices.PoolShrinks: // the pool will lose one of its contracts
+		return Wording{
+			fmt.Sprintf("Pool %s will shrink in %s", n.Pool, formatDays(n.Days)),
+			fmt.Sprintf("Seats of contract %s end on %s. The capacity of pool %s for %s will then drop from %d to %d, "+
+				"and any programs over that limit can lose their seats.",
+				n.Contract, formatTime(n.EndMs), n.Pool, n.Product, n.Size, n.Allocation),
+			"Ask the vendor to renew the contract, or ask your license administrator to add another one to the pool.",
+		}
+	default: // SeatsOffered
+		return Wording{
+			fmt.Sprintf("A seat of %s is free for you in pool %s", n.Product, n.Pool),
+			fmt.Sprintf("You were waiting for a seat of %s in pool %s. One is held for you until %s, "+
+				"and then goes to the next in the queue.", n.Product, n.Pool, formatTime(n.EndMs)),
+			"Start the application now, or request the seat again in the same way as before.",
+		}
 	}
 }
 
@@ -340,17 +319,6 @@ func deniedText(n *notices.Notice) Wording {
 		subject,
 		fmt.Sprintf("%s%s, because %s. The denials began on %s.", subject, source, cause, formatTime(n.SinceMs)),
 		"The console's People page shows who was denied. " + next,
-	}
-}
-
-// shrinkText is about a pool that will lose one of its contracts.
-func shrinkText(n *notices.Notice) Wording {
-	return Wording{
-		fmt.Sprintf("Pool %s will shrink in %s", n.Pool, formatDays(n.Days)),
-		fmt.Sprintf("Seats of contract %s end on %s. The capacity of pool %s for %s will then drop from %d to %d, "+
-			"and any programs over that limit can lose their seats.",
-			n.Contract, formatTime(n.EndMs), n.Pool, n.Product, n.Size, n.Allocation),
-		"Ask the vendor to renew the contract, or ask your license administrator to add another one to the pool.",
 	}
 }
 
