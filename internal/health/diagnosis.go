@@ -87,7 +87,6 @@ func (s *Snapshot) Diagnose() Diagnosis {
 	return diagnosis
 }
 
-// checkNodeResponse adds the problems that a node reports about itself, or its failure to respond.
 func (p *Problems) checkNodeResponse(s *Snapshot, node Node) {
 	status := node.Status
 	if status == nil {
@@ -109,11 +108,8 @@ func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 	responded := fmt.Sprintf("%d of %d nodes responded; ", len(statuses), s.ExpectedNodes)
 	switch leader := s.leader(); {
 	case s.UnanimousRejection() != nil:
-		return Diagnosis{
-			State:   Rejected,
-			Summary: "All nodes rejected the request.",
-			Next:    s.UnanimousRejection().Failure.Next,
-		}
+		next := s.UnanimousRejection().Failure.Next
+		return Diagnosis{State: Rejected, Summary: "All nodes rejected the request.", Next: next}
 	case len(statuses) == 0:
 		return Diagnosis{
 			State: Unreachable, Summary: "No node responded.",
@@ -338,13 +334,9 @@ func (p *Problems) add(next, format string, args ...any) {
 
 // FormatBytes returns a size such as "1.5 GiB".
 func FormatBytes(bytes uint64) string {
-	units := []struct {
-		size uint64
-		name string
-	}{{1 << 40, "TiB"}, {1 << 30, "GiB"}, {1 << 20, "MiB"}, {1 << 10, "KiB"}}
-	for _, unit := range units {
-		if bytes >= unit.size {
-			return fmt.Sprintf("%.1f %s", float64(bytes)/float64(unit.size), unit.name)
+	for i, unit := range slices.Backward([]string{"KiB", "MiB", "GiB", "TiB"}) {
+		if size := uint64(1024) << (10 * i); bytes >= size {
+			return fmt.Sprintf("%.1f %s", float64(bytes)/float64(size), unit)
 		}
 	}
 	return fmt.Sprintf("%d B", bytes)
@@ -370,7 +362,6 @@ func FormatExpiry(expiry time.Time) string {
 // ShortDigest abbreviates the digest of a node's state.
 func ShortDigest(digest string) string { return digest[:min(12, len(digest))] }
 
-// quoteForShell returns a text as one word of a command line.
 func quoteForShell(text string) string {
 	if strings.ContainsAny(text, " '\"\\$`!*?&|;<>()[]{}~#") {
 		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"

@@ -45,12 +45,27 @@ func (r *Report) checkMembers(s *Snapshot) {
 	}
 
 	quorum.checkQuorum(members)
-	r.warnOrOK("quorum", quorum, "%s", describeQuorum(len(members.Voters())))
+	voters := len(members.Voters())
+	switch spare := voters - (voters/2 + 1); {
+	case voters == 1:
+		r.warnOrOK("quorum", quorum, "there is only one voter: if it fails, the cluster can't accept writes")
+	case spare == 0:
+		r.warnOrOK("quorum", quorum, "%d voters are healthy; the cluster can't tolerate a failure", voters)
+	default:
+		r.warnOrOK("quorum", quorum, "%d voters are healthy; the cluster can tolerate the failure of %d", voters, spare)
+	}
 	r.addFindings(members.Findings())
 
 	clocks.checkClocks(s)
-	r.warnOrOK("clocks", clocks, "%s within %s of each other",
-		humanize.Plural(len(members), "member"), formatClockSpread(members))
+	var earliest, latest int64
+	for _, m := range members {
+		if m.ClockOffsetMs != nil {
+			earliest = min(earliest, *m.ClockOffsetMs)
+			latest = max(latest, *m.ClockOffsetMs)
+		}
+	}
+	spread := humanize.FormatDuration(time.Duration(latest-earliest) * time.Millisecond)
+	r.warnOrOK("clocks", clocks, "%s within %s of each other", humanize.Plural(len(members), "member"), spread)
 }
 
 // checkLinksWithoutLeader reports the links that are too long, which may be why no leader lasts.
@@ -68,7 +83,6 @@ func (r *Report) checkLinksWithoutLeader(ctx context.Context, c *client.Client, 
 	}
 }
 
-// checkPresence reports each member that has lost its data, or doesn't respond to the leader.
 func (p *Problems) checkPresence(s *Snapshot) {
 	for _, m := range s.Members {
 		responded := s.hasResponded(m.ID)
@@ -110,7 +124,6 @@ func LostData(m apiv1.Member) bool { return m.Index != nil && *m.Index == 0 }
 
 func replaceAdvice(id string) string { return "Run `licet cluster replace " + id + "`." }
 
-// checkQuorum reports a quorum that is lost or at risk.
 func (p *Problems) checkQuorum(members topology.Cluster) {
 	voters := len(members.Voters())
 	healthy := len(members.Voters().Healthy())
@@ -128,17 +141,6 @@ func (p *Problems) checkQuorum(members topology.Cluster) {
 		p.add("Start the missing nodes, or restore the network connection to them, before you change anything else.",
 			"%d of %d voters are healthy: if one more fails, the cluster loses its quorum and can't accept writes",
 			healthy, voters)
-	}
-}
-
-func describeQuorum(voters int) string {
-	switch spare := voters - (voters/2 + 1); {
-	case voters == 1:
-		return "there is only one voter: if it fails, the cluster can't accept writes"
-	case spare == 0:
-		return fmt.Sprintf("%d voters are healthy; the cluster can't tolerate a failure", voters)
-	default:
-		return fmt.Sprintf("%d voters are healthy; the cluster can tolerate the failure of %d", voters, spare)
 	}
 }
 
@@ -178,42 +180,25 @@ const (
 	defaultSkewMs = 5000
 )
 
-// allowedSkewMs returns by how much the nodes' clocks may differ.
-func (s *Snapshot) allowedSkewMs() int64 {
-	for _, status := range s.Statuses() {
-		if status.Clock != nil {
-			return status.Clock.LimitMs
-		}
-	}
-	return defaultSkewMs
-}
-
 // checkClocks reports the members whose clocks differ from that of the node that listed them.
 func (p *Problems) checkClocks(s *Snapshot) {
-	limit := s.allowedSkewMs()
+	limit := int64(defaultSkewMs)
+	for _, status := range s.Statuses() {
+		if status.Clock != nil {
+			limit = status.Clock.LimitMs
+			break
+		}
+	}
 	for _, m := range s.Members {
 		if m.ClockOffsetMs == nil {
 			continue
 		}
-		offset := *m.ClockOffsetMs
-		if max(offset, -offset) > limit/SkewWarningDivisor {
+		if offset := *m.ClockOffsetMs; max(offset, -offset) > limit/SkewWarningDivisor {
 			p.add("Check the time service on both machines (`chronyc tracking`).",
 				"%s's clock differs by %s from the clock of the queried node; the limit is %s", m.ID,
 				humanize.FormatOffset(offset), humanize.FormatDuration(time.Duration(limit)*time.Millisecond))
 		}
 	}
-}
-
-// formatClockSpread returns the largest difference between two members' clocks.
-func formatClockSpread(members []apiv1.Member) string {
-	var earliest, latest int64
-	for _, m := range members {
-		if m.ClockOffsetMs != nil {
-			earliest = min(earliest, *m.ClockOffsetMs)
-			latest = max(latest, *m.ClockOffsetMs)
-		}
-	}
-	return humanize.FormatDuration(time.Duration(latest-earliest) * time.Millisecond)
 }
 
 // checkClusterTime reports, once, that the time in the cluster's log differs from the nodes' clocks.
@@ -236,7 +221,7 @@ func (r *Report) checkTime(s *Snapshot) {
 // checkGossip reports the gossip ports that members can't reach. That is never a failure, because licensing
 // doesn't depend on gossip.
 func (r *Report) checkGossip(members []apiv1.Member) {
-	var gossiping []apiv1.Member
+	var gossiping topology.Cluster
 	var loopbackOnly []string
 	for _, m := range members {
 		switch {
@@ -255,9 +240,7 @@ func (r *Report) checkGossip(members []apiv1.Member) {
 		return
 	}
 	var problems Problems
-	var ids []string
 	for _, target := range gossiping {
-		ids = append(ids, target.ID)
 		if callers := blockedCallers(gossiping, target.ID); len(callers) > 0 {
 			problems.add("Open the gossip port for TCP and UDP in both directions, and check that gossip.advertise has "+
 				"each node's current address. Seats and writes are not affected.",
@@ -265,7 +248,7 @@ func (r *Report) checkGossip(members []apiv1.Member) {
 				target.ID, target.Gossip.Address, strings.Join(callers, ", "))
 		}
 	}
-	r.warnOrOK("gossip", problems, "no gossip port is blocked between %s", strings.Join(ids, ", "))
+	r.warnOrOK("gossip", problems, "no gossip port is blocked between %s", strings.Join(gossiping.IDs(), ", "))
 }
 
 // blockedCallers lists the members that can't reach a member's gossip port, each with the protocols that fail.
@@ -338,7 +321,12 @@ func (p *Problems) compareReplicas(s *Snapshot) (inconsistent bool) {
 			inconsistent = true
 		}
 		byIndex[node.State.Index] = node
-		p.compareLeaders(first, node)
+		if first.Leader != "" && node.Leader != "" && first.Leader != node.Leader { // one may have missed an election
+			p.add("Try again in a few seconds. If nothing changes, check the network: "+
+				"one of them can't reach the other's leader.",
+				"%s follows %s (term %d), %s follows %s (term %d)",
+				first.ID, first.Leader, first.Consensus.Term, node.ID, node.Leader, node.Consensus.Term)
+		}
 	}
 	p.checkLag(s, replicas)
 	return inconsistent
@@ -355,17 +343,6 @@ func (p *Problems) checkLag(s *Snapshot, replicas []*apiv1.NodeStatus) {
 				"%s is %d entries behind %s", node.ID, lag, newest.ID)
 		}
 	}
-}
-
-// compareLeaders reports two nodes that follow different leaders. One of them may only have missed an election.
-func (p *Problems) compareLeaders(a, b *apiv1.NodeStatus) {
-	if a.Leader == "" || b.Leader == "" || a.Leader == b.Leader {
-		return
-	}
-	p.add("Try again in a few seconds. If nothing changes, check the network: "+
-		"one of them can't reach the other's leader.",
-		"%s follows %s (term %d), %s follows %s (term %d)",
-		a.ID, a.Leader, a.Consensus.Term, b.ID, b.Leader, b.Consensus.Term)
 }
 
 // rollbackWarningAge is how long the doctor warns after a cluster has gone back to an earlier state. By then, the
@@ -525,7 +502,6 @@ func LastMarker(markers []apiv1.Token) apiv1.Token {
 	return markers[len(markers)-1]
 }
 
-// checkRevocation warns if the revocation of a node is incomplete.
 func (r *Report) checkRevocation(ctx context.Context, c *client.Client) {
 	markers, err := RevocationMarkers(ctx, c)
 	last := LastMarker(markers)

@@ -48,7 +48,6 @@ func (r *Report) checkNodes(s *Snapshot) {
 	}
 }
 
-// checkReadiness reports why a node is not ready to serve requests.
 func (p *Problems) checkReadiness(s *Snapshot, status *apiv1.NodeStatus) {
 	switch {
 	case status.QuorumLost:
@@ -82,7 +81,6 @@ func UnappliedEntries(c apiv1.Consensus) uint64 {
 	return c.CommitIndex - min(c.CommitIndex, c.AppliedIndex)
 }
 
-// checkResources reports a node that is slow, is short of disk space, or has a certificate that expires soon.
 func (p *Problems) checkResources(status *apiv1.NodeStatus) {
 	if behind := UnappliedEntries(status.Consensus); behind > maxLagEntries {
 		p.add("If the node has just started, wait. Otherwise check its CPU and its disk.",
@@ -131,13 +129,9 @@ func (r *Report) checkAuditCoverage(s *Snapshot) {
 			shortest = status
 		}
 	}
-	if shortest == nil {
-		return
-	}
-	if detail, next := noun.AuditCoverage(shortest.ID, shortest.History); next != "" {
-		r.Warn("history", next, "%s", detail)
-	} else {
-		r.OK("history", "%s", detail)
+	if shortest != nil {
+		detail, next := noun.AuditCoverage(shortest.ID, shortest.History)
+		r.addFindings([]noun.Finding{{Check: "history", What: detail, Next: next}})
 	}
 }
 
@@ -158,33 +152,22 @@ func (p *Problems) CheckExposure(exposure *apiv1.Exposure) {
 	if exposure == nil {
 		return
 	}
-	causes := []struct {
-		seats        uint64
-		reason, next string
-	}{
-		{
-			exposure.NoRideOut, "the pool has no partition grace period (`ride_out`)",
-			"Set one with `licet pool update NAME --ride-out 4h`.",
-		},
-		{
-			exposure.Away, "the program renews at another site's node",
-			"Check that each site's node is running and is listed in the desktops' connection file. " +
-				"Programs then switch to it within 30 minutes.",
-		},
-		{
-			exposure.Unanchored, "the lease has no home node",
-			"This is normal for a seat that was checked out by hand, with `licet checkout`. " +
-				"If you have just set `ride_out` or restored a backup, wait for the next renewal. " +
-				"For other programs, see docs/high-availability.md.",
-		},
-	}
 	inUse := exposure.Safe + exposure.NoRideOut + exposure.Away + exposure.Unanchored
-	for _, cause := range causes {
-		if cause.seats > 0 {
-			p.add(cause.next, "%d of %s in use would be lost if a network partition isolated the user's site: %s",
-				cause.seats, humanize.Plural(inUse, "seat"), cause.reason)
+	report := func(seats uint64, cause, next string) {
+		if seats > 0 {
+			p.add(next, "%d of %s in use would be lost if a network partition isolated the user's site: %s",
+				seats, humanize.Plural(inUse, "seat"), cause)
 		}
 	}
+	report(exposure.NoRideOut, "the pool has no partition grace period (`ride_out`)",
+		"Set one with `licet pool update NAME --ride-out 4h`.")
+	report(exposure.Away, "the program renews at another site's node",
+		"Check that each site's node is running and is listed in the desktops' connection file. "+
+			"Programs then switch to it within 30 minutes.")
+	report(exposure.Unanchored, "the lease has no home node",
+		"This is normal for a seat that was checked out by hand, with `licet checkout`. "+
+			"If you have just set `ride_out` or restored a backup, wait for the next renewal. "+
+			"For other programs, see docs/high-availability.md.")
 }
 
 // checkSiteNetworks reports the exposure of a cluster whose members are all present. licet finds a program's site by
@@ -221,54 +204,37 @@ func subtractSites(sites, others []string) []string {
 // checkInstances warns of people whom an instance counts twice, because earlier releases distinguished names by
 // their spelling (rule N1). It reports nothing if the token may not read named users.
 func (r *Report) checkInstances(ctx context.Context, c *client.Client) {
-	instances, err := allInstances(ctx, c)
-	if err != nil {
-		return
+	fetch := func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
+		return c.Instances(ctx, client.InstancePage{After: after, Limit: pageSize})
 	}
+	instances, _ := readAll(fetch, func(l apiv1.InstanceList) ([]apiv1.Instance, uint64) { return l.Instances, l.Next })
 	for _, instance := range instances {
 		r.checkDuplicateUsers(ctx, c, instance)
 	}
 }
 
 func (r *Report) checkDuplicateUsers(ctx context.Context, c *client.Client, instance apiv1.Instance) {
-	// people describes the accounts of each person, by the normalised name.
-	people := map[string][]string{}
-	var duplicates []string
-	for after := ""; ; {
-		page, err := c.Accounts(ctx, instance.Serial, client.AccountPage{After: after, Limit: pageSize})
-		if err != nil {
-			return // the instance keeps its own accounts, or is gone
-		}
-		for _, a := range page.Value.Accounts {
-			key := names.Key(a.Name)
-			people[key] = append(people[key], fmt.Sprintf("%s (%s, %s)", a.Name, a.Area, noun.AccountState(a).Code))
-			if len(people[key]) == 2 { // list each person once, however many accounts follow
-				duplicates = append(duplicates, key)
-			}
-		}
-		after = page.Value.Next
-		if after == "" {
-			break
-		}
+	fetch := func(after string) (*client.Answer[apiv1.AccountList], error) {
+		return c.Accounts(ctx, instance.Serial, client.AccountPage{After: after, Limit: pageSize})
 	}
-	slices.Sort(duplicates)
-	for _, key := range duplicates {
-		r.warnOfDuplicateUser(instance, key, people[key])
+	// An error means that the instance keeps its own users, or is gone.
+	accounts, _ := readAll(fetch, func(l apiv1.AccountList) ([]apiv1.Account, string) { return l.Accounts, l.Next })
+	people := map[string][]string{} // describes the accounts of each person, by the normalised name
+	for _, a := range accounts {
+		key := names.Key(a.Name)
+		people[key] = append(people[key], fmt.Sprintf("%s (%s, %s)", a.Name, a.Area, noun.AccountState(a).Code))
 	}
-}
-
-// warnOfDuplicateUser warns that several accounts have the same normalised name, and says how to merge them.
-func (r *Report) warnOfDuplicateUser(instance apiv1.Instance, name string, accounts []string) {
-	// Each run of the command merges two accounts. The normalised name serves as both the old and the new name.
-	repetitions := ""
-	if merges := len(accounts) - 1; merges > 1 {
-		repetitions = fmt.Sprintf(" (%d times)", merges)
+	maps.DeleteFunc(people, func(_ string, accounts []string) bool { return len(accounts) == 1 })
+	for _, name := range slices.Sorted(maps.Keys(people)) {
+		// Each run of the command merges two accounts. The normalised name serves as both the old and the new name.
+		command := fmt.Sprintf("`licet account rename %d %s %[2]s --merge`", instance.Serial, quoteForShell(name))
+		if merges := len(people[name]) - 1; merges > 1 {
+			command += fmt.Sprintf(" (%d times)", merges)
+		}
+		r.Warn("names", "Merge them into one named user with one license: "+command+".",
+			"instance %d (%s) has %d named users for the same person: %s",
+			instance.Serial, instance.Name, len(people[name]), strings.Join(people[name], ", "))
 	}
-	quoted := quoteForShell(name)
-	next := fmt.Sprintf("Merge them into one named user with one license: `licet account rename %d %s %s --merge`%s.",
-		instance.Serial, quoted, quoted, repetitions)
-	r.Warn("names", next, "instance %d (%s) has %d named users for the same person: %s",
-		instance.Serial, instance.Name, len(accounts), strings.Join(accounts, ", "))
 }
 
 // checkRestrictions warns of users whom a pool, or one of its products, both includes and excludes.

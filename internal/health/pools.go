@@ -17,7 +17,10 @@ import (
 // checkPools checks the settings and the supply of all pools. sites are the sites that have a node. It reports nothing
 // if the token may not read pools.
 func (r *Report) checkPools(ctx context.Context, c *client.Client, sites []string) {
-	pools, err := allPools(ctx, c)
+	fetch := func(after string) (*client.Answer[apiv1.PoolList], error) {
+		return c.Pools(ctx, client.PoolPage{After: after, Limit: pageSize})
+	}
+	pools, err := readAll(fetch, func(page apiv1.PoolList) ([]apiv1.Pool, string) { return page.Pools, page.Next })
 	if err != nil {
 		return
 	}
@@ -110,10 +113,10 @@ func (r *Report) checkGracePeriods(pools []apiv1.Pool) {
 // checkContracts warns of contracts whose vendor key was revoked, and of contracts that are bound to another cluster's
 // key. It reports nothing if the token may not read contracts.
 func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
-	contracts, err := allContracts(ctx, c)
-	if err != nil {
-		return
+	fetch := func(after string) (*client.Answer[apiv1.ContractList], error) {
+		return c.Contracts(ctx, client.ContractPage{After: after})
 	}
+	contracts, _ := readAll(fetch, func(l apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next })
 	for _, contract := range contracts {
 		if contract.VendorKeyRevoked && !contract.Ended {
 			const next = "Ask the vendor whether the contract is genuine, and for a copy signed with a valid key. " +

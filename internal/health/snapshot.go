@@ -65,7 +65,15 @@ func TakeSnapshot(ctx context.Context, c *client.Client, endpoints []string) *Sn
 
 // QueryOtherMembers adds the members that have not been queried yet to Nodes.
 func (s *Snapshot) QueryOtherMembers(ctx context.Context, c *client.Client) {
-	for _, node := range QueryNodes(ctx, c, s.unqueriedEndpoints()) {
+	var endpoints []string
+	for _, member := range s.Members {
+		hasAddress := func(node Node) bool { return node.Endpoint == strings.TrimRight(member.HTTP, "/") }
+		// A member may have responded under another address.
+		if member.HTTP != "" && !s.hasResponded(member.ID) && !slices.ContainsFunc(s.Nodes, hasAddress) {
+			endpoints = append(endpoints, member.HTTP)
+		}
+	}
+	for _, node := range QueryNodes(ctx, c, endpoints) {
 		isHealthyHere := func(m apiv1.Member) bool { return m.Healthy && m.HTTP == node.Endpoint }
 		if !node.hasStatus() && slices.ContainsFunc(s.Members, isHealthyHere) {
 			s.IndirectEndpoints = append(s.IndirectEndpoints, node.Endpoint)
@@ -73,20 +81,6 @@ func (s *Snapshot) QueryOtherMembers(ctx context.Context, c *client.Client) {
 		s.Nodes = append(s.Nodes, node)
 	}
 	s.ExpectedNodes = max(len(s.Nodes), len(s.Members))
-}
-
-// unqueriedEndpoints returns the addresses of the members that are not in Nodes, under that address or another.
-func (s *Snapshot) unqueriedEndpoints() (endpoints []string) {
-	for _, member := range s.Members {
-		if member.HTTP == "" || s.hasResponded(member.ID) {
-			continue
-		}
-		address := strings.TrimRight(member.HTTP, "/")
-		if !slices.ContainsFunc(s.Nodes, func(node Node) bool { return node.Endpoint == address }) {
-			endpoints = append(endpoints, member.HTTP)
-		}
-	}
-	return endpoints
 }
 
 // DropIndirectNodes removes the members in IndirectEndpoints from Nodes, so that their silence doesn't count as a
@@ -153,18 +147,14 @@ func QueryNodes(ctx context.Context, c *client.Client, endpoints []string) []Nod
 }
 
 func queryNode(ctx context.Context, c *client.Client, endpoint string) Node {
+	var response *client.Answer[apiv1.NodeStatus]
 	nodeClient, err := c.At(endpoint)
-	if err != nil {
-		return failedNode(endpoint, err)
+	if err == nil {
+		response, err = nodeClient.Status(ctx)
 	}
-	response, err := nodeClient.Status(ctx)
-	if err != nil {
-		return failedNode(endpoint, err)
+	if err == nil {
+		return Node{Endpoint: endpoint, Status: &response.Value, RawStatus: response.Raw}
 	}
-	return Node{Endpoint: endpoint, Status: &response.Value, RawStatus: response.Raw}
-}
-
-func failedNode(endpoint string, err error) Node {
 	failure := Problem{Detail: err.Error()}
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		failure = Problem{e.Detail, e.Next}
@@ -226,27 +216,6 @@ func readAll[Page, Item any, Cursor comparable](
 		}
 		after = next
 	}
-}
-
-func allContracts(ctx context.Context, c *client.Client) ([]apiv1.Contract, error) {
-	fetch := func(after string) (*client.Answer[apiv1.ContractList], error) {
-		return c.Contracts(ctx, client.ContractPage{After: after})
-	}
-	return readAll(fetch, func(page apiv1.ContractList) ([]apiv1.Contract, string) { return page.Contracts, page.Next })
-}
-
-func allInstances(ctx context.Context, c *client.Client) ([]apiv1.Instance, error) {
-	fetch := func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
-		return c.Instances(ctx, client.InstancePage{After: after, Limit: pageSize})
-	}
-	return readAll(fetch, func(page apiv1.InstanceList) ([]apiv1.Instance, uint64) { return page.Instances, page.Next })
-}
-
-func allPools(ctx context.Context, c *client.Client) ([]apiv1.Pool, error) {
-	fetch := func(after string) (*client.Answer[apiv1.PoolList], error) {
-		return c.Pools(ctx, client.PoolPage{After: after, Limit: pageSize})
-	}
-	return readAll(fetch, func(page apiv1.PoolList) ([]apiv1.Pool, string) { return page.Pools, page.Next })
 }
 
 // AllTokens reads all pages of a list of tokens. list is a client's method Tokens or RevokedTokens.

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/oauth2"
 
 	"github.com/licet/licet/internal/system/lazy"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // Client signs people in at a provider, for the console and for `licet login`. It verifies nothing, which is the
@@ -75,7 +76,6 @@ func (c *Client) optionalScopes() (list []string) {
 	return append(list, "profile", "email")
 }
 
-// scopesOf returns the scopes that an attempt requests: openid, and the optional scopes that it hasn't dropped.
 func (c *Client) scopesOf(a Attempt) []string {
 	list := []string{gooidc.ScopeOpenID}
 	for bit, scope := range slices.Backward(c.optionalScopes()) {
@@ -91,16 +91,8 @@ func (c *Client) scopesOf(a Attempt) []string {
 // Keycloak advertises the scopes of the whole realm, and refuses those that the client lacks without saying which. So
 // the attempts try the combinations in turn. Keycloak also refuses offline_access, with not_allowed, to a user who
 // lacks that role.
-func (c *Client) NextAttempt(a Attempt, code string) (Attempt, bool) {
-	offlineRefused := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
-	scopeRefused := offlineRefused || code == "invalid_scope"
-	dropped, triedAll := c.nextScopesToDrop(a.Dropped)
-	a.Dropped = dropped
-	return a, scopeRefused && !triedAll
-}
-
-// nextScopesToDrop returns the next value for Attempt.Dropped. It goes through the combinations by counting in binary.
-// With the optional scopes groups, profile and email, the attempts leave out:
+//
+// Attempt.Dropped counts in binary. With the optional scopes groups, profile and email, the attempts leave out:
 //
 //	001  groups
 //	010  profile
@@ -108,17 +100,19 @@ func (c *Client) NextAttempt(a Attempt, code string) (Attempt, bool) {
 //	110  email and profile
 //	111  all three
 //
-// It skips the combinations that drop email but keep profile (100 and 101). Each attempt takes redirects, and browsers
-// follow only 16 to 20 of them.
-func (c *Client) nextScopesToDrop(dropped int) (next int, triedAll bool) {
+// They skip the combinations that drop email but keep profile (100 and 101), because each attempt takes redirects, and
+// browsers follow only 16 to 20 of them.
+func (c *Client) NextAttempt(a Attempt, code string) (Attempt, bool) {
+	offlineRefused := code == "not_allowed" && slices.Contains(c.scopesOf(a), gooidc.ScopeOfflineAccess)
+	scopeRefused := offlineRefused || code == "invalid_scope"
 	scopes := c.optionalScopes()
 	emailBit := 1 << slices.Index(scopes, "email") // the highest bit
 	profileBit := 1 << slices.Index(scopes, "profile")
-	next = dropped + 1
-	if next >= emailBit {
-		next |= profileBit
+	a.Dropped++
+	if a.Dropped >= emailBit {
+		a.Dropped |= profileBit
 	}
-	return next, next >= 1<<len(scopes)
+	return a, scopeRefused && a.Dropped < 1<<len(scopes)
 }
 
 // SignInURL is where a browser signs in.
@@ -183,12 +177,7 @@ func (c *Client) AwaitDevice(ctx context.Context, a Attempt, code oauth2.DeviceA
 		interval = defaultInterval
 	}
 	form := url.Values{"grant_type": {deviceGrant}, "device_code": {code.DeviceCode}, "code_verifier": {a.Verifier}}
-	for {
-		select {
-		case <-ctx.Done():
-			return Tokens{}, ctx.Err()
-		case <-time.After(time.Duration(interval) * time.Second):
-		}
+	for pace.Sleep(ctx, time.Duration(interval)*time.Second) {
 		t, err := postForm[Tokens](ctx, c, TokenEndpoint, form)
 		if !IsTemporary(err) {
 			return t, err
@@ -197,6 +186,7 @@ func (c *Client) AwaitDevice(ctx context.Context, a Attempt, code oauth2.DeviceA
 			interval += slowDownStep
 		}
 	}
+	return Tokens{}, ctx.Err()
 }
 
 const requestTimeout = 10 * time.Second
@@ -243,7 +233,7 @@ func (c *Client) send(ctx context.Context, endpoint Endpoint, form url.Values) (
 			bestReply = reply
 			bestErr = failure
 		}
-		if failure.isTemporary() {
+		if IsTemporary(failure) {
 			break // another way of authenticating wouldn't help
 		}
 	}
@@ -328,20 +318,16 @@ func responseError(r Reply, err error) *Error {
 	temporaryCodes := []string{"authorization_pending", "slow_down", "temporarily_unavailable", "server_error"}
 	busy := r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests
 	if busy || slices.Contains(temporaryCodes, body.Code) {
-		failure.markTemporary()
+		failure.retryAfter = firstRetryPause
 	}
 	return failure
 }
 
 func noResponseError(err error) *Error {
 	failure := unauthorized("Try again.", "The identity provider gave no usable response: %s.", truncateError(err))
-	failure.markTemporary()
+	failure.retryAfter = firstRetryPause
 	return failure
 }
-
-func (e *Error) markTemporary() { e.retryAfter = firstRetryPause }
-
-func (e *Error) isTemporary() bool { return e.retryAfter > 0 }
 
 // RejectionError returns the error for a provider's OAuth error code and description.
 func RejectionError(code, description string) *Error {
@@ -367,7 +353,7 @@ func OAuthCode(err error) string {
 // IsTemporary reports whether the same request to the provider may succeed later.
 func IsTemporary(err error) bool {
 	failure, ok := errors.AsType[*Error](err)
-	return ok && failure.isTemporary()
+	return ok && failure.retryAfter > 0
 }
 
 // relayedFields are the form fields that a node passes on to the identity provider: all that a [Client] sends.

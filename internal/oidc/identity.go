@@ -190,10 +190,13 @@ func (i *Issuer) principalOfIdentity(identity *Identity) (roles.Principal, *Erro
 	return roles.Principal{Kind: roles.ByIssuer, ID: name, Person: person, Groups: i.groupsOf(identity)}, failure
 }
 
-// explainMissingRole returns the error that says why none of the configured roles matches a token's claims.
 func (i *Issuer) explainMissingRole(claims map[string]any) *Error {
+	name := i.options.GroupClaim
+	// Entra ID omits a claim that is too long, and signals this with a distributed claim (OpenID Connect Core 1.0,
+	// section 5.6.2), or with "hasgroups".
+	externalClaims, _ := claims["_claim_names"].(map[string]any)
 	switch {
-	case claimOverflowed(claims, i.options.GroupClaim):
+	case externalClaims[name] != nil, name == "groups" && fmt.Sprint(claims["hasgroups"]) == "true":
 		return &Error{
 			code: "forbidden",
 			text: "The token grants no role: " +
@@ -202,13 +205,13 @@ func (i *Issuer) explainMissingRole(claims map[string]any) *Error {
 				"application\", and assign the groups in oidc.roles to the application. " +
 				"Or use app roles, with oidc.group_claim: roles.",
 		}
-	case findClaim(claims, i.options.GroupClaim) == nil:
-		failure := noRoleError("the identity provider sent no %s claim", i.options.GroupClaim)
+	case findClaim(claims, name) == nil:
+		failure := noRoleError("the identity provider sent no %s claim", name)
 		failure.nextStep = "Configure the identity provider to send groups, " +
 			"or set oidc.group_claim to the claim that contains them."
 		return failure
 	default:
-		return noRoleError("none of the groups in its %s claim has a role", i.options.GroupClaim)
+		return noRoleError("none of the groups in its %s claim has a role", name)
 	}
 }
 
@@ -277,13 +280,6 @@ func noRoleError(format string, args ...any) *Error {
 		nextStep: "Add the user to one of the groups in oidc.roles at the identity provider, " +
 			"or ask an operator to add the user's group to oidc.roles.",
 	}
-}
-
-// claimOverflowed reports whether the provider omitted a claim because it was too long. Entra ID signals this with
-// a distributed claim (OpenID Connect Core 1.0, section 5.6.2), or with "hasgroups".
-func claimOverflowed(claims map[string]any, name string) bool {
-	externalClaims, _ := claims["_claim_names"].(map[string]any)
-	return externalClaims[name] != nil || name == "groups" && fmt.Sprint(claims["hasgroups"]) == "true"
 }
 
 // userOf returns the user that a claim names. An e-mail address is accepted only if the identity
@@ -368,27 +364,21 @@ func (i *Issuer) LoginToken(
 		complete = i.addMissingClaims(ctx, tokens, identity) == nil
 	}
 	identity = i.trimClaims(identity)
-	nothingAdded := reflect.DeepEqual(identity, fromIDToken)
-	if nothingAdded && len(tokens.IDToken) <= MaxTokenBytes {
+	if reflect.DeepEqual(identity, fromIDToken) && len(tokens.IDToken) <= MaxTokenBytes {
 		return tokens.IDToken, complete, nil
 	}
-	token, failure = i.signLogin(i.loginPayload(identity, usedByPool))
+	claims := loginClaims{i.options.IssuerURL, identity.Subject, identity.Ends, *identity}
+	payload, _ := json.Marshal(claims) // all of it came from JSON
+	if len(payload) > maxLoginClaimsBytes {
+		unused := func(group string) bool { return !usedByPool(group) }
+		claims.Identity.Groups = slices.DeleteFunc(identity.Groups, unused)
+		payload, _ = json.Marshal(claims)
+	}
+	token, failure = i.signLogin(base64.RawURLEncoding.EncodeToString(payload))
 	if failure != nil {
 		return "", false, failure
 	}
 	return token, complete, nil
-}
-
-// loginPayload encodes the claims of a login token. If they are too large, it drops the groups that no pool uses.
-func (i *Issuer) loginPayload(identity *Identity, usedByPool func(group string) bool) string {
-	claims := loginClaims{i.options.IssuerURL, identity.Subject, identity.Ends, *identity}
-	text, _ := json.Marshal(claims) // all of it came from JSON
-	if len(text) > maxLoginClaimsBytes {
-		unused := func(group string) bool { return !usedByPool(group) }
-		claims.Identity.Groups = slices.DeleteFunc(identity.Groups, unused)
-		text, _ = json.Marshal(claims)
-	}
-	return base64.RawURLEncoding.EncodeToString(text)
 }
 
 // accessTokenMatches checks the access token against its hash in the ID token, if there is one. Without the check, a

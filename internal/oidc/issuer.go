@@ -280,18 +280,13 @@ var algorithms = []jose.SignatureAlgorithm{
 	jose.ES256, jose.ES384, jose.ES512, jose.EdDSA,
 }
 
-// tokenTypes are the accepted token types, compared without regard to case. This excludes, for example, logout
-// tokens (RFC 8725, section 3.11; RFC 9068, section 2.1).
-var tokenTypes = []string{"jwt", "at+jwt"}
-
-// isAcceptedType reports whether a token's "typ" header is missing or among tokenTypes. The prefix "application/"
-// is optional (RFC 7515, section 4.1.9).
+// isAcceptedType reports whether a token's "typ" header is missing, or is that of an ID token or an access token. This
+// excludes, for example, logout tokens (RFC 8725, section 3.11; RFC 9068, section 2.1). Case doesn't matter, and the
+// prefix "application/" is optional (RFC 7515, section 4.1.9).
 func isAcceptedType(headerType any) bool {
-	if headerType == nil {
-		return true
-	}
-	text, isText := headerType.(string)
-	return isText && slices.Contains(tokenTypes, strings.TrimPrefix(strings.ToLower(text), "application/"))
+	text, _ := headerType.(string)
+	text = strings.TrimPrefix(strings.ToLower(text), "application/")
+	return headerType == nil || text == "jwt" || text == "at+jwt"
 }
 
 var errUnknownKey = errors.New("the identity provider does not list the token's signing key")
@@ -376,7 +371,6 @@ func (i *Issuer) fetchKeys(ctx context.Context, address string) ([]jose.JSONWebK
 	return keys, nil
 }
 
-// isVerificationKey reports whether a key is a public one for signatures.
 func isVerificationKey(key *jose.JSONWebKey) bool {
 	if key.Use != "" && key.Use != "sig" {
 		return false

@@ -50,23 +50,17 @@ func (i *Issuer) Redeem(ctx context.Context, a Attempt, code string) (SignIn, er
 		return SignIn{}, err
 	}
 	nonceMatches := func(identity *Identity) bool { return identity.Claims["nonce"] == a.Nonce }
-	signIn, failure := i.acceptTokens(ctx, tokens, nonceMatches)
-	if failure != nil {
-		return SignIn{}, failure
-	}
-	return signIn, nil
+	return i.acceptTokens(ctx, tokens, nonceMatches)
 }
 
 // acceptTokens verifies a response of the token endpoint. matchesSignIn checks that it is for this sign-in.
-func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn func(*Identity) bool) (SignIn, *Error) {
-	token := tokens.IDToken
-	if token == "" {
+func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn func(*Identity) bool) (SignIn, error) {
+	if tokens.IDToken == "" {
 		return SignIn{}, unauthorized(
 			"Ask an operator to allow the openid scope for this client at the identity provider.",
-			"The identity provider's response has no ID token.",
-		)
+			"The identity provider's response has no ID token.")
 	}
-	identity, failure := i.identifyWithAllClaims(ctx, token)
+	identity, failure := i.identifyWithAllClaims(ctx, tokens.IDToken)
 	if failure != nil {
 		return SignIn{}, failure.withCause()
 	}
@@ -84,7 +78,7 @@ func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn 
 		}
 		return SignIn{}, failure
 	}
-	return SignIn{Identity: i.trimClaims(identity), Token: token, Refresh: tokens.RefreshToken}, nil
+	return SignIn{Identity: i.trimClaims(identity), Token: tokens.IDToken, Refresh: tokens.RefreshToken}, nil
 }
 
 // FormatOAuthError puts an issuer's error code and description on one line of bounded length.
@@ -100,7 +94,9 @@ func FormatOAuthError(code, description string) string {
 // email_verified only from its UserInfo endpoint.
 func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *Identity) error {
 	meta := i.cache.Load()
-	if i.hasUserAndGroupClaims(identity) || !strings.HasPrefix(meta.provider.UserInfoEndpoint(), "https://") {
+	p, failure := i.principalOfIdentity(identity)
+	hasUserAndGroups := p.Person != "" && (failure == nil || findClaim(identity.Claims, i.options.GroupClaim) != nil)
+	if hasUserAndGroups || !strings.HasPrefix(meta.provider.UserInfoEndpoint(), "https://") {
 		return nil
 	}
 	err := i.addUserInfo(ctx, meta, tokens, identity)
@@ -108,12 +104,6 @@ func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *
 		i.options.Log.Warn("the identity provider's UserInfo endpoint can't be used", "reason", truncateError(err))
 	}
 	return err
-}
-
-// hasUserAndGroupClaims reports whether an identity's claims say both who the person is and which groups they are in.
-func (i *Issuer) hasUserAndGroupClaims(identity *Identity) bool {
-	p, failure := i.principalOfIdentity(identity)
-	return p.Person != "" && (failure == nil || findClaim(identity.Claims, i.options.GroupClaim) != nil)
 }
 
 // addUserInfo fetches claims from the provider's UserInfo endpoint, and adds those that the identity lacks.
@@ -175,8 +165,7 @@ func (i *Issuer) signInMetadata(ctx context.Context) (*metadata, *Error) {
 	}
 	if !meta.discovery.supportsSignIn() {
 		return nil, unauthorized("Sign in with a token.",
-			"The identity provider %s lists no HTTPS endpoints for signing in.",
-			i.options.IssuerURL)
+			"The identity provider %s lists no HTTPS endpoints for signing in.", i.options.IssuerURL)
 	}
 	return meta, nil
 }
@@ -279,20 +268,18 @@ func (i *Issuer) refresh(done chan<- struct{}) {
 	case err == nil:
 		i.cache.Store(meta)
 		i.fetchPause = minFetchInterval
+		if wasFailing {
+			i.options.Log.Info("the OpenID Connect identity provider is reachable again",
+				"issuer", i.options.IssuerURL, "keys", len(meta.keys))
+		}
 	case wasFailing:
 		i.fetchPause = min(2*i.fetchPause, maxRetryPause)
 	default:
 		i.fetchPause = firstRetryPause
-	}
-	i.nextFetch = i.options.Now().Add(i.fetchPause)
-	switch {
-	case err != nil && !wasFailing:
 		i.options.Log.Warn("can't fetch the keys of the OpenID Connect identity provider",
 			"issuer", i.options.IssuerURL, "reason", truncateError(err))
-	case err == nil && wasFailing:
-		i.options.Log.Info("the OpenID Connect identity provider is reachable again",
-			"issuer", i.options.IssuerURL, "keys", len(meta.keys))
 	}
+	i.nextFetch = i.options.Now().Add(i.fetchPause)
 	i.fetchDone = nil
 	close(done)
 }
@@ -334,9 +321,9 @@ func (i *Issuer) Renew(ctx context.Context, current SignIn) (SignIn, error) {
 		return current, nil
 	}
 	samePerson := func(identity *Identity) bool { return identity.Subject == current.Identity.Subject }
-	next, failure := i.acceptTokens(ctx, tokens, samePerson)
-	if failure != nil {
-		return current, failure
+	next, err := i.acceptTokens(ctx, tokens, samePerson)
+	if err != nil {
+		return current, err
 	}
 	return next, nil
 }

@@ -50,7 +50,6 @@ func (c Cluster) IDs() (ids []string) {
 
 func (c Cluster) quorumSize() int { return len(c.Voters())/2 + 1 }
 
-// survivors returns the members that would be running after a loss.
 func (c Cluster) survivors(lost []string) Cluster {
 	return c.Where(func(m apiv1.Member) bool { return IsRunning(m) && !slices.Contains(lost, m.ID) })
 }
@@ -214,10 +213,9 @@ func (c Cluster) DescribeSiteLoss(site string) (effect, next string) {
 	const noQuorum = "the cluster loses its quorum and stops granting seats"
 	const repair = "Bring back the missing nodes or links before you stop any node."
 	voters := c.Voters()
-	remainingVoters := len(voters) - len(voters.AtSite(site))
 	hasQuorum, stranded := c.simulateSiteLoss(site)
 	switch {
-	case remainingVoters < c.quorumSize():
+	case len(voters)-len(voters.AtSite(site)) < c.quorumSize():
 		return noQuorum, "Spread the voters over at least three sites, so that each site has fewer than half of " +
 			"them. If you have only two sites, see docs/high-availability.md."
 	case !hasQuorum:
