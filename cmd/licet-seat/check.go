@@ -17,9 +17,6 @@ import (
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
-// nodeTimeout is how long each node has to answer.
-const nodeTimeout = roundtrip.Request
-
 func checkCommand() *cli.Command {
 	return command.Verb{
 		Name: "check", Usage: "check the connection to the license server, and report any problems", Run: runCheck,
@@ -96,14 +93,11 @@ func collectAdvice(results []checkResult, decisive checkResult) (advice []string
 		}
 	}
 	clientErr, ok := errors.AsType[*client.Error](decisive.err)
-	if !ok || clientErr.Code == apiv1.CodeUnauthorized { // checkToken has already written advice for the user
+	// For a rejected token, checkToken has already written advice for the user.
+	if !ok || clientErr.Code == apiv1.CodeUnauthorized || slices.Contains(advice, clientErr.Advice()) {
 		return advice
 	}
-	userAdvice := clientErr.Advice()
-	if slices.Contains(advice, userAdvice) {
-		return advice
-	}
-	return append([]string{userAdvice}, advice...)
+	return append([]string{clientErr.Advice()}, advice...)
 }
 
 // checkCluster checks each node and the token. decisive is the token's result, or the first node's if no node is
@@ -125,7 +119,7 @@ func checkCluster(ctx context.Context, c *client.Client) (results []checkResult,
 
 // checkNodes asks all nodes at once whether they are ready.
 func checkNodes(ctx context.Context, c *client.Client, endpoints []string) []checkResult {
-	ctx, cancel := context.WithTimeout(ctx, nodeTimeout)
+	ctx, cancel := context.WithTimeout(ctx, roundtrip.Request)
 	defer cancel()
 	results := make([]checkResult, len(endpoints))
 	var group sync.WaitGroup

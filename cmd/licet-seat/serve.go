@@ -98,21 +98,15 @@ func openService(s *command.Session) (*sidecar.Service, error) {
 		}
 	}
 	service, err := open(s.Ctx(), c, client.InstallationOptions{Keys: keys, Dir: s.String("dir"), OnProblem: onProblem})
-	if err != nil {
-		return nil, explainServiceStartError(err)
-	}
-	return service, nil
-}
-
-func explainServiceStartError(err error) error {
 	if clientErr, ok := errors.AsType[*client.Error](err); ok {
 		// Only the Detail of a wrapped client.Error is printed. Put the whole text there, because it also says why the
 		// stored offline permit can't be used.
 		clientErr.Detail = err.Error()
-		return err
+	} else if err != nil {
+		err = command.Usagef("Check --public-key, --dir and --own-users. "+
+			"A vendor's key works only if the contract is bound to the cluster (cluster_key).", "%v", err)
 	}
-	return command.Usagef("Check --public-key, --dir and --own-users. "+
-		"A vendor's key works only if the contract is bound to the cluster (cluster_key).", "%v", err)
+	return service, err
 }
 
 // listen opens the Unix socket or the loopback port that the flags name. Only a port has a secret.

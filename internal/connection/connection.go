@@ -83,7 +83,7 @@ func readWith(path string, readFile func(path string) ([]byte, error)) (File, er
 	return f, nil
 }
 
-// CACertificates returns CA, or nil for the system's authorities.
+// CACertificates returns CA, or nil for the system's CAs.
 func (f File) CACertificates() []byte {
 	if f.CA == "" {
 		return nil

@@ -183,9 +183,6 @@ func (m Members) Save(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
-	content, err := json.Marshal(m)
-	if err != nil {
-		return err
-	}
+	content, _ := json.Marshal(m) // texts can always be encoded
 	return atomicfile.Write(path, append(content, '\n'))
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"sync/atomic"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
@@ -107,17 +107,36 @@ const (
 
 // StartExtending extends a seat's borrow in the background, now and from time to time, until stop is called.
 func (s Store) StartExtending(seat *Seat, r Request, connect Connect) (stop func()) {
-	worker := &extender{
+	x := &extender{
 		store:             s,
 		request:           r.forActivation(),
 		seat:              seat,
 		connect:           connect,
 		activationDecided: seat.justBorrowed,
 	}
-	worker.request.onlyExtend = true
+	x.request.onlyExtend = true
 	// Ask for an explicit number of seats, so that the user's other programs can't enlarge the borrow.
-	worker.request.Checkout.Count = max(r.Checkout.Count, 1)
-	return worker.start()
+	x.request.Checkout.Count = max(r.Checkout.Count, 1)
+
+	// The two contexts let stop work in two stages, so that an attempt that is under way can finish.
+	// Ending loopCtx prevents further attempts, and ending attemptCtx aborts the current one.
+	attemptCtx, abortAttempt := context.WithCancel(context.WithoutCancel(seat.Context()))
+	loopCtx, stopLoop := context.WithCancel(seat.Context())
+	// goroutineCtx only signals that the goroutine has returned.
+	goroutineCtx, markFinished := context.WithCancel(attemptCtx)
+	started := time.Now()
+	go func() {
+		defer markFinished()
+		x.run(attemptCtx, loopCtx)
+	}()
+	return func() {
+		defer abortAttempt()
+		stopLoop()
+		stillRunning := pace.Sleep(goroutineCtx, firstResponseTimeout-time.Since(started))
+		if stillRunning && (x.clusterResponded.Load() || claimDailyWait(seat.borrowFile)) {
+			pace.Sleep(goroutineCtx, finishTimeout)
+		}
+	}
 }
 
 // extender extends the borrow of a running program. The seat's Tracker then switches to the new borrow.
@@ -132,34 +151,6 @@ type extender struct {
 	activationDecided bool
 	// clusterResponded is true while an attempt is under way to which the cluster has responded.
 	clusterResponded atomic.Bool
-}
-
-// start runs the extender in a goroutine, until stop is called.
-func (x *extender) start() (stop func()) {
-	// The two contexts let stop work in two stages, so that an attempt that is under way can finish.
-	// Ending loopCtx prevents further attempts, and ending attemptCtx aborts the current one.
-	attemptCtx, abortAttempt := context.WithCancel(context.WithoutCancel(x.seat.Context()))
-	loopCtx, stopLoop := context.WithCancel(x.seat.Context())
-	// goroutineCtx only signals that the goroutine has returned.
-	goroutineCtx, markFinished := context.WithCancel(attemptCtx)
-	started := time.Now()
-	go func() {
-		defer markFinished()
-		x.run(attemptCtx, loopCtx)
-	}()
-	return func() {
-		defer abortAttempt()
-		stopLoop()
-		x.awaitLastAttempt(goroutineCtx, started)
-	}
-}
-
-// awaitLastAttempt waits for the goroutine to return, within the limits of firstResponseTimeout and finishTimeout.
-func (x *extender) awaitLastAttempt(goroutineCtx context.Context, started time.Time) {
-	stillRunning := sleep(goroutineCtx, firstResponseTimeout-time.Since(started))
-	if stillRunning && (x.clusterResponded.Load() || claimDailyWait(x.seat.borrowFile)) {
-		sleep(goroutineCtx, finishTimeout)
-	}
 }
 
 // claimDailyWait reports whether a borrow has been neither extended nor waited for in a day. A far node can't respond
@@ -181,9 +172,8 @@ func (x *extender) run(attemptCtx, loopCtx context.Context) {
 	// Timers stop while a laptop sleeps, so poll the wall clock. Round(0) strips the monotonic reading, and Abs
 	// allows for a clock that was set back.
 	lastAttempt := time.Now().Round(0)
-	for sleep(loopCtx, time.Second) {
-		failed := err != nil
-		if time.Since(lastAttempt).Abs() >= extensionDelay(x.seat.Lease(), lastAttempt, failed) {
+	for pace.Sleep(loopCtx, time.Second) {
+		if time.Since(lastAttempt).Abs() >= extensionDelay(x.seat.Lease(), lastAttempt, err) {
 			err = x.attempt(attemptCtx)
 			lastAttempt = time.Now().Round(0)
 		}
@@ -192,10 +182,10 @@ func (x *extender) run(attemptCtx, loopCtx context.Context) {
 
 // extensionDelay returns the pause after an attempt. It shrinks towards the borrow's end, so that a late purchase or
 // a short time online still keeps the program running.
-func extensionDelay(l apiv1.Lease, attempt time.Time, failed bool) time.Duration {
+func extensionDelay(l apiv1.Lease, attempt time.Time, attemptErr error) time.Duration {
 	interval := extendInterval
 	switch {
-	case failed:
+	case attemptErr != nil:
 		interval = extendRetryInterval
 	case l.Validity != nil && l.Validity.Trial:
 		interval = trialExtendInterval
@@ -203,7 +193,6 @@ func extensionDelay(l apiv1.Lease, attempt time.Time, failed bool) time.Duration
 	return min(interval, l.Ends.Sub(attempt)/2)
 }
 
-// attempt tries once to extend the borrow.
 func (x *extender) attempt(ctx context.Context) error {
 	if !x.seat.Lease().Borrow {
 		return nil // this program has an ordinary lease, because another one uses the borrow
@@ -236,8 +225,7 @@ func (x *extender) attempt(ctx context.Context) error {
 // removeRevokedBorrows removes the borrows that were revoked or moved, because an automatic extension would bring them
 // back.
 func (s Store) removeRevokedBorrows(ctx context.Context, c *client.Client, r Request) error {
-	borrowsOfThisMachine := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
-	for _, e := range borrowsOfThisMachine {
+	for _, e := range s.borrowsHere(&r) {
 		state := e.ConfirmWithCluster(ctx, c)
 		if state != apiv1.BorrowStateEnded && state != stateMissing {
 			continue
@@ -297,9 +285,7 @@ func (s Store) LoadResponse(ctx context.Context, r Request, path string, connect
 func (s Store) checkUsable(r Request, e Entry) error {
 	const next = "Load the response to this application's request, or write a new request."
 	e.path = s.pathOf(e.Lease)
-	v := r.verifier(e)
-	v.Mark = noClockMark{}                               // this verification must not record the time in the store
-	e.verifiedBorrow, _ = v.VerifyBorrow(e.borrowText()) // nil unless a trusted key has signed the borrow
+	e.verifiedBorrow, _ = r.verifyWithoutMark(e) // nil unless a trusted key has signed the borrow
 	switch {
 	case e.Lease.Product != r.Checkout.Product:
 		return badFile(next, "The response file is for %.60s, not for %s.", e.Lease.Product, r.Checkout.Product)

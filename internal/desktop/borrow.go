@@ -59,8 +59,12 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	if existing := r.confirmBorrows(ctx, c, localBorrows); existing != nil {
 		return *existing, nil
 	}
-	replaceable, err := s.candidatesForReplacement(ctx, c, r, localBorrows)
+	runningLeases, err := r.filterByVendor(ctx, c, s.replaceableLeases(r))
 	if err != nil {
+		return apiv1.Lease{}, err
+	}
+	replaceable := slices.Concat(localBorrows, runningLeases) // in order of preference
+	if err := r.checkSingleVendor(ctx, c, replaceable); err != nil {
 		return apiv1.Lease{}, err
 	}
 	keys, err := c.Keys(ctx)
@@ -143,9 +147,7 @@ func (r Request) newBorrowEntry(lease apiv1.Lease, old Entry, endpoints []string
 
 // findClusterBorrows returns the request's borrows. If the request names no user, it fills one in.
 func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Request) ([]Entry, error) {
-	if r.UserOmitted {
-		r.Checkout.User = s.defaultUser(*r)
-	}
+	s.fillInUser(r)
 	found, err := r.filterByVendor(ctx, c, s.borrows(*r))
 	if err != nil {
 		return nil, err
@@ -154,19 +156,6 @@ func (s Store) findClusterBorrows(ctx context.Context, c *client.Client, r *Requ
 		return nil, r.notBorrowedError()
 	}
 	return found, r.checkSingleVendor(ctx, c, found)
-}
-
-// candidatesForReplacement lists the entries that a new borrow may replace, in order of preference: the given borrows,
-// and then the leases of running programs.
-func (s Store) candidatesForReplacement(
-	ctx context.Context, c *client.Client, r Request, borrows []Entry,
-) ([]Entry, error) {
-	runningLeases, err := r.filterByVendor(ctx, c, s.replaceableLeases(r))
-	if err != nil {
-		return nil, err
-	}
-	candidates := slices.Concat(borrows, runningLeases)
-	return candidates, r.checkSingleVendor(ctx, c, candidates)
 }
 
 // largestRunningCount returns how many seats the largest of the user's running programs has.
@@ -199,11 +188,10 @@ func (r Request) IsLongEnough(lasts time.Duration) bool {
 // the replaced entry, which is empty if nothing was replaced.
 func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries []Entry) (*apiv1.Lease, Entry, error) {
 	for i, old := range entries {
-		oldLease := old.Lease
 		if r.isTooSmallFor(old) || old.isMissingInCluster() {
 			continue
 		}
-		if _, err := c.Lease(ctx, oldLease.ID, client.WithHandle(oldLease.Handle)); isLeaseGone(err) {
+		if _, err := c.Lease(ctx, old.Lease.ID, client.WithHandle(old.Lease.Handle)); isLeaseGone(err) {
 			continue
 		}
 		checkout := r.replacementFor(old)
@@ -218,9 +206,9 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 			return lease, Entry{}, err
 		case code == apiv1.CodeForbidden:
 			// The entry may be from another customer's license key, such as that of a trial.
-		case !oldLease.Borrow && r.maySkipLease(code):
+		case !old.Lease.Borrow && r.maySkipLease(code):
 			// This program's lease can't become a borrow, so try the next entry.
-		case oldLease.Borrow && IsSeatShortage(err) && hasProgramWithSeats(entries[i:], checkout.Count):
+		case old.Lease.Borrow && IsSeatShortage(err) && hasProgramWithSeats(entries[i:], checkout.Count):
 			// The borrow can't grow, but a running program's lease has enough seats. Go on to replace that
 			// lease, for at least as many days as the borrow had left.
 			r.Checkout.BorrowDays = checkout.BorrowDays
@@ -232,7 +220,6 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 	return lease, Entry{}, err
 }
 
-// hasProgramWithSeats reports whether an entry belongs to a program that has count seats and can switch to a borrow.
 func hasProgramWithSeats(entries []Entry, count uint64) bool {
 	return slices.ContainsFunc(entries, func(e Entry) bool { return e.CanSwitchToBorrow && e.Lease.Count == count })
 }
@@ -363,15 +350,16 @@ func requestBorrowOnce(ctx context.Context, c *client.Client, checkout apiv1.Che
 
 // isClusterTooOld reports whether a cluster may have refused a request because of a field that it doesn't take yet.
 func isClusterTooOld(err error) bool {
-	code := client.CodeOf(err)
-	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
+	return hasCode(err, apiv1.CodeUnsupported, apiv1.CodeBadRequest)
 }
+
+func hasCode(err error, codes ...apiv1.Code) bool { return slices.Contains(codes, client.CodeOf(err)) }
 
 // explainTooOld rewords the error of a cluster that doesn't support fingerprints or moves yet. Only the error's text
 // says which field the cluster has rejected.
 func explainTooOld(err error) error {
-	var e *client.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
 		return err
 	}
 	if strings.Contains(e.Detail, `"move_from"`) || strings.Contains(e.Detail, "named host") {
@@ -418,10 +406,8 @@ func borrowSecondSeat(ctx context.Context, c *client.Client, checkout apiv1.Chec
 
 // IsSeatShortage reports whether a request was denied because no seat is available to the user at the moment.
 func IsSeatShortage(err error) bool {
-	return slices.Contains([]apiv1.Code{
-		apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeSeatsReserved, apiv1.CodeQuantityReached,
-		apiv1.CodeQueueAhead, apiv1.CodeLimitReached,
-	}, client.CodeOf(err))
+	return hasCode(err, apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeSeatsReserved, apiv1.CodeQuantityReached,
+		apiv1.CodeQueueAhead, apiv1.CodeLimitReached)
 }
 
 func withNextStep(err error, next string) error {
@@ -436,7 +422,7 @@ func asksToMove(checkout apiv1.Checkout) bool { return checkout.Move || checkout
 // MoveChoices returns the comma-separated names of the machines from which the user could move a borrowed seat to this
 // machine (rule K13). It gets them from a dry run of the move. It returns "" unless there are several.
 func (s Store) MoveChoices(ctx context.Context, c *client.Client, r Request) string {
-	borrows := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
+	borrows := s.borrowsHere(&r)
 	s.addFingerprint(&r)
 	lease, err := requestBorrowOnce(client.WithDryRun(ctx), c, r.plainCheckout(borrows))
 	if err != nil || lease.OtherMachines == "" {

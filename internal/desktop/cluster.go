@@ -143,7 +143,6 @@ func (e Entry) clusterID() string {
 	return e.ClusterID
 }
 
-// hasSameClusterAs reports whether two borrows come from the same cluster.
 func (e Entry) hasSameClusterAs(other Entry) bool { return other.isSignedBy(e.ClusterKeysPEM) }
 
 func (e Entry) isSignedBy(keysPEM string) bool {

@@ -64,7 +64,6 @@ func encodeFile(format string, content any) ([]byte, error) {
 	return append(text, '\n'), err
 }
 
-// decodeFile checks a file's format and checksum, and unmarshals its payload into content.
 func decodeFile(format string, file []byte, content any) error {
 	var wrapper envelope
 	want := fileKinds[format]
@@ -117,9 +116,8 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 	// Lock the borrow to this machine, even if the request has another host name.
 	r.Checkout.Portable = false
 	request := requestFile{Checkout: r.Checkout, ForCurrentUser: r.ForApplication || r.UserOmitted}
-	borrowsHere := slices.DeleteFunc(s.unexpiredBorrows(&r), Entry.isTiedToOtherMachine)
-	if len(borrowsHere) > 0 {
-		current := borrowsHere[0]
+	if borrows := s.borrowsHere(&r); len(borrows) > 0 {
+		current := borrows[0]
 		request.Checkout = r.replacementFor(current)
 		// replacementFor selects the current borrow's pool. Keep the pool and the vendor that the user asked for.
 		request.Checkout.Pool = r.Checkout.Pool
@@ -127,14 +125,6 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 		request.CurrentBorrow = new(current.confirmation())
 	}
 	return encodeFile(requestFormat, request)
-}
-
-// unexpiredBorrows returns the request's borrows that have not expired. If the request names no user, it fills one in.
-func (s Store) unexpiredBorrows(r *Request) []Entry {
-	if r.UserOmitted {
-		r.Checkout.User = s.defaultUser(*r)
-	}
-	return slices.DeleteFunc(s.borrows(*r), Entry.hasExpired)
 }
 
 func (e Entry) hasExpired() bool { return time.Now().After(e.Lease.Ends) }
@@ -187,11 +177,10 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 	e := response.Entry
 	e.path = s.pathOf(e.Lease)
 	e.Endpoints = slices.Concat(e.Endpoints, endpoints)
-	r := Request{Checkout: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: e.Lease.Client}}
-	if err := r.checkResponse(e); err != nil {
+	if err := e.checkResponse(); err != nil {
 		return apiv1.Lease{}, err
 	}
-	replaced, err := s.entriesReplacedBy(r, e, response.ReplacedLeaseID)
+	replaced, err := s.entriesReplacedBy(e, response.ReplacedLeaseID)
 	if err != nil {
 		return apiv1.Lease{}, err
 	}
@@ -205,8 +194,8 @@ func (s Store) Load(ctx context.Context, file []byte, endpoints []string) (apiv1
 
 // entriesReplacedBy returns the entries that the loaded borrow e replaces: those of the same pool, and replacedLease,
 // which the request file asked to replace. It fails if e was already returned, or if a newer borrow is stored.
-func (s Store) entriesReplacedBy(r Request, e Entry, replacedLease uint64) (replaced []Entry, err error) {
-	for _, old := range slices.Concat(s.borrows(r), s.returnedBorrows(r)) {
+func (s Store) entriesReplacedBy(e Entry, replacedLease uint64) (replaced []Entry, err error) {
+	for _, old := range slices.Concat(s.borrows(e.request()), s.returnedBorrows(e.request())) {
 		if !old.hasSameClusterAs(e) || old.isTiedToOtherMachine() {
 			continue // borrows of other clusters and machines are unaffected
 		}
@@ -229,11 +218,8 @@ func (s Store) entriesReplacedBy(r Request, e Entry, replacedLease uint64) (repl
 }
 
 // checkResponse refuses a borrow that would not work here and now.
-func (r Request) checkResponse(e Entry) error {
-	v := r.verifier(e)
-	v.Mark = noClockMark{}
-	// If the token is genuine but can't be used, VerifyBorrow returns its content together with the error.
-	borrow, err := v.VerifyBorrow(e.borrowText())
+func (e Entry) checkResponse() error {
+	borrow, err := e.request().verifyWithoutMark(e)
 	switch {
 	case borrow == nil || borrow.Lock == nil || !e.Lease.Borrow:
 		return badFile(fileKinds[responseFormat].howToReplace, "The response file contains no valid borrowed seat.")
@@ -247,13 +233,6 @@ func (r Request) checkResponse(e Entry) error {
 	}
 	return nil
 }
-
-// noClockMark stores nothing, so that verifying a borrow doesn't change the store.
-type noClockMark struct{}
-
-func (noClockMark) Load() ([]byte, error) { return nil, nil }
-
-func (noClockMark) Store([]byte) error { return nil }
 
 // To return a borrow early, a computer without a network stops using it and writes its token into a return file, which
 // a connected machine sends.
@@ -269,7 +248,6 @@ type returnFile struct {
 
 func (e Entry) isReturned() bool { return filepath.Ext(e.path) == returnedExtension }
 
-// returnedBorrows returns the request's borrows that were written into a return file.
 func (s Store) returnedBorrows(r Request) []Entry {
 	returned := r.filterByProduct(s.entries(returnedExtension))
 	return slices.DeleteFunc(returned, func(e Entry) bool { return !r.matches(e) })

@@ -136,10 +136,9 @@ func (r Request) hasHostNameOf(e Entry) bool {
 // IsOfOtherMachine reports whether another machine has stored the entry, in a directory that is shared or was copied.
 // That is not so for a seat that this machine has checked out under another client's name.
 func (e Entry) IsOfOtherMachine() bool {
-	r := Request{Checkout: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: Host()}}
-	v := r.verifier(e)
-	v.Mark = noClockMark{}
-	e.verifiedBorrow, _ = v.VerifyBorrow(e.borrowText()) // nil for an ordinary lease
+	r := e.request()
+	r.Checkout.Client = Host()
+	e.verifiedBorrow, _ = r.verifyWithoutMark(e) // nil for an ordinary lease
 	return e.isTiedToOtherMachine() || !r.isSameMachine(e) && (e.isCopy || e.MachineDigest != "")
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/signed"
 )
 
 // Request describes the seats that a program or a user wants. An entry fits it if it has the same product, vendor,
@@ -32,6 +33,13 @@ type Request struct {
 	// onlyExtend is set when a borrow is extended in the background. The request then fails if no borrow is stored, so
 	// that it doesn't borrow a seat again that the user has returned.
 	onlyExtend bool
+	// onTicket has the functions that Take was given.
+	onTicket []func(apiv1.Ticket)
+}
+
+// request returns the request of the entry's own user and machine for its product.
+func (e Entry) request() Request {
+	return Request{Checkout: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: e.Lease.Client}}
 }
 
 func (e Entry) borrowText() string { return client.BorrowText(e.Lease) }
@@ -59,6 +67,19 @@ func (r Request) verifier(e Entry) *client.Verifier {
 	}
 	return v
 }
+
+// verifyWithoutMark verifies an entry's borrow, but neither reads nor records the time in the store. If the token is
+// genuine but can't be used, it returns the content together with the error.
+func (r Request) verifyWithoutMark(e Entry) (*signed.Borrow, error) {
+	v := r.verifier(e)
+	v.Mark = noClockMark{}
+	return v.VerifyBorrow(e.borrowText())
+}
+
+type noClockMark struct{}
+
+func (noClockMark) Load() ([]byte, error) { return nil, nil }
+func (noClockMark) Store([]byte) error    { return nil }
 
 // optionalClockMark lets a borrow work in a full or read-only directory. That weakens nothing, because a user who can
 // keep the mark from being written can also delete it.
@@ -106,6 +127,17 @@ func (r Request) borrowsIn(entries []Entry) []Entry {
 	return slices.DeleteFunc(r.filterByProduct(entries), func(e Entry) bool { return !r.matchesOwner(e) })
 }
 
+// unexpiredBorrows returns the request's borrows that have not expired. If the request names no user, it fills one in.
+func (s Store) unexpiredBorrows(r *Request) []Entry {
+	s.fillInUser(r)
+	return slices.DeleteFunc(s.borrows(*r), Entry.hasExpired)
+}
+
+// borrowsHere is like unexpiredBorrows, without those that are tied to another machine.
+func (s Store) borrowsHere(r *Request) []Entry {
+	return slices.DeleteFunc(s.unexpiredBorrows(r), Entry.isTiedToOtherMachine)
+}
+
 // EndpointsOf returns the cluster's addresses from the request's newest borrow, even an unusable one, or nil.
 func (s Store) EndpointsOf(r Request) []string {
 	if found := s.borrows(r); len(found) > 0 {
@@ -123,30 +155,31 @@ func (s Store) replaceableLeases(r Request) []Entry {
 	})
 }
 
-// defaultUser returns the user for a request that names none. That is normally the login. But an application may know
+// fillInUser chooses the user for a request that names none. That is normally the login. But an application may know
 // the person by another name: if all of their seats here have that one name, it is used instead.
-func (s Store) defaultUser(r Request) string {
-	login := r.Checkout.User
+func (s Store) fillInUser(r *Request) {
+	if !r.UserOmitted {
+		return
+	}
 	otherNames := map[string]bool{}
-	for _, e := range s.productEntries(r) {
+	for _, e := range s.productEntries(*r) {
 		expiredBorrow := e.Lease.Borrow && e.hasExpired()
 		unusableLease := !e.Lease.Borrow && (!e.CanSwitchToBorrow || e.isAbandoned())
 		if expiredBorrow || unusableLease {
 			continue
 		}
 		if r.matches(e) {
-			return login
+			return
 		}
-		underOtherName := r
+		underOtherName := *r
 		underOtherName.Checkout.User = e.Lease.User
 		if e.ForCurrentUser && underOtherName.matches(e) {
 			otherNames[e.Lease.User] = true
 		}
 	}
-	if len(otherNames) != 1 {
-		return login
+	if len(otherNames) == 1 {
+		r.Checkout.User = slices.Collect(maps.Keys(otherNames))[0]
 	}
-	return slices.Collect(maps.Keys(otherNames))[0]
 }
 
 // Two vendors may both sell a product "cad". filterByProduct tells their seats apart as far as it can offline:

@@ -87,30 +87,26 @@ func (s Store) DescribeOtherClusters(r Request) string {
 	return strings.Join(parts, "; ")
 }
 
-// earlierTokens returns the other entries of a verified borrow's seat. If the logins of a machine share a seat, each
-// user name gets a token for it, and the earlier ones keep working (rule K11).
-func (e Entry) earlierTokens() []Entry {
+// RemoveEarlierTokens removes the other entries of a verified borrow's seat, once it has been returned. If the logins
+// of a machine share a seat, each user name gets a token for it, and the earlier ones keep working (rule K11).
+func (e Entry) RemoveEarlierTokens() {
 	if !e.Lease.AllLogins || !e.isTiedToMachine() {
-		return nil
+		return
 	}
-	r := Request{Checkout: apiv1.Checkout{Product: e.Lease.Product, User: e.Lease.User, Client: e.Lease.Client}}
-	return slices.DeleteFunc(e.store().productEntries(r), func(other Entry) bool {
+	removeAll(slices.DeleteFunc(e.store().productEntries(e.request()), func(other Entry) bool {
 		sameMachine := other.isTiedToMachine() && names.Machine(other.Lease.Client) == names.Machine(e.Lease.Client) &&
 			other.verifiedBorrow.Lock.Fingerprint == e.verifiedBorrow.Lock.Fingerprint
 		sameSeat := sameMachine && other.Lease.Pool == e.Lease.Pool && e.hasSameClusterAs(other)
 		return !sameSeat || other.path == e.path || other.Lease.Since.After(e.Lease.Since)
-	})
+	}))
 }
-
-// RemoveEarlierTokens removes the other entries of a seat that has been returned.
-func (e Entry) RemoveEarlierTokens() { removeAll(e.earlierTokens()) }
 
 // FetchNewestBorrow returns the entry whose token frees a stored borrow's seats, which is normally e. If another login
 // has extended the borrow, or the response to an extension was lost, it fetches and stores the newer borrow.
 func (s Store) FetchNewestBorrow(ctx context.Context, c *client.Client, e Entry) (Entry, error) {
-	l := e.Lease
-	checkout := apiv1.Checkout{Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client}
-	r := Request{Checkout: checkout, Cluster: s.Cluster(c)}
+	r := e.request()
+	r.Checkout.Pool = e.Lease.Pool
+	r.Cluster = s.Cluster(c)
 	e.verifiedBorrow, _ = r.verifier(e).VerifyBorrow(e.borrowText()) // the cluster rejects an invalid token
 	recovered, err := s.recoverSuccessor(ctx, c, r, e)
 	if found := s.borrows(r); recovered && len(found) > 0 {
@@ -173,19 +169,14 @@ func (e Entry) ConfirmWithCluster(ctx context.Context, c *client.Client) apiv1.B
 	// Without a confirmation, only the read can show that the lease is gone. It must come from the cluster that granted
 	// the borrow, because another cluster of the vendor may have had a lease of the same number.
 	leaseIsGone := client.CodeOf(readErr) == apiv1.CodeLeaseEnded && e.store().Cluster(c).Granted(e)
-	switch {
+	switch refusal, ok := errors.AsType[*client.Error](confirmErr); {
 	case !leaseIsGone:
 		return stateUnknown
-	case isTooOldToConfirm(confirmErr):
-		return stateMissing
+	case ok && (refusal.Status == http.StatusNotFound || refusal.Code == apiv1.CodeUnsupported):
+		return stateMissing // the cluster is too old to confirm borrows
 	}
 	// The read shows that the borrow occupies no seat, but nothing shows that anybody has ended it.
 	return apiv1.BorrowStateUncounted
-}
-
-func isTooOldToConfirm(err error) bool {
-	e, ok := errors.AsType[*client.Error](err)
-	return ok && (e.Status == http.StatusNotFound || e.Code == apiv1.CodeUnsupported)
 }
 
 func (e Entry) confirmation() apiv1.BorrowConfirmation {
@@ -235,9 +226,8 @@ func removeEndedAndExplain(err error, borrows []Entry) {
 	}
 	// Presume that a borrow in stateMissing has ended if the denial shows that the seat has gone to others, or that the
 	// license has ended. CodeBorrowLowWater means that too few seats are left to allow borrowing.
-	seatIsGone := IsSeatShortage(err) || slices.Contains([]apiv1.Code{
-		apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded,
-	}, denial.Code)
+	seatIsGone := IsSeatShortage(err) ||
+		hasCode(err, apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded)
 	for i, e := range borrows {
 		result := "still works until " + humanize.FormatTime(e.Lease.Ends)
 		presumedEnded := e.stateInCluster == stateMissing && seatIsGone
@@ -309,9 +299,7 @@ func (r Request) forEntry(e Entry) Request {
 
 // takeOrRecover is like acquireSeat. If no seat is free, the user's own missing borrow may be occupying one, so it
 // tries to recover and use that borrow.
-func (s Store) takeOrRecover(
-	ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket),
-) (*Seat, error) {
+func (s Store) takeOrRecover(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
 	queueCtx, leaveQueue := context.WithCancel(ctx)
 	var tried, recovered bool
 	recoverOnce := func() {
@@ -329,11 +317,13 @@ func (s Store) takeOrRecover(
 			leaveQueue()
 			return
 		}
-		for _, f := range onTicket {
+		for _, f := range r.onTicket {
 			f(t)
 		}
 	}
-	seat, err := s.acquireSeat(queueCtx, c, r, recoverWhileQueued)
+	first := r
+	first.onTicket = []func(apiv1.Ticket){recoverWhileQueued}
+	seat, err := s.acquireSeat(queueCtx, c, first)
 	if err == nil && !recovered {
 		lease := seat.Lease()
 		if lease.Seat == string(signed.SeatMachine) && !lease.Riding {
@@ -351,7 +341,7 @@ func (s Store) takeOrRecover(
 		recoverOnce()
 	}
 	if recovered {
-		return s.acquireSeat(ctx, c, r, onTicket...) // this time, it finds the borrow in the store
+		return s.acquireSeat(ctx, c, r) // this time, it finds the borrow in the store
 	}
 	return nil, err
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -16,6 +17,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/desktop/rig"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
@@ -102,7 +104,7 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 		if r.OnBorrowBusy != nil {
 			r.OnBorrowBusy()
 		}
-		if !sleep(ctx, KillGrace) {
+		if !pace.Sleep(ctx, KillGrace) {
 			unlockAll(locks)
 			return ctx.Err()
 		}
@@ -115,7 +117,6 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 	return nil
 }
 
-// resourcesFor returns the shared resources of an entry that a request could use.
 func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
 	wanted := r.Checkout.Seat // a resource's name or number, or "" for any
 	isUnwanted := func(resource apiv1.LentSeat) bool {
@@ -124,7 +125,6 @@ func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
 	return slices.DeleteFunc(slices.Clone(rig.ResourcesOf(e.Lease)), isUnwanted)
 }
 
-// wantsOtherResource reports whether the request names a shared resource that the entry doesn't have.
 func (r Request) wantsOtherResource(e Entry) bool {
 	return r.Checkout.Seat != "" && len(r.resourcesFor(e)) == 0
 }
@@ -153,8 +153,13 @@ func (e Entry) lockResources(candidates []apiv1.LentSeat, count uint64) ([]apiv1
 // ReturnBorrow checks the entry's borrow in, unless its token would stay in use: a job is running on one of its shared
 // resources, or the entry can't be removed.
 func (e Entry) ReturnBorrow(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
-	if err := e.checkRemovable(); err != nil {
-		return nil, err
+	// A read-only directory is an obstacle, but a full one is not.
+	if err := tryCreateIn(e.store().dir); errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
+		return nil, &client.Error{
+			Code:   CodeStorage,
+			Detail: fmt.Sprintf("The borrowed seat can't be removed from this computer: %v. Nothing was changed.", err),
+			Next:   "Check that your home directory is writable, and try again.",
+		}
 	}
 	all := rig.ResourcesOf(e.Lease)
 	resources, locks := e.lockResources(all, uint64(len(all)))
@@ -182,7 +187,7 @@ func awaitSwitch(ctx context.Context, pending func() bool) bool {
 	ctx, cancel := context.WithTimeout(ctx, turnTimeout)
 	defer cancel()
 	for pending() {
-		if !sleep(ctx, lockRetryInterval) {
+		if !pace.Sleep(ctx, lockRetryInterval) {
 			return false
 		}
 	}
@@ -233,15 +238,5 @@ func (e Entry) filterInService(
 			}
 		}
 		return resources, reason
-	}
-}
-
-// sleep waits for a duration. It returns false if the context ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-time.After(d):
-		return true
-	case <-ctx.Done():
-		return false
 	}
 }

@@ -49,10 +49,10 @@ func (p *programSlot) release() {
 // acquireSlot takes a slot of count seats on a borrow. It returns nil if the borrow has no limit. previous and own are
 // the entry and the slot that the program has used so far, if any.
 func (e Entry) acquireSlot(ctx context.Context, count uint64, previous Entry, own *programSlot) (*programSlot, error) {
-	capacity, limited := e.programCapacity()
-	if !limited {
+	if !e.isTiedToMachine() || e.verifiedBorrow.Lock.Sessions == 0 { // Sessions is the number of programs per seat
 		return nil, nil
 	}
+	capacity := e.verifiedBorrow.Count * uint64(e.verifiedBorrow.Lock.Sessions)
 	count = max(count, 1)
 	slot := &programSlot{slotKey: e.slotKey()}
 	dir := filepath.Join(e.store().dir, "programs")
@@ -80,7 +80,12 @@ func (e Entry) acquireSlot(ctx context.Context, count uint64, previous Entry, ow
 	if used+count > capacity {
 		return nil, borrowFullError{capacity}
 	}
-	slot.createLockFile(dir, count, e.Lease.AllLogins)
+	slot.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", slot.slotKey, count, rand.Text())))
+	// The name is new, so only the file system can make this fail. The program then runs without being counted,
+	// which is better than denying a valid borrowed seat while offline.
+	if locked, _ := slot.lock.TryLock(); locked && e.Lease.AllLogins {
+		_ = os.Chmod(slot.lock.Path(), 0o666) //nolint:gosec // G302: it is empty, and other logins probe its lock
+	}
 	return slot, nil
 }
 
@@ -110,25 +115,6 @@ func (e Entry) slotKey() string {
 
 // slotKeys returns the entry's slot key, and the keys of the borrows that it has replaced.
 func (e Entry) slotKeys() []string { return append([]string{e.slotKey()}, e.InheritedSlotKeys...) }
-
-// programCapacity returns how many programs of one seat each may run on a borrow at once.
-func (e Entry) programCapacity() (capacity uint64, limited bool) {
-	if !e.isTiedToMachine() {
-		return 0, false
-	}
-	programsPerSeat := uint64(e.verifiedBorrow.Lock.Sessions) // 0 means any number
-	return e.verifiedBorrow.Count * programsPerSeat, programsPerSeat != 0
-}
-
-// createLockFile creates and locks the slot's file, by which other programs count its seats.
-func (p *programSlot) createLockFile(dir string, count uint64, forAllLogins bool) {
-	p.lock = flock.New(filepath.Join(dir, fmt.Sprintf("%s-%d-%s.lock", p.slotKey, count, rand.Text())))
-	// The name is new, so only the file system can make this fail. The program then runs without being counted,
-	// which is better than denying a valid borrowed seat while offline.
-	if locked, _ := p.lock.TryLock(); locked && forAllLogins {
-		_ = os.Chmod(p.lock.Path(), 0o666) //nolint:gosec // G302: the file is empty, and other logins probe its lock
-	}
-}
 
 // Predecessor is a program that was already running when the user turned its ordinary lease into a borrow. A slot is
 // reserved for it, so that no other program takes its place before it has switched to the borrow.
@@ -260,9 +246,7 @@ var errNewBorrow = errors.New("the user has borrowed a seat")
 //
 // knownFiles lists the files that the store had when the caller last looked for a borrow. If a suitable borrow appears
 // in any other file, the checkout fails with errNewBorrow, so that the caller can use the borrow instead.
-func (s Store) checkoutWithLock(
-	ctx context.Context, c *client.Client, r Request, knownFiles []string, onTicket ...func(apiv1.Ticket),
-) (*Seat, error) {
+func (s Store) checkoutWithLock(ctx context.Context, c *client.Client, r Request, knownFiles []string) (*Seat, error) {
 	unlockProduct := s.lockProductShared(ctx, r)
 	if s.hasNewBorrow(ctx, r, knownFiles) {
 		unlockProduct()
@@ -276,7 +260,9 @@ func (s Store) checkoutWithLock(
 		}
 	})
 	unlockWhenQueued := []func(apiv1.Ticket){func(apiv1.Ticket) { unlockProduct() }}
-	seat, err := s.checkout(checkoutCtx, c, r, slices.Concat(unlockWhenQueued, onTicket)...)
+	attempt := r // the watcher reads r
+	attempt.onTicket = slices.Concat(unlockWhenQueued, r.onTicket)
+	seat, err := s.checkout(checkoutCtx, c, attempt)
 	stopWatching()
 	// If only checkoutCtx has ended, the watcher above has found a borrow.
 	if ctx.Err() == nil && checkoutCtx.Err() != nil {

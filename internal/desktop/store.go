@@ -25,7 +25,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/gofrs/flock"
@@ -127,11 +126,6 @@ func (e Entry) clockMarkPath() string { return e.siblingPath(".mark") }
 // entry behind.
 const staleAfter = 90 * 24 * time.Hour
 
-// isStale reports whether the entry is a long-ended lease, or a returned borrow that has expired.
-func (e Entry) isStale() bool {
-	return !e.Lease.Borrow && time.Since(e.Lease.Ends) > staleAfter || e.isReturned() && e.hasExpired()
-}
-
 // All returns the entries, oldest first. It passes over files that it can't read.
 func (s Store) All() []Entry { return s.entries(".json") }
 
@@ -154,7 +148,7 @@ func (s Store) entries(extension string) []Entry {
 			return s.entries(extension)
 		case err != nil || json.Unmarshal(saved, &e) != nil:
 			// Skip an unreadable file.
-		case e.isStale():
+		case !e.Lease.Borrow && time.Since(e.Lease.Ends) > staleAfter, e.isReturned() && e.hasExpired():
 			e.Remove()
 		default:
 			e.isCopy = e.Original != "" && e.Original != e.fileIdentity(e.path)
@@ -185,13 +179,8 @@ func (s Store) save(e *Entry) error {
 		_ = os.Remove(e.siblingPath(".lock"))
 	}
 	e.Original = e.fileIdentity(file.Name())
-	content, err := json.Marshal(e)
-	if err != nil {
-		discardTemp(file)
-		return err
-	}
+	err = json.NewEncoder(file).Encode(e)
 	// Only a borrow has to survive a power cut, and an ordinary checkout should not wait for the disk.
-	_, err = file.Write(append(content, '\n'))
 	if err == nil && e.Lease.Borrow {
 		err = file.Sync()
 	}
@@ -267,19 +256,6 @@ func storageError(err error) error {
 		Code: CodeStorage, Detail: fmt.Sprintf("The borrowed seat can't be saved: %v.", err),
 		Next: "Check that your home directory is writable and that the disk isn't full, and try again.",
 	}
-}
-
-// checkRemovable fails if the entry is in a read-only directory. A full one is no obstacle.
-func (e Entry) checkRemovable() error {
-	err := tryCreateIn(filepath.Dir(e.path))
-	if errors.Is(err, os.ErrPermission) || errors.Is(err, syscall.EROFS) {
-		return &client.Error{
-			Code:   CodeStorage,
-			Detail: fmt.Sprintf("The borrowed seat can't be removed from this computer: %v. Nothing was changed.", err),
-			Next:   "Check that your home directory is writable, and try again.",
-		}
-	}
-	return nil
 }
 
 // tryCreateIn creates and removes an empty file.

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/desktop/resume"
+	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
@@ -27,24 +28,25 @@ const checkoutRetryInterval = 30 * time.Second
 // Take gives a job or an application a stored borrow, or else a seat in place of an abandoned lease, or else an
 // ordinary checkout. The caller passes the seat to Track at once.
 func (s Store) Take(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
-	validBorrows := slices.DeleteFunc(s.borrows(r), Entry.hasExpired)
-	if len(validBorrows) == 0 {
+	r.onTicket = onTicket
+	if valid := slices.DeleteFunc(s.borrows(r), Entry.hasExpired); len(valid) == 0 {
 		// The cluster may still have a borrow whose file was lost. takeOrRecover fetches it if no seat is free.
-		return s.takeOrRecover(ctx, c, r, onTicket...)
+		return s.takeOrRecover(ctx, c, r)
 	}
-	return s.acquireSeat(ctx, c, r, onTicket...)
+	return s.acquireSeat(ctx, c, r)
 }
 
 // acquireSeat tries the stored borrows and then the cluster. If another job is using the borrow and the request may
 // wait, it repeats both until one has a seat.
-func (s Store) acquireSeat(
-	ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket),
-) (*Seat, error) {
+func (s Store) acquireSeat(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
 	var lastAttempt time.Time
 	for {
 		// If the user borrows a seat after this moment, checkoutWithLock sees its new file and returns errNewBorrow.
 		knownFiles := s.fileNames()
-		borrowed, borrowErr := s.holdBorrowRepairingClock(ctx, c, r)
+		borrowed, borrowErr := s.holdStoredBorrow(ctx, c, r)
+		if s.resetClockMarks(ctx, c, r, borrowErr) {
+			borrowed, borrowErr = s.holdStoredBorrow(ctx, c, r)
+		}
 		if borrowed != nil {
 			return borrowed, nil
 		}
@@ -54,7 +56,7 @@ func (s Store) acquireSeat(
 		attempt := r
 		attempt.Checkout.Queue = r.Checkout.Queue && !waitsLocally
 		if !waitsLocally || time.Since(lastAttempt) > checkoutRetryInterval {
-			seat, err := s.checkoutWithLock(ctx, c, attempt, knownFiles, onTicket...)
+			seat, err := s.checkoutWithLock(ctx, c, attempt, knownFiles)
 			switch {
 			case err == nil:
 				return seat, nil
@@ -66,7 +68,7 @@ func (s Store) acquireSeat(
 			lastAttempt = time.Now()
 			r.OnBorrowBusy()
 		}
-		if !sleep(ctx, pollInterval) {
+		if !pace.Sleep(ctx, pollInterval) {
 			return nil, ctx.Err()
 		}
 	}
@@ -81,9 +83,7 @@ func isTemporary(err error) bool {
 
 // checkout asks the cluster for a seat. If one of the user's processes has died here with such a seat, the new lease
 // replaces the old one. Renewing the old lease would be unsafe, because the user can edit the store.
-func (s Store) checkout(
-	ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket),
-) (*client.Seat, error) {
+func (s Store) checkout(ctx context.Context, c *client.Client, r Request) (*client.Seat, error) {
 	if r.NoConnectionFile {
 		return nil, &client.Error{Code: client.CodeUnreachable, Detail: "This computer has no connection file."}
 	}
@@ -101,7 +101,7 @@ func (s Store) checkout(
 	if seat != nil || err != nil {
 		return seat, err
 	}
-	return c.Hold(ctx, r.Checkout, onTicket...)
+	return c.Hold(ctx, r.Checkout, r.onTicket...)
 }
 
 // replaceAbandoned gets a seat in place of a lease whose process has died. At an isolated site, the client resumes a
@@ -123,7 +123,10 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 			e.unlock()
 			continue // another program has resumed the lease
 		}
-		if shouldCheckInFirst(err) {
+		// If the cluster is too old to replace leases, or the quorum has denied the replacement, check the old lease in
+		// and try an ordinary checkout. A denial by the quorum has a log index, whereas an isolated node's has none.
+		denial, denied := errors.AsType[*client.Error](err)
+		if denied && !isInconclusive(err) && (isClusterTooOld(err) || denial.Meta.Index != 0) {
 			if _, err = c.Return(ctx, e.Lease.ID, e.Lease.Handle); !isInconclusive(err) {
 				err = nil // any definite response will do, even a rejection
 			}
@@ -138,14 +141,6 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 		}
 	}
 	return nil, nil
-}
-
-// shouldCheckInFirst reports whether a failed replacement calls for checking the old lease in and trying an ordinary
-// checkout. That is so if the cluster is too old to replace leases, or if the quorum has denied the replacement. A
-// denial by the quorum has a log index, whereas an isolated node's denial has none.
-func shouldCheckInFirst(err error) bool {
-	e, failed := errors.AsType[*client.Error](err)
-	return failed && !isInconclusive(err) && (isClusterTooOld(err) || e.Meta.Index != 0)
 }
 
 func (s Store) abandonedLeases(r Request) []Entry {
@@ -168,14 +163,6 @@ func (e Entry) isResumedWithoutStore() bool {
 // marks returns the records that the user's programs keep of their leases, whether or not they use the store.
 func (s Store) marks() resume.Store {
 	return resume.Store{Dir: filepath.Dir(s.dir), BootID: resume.CurrentBootID()}
-}
-
-func (s Store) holdBorrowRepairingClock(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
-	seat, err := s.holdStoredBorrow(ctx, c, r)
-	if s.resetClockMarks(ctx, c, r, err) {
-		return s.holdStoredBorrow(ctx, c, r)
-	}
-	return seat, err
 }
 
 // resetClockMarks repairs the clock marks of the request's valid borrows, if borrowErr blames a mark. If the local
@@ -366,8 +353,7 @@ func LicenseAdvice(err error) string {
 // something else, such as a hotel's login page.
 func IsUnanswered(err error) bool {
 	var e *client.Error
-	definite := []apiv1.Code{apiv1.CodeUnsupported, apiv1.CodeBadRequest, client.CodeUnproven}
-	if !errors.As(err, &e) || slices.Contains(definite, e.Code) {
+	if !errors.As(err, &e) || hasCode(err, apiv1.CodeUnsupported, apiv1.CodeBadRequest, client.CodeUnproven) {
 		return false
 	}
 	unavailable := e.Status == 0 || e.Status >= 500 || e.Status == http.StatusTooManyRequests
@@ -382,6 +368,5 @@ func isInconclusive(err error) bool {
 
 // isLeaseGone reports whether a lease has ended, or its number now belongs to another lease.
 func isLeaseGone(err error) bool {
-	gone := []apiv1.Code{apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeNotHolder, apiv1.CodeForbidden}
-	return slices.Contains(gone, client.CodeOf(err))
+	return hasCode(err, apiv1.CodeLeaseEnded, apiv1.CodeLeaseNotFound, apiv1.CodeNotHolder, apiv1.CodeForbidden)
 }

@@ -92,7 +92,11 @@ func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
 	}
 	select {
 	case lookup := <-d.startLookup(ctx, host):
-		if lookup.err != nil && len(cached) > 0 && d.mayUseCacheAfter(lookup.err) {
+		// A name that is not found may have been deleted, and its address given to another machine. Only TLS would
+		// detect that.
+		dnsErr, ok := errors.AsType[*net.DNSError](lookup.err)
+		notFound := ok && dnsErr.IsNotFound
+		if lookup.err != nil && len(cached) > 0 && (!notFound || d.AlwaysTLS) {
 			return cached, nil
 		}
 		return lookup.value, lookup.err
@@ -101,15 +105,6 @@ func (d *Dialer) resolve(ctx context.Context, host string) ([]string, error) {
 	case <-ctx.Done():
 		return nil, &net.DNSError{Name: host, Err: "no response from the DNS server"}
 	}
-}
-
-// mayUseCacheAfter reports whether cached addresses are safe to use after a failed lookup.
-func (d *Dialer) mayUseCacheAfter(lookupErr error) bool {
-	if dnsErr, ok := errors.AsType[*net.DNSError](lookupErr); ok && dnsErr.IsNotFound {
-		// The name may have been deleted, and its address given to another machine. Only TLS would detect that.
-		return d.AlwaysTLS
-	}
-	return true
 }
 
 var tcp = net.Dialer{KeepAlive: 30 * time.Second}

@@ -2,12 +2,19 @@
 package proxy
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
+	"os"
+	"path"
+	"slices"
 	"strings"
 	"sync"
+	"time"
 )
 
 // Direct is the setting that turns all proxies off.
@@ -164,4 +171,94 @@ func (t *Transport) choose(r *http.Request) Route {
 		return latest.Route
 	}
 	return t.directOrSystem(r.Context(), r.URL)
+}
+
+func variableFor(target *url.URL) string { return strings.ToUpper(target.Scheme) + "_PROXY" }
+
+func getenv(name string) string { return cmp.Or(os.Getenv(name), os.Getenv(strings.ToLower(name))) }
+
+// malformedVariable returns the name of the variable that applies to a target, if it is no proxy's address. Package
+// http would ignore it, or take a part of it, such as the user name, for the proxy's host.
+func (t *Transport) malformedVariable(target *url.URL) string {
+	name := variableFor(target)
+	setting := getenv(name)
+	if t.fixed != nil || strings.TrimSpace(setting) == "" {
+		return ""
+	}
+	// Unlike Parse, this accepts a path, because releases up to 0.6.0 did.
+	u, err := parseURL(setting)
+	wellFormed := err == nil && u.Hostname() != "" && !strings.Contains(u.Path+u.RawQuery+u.Fragment, "@")
+	if wellFormed || isExempt(target) {
+		return ""
+	}
+	return name
+}
+
+// isExempt reports whether a target is a loopback address or is in NO_PROXY. Package http doesn't tell for a proxy that
+// it can't parse.
+func isExempt(target *url.URL) bool {
+	ip := net.ParseIP(target.Hostname())
+	if ip.IsLoopback() || target.Hostname() == "localhost" {
+		return true
+	}
+	return slices.ContainsFunc(strings.Split(strings.ToLower(getenv("NO_PROXY")), ","), func(entry string) bool {
+		entry = strings.TrimSpace(entry)
+		if _, network, err := net.ParseCIDR(entry); err == nil {
+			return network.Contains(ip)
+		}
+		domain := "." + strings.TrimLeft(entry, "*.")
+		isIn := func(host string) bool { return strings.HasSuffix("."+strings.ToLower(host), domain) }
+		return entry == "*" || domain != "." && (isIn(target.Hostname()) || isIn(target.Host))
+	})
+}
+
+// directWait is how long a direct connection may take before the system's proxy is used instead.
+const directWait = time.Second
+
+// directOrSystem returns the system's proxy only if the node can't be reached directly. That proxy is meant for the
+// internet: it often denies a node within the company, and it may be on the other side of a network partition.
+func (t *Transport) directOrSystem(ctx context.Context, target *url.URL) Route {
+	address := net.JoinHostPort(target.Hostname(), cmp.Or(target.Port(), "443"))
+	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.GetConn != nil {
+		trace.GetConn(address) // tells the caller that a request which ends here was never sent
+	}
+	probe, stop := context.WithTimeout(ctx, directWait)
+	defer stop()
+	// A slow setup script may outlast this request. The next one then waits for the same lookup.
+	stored, _ := t.lookups.LoadOrStore(address, sync.OnceValue(func() *url.URL { return t.system(target) }))
+	found := make(chan *url.URL, 1)
+	go func() {
+		proxy := stored.(func() *url.URL)()
+		found <- proxy
+		if proxy == nil {
+			stop()
+		}
+	}()
+	var route Route
+	if conn, err := t.DialContext(probe, "tcp", address); err == nil {
+		_ = conn.Close()
+	} else {
+		select {
+		case proxy := <-found:
+			route = Route{proxy, fromSystem}
+		case <-ctx.Done():
+			return Route{}
+		}
+	}
+	t.lookups.Delete(address)
+	return route
+}
+
+// bypasses reports whether Windows' list of exceptions has a host. Its entries may have wildcards, and <local> stands
+// for all names without a dot. Loopback addresses are exceptions too, unless the list has <-loopback>.
+func bypasses(list, host string) bool {
+	entries := strings.FieldsFunc(strings.ToLower(list), func(r rune) bool { return r == ',' || r == ' ' })
+	isLoopback := net.ParseIP(host).IsLoopback() || host == "localhost"
+	if isLoopback && !slices.Contains(entries, "<-loopback>") {
+		return true
+	}
+	return slices.ContainsFunc(entries, func(entry string) bool {
+		matches, _ := path.Match(entry, strings.ToLower(host))
+		return matches || entry == "<local>" && !strings.ContainsAny(host, ".:")
+	})
 }

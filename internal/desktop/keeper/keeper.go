@@ -56,7 +56,11 @@ func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writ
 	result := make(chan line, 1)
 	go func() { result <- k.readAndHandleRequest(ctx, stop, protocol, in) }()
 	finalLine := awaitFinalLine(ctx, result)
-	k.out.finish(finalLine)
+	k.out.send(finalLine)
+	select { // wait a moment for the pipe to take the line
+	case <-k.out.done:
+	case <-time.After(time.Second):
+	}
 	return finalLine.verb() != "error"
 }
 
@@ -103,7 +107,7 @@ func (k *keeper) readAndHandleRequest(ctx context.Context, stop func(), protocol
 		closeRequested := k.readCommands(lines)
 		// Without "close", the input has simply ended. That stops only a request that holds a seat. Other requests,
 		// such as a borrow, go on, so that a script can pipe one line in.
-		if closeRequested || k.holdsSeat() {
+		if closeRequested || k.verb == "take" || k.verb == "activate" {
 			stop()
 		}
 	}()
@@ -129,7 +133,7 @@ func (k *keeper) readCommands(lines *bufio.Scanner) bool {
 		case "active":
 			k.recordActivity()
 		case "again":
-			k.requestRetry()
+			wake(k.retryRequested)
 		}
 	}
 	return false
@@ -169,10 +173,10 @@ func (k *keeper) handleRequest(ctx context.Context) (line, error) {
 // leaseFields returns the fields that describe a lease, as alternating names and values.
 func leaseFields(l apiv1.Lease) []string {
 	fields := []string{
-		"lease", formatNumber(l.ID),
+		"lease", humanize.FormatUint(l.ID),
 		"pool", l.Pool,
 		"product", l.Product,
-		"count", formatNumber(l.Count),
+		"count", humanize.FormatUint(l.Count),
 	}
 	if l.Borrow {
 		fields = append(fields, "borrowed", "1", "expires", l.Ends.UTC().Format(time.RFC3339))
@@ -193,8 +197,6 @@ func leaseFields(l apiv1.Lease) []string {
 	return fields
 }
 
-func formatNumber(n uint64) string { return strconv.FormatUint(n, 10) }
-
 // errorLine returns a line with an error in words for the application's user. verb is "error" for a failed request, or
 // "lost" for a lost seat.
 func errorLine(verb string, err error) line {
@@ -205,10 +207,7 @@ func errorLine(verb string, err error) line {
 	switch e.Code {
 	case client.CodeUnreachable, apiv1.CodeOutcomeUnknown:
 		message = "The license server can't be reached. " + message
-	case apiv1.CodeBadRequest,
-		apiv1.CodeInvalid,
-		apiv1.CodeProjectNotAllowed,
-		apiv1.CodeTTLOutOfBounds,
+	case apiv1.CodeBadRequest, apiv1.CodeInvalid, apiv1.CodeProjectNotAllowed, apiv1.CodeTTLOutOfBounds,
 		apiv1.CodeProductAmbiguous:
 		// The application has built the request, so the user can't correct it.
 		advice = "Tell your license administrator, or the application's vendor."
@@ -316,18 +315,14 @@ func (s *sender) send(l line) {
 		s.pending = slices.Delete(s.pending, 0, 1)
 	}
 	s.pending = append(s.pending, l)
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	wake(s.wake)
 }
 
-// finish sends the last line, and waits a moment for the pipe to take it.
-func (s *sender) finish(l line) {
-	s.send(l)
+// wake signals on a channel with room for one value, unless a signal is already pending.
+func wake(signal chan<- struct{}) {
 	select {
-	case <-s.done:
-	case <-time.After(time.Second):
+	case signal <- struct{}{}:
+	default:
 	}
 }
 
@@ -350,9 +345,6 @@ type request struct {
 	// file is the path of a request, response or return file.
 	file string
 }
-
-// holdsSeat reports whether the request lasts until the application closes its seat.
-func (r *request) holdsSeat() bool { return r.verb == "take" || r.verb == "activate" }
 
 func badRequest(err error) error {
 	if client.CodeOf(err) == client.CodeKeyMistyped {

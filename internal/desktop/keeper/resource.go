@@ -48,7 +48,8 @@ func (k *keeper) withResources(message line) line {
 // nextRequest returns the request for the next seat. It asks for the shared resources that the application knows.
 func (k *keeper) nextRequest() desktop.Request {
 	r := k.Request
-	r.OnBorrowBusy = k.reportBorrowBusy
+	// To the application, waiting for its user's other programs looks like being first in a queue.
+	r.OnBorrowBusy = func() { k.reportTicket(apiv1.Ticket{State: apiv1.TicketStateWaiting, Position: 1}) }
 	if first := k.firstResourceLease.Load(); first != nil {
 		r.Checkout = rig.RequestSame(r.Checkout, *first)
 	}

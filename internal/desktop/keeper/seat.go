@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const (
@@ -181,7 +182,11 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 		borrowErr = nil
 	}
 	if seat != nil {
-		return k.newHeldSeat(seat, c), nil
+		held := &heldSeat{Seat: seat, client: c, tracker: k.store.Track(seat, k.Request)}
+		if k.wantsActivation {
+			held.stopExtending = k.store.StartExtending(seat, k.Request, k.newClient)
+		}
+		return held, nil
 	}
 	if c != nil {
 		c.Close()
@@ -209,14 +214,6 @@ func (k *keeper) resumeLease(ctx context.Context, c *client.Client, old *heldSea
 	return nil, nil
 }
 
-func (k *keeper) newHeldSeat(seat *desktop.Seat, c *client.Client) *heldSeat {
-	h := &heldSeat{Seat: seat, client: c, tracker: k.store.Track(seat, k.Request)}
-	if k.wantsActivation {
-		h.stopExtending = k.store.StartExtending(seat, k.Request, k.newClient)
-	}
-	return h
-}
-
 // regainSeat reports a loss and gets a seat again. It fails only when ctx ends. It normally retries by itself,
 // with growing pauses. After a final loss, such as a revocation, it tries only when the application asks.
 func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*heldSeat, error) {
@@ -227,9 +224,7 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 	if !old.leaseMayStillExist && !k.hasResources() {
 		old.release(ctx)
 	}
-	// A failed attempt is reported only if its error code differs from reportedCode.
-	const reportAgain apiv1.Code = ""
-	reportedCode := reportAgain
+	var reportedCode apiv1.Code // a failed attempt is reported only if its error has another code
 	for pause := time.Duration(0); ; pause = min(2*pause+time.Second, maxRetryPause) {
 		pause = old.limitRetryPause(pause)
 		retryDue := retryTimer(retry, pause)
@@ -240,7 +235,7 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 		select {
 		case <-retryDue:
 		case <-k.retryRequested:
-			reportedCode = reportAgain // the application expects a reply, even if the error stays the same
+			reportedCode = "" // the application expects a reply, even if the error stays the same
 		case <-ctx.Done():
 			old.release(context.WithoutCancel(ctx))
 			return nil, ctx.Err()
@@ -253,10 +248,10 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 		cause = err
 		if k.resourcesGone(cause) {
 			retry = false
-			reportedCode = reportAgain // the application must learn that the retries have stopped
+			reportedCode = "" // the application must learn that the retries have stopped
 		}
 		if k.isWaiting() {
-			reportedCode = reportAgain // the application must learn that it is no longer in the queue
+			reportedCode = "" // the application must learn that it is no longer in the queue
 		}
 		if client.CodeOf(err) == client.CodeUnreachable {
 			pause = 0 // the client has paused between its own attempts
@@ -307,13 +302,6 @@ func (k *keeper) replaceBorrow(ctx context.Context, old *heldSeat, cause error) 
 	return h, nil
 }
 
-func (k *keeper) requestRetry() {
-	select {
-	case k.retryRequested <- struct{}{}:
-	default:
-	}
-}
-
 func (k *keeper) reportState(state func() line) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -333,17 +321,11 @@ func (k *keeper) reportTicket(t apiv1.Ticket) {
 	if t.State != apiv1.TicketStateWaiting {
 		return
 	}
-	l := line{"waiting", "position", formatNumber(t.Position), "ahead", formatNumber(t.Ahead)}
+	l := line{"waiting", "position", humanize.FormatUint(t.Position), "ahead", humanize.FormatUint(t.Ahead)}
 	if t.EstimatedWait != 0 {
-		l = append(l, "estimate", formatNumber(t.EstimatedWait))
+		l = append(l, "estimate", humanize.FormatUint(t.EstimatedWait))
 	}
 	k.reportState(func() line { return l })
-}
-
-// reportBorrowBusy reports that the user's other programs occupy the borrowed seat. To the application, this looks like
-// being first in a queue.
-func (k *keeper) reportBorrowBusy() {
-	k.reportTicket(apiv1.Ticket{State: apiv1.TicketStateWaiting, Position: 1})
 }
 
 func (k *keeper) reportLost(cause error, retry bool) {
@@ -393,7 +375,6 @@ func (h *heldSeat) heldLine() line {
 	return l
 }
 
-// isWaiting reports whether the last state sent to the application was "waiting".
 func (k *keeper) isWaiting() bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -480,12 +461,11 @@ func (w *waitReporter) onOutage(err error) bool {
 	if !w.inOutage {
 		w.inOutage = true
 		log.Print("Waiting for the license servers to be available again: ", err)
-		// Without a position, the C library wouldn't let the user cancel.
-		position := max(w.lastTicket.Position, 1)
 		l := line{
 			"waiting",
-			"position", formatNumber(position),
-			"ahead", formatNumber(w.lastTicket.Ahead),
+			// Without a position, the C library wouldn't let the user cancel.
+			"position", humanize.FormatUint(max(w.lastTicket.Position, 1)),
+			"ahead", humanize.FormatUint(w.lastTicket.Ahead),
 			"message", outageMessage,
 		}
 		w.keeper.reportState(func() line { return l })

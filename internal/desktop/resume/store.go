@@ -36,6 +36,7 @@ import (
 	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // maxMarks is the number of leases that a store remembers. Each checkout reads them all.
@@ -106,17 +107,11 @@ func (s Store) listMarks() (marks []*Mark) {
 // CreateMark records a lease that the caller's program is about to use. nodes are the addresses of its cluster, and
 // delay is how long the program may outlive this process. The result is nil if the lease can't be resumed.
 func (s Store) CreateMark(l apiv1.Lease, nodes []string, delay time.Duration) *Mark {
-	if s.isDisabled() || l.Project != "" || l.Watched {
-		return nil
-	}
-	if !s.makeRoom() {
+	if s.isDisabled() || l.Project != "" || l.Watched || !s.makeRoom() {
 		return nil
 	}
 	m := s.markOf(l.Handle)
-	if os.MkdirAll(s.bootDir(), 0o700) != nil || os.Mkdir(m.dir, 0o700) != nil {
-		return nil
-	}
-	if err := m.tryLock(os.O_CREATE); err != nil {
+	if os.MkdirAll(s.bootDir(), 0o700) != nil || os.Mkdir(m.dir, 0o700) != nil || m.tryLock(os.O_CREATE) != nil {
 		return nil
 	}
 	l.OwnSeats = nil // don't store the shared resources, whose values may be secret
@@ -220,9 +215,7 @@ func (s Store) SuspendForCheckout(checkout apiv1.Checkout) Ending {
 	// one handle, so suspend every lease of the product that may share a seat. Suspend unreadable marks too, because
 	// their owners may just be writing them.
 	for _, m := range s.listMarks() {
-		readable := m.read()
-		mayShareSeat := m.Seat != "" && m.Product == checkout.Product
-		if !readable || mayShareSeat {
+		if !m.read() || m.Seat != "" && m.Product == checkout.Product {
 			m.maySurvive = true
 			e.suspend(m)
 		}
@@ -445,11 +438,8 @@ func (search *Search) Next() *Mark {
 		return replaced
 	}
 	for _, m := range search.store.listMarks() {
-		if !m.read() || !search.matches(m) {
-			continue
-		}
 		// Locking also fails for the marks that this search already owns, so none is returned twice.
-		if err := m.tryLock(mustExist); err != nil {
+		if !m.read() || !search.matches(m) || m.tryLock(mustExist) != nil {
 			continue
 		}
 		if m.reloadAndValidate() && m.pollProgramStopped() {
@@ -475,10 +465,8 @@ func (search *Search) NextOrWait(ctx context.Context) *Mark {
 		if m := search.Next(); m != nil || len(closing) == 0 {
 			return m
 		}
-		select {
-		case <-ctx.Done():
+		if !pace.Sleep(ctx, closingPollInterval) {
 			return nil
-		case <-time.After(closingPollInterval):
 		}
 	}
 }

@@ -162,8 +162,7 @@ func OpenHeadcount(ctx context.Context, c *client.Client, o client.InstallationO
 			}
 			// Add normally calls a function that creates the user. Here the application does that after the response,
 			// and the cluster holds the license for a minute meanwhile.
-			createNothing := func() error { return nil }
-			return allowed, headcount.Add(ctx, r.area, createNothing)
+			return allowed, headcount.Add(ctx, r.area, func() error { return nil })
 		}},
 		"/v1/report": {[]string{"active"}, func(ctx context.Context, r request) (any, error) {
 			if err := checkAreas(r.activeByArea, headcount.Status().Areas); err != nil {
@@ -319,8 +318,14 @@ type request struct {
 // readRequest reads a body with exactly these fields. Ignoring others would be unsafe. With --own-users, the service
 // doesn't check individual users. If that flag was set by mistake, ignoring the field "user" would let anybody log in.
 func readRequest(body io.Reader, fields []string) (r request, err error) {
-	given, err := readObject(body)
-	if err != nil {
+	var given map[string]json.RawMessage // an empty body counts as an object without fields
+	content, err := io.ReadAll(io.LimitReader(body, maxBodyBytes+1))
+	switch {
+	case len(content) > maxBodyBytes:
+		return r, fmt.Errorf("the body is longer than %d bytes", maxBodyBytes)
+	case len(content) > 0 && (!utf8.Valid(content) || json.Unmarshal(content, &given) != nil):
+		return r, errors.New("the body is not a JSON object in UTF-8")
+	case err != nil:
 		return r, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(given)) {
@@ -339,18 +344,6 @@ func readRequest(body io.Reader, fields []string) (r request, err error) {
 		return r, fmt.Errorf(`the field "active" has no count for the area %.80q`, r.area)
 	}
 	return r, nil
-}
-
-// readObject reads a body as a JSON object. An empty body counts as an object without fields.
-func readObject(body io.Reader) (fields map[string]json.RawMessage, err error) {
-	content, err := io.ReadAll(io.LimitReader(body, maxBodyBytes+1))
-	switch {
-	case len(content) > maxBodyBytes:
-		return nil, fmt.Errorf("the body is longer than %d bytes", maxBodyBytes)
-	case len(content) > 0 && (!utf8.Valid(content) || json.Unmarshal(content, &fields) != nil):
-		return nil, errors.New("the body is not a JSON object in UTF-8")
-	}
-	return fields, err
 }
 
 func (r *request) readField(field string, value json.RawMessage) error {
