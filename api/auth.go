@@ -467,7 +467,7 @@ func (s *service) proposeAccessEntry(c *call, kind, object string) error {
 		requestID = c.exchange.id
 	}
 	note := &fsmpb.NoteAccess{What: kind, Of: object}
-	command, err := fsm.NewCommand(c.actor, requestID, bodyOf(note))
+	command, err := fsm.NewCommand(c.actor, requestID, &fsmpb.Body{Kind: &fsmpb.Body_NoteAccess{NoteAccess: note}})
 	if err != nil {
 		return err
 	}

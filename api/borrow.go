@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -40,7 +38,7 @@ func (s *service) confirmBorrow(c *call) (any, error) {
 		checkout.Client = borrow.Client
 		spelling.NormaliseCheckout(v, checkout)
 	}
-	outcome, err := s.submit(c, command)
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ConfirmBorrow{ConfirmBorrow: command}})
 	if err != nil {
 		return nil, err
 	}
@@ -151,7 +149,7 @@ func (s *service) activate(c *call) (any, error) {
 		command.Active = c.form.Quantities("active", 0)
 		command.Sender = s.readReportSender(c)
 	}
-	return s.runActivationCommand(c, command)
+	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
 }
 
 // readReportSender reads the Licet-Sender header (rule I13). It returns "" until all nodes can store a sender.
@@ -170,17 +168,20 @@ func (s *service) readReportSender(c *call) string {
 // addReported requests a license for one more user, for an instance that manages its own users.
 func (s *service) addReported(c *call) (any, error) {
 	command := &fsmpb.AddReported{Serial: c.pathNumber("serial"), Area: c.form.Name("area")}
-	return s.runActivationCommand(c, command)
+	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
 }
 
 // forgetReport clears the user counts that an instance has reported (rule I5).
 func (s *service) forgetReport(c *call) (any, error) {
-	return s.runActivationCommand(c, &fsmpb.ForgetReport{Serial: c.pathNumber("serial")})
+	return s.runActivationCommand(c, bodyOf(&fsmpb.ForgetReport{Serial: c.pathNumber("serial")}))
 }
 
 // runActivationCommand runs a command about an instance's activation or reported users, and responds with the instance.
-func (s *service) runActivationCommand(c *call, command proto.Message) (any, error) {
-	outcome, err := s.submit(c, command)
+func (s *service) runActivationCommand(c *call, body *fsmpb.Body) (any, error) {
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err
 	}

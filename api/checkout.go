@@ -450,7 +450,7 @@ func (s *service) convertProject(c *call) (any, error) {
 			return nil, err
 		}
 	}
-	outcome, err := s.submit(c, command)
+	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ConvertProject{ConvertProject: command}})
 	if err != nil {
 		return nil, err
 	}

@@ -103,8 +103,8 @@ func (s *service) putContract(c *call) (any, error) {
 	}
 	status := s.importedContractStatus(v, accepted, result)
 	out := convert.ContractWithDocument(v, status)
-	out.Dropped = result.Dropped                     // the revisions that this one has cancelled
-	out.Losses = s.previewLosses(c, bodyOf(command)) // the seats that pools would lose
+	out.Dropped = result.Dropped             // the revisions that this one has cancelled
+	out.Losses = s.previewLosses(c, command) // the seats that pools would lose
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, status.Contract)
 	if hasRight(c.principal, roles.MayList) {
 		out.UserWarnings = userWarnings(v, status.Contract, true)
@@ -260,7 +260,7 @@ func (s *service) contractKeyOfSameVendor(c *call, sibling, name string) (string
 // withContractNames replaces the keys in a response with the names by which the caller knows the contracts.
 func (s *service) withContractNames(c *call, body any) any {
 	v := s.Node.View()
-	if !v.HasVendorRecords() {
+	if body == nil || !v.HasVendorRecords() {
 		return body
 	}
 	nameOf := v.ContractNames(c.principal)

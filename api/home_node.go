@@ -208,7 +208,7 @@ func (s *service) checkoutWhileIsolated(
 	}
 	// Check the caller's rights again. The first attempt may have hidden a missing right, because a node that
 	// isn't ready reports its own state instead.
-	if c.authoriseCommand(s.Node.View(), bodyOf(checkout)) != nil {
+	if c.authoriseCommand(s.Node.View(), &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}}) != nil {
 		return nil, "", cause
 	}
 	if c.resumes == nil {
@@ -223,7 +223,7 @@ func (s *service) checkoutWhileIsolated(
 // lease, set Lease and Holder in the result.
 func (s *service) localStart(c *call, checkout *fsmpb.Checkout) seats.LocalStart {
 	origin := &fsmpb.Command{ActorName: s.actorName(c)}
-	s.addOrigin(c, origin, bodyOf(checkout))
+	s.addOrigin(c, origin, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	return seats.LocalStart{Ask: checkout, Origin: origin, Extend: s.Node.Extend}
 }
 

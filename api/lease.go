@@ -164,7 +164,7 @@ func (s *service) returnBorrow(c *call) (any, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.endLease(c, bodyOf(command))
+	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: command}})
 }
 
 // endLease runs a command that ends a lease, and builds the response. If the seats stay in use at an isolated site,

@@ -97,7 +97,7 @@ func (s *service) reactivateDormant(c *call, a *accounts.Account) (*fsm.View, er
 
 // recordLoginCommand returns the command that records a login's date. It also reactivates a dormant account.
 func recordLoginCommand(a *accounts.Account) *fsmpb.Body {
-	return bodyOf(&fsmpb.NoteLogin{Serial: a.Serial, Name: a.Name})
+	return &fsmpb.Body{Kind: &fsmpb.Body_NoteLogin{NoteLogin: &fsmpb.NoteLogin{Serial: a.Serial, Name: a.Name}}}
 }
 
 // recordLogin records the date of a login, at most once a day per account. If that fails, the login

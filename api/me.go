@@ -168,7 +168,7 @@ func (s *service) returnMyLease(c *call) (any, error) {
 		Holder:   v.HandleHash(id, noTicketID),
 		ByPerson: v.HasRule(rules.LeasesSurvivePartitions),
 	}
-	return s.endLease(c, bodyOf(command))
+	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 
 // leaveMyTicket cancels one of the caller's own queued requests without its handle.

@@ -189,8 +189,8 @@ func (s *service) changePool(c *call, command proto.Message) (any, error) {
 	change := s.convertPoolChange(c, outcome)
 	if put, ok := command.(*fsmpb.PutPool); ok {
 		s.reviewDefinition(c, s.viewWithChange(c, put, outcome), put, outcome, &change)
+		change.Losses = s.previewLosses(c, put)
 	}
-	change.Losses = s.previewLosses(c, bodyOf(command))
 	return change, nil
 }
 
@@ -246,7 +246,7 @@ func (s *service) applyPools(c *call) (any, error) {
 		s.reviewDefinition(c, v, put, changed[put.Pool.Name], &change)
 		result.Pools = append(result.Pools, change)
 	}
-	for _, loss := range s.previewLosses(c, bodyOf(command)) {
+	for _, loss := range s.previewLosses(c, command) {
 		if i := slices.IndexFunc(puts, func(put *fsmpb.PutPool) bool { return put.Pool.Name == loss.Pool }); i >= 0 {
 			result.Pools[i].Losses = append(result.Pools[i].Losses, loss)
 		} else {
@@ -409,11 +409,11 @@ func (s *service) explainPoolChoice(c *call, v *fsm.View, checkout *fsmpb.Checko
 
 // previewLosses returns the seats that pools would lose through a new contract or pool definition. It includes only the
 // pools that the caller may list. Call it after a successful dry run, which has brought this node up to date.
-func (s *service) previewLosses(c *call, body *fsmpb.Body) (list []apiv1.PoolLoss) {
-	changesSupply := body.GetPutContract() != nil || request.PutPoolCommands(body) != nil
-	if !c.dryRun || !changesSupply || !hasRight(c.principal, roles.MayList) {
+func (s *service) previewLosses(c *call, change proto.Message) (list []apiv1.PoolLoss) {
+	if !c.dryRun || !hasRight(c.principal, roles.MayList) {
 		return nil
 	}
+	body := bodyOf(change)
 	command, err := fsm.NewCommand(c.actor, c.requestID, body)
 	if err != nil {
 		return nil

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strconv"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -29,18 +30,23 @@ import (
 //
 // During a rolling upgrade, a command may use a new field only once all nodes can read it, which View.HasRule reports.
 
-// bodyOf wraps a command, such as a *fsmpb.PutPool, in a body. It uses reflection, so the hot paths build their bodies
-// themselves.
+// bodyFields has the field of a body for each kind of command.
+var bodyFields = sync.OnceValue(func() map[protoreflect.FullName]protoreflect.FieldDescriptor {
+	fields := map[protoreflect.FullName]protoreflect.FieldDescriptor{}
+	kinds := new(fsmpb.Body).ProtoReflect().Descriptor().Oneofs().ByName("kind").Fields()
+	for i := range kinds.Len() {
+		fields[kinds.Get(i).Message().FullName()] = kinds.Get(i)
+	}
+	return fields
+})
+
+// bodyOf wraps a command, such as a *fsmpb.PutPool, in a body. It uses reflection, so the frequent requests, which are
+// about seats, logins and activations, build their bodies themselves and call runCommand.
 func bodyOf(command proto.Message) *fsmpb.Body {
 	body := new(fsmpb.Body)
-	kinds := body.ProtoReflect().Descriptor().Oneofs().ByName("kind").Fields()
-	for i := range kinds.Len() {
-		if kind := kinds.Get(i); kind.Message() == command.ProtoReflect().Descriptor() {
-			body.ProtoReflect().Set(kind, protoreflect.ValueOfMessage(command.ProtoReflect()))
-			return body
-		}
-	}
-	panic(proto.MessageName(command) + " is not a command")
+	message := command.ProtoReflect()
+	body.ProtoReflect().Set(bodyFields()[message.Descriptor().FullName()], protoreflect.ValueOfMessage(message))
+	return body
 }
 
 // submit reports the faults of the request's body, or else runs the command that the handler has read from it.
