@@ -21,9 +21,8 @@ import (
 	"github.com/licet/licet/internal/notify"
 )
 
-// This part converts audit entries. An entry has one or more decisions, each of which is a command with its
-// outcome. The first is the entry's own command, and any others are its items, as in a bulk request.
-// The state stores an entry as a trail.Write, and the API calls it a row.
+// An audit entry has one or more decisions, each of which is a command with its outcome. The first is the entry's own
+// command, and any others are its items, as in a bulk request.
 
 // AuditEntry converts an audit entry for the API. For a refused command it includes the reason.
 func AuditEntry(entry *trail.Write, v *fsm.View) (apiv1.AuditRow, error) {
@@ -82,9 +81,7 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 		return err
 	}
 	mainOutcome := decisions[0].Outcome
-	if mainOutcome.ActorName != "" {
-		row.ActorName = mainOutcome.ActorName
-	}
+	row.ActorName = cmp.Or(mainOutcome.ActorName, row.ActorName)
 	addChanges(row, "", mainOutcome)
 	for _, decision := range decisions {
 		if decision.Outcome != mainOutcome {
@@ -174,8 +171,7 @@ func auditSeatOf(change *fsmpb.SeatChange) apiv1.AuditSeat {
 func AuditSeats(decision subject.Decision) []apiv1.AuditSeat {
 	list := recordedSeats(decision)
 	checkout := seats.AskOf(decision.Body, decision.Outcome)
-	isGrantedCheckout := checkout != nil && decision.Body.GetCheckout() != nil && decision.Outcome.GetLease() != nil
-	if len(list) > 0 || !isGrantedCheckout {
+	if len(list) > 0 || checkout == nil || decision.Body.GetCheckout() == nil || decision.Outcome.GetLease() == nil {
 		return list
 	}
 	// Older versions recorded no seat changes, so derive the event from the granted checkout.
@@ -198,7 +194,6 @@ var eventNames = map[string]string{
 	"put_contract":  "contract_replaced",
 }
 
-// limitCodes are the refusal codes that mean a limit was reached.
 var limitCodes = []apiv1.Code{apiv1.CodeSeatLimitReached, apiv1.CodeAreaOverAllocation, apiv1.CodeContractExhausted}
 
 func eventName(kind string, outcome *fsmpb.Outcome) string {

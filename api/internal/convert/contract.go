@@ -45,7 +45,6 @@ func Contract(v *fsm.View, contract accounts.ContractStatus) apiv1.Contract {
 		Application:      doc.Application,
 		Values:           doc.Values,
 	}
-	// A group consists of the contracts whose named users add up.
 	for _, key := range v.GroupOf(out.ID).Keys() {
 		if key != out.ID {
 			out.AddsUpWith = append(out.AddsUpWith, key)
@@ -73,8 +72,7 @@ func ContractWithDocument(v *fsm.View, contract accounts.ContractStatus) apiv1.C
 	return out
 }
 
-// addFutureRevisions converts the linked list of future revisions. The API has the first in Next, and the others in
-// Later.
+// addFutureRevisions puts the first of the future revisions into Next, and the others into Later.
 func addFutureRevisions(out *apiv1.Contract, contract accounts.ContractStatus) {
 	for pending := contract.Next; pending != nil; pending = pending.Next {
 		next := apiv1.NextRevision{
@@ -91,8 +89,7 @@ func addFutureRevisions(out *apiv1.Contract, contract accounts.ContractStatus) {
 	}
 }
 
-// addContractAreas adds the number of named users for each area, which is a part of an application. It sets
-// OverAllocated if an area has more users allocated than the contract grants.
+// addContractAreas adds the named users of each area, and sets OverAllocated if an area has more than it was granted.
 func addContractAreas(out *apiv1.Contract, contract accounts.ContractStatus) {
 	doc := contract.Doc
 	// Begin with all users free, and then replace the areas that have allocations.
@@ -160,8 +157,7 @@ func SiteQuota(v *fsm.View, quota *contracts.SiteQuota) apiv1.Share {
 
 // Price converts the price of the product with the given key, which includes the vendor.
 func Price(v *fsm.View, key string, cents uint64) apiv1.Price {
-	// The key has the form VENDOR:PRODUCT, like a contract's key, so the same functions split it. The keys of the
-	// cluster's first vendor have no prefix.
+	// The key has the form VENDOR:PRODUCT, like a contract's key. Those of the cluster's first vendor have no prefix.
 	return apiv1.Price{
 		Product:  contracts.ContractID(key),
 		Vendor:   cmp.Or(v.VendorName(contracts.VendorOf(key)), contracts.FirstVendor),
@@ -341,8 +337,7 @@ func keepMostUsed[T any](lines map[string]T, maximum int, use func(T) []uint64) 
 	}
 }
 
-// Instance converts an instance for the API, without its license key. An instance is one installation of an
-// application with named users, whose licenses are counted by area.
+// Instance converts an instance for the API, without its license key.
 func Instance(instance accounts.InstanceStatus) apiv1.Instance {
 	excess := instance.Excess()
 	out := apiv1.Instance{
@@ -384,8 +379,7 @@ func Instance(instance accounts.InstanceStatus) apiv1.Instance {
 	return out
 }
 
-// instanceAreas combines an instance's lists of quantities into one entry for each area. excess has the number of users
-// that each area must remove.
+// instanceAreas combines an instance's quantities by area. excess has the number of users that each area must remove.
 func instanceAreas(instance accounts.InstanceStatus, excess base.Quantities) map[string]apiv1.InstanceArea {
 	areas := make(map[string]apiv1.InstanceArea, len(instance.Allocation))
 	for _, quantity := range instance.Allocation {

@@ -55,8 +55,7 @@ func SortedSet(list []string) []string {
 // reverse of request.Form.FillMessage.
 type converter func(from, to reflect.Value)
 
-// converterOf returns the converter for a field. It looks up all names once, because that takes far longer than
-// the copying.
+// converterOf returns the converter for a field. It looks up all names once, which takes far longer than copying.
 func converterOf(field *noun.Field, from, to reflect.Type) converter {
 	switch {
 	case from.Kind() == reflect.Pointer:
@@ -79,7 +78,14 @@ func converterOf(field *noun.Field, from, to reflect.Type) converter {
 	case noun.KindObject:
 		return objectConverter(field.Fields, from, to)
 	case noun.KindList:
-		return listConverter(converterOf(field.Of, from.Elem(), to.Elem()))
+		toAPI := converterOf(field.Of, from.Elem(), to.Elem())
+		return func(from, to reflect.Value) {
+			to.Grow(from.Len())
+			to.SetLen(from.Len())
+			for i := range from.Len() {
+				toAPI(from.Index(i), to.Index(i))
+			}
+		}
 	case noun.KindMap:
 		// The state stores a map as a slice of pointers to named items. field.Of describes one item.
 		nameIndex := fieldNamed(from.Elem().Elem(), "name").Index[0]
@@ -94,8 +100,7 @@ func converterOf(field *noun.Field, from, to reflect.Type) converter {
 	return func(from, to reflect.Value) { to.SetString(from.String()) }
 }
 
-// objectConverter returns a converter for a struct. It skips the fields that are not set, except that an unset map
-// becomes an empty one.
+// objectConverter converts a struct. It skips unset fields, except that an unset map becomes an empty one.
 func objectConverter(fields noun.Fields, from, to reflect.Type) converter {
 	type fieldPair struct {
 		from, to int
@@ -123,16 +128,6 @@ func objectConverter(fields noun.Fields, from, to reflect.Type) converter {
 	}
 }
 
-func listConverter(toAPI converter) converter {
-	return func(from, to reflect.Value) {
-		to.Grow(from.Len())
-		to.SetLen(from.Len())
-		for i := range from.Len() {
-			toAPI(from.Index(i), to.Index(i))
-		}
-	}
-}
-
 // mapConverter converts a list to a map. keyIndex is the index of the field that holds an item's key.
 func mapConverter(toAPI converter, keyIndex int) converter {
 	return func(from, to reflect.Value) {
@@ -145,8 +140,7 @@ func mapConverter(toAPI converter, keyIndex int) converter {
 	}
 }
 
-// fieldNamed finds a struct field by its JSON name, which in a message equals its protobuf name. It
-// panics if there is no such field.
+// fieldNamed finds a struct field by its JSON name, which in a message equals its protobuf name.
 func fieldNamed(structType reflect.Type, name string) reflect.StructField {
 	for field := range structType.Fields() {
 		if jsonName, _, _ := strings.Cut(field.Tag.Get("json"), ","); jsonName == name {
@@ -179,11 +173,7 @@ func Settings(settings base.Settings) apiv1.Settings {
 // ClockSetbacks converts the occasions on which the cluster's clock was set back.
 func ClockSetbacks(setbacks base.ClockSetbacks) (list []apiv1.ClockSetback) {
 	for _, x := range setbacks {
-		list = append(list, apiv1.ClockSetback{
-			Row:  x.Row,
-			From: Time(x.FromMs),
-			To:   Time(x.ToMs),
-		})
+		list = append(list, apiv1.ClockSetback{Row: x.Row, From: Time(x.FromMs), To: Time(x.ToMs)})
 	}
 	return list
 }

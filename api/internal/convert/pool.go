@@ -2,6 +2,7 @@ package convert
 
 import (
 	"reflect"
+	"slices"
 	"strings"
 	"time"
 
@@ -15,8 +16,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// This part converts pools of seats, and the groups in their rules, from the state machine's types to the API's.
-// A monitored pool mirrors another license server. The API and the protobuf messages call that server's status Watch.
+// The API and the protobuf messages call the status of a monitored pool's server Watch.
 
 // PoolStatus is like Pool, and adds what a stored record lacks: the pool's end, capacity and free seats.
 func PoolStatus(status seats.PoolStatus) apiv1.Pool {
@@ -72,15 +72,13 @@ func addCapacityAndFreeSeats(poolUse *apiv1.PoolUse, status seats.PoolStatus) {
 	poolUse.Free = &mostFree
 }
 
-// convertDefinition copies a pool's settings from an fsmpb.Pool to an apiv1.PoolDefinition, by reflection.
 var convertDefinition = objectConverter(
 	noun.PoolDefinitionFields, reflect.TypeFor[fsmpb.Pool](), reflect.TypeFor[apiv1.PoolDefinition](),
 )
 
 // Pool converts a pool and its current use for the API.
 func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
-	// A monitored pool mirrors another license server, which has a queue of its own.
-	queuedAtServer := record.GetWatch().GetQueued()
+	queuedAtServer := record.GetWatch().GetQueued() // a monitored server has a queue of its own
 	out := apiv1.Pool{
 		Revision: record.GetRevision(),
 		State:    apiv1.PoolStateInactive,
@@ -96,8 +94,7 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	pool := seats.Pool{Pool: record.GetPool()}
 	out.Definition.TrustCallerGroups = new(pool.TrustsCaller())
 	out.Watch = monitoringOf(record.GetWatch())
-	// Some pools count units instead of seats. The stock names the units, and says how many a seat of each product
-	// costs.
+	// In a pool of units, the stock names them, and says how many a seat of each product costs.
 	out.Units = record.GetStock().GetUnits()
 	costs := base.QuantitiesFromProto(record.GetStock().GetCosts())
 	for _, product := range use.GetProducts() {
@@ -186,13 +183,19 @@ func Group(v *fsm.View, g *seats.Group) apiv1.Group {
 	}
 }
 
+// GroupWithMembers is like Group, and adds the members.
+func GroupWithMembers(v *fsm.View, g *seats.Group) apiv1.Group {
+	out := Group(v, g)
+	out.Members = GroupMembers(g.Members)
+	return out
+}
+
 // GroupMembers converts the users, hosts and networks of a group.
 func GroupMembers(m *fsmpb.Members) *apiv1.GroupMembers {
 	return &apiv1.GroupMembers{Users: m.GetUsers(), Machines: m.GetMachines(), Networks: m.GetNetworks()}
 }
 
-// This part converts leases, tickets and projects. In field names, Anchor is a lease's home node, which may extend
-// the lease during a network partition. Ride refers to such an extension, and Watched means monitored.
+// In field names, Anchor is a lease's home node, Ride is its extension of a lease, and Watched means monitored.
 
 // Lease converts a lease for the API, without its handle or borrow token.
 func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
@@ -207,6 +210,8 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 		sharedWith = &status.SharedWith
 	}
 	seatCount := max(lease.GetCount(), 1) // a connection to a project has a count of 0
+	// In a LeaseStatus, Anchorage describes a revocation. The seats stay until the holder or the home node confirms it.
+	revocation := lease.GetAnchorage()
 	return apiv1.Lease{
 		SeatNumbers: numbers,
 		OwnSeats:    namedSeats(status),
@@ -242,16 +247,8 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 		Anchor:      HomeSite(status.GetAnchor()),
 		RideUntil:   PartitionGraceEnd(status.GetAnchor()),
 		Riding:      status.GetAnchor().GetRiding(),
-		Revoked:     isRevoked(status),
+		Revoked:     revocation != nil && (status.GetAnchor() != nil || revocation.AwaitsHolder),
 	}
-}
-
-// isRevoked reports whether a lease was revoked, but keeps its seats until its holder or its home node confirms.
-func isRevoked(status *fsmpb.LeaseStatus) bool {
-	// In a LeaseStatus, the field Anchorage is set only for a revoked lease, and describes the revocation.
-	revocation := status.GetLease().GetAnchorage()
-	awaitsHomeNode := status.GetAnchor() != nil
-	return revocation != nil && (awaitsHomeNode || revocation.AwaitsHolder)
 }
 
 // namedSeats returns the shared resources, such as test rigs, that a lease holds. It returns nil if the pool has none.
@@ -286,9 +283,7 @@ func Renewal(status *fsmpb.LeaseStatus) apiv1.Renewed {
 		Warned:    status.GetLease().GetWarned(),
 		Anchor:    HomeSite(status.GetAnchor()),
 	}
-	if home := status.GetAnchor(); home.GetRideFor() != 0 {
-		// The home node is isolated, and has extended the lease by itself. Name its site, and say how much of the
-		// partition grace period is left.
+	if home := status.GetAnchor(); home.GetRideFor() != 0 { // the isolated home node has extended the lease by itself
 		out.CutOff = out.Anchor
 		out.RideFor = home.RideFor
 		out.RideUntil = PartitionGraceEnd(home)
@@ -359,12 +354,9 @@ func Project(project *fsmpb.ProjectRecord) apiv1.Project {
 
 // Explanation converts the conditions that a checkout must meet. The checkout would be granted if all of them hold.
 func Explanation(conditions []seats.Condition) apiv1.Explanation {
-	out := apiv1.Explanation{Granted: true, Conditions: make([]apiv1.Condition, len(conditions))}
-	for i, condition := range conditions {
-		out.Conditions[i] = Condition(condition)
-		out.Granted = out.Granted && out.Conditions[i].Outcome == apiv1.ConditionOutcomeHolds
-	}
-	return out
+	list := List(conditions, Condition)
+	isUnmet := func(x apiv1.Condition) bool { return x.Outcome != apiv1.ConditionOutcomeHolds }
+	return apiv1.Explanation{Granted: !slices.ContainsFunc(list, isUnmet), Conditions: list}
 }
 
 // Condition converts one condition of a checkout. A failed condition has the details of the denial.

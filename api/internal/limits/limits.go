@@ -57,13 +57,8 @@ func ClientPrefix(remote string) netip.Prefix {
 	return prefix
 }
 
-const (
-	// refusalLogInterval is the minimum time between two log lines about refused connections.
-	refusalLogInterval = time.Minute
-	// An excess connection is one over the limits. At most maxExcessConns are open at once, each for at most
-	// excessTimeout.
-	maxExcessConns, excessTimeout = 1024, 2 * time.Second
-)
+// At most maxExcessConns connections over the limits are open at once, each for at most excessTimeout.
+const maxExcessConns, excessTimeout = 1024, 2 * time.Second
 
 // Connections limits the number of open connections on a listener.
 type Connections struct {
@@ -84,7 +79,7 @@ func (c Connections) Listen(l net.Listener) net.Listener {
 		Listener:      l,
 		limits:        c,
 		openByAddress: make(map[netip.Prefix]int),
-		logLimiter:    rate.Sometimes{Interval: refusalLogInterval},
+		logLimiter:    rate.Sometimes{Interval: time.Minute},
 	}
 }
 
@@ -121,8 +116,7 @@ func (l *limitedListener) Accept() (net.Conn, error) {
 	return c, nil
 }
 
-// addConn counts a new connection. If there are now too many excess connections, it returns the oldest for the
-// caller to close.
+// addConn counts a new connection. If there are now too many excess ones, the caller must close the one returned.
 func (l *limitedListener) addConn(c *Conn) *Conn {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -187,11 +181,9 @@ func (c *Conn) ShouldClose() bool {
 	l := c.listener
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if c.ExceededLimit != "" {
-		return true
-	}
 	// Idle connections may use only half of each limit.
-	return l.openTotal > l.limits.MaxTotal/2 || l.openByAddress[c.address] > l.limits.MaxPerAddress/2
+	return c.ExceededLimit != "" || l.openTotal > l.limits.MaxTotal/2 ||
+		l.openByAddress[c.address] > l.limits.MaxPerAddress/2
 }
 
 // LimitProblem returns the problem that tells an excess connection which limit it exceeded.
@@ -246,8 +238,7 @@ func (q *QuotaCounter) Acquire(customer string, quota, maximum int) (running int
 		return running, false
 	}
 	// A customer's quota shrinks as other callers use up the maximum, so that some room stays for further customers.
-	usedByOthers := q.total - running
-	if customer != "" && running >= contracts.ScaledQuota(quota, maximum, usedByOthers) {
+	if customer != "" && running >= contracts.ScaledQuota(quota, maximum, q.total-running) {
 		return running, false
 	}
 	q.total++
@@ -330,8 +321,7 @@ func (b *Buckets[K]) Get(key K) *rate.Limiter {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.byKey == nil {
-		// NewLRU only fails for a size below 1.
-		b.byKey, _ = simplelru.NewLRU[K, *rate.Limiter](MaxBuckets, nil)
+		b.byKey, _ = simplelru.NewLRU[K, *rate.Limiter](MaxBuckets, nil) // it fails only for a size below 1
 	}
 	l, ok := b.byKey.Get(key)
 	if !ok {
@@ -375,8 +365,7 @@ func TimeUntilTokens(l *rate.Limiter, n int, now time.Time) time.Duration {
 	return max(1, time.Duration(math.Ceil(nanoseconds)))
 }
 
-// WaitCounter limits the long-running requests on a node: ticket waits, event streams and CPU profiles. It is safe for
-// concurrent use.
+// WaitCounter limits the long-running requests on a node, such as ticket waits. It is safe for concurrent use.
 type WaitCounter struct {
 	// MaxPerCaller applies to each sender and to each address.
 	MaxTotal, MaxPerCaller int

@@ -88,8 +88,7 @@ func FromRefusal(r *fsmpb.Refusal) *Problem {
 	return p
 }
 
-// From converts any error to a problem. An unexpected error becomes an internal error, and its
-// text goes only to the log.
+// From converts any error to a problem. An unexpected one becomes an internal error, whose text goes only to the log.
 func From(err error) *Problem {
 	if p, ok := errors.AsType[*Problem](err); ok {
 		return p
@@ -182,8 +181,7 @@ func WithChallenge(err error) *Problem {
 	return p
 }
 
-// StatusByCode maps the API's and the node's problem codes to HTTP statuses. refusals.Status covers the
-// codes of the rules.
+// StatusByCode has the HTTP statuses of the API's and the node's codes. refusals.Status covers those of the rules.
 var StatusByCode = map[apiv1.Code]int{
 	apiv1.CodeBadRequest:           http.StatusBadRequest,
 	apiv1.CodeUnauthorized:         http.StatusUnauthorized,

@@ -33,7 +33,6 @@ const maxDepth = 12
 // an object. The longest account list has 50,000 objects with five fields each.
 const maxValues, maxContainers = 320_000, 60_000
 
-// bodyDecoder is a JSON decoder that counts values and containers.
 type bodyDecoder struct {
 	*jsontext.Decoder
 	values, containers int
@@ -127,7 +126,6 @@ func decodeEnd(d *jsontext.Decoder) error {
 	return err
 }
 
-// decodeValue decodes the next JSON value, and enforces the limits on size and depth.
 func decodeValue(d *bodyDecoder, depth int) (any, error) {
 	token, err := d.ReadToken()
 	if err != nil {
@@ -289,8 +287,7 @@ func CheckAreas(field, text string) error {
 
 // CheckWord validates an identifier such as the kind of a command or a problem code.
 func CheckWord(field, text string) error {
-	hasOtherCharacters := strings.Trim(text, "abcdefghijklmnopqrstuvwxyz_") != ""
-	if text == "" || len(text) > 64 || hasOtherCharacters || text[0] == '_' {
+	if text == "" || len(text) > 64 || strings.Trim(text, "abcdefghijklmnopqrstuvwxyz_") != "" || text[0] == '_' {
 		return fmt.Errorf("%s: it must be 1 to 64 lower-case letters or underscores, starting with a letter", field)
 	}
 	return nil
@@ -318,9 +315,6 @@ func CheckRequestID(field, text string) error {
 	return nil
 }
 
-// maxFaults is the maximum number of faults that one problem lists.
-const maxFaults = 5
-
 // Fault is one mistake in a request. Field names the body field, query parameter or header that has it.
 type Fault struct{ Field, Message string }
 
@@ -337,6 +331,7 @@ func Malformed(faults []Fault) error {
 	if len(faults) == 0 {
 		return nil
 	}
+	const maxFaults = 5
 	texts := make([]string, 0, maxFaults)
 	for _, x := range faults[:min(len(faults), maxFaults)] {
 		texts = append(texts, x.Message)

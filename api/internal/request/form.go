@@ -23,8 +23,7 @@ import (
 // MaxID is the largest integer that every JSON parser represents exactly.
 const MaxID = 1<<53 - 1
 
-// Form reads the fields of a JSON body one by one and collects their faults. At the end, Finish
-// reports every unread field as unknown.
+// Form reads the fields of a JSON body and collects their faults. Finish reports every unread field as unknown.
 type Form struct {
 	Fields Object
 	Faults []Fault
@@ -150,10 +149,7 @@ func (f *Form) Number(name string, minimum, maximum uint64) uint64 {
 
 // RequiredNumber reads a required integer from 1 to maximum.
 func (f *Form) RequiredNumber(name string, maximum uint64) uint64 {
-	if !f.Has(name) {
-		f.Rejectf(name, "%s: the value is missing", name)
-		return 0
-	}
+	f.Require(name)
 	return f.Number(name, 1, maximum)
 }
 
@@ -241,15 +237,10 @@ func (f *Form) rejectUnknown() {
 	if f.allRead() {
 		return
 	}
-	var unknown []string
-	for name := range f.Fields {
+	for _, name := range slices.Sorted(maps.Keys(f.Fields)) {
 		if !slices.Contains(f.readFields, name) {
-			unknown = append(unknown, name)
+			f.Rejectf(name, "field %.80q is unknown", name)
 		}
-	}
-	slices.Sort(unknown)
-	for _, name := range unknown {
-		f.Rejectf(name, "field %.80q is unknown", name)
 	}
 }
 
@@ -313,7 +304,7 @@ func (f *Form) FillMessage(fields noun.Fields, into proto.Message) {
 		case f.Has(field.Name):
 			f.fillField(field, into.ProtoReflect())
 		case field.Required:
-			f.Rejectf(field.Name, "%s: the value is missing", field.Name)
+			f.Require(field.Name)
 		}
 	}
 }
@@ -425,8 +416,7 @@ func (f *Form) Object(name string, read func(*Form)) {
 	}
 }
 
-// readObjectMap reads a required map from names to objects. It visits them in sorted order, so that equal
-// requests have equal fingerprints.
+// readObjectMap reads a required map of objects in sorted order, so that equal requests have equal fingerprints.
 func (f *Form) readObjectMap(name string, maximum int, read func(key string, inner *Form)) {
 	entries, ok := f.requiredObject(name)
 	switch {

@@ -327,8 +327,7 @@ func (q *Query) Name(parameter string) string { return q.Text(parameter, signed.
 func (q *Query) Time(name string, fallback time.Time) time.Time {
 	at := fallback
 	q.Text(name, func(field, text string) (err error) {
-		isOpenEnd := name == "to" && text == neverText
-		if !isOpenEnd {
+		if name != "to" || text != neverText {
 			at, err = parseTime(field, text)
 		}
 		return err

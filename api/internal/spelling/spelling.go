@@ -38,8 +38,7 @@ func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
 // dropFieldsDuringUpgrade clears the optional fields that the cluster's current rules don't have yet.
 func dropFieldsDuringUpgrade(v *fsm.View, body *fsmpb.Body) {
 	if v.Rules() < rules.Revision2 {
-		// An older version may still take over, and it can't read external ids. Drop them, so that
-		// nightly syncs keep working during an upgrade.
+		// An older version may still take over, and can't read external ids. Nightly syncs must keep working.
 		accounts := slices.Concat(
 			body.GetImportAccounts().GetAccounts(),
 			body.GetSyncAccounts().GetAccounts(),
@@ -63,8 +62,7 @@ func dropFieldsDuringUpgrade(v *fsm.View, body *fsmpb.Body) {
 		p.TrustCallerGroups = nil
 	}
 	if p := body.GetPutPool().GetPool(); p != nil && !p.GetFollow() && !v.HasRule(rules.PoolsFollowContracts) {
-		// Until the upgrade is finalised, no pool grows with its contracts. Storing an explicit "follow: false"
-		// would prevent a rollback, so drop it.
+		// No pool follows its contracts yet, and storing an explicit "follow: false" would prevent a rollback.
 		p.Follow = nil
 	}
 }
@@ -73,7 +71,7 @@ func dropFieldsDuringUpgrade(v *fsm.View, body *fsmpb.Body) {
 func Canonicalise(body *fsmpb.Body) { speller{}.rewriteCommand(body) }
 
 // StoredAccountName returns the name under which an account is stored. This is the normalised name, unless an existing
-// account has another spelling of it. serial identifies the account's instance.
+// account has another spelling of it.
 func StoredAccountName(v *fsm.View, serial uint64, name string) string {
 	if spellings := names.Spellings(name); len(spellings) > 1 {
 		for _, spelled := range spellings {
@@ -91,11 +89,10 @@ func AreaSpeller(v *fsm.View, contract string, serial uint64) func(typed string)
 	if instance, refusal := v.Instance(serial); contract == "" && refusal == nil {
 		contract = instance.Contract
 	}
-	group := v.GroupOf(contract)
-	if group == nil {
-		return func(typed string) string { return typed }
+	var areas base.Quantities
+	if group := v.GroupOf(contract); group != nil {
+		areas = group.Users(v.Clock())
 	}
-	areas := group.Users(v.Clock())
 	return func(typed string) string {
 		matches := func(area base.Quantity) bool { return strings.EqualFold(area.Name, typed) }
 		i := slices.IndexFunc(areas, matches)
@@ -133,8 +130,7 @@ func spellRename(v *fsm.View, cmd *fsmpb.RenameAccount) {
 // It also removes whatever older nodes would reject during an upgrade.
 func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
 	if v.Rules() == 0 {
-		// The cluster still has the first revision of the rules, which ignores the program's release date. A node
-		// of an older version may still become the leader, and can't read this field.
+		// These rules ignore the release date, and an older version, which may still become the leader, can't read it.
 		checkout.ReleasedMs = 0
 	}
 	user := names.Person(checkout.User)
@@ -237,8 +233,7 @@ func ExpandPastedRecipients(v *fsm.View, body *fsmpb.Body) error {
 	return request.Malformed(faults)
 }
 
-// rewritePeopleLists does the work of ExpandPastedRecipients for one pool or group, and changes given in place. before
-// is the stored pool or group, or nil for a new one.
+// rewritePeopleLists changes one pool or group in place. before is the stored one, or nil for a new one.
 func rewritePeopleLists(given, before proto.Message) []request.Fault {
 	known := map[string]bool{}
 	eachPeopleList(before, func(_ string, list protoreflect.List) {
@@ -289,7 +284,7 @@ func eachPeopleList(message proto.Message, visit func(field string, list protore
 
 // speller rewrites the names in a command. To "spell" a name is to turn it from what somebody typed into the form in
 // which the state stores it. A speller without a state maps all spellings of a name to one key instead, so that
-// commands can be compared. A serial identifies an instance.
+// commands can be compared.
 type speller struct{ state *fsm.View }
 
 func (s speller) spellPerson(name string) string {
@@ -329,7 +324,6 @@ func (s speller) rewriteCheckout(checkout *fsmpb.Checkout) {
 	checkout.Machine = ""
 }
 
-// rewriteCommand rewrites the names in any kind of command, in place.
 func (s speller) rewriteCommand(body *fsmpb.Body) {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_Checkout:
@@ -413,7 +407,6 @@ func rewriteAllocation(list []*fsmpb.Quantity, spellArea func(name string) strin
 	}
 }
 
-// rewritePools rewrites the names in the pools' access rules, reservations and limits.
 func (s speller) rewritePools(puts []*fsmpb.PutPool) {
 	for _, put := range puts {
 		s.rewriteRestriction(put.Pool.GetRestriction())
@@ -442,8 +435,7 @@ func (s speller) rewriteRestriction(r *fsmpb.Restriction) {
 	spellHosts(r.GetIncludeMachines(), r.GetExcludeMachines())
 }
 
-// spellGroups normalises group names in the same way as the names of people. The state machine can't normalise
-// non-ASCII capitals and accents itself.
+// spellGroups treats groups like people, because the state machine can't normalise non-ASCII capitals and accents.
 func spellGroups(lists ...[]string) {
 	for _, list := range lists {
 		for i, name := range list {

@@ -23,8 +23,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// maxTraces bounds the former names, the hosts and the sign-ins that are collected of a person.
-// All of them must fit into the one command that erases the person.
+// maxTraces bounds the hosts and the sign-ins of a person, which must fit into the one command that erases them.
 const maxTraces = 64
 
 // Search collects a person's former names, hosts, tokens and sign-ins. Set View, and then call Run.
@@ -43,13 +42,11 @@ type Search struct {
 	hostBalances map[string]int
 	// actors are the identities, such as sign-ins and certificates, under which the person has sent requests.
 	actors []string
-	// Belongings identifies the data of one customer, in a cluster that hosts several. If it is set, the search ignores
-	// all other data.
+	// Belongings is optional, and limits the search to the data of one hosted customer.
 	Belongings *fsmpb.Belongings
 	// revokedLeases were revoked with a reason, which is free text and may name the person.
 	revokedLeases []uint64
-	// CustomerTracker is optional. It gets each entry that may have the name, and records at which customers the name
-	// occurs.
+	// CustomerTracker is optional, and records at which customers the name occurs.
 	CustomerTracker *trail.Eraser
 	// LastSearchedSeq is the number of the last audit entry that was searched.
 	LastSearchedSeq uint64
@@ -68,28 +65,23 @@ func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) erro
 	newestSeq, _, _ := v.Chain()
 	for {
 		spellingsBefore := len(s.Spellings)
-		stopped, err := s.searchAuditFiles(dir, newestSeq, keepGoing)
-		foundNewName := len(s.Spellings) > spellingsBefore
-		if err != nil || stopped || !foundNewName {
+		stopped := false
+		err := auditdir.Walk(dir, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
+			s.examineEntry(entry)
+			s.LastSearchedSeq = entry.Seq
+			stopped = !keepGoing()
+			return !stopped && entry.Seq < newestSeq
+		})
+		if stopped {
+			return err
+		}
+		s.LastSearchedSeq = newestSeq
+		if err != nil || len(s.Spellings) == spellingsBefore {
 			return err
 		}
 		// Earlier entries may have the new name, so search again. The next pass counts all requests anew.
 		clear(s.hostBalances)
 	}
-}
-
-// searchAuditFiles makes one pass over the entries up to newestSeq. stopped is true if keepGoing has ended the pass.
-func (s *Search) searchAuditFiles(dir string, newestSeq uint64, keepGoing func() bool) (stopped bool, err error) {
-	err = auditdir.Walk(dir, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
-		s.examineEntry(entry)
-		s.LastSearchedSeq = entry.Seq
-		stopped = !keepGoing()
-		return !stopped && entry.Seq < newestSeq
-	})
-	if !stopped {
-		s.LastSearchedSeq = newestSeq
-	}
-	return stopped, err
 }
 
 // IsPerson reports whether a name is one of the person's current or former names.
@@ -118,8 +110,7 @@ func (s *Search) hasRoomFor(name string) bool {
 	return marksPerSpelling*spellingCount <= s.View.MarkLimit()
 }
 
-// MayMention reports whether an entry has one of the person's names or hosts in its bytes. That is much faster than
-// decoding the entry.
+// MayMention looks for the person's names and hosts in an entry's bytes, which is much faster than decoding it.
 func (s *Search) MayMention(entry *trail.Write) bool {
 	s.scratch = append(append(s.scratch[:0], entry.Body()...), entry.Outcome()...)
 	for i, c := range s.scratch {
@@ -150,11 +141,9 @@ func (s *Search) examineEntry(entry *trail.Write) {
 		return // no part of the entry belongs to the customer
 	}
 	certificate, certified := strings.CutPrefix(entry.Actor(), "cert-")
-	// A decision is one command of the entry with its outcome.
 	decisions, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
 	for _, decision := range decisions {
-		byCertificate := certified && s.IsPerson(certificate)
-		if s.IsPerson(decision.Outcome.ActorName) || byCertificate {
+		if s.IsPerson(decision.Outcome.ActorName) || certified && s.IsPerson(certificate) {
 			s.actors = addTrace(s.actors, entry.Actor(), maxTraces)
 		}
 		if r := decision.Body.GetRevoke(); r.GetReason() != "" {
@@ -196,12 +185,9 @@ func (s *Search) CompleteBelongings(belongings *fsmpb.Belongings) *fsmpb.Belongi
 	return belongings
 }
 
-// countHostRequest counts a request from a host: plus one if the person sent it, and minus one if somebody else did.
 func (s *Search) countHostRequest(host string, byPerson bool) {
-	_, known := s.hostBalances[host]
-	hasRoom := known || len(s.hostBalances) < maxTraces
-	switch {
-	case byPerson && hasRoom:
+	switch _, known := s.hostBalances[host]; {
+	case byPerson && (known || len(s.hostBalances) < maxTraces):
 		s.hostBalances[host]++
 	case known:
 		s.hostBalances[host]--
@@ -248,15 +234,10 @@ func (s *Search) TokenNames() (list []string) {
 	return slices.DeleteFunc(list, func(name string) bool { return usedByOthers[name] })
 }
 
-// TextsToErase returns the texts to erase wherever they appear. They include the names, because a group may be named
-// after the person.
-func (s *Search) TextsToErase() []string {
-	list := slices.Concat(s.Spellings, s.actors, s.Hosts(), s.TokenNames())
-	seen := map[string]bool{}
-	list = slices.DeleteFunc(list, func(text string) bool {
-		duplicate := seen[text]
-		seen[text] = true
-		return duplicate
-	})
-	return list[:min(len(list), s.View.MarkLimit())]
+// TextsToErase returns the texts to erase everywhere. They include the names, as a group may be named after the person.
+func (s *Search) TextsToErase() (list []string) {
+	for _, text := range slices.Concat(s.Spellings, s.actors, s.Hosts(), s.TokenNames()) {
+		list = addTrace(list, text, s.View.MarkLimit())
+	}
+	return list
 }

@@ -12,7 +12,6 @@ import (
 )
 
 const (
-	// readRetryDelay is the pause after a failed read.
 	readRetryDelay = 100 * time.Millisecond
 	// CheckInterval is the minimum time between two checks of the waiters. A busy node produces
 	// hundreds of views a second, and checking each one for every waiter would take most of a CPU.
@@ -51,16 +50,14 @@ func (w *Set) Subscribe(condition func(*fsm.View) bool) (done <-chan struct{}, u
 		w.stopWatching = cancel
 		go w.watchViews(ctx)
 	}
-	return entry.done, func() { w.remove(entry) }
-}
-
-func (w *Set) remove(entry *waiter) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	delete(w.waiters, entry)
-	if len(w.waiters) == 0 && w.stopWatching != nil {
-		w.stopWatching()
-		w.stopWatching = nil
+	return entry.done, func() {
+		w.mu.Lock()
+		defer w.mu.Unlock()
+		delete(w.waiters, entry)
+		if len(w.waiters) == 0 && w.stopWatching != nil {
+			w.stopWatching()
+			w.stopWatching = nil
+		}
 	}
 }
 
@@ -70,8 +67,7 @@ func (w *Set) watchViews(ctx context.Context) {
 	for ctx.Err() == nil {
 		v, err := w.ReadView(ctx, nextIndex)
 		if err != nil {
-			// Usually the read timed out because nothing was applied. Pause in case it failed at
-			// once, to avoid a busy loop.
+			// Usually the read timed out because nothing was applied. If it failed at once, this avoids a busy loop.
 			pace.Sleep(ctx, readRetryDelay)
 			continue
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -124,7 +125,6 @@ func allowLists(before, after *fsmpb.Pool) (list Sentences) {
 	return list
 }
 
-// ipVersions is a set of the versions of IP.
 type ipVersions uint8
 
 const (
@@ -271,13 +271,11 @@ func Overfull(change apiv1.PoolChange) (list Sentences) {
 	return list
 }
 
-// FollowingEnded warns that a pool no longer grows with its contracts, unless the given definition asked for that
-// (rule P11).
+// FollowingEnded warns that a pool no longer grows with its contracts, unless given asked for that (rule P11).
 func FollowingEnded(given *fsmpb.Pool, outcome *fsmpb.Outcome) []string {
 	askedToStop := given != nil && given.Follow != nil && !given.GetFollow()
 	p := poolDefinitionAfter(outcome)
-	followedBefore := poolDefinitionBefore(outcome).GetFollow()
-	if askedToStop || p.GetFollow() || !followedBefore {
+	if askedToStop || p.GetFollow() || !poolDefinitionBefore(outcome).GetFollow() {
 		return nil
 	}
 	return []string{fmt.Sprintf("With this change of its size, contracts or products, pool %[1]s no longer follows "+
@@ -380,8 +378,7 @@ func restrictedUsers(r *fsmpb.Restriction) []string {
 	return slices.Concat(r.GetIncludeUsers(), r.GetIncludeEmails(), r.GetExcludeUsers(), r.GetExcludeEmails())
 }
 
-// capsBelowSize says that the caps keep a pool from reaching its size, as when only the size is raised after a
-// purchase.
+// capsBelowSize says that the caps keep a pool from its size, as when only the size is raised after a purchase.
 func capsBelowSize(before, p *fsmpb.Pool) []string {
 	var caps uint64
 	for _, product := range p.GetProducts() {
@@ -410,4 +407,59 @@ func StandbyShortfall(limitName string, limit uint64, products ...*fsmpb.PoolPro
 		"A site will lack standby seats: the pool asks for %d in total, but %s is %d, with %d reserved. "+
 			"Ask for fewer standby seats, or make room for them.", standby, limitName, limit, reserved)
 	return list
+}
+
+// maxGuests limits the users whom one change checks against all pools.
+const maxGuests = 5
+
+// guestsGetMore warns that a guest can use more than their product: one that is new in the pool, or another pool's.
+// licet doesn't store who is a guest. It takes the users whom a product excludes by name, and those on the pool's allow
+// list whose access ends on a date.
+func guestsGetMore(v *fsm.View, caller roles.Principal, before, after *fsmpb.Pool) (list Sentences) {
+	pool := v.PoolDefinition(after.GetName())
+	if len(before.GetProducts()) == 0 || pool == nil {
+		return nil
+	}
+	mayUse := func(p *seats.Pool, product *fsmpb.PoolProduct, user string) bool {
+		r := v.RequesterOf(p, &fsmpb.Checkout{User: user, Logins: true})
+		return r.ExcludedBy(p.Restriction) == "" && r.ExcludedBy(product.Restriction) == "" &&
+			!v.IsBlockedInPool(p.Pool, user)
+	}
+	hasNoDate := func(user string) bool { return v.AccessEndsMs(pool.Pool, user, "") == accounts.NoEnd }
+	earlier := excludedFromProducts(before)
+	guests := slices.Concat(earlier, slices.DeleteFunc(restrictedUsers(pool.Restriction), hasNoDate))
+	for _, product := range pool.Products {
+		if slices.ContainsFunc(before.Products, func(x *fsmpb.PoolProduct) bool { return x.Name == product.Name }) {
+			continue
+		}
+		isDenied := func(user string) bool { return !mayUse(pool, product, user) }
+		allowed := slices.DeleteFunc(convert.SortedSet(guests), isDenied)
+		list.addIf(len(allowed) > 0, "The new product %s is also open to %s, whose access to pool %s is limited. "+
+			"To keep a guest to their product, add them as a guest again. Use `licet pool update %[3]s --guest`.",
+			product.Name, humanize.AbbreviateList(allowed), pool.Name)
+	}
+	isEarlier := func(user string) bool {
+		_, found := slices.BinarySearch(earlier, user)
+		return found
+	}
+	added := slices.DeleteFunc(excludedFromProducts(after), isEarlier)
+	for _, user := range added[:min(len(added), maxGuests)] {
+		others := poolsWhere(v.ForCustomer(v.CustomerOf(pool.Contract)), func(p *seats.Pool) bool {
+			isOpen := func(x *fsmpb.PoolProduct) bool { return mayUse(p, x, user) }
+			return p.Name != pool.Name && p.Active && p.Monitoring == nil && v.CoversPool(caller, p.Name) &&
+				slices.ContainsFunc(p.Products, isOpen)
+		})
+		list.addIf(len(others) > 0, "%s can still use pool %s. Exclude them there if they shouldn't.",
+			user, humanize.AbbreviateList(others))
+	}
+	return list
+}
+
+// excludedFromProducts returns the users whom any product of a pool excludes by name, sorted.
+func excludedFromProducts(p *fsmpb.Pool) (users []string) {
+	for _, product := range p.Products {
+		users = append(users, product.Restriction.GetExcludeUsers()...)
+		users = append(users, product.Restriction.GetExcludeEmails()...)
+	}
+	return convert.SortedSet(users)
 }

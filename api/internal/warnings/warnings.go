@@ -20,8 +20,10 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -35,13 +37,68 @@ func (s *Sentences) addIf(applies bool, format string, args ...any) {
 	}
 }
 
-// addIfAny adds a sentence about the items of a list, if there are any.
+// addIfAny adds a sentence in which %s stands for the items of a list, if there are any.
 func (s *Sentences) addIfAny(items []string, format string) {
 	s.addIf(len(items) > 0, format, strings.Join(convert.SortedSet(items), ", "))
 }
 
-// This part has the warnings about blocking, unblocking and erasing a person. A person's spellings are the forms in
-// which their name may be stored. In the sentences of addIfAny, %s stands for the items.
+// Unbound warns if a contract has no binding to the cluster (rule C6).
+func Unbound(c *contracts.Contract) (list Sentences) {
+	list.addIf(c.Binding == "", "This contract isn't bound to a cluster, so applications with a vendor key will "+
+		"reject it. To bind it, the vendor signs it again with the id of this cluster's key. "+
+		"`licet cluster keys` prints the cluster_key line to add.")
+	return list
+}
+
+// Shortfalls warns of a contract's seats that nobody can use because of a pool's settings. A product in no pool is
+// normal for a contract that has just been loaded.
+func Shortfalls(contract string, shortfalls []apiv1.Shortfall) []string {
+	var list []noun.Warning
+	for _, shortfall := range shortfalls {
+		if shortfall.Pool != "" && !noun.IsDeliberateShortfall(shortfall) {
+			list = append(list, noun.ShortfallWarning(apiv1.Contract{ID: contract}, shortfall))
+		}
+	}
+	return noun.Sentences(list)
+}
+
+// AfterPutQuota warns if a site has more than its new quota, or if the quota grants nothing (rule P8).
+func AfterPutQuota(quota apiv1.Share) (list Sentences) {
+	list = noun.QuotaExcess(quota)
+	grants := func(line apiv1.ShareLine) bool { return line.Share > 0 }
+	list.addIf(!slices.ContainsFunc(quota.Lines, grants),
+		"Site %s won't be able to use anything from this contract.", quota.Site)
+	return list
+}
+
+// AfterCreateToken warns if a new token is of less use than the caller may expect. shortened says that it expires
+// earlier than they asked for (rule R1).
+func AfterCreateToken(v *fsm.View, caller roles.Principal, token apiv1.Token, shortened bool) (list Sentences) {
+	if shortened && token.Expires != nil {
+		list = append(list, fmt.Sprintf("The token expires at %s, because it can't outlive the token that created it.",
+			token.Expires.UTC().Format(time.RFC3339)))
+	}
+	// That is no error, because the contract may be loaded later.
+	list.addIf(token.Customer != "" && len(v.CustomerContracts(token.Customer)) == 0,
+		"Customer %q has no contract, so its tokens can't access anything yet. Check the spelling. "+
+			"`licet contract list` shows the customers.", token.Customer)
+	return append(list, ownRole(caller, token)...)
+}
+
+// AfterRevokeToken warns a caller who revokes their own token or role. actor is their name in the audit trail.
+func AfterRevokeToken(caller roles.Principal, actor string, token apiv1.Token) (list Sentences) {
+	list.addIf(actor == fmt.Sprint(roles.TokenActorPrefix, token.ID), "You are signed in with this token yourself.")
+	return append(list, ownRole(caller, token)...)
+}
+
+// ownRole warns if a token assigns a role to the caller.
+func ownRole(caller roles.Principal, token apiv1.Token) (list Sentences) {
+	list.addIf(token.Person != "" && names.Key(token.Person) == names.Key(caller.Person),
+		"This is your own account. You may not be able to undo this change yourself.")
+	return list
+}
+
+// This part has the warnings about blocking, unblocking and erasing a person, whose name may have several spellings.
 
 func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
 	for _, p := range v.PoolDefinitions() {
@@ -86,8 +143,7 @@ func hasSeatOrIsListed(v *fsm.View, name string) bool {
 const ambiguousLogin = "This login may be a different person's at each hosted customer. " +
 	"Use --customer to block it for only one."
 
-// addKeptLeases describes the two kinds of lease that a block can't end: borrowed seats, and the seats of a monitored
-// license server.
+// addKeptLeases describes the leases that a block can't end: borrowed seats, and those of a monitored server.
 func (s *Sentences) addKeptLeases(leases []apiv1.Lease) {
 	for _, l := range leases {
 		s.addIf(l.Borrow, "The borrowed seat of %s on %s keeps working offline until %s, and stays counted (lease %d).",
@@ -103,8 +159,7 @@ func permitsEnd(v *fsm.View, now time.Time) time.Time {
 	return now.Add(offline + time.Hour).Truncate(time.Hour).UTC()
 }
 
-// OfflineAccess says what keeps working in spite of a block. change is the block's outcome in the state machine, and
-// out is the API's response so far.
+// OfflineAccess says what keeps working in spite of a block. out is the API's response so far.
 func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange, now time.Time) (list Sentences) {
 	list.addKeptLeases(out.KeptLeases)
 	kept := change.GetWithdrawn()
@@ -139,7 +194,7 @@ func unmanagedSystems(v *fsm.View) (unmanaged []string) {
 		}
 	}
 	for _, instance := range v.ListedInstances() {
-		if instance.KeepsOwnAccounts { // the instance manages its own users
+		if instance.KeepsOwnAccounts {
 			unmanaged = append(unmanaged, "instance "+instance.Name)
 		}
 	}
@@ -161,8 +216,8 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list Sent
 	list.addIf(coversAllCustomers && !v.IsOnePerson(name), ambiguousLogin)
 	isAlsoBlocked := func(other string) bool {
 		// A block of ann@example.com also covers the login ann, and the other way round.
-		coveredByThisBlock := other == seats.LoginOf(name) || seats.LoginOf(other) == name
-		return coveredByThisBlock || v.IsBlockedAtCustomer(v.Customer(), other)
+		return other == seats.LoginOf(name) || seats.LoginOf(other) == name ||
+			v.IsBlockedAtCustomer(v.Customer(), other)
 	}
 	list.addIfAny(slices.DeleteFunc(v.OtherNames(spellings), isAlsoBlocked),
 		"Their user records also have these names, which you may want to block too: %s.")
@@ -192,8 +247,7 @@ func Namesakes(v *fsm.View, login string) (list Sentences) {
 	return list
 }
 
-// relatedTokens returns the names of the tokens that a block doesn't revoke, although the person may know their
-// secrets.
+// relatedTokens names the tokens that a block doesn't revoke, although the person may know their secrets.
 func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
 	search := &traces.Search{View: v, Spellings: []string{seats.LoginOf(name)}}
 	namedAfterPerson := search.TokenNames()
@@ -245,14 +299,6 @@ func groupsIncludePerson(v *fsm.View, p *seats.Pool, groups, spellings []string)
 	})
 }
 
-// poolExcludesPerson reports whether one of a pool's access rules excludes a person, by name or through a group.
-func poolExcludesPerson(v *fsm.View, p *seats.Pool, spellings []string) bool {
-	return slices.ContainsFunc(seats.RestrictionsOf(p.Pool), func(r *fsmpb.Restriction) bool {
-		users := slices.Concat(r.GetExcludeUsers(), r.GetExcludeEmails())
-		return usersIncludePerson(users, spellings) || groupsIncludePerson(v, p, r.GetExcludeGroups(), spellings)
-	})
-}
-
 // groupWarnings names the pools that reserve seats for a group of somebody who leaves.
 func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
 	reserves := func(p *seats.Pool) bool { return groupsIncludePerson(v, p, seats.Reserved(p.Pool).Groups, spellings) }
@@ -272,7 +318,11 @@ func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 		convert.Time(endsMs).Format(timeLayout))
 	const blockFirst = " To keep them out, block them before you erase it. Use `licet person block`."
 	endsExclusion := func(p *seats.Pool) bool {
-		return !v.IsBlockedInPool(p.Pool, name) && poolExcludesPerson(v, p, spellings)
+		excludes := func(r *fsmpb.Restriction) bool {
+			users := slices.Concat(r.GetExcludeUsers(), r.GetExcludeEmails())
+			return usersIncludePerson(users, spellings) || groupsIncludePerson(v, p, r.GetExcludeGroups(), spellings)
+		}
+		return !v.IsBlockedInPool(p.Pool, name) && slices.ContainsFunc(seats.RestrictionsOf(p.Pool), excludes)
 	}
 	list.addIfAny(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
 	instances := instancesUnblockedByErasure(v, name)
