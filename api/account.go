@@ -26,9 +26,7 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// This part serves named users, which the code calls accounts. They belong to an instance, which is an installation of
-// the vendor's application with a serial number. An instance's licenses are divided into areas, and each account is in
-// one area.
+// This part serves named users, which the code calls accounts.
 
 // listAccounts lists the named users of an instance, sorted by name (rule A1).
 func (s *service) listAccounts(c *call) (any, error) {
@@ -88,13 +86,12 @@ func (s *service) getAccount(c *call, v *fsm.View) (any, error) {
 
 func (s *service) createAccount(c *call) (any, error) {
 	serial := c.pathNumber("serial")
-	command := &fsmpb.CreateAccount{
+	changed, err := s.runAccountCommand(c, &fsmpb.CreateAccount{
 		Serial:  serial,
 		Name:    c.form.Text("name", checkAccountName),
 		Area:    c.form.Name("area"),
 		Blocked: readBlockedState(c.form),
-	}
-	changed, err := s.runAccountCommand(c, command)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -108,8 +105,7 @@ func readBlockedState(f *request.Form) bool {
 	return f.Has("state") && f.OneOf("state", active, blocked) == blocked
 }
 
-// changeAccount blocks, unblocks, moves, renames or exempts an account. A request may do only one of these,
-// so that it has a single outcome.
+// changeAccount makes only one kind of change in a request, so that the request has a single outcome.
 func (s *service) changeAccount(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("account")
@@ -193,8 +189,7 @@ func (s *service) convertAccount(account *accounts.Account) apiv1.Account {
 		out.Deactivated = account.Deactivated()
 	}
 	if account.Dormant() {
-		// The account was blocked for lack of logins. Released programs may rely on the fixed list of reasons, which
-		// has none for that. So the API gives the reason "admin", and sets a separate field.
+		// Released programs may rely on the fixed list of reasons, which has none for a lack of logins.
 		out.Reason = "admin"
 		out.Dormant = true
 	}
@@ -206,8 +201,7 @@ func (s *service) getInstanceTotals(c *call, v *fsm.View) (any, error) {
 	return totalsResponse(v.InstanceTotals(c.pathNumber("serial")))
 }
 
-// getContractTotals returns the maximum, active and blocked named users in each area, across all instances of a
-// contract (rule A5).
+// getContractTotals is like getInstanceTotals, for all instances of a contract (rule A5).
 func (s *service) getContractTotals(c *call, v *fsm.View) (any, error) {
 	return totalsResponse(v.ContractTotals(c.PathValue("id")))
 }
@@ -223,9 +217,6 @@ func totalsResponse(list []accounts.Totals, refusal *fsmpb.Refusal) (any, error)
 	return out, nil
 }
 
-// maxRejectedRows is the maximum number of rejected rows that an error response lists.
-const maxRejectedRows = 1000
-
 func checkColumnOptionLength(field, value string) error {
 	const maxBytes = 1000
 	if value == "" || len(value) > maxBytes {
@@ -234,8 +225,7 @@ func checkColumnOptionLength(field, value string) error {
 	return nil
 }
 
-// readInstanceAreaNames returns an instance's areas, which are its categories of users.
-func (s *service) readInstanceAreaNames(c *call, serial uint64) (areas []string, err error) {
+func (s *service) readInstanceAreaNames(c *call, serial uint64) ([]string, error) {
 	v, err := s.leaderView(c)
 	if err != nil {
 		return nil, err
@@ -244,10 +234,7 @@ func (s *service) readInstanceAreaNames(c *call, serial uint64) (areas []string,
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
-	for _, x := range totals {
-		areas = append(areas, x.Area)
-	}
-	return areas, nil
+	return convert.List(totals, func(x accounts.Totals) string { return x.Area }), nil
 }
 
 // readAccounts parses an account list, and reports which columns it used. Its error lists the invalid rows.
@@ -256,21 +243,21 @@ func readAccounts(file []byte, options accountlist.Options) ([]*fsmpb.ListedAcco
 	if err != nil {
 		return nil, apiv1.Imported{}, malformedListProblem(err)
 	}
-	list := make([]*fsmpb.ListedAccount, len(parsed.Accounts))
-	for i, account := range parsed.Accounts {
-		list[i] = &fsmpb.ListedAccount{
+	list := convert.List(parsed.Accounts, func(account accountlist.Account) *fsmpb.ListedAccount {
+		return &fsmpb.ListedAccount{
 			Name:       names.Person(account.Name),
 			Area:       account.Area,
 			Blocked:    account.Blocked,
 			ExternalId: account.ExternalID,
 			Line:       uint32(account.Line), //nolint:gosec // G115: a body has far fewer than 2^32 lines
 		}
-	}
+	})
 	return list, apiv1.Imported{Columns: parsed.ColumnSummary, Note: strings.Join(parsed.Notes, "; ")}, nil
 }
 
-// malformedListProblem turns the faults of an account list into an error response that lists the rejected rows. It
-// returns any other error unchanged.
+const maxRejectedRows = 1000 // in an error response
+
+// malformedListProblem lists the rejected rows of an account list. It returns any other error unchanged.
 func malformedListProblem(err error) error {
 	listFaults, ok := errors.AsType[accountlist.Faults](err)
 	if !ok {
@@ -296,8 +283,7 @@ func malformedListProblem(err error) error {
 	return err
 }
 
-// exportAccounts streams an instance's accounts as CSV. It reads them from one view, a page at a
-// time, to keep memory use low.
+// exportAccounts streams CSV from one view, a page at a time, to keep memory use low.
 func (s *service) exportAccounts(c *call, v *fsm.View) (any, error) {
 	serial := c.pathNumber("serial")
 	// Check that the instance exists, because an error can't be sent once the stream has begun.

@@ -1,10 +1,12 @@
 package api
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/hex"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/oklog/ulid/v2"
@@ -14,6 +16,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
@@ -59,7 +62,6 @@ func (s *service) runImport(c *call, command *fsmpb.ImportAccounts, out apiv1.Im
 	return out, nil
 }
 
-// syncAccounts synchronises the named users of an instance with a list from a directory, in one atomic step.
 func (s *service) syncAccounts(c *call) (any, error) {
 	minAccounts := 1
 	if c.query.Values.Has("areas") {
@@ -129,8 +131,7 @@ func (s *service) runListCommand(
 	return outcome, err
 }
 
-// dropUsedLists drops an uploaded list and its corrected copy, unless the command's error shows that the caller may
-// need them again.
+// dropUsedLists drops an uploaded list and its corrected copy, unless the caller may need them again.
 func (s *service) dropUsedLists(c *call, serial uint64, uploaded *fsmpb.StagedList, commandErr error) {
 	if commandErr != nil {
 		p := problems.From(commandErr)
@@ -163,7 +164,6 @@ func readStagedList(f *request.Form) *fsmpb.StagedList {
 	return staged
 }
 
-// readSyncedAccount reads one account of a sync that has its list in the request.
 func readSyncedAccount(f *request.Form) *fsmpb.ListedAccount {
 	return &fsmpb.ListedAccount{
 		Name:       f.Text("name", checkAccountName),
@@ -182,7 +182,6 @@ func readStagedAccount(f *request.Form) *fsmpb.ListedAccount {
 	}
 }
 
-// readAccountList reads the field "accounts", which must have at least minimum items. It records any faults in f.
 func readAccountList(
 	f *request.Form, minimum int, read func(*request.Form) *fsmpb.ListedAccount,
 ) []*fsmpb.ListedAccount {
@@ -216,7 +215,6 @@ func readAccountList(
 
 // A list of named users (accounts) that is too long for one request is uploaded in parts, which is called staging.
 
-// stageAccounts uploads one part of a list of named users that is too large for one request.
 func (s *service) stageAccounts(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
@@ -243,10 +241,11 @@ func (s *service) dropStaged(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
 	body := bodyOf(&fsmpb.DropStaged{Serial: serial, Staging: name})
-	// An import drops its list, and clients then drop it again to be safe. The state machine would reject the second
-	// drop, and record that in the audit trail. So this node returns the same error and headers by itself.
+	// An import drops its list, and clients then drop it again to be safe. The state machine would record that refusal
+	// in the audit trail, so this node answers by itself. A dry run or a retry adds no entry anyway.
 	v, err := s.leaderView(c)
-	if err == nil && isRedundantDrop(c, v, serial, name) {
+	isMissing := err == nil && v.ClusterID() != "" && len(v.StagedAccounts(serial, name)) == 0
+	if isMissing && !c.dryRun && v.WriteForRequest(c.actor, c.requestID) == nil {
 		c.setViewHeaders(v)
 		c.responseHeader.Set("Idempotency-Key", c.requestID)
 		if err := c.authoriseCommand(v, body); err != nil {
@@ -258,17 +257,7 @@ func (s *service) dropStaged(c *call) (any, error) {
 	return nil, err
 }
 
-// isRedundantDrop reports whether a request would drop a list that doesn't exist. A dry run and the retry of an
-// earlier write don't count, because neither adds an audit entry.
-func isRedundantDrop(c *call, v *fsm.View, serial uint64, name string) bool {
-	if v.ClusterID() == "" || c.dryRun {
-		return false
-	}
-	return len(v.StagedAccounts(serial, name)) == 0 && v.WriteForRequest(c.actor, c.requestID) == nil
-}
-
-// dropStagedLists drops the named staged lists if they exist. It ignores errors, because staged lists
-// expire after an hour anyway.
+// dropStagedLists drops the lists that exist. It ignores errors, because staged lists expire after an hour anyway.
 func (s *service) dropStagedLists(c *call, serial uint64, lists ...string) {
 	v, err := s.leaderView(c)
 	if err != nil {
@@ -286,4 +275,63 @@ func (s *service) dropStagedLists(c *call, serial uint64, lists ...string) {
 			return
 		}
 	}
+}
+
+// restagedPartSize is how many accounts fit into a command even with the longest names.
+const restagedPartSize = 1000
+
+func restagedName(sent *fsmpb.StagedList) string {
+	return "names-" + hex.EncodeToString(sent.Sha256[:min(16, len(sent.Sha256))])
+}
+
+// restageIfRespelled stages a corrected copy of a list if the state spells some of its names differently (rule N1). The
+// original can't be edited in place, because the client refers to it by its checksum.
+func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.StagedList) (*fsmpb.StagedList, error) {
+	isComplete := func(list []*fsmpb.ListedAccount) bool {
+		sum := accounts.AccountListChecksum(list)
+		return bytes.Equal(sum[:], uploaded.Sha256)
+	}
+	v := s.Node.View()
+	list := v.StagedAccounts(serial, uploaded.Staging)
+	if !isComplete(list) {
+		// Some parts may have gone to other nodes and not be applied here yet.
+		var err error
+		if v, err = s.leaderView(c); err != nil {
+			return nil, err
+		}
+		list = v.StagedAccounts(serial, uploaded.Staging)
+	}
+	// An incomplete list is faulty, or this is a retry and the list has been used up. The state machine then responds
+	// with the error, or with the outcome of the first attempt.
+	if !isComplete(list) || !respellListedAccounts(v, serial, list) {
+		return uploaded, nil
+	}
+	sum := accounts.AccountListChecksum(list)
+	staged := &fsmpb.StagedList{Staging: restagedName(uploaded), Sha256: sum[:]}
+	for part := range slices.Chunk(list, restagedPartSize) {
+		staged.Parts++
+		command := &fsmpb.StageAccounts{Serial: serial, Staging: staged.Staging, Part: staged.Parts, Accounts: part}
+		if err := s.runPrerequisite(c, ulid.Make().String(), bodyOf(command)); err != nil {
+			return nil, err
+		}
+	}
+	return staged, nil
+}
+
+// respellListedAccounts gives the names and areas in list the spelling that the instance uses, and reports whether any
+// changed. It replaces entries with copies, because the originals belong to the state.
+func respellListedAccounts(v *fsm.View, serial uint64, list []*fsmpb.ListedAccount) bool {
+	changed := false
+	matchArea := spelling.AreaSpeller(v, "", serial)
+	for i, account := range list {
+		name := spelling.StoredAccountName(v, serial, account.Name)
+		area := matchArea(account.Area)
+		if name != account.Name || area != account.Area {
+			list[i] = proto.CloneOf(account)
+			list[i].Name = name
+			list[i].Area = area
+			changed = true
+		}
+	}
+	return changed
 }

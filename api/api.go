@@ -103,9 +103,7 @@ type Options struct {
 
 // service holds the state that all handlers share.
 type service struct {
-	// Options are read-only after New.
-	Options
-	// stateWaiters has the requests that wait for the state to change.
+	Options      // read-only after New
 	stateWaiters waiters.Set
 	// longRequests enforces MaxWaits and MaxWaitsPerCaller.
 	longRequests limits.WaitCounter
@@ -120,14 +118,11 @@ type service struct {
 	// personSearches has the customers for which a search for a person is running.
 	personSearches sync.Map
 	profileSlots   chan struct{}
-	// decodeBudget is a semaphore that limits the large bodies being processed to maxDecodingBytes bytes.
-	decodeBudget *semaphore.Weighted
-	// receiveBudget bounds the bodies that are being received, or wait for decodeBudget.
-	receiveBudget intake.Budget
-	// configuredTokens start as Options.Tokens. SetTokens changes them.
+	decodeBudget   *semaphore.Weighted
+	receiveBudget  intake.Budget // for the bodies that are being received, or wait for decodeBudget
+	// These two start as Options.Tokens and Options.MaxBody, and can change while the node runs.
 	configuredTokens atomic.Pointer[[]Token]
-	// maxBody starts as Options.MaxBody. SetMaxBody changes it.
-	maxBody atomic.Int64
+	maxBody          atomic.Int64
 	// drainStarted is closed when the server is about to stop.
 	drainStarted chan struct{}
 	drainOnce    sync.Once
@@ -200,8 +195,7 @@ func New(o Options) (*Handler, error) {
 // MaxHeader is the approximate limit for the request line and headers, in bytes.
 const MaxHeader = 16 << 10
 
-// Timeouts protect a server from slow clients by closing their connections. A zero field takes its
-// value from DefaultTimeouts.
+// Timeouts close the connections of slow clients. A zero field takes its value from DefaultTimeouts.
 type Timeouts struct {
 	// Header limits the time to read the request line and headers.
 	Header time.Duration
@@ -214,8 +208,7 @@ type Timeouts struct {
 	Idle time.Duration
 }
 
-// DefaultTimeouts returns timeouts that suit the given request timeout. Header is 5 s, Read is 15
-// s, Write is Read plus the request timeout plus 5 s, and Idle is two minutes.
+// DefaultTimeouts returns timeouts that suit the given request timeout.
 func DefaultTimeouts(request time.Duration) Timeouts {
 	const read = 15 * time.Second
 	return Timeouts{Header: 5 * time.Second, Read: read, Write: read + request + 5*time.Second, Idle: 2 * time.Minute}
@@ -245,7 +238,6 @@ func NewServer(handler http.Handler, timeouts Timeouts, log hclog.Logger) *http.
 //go:embed openapi.yaml
 var OpenAPI []byte
 
-// setClock sets the cluster's time to match the clocks of its nodes.
 func (s *service) setClock(c *call) (any, error) {
 	outcome, err := s.submit(c, &fsmpb.SetClock{Forward: c.form.Bool("forward")})
 	if err != nil {

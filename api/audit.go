@@ -22,8 +22,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This part serves the audit trail. Each entry records one write and has a sequence number. The JSON calls entries
-// rows.
+// This part serves the audit trail, whose entries the JSON calls rows.
 
 func (s *service) listAudit(c *call) (any, error) {
 	after := c.query.AfterID()
@@ -86,16 +85,14 @@ func (s *service) getAuditRow(c *call, v *fsm.View) (any, error) {
 	lastSeq := newestAuditSeq(v)
 	if seq > lastSeq {
 		return nil, problems.Newf(apiv1.CodeAuditRowNotFound,
-			"There is no audit entry %d; the newest is %d.", seq, lastSeq).
-			WithFact("last", entryFact(lastSeq))
+			"There is no audit entry %d; the newest is %d.", seq, lastSeq).WithFact("last", entryFact(lastSeq))
 	}
 	entries, err := s.Node.Trail(c.ctx, v, seq-1, 1)
 	if err != nil {
 		return nil, err
 	}
 	// After compaction, one entry stands for all entries from its FirstSeq to its Seq.
-	compacted := len(entries) > 0 && entries[0].Seq != seq && entries[0].FirstSeq() <= seq
-	if compacted {
+	if len(entries) > 0 && entries[0].Seq != seq && entries[0].FirstSeq() <= seq {
 		return nil, problems.Newf(apiv1.CodeAuditRowNotFound,
 			"Node %s has compacted audit entry %d, because it was a renewal, a ticket keep-alive or a repeated denial.",
 			s.Node.ID(), seq).
@@ -146,8 +143,7 @@ func (f *auditFilter) matches(entry *trail.Write) bool {
 	return convert.OutcomeName(refusal.GetCode()) == f.outcome
 }
 
-// isSentBy reports whether actor sent an entry. For a caller who signed in with OpenID Connect, actor may
-// also be their name.
+// isSentBy reports whether actor sent an entry. actor may also be the name in an OpenID Connect sign-in.
 func isSentBy(entry *trail.Write, actor string) bool {
 	if entry.Actor() == actor {
 		return true
@@ -203,15 +199,12 @@ func (f subjectFilter) dropOtherSeats(row *apiv1.AuditRow) {
 	}
 }
 
-// This part collects one page of a search of the audit trail. Heartbeats are the entries for renewals and ticket
-// keep-alives.
+// This part collects one page of a search. Heartbeats are the entries for renewals and ticket keep-alives.
 
 const (
-	// maxExaminedEntries limits how many entries one request examines, so that a filter without matches still
-	// returns quickly.
+	// maxExaminedEntries makes a request return quickly, even if its filter has no matches.
 	maxExaminedEntries = 20_000
-	// maxSkippedHeartbeats limits how many heartbeat entries a request skips in addition. Only the newest entries
-	// include heartbeats.
+	// maxSkippedHeartbeats applies in addition. Only the newest entries include heartbeats.
 	maxSkippedHeartbeats = 1_000_000
 	// scanBatchSize is the number of entries read at a time. It equals one block of the index.
 	scanBatchSize = auditindex.BlockEntries
@@ -219,22 +212,19 @@ const (
 	maxPageBytes = 4 << 20
 )
 
-// auditScan collects the entries for one page of the audit trail.
 type auditScan struct {
 	filter   auditFilter
 	subject  subjectFilter
 	pageSize int
 	// collector is set if the scan builds a person's history instead of a page. It then receives the entries.
-	collector *eventCollector
-	// includeResults adds each entry's result to the page.
+	collector      *eventCollector
 	includeResults bool
 	// stopSeq is the number of the entry at which a backward scan stops, without examining it.
 	stopSeq uint64
 	// userEntries lists one user's recent entries, so that a backward scan can skip all others. It may be empty.
 	userEntries auditindex.UserEntries
-	// includeRaw means that the page also includes each entry in its raw, chained form.
-	includeRaw bool
-	pageBytes  int
+	includeRaw  bool // each entry also appears in its raw, chained form
+	pageBytes   int
 	// readEntries returns up to limit entries that follow the entry with the number after.
 	readEntries func(after uint64, limit int) ([]*trail.Write, error)
 	indexSearch *auditindex.Search
@@ -246,10 +236,8 @@ type auditScan struct {
 
 	entries []*trail.Write
 	// gaps are the ranges of entries that this node doesn't have.
-	gaps          []apiv1.AuditRange
-	examinedCount uint64
-	// The covered range of entries includes both ends, and starts empty. A forward scan raises coveredTo, and a
-	// backward scan lowers coveredFrom.
+	gaps                   []apiv1.AuditRange
+	examinedCount          uint64
 	coveredFrom, coveredTo uint64
 	skippedHeartbeats      uint64
 }
@@ -259,7 +247,14 @@ func (s *service) beginScan(c *call, v *fsm.View, scan *auditScan, yield func() 
 	scan.oldestStateSeq = v.OldestWrite()
 	scan.newestSeq = newestAuditSeq(v)
 	scan.view = v
-	scan.indexSearch = s.Node.TrailIndex().Search(scan.indexTerms()...)
+	// "refused" stands for every error code and is not in the index, so it becomes an empty term, like an unset filter.
+	filter := &scan.filter
+	outcome := strings.TrimPrefix(filter.outcome, "refused")
+	terms := []string{filter.requestID, filter.kind, filter.actor, outcome, scan.subject.pool, scan.subject.user}
+	if scan.subject.lease != 0 {
+		terms = append(terms, auditfile.LeaseTerm(scan.subject.lease))
+	}
+	scan.indexSearch = s.Node.TrailIndex().Search(terms...)
 	scan.yield = yield
 	scan.readEntries = func(after uint64, limit int) ([]*trail.Write, error) {
 		entries, err := s.Node.Trail(c.ctx, v, after, limit)
@@ -271,42 +266,19 @@ func (s *auditScan) shouldContinue() bool {
 	return s.examinedCount < maxExaminedEntries && s.skippedHeartbeats < maxSkippedHeartbeats && !s.isFull()
 }
 
-// indexTerms returns the terms to look up in the index. The outcome "refused" stands for every error code and is not in
-// the index, so it becomes an empty term, like a filter that is not set.
-func (s *auditScan) indexTerms() []string {
-	outcome := strings.TrimPrefix(s.filter.outcome, "refused")
-	terms := []string{s.filter.requestID, s.filter.kind, s.filter.actor, outcome, s.subject.pool, s.subject.user}
-	if s.subject.lease != 0 {
-		terms = append(terms, auditfile.LeaseTerm(s.subject.lease))
-	}
-	return terms
-}
-
 // examineEntry collects an entry if it is wanted, and counts it towards the limits of the scan.
 func (s *auditScan) examineEntry(entry *trail.Write) {
-	if !s.collectIfWanted(entry) && fold.IsHeartbeat(entry) {
+	switch {
+	case s.collector == nil && s.filter.matches(entry) && s.subject.matches(entry):
+		s.entries = append(s.entries, entry)
+		s.pageBytes += len(entry.Body()) + len(entry.Outcome())
+	case fold.IsHeartbeat(entry):
 		s.skippedHeartbeats++
-	} else {
-		s.examinedCount++
-	}
-}
-
-// collectIfWanted passes an entry to the collector, or else adds it to the page. The collector wants everything but
-// heartbeats, and the page wants what matches the filters.
-func (s *auditScan) collectIfWanted(entry *trail.Write) (collected bool) {
-	if s.collector != nil {
-		if fold.IsHeartbeat(entry) {
-			return false
-		}
+		return
+	case s.collector != nil:
 		s.collector.examineEntry(entry)
-		return true
 	}
-	if !s.filter.matches(entry) || !s.subject.matches(entry) {
-		return false
-	}
-	s.entries = append(s.entries, entry)
-	s.pageBytes += len(entry.Body()) + len(entry.Outcome())
-	return true
+	s.examinedCount++
 }
 
 func (s *auditScan) isFull() bool {
@@ -410,7 +382,6 @@ func (s *auditScan) skipGapUpTo(seq uint64) {
 	s.coveredTo = seq
 }
 
-// isCompactedBlock reports whether a part is a block of a compacted file, rather than an ordinary part.
 func isCompactedBlock(part auditindex.Part) bool { return part.ReadEntries != nil }
 
 // scanBackward scans from the given entry towards the oldest, and stops short of the entry s.stopSeq. It leaves the
@@ -469,10 +440,9 @@ func (s *auditScan) scanPartBackward(part auditindex.Part) error {
 // For example, a block covers 700..2300, and the state begins at 1500. The parts are 700..1499, 1500..2000, 2001..3000.
 func (s *auditScan) partAround(seq uint64) auditindex.Part {
 	part := s.indexSearch.Part(seq)
-	overlapsState := isCompactedBlock(part) && part.To >= s.oldestStateSeq
 	switch {
-	case !overlapsState:
-		// Use the part as it is.
+	case !isCompactedBlock(part) || part.To < s.oldestStateSeq:
+		// Nothing overlaps.
 	case seq < s.oldestStateSeq:
 		// 700..1499 in the example.
 		part = auditindex.Part{From: part.From, To: s.oldestStateSeq - 1}
@@ -491,7 +461,7 @@ func (s *auditScan) readPart(part auditindex.Part, from, to uint64) ([]*trail.Wr
 		return s.readEntries(from-1, int(min(to-from+1, scanBatchSize)))
 	}
 	entries, err := part.ReadEntries(from, to)
-	return entries, cmp.Or(err, s.yield()) // yield pauses the scan to let other requests run
+	return entries, cmp.Or(err, s.yield())
 }
 
 // lastStoredSeqBefore returns the number of the last entry that this node has before the given one. It lets a scan jump
@@ -508,8 +478,7 @@ func (s *auditScan) lastStoredSeqBefore(seq uint64) uint64 {
 	return 0
 }
 
-// recordGap records a range of missing entries, unless it is empty. It merges the range with the previous
-// one if it ends just before that one, as happens in a backward scan.
+// recordGap records a range of missing entries. In a backward scan, it may extend the previous range.
 func (s *auditScan) recordGap(from, to uint64) {
 	if from > to {
 		return

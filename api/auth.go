@@ -39,9 +39,8 @@ import (
 // Token is a bearer token from the node's configuration, together with its principal.
 type Token struct {
 	// Hash is the token's SHA-256. The secret itself is not kept in memory.
-	Hash [sha256.Size]byte
-	// Principal is the identity that the token authenticates.
-	Principal roles.Principal
+	Hash      [sha256.Size]byte
+	Principal roles.Principal // whom the token authenticates
 }
 
 // NewRootToken returns a Token with the root role, which may do everything.
@@ -62,8 +61,7 @@ const maxUnseenTokens = 16
 // catchUpTimeout limits how long the node tries to catch up for an unseen token.
 const catchUpTimeout = roundtrip.Commit
 
-// authenticate identifies the caller. If the principal is limited to one user, it adds all
-// spellings of that user's name (rule N1).
+// authenticate identifies the caller, and adds all spellings of the user that they are limited to (rule N1).
 func (s *service) authenticate(c *call) (roles.Principal, error) {
 	principal, err := s.identifyCaller(c)
 	if err != nil {
@@ -87,7 +85,6 @@ func (s *service) authenticate(c *call) (roles.Principal, error) {
 	return principal, nil
 }
 
-// identifyCaller identifies the caller by the bearer token, or by the client certificate if there is no token.
 func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 	presented := c.Header["Authorization"]
 	if len(presented) == 0 {
@@ -115,9 +112,8 @@ func (s *service) identifyCaller(c *call) (roles.Principal, error) {
 	return p, err
 }
 
-// verifyLicenseKey authenticates an instance, which is one installation of an application, by its license key. A key
-// that is merely out of date is accepted, so that the application can fetch the current one itself (rule I4). A key
-// that an administrator has replaced is rejected.
+// verifyLicenseKey authenticates an instance. It rejects a key that an administrator has replaced, but accepts one
+// that is merely out of date, so that the application can fetch the current one itself (rule I4).
 func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 	v := s.Node.View()
 	if v.ClusterID() == "" {
@@ -141,16 +137,14 @@ func (s *service) verifyLicenseKey(text string) (roles.Principal, error) {
 	return roles.LicenseeOf(key.Serial), nil
 }
 
-// hasUnguessableCredential reports whether the credential is safe from brute force: an API token or a client
-// certificate.
+// hasUnguessableCredential reports whether the credential is safe from brute force.
 func (c *call) hasUnguessableCredential() bool {
 	_, token, _ := strings.Cut(c.Header.Get("Authorization"), " ")
 	_, _, isAPIToken := connection.ParseToken(token)
 	return isAPIToken || token == "" && clientCertificate(c.Request) != nil
 }
 
-// verifyConfiguredToken looks for the token in the node's configuration. It compares against every entry in
-// constant time, so that timing reveals nothing.
+// verifyConfiguredToken compares against every entry in constant time, so that timing reveals nothing.
 func (s *service) verifyConfiguredToken(token string) (roles.Principal, error) {
 	hash := sha256.Sum256([]byte(token))
 	tokens := *s.configuredTokens.Load()
@@ -195,9 +189,10 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	}
 	hash := sha256.Sum256(secret)
 	token := v.Token(id)
-	expectedHash := &unknownTokenHash // matches no secret, so the first case below rejects a nil token
+	// Zeros match no secret. Comparing against them makes an unknown id take as long as a wrong secret.
+	var expectedHash [sha256.Size]byte
 	if token != nil {
-		expectedHash = &token.Hash
+		expectedHash = token.Hash
 	}
 	switch {
 	case subtle.ConstantTimeCompare(hash[:], expectedHash[:]) != 1:
@@ -211,10 +206,6 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	s.tokenUses.recordUse(s, token)
 	return token.Principal(), nil
 }
-
-// unknownTokenHash is a dummy hash that matches no secret. Comparing against it makes an unknown id
-// take as long as a wrong secret.
-var unknownTokenHash [sha256.Size]byte
 
 // verifyCertificate authenticates a request without a token by its client certificate, which must carry a role.
 func (s *service) verifyCertificate(r *http.Request) (roles.Principal, error) {
@@ -248,7 +239,6 @@ func clientCertificate(r *http.Request) *x509.Certificate {
 // This part authenticates people who sign in through their company's identity provider (the issuer). A person's role
 // normally follows from their groups at the issuer, but an operator can assign them another role in licet.
 
-// verifyOIDCToken verifies an OpenID Connect token. This may need a request to the issuer.
 func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error) {
 	// If the token is valid but grants no role, VerifyOIDCToken returns an error together with a principal that names
 	// the person. The two cases below let such a person in despite the error.
@@ -316,7 +306,6 @@ func (s *service) authorise(c *call, rt *route) error {
 	return nil
 }
 
-// scopeTargetInPath returns the object that the request's path names, with the right that the route needs for it.
 func (c *call) scopeTargetInPath(rt *route) *fsm.ReadTarget {
 	target := fsm.ReadTarget{Right: rt.right}
 	// An invalid number becomes 0, which is in nobody's scope. The handler reports the mistake.
@@ -351,8 +340,7 @@ func (c *call) outOfScope() error {
 func (c *call) authoriseCommand(v *fsm.View, body *fsmpb.Body) error {
 	verdict, reason := v.Authorise(c.principal, body)
 	// A dry run is never proposed, so the leader can't check it.
-	uncheckable := verdict == fsm.Undecided && c.dryRun
-	if verdict == fsm.Denied || uncheckable {
+	if verdict == fsm.Denied || verdict == fsm.Undecided && c.dryRun {
 		return problems.Forbidden(c.principal, reason)
 	}
 	return nil
@@ -401,7 +389,6 @@ func (s *service) finishSignInForm(c *call) error {
 		WithNext("Log in with an API token, or ask an operator to set oidc.issuer on every node.")
 }
 
-// relayLogin adds the client's secret to a request of `licet login`, and sends it to the identity provider.
 func (s *service) relayLogin(c *call) (any, error) {
 	endpoint := oidc.Endpoint(c.form.Name("endpoint"))
 	form, err := url.ParseQuery(readProviderText(c.form, "form"))
@@ -415,7 +402,6 @@ func (s *service) relayLogin(c *call) (any, error) {
 	return apiv1.ProviderResponse{Status: reply.Status, Body: reply.Body}, err
 }
 
-// completeLogin exchanges the identity provider's tokens for a bearer token with the same role as in the console.
 func (s *service) completeLogin(c *call) (any, error) {
 	tokens := oidc.Tokens{
 		IDToken:     readProviderText(c.form, "id_token"),
@@ -432,10 +418,9 @@ func (s *service) completeLogin(c *call) (any, error) {
 		return nil, problems.WithChallenge(err)
 	}
 	out := apiv1.CompletedLogin{Token: token}
-	signedByLicet := token != tokens.IDToken
 	switch {
-	case signedByLicet && !v.HasRule(rules.LoginsUseUserInfo):
-		// Nodes of earlier releases would reject the token.
+	case token != tokens.IDToken && !v.HasRule(rules.LoginsUseUserInfo):
+		// Nodes of earlier releases would reject licet's own token.
 		out.Token = tokens.IDToken
 		out.Warning = "Only the claims in the ID token count until the cluster's upgrade is finalised."
 	case !hasAllClaims:

@@ -102,8 +102,8 @@ func (s *service) restoreBackup(c *call) (any, error) {
 	switch _, tooLarge := errors.AsType[*http.MaxBytesError](err); {
 	case tooLarge:
 		return nil, problems.Newf(apiv1.CodeBodyTooLarge,
-			"The backup is larger than the limit of %d bytes.",
-			s.MaxBackup).WithFact("limit", apiv1.Number(s.MaxBackup))
+			"The backup is larger than the limit of %d bytes.", s.MaxBackup).
+			WithFact("limit", apiv1.Number(s.MaxBackup))
 	case err != nil && body.readFailed:
 		return nil, problems.Newf(apiv1.CodeBadRequest,
 			"The upload of the backup was interrupted after %d bytes.", body.bytesRead).WithCause(err)
@@ -118,14 +118,12 @@ func (s *service) restoreBackup(c *call) (any, error) {
 	return restored, nil
 }
 
-// deadlineStream extends the connection's deadlines on each read or write. The server's own timeouts
-// only suit short requests.
+// deadlineStream extends the deadlines on each read or write, because the server's timeouts suit only short requests.
 type deadlineStream struct {
 	writer     io.Writer
 	reader     io.Reader
 	connection *http.ResponseController
 	bytesRead  int64
-	// readFailed is set if the connection failed while the body was being read.
 	readFailed bool
 }
 

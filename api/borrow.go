@@ -5,17 +5,14 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/spelling"
-	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
 )
 
 // confirmBorrow reports the state of a borrowed seat, and counts the seat again if a restore has lost it (rule K15).
@@ -60,8 +57,7 @@ func readBorrowConfirmation(f *request.Form) *fsmpb.ConfirmBorrow {
 		Replaces:    &fsmpb.Replaced{SeatNumbers: readSeatNumbers(f)},
 	}}
 	if command.Token != "" {
-		// The token's text may include a lock, the signed document that ties the seat to one host. A damaged lock
-		// counts as missing.
+		// The text may include a lock, which ties the seat to one host. A damaged lock counts as missing.
 		command.Lock, _ = signed.ReceivedBeside(f.TextUpTo("token", signed.MaxDocument), signed.LockKind)
 	}
 	return command
@@ -113,19 +109,16 @@ func (s *service) explainOtherLogin(checkout *fsmpb.Checkout, p *problems.Proble
 		return l.Borrow && l.Product == checkout.Product && l.User != user && host(l.Client) == from
 	}
 	for _, pool := range pools {
-		found := view.Leases(seats.LeaseFilter{Pool: pool, Selects: isOthers, Limit: 1})
-		if len(found) == 0 {
-			continue
+		if found := view.Leases(seats.LeaseFilter{Pool: pool, Selects: isOthers, Limit: 1}); len(found) > 0 {
+			p.Detail = fmt.Sprintf("Another user has borrowed %s on the machine that you named, as lease %d.",
+				checkout.Product, found[0].Lease.Id)
+			p.Next = "Ask your license administrator to revoke that lease, and then borrow without a move."
+			return
 		}
-		p.Detail = fmt.Sprintf("Another user has borrowed %s on the machine that you named, as lease %d.",
-			checkout.Product, found[0].Lease.Id)
-		p.Next = "Ask your license administrator to revoke that lease, and then borrow without a move."
-		return
 	}
 }
 
-// describeMove adds to a moved lease which host has given up its seat, and which other hosts could have. The lease
-// may be nil.
+// describeMove adds to a moved lease which host has given up its seat, and which others could have. lease may be nil.
 func (s *service) describeMove(c *call, checkout *fsmpb.Checkout, outcome *fsmpb.Outcome, lease *apiv1.Lease) {
 	if lease == nil || !lease.Moved {
 		return
@@ -138,54 +131,4 @@ func (s *service) describeMove(c *call, checkout *fsmpb.Checkout, outcome *fsmpb
 	if checkout.MoveFrom == "" {
 		lease.OtherMachines = s.movableHosts(c, checkout, *lease)
 	}
-}
-
-// activate activates an instance with its license key.
-func (s *service) activate(c *call) (any, error) {
-	command := &fsmpb.ActivateInstance{Key: c.form.Document("key", signed.LicenseKeyKind)}
-	if c.form.Has("active") {
-		// The application manages its own users, and reports how many are active in each area.
-		command.Reports = true
-		command.Active = c.form.Quantities("active", 0)
-		command.Sender = s.readReportSender(c)
-	}
-	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
-}
-
-// readReportSender reads the Licet-Sender header (rule I13). It returns "" until all nodes can store a sender.
-func (s *service) readReportSender(c *call) string {
-	const name = "Licet-Sender"
-	sender := strings.Join(c.Header[name], ", ")
-	if err := signed.CheckName(name, sender); err != nil && c.Header[name] != nil {
-		c.form.Rejectf(name, "%s", err)
-	}
-	if !s.Node.View().HasRule(rules.ReportsNameSenders) {
-		return ""
-	}
-	return sender
-}
-
-// addReported requests a license for one more user, for an instance that manages its own users.
-func (s *service) addReported(c *call) (any, error) {
-	command := &fsmpb.AddReported{Serial: c.pathNumber("serial"), Area: c.form.Name("area")}
-	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
-}
-
-// forgetReport clears the user counts that an instance has reported (rule I5).
-func (s *service) forgetReport(c *call) (any, error) {
-	return s.runActivationCommand(c, bodyOf(&fsmpb.ForgetReport{Serial: c.pathNumber("serial")}))
-}
-
-// runActivationCommand runs a command about an instance's activation or reported users, and responds with the instance.
-func (s *service) runActivationCommand(c *call, body *fsmpb.Body) (any, error) {
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	outcome, err := s.runCommand(c, body)
-	if err != nil {
-		return nil, err
-	}
-	instance := convert.Instance(accounts.InstanceStatusFromProto(outcome.GetInstance()))
-	instance.Warnings = noun.ExcessUsers(instance)
-	return instance, nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -24,9 +25,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This part serves checkouts. A checkout ends with a lease, with a ticket in the pool's queue, or with a denial.
-// The caller also gets a handle, the secret that they need to use the lease or ticket. The state keeps only the
-// handle's hash, in the field Holder. A borrow is a lease for offline use, and also comes with a signed token.
+// A checkout ends with a lease, a ticket or a denial. The state keeps only the hash of its handle, in the field Holder.
 
 const maxGroups = 64 // in a checkout
 
@@ -124,9 +123,8 @@ func (s *service) addMoveRights(c *call, checkout *fsmpb.Checkout) {
 	checkout.ForAnyLogin = checkout.MoveFrom != "" && !isOnePerson && s.Node.View().HasRule(rules.MovesCrossLogins)
 }
 
-// addResourceValues adds the values of a lease's shared resources (OwnSeats), such as the address of a test rig (rule
-// V6). The checkout's outcome doesn't include the values, so they come from a view that has reached the checkout's log
-// index. The lease may be nil.
+// addResourceValues adds the values of a lease's shared resources (OwnSeats), which the outcome lacks, from a view that
+// has reached the checkout's log index (rule V6). The lease may be nil.
 func (s *service) addResourceValues(c *call, index uint64, lease *apiv1.Lease) error {
 	if lease == nil || lease.OwnSeats == nil || c.dryRun {
 		return nil
@@ -168,8 +166,7 @@ func (s *service) clusterIDForBorrows(c *call, checkouts ...*fsmpb.Checkout) (st
 	return "", nil
 }
 
-// checkoutResult converts the outcome of a checkout for the API. It adds the handle and, for a borrow, the
-// signed token.
+// checkoutResult converts the outcome of a checkout, and adds the handle and, for a borrow, the signed token.
 func (s *service) checkoutResult(
 	c *call, clusterID string, sent spelling.SentNames, handle string, outcome *fsmpb.Outcome,
 ) (out apiv1.CheckoutDone, err error) {
@@ -210,7 +207,6 @@ func (s *service) explainCheckout(c *call) (any, error) {
 		return nil, err
 	}
 	if c.principal.Scoped() {
-		// The caller's rights are limited, for example to some pools. readView checks this target against the limits.
 		c.scopeTarget = &fsm.ReadTarget{
 			Right:  roles.MayReadSeats,
 			Pool:   checkout.Pool,
@@ -225,8 +221,7 @@ func (s *service) explainCheckout(c *call) (any, error) {
 	spelling.NormaliseCheckout(v, checkout)
 	s.addSimulatedOrigin(c, v, checkout)
 	s.addMoveRights(c, checkout)
-	// The holder doesn't affect the decision, so a dummy will do.
-	checkout.Holder = make([]byte, seats.HandleHashSize)
+	checkout.Holder = make([]byte, seats.HandleHashSize) // a dummy, which doesn't affect the decision
 	if checkout.Choice != nil {
 		return s.explainPoolChoice(c, v, checkout)
 	}
@@ -239,9 +234,8 @@ func (s *service) explainCheckout(c *call) (any, error) {
 
 func (s *service) explanationFor(c *call, checkout *fsmpb.Checkout, conditions []seats.Condition) apiv1.Explanation {
 	out := convert.Explanation(conditions)
-	for i := range out.Conditions {
-		x := &out.Conditions[i]
-		x.Detail += s.describeOwnHosts(c, checkout.User, x.Code, x.Facts)
+	for i, x := range out.Conditions {
+		out.Conditions[i].Detail += s.describeOwnHosts(c, checkout.User, x.Code, x.Facts)
 	}
 	return out
 }
@@ -286,7 +280,6 @@ func (s *service) describeOwnHosts(c *call, user string, code apiv1.Code, facts 
 
 // This part serves bulk requests, which save log entries for callers that manage many seats.
 
-// bulk runs many checkouts, renewals and checkins as one write.
 func (s *service) bulk(c *call) (any, error) {
 	batch := readBulk(c.form)
 	if err := c.form.Finish(); err != nil {
@@ -342,8 +335,7 @@ func (s *service) bulk(c *call) (any, error) {
 	return encodedBody{"application/json", text}, err
 }
 
-// bulkItems holds the items of a bulk request, in order. The other slices run parallel to items,
-// and are only filled in for checkouts.
+// bulkItems holds the items of a bulk request. The other slices run parallel to them, and are filled for checkouts.
 type bulkItems struct {
 	items     []*fsmpb.Body
 	checkouts []*fsmpb.Checkout
@@ -429,7 +421,6 @@ func (s *service) listProjects(c *call) (any, error) {
 	return page, nil
 }
 
-// convertProject converts an open project between a `mono` and a `team` token.
 func (s *service) convertProject(c *call) (any, error) {
 	command := &fsmpb.ConvertProject{
 		Pool:    c.PathValue("pool"),
@@ -457,8 +448,7 @@ func (s *service) convertProject(c *call) (any, error) {
 	return s.withProof(c, convert.Project(outcome.GetProject().GetProject()), outcome)
 }
 
-// useOldestConnection fills in the lease and holder of the project's oldest connection. This lets a pool
-// manager convert a project without a handle.
+// useOldestConnection lets a pool manager convert a project without a handle.
 func (s *service) useOldestConnection(c *call, command *fsmpb.ConvertProject) error {
 	c.scopeTarget = &fsm.ReadTarget{Right: roles.MayManagePools, Pool: command.Pool}
 	v, err := s.readView(c)
@@ -474,4 +464,70 @@ func (s *service) useOldestConnection(c *call, command *fsmpb.ConvertProject) er
 	command.Lease = found[0].Lease.Id
 	command.Holder = v.HandleHash(command.Lease, noTicketID)
 	return nil
+}
+
+// verifiedGroups returns the caller's verified groups (rule W2). They come from the identity provider at which the
+// caller signed in (Groups), or else from the caller's API token (Scope.Groups). A person's groups count only if all
+// checkouts are for that person.
+func (c *call) verifiedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []string {
+	caller := c.principal
+	if len(caller.Groups) == 0 {
+		return caller.Scope.Groups
+	}
+	person := names.Key(caller.Person)
+	login, _, _ := strings.Cut(person, "@")
+	isForOtherUser := func(checkout *fsmpb.Checkout) bool {
+		return names.Key(checkout.User) != person && names.Key(checkout.User) != login
+	}
+	if person != "" && slices.ContainsFunc(checkouts, isForOtherUser) {
+		return nil
+	}
+	if len(caller.Groups) <= roles.MaxRequestGroups {
+		return caller.Groups
+	}
+	// A user may be in hundreds of groups. Keep those that no rule refers to out of the Raft log.
+	isUnused := func(name string) bool { return !v.GroupIsNamed(name) }
+	referenced := slices.DeleteFunc(slices.Clone(caller.Groups), isUnused)
+	return referenced[:min(len(referenced), seats.MaxVouchedGroups)]
+}
+
+// addOrigin adds the caller's address and groups to a request for seats. They stay out of the body, so
+// that a retry from another address is the same request (rule E1).
+func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
+	checkouts := checkoutsInBody(body)
+	v := s.Node.View()
+	// Nodes of older versions can't read the fields below, so each is set only once the cluster follows its rule.
+	if len(checkouts) == 0 || !v.HasRule(rules.PoolsKnowWhoAsks) {
+		return
+	}
+	command.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
+	command.Groups = c.verifiedGroups(v, checkouts...)
+	if v.HasRule(rules.ProofsGetBoundSeats) { // a proof limits the contracts that can serve the request
+		command.Proof = c.wantsProof
+		command.TrustedKeys = c.trustedVendorKeys
+	}
+}
+
+// checkoutsInBody returns the requests for seats in a command's body, including the items of a bulk command.
+func checkoutsInBody(body *fsmpb.Body) (checkouts []*fsmpb.Checkout) {
+	for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
+		if checkout := item.GetCheckout(); checkout != nil {
+			checkouts = append(checkouts, checkout)
+		} else if borrow := item.GetConfirmBorrow().GetAsk(); borrow != nil {
+			checkouts = append(checkouts, borrow)
+		}
+	}
+	return checkouts
+}
+
+// addSimulatedOrigin is like addOrigin, for a request that is only explained. The query may name another address.
+func (s *service) addSimulatedOrigin(c *call, v *fsm.View, checkout *fsmpb.Checkout) {
+	checkout.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
+	checkout.VouchedGroups = c.verifiedGroups(v, checkout)
+	checkout.SignIn = s.actorName(c)
+	checkout.Proof = c.wantsProof
+	checkout.TrustedKeys = c.trustedVendorKeys
+	if ip := request.ParseAddress(c.URL.Query().Get("address")); ip.IsValid() {
+		checkout.Ip = ip.String()
+	}
 }

@@ -35,7 +35,6 @@ func (s *service) listMembers(c *call) (any, error) {
 	return list, err
 }
 
-// listEndpoints lists the API addresses of the members, for use in a connection file.
 func (s *service) listEndpoints(c *call) (any, error) {
 	if s.PublicURL != "" { // clients reach all members through this one address
 		return apiv1.EndpointList{Endpoints: []string{s.PublicURL}}, nil
@@ -57,7 +56,6 @@ func (s *service) removeMember(c *call) (any, error) {
 	return nil, membershipProblem(s.Node.RemoveMember(c.ctx, c.PathValue("id"), c.principal))
 }
 
-// replaceMember lets a node that has lost its data rejoin the cluster under its old id.
 func (s *service) replaceMember(c *call) (any, error) {
 	return nil, membershipProblem(s.Node.ReplaceMember(c.ctx, c.PathValue("id"), c.principal))
 }
@@ -78,25 +76,19 @@ func (s *service) rotateGossipKey(c *call) (any, error) {
 		"Send the request again. If a rotation is in progress, the request continues it.")
 }
 
-// Limits and default for the lifetime of a join token, in seconds.
-const (
-	minJoinTTL, maxJoinTTL = 60, 24 * 3600
-	defaultJoinTTL         = 3600
-)
-
 func (s *service) createJoinToken(c *call) (any, error) {
+	const minTTL, maxTTL, defaultTTL = 60, 24 * 3600, 3600
 	node := c.form.Text("node", request.CheckNodeID)
-	ttl := uint64(defaultJoinTTL)
+	ttl := uint64(defaultTTL)
 	if c.form.Has("ttl_seconds") {
-		ttl = c.form.Number("ttl_seconds", minJoinTTL, maxJoinTTL)
+		ttl = c.form.Number("ttl_seconds", minTTL, maxTTL)
 	}
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
 	lifetime := time.Duration(ttl) * time.Second
-	if callerExpiryMs := c.principal.ExpiryMs; callerExpiryMs != 0 {
-		// The join token must not outlive the caller's own token.
-		lifetime = min(lifetime, time.UnixMilli(callerExpiryMs).Sub(s.Node.Wall()))
+	if ms := c.principal.ExpiryMs; ms != 0 { // the join token must not outlive the caller's own token
+		lifetime = min(lifetime, time.UnixMilli(ms).Sub(s.Node.Wall()))
 	}
 	token, expires, err := s.Node.SignJoinToken(c.ctx, node, lifetime)
 	if err != nil {
@@ -106,7 +98,6 @@ func (s *service) createJoinToken(c *call) (any, error) {
 	return apiv1.JoinToken{Node: node, Token: token, Expires: expires}, nil
 }
 
-// leaveCluster removes the node that receives the request from the cluster.
 func (s *service) leaveCluster(c *call) (any, error) {
 	return nil, membershipProblem(s.Node.Leave(c.ctx, c.principal))
 }
@@ -157,8 +148,7 @@ func nodeStatusForCustomer(status apiv1.NodeStatus) apiv1.NodeStatus {
 	return brief
 }
 
-// getHealth checks whether the node's process is running. It also says whether the node is at the caller's site,
-// because clients prefer to renew their leases at such a node (rule S6).
+// getHealth also says whether the node is at the caller's site, where clients prefer to renew their leases (rule S6).
 func (s *service) getHealth(c *call) (any, error) {
 	atCallerSite, _ := s.isAtCallerSite(c)
 	return apiv1.Health{Status: apiv1.HealthStatusOk, Home: atCallerSite}, nil
@@ -304,8 +294,7 @@ func (s *service) checkIntendedCluster(clusterHeader string) error {
 	return p.WithFact(connection.OtherClusterFact, apiv1.Text(intended[:min(len(intended), 40)]))
 }
 
-// setEndpointHeaders adds the members' addresses to the response, if the caller wants them and its list
-// is out of date (rule E5).
+// setEndpointHeaders sends the members' addresses, if the caller wants them and its list is out of date (rule E5).
 func (s *service) setEndpointHeaders(c *call, clusterHeader string) {
 	if clusterHeader == "" {
 		return
@@ -334,8 +323,7 @@ func (s *service) setEndpointHeaders(c *call, clusterHeader string) {
 
 // newerCheckoutFields are the fields of a checkout that were added by a later revision of the rules.
 var newerCheckoutFields = []struct {
-	// field and feature name the field in error messages.
-	field, feature string
+	field, feature string // for error messages
 	since          rules.Change
 	isUsedBy       func(*fsmpb.Checkout) bool
 }{
@@ -393,13 +381,11 @@ func (s *service) requireSupport(c *call, change rules.Change, feature, workarou
 		WithNext("Until then, " + workaround + ".")
 }
 
-// clusterSupports reports whether the cluster follows a change of the rules.
 func (s *service) clusterSupports(c *call, change rules.Change) (bool, error) {
 	if s.Node.View().HasRule(change) {
 		return true, nil
 	}
-	// This node may be behind.
-	v, err := s.leaderView(c)
+	v, err := s.leaderView(c) // this node may be behind
 	return err == nil && v.HasRule(change), err
 }
 

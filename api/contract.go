@@ -24,8 +24,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part loads and reads contracts, the signed documents in which a vendor grants seats and named users. A
-// contract may come with a binding, a second signed document that ties it to one cluster.
+// A contract may come with a binding, a second signed document that ties it to one cluster.
 
 func (s *service) listContracts(c *call) (any, error) {
 	after := c.query.Text("after", signed.CheckContractName)
@@ -133,8 +132,7 @@ func (s *service) importedContractStatus(
 		Ended:      result.Ended,
 	}
 	if found && stored.UserGrant != nil {
-		// A new revision can resize the allocations of the contract's instances. The outcome has the allocations
-		// from before that step, so use the stored ones.
+		// The outcome has the allocations from before a new revision resized them.
 		status.Allocated = stored.Allocated
 	}
 	return status
@@ -158,7 +156,6 @@ func (s *service) latestView(c *call) *fsm.View {
 	return s.Node.View()
 }
 
-// contractKey returns the key of the contract that the caller means.
 func (s *service) contractKey(c *call, name string) (string, error) {
 	if signed.CheckContractName("contract", name) != nil {
 		return name, nil //nolint:nilerr // the handler says what is wrong with it
@@ -170,11 +167,10 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 	}
 	key, refusal := v.ContractKey(c.principal, name)
 	isWrite := c.requestID != "" // only writes have a request id
-	hasVendorPrefix := strings.Contains(key, ":")
 	switch {
 	case refusal != nil:
 		return "", problems.FromRefusal(refusal)
-	case isWrite && hasVendorPrefix && !v.HasRule(rules.VendorsAreMany):
+	case isWrite && strings.Contains(key, ":") && !v.HasRule(rules.VendorsAreMany):
 		// During an upgrade, older nodes would reject a write that has a vendor prefix with a different error, and
 		// the nodes' states would diverge.
 		return "", contractNotFound(name)
@@ -223,8 +219,7 @@ func (s *service) resolvePoolContracts(c *call, command *fsmpb.PutPool) (err err
 	pool := command.Pool
 	v := s.Node.View()
 	if contracts.IsResourceContract(pool.Contract) {
-		// The pool holds the company's own shared resources, such as phones, so there is no vendor's contract to
-		// resolve. The command states that it needs the revision of the state machine's rules that allows such pools.
+		// Shared resources have no vendor's contract to resolve, but need the rules that allow such pools.
 		command.Rules = rules.Revision4
 		return nil
 	}
@@ -243,13 +238,11 @@ func (s *service) resolvePoolContracts(c *call, command *fsmpb.PutPool) (err err
 	return nil
 }
 
-// contractKeyOfSameVendor is like contractKey, but prefers the vendor of another contract, whose key is sibling. For
-// example, with the sibling "V:a", the name "b" means "V:b" if that contract exists. An empty sibling prefers no
-// vendor.
+// contractKeyOfSameVendor is like contractKey, but prefers the vendor of the contract whose key is sibling, unless that
+// is empty. For example, with the sibling "V:a", the name "b" means "V:b" if that contract exists.
 func (s *service) contractKeyOfSameVendor(c *call, sibling, name string) (string, error) {
 	if v := s.Node.View(); sibling != "" && !strings.Contains(name, ":") {
-		vendorPrefix := strings.TrimSuffix(sibling, contracts.ContractID(sibling))
-		key := vendorPrefix + name
+		key := strings.TrimSuffix(sibling, contracts.ContractID(sibling)) + name
 		if _, found := v.Contract(key); found {
 			return key, nil
 		}
@@ -325,12 +318,9 @@ func editEach[T any](list []T, change func(*T)) {
 // shortfallsOf returns the seats that the customers of the listed contracts have bought, but that no pool can
 // grant. The result is keyed by contract, and leaves out pools that the caller may not see.
 func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
-	if !hasRight(caller, roles.MayList) || caller.Scope.Site != "" {
-		return nil
-	}
 	// Report nothing until the upgrade is finalised. The usual fix is to let a pool grow with its contracts,
 	// and that setting would prevent a rollback.
-	if !v.HasRule(rules.PoolsFollowContracts) {
+	if !v.HasRule(rules.PoolsFollowContracts) || !hasRight(caller, roles.MayList) || caller.Scope.Site != "" {
 		return nil
 	}
 	byContract := map[string][]apiv1.Shortfall{}
@@ -379,14 +369,10 @@ func userWarnings(v *fsm.View, c *contracts.Contract, justLoaded bool) []apiv1.U
 
 // unlicensedUsers returns how many of today's active users have no license once a loaded revision starts (rule C4).
 func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint64 {
-	// A group is a set of contracts whose named users add up.
-	group := v.GroupOf(revision.Key())
+	group := v.GroupOf(revision.Key()) // the contracts whose named users add up
 	granted := group.UsersAt(max(revision.StartMs(), v.Now.WallMs))
-	if !v.HasRule(rules.InstancesFollowContracts) {
-		return nil
-	}
 	// When the last contract ends, the instances stop, and removing users doesn't help.
-	if len(granted) == 0 && revision.HasEnded(v.Now) {
+	if !v.HasRule(rules.InstancesFollowContracts) || len(granted) == 0 && revision.HasEnded(v.Now) {
 		return nil
 	}
 	var active base.Quantities
@@ -406,8 +392,7 @@ func similarContractsOfOtherCustomers(v *fsm.View, p roles.Principal, contract *
 		return nil
 	}
 	v.AscendContracts("", func(other *contracts.Contract) bool {
-		sameVendor := other.Vendor == contract.Vendor
-		sameApplication := sameVendor && other.Doc.Application == contract.Doc.Application
+		sameApplication := other.Vendor == contract.Vendor && other.Doc.Application == contract.Doc.Application
 		sameCustomer := other.Key() == contract.Key() || other.Customer() == contract.Customer()
 		if !sameApplication || sameCustomer || v.IsHosted(other.Customer()) {
 			return true
@@ -437,7 +422,6 @@ func (s *service) listShares(c *call, v *fsm.View) (any, error) {
 	return list, nil
 }
 
-// putShare sets a site's quota, which limits how much of a contract its instances and pools can have.
 func (s *service) putShare(c *call) (any, error) {
 	share := &fsmpb.ShareRecord{Areas: c.form.Quantities("areas", 0), Products: c.form.Quantities("products", 0)}
 	return s.runSiteQuotaCommand(c, &fsmpb.PutShare{Share: share})

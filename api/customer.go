@@ -31,8 +31,7 @@ import (
 	"github.com/licet/licet/internal/report/stats"
 )
 
-// This part reads and changes hosted customers. A vendor can host many customers on one cluster, and each sees
-// only its own data. A request first selects its customer, which checks the caller's access and sets call.customer.
+// A request about a hosted customer first selects it, which checks the caller's access and sets call.customer.
 
 // customerID takes a hosted customer's id or current name, and returns the id. An unknown name is returned unchanged.
 func (s *service) customerID(c *call, name string) string {
@@ -56,8 +55,7 @@ func (s *service) selectCustomerFromQuery(c *call) error {
 	return c.query.Err()
 }
 
-// selectCustomer sets the customer that the request is about (rule M1). An empty id means the caller's
-// own customer, if they have one.
+// selectCustomer sets the customer that the request is about (rule M1). An empty id means the caller's own, if any.
 func (c *call) selectCustomer(id string) error {
 	callerCustomer := c.principal.Scope.Customer
 	c.customer = cmp.Or(id, callerCustomer)
@@ -102,8 +100,7 @@ func (s *service) getCustomer(c *call) (any, error) {
 	return c.withETag(customer.Revision(), s.convertCustomer(v, customer)), nil
 }
 
-// updateCustomer changes a hosted customer's name, its contact address, or whether reports may recommend fewer seats to
-// it (rule M1).
+// updateCustomer changes a hosted customer's name or settings (rule M1).
 func (s *service) updateCustomer(c *call) (any, error) {
 	form := c.form
 	command := new(fsmpb.ChangeCustomer)
@@ -170,10 +167,6 @@ var customerStates = map[fsmpb.CustomerState]apiv1.CustomerState{
 	contracts.Removed:   apiv1.CustomerRemoved,
 }
 
-// recentDenialHours is how far back the list of customers counts denials.
-const recentDenialHours = 30 * 24
-
-// listCustomers lists hosted customers, sorted by renewal date.
 func (s *service) listCustomers(c *call) (any, error) {
 	after := c.query.Text("after", plain.CheckLine)
 	limit := c.query.PageSize()
@@ -184,8 +177,7 @@ func (s *service) listCustomers(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	// The page cursor begins with a renewal date. A customer's name would not do, because the customer
-	// may have renewed since the previous page.
+	// The cursor begins with a renewal date. A name would not do, because the customer may have renewed since.
 	byCursor := map[string]*contracts.Customer{}
 	for _, renewal := range v.Renewals() {
 		customer := v.HostedCustomer(renewal.Contract.Customer())
@@ -279,12 +271,12 @@ func addSeatTotals(v *fsm.View, out *apiv1.Customer) {
 	}
 }
 
-// countRecentDenials counts the denials in the view's pools during the recentDenialHours up to the given hour.
 func countRecentDenials(v *fsm.View, hour int64) (count uint64) {
+	const recentHours = 30 * 24
 	for _, pool := range v.Pools("", "", math.MaxInt) {
 		for _, product := range v.ProductsWithUsage(pool.Name) {
-			from := max(hour+1-recentDenialHours, pool.CreatedMs/hourMs)
-			for _, usage := range v.Usage(pool.Name, product, from, hour+1, recentDenialHours) {
+			from := max(hour+1-recentHours, pool.CreatedMs/hourMs)
+			for _, usage := range v.Usage(pool.Name, product, from, hour+1, recentHours) {
 				for _, denials := range usage.Denials {
 					count += denials.N
 				}
@@ -309,15 +301,10 @@ func (s *service) exportCustomer(c *call) (any, error) {
 	})
 }
 
-// buildExport collects what the customer's view v contains. addExportedUsage adds the usage from the audit trail.
 func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
 	const noLimit = math.MaxInt
 	convertContract := func(c accounts.ContractStatus) apiv1.Contract { return convert.ContractWithDocument(v, c) }
-	convertGroup := func(g *seats.Group) apiv1.Group {
-		out := convert.Group(v, g)
-		out.Members = convert.GroupMembers(g.Members)
-		return out
-	}
+	convertGroup := func(g *seats.Group) apiv1.Group { return convert.GroupWithMembers(v, g) }
 	convertInstance := func(i accounts.InstanceStatus) apiv1.ExportedInstance {
 		accounts, _ := v.Accounts(i.Serial, "", noLimit) // the view has the instance
 		return apiv1.ExportedInstance{Instance: convert.Instance(i), Accounts: convert.List(accounts, s.convertAccount)}
@@ -354,11 +341,8 @@ func (s *service) addExportedUsage(stream *trailStream, v *fsm.View, out *apiv1.
 	return json.Unmarshal(text, &out.Usage)
 }
 
-// removal is one request to remove a customer whose licenses a vendor hosts on this cluster. It deletes the customer's
-// tokens, pools, instances and groups (rule M9). A repeated request deletes whatever is left.
-//
-// The removal is first planned: addStep tries each command on r.plannedState, a copy of the state, and returns the
-// error if the command would be rejected. Nothing changes in the cluster until commit sends the accepted commands.
+// removal plans the deletion of a hosted customer's tokens, pools, instances and groups (rule M9). A repeated request
+// deletes whatever is left.
 type removal struct {
 	*plan
 	// initialState has only the customer's objects, as they were before the first step.
@@ -366,13 +350,11 @@ type removal struct {
 	result       apiv1.CustomerRemoval
 }
 
-// removeCustomer removes a hosted customer (rule M9).
 func (s *service) removeCustomer(c *call) (any, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err
 	}
-	const ifInterrupted = "The customer may be only partly removed; sending the request again completes the removal."
-	p, err := s.newPlan(c, ifInterrupted)
+	p, err := s.newPlan(c, "The customer may be only partly removed; sending the request again completes the removal.")
 	if err != nil {
 		return nil, err
 	}
@@ -466,7 +448,6 @@ func (r *removal) deleteGroups() error {
 	return nil
 }
 
-// reportBorrows tells the caller how long borrowed seats keep working offline.
 func (r *removal) reportBorrows() {
 	var borrows uint64
 	var lastExpiry time.Time

@@ -70,15 +70,12 @@ type order struct {
 	// contract is the order's revision. previousRevision was in force before this request, and may be nil. Unlike
 	// currentRevision(), it doesn't change as steps are planned.
 	contract, previousRevision *contracts.Contract
-	// customer is the customer's id.
-	customer string
+	customer                   string // the id
 	// alreadyLoaded is set if the cluster had the document's revision, or a later one, before this request.
 	alreadyLoaded bool
-	// initialState is the state when the request came.
-	initialState *fsm.View
+	initialState  *fsm.View
 }
 
-// addCustomer sets up a hosted customer from a signed contract, or adds a further order.
 func (s *service) addCustomer(c *call) (any, error) {
 	o, err := s.newCustomerOrder(c)
 	if err != nil {
@@ -212,8 +209,7 @@ func (o *order) stepID(step ...any) string {
 // trail shows who got the secrets again.
 func (o *order) loadContract() error { return o.loadContractWithID(o.call.requestID) }
 
-// loadContractWithID adds the step that loads the contract, with the given request id. It normally fails if a later
-// revision is already loaded.
+// loadContractWithID normally fails if a later revision is already loaded.
 func (o *order) loadContractWithID(requestID string) error {
 	err := o.addStep(requestID, o.loadCommand)
 	if err == nil || problems.From(err).Code != apiv1.CodeRevisionStale {
@@ -221,8 +217,7 @@ func (o *order) loadContractWithID(requestID string) error {
 	}
 	// This is the case "2, 1" if the customer is not set up, the later revision came from the shop, and this order is a
 	// purchase. Skip the load, but go on with the setup, on which the customer's further orders depend.
-	isOvertakenFirstOrder := o.customerRecord() == nil && cameWithOrder(o.currentRevision()) && !o.revisionHasEnded()
-	if isOvertakenFirstOrder {
+	if o.customerRecord() == nil && cameWithOrder(o.currentRevision()) && !o.revisionHasEnded() {
 		return nil
 	}
 	return problems.From(err).WithNext("A later order has replaced this one, so don't send it again. " +
@@ -277,8 +272,7 @@ func (o *order) claimCustomerName() error {
 	if renewed := o.currentRevision(); renewed != nil {
 		// Renewing one of the customer's contracts normally shows that. But if an operator has loaded several
 		// contracts with this name by hand, and never set up a customer, they may belong to different buyers.
-		mayBeSeveralBuyers := contractCount > 1 && !hasRecordOrToken && !cameWithOrder(renewed)
-		if !mayBeSeveralBuyers {
+		if contractCount <= 1 || hasRecordOrToken || cameWithOrder(renewed) {
 			return nil
 		}
 	}
@@ -291,8 +285,7 @@ func (o *order) claimCustomerName() error {
 	return o.nameTakenProblem()
 }
 
-// isEarlyRefund reports whether a contract is a refund that has overtaken its purchase, and so never had a pool. Such a
-// contract doesn't reserve the customer's name.
+// isEarlyRefund reports whether a refund has overtaken its purchase. It never had a pool, and reserves no name.
 func isEarlyRefund(c accounts.ContractStatus) bool {
 	return c.Ended && cameWithOrder(c.Contract) && !c.UsedByPool
 }
@@ -334,14 +327,12 @@ func (o *order) checkPoolOptions() error {
 	options := o.poolOptions
 	switch {
 	case len(neededPools) == 0 && options.ValidUntilMs != 0:
-		return invalidFieldProblem("valid_until",
-			"Set the expiry date in the contract instead.",
+		return invalidFieldProblem("valid_until", "Set the expiry date in the contract instead.",
 			"The contract has only named users, so there is no pool to set an expiry for.")
 	case !o.alreadyLoaded && options.ValidUntilMs != 0 && options.ValidUntilMs <= o.nowMs():
 		return invalidFieldProblem("valid_until", "Choose a later time, or leave out the expiry.",
 			"The pool's expiry is in the past.")
-	case options.Size == 0:
-		// The order sets no size, so there is nothing more to check.
+	case options.Size == 0: // the order sets no size
 	case len(neededPools) != 1:
 		return invalidFieldProblem("size", sizeAdvice,
 			"You can set a size only if the contract needs exactly one pool, but it needs %d.", len(neededPools))
@@ -409,12 +400,10 @@ func (o *order) isRepeat() bool {
 	if len(o.steps) > 1 || !o.previousRevision.HasRevision(o.contract.Doc.Revision) {
 		return false
 	}
-	gotFirstPool := o.previousRevision.UsedByPool != o.currentRevision().UsedByPool
-	return !gotFirstPool
+	return o.previousRevision.UsedByPool == o.currentRevision().UsedByPool // a first pool is a change
 }
 
-// connectionFor returns the connection with which other machines reach the cluster: at its public address,
-// or otherwise as the caller does.
+// connectionFor returns how other machines reach the cluster: at its public address, or else as the caller does.
 func (s *service) connectionFor(c *call, token string) connection.File {
 	ownURL := url.URL{Scheme: "http", Host: c.Host}
 	if c.TLS != nil || c.Header.Get("X-Forwarded-Proto") == "https" {
@@ -433,8 +422,6 @@ func (s *service) connectionFor(c *call, token string) connection.File {
 
 // This part creates a customer's API tokens. A repeated order must get the same tokens and secrets again.
 
-// createTokens ensures that the customer has an administrator's token, and a token for desktops if the contract
-// has seats.
 func (o *order) createTokens() error {
 	if o.revisionHasEnded() {
 		return nil // a refund needs no tokens

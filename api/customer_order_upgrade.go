@@ -12,9 +12,8 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// This file handles an order, the request that sets up a hosted customer, during a rolling upgrade. Older
-// nodes can't load a contract and create its pools in one command. So this node simulates that command on
-// a copy of the state, and then creates the resulting pools with ordinary commands.
+// During a rolling upgrade, older nodes can't load an order's contract and create its pools in one command. So this
+// node simulates that command on a copy of the state, and then creates the resulting pools with ordinary commands.
 
 // poolSetupNote distinguishes a pool that such an order has yet to activate from one that somebody has deactivated.
 const poolSetupNote = "This pool is being set up. If this note stays, add the customer again."

@@ -53,11 +53,10 @@ func (o *order) revisionWarnings() (list []string) {
 	}
 	for _, step := range o.steps {
 		for _, revision := range step.outcome.GetContract().GetDropped() {
-			if revision == amended {
-				continue
+			if revision != amended {
+				list = append(list, fmt.Sprintf("This order cancels revision %d, which was a renewal. "+
+					"If the customer has paid for both, sign the renewal again with a higher revision number.", revision))
 			}
-			list = append(list, fmt.Sprintf("This order cancels revision %d, which was a renewal. "+
-				"If the customer has paid for both, sign the renewal again with a higher revision number.", revision))
 		}
 	}
 	return list
@@ -89,8 +88,7 @@ func (o *order) poolWarnings() (list []string) {
 	return list
 }
 
-// olderPoolWithSameProduct returns an older pool of the customer that shares a product with the new pool p. It returns
-// nil if there is none, or if p is not new.
+// olderPoolWithSameProduct returns an older pool of the customer that shares a product with the new pool p, or nil.
 func (o *order) olderPoolWithSameProduct(p *seats.Pool) *seats.Pool {
 	if o.initialState.PoolDefinition(p.Name) != nil {
 		return nil
@@ -113,8 +111,7 @@ func (o *order) seatWarnings() (list []string) {
 	start := max(o.contract.StartMs(), o.plannedState.Now.WallMs)
 	for _, shortfall := range pooling.ShortfallsAt(&o.plannedState.Tables, o.customer, start) {
 		// If nothing is usable, another warning has the reason. If the order sets a size, the limit is intended.
-		unexplained := shortfall.Usable > 0 && o.poolOptions.Size == 0
-		if unexplained && slices.Contains(shortfall.Contracts, o.contract.Key()) {
+		if shortfall.Usable > 0 && o.poolOptions.Size == 0 && slices.Contains(shortfall.Contracts, o.contract.Key()) {
 			list = append(list, fmt.Sprintf("The pools of %s have room for only %d of the %d that were bought. "+
 				"`licet doctor` says what limits them.", shortfall.Product, shortfall.Usable, shortfall.Bought))
 		}

@@ -19,8 +19,7 @@ import (
 const (
 	// minQuotaSeats is the smallest number of seats from which a quota of writes is calculated.
 	minQuotaSeats = 100
-	// renewalsPerWrite is how many renewals the quota allows for each other write. Renewals are cheap,
-	// because the audit trail compacts them.
+	// renewalsPerWrite is how many renewals the quota allows for each other write, as the audit trail compacts them.
 	renewalsPerWrite = 100
 	// bytesPerWrite is the length of an outcome that counts as one more write.
 	bytesPerWrite = 1 << 10

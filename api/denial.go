@@ -11,8 +11,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 )
 
-// unavoidableDenials are the classes of denial, besides a lack of seats, that a person can't avoid by changing
-// their request.
+// unavoidableDenials are the classes of denial, besides a lack of seats, that no change of the request avoids.
 const unavoidableDenials = refusals.NotNow | refusals.NotYet | refusals.NotForYou | refusals.NotAnyMore
 
 // listDenials lists who was denied a seat in the last 24 hours, newest first (rule K16).
@@ -27,15 +26,22 @@ func (s *service) listDenials(c *call) (any, error) {
 	viewer := s.visibilityOf(c, v)
 	nowMs := s.nowMs()
 	out := apiv1.DenialList{Denials: []apiv1.Denial{}, Unavailable: !v.HasRule(rules.DenialsAreListed)}
-	people := deniedPeople{unserved: map[personKey]bool{}, lockedOut: map[personKey]bool{}}
+	type personKey struct{ customer, name, host string } // only a hosted customer's people have a customer
+	unservedPeople, lockedOutPeople := map[personKey]bool{}, map[personKey]bool{}
 	for _, denial := range v.RecentDenials(nowMs) {
-		inOtherPool := pool != "" && denial.Pool != pool
-		if inOtherPool || !viewer.seesDenial(denial) {
+		if pool != "" && denial.Pool != pool || !viewer.seesDenial(denial) {
 			continue
 		}
 		unserved := denialNeedsAttention(denial, nowMs)
 		if unserved {
-			people.add(denial, v.IsHosted(denial.Customer), nowMs)
+			person := personKey{name: denial.Person(), host: denial.Machine}
+			if v.IsHosted(denial.Customer) {
+				person.customer = denial.Customer
+			}
+			unservedPeople[person] = true
+			if deniedInLastHour(denial, nowMs) && isUnavoidableDenial(denial) {
+				lockedOutPeople[person] = true
+			}
 		}
 		if onlyUnserved && !unserved {
 			continue
@@ -45,31 +51,12 @@ func (s *service) listDenials(c *call) (any, error) {
 			out.Denials = append(out.Denials, viewer.convertDenial(denial))
 		}
 	}
-	out.PeopleUnserved = uint64(len(people.unserved))
-	out.PeopleLockedOut = uint64(len(people.lockedOut))
-	if out.Total > 0 {
-		// The list can reveal names, so reading it counts as reading the audit trail.
+	out.PeopleUnserved = uint64(len(unservedPeople))
+	out.PeopleLockedOut = uint64(len(lockedOutPeople))
+	if out.Total > 0 { // the list can reveal names, so reading it counts as reading the audit trail
 		s.recordTrailAccess(c)
 	}
 	return out, nil
-}
-
-// personKey identifies a person. customer is empty unless they belong to a hosted customer.
-type personKey struct{ customer, name, host string }
-
-// deniedPeople collects the people who got no seat. lockedOut has those with an unavoidable denial in the last hour.
-type deniedPeople struct{ unserved, lockedOut map[personKey]bool }
-
-// add counts the person of a denial that needs attention.
-func (p deniedPeople) add(denial *seats.Denial, hosted bool, nowMs int64) {
-	person := personKey{name: denial.Person(), host: denial.Machine}
-	if hosted {
-		person.customer = denial.Customer
-	}
-	p.unserved[person] = true
-	if deniedInLastHour(denial, nowMs) && isUnavoidableDenial(denial) {
-		p.lockedOut[person] = true
-	}
 }
 
 // denialNeedsAttention reports whether a denied person counts as unserved. They don't if they have since got a seat
@@ -111,8 +98,7 @@ func (v *visibility) convertDenial(denial *seats.Denial) apiv1.Denial {
 		Served:  convert.OptionalTime(denial.ServedMs),
 		Queued:  denial.Queued,
 	}
-	// Names are hidden once they are PseudonymDays old. The list covers only one day, so only the value 0
-	// hides any (rule R5).
+	// The list covers only one day, so only a PseudonymDays of 0 hides any names (rule R5).
 	if v.view.Settings().PseudonymDays == 0 && !v.hasRight(roles.MayRead) && !v.isCallerName(denial.User) {
 		return out
 	}

@@ -65,7 +65,6 @@ func hasSeatID(ref subject.Reference) bool { return ref.Lease != 0 || ref.Ticket
 // maxRememberedSeats limits how many leases and tickets a stream remembers while it catches up with the state.
 const maxRememberedSeats = 10_000
 
-// seatID identifies either a lease or a ticket.
 type seatID struct{ lease, ticket uint64 }
 
 // seatOwners maps a lease or ticket id to its pool and user, for audit entries that carry only the id. It consults the
@@ -118,43 +117,49 @@ func (o *seatOwners) addOwner(ref subject.Reference) subject.Reference {
 
 const (
 	eventMediaType = "text/event-stream"
-	// eventBatchSize is the number of audit entries read at a time.
 	eventBatchSize = 100
 	// eventWriteTimeout is how long a client may take to read one event.
 	eventWriteTimeout = 10 * time.Second
-	// Each heartbeat carries the stream's position.
 	heartbeatInterval = 15 * time.Second
-	// reconnectDelay is how long a client should wait before it reconnects.
-	reconnectDelay = time.Second
+	reconnectDelay    = time.Second
 )
 
 // errStreamEnded ends a stream cleanly. The client can resume on any node with the last event id.
 var errStreamEnded = errors.New("the stream is over")
 
-// eventStream is one event stream. It sends audit entries as they are committed. It holds only a few entries
-// at a time, and fetches more only as fast as the client reads.
+// eventStream sends audit entries as they are committed. It holds only a few, and fetches more as the client reads.
 type eventStream struct {
 	*service
 	call   *call
 	filter eventFilter
-	// owners serves the filters by pool and user. Some entries have only the id of a lease or ticket, whose owner must
-	// be looked up in a view of the state. A lease that the current batch of entries ends is only in
-	// owners.viewBeforeBatch, and a lease that the batch creates is only in owners.viewAfterBatch.
-	owners          seatOwners
-	lastExaminedSeq uint64
-	// caughtUpAt is when the stream last caught up with the state.
+	// A lease that the current batch ends is only in owners.viewBeforeBatch, and a new one only in viewAfterBatch.
+	owners                    seatOwners
+	lastExaminedSeq           uint64
 	lastHeartbeat, caughtUpAt time.Time
 }
 
 // followEvents starts an event stream. It does all checks first, while it can still respond with an error.
 func (s *service) followEvents(c *call) (any, error) {
-	stream := &eventStream{service: s, call: c}
-	after, resumes := stream.parseRequest()
+	stream := &eventStream{service: s, call: c, filter: eventFilter{
+		auditFilter: readAuditFilter(c.query),
+		pool:        c.query.Name("pool"),
+		user:        names.Key(c.query.Text("user", request.CheckPerson)),
+		ticket:      c.query.ID("ticket"),
+	}}
+	after := c.query.AfterID()
+	// A browser reconnects with the same URL, and sends its position in this header.
+	lastID := c.Header.Values("Last-Event-ID")
+	if len(lastID) > 0 {
+		var err error
+		if after, err = request.ParseUint(strings.Join(lastID, ","), 0, request.MaxID); err != nil {
+			c.query.Reject("Last-Event-ID", "Last-Event-ID: "+err.Error())
+		}
+	}
 	v, err := s.readView(c) // linearizable, so that it sees every write from before the request
 	if err != nil {
 		return nil, err
 	}
-	if !resumes {
+	if len(lastID) == 0 && !c.query.Values.Has("after") {
 		after = newestAuditSeq(v)
 	}
 	if err := stream.checkCanResume(v, after); err != nil {
@@ -174,27 +179,6 @@ func (s *service) followEvents(c *call) (any, error) {
 		}
 		return nil
 	}}, nil
-}
-
-func (e *eventStream) parseRequest() (after uint64, resumes bool) {
-	query := e.call.query
-	e.filter = eventFilter{
-		auditFilter: readAuditFilter(query),
-		pool:        query.Name("pool"),
-		user:        names.Key(query.Text("user", request.CheckPerson)),
-		ticket:      query.ID("ticket"),
-	}
-	after = query.AfterID()
-	resumes = query.Values.Has("after")
-	// A browser reconnects with the same URL, and sends its position in this header.
-	if last := e.call.Header.Values("Last-Event-ID"); len(last) > 0 {
-		var err error
-		if after, err = request.ParseUint(strings.Join(last, ","), 0, request.MaxID); err != nil {
-			query.Reject("Last-Event-ID", "Last-Event-ID: "+err.Error())
-		}
-		resumes = true
-	}
-	return after, resumes
 }
 
 // checkCanResume checks that this node can continue after an entry without leaving any out.
@@ -230,8 +214,7 @@ func (e *eventStream) run(w io.Writer) error {
 		return err
 	}
 	for {
-		v := e.Node.View()
-		more, err := e.sendBatch(w, v)
+		more, err := e.sendBatch(w, e.Node.View())
 		if err == nil && time.Since(e.lastHeartbeat) >= heartbeatInterval {
 			err = e.sendHeartbeat(w)
 		}
@@ -261,7 +244,6 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 		return false, err
 	}
 	e.owners.viewAfterBatch = v
-
 	for _, entry := range entries {
 		if entry.FirstSeq() > e.lastExaminedSeq+1 || e.mustEnd() {
 			// If an entry is missing, the client gets an error about it when it reconnects.
@@ -272,8 +254,7 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 		}
 		e.lastExaminedSeq = entry.Seq
 	}
-	if len(entries) == 0 {
-		// The view has newer entries, but this node's audit trail lacks them.
+	if len(entries) == 0 { // the view has newer entries, but this node's audit trail lacks them
 		return false, errStreamEnded
 	}
 	e.rememberView(v)
@@ -321,8 +302,7 @@ func (e *eventStream) printf(w io.Writer, format string, args ...any) error {
 	return err
 }
 
-// sendHeartbeat sends a heartbeat with the stream's position. It ends the stream instead if the node has
-// lost contact with the cluster, or the client has lost the right to read.
+// sendHeartbeat ends the stream instead if the node has lost contact with the cluster, or the client its right to read.
 func (e *eventStream) sendHeartbeat(w io.Writer) error {
 	e.lastHeartbeat = time.Now()
 	if e.Node.Ready() != nil {
@@ -334,8 +314,6 @@ func (e *eventStream) sendHeartbeat(w io.Writer) error {
 	return e.printf(w, ": alive\nid: %d\n\n", e.lastExaminedSeq)
 }
 
-// mustEnd reports whether the stream must stop: the client is gone, the time is up, the node is
-// draining, or the API token was revoked or has expired.
 func (e *eventStream) mustEnd() bool {
 	if e.call.principal.Kind == roles.ByToken {
 		token := e.Node.View().TokenOfActor(e.call.actor)
@@ -346,7 +324,6 @@ func (e *eventStream) mustEnd() bool {
 	return e.call.ctx.Err() != nil || e.isDraining()
 }
 
-// waitForEntries blocks until there are new entries or a heartbeat is due.
 func (e *eventStream) waitForEntries() error {
 	// In HTTP/2, the write deadline also ends an idle stream.
 	if err := e.call.extendWriteDeadline(heartbeatInterval + eventWriteTimeout); err != nil {
@@ -381,8 +358,7 @@ const (
 	maxTrailScans = 8
 	// maxTrailScansPerCustomer is a hosted customer's quota of them (rule M6).
 	maxTrailScansPerCustomer = 2
-	// keepAliveInterval is the interval between keep-alive writes during a report or search.
-	keepAliveInterval = 200 * time.Millisecond
+	keepAliveInterval        = 200 * time.Millisecond
 )
 
 // trailStream is a streamed response that scans much of the audit trail. It keeps its first error.

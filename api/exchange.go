@@ -41,8 +41,7 @@ type exchange struct {
 	bodyBytes int64
 	errorCode apiv1.Code
 	startTime time.Time
-	// span is nil unless the exchange is traced.
-	span trace.Span
+	span      trace.Span // nil unless the exchange is traced
 }
 
 // exchangeOf returns the exchange that withObservability has put around a response writer.
@@ -67,8 +66,7 @@ func (e *exchange) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// withObservability is the outermost middleware. It assigns a request id, sets the common headers, recovers
-// from panics, and logs and measures the request.
+// withObservability is the outermost middleware. It also assigns a request id, and recovers from panics.
 func (s *service) withObservability(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ex := &exchange{
@@ -94,12 +92,11 @@ func (s *service) withObservability(next http.Handler) http.Handler {
 func (s *service) finishExchange(ex *exchange, r *http.Request) {
 	ex.endSpan()
 	s.Meter.Served(ex.routeName, ex.status, time.Since(ex.startTime))
-	if !s.Log.IsDebug() {
-		return
+	if s.Log.IsDebug() {
+		s.Log.Debug("request", "request_id", ex.id, "method", r.Method, "path", loggedPath(r), "status", ex.status,
+			"code", ex.errorCode, "bytes", ex.bodyBytes, "actor", ex.actor, "remote", r.RemoteAddr,
+			"took", time.Since(ex.startTime))
 	}
-	s.Log.Debug("request", "request_id", ex.id, "method", r.Method, "path", loggedPath(r), "status", ex.status,
-		"code", ex.errorCode, "bytes", ex.bodyBytes, "actor", ex.actor, "remote", r.RemoteAddr,
-		"took", time.Since(ex.startTime))
 }
 
 // recoverPanic turns a handler's panic into an error response. It must be deferred.
@@ -157,20 +154,17 @@ func (b bodyWriter) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// encodedBody is a response body that is already encoded.
 type encodedBody struct {
 	mediaType string
 	text      []byte
 }
 
-// streamedBody is a response body that is sent while it is being produced.
 type streamedBody struct {
 	mediaType string
 	write     func(io.Writer) error
 }
 
-// writeProblem writes an error as a JSON problem document (RFC 9457). The routes of SCIM, the protocol with which
-// identity providers manage users, get that protocol's error format instead.
+// writeProblem writes an error as a problem document (RFC 9457), or in SCIM's own format on its routes.
 func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error) {
 	problem := problems.From(err)
 	ex := exchangeOf(w)
@@ -186,7 +180,14 @@ func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error
 		header.Set("Retry-After", strconv.FormatInt(ceilSeconds(problem.RetryAfter), 10))
 	}
 	if status >= http.StatusInternalServerError && problem.Cause != nil {
-		s.logServerError(r, ex, problem)
+		level := hclog.Warn
+		if problem.Code == apiv1.CodeInternal {
+			level = hclog.Error
+		} else if _, isNodeError := errors.AsType[NodeError](problem.Cause); isNodeError {
+			level = hclog.Debug // overload or a missing leader is to be expected
+		}
+		s.Log.Log(level, "request failed", "request_id", ex.id, "method", r.Method, "path", loggedPath(r),
+			"code", problem.Code, "error", problem.Cause)
 	}
 	header.Set("Content-Type", "application/problem+json")
 	body := any(problem.Body(ex.id))
@@ -202,26 +203,11 @@ func (s *service) writeProblem(w http.ResponseWriter, r *http.Request, err error
 	sendBody(ex, status, text)
 }
 
-// logServerError logs the cause of a 5xx response. Expected node errors, such as overload or a missing
-// leader, are only logged at debug level.
-func (s *service) logServerError(r *http.Request, ex *exchange, p *problems.Problem) {
-	level := hclog.Warn
-	switch _, isNodeError := errors.AsType[NodeError](p.Cause); {
-	case p.Code == apiv1.CodeInternal:
-		level = hclog.Error
-	case isNodeError:
-		level = hclog.Debug
-	}
-	s.Log.Log(level, "request failed", "request_id", ex.id, "method", r.Method, "path", loggedPath(r),
-		"code", p.Code, "error", p.Cause)
-}
-
 func sendBody(w *exchange, status int, text []byte) {
 	w.header.Set("Content-Length", strconv.Itoa(len(text)))
 	// gofail: var beforeAnswer struct{}
 	w.WriteHeader(status)
-	// Ignore the error: it only means that the client has gone.
-	_, _ = w.Write(text)
+	_, _ = w.Write(text) // an error only means that the client has gone
 }
 
 func encodeJSON(body any) ([]byte, error) {
@@ -236,11 +222,9 @@ func writeJSON(w io.Writer, body any) error {
 	return e.Encode(body)
 }
 
-// personInPath matches an account's name or id in a path.
 var personInPath = lazy.Regexp(`(/accounts/|/Users/).+`)
 
-// loggedPath returns the request path without personal names, because erasing a person's data can't
-// remove them from the logs.
+// loggedPath returns the path without an account's name or id, because an erasure can't remove those from the logs.
 func loggedPath(r *http.Request) string { return personInPath().ReplaceAllString(r.URL.Path, "$1*") }
 
 // headerWriter sets the headers of a response more cheaply than http.Header.Set, which canonicalises each name and
@@ -268,8 +252,7 @@ func (h *headerWriter) Set(name, value string) {
 // Del removes a header.
 func (h *headerWriter) Del(name string) { delete(h.headers, name) }
 
-// buildPage converts up to limit rows into a page. Callers fetch limit+1 rows. If the extra row
-// exists, next is the key of the page's last row.
+// buildPage converts up to limit rows. Callers fetch one more, and if that exists, next is the key of the last row.
 func buildPage[T, Row any, K comparable](
 	found []T, limit int, toAPI func(T) Row, key func(Row) K,
 ) (rows []Row, next K) {
@@ -302,15 +285,13 @@ func fetchMatching[K, T any](
 	}
 }
 
-// readSearchMatcher reads the "search" parameter. It returns a function that reports whether a text contains it,
-// ignoring case.
+// readSearchMatcher returns a function that reports whether a text contains the parameter "search", ignoring case.
 func readSearchMatcher(q *request.Query) func(text string) bool {
 	part := strings.ToLower(names.Person(q.Text("search", request.CheckPerson)))
 	return func(text string) bool { return part == "" || strings.Contains(strings.ToLower(text), part) }
 }
 
-// This part implements conditional changes: a read returns the object's revision as its ETag, and a write can
-// require it with If-Match.
+// A read returns the object's revision as its ETag, and a write can require that revision with If-Match.
 
 // applyIfMatch makes a command depend on the revision in If-Match (rule E4). Older nodes can't read that field. So
 // until the upgrade is finalised, this node compares the revisions itself, which misses only a concurrent change.
@@ -343,7 +324,6 @@ func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body
 	return problems.FromRefusal(refusal)
 }
 
-// withETag answers a read, with the revision as its entity tag.
 func (c *call) withETag(revision uint64, body any) any {
 	c.responseHeader.Set("Etag", etag(revision))
 	return body

@@ -5,12 +5,14 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/audit/auditindex"
@@ -27,7 +29,6 @@ type nameSearch struct {
 	pools, products topMatches[struct{}]
 }
 
-// find searches for people, machines, pools and products by part of their name.
 func (s *service) find(c *call) (any, error) {
 	text := c.query.RequiredText("q", request.CheckPerson)
 	v, err := s.readView(c)
@@ -38,7 +39,11 @@ func (s *service) find(c *call) (any, error) {
 	search.searchSeats()
 	search.searchHistory()
 	search.searchAccounts()
-	search.searchGroups()
+	if search.hasRight(roles.MayReadGroups) {
+		for _, g := range v.Groups("", seats.MaxGroups) {
+			search.matchListedUsers(g.Members.GetUsers())
+		}
+	}
 	search.searchPools()
 	search.searchContracts()
 	found := apiv1.Found{
@@ -122,14 +127,10 @@ func (s *nameSearch) searchHistory() {
 		return
 	}
 	// Callers see their own history at least as far back as that of others, so nothing before ownSinceMs is visible.
-	const ofSelf, ofOthers = true, false
-	othersSinceMs := s.historyStart(ofOthers).UnixMilli()
-	ownSinceMs := s.historyStart(ofSelf).UnixMilli()
+	othersSinceMs := s.historyStart(false).UnixMilli()
+	ownSinceMs := s.historyStart(true).UnixMilli()
 	visit := func(requester auditindex.Requester, ms int64) {
-		if ms < ownSinceMs {
-			return
-		}
-		tooOldToSee := ms < othersSinceMs && !s.isCallerName(requester.User)
+		tooOldToSee := ms < ownSinceMs || ms < othersSinceMs && !s.isCallerName(requester.User)
 		if tooOldToSee || s.predatesPool(requester.Pool, ms) {
 			return
 		}
@@ -149,7 +150,6 @@ func (s *nameSearch) searchHistory() {
 	}
 }
 
-// searchAccounts searches named users by their login, full name and e-mail addresses.
 func (s *nameSearch) searchAccounts() {
 	if !s.hasRight(roles.MayReadInstance) {
 		return
@@ -177,19 +177,10 @@ func fullName(a *accounts.Account) string {
 	return cmp.Or(p.GetDisplayName(), p.GetFormattedName(), strings.TrimSpace(p.GetGivenName()+" "+p.GetFamilyName()))
 }
 
-// matchListedUsers searches the users whom a group or a pool's rules list by name.
 func (s *nameSearch) matchListedUsers(users []string) {
 	for _, user := range users {
 		if p := s.matchPerson(user, ""); p != nil {
 			p.Listed = true
-		}
-	}
-}
-
-func (s *nameSearch) searchGroups() {
-	if s.hasRight(roles.MayReadGroups) {
-		for _, g := range s.view.Groups("", seats.MaxGroups) {
-			s.matchListedUsers(g.Members.GetUsers())
 		}
 	}
 }
@@ -200,7 +191,6 @@ func (s *nameSearch) matchName(matches *topMatches[struct{}], name string) {
 	}
 }
 
-// searchPools searches the names of pools and products, and the people in the pools' rules.
 func (s *nameSearch) searchPools() {
 	for _, pool := range s.view.PoolDefinitions() {
 		inScope := s.coversPool(pool.Name)
@@ -223,8 +213,7 @@ func (s *nameSearch) searchPools() {
 	}
 }
 
-// mayUse reports whether the caller may use a product of a pool. Only an exclusion of the user counts, and not
-// other denials such as a full pool. listMyPools has the same test.
+// mayUse considers only an exclusion of the caller, and not other denials such as a full pool, as listMyPools does.
 func (s *nameSearch) mayUse(p *seats.Pool, product string) bool {
 	if s.callerName == "" || !p.Active || !s.call.mayManageOwnSeatsIn(s.view, p.Name) {
 		return false
@@ -281,4 +270,71 @@ func (t *topMatches[T]) findOrInsert(rank int, name string) *T {
 
 func (t *topMatches[T]) names() []string {
 	return convert.List(t.list, func(m *match[T]) string { return m.name })
+}
+
+// visibility decides what a caller may see of people (rule R6). The search and a person's summary share it.
+type visibility struct {
+	*service
+	call            *call
+	view            *fsm.View
+	callerName      string // empty unless the caller is a person
+	seesOtherPeople bool
+}
+
+func (s *service) visibilityOf(c *call, v *fsm.View) *visibility {
+	viewer := &visibility{service: s, call: c, view: v, callerName: names.Key(c.personName())}
+	viewer.seesOtherPeople = viewer.hasRight(roles.MayListSeats)
+	return viewer
+}
+
+func (v *visibility) hasRight(right roles.Right) bool { return hasRight(v.call.principal, right) }
+
+func (v *visibility) isCallerName(user string) bool {
+	return v.callerName != "" && names.Key(user) == v.callerName
+}
+
+// coversPool reports whether a pool belongs to the caller's site and customer. A pool that doesn't exist is
+// covered only for callers who are limited to neither.
+func (v *visibility) coversPool(pool string) bool {
+	p := v.call.principal
+	return p.Scope.Site == "" && p.Scope.Customer == "" || v.view.CoversPool(p, pool)
+}
+
+// seesSeats reports whether the caller may see seats in a pool: their own if own is set, and otherwise other
+// people's. The pool is empty for a checkout that found none.
+func (v *visibility) seesSeats(own bool, pool string) bool {
+	switch {
+	case v.seesOtherPeople && v.coversPool(pool):
+		return true
+	case !own:
+		return false
+	case pool == "":
+		return v.call.hasClusterWideName(v.view)
+	}
+	return v.call.mayManageOwnSeatsIn(v.view, pool)
+}
+
+// predatesPool reports whether something happened in an earlier pool of the same name. That pool may have had
+// another owner, so a caller who is limited to a site or customer must not see its history (rule M2).
+func (v *visibility) predatesPool(pool string, ms int64) bool {
+	if scope := v.call.principal.Scope; scope.Site == "" && scope.Customer == "" {
+		return false
+	}
+	p := v.view.PoolDefinition(pool)
+	return p != nil && ms < p.CreatedMs
+}
+
+func (v *visibility) seesInstance(serial uint64) bool {
+	return v.view.MayRead(v.call.principal, fsm.ReadTarget{Right: roles.MayReadInstance, Instance: serial})
+}
+
+// historyStart returns how far back the caller may see their own history, or that of others. Where reports use
+// pseudonyms, the history of others is only for callers who may read the audit trail (rule R5).
+func (v *visibility) historyStart(own bool) time.Time {
+	const day = 24 * time.Hour
+	period := auditindex.RecentPeriod
+	if days := v.view.Settings().PseudonymDays; !own && !v.hasRight(roles.MayRead) && days != base.ForEver {
+		period = min(period, time.Duration(days)*day) //nolint:gosec // G115: the setting is at most ForEver
+	}
+	return v.Node.Wall().Add(-period).UTC().Truncate(time.Millisecond)
 }

@@ -13,8 +13,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This file serves groups: named lists of users, hosts and networks to which the rules of pools refer. A group's name
-// is normalised like a person's, with names.Person.
+// A group lists users, hosts and networks for the rules of pools. Its name is normalised like a person's.
 
 func (s *service) listGroups(c *call) (any, error) {
 	after := c.query.Text("after", plain.CheckGroup)
@@ -35,8 +34,7 @@ func (s *service) getGroup(c *call, v *fsm.View) (any, error) {
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
-	out := convert.Group(v, g)
-	out.Members = convert.GroupMembers(g.Members)
+	out := convert.GroupWithMembers(v, g)
 	return c.withETag(out.Revision, out), nil
 }
 

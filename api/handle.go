@@ -23,16 +23,11 @@ import (
 	"github.com/licet/licet/internal/system/lazy"
 )
 
-// This part creates and checks handles. A handle is the secret with which a caller proves that a lease or ticket
-// is theirs.
-
 const maxHandleBytes = 128
 
 // hashHandle returns the hash that the state stores in place of a secret handle (rule K6).
 func hashHandle(handle string) []byte {
 	handle, _ = splitHandle(handle)
-	// A standby seat is set aside for an isolated site before its user is known. So its stored hash covers only
-	// the ordinary handle, without the parts that a company sign-in adds.
 	if strings.HasPrefix(handle, standbyPrefix) && signInHandlePattern().MatchString(handle) {
 		handle = signInHandlePattern().FindStringSubmatch(handle)[ordinaryHandlePart]
 	}
@@ -83,13 +78,11 @@ func (c *call) maySeeOwner(storedHash []byte) bool {
 	if c.principal.Role != roles.Client || c.principal.Scope.User != "" {
 		return true
 	}
-	presented := hashHandle(c.Header.Get(handleHeader))
-	return subtle.ConstantTimeCompare(presented, storedHash) == 1
+	return subtle.ConstantTimeCompare(hashHandle(c.Header.Get(handleHeader)), storedHash) == 1
 }
 
 // This part lets a program keep its seat after its user's company sign-in (OpenID Connect) has expired. The program
-// then authenticates with its handle, the secret that it got with its lease or ticket. route.held marks the routes that
-// allow this.
+// then authenticates with its handle, on the routes that route.held marks.
 
 // signInHandlePattern matches a sign-in handle: the handle of a lease or ticket that was obtained with a company
 // sign-in. Only this kind of handle can replace the caller's credentials (rule K6). Nobody can turn an ordinary handle
@@ -111,9 +104,8 @@ const (
 const (
 	// signInPrefix begins a normal sign-in handle. The state stores the hash of the whole handle.
 	signInPrefix = "oidc_"
-	// standbyPrefix begins the sign-in handle of a standby seat, which is set aside for a node to grant while it is
-	// isolated. The hash was stored before the user was known, so it covers only the ordinary handle. Only the MAC
-	// proves the other parts (rule S10).
+	// standbyPrefix begins the sign-in handle of a standby seat. Its hash was stored before the user was known, so it
+	// covers only the ordinary handle. Only the MAC proves the other parts (rule S10).
 	standbyPrefix = "site_"
 )
 
@@ -151,8 +143,7 @@ func (s *service) hashWithHandleKey(purpose, content string) (string, error) {
 // block instead, and the program stops at once (rule R7).
 func (s *service) authenticateForRoute(c *call, rt *route) (roles.Principal, error) {
 	principal, err := s.authenticateCallerOrHandle(c, rt)
-	isFailedRenewal := err != nil && rt.held && strings.HasSuffix(c.URL.Path, "/renew")
-	if !isFailedRenewal {
+	if err == nil || !rt.held || !strings.HasSuffix(c.URL.Path, "/renew") {
 		return principal, err
 	}
 	endReason := s.Node.View().WhyEnded(c.pathNumber("lease"), hashHandle(c.peekHandle(rt)))
@@ -176,19 +167,15 @@ func (s *service) authenticateCallerOrHandle(c *call, rt *route) (roles.Principa
 		return s.authenticateWithLimit(c)
 	}
 	// Prefer the person's own identity while their sign-in is valid, so that the audit trail names them.
-	p, err := s.authenticateWithoutWaiting(*c)
+	ctx, cancel := context.WithCancel(c.Context())
+	cancel() // never wait for the identity provider
+	impatient := *c
+	impatient.ctx = ctx
+	p, err := s.authenticate(&impatient)
 	if err == nil && isCompanySignIn(p) && s.Node.View().MayRead(p, seat) {
 		return p, nil
 	}
 	return anonymous, nil
-}
-
-// authenticateWithoutWaiting authenticates with a cancelled context, so that it never waits for the identity provider.
-func (s *service) authenticateWithoutWaiting(c call) (roles.Principal, error) {
-	ctx, cancel := context.WithCancel(c.Context())
-	cancel()
-	c.ctx = ctx
-	return s.authenticate(&c)
 }
 
 // peekHandle returns the request's handle, or "". It leaves the body for readRequestBody, which reports its faults.
@@ -233,8 +220,7 @@ func (s *service) verifyHandle(handle string, seat fsm.ReadTarget) (principal ro
 	return principal, true
 }
 
-// acceptsSignInHandle checks a handle against the seat's stored hash, or else by its MAC. parts are the handle's
-// submatches of signInHandlePattern.
+// acceptsSignInHandle checks a handle, whose submatches are parts, against the seat's stored hash or else by its MAC.
 func (s *service) acceptsSignInHandle(v *fsm.View, seat fsm.ReadTarget, handle string, parts []string) bool {
 	storedHash := v.HandleHash(seat.Lease, seat.Ticket)
 	hashMatches := subtle.ConstantTimeCompare(hashHandle(handle), storedHash) == 1
@@ -243,8 +229,7 @@ func (s *service) acceptsSignInHandle(v *fsm.View, seat fsm.ReadTarget, handle s
 		return true
 	}
 	if !hashMatches && storedHash != nil && seat.Right == roles.MayReadSeats {
-		// The caller wants to read a seat with the handle of another one.
-		return false
+		return false // the caller wants to read a seat with the handle of another one
 	}
 	// Check the MAC, which still works after the seat has ended, so that its holder can learn the reason.
 	expectedMAC, err := s.handleMAC(parts[signedPart])

@@ -26,9 +26,8 @@ import (
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
-// This part keeps leases working through a network partition. A lease's home node (its anchor, in stored data) may
-// extend the lease while its site is isolated. A revoked lease therefore keeps its seats until that node confirms.
-// Identifiers say "ride out" for working through a partition, and "dark" for a site that is marked as down.
+// This part keeps leases working through a network partition. A revoked lease keeps its seats until its home node
+// confirms. Identifiers say "anchor" for a home node, "ride out" for working through a partition, and "dark" for down.
 
 // homeNodeConfirmTimeout is how long a response waits for the home nodes of a lease to confirm that it has
 // ended. Unless there is a network partition, the caller then finds the seat free.
@@ -99,8 +98,7 @@ func (c *call) localOutcome(outcome *fsmpb.Outcome, cause error) (*fsmpb.Outcome
 // the client would conclude that the cluster had lost entries.
 func (c *call) omitLogIndex() { c.setLogPosition(0, 0) }
 
-// awaitHomeNodes waits briefly for a view that includes the outcome and for which isPending returns
-// false. It reports whether such a view arrived in time.
+// awaitHomeNodes reports whether a view soon arrives that includes the outcome, and for which isPending is false.
 func (s *service) awaitHomeNodes(c *call, outcome *fsmpb.Outcome, isPending func(*fsm.View) bool) bool {
 	if c.dryRun {
 		return false
@@ -128,8 +126,7 @@ func (s *service) addAwaitedSite(c *call, outcome *fsmpb.Outcome, out *apiv1.Lea
 	if home == nil {
 		return // no confirmation is needed
 	}
-	isAwaited := func(v *fsm.View) bool { return v.AwaitedHomeNode(out.Lease) != nil }
-	if s.awaitHomeNodes(c, outcome, isAwaited) {
+	if s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.AwaitedHomeNode(out.Lease) != nil }) {
 		return
 	}
 	// A dry run gets no confirmation. Assume that the home node would confirm, unless its site is isolated.
@@ -194,9 +191,8 @@ func (s *service) getExposure(c *call, v *fsm.View) (any, error) {
 	}, nil
 }
 
-// This part serves checkouts while a network partition isolates this node, with an earlier lease or a standby
-// seat. Standby seats are set aside for a node in advance. Only a caller that accepts lease extensions from an
-// isolated node (acceptsExtension) can be served in this way.
+// This part serves checkouts while this node is isolated, with an earlier lease or a standby seat. Only a caller that
+// accepts lease extensions from an isolated node (acceptsExtension) can be served in this way.
 
 // checkoutWhileIsolated serves a checkout that has failed because the node is isolated. It returns cause if the
 // checkout has failed for another reason, or the node has no lease for it.
@@ -235,13 +231,11 @@ const maxRecalls = 8
 // them. proposeAfterRecall then waits until their node has released them, and proposes the command again (rule S9).
 func (s *service) proposeAfterRecall(c *call, command *fsmpb.Command, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	v := s.Node.View()
-	usesStandby := v.WantsStandby() || v.StandbyCount() != 0
-	if !usesStandby || c.dryRun || !fsm.MayNeedStandby(body) {
+	if !v.WantsStandby() && v.StandbyCount() == 0 || c.dryRun || !fsm.MayNeedStandby(body) {
 		return s.proposeWithinQuota(c, command, body)
 	}
 	deadline, _ := c.ctx.Deadline()
-	// Keep the last third of the time for an attempt without a recall.
-	reserve := time.Until(deadline) / 3
+	reserve := time.Until(deadline) / 3 // for an attempt without a recall
 	for recalls := 0; ; recalls++ {
 		attempt := proto.CloneOf(command)
 		attempt.MayRecall = recalls < maxRecalls && time.Until(deadline) > reserve
@@ -250,12 +244,10 @@ func (s *service) proposeAfterRecall(c *call, command *fsmpb.Command, body *fsmp
 		if recalled == nil {
 			return outcome, err
 		}
-		isRecallPending := func(v *fsm.View) bool {
+		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool {
 			// Standby seats are held as leases. With time 0, LeaseLastsUntil only checks that the lease exists.
-			stillHeld := func(id uint64) bool { return v.LeaseLastsUntil(id, 0) }
-			return slices.ContainsFunc(recalled.Leases, stillHeld)
-		}
-		s.awaitHomeNodes(c, outcome, isRecallPending)
+			return slices.ContainsFunc(recalled.Leases, func(id uint64) bool { return v.LeaseLastsUntil(id, 0) })
+		})
 	}
 }
 
@@ -286,8 +278,7 @@ func (s *service) grantStandby(
 	return outcome, handle, err
 }
 
-// standbyWarnings says why pool p will have fewer standby seats than it asks for. Hosted customers get no such
-// warnings.
+// standbyWarnings says why a pool will have fewer standby seats than it asks for, except to hosted customers.
 func (s *service) standbyWarnings(c *call, p *fsmpb.Pool) (list []string) {
 	if c.customer != "" {
 		return nil

@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"strconv"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -13,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/display/noun"
@@ -79,7 +81,6 @@ func (s *service) createInstance(c *call) (any, error) {
 	return instance, nil
 }
 
-// resizeInstance changes the allocation, site or note of an instance.
 func (s *service) resizeInstance(c *call) (any, error) {
 	command := &fsmpb.ResizeInstance{Serial: c.pathNumber("serial")}
 	c.form.FillMessage(noun.InstanceChangeFields, command)
@@ -145,4 +146,51 @@ func (s *service) getKeys(c *call, v *fsm.View) (any, error) {
 	}
 	keys.SigningKeys, err = convert.PublicKeys(v.SigningKeys())
 	return keys, err
+}
+
+func (s *service) activate(c *call) (any, error) {
+	command := &fsmpb.ActivateInstance{Key: c.form.Document("key", signed.LicenseKeyKind)}
+	if c.form.Has("active") {
+		// The application manages its own users, and reports how many are active in each area.
+		command.Reports = true
+		command.Active = c.form.Quantities("active", 0)
+		command.Sender = s.readReportSender(c)
+	}
+	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
+}
+
+// readReportSender reads the Licet-Sender header (rule I13). It returns "" until all nodes can store a sender.
+func (s *service) readReportSender(c *call) string {
+	const name = "Licet-Sender"
+	sender := strings.Join(c.Header[name], ", ")
+	if err := signed.CheckName(name, sender); err != nil && c.Header[name] != nil {
+		c.form.Rejectf(name, "%s", err)
+	}
+	if !s.Node.View().HasRule(rules.ReportsNameSenders) {
+		return ""
+	}
+	return sender
+}
+
+func (s *service) addReported(c *call) (any, error) {
+	command := &fsmpb.AddReported{Serial: c.pathNumber("serial"), Area: c.form.Name("area")}
+	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_AddReported{AddReported: command}})
+}
+
+// forgetReport clears the user counts that an instance has reported (rule I5).
+func (s *service) forgetReport(c *call) (any, error) {
+	return s.runActivationCommand(c, bodyOf(&fsmpb.ForgetReport{Serial: c.pathNumber("serial")}))
+}
+
+func (s *service) runActivationCommand(c *call, body *fsmpb.Body) (any, error) {
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	outcome, err := s.runCommand(c, body)
+	if err != nil {
+		return nil, err
+	}
+	instance := convert.Instance(accounts.InstanceStatusFromProto(outcome.GetInstance()))
+	instance.Warnings = noun.ExcessUsers(instance)
+	return instance, nil
 }

@@ -31,7 +31,6 @@ func (s *service) listLeases(c *call) (any, error) {
 	limit := c.query.PageSize()
 	filter.Limit = limit + 1
 	if c.principal.Scoped() && filter.Pool != "" {
-		// The caller is limited to some pools, so have readView check that this pool is one of them.
 		c.scopeTarget = &fsm.ReadTarget{Right: roles.MayListSeats, Pool: filter.Pool}
 	}
 	v, err := s.readView(c)
@@ -148,9 +147,8 @@ func (s *service) revokeLease(c *call) (any, error) {
 		return nil, err
 	}
 	if force {
-		// A revoked shared resource, such as a test rig, normally stays taken until its job has stopped. Force skips
-		// that wait. A cluster that hasn't been upgraded to this rule never waits, and its older nodes can't read
-		// the field, so Force must stay false there.
+		// A revoked shared resource normally stays taken until its job has stopped, and Force skips that wait. A
+		// cluster without this rule never waits, and its older nodes can't read the field.
 		if command.Force, err = s.clusterSupports(c, rules.ResourcesAwaitHolders); err != nil {
 			return nil, err
 		}
@@ -167,8 +165,7 @@ func (s *service) returnBorrow(c *call) (any, error) {
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: command}})
 }
 
-// endLease runs a command that ends a lease, and builds the response. If the seats stay in use at an isolated site,
-// the response names that site.
+// endLease runs a command that ends a lease. If the seats stay in use at an isolated site, the response names it.
 func (s *service) endLease(c *call, body *fsmpb.Body) (any, error) {
 	outcome, err := s.runCommand(c, body)
 	if err != nil {

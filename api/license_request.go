@@ -48,8 +48,7 @@ func (s *service) listRequests(c *call) (any, error) {
 	return page, nil
 }
 
-// checkMayReadRequests checks that the caller may read a contract's license requests. An instance may only
-// read those of its own contract.
+// checkMayReadRequests lets an instance read only the license requests of its own contract.
 func (c *call) checkMayReadRequests(v *fsm.View, contract string) error {
 	c.scopeTarget = &fsm.ReadTarget{Right: roles.MayReadRequests, Contract: contract}
 	return c.checkScope(v)
@@ -66,7 +65,6 @@ func (s *service) getRequest(c *call, v *fsm.View) (any, error) {
 	return convert.LicenseRequest(r), nil
 }
 
-// openRequest opens a license request, which asks the vendor for more licenses or to move licenses between areas.
 func (s *service) openRequest(c *call) (any, error) {
 	r, err := s.runLicenseRequestCommand(c, readNewLicenseRequest(c))
 	if err != nil {
@@ -76,8 +74,7 @@ func (s *service) openRequest(c *call) (any, error) {
 	return r, nil
 }
 
-// readNewLicenseRequest reads a request for seats of a product, or for named users in an area. "from" names another
-// area to move the licenses from. c.form collects any errors.
+// readNewLicenseRequest reads a request for seats of a product, or for named users in an area or moved "from" another.
 func readNewLicenseRequest(c *call) *fsmpb.OpenLicenseRequest {
 	command := &fsmpb.OpenLicenseRequest{
 		Contract: c.form.Text("contract", signed.CheckContractName),

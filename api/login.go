@@ -21,8 +21,7 @@ import (
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
-// This file decides whether a named user may log in to an application, and signs the permits for logging in
-// offline. An account is a named user of one instance of the application, and a serial number identifies the instance.
+// This file decides whether a named user may log in to an application, and signs offline permits.
 
 // recordLoginTimeout is how long a login waits for its date to be recorded. A slower write still goes through.
 const recordLoginTimeout = roundtrip.Default
@@ -44,8 +43,7 @@ func (s *service) logIn(c *call) (any, error) {
 	account, refusal := v.Account(serial, spelling.StoredAccountName(v, serial, name))
 	code := refusals.Code(refusal.GetCode())
 	// An unknown user or a removed instance leads to a denied login, not to an error.
-	isDenial := code == refusals.AccountNotFound || code == refusals.InstanceRemoved
-	if refusal != nil && !isDenial {
+	if refusal != nil && code != refusals.AccountNotFound && code != refusals.InstanceRemoved {
 		return nil, problems.FromRefusal(refusal)
 	}
 	// A dormant account has lost its license by not logging in for a long time, and must first get one back.
@@ -100,8 +98,7 @@ func recordLoginCommand(a *accounts.Account) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_NoteLogin{NoteLogin: &fsmpb.NoteLogin{Serial: a.Serial, Name: a.Name}}}
 }
 
-// recordLogin records the date of a login, at most once a day per account. If that fails, the login
-// still succeeds and the next one tries again.
+// recordLogin records a login's date, at most once a day. If that fails, the login succeeds and the next tries again.
 func (s *service) recordLogin(ctx context.Context, a *accounts.Account) {
 	if a.HasLoginOnDay(s.nowMs()) {
 		return
@@ -139,9 +136,8 @@ func (s *service) getPermit(c *call, v *fsm.View) (any, error) {
 	return out, nil
 }
 
-// buildPermit builds a permit for the named accounts. If the caller understands the newer format, the permit also has
-// terms, which say what was bought. The terms need the names grouped by area, so buildPermit also returns the names in
-// the order that the permit uses.
+// buildPermit builds a permit for the named accounts, with the terms of the purchase if the caller understands them.
+// The terms need the names grouped by area, so it also returns the names in the order that the permit uses.
 func (s *service) buildPermit(
 	c *call, v *fsm.View, instance accounts.InstanceStatus, names []string,
 ) (*signed.Permit, []string) {
@@ -169,8 +165,7 @@ func (s *service) signPermit(c *call, v *fsm.View, permit *signed.Permit) (*apiv
 	}
 	contract := instance.Contract
 	if c.acceptsProofVersion3() {
-		// Several contracts can license an instance together. Use the longest-lasting one that is bound to this
-		// cluster (rule C6).
+		// Of the instance's contracts, use the longest-lasting one that is bound to this cluster (rule C6).
 		contract = v.InstanceProofContract(contract)
 	}
 	proof, err := s.signProof(c, v, contract, noRequestID, []byte(document))

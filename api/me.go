@@ -59,7 +59,6 @@ func (s *service) getMySeats(c *call, v *fsm.View) (any, error) {
 	return mine, nil
 }
 
-// listMyPools lists the pools that the caller may use, and whether a seat is free.
 func (s *service) listMyPools(c *call) (any, error) {
 	after := c.query.Name("after")
 	limit := c.query.PageSize()
@@ -90,18 +89,13 @@ func (s *service) usableProductsOfPool(c *call, v *fsm.View, pool apiv1.Pool) ap
 			continue // the access rules exclude the caller from this product
 		}
 		use := pool.Use.Products[product]
-		out.Products = append(out.Products, apiv1.MyProduct{
-			Name:    product,
-			Free:    denial == "",
-			Used:    use.Used,
-			Waiting: use.Waiting,
-		})
+		out.Products = append(out.Products,
+			apiv1.MyProduct{Name: product, Free: denial == "", Used: use.Used, Waiting: use.Waiting})
 	}
 	return out
 }
 
-// simulateOwnCheckout returns the code with which the caller would be denied a seat, or "" if they would get one. It
-// uses placeholders for the host and for the hash of the handle.
+// simulateOwnCheckout returns the code with which the caller would be denied a seat, or "" if they would get one.
 func (s *service) simulateOwnCheckout(c *call, v *fsm.View, pool, product string) apiv1.Code {
 	checkout := &fsmpb.Checkout{
 		Pool:    pool,
@@ -116,8 +110,7 @@ func (s *service) simulateOwnCheckout(c *call, v *fsm.View, pool, product string
 	return s.firstFailureInAnyProject(v, checkout, c.actor).Code
 }
 
-// firstFailure simulates a checkout, and returns the first condition that would deny it. The result has no code if the
-// checkout would succeed.
+// firstFailure returns the first condition that would deny a checkout. The result has no code if there is none.
 func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor string) apiv1.Condition {
 	conditions, err := v.Explain(checkout, actor, s.nowMs())
 	if err != nil {
@@ -140,7 +133,6 @@ func (s *service) firstFailureInAnyProject(v *fsm.View, checkout *fsmpb.Checkout
 	return s.firstFailure(v, checkout, actor)
 }
 
-// returnMyLease checks in one of the caller's own leases without its handle.
 func (s *service) returnMyLease(c *call) (any, error) {
 	id, err := parsePathID(c, "lease")
 	if err != nil {
@@ -160,9 +152,8 @@ func (s *service) returnMyLease(c *call) (any, error) {
 	if err := c.actAsOwner(v, id, noTicketID); err != nil {
 		return nil, err
 	}
-	// A check-in proves ownership with the hash of the lease's secret handle. The caller has no handle, so use the
-	// stored hash. ByPerson says that the program may still be using the seat (rule S4). Older nodes don't know that
-	// field, so it is set only once the whole cluster is upgraded.
+	// The caller has no handle, so use its stored hash. ByPerson says that the program may still be using the seat
+	// (rule S4), and older nodes don't know that field.
 	command := &fsmpb.CheckIn{
 		Lease:    id,
 		Holder:   v.HandleHash(id, noTicketID),
@@ -171,7 +162,6 @@ func (s *service) returnMyLease(c *call) (any, error) {
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 
-// leaveMyTicket cancels one of the caller's own queued requests without its handle.
 func (s *service) leaveMyTicket(c *call) (any, error) {
 	id, err := parsePathID(c, "ticket")
 	if err != nil {
@@ -196,8 +186,7 @@ func (s *service) leaveMyTicket(c *call) (any, error) {
 		return nil, err
 	}
 	// If the ticket was already gone, the outcome doesn't have its checkout request.
-	alreadyGone := outcome.GetTicket().GetTicket().GetAsk() == nil
-	return apiv1.TicketLeft{Ticket: id, Already: alreadyGone}, nil
+	return apiv1.TicketLeft{Ticket: id, Already: outcome.GetTicket().GetTicket().GetAsk() == nil}, nil
 }
 
 // actAsOwner checks that a lease or ticket belongs to the caller. It then replaces the caller's role with that of a

@@ -40,10 +40,8 @@ func EncodeNotification(x *notices.Notice) ([]byte, error) {
 
 func (s *service) testNotice(c *call) (any, error) {
 	command := new(fsmpb.TestNotice)
-	hasAddress := c.form.Has("address")
-	hasWebhook := c.form.Has("webhook")
-	switch {
-	case hasAddress == hasWebhook:
+	switch hasAddress := c.form.Has("address"); {
+	case hasAddress == c.form.Has("webhook"):
 		c.form.Rejectf("address", "address, webhook: set exactly one of them")
 	case hasAddress:
 		command.Address = c.form.Text("address", request.Normalised(signed.CheckEmail))
@@ -123,7 +121,6 @@ func (s *service) listDeliveries(c *call) (any, error) {
 	return list, nil
 }
 
-// resendDelivery retries a delivery now, even if licet had stopped retrying it.
 func (s *service) resendDelivery(c *call) (any, error) {
 	outcome, err := s.submit(c, &fsmpb.ResendDelivery{Delivery: c.pathNumber("delivery")})
 	if err != nil {
@@ -156,7 +153,6 @@ func (s *service) runWebhookCommand(c *call, command proto.Message) (any, error)
 	return convert.Webhook(notices.WebhookFromProto(outcome.GetWebhook())), nil
 }
 
-// checkWebhookURL accepts only well-formed HTTPS URLs without credentials or a fragment.
 func checkWebhookURL(field, text string) error {
 	u, err := url.Parse(text)
 	switch {

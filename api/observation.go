@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
 
-// observeServer reports the current state of another license server that licet monitors.
 func (s *service) observeServer(c *call) (any, error) {
 	f := c.form
 	observation := apiv1.Observation{
@@ -37,8 +36,7 @@ func (s *service) observeServer(c *call) (any, error) {
 	}
 	slices.SortFunc(observation.Features, func(a, b apiv1.ObservedFeature) int { return cmp.Compare(a.Name, b.Name) })
 	if observation.Log == nil && !s.Node.View().HasRule(rules.ObservationsSayMore) {
-		// Drop the details that older nodes can't read. Proposing them would finalise the upgrade, although no
-		// administrator has asked for that.
+		// Proposing details that older nodes can't read would finalise the upgrade, although nobody has asked for that.
 		observation = serverstatus.LegacyObservation(observation)
 	}
 	outcome, err := s.runCommand(c, serverstatus.Command(observation))

@@ -41,8 +41,8 @@ import (
 //
 // search.Spellings covers the first two rows.
 //
-// A vendor's cluster can host several customers, and each may have a different ann. If c.customer is set, the erasure
-// is limited to that customer's pools, instances and other objects, called their belongings.
+// Each hosted customer may have a different ann. If c.customer is set, the erasure is limited to that customer's
+// pools, instances and other objects, called their belongings.
 
 // forgetPerson erases a person's data from the whole cluster, or from the data of one customer (rule R4).
 func (s *service) forgetPerson(c *call) (any, error) {
@@ -116,7 +116,6 @@ func (s *service) searchPerson(
 	searchCtx, cancel := context.WithTimeout(c.ctx, searchTime)
 	defer cancel()
 	search := &traces.Search{View: v}
-	// owners says which customer each pool and instance belongs to, including the deleted ones.
 	owners := &ownerHistory{Owners: fsm.NewOwners()}
 	yield := s.Node.Pacer().Job(searchCtx)
 	if c.customer != "" {
@@ -134,16 +133,12 @@ func (s *service) searchPerson(
 		v.RecordsAbout(search.CustomerTracker)
 	}
 	keepGoing := func() bool { return yield() == nil && searchCtx.Err() == nil }
-	if err := search.Run(dir, spellings, keepGoing); err != nil {
+	if err := search.Run(dir, spellings, keepGoing); err != nil || search.Belongings == nil {
 		return search, err
-	}
-	if search.Belongings == nil { // the search was not limited to one customer
-		return search, nil
 	}
 	// The customer may have acquired a pool or an instance during the search. This read continues where the first one
 	// stopped, so it is short and needs no pauses.
 	err = s.readOwnerHistory(c, s.latestView(c), owners, c.ctx.Err)
-	// Add the person's revoked leases, sign-ins and notifications, so that the erasure covers them too.
 	search.Belongings = search.CompleteBelongings(owners.Belongings(c.customer))
 	return search, err
 }
@@ -221,7 +216,6 @@ var errDomainBlock = errors.New("name: a block is for one person; to exclude a d
 // blockPerson blocks a person in all pools and instances, or in those of one customer (rule R7).
 func (s *service) blockPerson(c *call) (any, error) { return s.changeBlock(c, false) }
 
-// unblockPerson lifts a person's block, but doesn't give back their tokens, reservations or named-user licenses.
 func (s *service) unblockPerson(c *call) (any, error) { return s.changeBlock(c, true) }
 
 func (s *service) changeBlock(c *call, unblock bool) (any, error) {
@@ -248,11 +242,9 @@ func (s *service) changeBlock(c *call, unblock bool) (any, error) {
 	// Look for other people with this login first, because the block ends the leases that reveal them.
 	namesakes := warnings.Namesakes(s.Node.View().ForCustomer(c.customer), name)
 	// Older versions stored names without normalising them. The first spelling is name itself.
-	otherSpellings := names.Spellings(name)[1:]
-	cmd := &fsmpb.BlockPerson{
-		User: name, Users: otherSpellings, Customer: c.customer, Lift: unblock, StartsMs: startsMs,
-	}
-	outcome, err := s.submit(c, cmd)
+	outcome, err := s.submit(c, &fsmpb.BlockPerson{
+		User: name, Users: names.Spellings(name)[1:], Customer: c.customer, Lift: unblock, StartsMs: startsMs,
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -273,16 +265,14 @@ func (s *service) changeBlock(c *call, unblock bool) (any, error) {
 	return out, nil
 }
 
-// convertBlockChange converts the result of a block for the API, with names in place of the ids of instances and
-// tokens.
+// convertBlockChange replaces the ids of instances and tokens with their names.
 func convertBlockChange(v *fsm.View, name string, change *fsmpb.BlockChanged) apiv1.BlockChange {
 	out := apiv1.BlockChange{
-		Name:     name,
-		Customer: v.Customer(),
-		Leases:   change.GetLeases(),
-		Tickets:  change.GetTickets(),
-		Pools:    change.GetUnreserved(),
-
+		Name:        name,
+		Customer:    v.Customer(),
+		Leases:      change.GetLeases(),
+		Tickets:     change.GetTickets(),
+		Pools:       change.GetUnreserved(),
 		FormerStart: convert.OptionalTime(change.GetFormerStartsMs()),
 	}
 	for _, serial := range change.GetInstances() {
@@ -324,11 +314,10 @@ func (s *service) listBlocks(c *call) (any, error) {
 	return page, nil
 }
 
-// ownerHistory collects from the audit trail which customer owned each pool and instance (rule R4).
+// ownerHistory collects from the audit trail which customer owned each present or deleted pool and instance (rule R4).
 type ownerHistory struct {
 	*fsm.Owners
-	// lastSeq is the last entry that was looked at.
-	lastSeq uint64
+	lastSeq uint64 // the last entry that was looked at
 }
 
 // readOwnerHistory brings history up to a view's last audit entry, and calls yield after each block of entries. It

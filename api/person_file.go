@@ -31,10 +31,8 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// This part exports everything that licet stores about one person, to answer a request for access to personal
-// data. The export has the records in the current state, and the person's history from the audit trail.
-//
-// A vendor's cluster can host several customers. If such a customer asks, the export has only that customer's data.
+// This part answers a request for access to personal data, with the person's records in the current state and their
+// history from the audit trail. If a hosted customer asks, the export has only that customer's data.
 
 // showPerson streams everything stored about a person as an apiv1.PersonFile, one record per line.
 func (s *service) showPerson(c *call) (any, error) {
@@ -64,8 +62,7 @@ func (s *service) showPerson(c *call) (any, error) {
 	})
 }
 
-// preparePersonFile searches the audit trail for the names under which a person appears, and returns a personFile that
-// recognises them. If the caller is a hosted customer, only that customer's data counts. Errors go to stream.err.
+// preparePersonFile searches the audit trail for the names under which a person appears. Errors go to stream.err.
 func (s *service) preparePersonFile(c *call, v *fsm.View, stream *trailStream, name string) *personFile {
 	spellings := names.Spellings(name)
 	search := &traces.Search{View: v}
@@ -169,7 +166,11 @@ func (f *personFile) writeHistory() []apiv1.AuditRange {
 		}
 		last = entry.Seq
 		if part := f.customerPart(entry); part != nil {
-			f.writeIfAboutPerson(part)
+			hasOwnSeat := f.trackOwnSeats(part)
+			// EraseRow returns a changed copy if the person's name is in the entry, and otherwise the entry itself.
+			if hasOwnSeat || slices.Contains(f.tokenActors, part.Actor()) || f.redactor.EraseRow(part) != part {
+				f.writeEntry(part)
+			}
 		}
 		return f.yieldWithSpaces() == nil && last < f.lastSeq
 	})
@@ -190,18 +191,7 @@ func (f *personFile) customerPart(entry *trail.Write) *trail.Write {
 	return nil
 }
 
-// writeIfAboutPerson writes an entry if the person sent it, owns one of its leases or tickets, or is named in it.
-func (f *personFile) writeIfAboutPerson(entry *trail.Write) {
-	sentByPerson := slices.Contains(f.tokenActors, entry.Actor())
-	hasOwnSeat := f.trackOwnSeats(entry)
-	// EraseRow returns a changed copy if the person's name is in the entry, and otherwise the entry itself.
-	if sentByPerson || hasOwnSeat || f.redactor.EraseRow(entry) != entry {
-		f.writeEntry(entry)
-	}
-}
-
-// trackOwnSeats adds the person's leases and tickets in an entry to ownSeats. It reports whether the entry refers to
-// any of ownSeats.
+// trackOwnSeats adds the person's leases and tickets in an entry to ownSeats, and reports whether it refers to any.
 func (f *personFile) trackOwnSeats(entry *trail.Write) (found bool) {
 	decisions, err := subject.Decisions(entry)
 	f.err = cmp.Or(f.err, err)
@@ -232,8 +222,7 @@ func (f *personFile) writeEntry(entry *trail.Write) {
 	f.writeRecord(record)
 }
 
-// trimOutcome removes what is not about the person from a command's outcome: the cluster's bookkeeping, changes of
-// pools, and other people's seats.
+// trimOutcome removes what is not about the person: bookkeeping, changes of pools, and other people's seats.
 func (f *personFile) trimOutcome(outcome *fsmpb.Outcome) {
 	outcome.Index = 0
 	outcome.Term = 0
@@ -270,16 +259,13 @@ const (
 
 // eventCollector turns a person's audit entries into events, the newest first.
 type eventCollector struct {
-	// summary has the person's Name, the start of the period (Since), the Events so far, and the caller's view.
 	*summary
-	// mentionFilter tells cheaply whether an entry may have the person's name, and so must be decoded.
 	mentionFilter  traces.Search
 	decodedEntries int
-	// customerPools is nil unless the caller belongs to one of the customers that a vendor's cluster hosts.
+	// customerPools is nil unless the caller belongs to a hosted customer.
 	customerPools      []string
 	reachedPeriodStart bool
-	// denialSeriesStart is the index in Events at which the current series of denials begins. Any other event ends a
-	// series.
+	// denialSeriesStart is the index in Events of the current series of denials, which any other event ends.
 	denialSeriesStart int
 	// firstOccurrences[i] is the time of the oldest occurrence that was merged into Events[i].
 	firstOccurrences []time.Time
@@ -295,7 +281,6 @@ func (s *summary) addEvents(before uint64) error {
 	}
 	scan := &auditScan{collector: collector, subject: subjectFilter{user: s.Name}}
 	if collector.customerPools != nil {
-		// Let the scan skip the entries of other customers.
 		scan.userEntries = s.Node.TrailIndex().EntriesOfUser(collector.customerPools, s.Name)
 	}
 	// Other scans pause now and then for other requests. This one reads only the blocks of the trail that have the
@@ -331,7 +316,6 @@ func (c *eventCollector) examineEntry(entry *trail.Write) {
 		return
 	}
 	c.decodedEntries++
-	// A decision is one request with its outcome. A bulk command has several.
 	decisions, _ := subject.Decisions(entry) // an entry that can't be read tells nothing
 	for _, decision := range slices.Backward(decisions) {
 		c.rememberCheckoutIn(entry, decision, at)
@@ -345,12 +329,10 @@ func (c *eventCollector) examineEntry(entry *trail.Write) {
 	}
 }
 
-// rememberCheckoutIn remembers the request in a decision if it is a checkout by the person. The summary later predicts
-// whether the same request would succeed now.
+// rememberCheckoutIn remembers a checkout by the person, so that the summary can predict whether it would succeed now.
 func (c *eventCollector) rememberCheckoutIn(entry *trail.Write, decision subject.Decision, at time.Time) {
 	checkout := seats.AskOf(decision.Body, decision.Outcome)
-	isRenewal := decision.Body.GetRenew() != nil
-	if checkout == nil || isRenewal || !c.concernsPerson(checkout.User, checkout.Pool, at) {
+	if checkout == nil || decision.Body.GetRenew() != nil || !c.concernsPerson(checkout.User, checkout.Pool, at) {
 		return
 	}
 	poolChoice := decision.Body.GetCheckout().GetChoice() // set if the request let licet choose the pool
@@ -428,8 +410,7 @@ func (c *eventCollector) mergeOrAppend(event apiv1.PersonEvent) {
 			return
 		}
 	}
-	// maxEvents is checked only between entries, and one entry can have many events. maxItemsPerPerson is the hard
-	// limit.
+	// maxEvents is checked only between entries, and one entry can have many events.
 	if len(c.Events) < maxItemsPerPerson {
 		c.Events = append(c.Events, event)
 		c.firstOccurrences = append(c.firstOccurrences, event.Time)

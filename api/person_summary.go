@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -29,7 +28,6 @@ type summary struct {
 	recentCheckouts []pastCheckout
 }
 
-// getPerson returns a person's seats, queued requests and recent events, and whether they would get a seat now.
 func (s *service) getPerson(c *call) (any, error) {
 	name := c.query.RequiredText("name", request.CheckPerson)
 	product := c.query.Name("product")
@@ -50,7 +48,6 @@ func (s *service) getPerson(c *call) (any, error) {
 	person.addBlockedName()
 	person.Since = person.historyStart(person.isCaller)
 	if !person.isCaller {
-		// Looking up somebody else is recorded as an access to the audit trail.
 		s.recordTrailAccess(c)
 	}
 	if err := person.addEvents(before); err != nil {
@@ -84,8 +81,7 @@ func (s *summary) addBlockedName() {
 
 func (s *summary) seesPool(pool string) bool { return s.seesSeats(s.isCaller, pool) }
 
-// rememberCheckout keeps one request for each product, from which addPredictions works out whether the person would get
-// a seat now. The first request wins, so pass the newest first.
+// rememberCheckout keeps the first request for each product for addPredictions, so pass the newest first.
 func (s *summary) rememberCheckout(checkout pastCheckout) {
 	sameProduct := func(a pastCheckout) bool { return a.Product == checkout.Product }
 	if len(s.recentCheckouts) < maxItemsPerPerson && !slices.ContainsFunc(s.recentCheckouts, sameProduct) {
@@ -93,7 +89,6 @@ func (s *summary) rememberCheckout(checkout pastCheckout) {
 	}
 }
 
-// addSeats adds the person's leases and tickets, and remembers the checkouts behind them.
 func (s *summary) addSeats() {
 	leases, tickets := s.view.SeatsOf(s.spellings, s.seesPool, maxItemsPerPerson+1)
 	s.More = max(len(leases), len(tickets)) > maxItemsPerPerson
@@ -139,15 +134,12 @@ func (s *summary) addAccounts() {
 
 // addProductNames lists the products in the caller's pools, for which the caller can request a prediction.
 func (s *summary) addProductNames() {
-	products := map[string]bool{}
 	for _, p := range s.view.PoolDefinitions() {
-		for _, poolProduct := range p.Products {
-			if s.coversPool(p.Name) {
-				products[poolProduct.Name] = true
-			}
+		if s.coversPool(p.Name) {
+			s.Products = append(s.Products, convert.List(p.Products, (*fsmpb.PoolProduct).GetName)...)
 		}
 	}
-	s.Products = slices.Sorted(maps.Keys(products))
+	s.Products = convert.SortedSet(s.Products)
 }
 
 // This part tells a help desk whether a person would get a seat now. It runs the checks of a checkout on the person's
@@ -206,8 +198,7 @@ func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 		case granted:
 			out.Pool = pool
 			out.Granted = true
-			// Clear the denial of an earlier pool.
-			out.Code = ""
+			out.Code = "" // an earlier pool may have denied it
 			out.Detail = ""
 			out.Facts = nil
 			return out
@@ -253,9 +244,8 @@ func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition 
 	return s.firstFailure(s.view, checkout, actor)
 }
 
-// setPredictedOrigin fills in what a node normally learns from the sender of a checkout: the IP address, and the groups
-// that the sender's credentials vouch for. It takes them from the past request, and also from the current call if the
-// person is the caller.
+// setPredictedOrigin fills in the IP address and the vouched groups, which a node normally learns from the sender. It
+// takes them from the past request, and also from the current call if the person is the caller.
 func (s *summary) setPredictedOrigin(checkout *fsmpb.Checkout, pool string, past pastCheckout) {
 	if s.isCaller {
 		s.addSimulatedOrigin(s.call, s.view, checkout)
@@ -266,8 +256,7 @@ func (s *summary) setPredictedOrigin(checkout *fsmpb.Checkout, pool string, past
 	for _, group := range past.VouchedGroups {
 		// Skip the groups that the cluster itself manages, because their members may have changed since.
 		definition := s.view.PoolDefinition(pool)
-		managedByCluster := definition != nil && s.view.GroupIn(definition, group) != nil
-		if !managedByCluster {
+		if definition == nil || s.view.GroupIn(definition, group) == nil {
 			checkout.VouchedGroups = append(slices.Clip(checkout.VouchedGroups), group)
 		}
 	}

@@ -65,8 +65,7 @@ func (p *plan) addStep(requestID string, step proto.Message) error {
 	return nil
 }
 
-// hashRequestID derives the request id of a step from a text. Equal texts give equal ids, so the cluster applies a
-// repeated step only once.
+// hashRequestID derives the request id of a step from a text, so that the cluster applies a repeated step only once.
 func hashRequestID(text string) string {
 	return fmt.Sprintf("customer-%.16x", sha256.Sum256([]byte(text)))
 }
@@ -78,8 +77,7 @@ func (p *plan) commit() (err error) {
 		return nil
 	}
 	index := p.plannedState.Index()
-	// The header Licet-Repeated says that the cluster had already applied the request. It must describe all steps
-	// together, so the header of each single step is removed.
+	// The header Licet-Repeated must describe all steps together, so each step's own header is removed.
 	allRepeated := true
 	revisions := map[string]uint64{}
 	for i, step := range p.steps {
@@ -134,9 +132,8 @@ func (p *plan) interruptedProblem(err error) error {
 	// Repeating the request helps after a server error. It also helps if another request has changed the pool since the
 	// plan was made, because the repeat makes a new plan.
 	if out.Status() >= http.StatusInternalServerError || out.Code == apiv1.CodePoolChanged {
-		out = problems.Newf(apiv1.CodeOutcomeUnknown, "The request was interrupted (%s).", out.Code)
-		out.Next = "Send the request again to any node."
-		out.Cause = err
+		out = problems.Newf(apiv1.CodeOutcomeUnknown, "The request was interrupted (%s).", out.Code).
+			WithNext("Send the request again to any node.").WithCause(err)
 	}
 	out.Detail += " " + p.interruptedMessage
 	return out

@@ -92,8 +92,7 @@ func (s *service) encodePool(c *call, v *fsm.View, name string, spent []uint64) 
 	return &cachedPool{etag: etag(status.Revision), body: encodedBody{"application/json", text}}, err
 }
 
-// hidePeople removes restrictions, reserved users and the values of seats from a pool's definition.
-// Client tokens must not see them, because such a token is installed on every desktop.
+// hidePeople removes what client tokens must not see, because such a token is installed on every desktop.
 func hidePeople(definition *apiv1.PoolDefinition) {
 	definition.Restriction = nil
 	for i := range definition.Seats {
@@ -125,9 +124,8 @@ func (s *service) createPool(c *call) (any, error) {
 	return change, nil
 }
 
-// explainTakenPoolName improves the error of creating a pool in a cluster that hosts several customers. If a customer
-// chooses the name of somebody else's pool, the command fails as forbidden, because they have no right to that pool.
-// They are told instead that the name is taken. Other errors stay as they are.
+// explainTakenPoolName tells a hosted customer that the name of a new pool is taken, if the command was forbidden
+// because somebody else has such a pool. Other errors stay as they are.
 func (s *service) explainTakenPoolName(c *call, name string, err error) error {
 	if c.customer == "" || problems.From(err).Code != apiv1.CodeForbidden {
 		return err
@@ -182,8 +180,7 @@ func (s *service) changePool(c *call, command proto.Message) (any, error) {
 	result := outcome.GetPool()
 	pool := result.GetPool().GetPool() // the definition within the pool's record
 	if result.GetDeleted() && pool.GetRideOut() != 0 {
-		// An isolated node may still be extending leases of this pool. The pool therefore exists until the nodes that
-		// may do so (the leases' home nodes) have confirmed the deletion.
+		// An isolated node may still be extending leases, so the pool exists until their home nodes confirm its end.
 		s.awaitHomeNodes(c, outcome, func(v *fsm.View) bool { return v.PoolIsDeleting(pool.Name) })
 	}
 	change := s.convertPoolChange(c, outcome)

@@ -11,9 +11,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// This part signs responses, so that an application can verify that its license server is genuine. The application
-// trusts only its vendor's key. The vendor signs a binding, which ties a contract to this cluster's key, and the
-// cluster signs the response. That chain of signed documents is a proof. A contract without a binding has no proofs.
+// This part signs responses. The vendor signs a binding, which ties a contract to this cluster's key, and the cluster
+// signs the response. That chain is a proof, so a contract without a binding has none.
 
 // withProof completes a response about a lease, a queued request or a project. It adds:
 //
@@ -231,7 +230,6 @@ func (c *call) readProofHeaders(routeHasProofs bool) (err error) {
 // records, and a borrow's grant and validity. Clients that know only version 1 reject key rotation records and grants.
 func (c *call) acceptsProofVersion2() bool { return c.proofVersion >= 2 }
 
-// acceptsProofVersion3 reports whether the caller accepts what version 3 added to offline permits, with which
-// applications check logins: the contract's terms (rule I11), and a proof from any of the instance's contracts (rule
-// I8). Clients up to release 0.5.0 don't.
+// acceptsProofVersion3 reports whether the caller accepts what version 3 added to offline permits: the contract's terms
+// (rule I11), and a proof from any of the instance's contracts (rule I8). Clients up to release 0.5.0 don't.
 func (c *call) acceptsProofVersion3() bool { return c.proofVersion >= 3 }

@@ -13,9 +13,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// This file serves tickets. A ticket is a place in a pool's queue. When seats become free, the ticket gets an
-// offer, which its owner claims to get a lease. The owner proves ownership with a secret, the handle. Commands carry
-// the handle's hash as Holder.
+// This file serves tickets. When seats become free, a ticket gets an offer, which its owner claims to get a lease.
 
 func (s *service) listTickets(c *call) (any, error) {
 	after := c.query.AfterID()

@@ -12,9 +12,8 @@ import (
 	"github.com/licet/licet/fsm/roles"
 )
 
-// This part applies the limits of package limits to requests: first by address, and after authentication by
-// principal, which is the authenticated caller. Each rate limit is a token bucket. If a vendor hosts several customers
-// on the cluster, each customer counts as one caller, and call.quotaCustomer names it.
+// This part applies the limits of package limits to requests: first by address, and after authentication by principal.
+// Each hosted customer counts as one caller, and call.quotaCustomer names it.
 
 type (
 	// Rate is a rate limit: PerSecond requests on average, and up to Burst at once.
@@ -25,8 +24,7 @@ type (
 	Connections = limits.Connections
 )
 
-// withLimits is middleware that enforces the connection limits and the rate limit per address before any
-// other work. Operators and health checks always get through.
+// withLimits enforces the limits on connections and addresses first. Operators and health checks always get through.
 func (s *service) withLimits(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		conn := limits.ConnOf(r.Context())
@@ -102,7 +100,6 @@ func (s *service) authenticateWithLimit(c *call) (roles.Principal, error) {
 	}
 	address := limits.ClientPrefix(c.RemoteAddr)
 	now := time.Now()
-	// Each failed attempt is taken from the address's bucket.
 	wait := limiter.AuthFailures.TimeUntilRefill(address, now)
 	isOverLimit := wait > 0
 	overLimitError := func() error {
@@ -208,13 +205,10 @@ func (s *service) beginLongRequest(c *call) (release func(), err error) {
 // body waits only after it has arrived, so that a slow sender doesn't block others. Until then, package
 // intake limits the memory that it uses.
 const (
-	// maxSmallBodyBytes is the largest body that never has to wait, in bytes.
-	maxSmallBodyBytes = 16 << 10
-	// maxDecodingBytes is how many bytes of larger bodies a node processes at a time.
-	maxDecodingBytes = 4 << 20
+	maxSmallBodyBytes = 16 << 10 // the largest body that never has to wait
+	maxDecodingBytes  = 4 << 20  // of larger bodies at a time
 )
 
-// acquireDecodeBudget waits until the node has enough of maxDecodingBytes left to decode a body.
 func (s *service) acquireDecodeBudget(c *call, size int) error {
 	if size <= maxSmallBodyBytes {
 		return nil

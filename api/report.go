@@ -52,7 +52,6 @@ func (s *service) getReport(c *call) (any, error) {
 	return s.streamFromTrail(c, v, "application/x-ndjson", func(stream *trailStream) {
 		source.Path = stream.auditDir
 		source.LastSeq = stream.lastSeq
-		// The calculation calls OnProgress regularly, so that the stream can report progress.
 		source.OnProgress = func(percent int) error {
 			return stream.yield(func() { stream.writeLine(report.Line{Percent: percent}) })
 		}
@@ -130,23 +129,19 @@ func (c *call) readReportQuestion() report.Question {
 		}
 		return nil
 	})
-	c.rejectConflictingReportOptions(question)
-	return question
-}
-
-func (c *call) rejectConflictingReportOptions(question report.Question) {
-	if question.Kind == "verdict" && question.Pool != "" { // "verdict" is the report with recommendations
-		c.query.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
+	if kind == "verdict" && question.Pool != "" { // "verdict" is the report with recommendations
+		query.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
 	}
-	if question.Zone != nil && question.Kind != "week" {
-		c.query.Reject("zone", "zone: only the week report accepts a time zone")
+	if question.Zone != nil && kind != "week" {
+		query.Reject("zone", "zone: only the week report accepts a time zone")
 	}
 	if !question.To.IsZero() && !question.From.Before(question.To) {
-		c.query.Reject("from", "from: it must be earlier than to")
+		query.Reject("from", "from: it must be earlier than to")
 	}
-	if question.Kind == "what-if" && question.Pool == "" {
-		c.query.Reject("pool", "pool: the value is missing")
+	if kind == "what-if" && question.Pool == "" {
+		query.Reject("pool", "pool: the value is missing")
 	}
+	return question
 }
 
 // poolHistoryFilter returns a function that reports whether a principal may see a pool's history at a given time. The
@@ -168,8 +163,7 @@ func poolHistoryFilter(v *fsm.View, p roles.Principal) func(*fsmpb.Pool, time.Ti
 	}
 }
 
-// unpooledSeatCounter returns a function that counts the seats of a contract's product that are not
-// allocated to any pool (rule P1).
+// unpooledSeatCounter counts the seats of a contract's product that no pool is allocated (rule P1).
 func unpooledSeatCounter(v *fsm.View) func(contract, product string) uint64 {
 	return func(contract, product string) uint64 {
 		c, found := v.Contract(contract)
@@ -199,8 +193,17 @@ func (s *service) newReportNamer(
 	if question.ShowRealNames && !maySeeNames {
 		return nil, problems.Forbidden(c.principal, `it lacks the permission "`+string(roles.MaySeeNames)+`"`)
 	}
-	if err := s.auditNamesInReport(c, question, seesRecentNames, days == base.ForEver); err != nil {
-		return nil, err
+	switch {
+	case !question.NamesPeople(): // there is no access to record
+	case question.ShowRealNames && days != base.ForEver:
+		// The caller asks for names that are normally hidden, so the report fails unless the access is recorded.
+		if err := s.proposeAccessEntry(c, trail.AccessNames, question.Kind+", at any age"); err != nil {
+			return nil, problems.Newf(apiv1.CodeNotReady,
+				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.").
+				WithCause(err)
+		}
+	case seesRecentNames:
+		s.recordAccess(c, trail.AccessNames, question.Kind)
 	}
 	// TokenSecret derives a secret from the name of a token's creator. Real names have no spaces, so this made-up name
 	// gives a key for pseudonyms that can't equal any token's secret.
@@ -211,32 +214,13 @@ func (s *service) newReportNamer(
 	salt := pseudonymSalt(c.principal, question, s.Node.Wall())
 	realNamesSince := s.Node.Wall().AddDate(0, 0, -int(min(days, base.ForEver)))
 	return func(what, name string, at time.Time) string {
-		isRecentEnough := seesRecentNames && at.After(realNamesSince)
-		if question.ShowRealNames || isRecentEnough {
+		if question.ShowRealNames || seesRecentNames && at.After(realNamesSince) {
 			return name
 		}
 		mac := hmac.New(sha256.New, key)
 		mac.Write([]byte(salt + what + " " + names.Key(name)))
 		return fmt.Sprintf("%s-%.6x", what, mac.Sum(nil))
 	}, nil
-}
-
-// auditNamesInReport records in the audit trail that a report shows real names, if it does.
-func (s *service) auditNamesInReport(c *call, question report.Question, seesRecentNames, namesNeverHidden bool) error {
-	switch {
-	case !question.NamesPeople():
-		// The report has no names, so there is no access to record.
-	case question.ShowRealNames && !namesNeverHidden:
-		// The caller asks for names that are normally hidden, so the report fails unless the access is recorded.
-		if err := s.proposeAccessEntry(c, trail.AccessNames, question.Kind+", at any age"); err != nil {
-			return problems.Newf(apiv1.CodeNotReady,
-				"Access to real names must be recorded in the audit trail, but the audit entry could not be written.").
-				WithCause(err)
-		}
-	case seesRecentNames:
-		s.recordAccess(c, trail.AccessNames, question.Kind)
-	}
-	return nil
 }
 
 // pseudonymSalt returns a text that is hashed into a report's pseudonyms. It is normally empty, so that a person has

@@ -76,8 +76,7 @@ func splitHandle(handle string) (first string, resumption uint64) {
 	return parts[2], resumption
 }
 
-// resumeLease serves a checkout at an isolated node with the lease that it offers. The outcome is nil if the node
-// can't.
+// resumeLease serves a checkout at an isolated node with the lease that it offers, or returns a nil outcome.
 func (s *service) resumeLease(c *call, checkout *fsmpb.Checkout) (_ *fsmpb.Outcome, handle string) {
 	// An attempt that its caller has abandoned must not take the lease from a program that has started since.
 	if !s.Node.Resumptions().MayResume(c.resumes.lease) || c.Context().Err() != nil {

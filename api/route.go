@@ -20,30 +20,23 @@ import (
 	"github.com/licet/licet/internal/connection"
 )
 
-// routeKind says whether a route is a read or a write, which determines its standard parameters. A route
-// that is neither calls the node directly, and has none.
+// routeKind determines a route's standard parameters. A route without a kind calls the node directly, and has none.
 type routeKind int
 
 const (
-	// read routes read a view: they take consistency and min_index.
-	read routeKind = iota + 1
-	// write routes propose a command: they take dry_run and Idempotency-Key.
-	write
+	read  routeKind = iota + 1 // reads a view, and takes consistency and min_index
+	write                      // proposes a command, and takes dry_run and Idempotency-Key
 )
 
-// bodyKind says what kind of body a route takes.
 type bodyKind int
 
 const (
 	noBody bodyKind = iota
 	optionalBody
 	requiredBody
-	// csvBody is a CSV file.
 	csvBody
-	// scimBody is SCIM JSON. Its handler ignores unknown fields.
-	scimBody
-	// backupBody is a backup, which the handler reads as a stream.
-	backupBody
+	scimBody   // the handler ignores unknown fields
+	backupBody // the handler reads it as a stream
 )
 
 // route is one operation in the OpenAPI document. The list of them, routes, is generated from api/spec.
@@ -109,8 +102,7 @@ func withView(rt *route) handlerFunc {
 // metricsPath is the only path that a metrics token may read.
 const metricsPath = "/metrics"
 
-// newRouter returns a handler for a table of routes. It answers unknown paths and methods itself,
-// because ServeMux would not answer in the problem format.
+// newRouter answers unknown paths and methods itself, because ServeMux would not answer in the problem format.
 func (s *service) newRouter(table []route) http.Handler {
 	table = slices.Clone(table)
 	methods := make(map[string]map[string]*route)
@@ -131,7 +123,6 @@ func (s *service) newRouter(table []route) http.Handler {
 	return s.requireCleanPath(mux)
 }
 
-// dispatchByMethod returns the handler for one path pattern, which serves the route of the request's method.
 func (s *service) dispatchByMethod(pattern string, byMethod map[string]*route) http.HandlerFunc {
 	allow := strings.Join(slices.Sorted(maps.Keys(byMethod)), ", ")
 	return func(w http.ResponseWriter, r *http.Request) {
@@ -185,8 +176,8 @@ type call struct {
 	actor     string
 	// roleTokenID is the id of the API token that gives a role to a caller from the company's identity provider, or 0.
 	roleTokenID uint64
-	// customer matters if a vendor hosts several customers in one cluster. It is the one that the request is about:
-	// the caller's own, or the one that the query names. The request sees nothing of other customers.
+	// customer is the hosted customer that the request is about: the caller's own, or the one that the query names.
+	// The request sees nothing of other customers.
 	customer string
 	// quotaCustomer is the customer whose quotas the request uses, or "".
 	quotaCustomer string
@@ -202,10 +193,8 @@ type call struct {
 	form        *request.Form
 	// rawBody is the body if it is not JSON.
 	rawBody []byte
-	// The node limits the memory for receiving and for decoding bodies. decodeBudgetBytes is this request's part of
-	// service.decodeBudget.
-	decodeBudgetBytes int64
-	// releaseReceiveBudget gives back its part of service.receiveBudget. It is nil if no body was read.
+	// These hold the request's parts of service.decodeBudget and service.receiveBudget, if it has read a body.
+	decodeBudgetBytes    int64
 	releaseReceiveBudget func()
 	// requestID identifies a write across its retries. It comes from the Idempotency-Key header.
 	requestID string
@@ -214,8 +203,7 @@ type call struct {
 	dryRun           bool
 	// dryRunState is a private copy of the state that includes the earlier steps of a dry run. It is usually nil.
 	dryRunState *fsm.State
-	// wantsProof is set if the caller asked for a signed response.
-	wantsProof bool
+	wantsProof  bool
 	// acceptsExtension is set if the caller accepts lease extensions from an isolated node (rule S1).
 	acceptsExtension bool
 	// resumes is the lease that a checkout offers to resume, or nil (rule S7).
@@ -233,8 +221,7 @@ type call struct {
 	consistency    ReadConsistency
 	responseHeader *headerWriter
 	// status is that of a successful response with a body.
-	status int
-	// exchange is the request's http.ResponseWriter.
+	status   int
 	exchange *exchange
 	// trustedVendorKeys are the vendor keys that a checkout names beside its pool.
 	trustedVendorKeys []string
@@ -248,8 +235,7 @@ func (c *call) created(path string) {
 	}
 }
 
-// extendWriteDeadline sets the write deadline to d from now. The server's own timeout only suits requests that
-// don't wait.
+// extendWriteDeadline sets the write deadline to d from now. The server's timeout suits only requests that don't wait.
 func (c *call) extendWriteDeadline(d time.Duration) error {
 	err := http.NewResponseController(c.exchange).SetWriteDeadline(time.Now().Add(d))
 	if errors.Is(err, http.ErrNotSupported) {
@@ -314,7 +300,6 @@ func (s *service) admitAndHandle(c *call, rt *route) (any, error) {
 	if err := s.selectCustomerFromQuery(c); err != nil {
 		return nil, err
 	}
-	// Callers know contracts by name, and handlers by an internal key.
 	if err := s.resolveContractInURL(c, rt); err != nil {
 		return nil, err
 	}
@@ -387,10 +372,8 @@ func (s *service) admitCaller(c *call, rt *route) (err error) {
 	return s.authorise(c, rt)
 }
 
-// readRequestBody reads and decodes the kind of body that the route takes, and sets c.form.
 func (s *service) readRequestBody(c *call, want bodyKind) error {
-	// ContentLength is -1 if the length is unknown, which counts as a body.
-	present := c.ContentLength != 0
+	present := c.ContentLength != 0 // -1, for an unknown length, counts as a body
 	switch {
 	case want == noBody && present:
 		return problems.Newf(apiv1.CodeBadRequest, "%s %s doesn't accept a body.", c.Method, c.Pattern)

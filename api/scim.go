@@ -51,9 +51,7 @@ func scimProblem(err error) error {
 	}
 	p := problems.Newf(scimErr.Code, "%s", scimErr.Detail)
 	p.SCIMType = scimErr.Type
-	p.Cause = scimErr.Cause
-	p.Next = cmp.Or(scimErr.Next, p.Next)
-	return p
+	return p.WithNext(cmp.Or(scimErr.Next, p.Next)).WithCause(scimErr.Cause)
 }
 
 // scimCluster implements scim.Cluster for one request.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -57,8 +58,7 @@ func (s *service) submit(c *call, command proto.Message) (*fsmpb.Outcome, error)
 	return s.runCommand(c, bodyOf(command))
 }
 
-// runCommand proposes a command, or only tries it in a dry run, and sets the response headers from the
-// outcome. It returns a refusal as an error.
+// runCommand proposes a command, or tries it in a dry run, and sets the response's headers. A refusal is an error.
 func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) {
 	command, err := s.prepareCommand(c, body)
 	if err != nil {
@@ -94,7 +94,6 @@ func (s *service) proposeOrRepeatFirstAttempt(
 	if body.GetObserve() != nil && !c.dryRun {
 		return s.proposeObservation(c, command, body)
 	}
-	// If the command needs seats that a node keeps on standby, this waits until the node has released them.
 	outcome, err := s.proposeAfterRecall(c, command, body)
 	if err != nil || outcome.GetRefusal().GetCode() != string(refusals.IdempotencyMismatch) {
 		return outcome, err
@@ -105,6 +104,45 @@ func (s *service) proposeOrRepeatFirstAttempt(
 	}
 	command.Body = firstBody
 	return s.proposeWithinQuota(c, command, body)
+}
+
+// bodyOfFirstAttempt returns the command recorded for this request id if it is the same request as body (rule E1), or
+// else nil. The two may differ in the spelling of names, and in fields that the API derives from the state.
+func (s *service) bodyOfFirstAttempt(c *call, index uint64, body *fsmpb.Body) []byte {
+	v, err := s.viewAt(c.ctx, index)
+	if err != nil {
+		return nil
+	}
+	entry := v.WriteForRequest(c.actor, c.requestID)
+	if entry == nil || len(entry.Body()) == 0 {
+		return nil
+	}
+	recorded, err := fsm.DecodeBody(entry.Body())
+	if err != nil {
+		return nil
+	}
+	current := proto.CloneOf(body)
+	for _, command := range []*fsmpb.Body{recorded, current} {
+		spelling.Canonicalise(command)
+		for _, put := range request.PutPoolCommands(command) {
+			put.Rules = 0 // the revision of the rules comes from the API, not from the request
+		}
+	}
+	matchRestagedList(recorded.GetSyncAccounts().GetStaged(), current.GetSyncAccounts().GetStaged())
+	matchRestagedList(recorded.GetImportAccounts().GetStaged(), current.GetImportAccounts().GetStaged())
+	if !proto.Equal(recorded, current) {
+		return nil
+	}
+	return entry.Body()
+}
+
+// matchRestagedList makes current equal to recorded if recorded refers to the restaged copy of the same list.
+func matchRestagedList(recorded, current *fsmpb.StagedList) {
+	if recorded != nil && current != nil && recorded.Staging == restagedName(current) {
+		current.Staging = recorded.Staging
+		current.Parts = recorded.Parts
+		current.Sha256 = recorded.Sha256
+	}
 }
 
 // prepareCommand normalises body in place, checks its size and the caller's rights, and wraps it in a command.
@@ -174,8 +212,7 @@ func (s *service) runPrerequisite(c *call, requestID string, body *fsmpb.Body) e
 	return nil
 }
 
-// actorName returns the name of a caller who signed in with a company account, for the audit trail.
-// It is empty while the cluster may still have nodes that can't read it.
+// actorName returns the name of a caller with a company sign-in for the audit trail, once all nodes can read it.
 func (s *service) actorName(c *call) string {
 	if !isCompanySignIn(c.principal) || !s.Node.View().HasRule(rules.OutcomesTellMore) {
 		return ""
@@ -199,7 +236,7 @@ func (s *service) addSender(c *call, command *fsmpb.Command) {
 }
 
 // proposeCommand sends a command to the leader, or only evaluates it in a dry run.
-func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcome, error) {
+func (s *service) proposeCommand(c *call, command *fsmpb.Command) (outcome *fsmpb.Outcome, err error) {
 	s.addSender(c, command)
 	if c.dryRun {
 		c.responseHeader.Set("Licet-Dry-Run", "true")
@@ -208,10 +245,7 @@ func (s *service) proposeCommand(c *call, command *fsmpb.Command) (*fsmpb.Outcom
 		}
 		return s.Node.DryRun(c.ctx, command)
 	}
-	var outcome *fsmpb.Outcome
-	var err error
-	if c.allowsBatchDelay {
-		// The client allows a short delay, so that several renewals can share one log entry.
+	if c.allowsBatchDelay { // several renewals can then share one log entry
 		outcome, err = s.Node.ProposePatiently(c.ctx, c.principal, command)
 	} else {
 		outcome, err = s.Node.ProposeFor(c.ctx, c.principal, command)
@@ -254,7 +288,6 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 	return v.ForCustomer(c.customer), c.checkScope(v)
 }
 
-// setLogPosition puts the index and term of an outcome or a view into the response headers.
 func (c *call) setLogPosition(index, term uint64) {
 	c.responseHeader.Set("Licet-Index", strconv.FormatUint(index, 10))
 	c.responseHeader.Set("Licet-Term", strconv.FormatUint(term, 10))

@@ -37,7 +37,7 @@ func (s *service) listTokens(c *call) (any, error) {
 		return nil, err
 	}
 	var page apiv1.TokenList
-	found := fetch(v, after, limit+1) // the extra token shows whether there is another page
+	found := fetch(v, after, limit+1)
 	toAPI := func(x *tokens.Token) apiv1.Token { return s.tokenWithCounts(v, x) }
 	page.Tokens, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Token) uint64 { return x.ID })
 	return page, nil
@@ -46,8 +46,7 @@ func (s *service) listTokens(c *call) (any, error) {
 func (s *service) getToken(c *call, v *fsm.View) (any, error) {
 	token, refusal := v.FindToken(c.pathNumber("token"))
 	// This check comes first, so that a customer can't tell another customer's token from a missing one.
-	belongsToCustomer := token != nil && token.Scope.Customer == c.customer
-	if c.customer != "" && !belongsToCustomer {
+	if c.customer != "" && (token == nil || token.Scope.Customer != c.customer) {
 		return nil, problems.Forbidden(c.principal, "the object does not exist, or belongs to a different customer")
 	}
 	if refusal != nil {
@@ -103,7 +102,6 @@ func (s *service) revokeToken(c *call) (any, error) {
 	return out, nil
 }
 
-// limitToken changes the pools or limits of a client token, without changing its secret.
 func (s *service) limitToken(c *call) (any, error) {
 	command := &fsmpb.LimitToken{
 		Token:      c.pathNumber("token"),
@@ -198,6 +196,13 @@ func (s *service) createToken(c *call) (any, error) {
 	return token, nil
 }
 
+func checkRole(field, role string) error {
+	if slices.Contains(roles.Roles(), roles.Role(role)) {
+		return nil
+	}
+	return errors.New(field + ": it is not one of the roles in /v1/openapi.yaml")
+}
+
 func readNewToken(form *request.Form) *fsmpb.CreateToken {
 	command := &fsmpb.CreateToken{
 		Name:     form.Name("name"),
@@ -222,7 +227,6 @@ func readNewToken(form *request.Form) *fsmpb.CreateToken {
 	}
 	command.MaxLeases = readTokenLimit(form, roles.Role(command.Role), "max_leases", tokens.DefaultMaxLeases)
 	command.MaxTickets = readTokenLimit(form, roles.Role(command.Role), "max_tickets", tokens.DefaultMaxTickets)
-	// A head start is a priority in the queue.
 	command.MaxHeadStart = form.Uint32("max_head_start", base.MaxTTL)
 	if command.MaxHeadStart != 0 && roles.Role(command.Role) != roles.Client {
 		form.Rejectf("max_head_start", "max_head_start: this field doesn't apply to the role %.40q", command.Role)
@@ -230,9 +234,8 @@ func readNewToken(form *request.Form) *fsmpb.CreateToken {
 	return command
 }
 
-// completeAndCheckTokenScope checks that a new token's scope suits its role, and returns all faults of the form. In a
-// cluster that hosts several customers, a customer's administrator can create tokens only for that customer, so the
-// scope's customer defaults to the caller's (rule M4).
+// completeAndCheckTokenScope checks that a new token's scope suits its role, and returns all faults of the form. A
+// hosted customer can create tokens only for itself, so the scope's customer defaults to the caller's (rule M4).
 func (c *call) completeAndCheckTokenScope(command *fsmpb.CreateToken) error {
 	role := roles.Role(command.Role)
 	scope := roles.ScopeFromProto(command.Scope)
@@ -253,7 +256,6 @@ func (c *call) completeAndCheckTokenScope(command *fsmpb.CreateToken) error {
 	return c.form.Finish()
 }
 
-// bootstrapTokens creates the first operator token.
 func (s *service) bootstrapTokens(c *call) (any, error) {
 	name := cmp.Or(c.form.OptionalName("name"), "bootstrap")
 	if err := c.form.Finish(); err != nil {
@@ -262,9 +264,8 @@ func (s *service) bootstrapTokens(c *call) (any, error) {
 	return s.commitNewToken(c, &fsmpb.CreateToken{Name: name, Role: string(roles.Operator), Bootstrap: true}, false)
 }
 
-// commitNewToken gives a validated token its secret, and stores the token. Only the caller learns the secret, and the
-// state keeps its hash. The secret is derived from the caller and the request id, so that a retry through any node
-// returns the same one (rule E1).
+// commitNewToken stores a validated token with the hash of its secret. The secret is derived from the caller and the
+// request id, so that a retry through any node returns the same one (rule E1).
 func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken, asKey bool) (token apiv1.Token, err error) {
 	secret, err := s.Node.TokenSecret(c.actor, c.requestID)
 	if err != nil {
@@ -284,8 +285,7 @@ func (s *service) commitNewToken(c *call, command *fsmpb.CreateToken, asKey bool
 	return token, nil
 }
 
-// giveSecret puts the hash of a secret into a new token. It returns the secret, in the form for a license key if asKey
-// is set.
+// giveSecret puts a secret's hash into a new token, and returns the secret. asKey gives it the form for a license key.
 func giveSecret(command *fsmpb.CreateToken, secret []byte, asKey bool) []byte {
 	if asKey {
 		secret = connection.KeySecret(secret)
@@ -313,18 +313,9 @@ func readTokenLimit(f *request.Form, role roles.Role, name string, fallback uint
 	return 0
 }
 
-func checkRole(field, role string) error {
-	if slices.Contains(roles.Roles(), roles.Role(role)) {
-		return nil
-	}
-	return errors.New(field + ": it is not one of the roles in /v1/openapi.yaml")
-}
-
 const (
-	// maxUsesPerCommand is the maximum number of tokens in one NoteTokenUses command.
 	maxUsesPerCommand = 500
-	// tokenUseRetryMs is the minimum time between two attempts to record a token's use, in milliseconds.
-	tokenUseRetryMs = 60_000
+	tokenUseRetryMs   = 60_000 // the minimum time between two attempts to record a token's use
 )
 
 // tokenUses records in the state when each token was last used. It records a token at most once an hour,
@@ -346,8 +337,7 @@ func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	lastAttempt, tried := u.lastAttemptMsByID[token.ID]
-	triedRecently := tried && now-lastAttempt < tokenUseRetryMs
-	if triedRecently || len(u.pendingIDs) >= maxUsesPerCommand || s.isDraining() {
+	if tried && now-lastAttempt < tokenUseRetryMs || len(u.pendingIDs) >= maxUsesPerCommand || s.isDraining() {
 		return
 	}
 	if u.lastAttemptMsByID == nil || len(u.lastAttemptMsByID) >= tokens.MaxTokens {

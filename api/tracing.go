@@ -61,15 +61,12 @@ func (s *service) beginSpan(c *call, rt *route) {
 		trace.WithAttributes(attributes...))
 }
 
-// redacted replaces values that must not appear in a trace.
 const redacted = "REDACTED"
 
-// traceableParams are the path parameters that are safe to trace. Numeric values are safe too, unless
-// they could be a person's name.
+// traceableParams are the path parameters that are safe to trace, besides numbers that can't be a person's name.
 var traceableParams = map[string]bool{"{id}": true, "{pool}": true, "{profile}": true, "{webhook}": true}
 
-// redactedPath returns the request path for a trace. It redacts personal names, and anything that
-// could be a misplaced secret.
+// redactedPath hides personal names in the path, and anything that could be a misplaced secret.
 func redactedPath(r *http.Request, rt *route) string {
 	parts := strings.Split(rt.path, "/")
 	for i, part := range parts {
@@ -89,8 +86,7 @@ func redactedPath(r *http.Request, rt *route) string {
 	return strings.Join(parts, "/")
 }
 
-// serverAttributes returns the span attributes for the Host header. If the header has no port, the scheme's
-// default is implied.
+// serverAttributes describes the Host header. If that has no port, the scheme's default is implied.
 func serverAttributes(host string) []attribute.KeyValue {
 	name, port, err := net.SplitHostPort(host)
 	if err != nil {

@@ -23,7 +23,6 @@ import (
 )
 
 const (
-	// maxUsageHours and defaultUsageHours are the maximum and default number of hours in one response.
 	maxUsageHours, defaultUsageHours = 1000, 24
 	hourMs                           = 3_600_000
 	farFutureHour                    = 1 << 40
@@ -58,9 +57,7 @@ func (s *service) getUsage(c *call) (any, error) {
 // readHourRange reads the requested range, in hours since the Unix epoch. It includes from and excludes to.
 func (s *service) readHourRange(q *request.Query) (from, to int64) {
 	// Include an hour that began this very millisecond.
-	now := s.Node.Wall().Add(time.Millisecond)
-
-	end := q.Time("to", now)
+	end := q.Time("to", s.Node.Wall().Add(time.Millisecond))
 	to = (end.UnixMilli() + hourMs - 1) / hourMs // rounded up
 	defaultStart := end.Add(-(defaultUsageHours - 1) * time.Hour)
 	from = q.Time("from", defaultStart).UnixMilli() / hourMs
@@ -74,26 +71,34 @@ func (s *service) readHourRange(q *request.Query) (from, to int64) {
 	return from, to
 }
 
-// hourlyUsage returns the peak use (HighWater) and the denials for each hour. If product is "", it covers the whole
-// pool.
+// hourlyUsage returns the peak use (HighWater) and the denials for each hour, of the whole pool if product is "".
 func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to int64) []apiv1.UsageHour {
 	hours := make([]apiv1.UsageHour, max(0, to-from))
 	for i := range hours {
-		hours[i] = apiv1.UsageHour{Hour: time.UnixMilli((from + int64(i)) * hourMs).UTC(), Denials: map[string]uint64{}}
+		hours[i] = apiv1.UsageHour{Hour: convert.Time((from + int64(i)) * hourMs), Denials: map[string]uint64{}}
 	}
 	products := []string{product}
 	if product == "" {
 		// The pool's totals are recorded only while it has several products, so read the products' rows too.
-		products = pastAndPresentProducts(v, pool)
+		products = v.ProductsWithUsage(pool.Name) // includes poolTotalsName if it has rows
+		for _, x := range pool.Use.Products {
+			products = append(products, x.Name)
+		}
+		products = convert.SortedSet(products)
 	}
 	totalAtStart := make([]uint64, len(hours))
 	for _, name := range products {
-		// Read beyond the range, because usedAtStartOfHour may need a later row.
+		// Only the hours in which something happened have a row. So the use at the start of an hour is that at the
+		// start of the next row (Open), which may lie beyond the range, or else the current one.
 		remainingRows := v.Usage(pool.Name, name, from, farFutureHour, maxUsageHours+1)
 		currentUse := usedNow(pool, name)
 		for i := range hours {
+			atStart := currentUse
+			if len(remainingRows) > 0 {
+				atStart = remainingRows[0].Open
+			}
 			if name != poolTotalsName {
-				totalAtStart[i] += usedAtStartOfHour(remainingRows, currentUse)
+				totalAtStart[i] += atStart
 			}
 			if len(remainingRows) > 0 && remainingRows[0].Hour == from+int64(i) {
 				hours[i].HighWater = max(hours[i].HighWater, remainingRows[0].HighWater)
@@ -111,26 +116,6 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 	return hours
 }
 
-// usedAtStartOfHour returns the seats of a product that were in use when an hour began, given the product's rows from
-// that hour on. The state has a row only for the hours in which something happened, so the use stayed the same until
-// the first of these rows began, or else until now.
-func usedAtStartOfHour(rows []*seats.Usage, currentUse uint64) uint64 {
-	if len(rows) == 0 {
-		return currentUse
-	}
-	return rows[0].Open // the seats in use at the start of the row's hour
-}
-
-// pastAndPresentProducts returns the sorted names of a pool's products, and of all others that have usage rows there.
-// It includes poolTotalsName if there are rows with the pool's own totals.
-func pastAndPresentProducts(v *fsm.View, pool seats.PoolStatus) []string {
-	products := v.ProductsWithUsage(pool.Name)
-	for _, x := range pool.Use.Products {
-		products = append(products, x.Name)
-	}
-	return convert.SortedSet(products)
-}
-
 func usedNow(pool seats.PoolStatus, product string) uint64 {
 	for _, x := range pool.Use.Products {
 		if x.Name == product {
@@ -142,7 +127,6 @@ func usedNow(pool seats.PoolStatus, product string) uint64 {
 
 const monthLayout = "2006-01"
 
-// getContractUsage returns a contract's use in one month, with a signed copy for billing.
 func (s *service) getContractUsage(c *call) (any, error) {
 	from, until := s.readMeteredMonth(c)
 	id := c.PathValue("id")
@@ -193,8 +177,7 @@ func (s *service) getContractUsage(c *call) (any, error) {
 
 // readMeteredMonth returns the requested month, cut to the period between the start of metering and now.
 func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
-	// The signed document has whole seconds. Round up, so that the period is not empty for a
-	// cluster that is less than a second old.
+	// The signed document has whole seconds. Round up, or a cluster in its first second would have an empty period.
 	now := s.Node.Wall().UTC().Add(time.Second - 1).Truncate(time.Second)
 	month, isValid := readUsageMonthParameter(c, now)
 	from = seats.MonthBegins(month)
@@ -222,8 +205,7 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 	return from, until
 }
 
-// readUsageMonthParameter reads the query parameter "month", whose default is last month. It rejects a month that is
-// malformed or in the future.
+// readUsageMonthParameter reads the query parameter "month", whose default is last month.
 func readUsageMonthParameter(c *call, now time.Time) (month int64, isValid bool) {
 	if !c.query.Values.Has("month") {
 		return base.MonthOf(now) - 1, true
@@ -257,7 +239,6 @@ func (s *service) recordDataSetback(c *call, reached uint64) {
 	}
 }
 
-// maxScrapes limits the number of concurrent scrapes.
 const maxScrapes = 2
 
 // Meter collects request metrics and renders all of the node's metrics. It must be safe for concurrent use.
@@ -294,8 +275,7 @@ func (s *service) getMetrics(*call) (any, error) {
 	return encodedBody{"text/plain; version=0.0.4; charset=utf-8", text}, err
 }
 
-// This part serves the prices of products, which reports use to calculate costs. A price is stored under the
-// product's key, which is its name with the vendor as a prefix.
+// A price is stored under its product's key, which is the product's name with the vendor as a prefix.
 
 func (s *service) listPrices(_ *call, v *fsm.View) (any, error) {
 	toAPI := func(x base.Quantity) apiv1.Price { return convert.Price(v, x.Name, x.N) }

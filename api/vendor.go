@@ -44,10 +44,8 @@ func (s *service) admitVendor(c *call) (any, error) {
 	return s.runVendorCommand(c, command)
 }
 
-// renameVendor gives a name to the cluster's unnamed first vendor.
 func (s *service) renameVendor(c *call) (any, error) {
-	command := &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.Name("name")}
-	return s.runVendorCommand(c, command)
+	return s.runVendorCommand(c, &fsmpb.RenameVendor{Name: c.PathValue("vendor"), To: c.form.Name("name")})
 }
 
 // removeVendor removes a vendor that has no pools or instances (rule V3).
@@ -63,8 +61,7 @@ func (s *service) runVendorCommand(c *call, command proto.Message) (any, error) 
 	return convert.Vendor(outcome.GetVendor()), nil
 }
 
-// bindTokenToVendor limits a new token with the role vendor to one vendor. It replaces the vendor's name in the
-// token's scope with the vendor's id.
+// bindTokenToVendor limits a new token with the role vendor to one vendor, whose name it replaces with the id.
 func (s *service) bindTokenToVendor(c *call, command *fsmpb.CreateToken) error {
 	if roles.Role(command.Role) != roles.Vendor {
 		return nil
@@ -102,15 +99,13 @@ func (s *service) withUnknownKeyAdvice(err error) error {
 	return err
 }
 
-// This part lists the vendors' public keys, and applies key rotation records (statements, in the API), which add
-// or revoke them.
+// Key rotation records (statements, in the API) add or revoke the vendors' public keys.
 
 func (s *service) listVendorKeys(c *call, v *fsm.View) (any, error) {
 	keys, err := convert.VendorKeys(v, c.principal)
 	return apiv1.VendorKeyList{VendorKeys: keys}, err
 }
 
-// changeVendorKeys applies a key rotation record, which adds, revokes or replaces a vendor key.
 func (s *service) changeVendorKeys(c *call) (any, error) {
 	statement := c.form.Document("statement", signed.StatementKind, signed.LimitedKind)
 	if err := c.form.Finish(); err != nil {
@@ -145,8 +140,7 @@ func (s *service) changeVendorKeys(c *call) (any, error) {
 	return changed, nil
 }
 
-// pendingRevisionsSignedBy lists the future contract revisions that a key signed. Revoking the key drops them (rule
-// C2).
+// pendingRevisionsSignedBy lists the future revisions of contracts that revoking a key drops (rule C2).
 func pendingRevisionsSignedBy(v *fsm.View, p roles.Principal, key string) (list []apiv1.DroppedRevision) {
 	nameOf := v.ContractNames(p)
 	for _, contract := range v.Contracts("", math.MaxInt) {
