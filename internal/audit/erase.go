@@ -69,7 +69,7 @@ func withoutOpenFile(list []auditdir.File) []auditdir.File {
 }
 
 // deleteExpiredEntries deletes the entries before e.DeleteBeforeMs from the closed files. It returns the number of the
-// last deleted entry, or 0 if none has expired.
+// last one, or 0 if none has expired.
 func (e Erasure) deleteExpiredEntries(dir string, list []auditdir.File) (lastDeleted uint64, err error) {
 	read := func(after uint64, limit int) ([]*trail.Write, error) { return auditdir.ReadEntries(dir, after, limit) }
 	lastClosedEntry := list[len(list)-1].FirstSeq - 1
@@ -77,7 +77,31 @@ func (e Erasure) deleteExpiredEntries(dir string, list []auditdir.File) (lastDel
 	if err != nil || lastExpired == nil {
 		return 0, err
 	}
-	return lastExpired.Seq, e.deleteUpTo(dir, list, lastExpired)
+	// Certify the deletion first, so that no entry is ever missing without a checkpoint.
+	document, err := e.SignDeletion(lastExpired)
+	if err != nil {
+		return 0, err
+	}
+	if err := auditdir.Replace(filepath.Join(dir, auditdir.DeletionCheckpointFile), func(out io.Writer) error {
+		_, err := io.WriteString(out, document+"\n")
+		return err
+	}); err != nil {
+		return 0, err
+	}
+	for i, file := range withoutOpenFile(list) {
+		if file.FirstSeq > lastExpired.Seq {
+			break
+		}
+		if list[i+1].FirstSeq-1 > lastExpired.Seq { // only the beginning of this file has expired
+			err = e.rewriteFile(file, lastExpired)
+		} else {
+			err = file.Delete()
+		}
+		if err != nil {
+			return 0, err
+		}
+	}
+	return lastExpired.Seq, nil
 }
 
 // deleteDamagedFiles deletes the damaged files that may hold expired entries or names to erase, because such files
@@ -85,43 +109,11 @@ func (e Erasure) deleteExpiredEntries(dir string, list []auditdir.File) (lastDel
 func (e Erasure) deleteDamagedFiles(damaged []auditdir.File, lastDeleted uint64) (err error) {
 	for _, f := range damaged {
 		// NameEraser.Last is the number of the entry with the newest request to erase a name.
-		if f.FirstSeq <= lastDeleted || f.FirstSeq <= e.NameEraser.Last() {
+		if f.FirstSeq <= max(lastDeleted, e.NameEraser.Last()) {
 			err = errors.Join(err, auditdir.RemoveIfExists(f.Path))
 		}
 	}
 	return err
-}
-
-// deleteUpTo deletes the entries up to lastExpired. It first stores a checkpoint that certifies the deletion, so that
-// no entry is ever missing without one.
-func (e Erasure) deleteUpTo(dir string, list []auditdir.File, lastExpired *trail.Write) error {
-	document, err := e.SignDeletion(lastExpired)
-	if err != nil {
-		return err
-	}
-	if err := auditdir.Replace(filepath.Join(dir, auditdir.DeletionCheckpointFile), func(out io.Writer) error {
-		_, err := io.WriteString(out, document+"\n")
-		return err
-	}); err != nil {
-		return err
-	}
-	for i, file := range withoutOpenFile(list) {
-		if file.FirstSeq > lastExpired.Seq {
-			break
-		}
-		lastOfFile := list[i+1].FirstSeq - 1
-		if lastOfFile > lastExpired.Seq {
-			// Only the beginning of this file has expired.
-			unchanged := func(entry *trail.Write) *trail.Write { return entry }
-			err = e.rewriteFile(file, lastExpired, unchanged)
-		} else {
-			err = file.Delete()
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // eraseNamesInFiles rewrites the closed files that begin before the newest request to erase a name.
@@ -134,34 +126,16 @@ func (e Erasure) eraseNamesInFiles(dir string) error {
 		if file.FirstSeq >= e.NameEraser.Last() {
 			break
 		}
-		if err := e.rewriteFile(file, nil, e.eraseNames); err != nil {
+		if err := e.rewriteFile(file, nil); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// eraseNames returns a copy of an entry with its names erased, or the entry itself if it has none to erase. The copy is
-// signed ("sealed"), so that verification can tell the erasure from tampering.
-func (e Erasure) eraseNames(entry *trail.Write) *trail.Write {
-	erased := e.NameEraser.EraseRow(entry)
-	if erased == entry {
-		return entry
-	}
-	// If an earlier erasure has no valid signature, a new signature would make that forgery look genuine.
-	mayBeForged := entry.Erased() && !entry.SealedBy(e.TrustedKeys)
-	if !mayBeForged {
-		erased = erased.Sealed(e.SigningKey)
-	}
-	erased.Fold = entry.Fold
-	return erased
-}
-
-// rewriteFile passes the entries of a file through transform, and leaves out those up to lastExpired, which may be
-// nil. The Writer may pack or delete the file at any time.
-func (e Erasure) rewriteFile(
-	f auditdir.File, lastExpired *trail.Write, transform func(*trail.Write) *trail.Write,
-) error {
+// rewriteFile drops a file's entries up to lastExpired, or erases the names in the file if lastExpired is nil. The
+// Writer may pack or delete the file at any time.
+func (e Erasure) rewriteFile(f auditdir.File, lastExpired *trail.Write) error {
 	for {
 		source, packed, err := f.Open()
 		if errors.Is(err, fs.ErrNotExist) {
@@ -169,9 +143,7 @@ func (e Erasure) rewriteFile(
 		} else if err != nil {
 			return err
 		}
-		rewriter := &fileRewriter{
-			lastExpired: lastExpired, transform: transform, yield: e.Yield, changed: lastExpired != nil,
-		}
+		rewriter := &fileRewriter{Erasure: e, lastExpired: lastExpired, changed: lastExpired != nil}
 		err = rewriter.replaceFile(source, packed)
 		_ = source.Close() // it was only read
 		switch {
@@ -179,19 +151,16 @@ func (e Erasure) rewriteFile(
 			return nil
 		case errors.Is(err, auditfile.ErrDamaged):
 			return f.Delete() // a damaged file can't be searched for names
-		case errors.Is(err, fs.ErrNotExist):
-			continue // the Writer has packed the file meanwhile, so try again with the packed file
-		default:
+		case !errors.Is(err, fs.ErrNotExist): // otherwise, the Writer has packed the file meanwhile, so try again
 			return err
 		}
 	}
 }
 
-// fileRewriter copies one audit file, dropping its expired entries and passing the others through transform.
+// fileRewriter is the state of rewriteFile.
 type fileRewriter struct {
-	lastExpired *trail.Write // nil if all entries stay
-	transform   func(*trail.Write) *trail.Write
-	yield       func() error
+	Erasure
+	lastExpired *trail.Write
 	changed     bool
 }
 
@@ -211,16 +180,10 @@ func (r *fileRewriter) replaceFile(source *os.File, packed bool) error {
 		copyEntries = r.rewritePacked
 	}
 	return auditdir.Supersede(source, target.Path, auditdir.TempName, func(out io.Writer) error {
-		if err := copyEntries(source, out); err != nil {
+		if err := copyEntries(source, out); err != nil || r.changed {
 			return err
 		}
-		if r.changed {
-			return nil
-		}
-		if err := auditdir.CheckNotReplaced(source); err != nil {
-			return err
-		}
-		return errUnchanged
+		return cmp.Or(auditdir.CheckNotReplaced(source), errUnchanged)
 	})
 }
 
@@ -238,22 +201,30 @@ func (r *fileRewriter) adjustHeader(h auditfile.Header) auditfile.Header {
 	return h
 }
 
-func (r *fileRewriter) transformEntry(entry *trail.Write) *trail.Write {
-	next := r.transform(entry)
-	r.changed = r.changed || next != entry
-	return next
+// eraseNames returns a copy of an entry with its names erased, or the entry itself if there is nothing to erase. The
+// copy is signed ("sealed"), so that verification can tell the erasure from tampering.
+func (r *fileRewriter) eraseNames(entry *trail.Write) *trail.Write {
+	if r.lastExpired != nil {
+		return entry
+	}
+	erased := r.NameEraser.EraseRow(entry)
+	if erased == entry {
+		return entry
+	}
+	// If an earlier erasure has no valid signature, a new signature would make that forgery look genuine.
+	if !entry.Erased() || entry.SealedBy(r.TrustedKeys) {
+		erased = erased.Sealed(r.SigningKey)
+	}
+	erased.Fold = entry.Fold
+	r.changed = true
+	return erased
 }
 
 // rewritePlain copies a file of JSON lines. Unreadable lines are copied unchanged.
 func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
 	var encoder auditfile.LineEncoder
 	scanner := auditfile.NewLineScanner(source)
-	for {
-		if err := scanner.Scan(); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return err
-		}
+	for scanner.Scan() {
 		text := auditfile.WithNewline(scanner.Text)
 		seq := auditfile.PeekSeq(scanner.Text) // 0 for a line without a number, such as the header
 		if seq > 0 && r.isExpired(seq) {
@@ -265,15 +236,16 @@ func (r *fileRewriter) rewritePlain(source *os.File, out io.Writer) error {
 		case record.Header != nil:
 			text = auditfile.AppendHeader(nil, r.adjustHeader(*record.Header))
 		case record.Entry != nil:
-			if next := r.transformEntry(record.Entry); next != record.Entry {
+			if next := r.eraseNames(record.Entry); next != record.Entry {
 				text = encoder.Append(nil, next)
 			}
 		}
 		_, err := out.Write(text)
-		if err := cmp.Or(err, r.yield()); err != nil {
+		if err := cmp.Or(err, r.Yield()); err != nil {
 			return err
 		}
 	}
+	return scanner.Err
 }
 
 // rewritePacked copies a packed file. Its signature stays valid when names are erased or the oldest entries are
@@ -296,7 +268,7 @@ func (r *fileRewriter) rewritePacked(source *os.File, out io.Writer) error {
 			return err
 		}
 		for _, record := range records {
-			if err := cmp.Or(r.rewriteRecord(record, writer), r.yield()); err != nil {
+			if err := cmp.Or(r.rewriteRecord(record, writer), r.Yield()); err != nil {
 				return err
 			}
 		}
@@ -314,10 +286,8 @@ func (r *fileRewriter) rewriteRecord(record auditfile.Record, writer *auditfile.
 		return nil
 	}
 	if record.Entry != nil {
-		if writer.FirstEntryMs == 0 {
-			writer.FirstEntryMs = record.Entry.WallMs
-		}
-		record.Entry = r.transformEntry(record.Entry)
+		writer.FirstEntryMs = cmp.Or(writer.FirstEntryMs, record.Entry.WallMs)
+		record.Entry = r.eraseNames(record.Entry)
 	}
 	return writer.Add(record)
 }

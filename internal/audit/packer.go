@@ -41,14 +41,11 @@ func (p *Packer) Pack(nowMs int64, yield func() error) error {
 	if err != nil || len(list) < 2 || !auditdir.AllowsFolding(list) {
 		return err
 	}
-	isOldEnough := func(i int) bool {
-		// A file was closed when the next one began. The time is 0 if it is unknown.
+	return p.packDueFiles(withoutOpenFile(list), yield, func(i int) bool {
+		// A file was closed when the next one began. After the clock was set back, that may be in the future.
 		_, closedMs := list[i+1].ReadVersionAndStartTime(nil)
-		// Take the absolute difference: after the clock was set back, the file seems to be closed in the future.
-		ageMs := max(nowMs-closedMs, closedMs-nowMs)
-		return closedMs != 0 && ageMs >= heartbeatRetention.Milliseconds()
-	}
-	return p.packDueFiles(withoutOpenFile(list), yield, isOldEnough)
+		return closedMs != 0 && max(nowMs-closedMs, closedMs-nowMs) >= heartbeatRetention.Milliseconds()
+	})
 }
 
 // packDueFiles packs closed files, the oldest first, while closed[i] is due or the plain files take too much room.
@@ -76,8 +73,7 @@ func (p *Packer) packDueFiles(closed []auditdir.File, yield func() error, due fu
 			// Each packed file continues a hash of the previous one, or starts at zero if that file is unreadable.
 			previous, _ = auditfile.ReadContents(closed[i-1].PackedPath())
 		}
-		err := p.packFile(f, previous, yield)
-		switch {
+		switch err := p.packFile(f, previous, yield); {
 		case errors.Is(err, errNoSigningKey):
 			return nil // a later call packs the file, once the node has a key
 		case errors.Is(err, fs.ErrNotExist): // it was packed, erased or deleted meanwhile
@@ -101,12 +97,24 @@ func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield fu
 		return err
 	}
 	defer func() { _ = source.Close() }() // it was only read
-	job := &packJob{checker: auditfile.ChainChecker{NextSeq: f.FirstSeq}, yield: yield}
-	if job.checkpointed, err = checkpointedSeqs(p.Dir); err != nil {
+	documents, err := auditdir.ReadCheckpoints(p.Dir)
+	if err != nil {
 		return err
 	}
-	write := func(out io.Writer) error {
-		if err := job.startOutput(out, f.FirstSeq, previous); err != nil {
+	job := &packJob{checker: auditfile.ChainChecker{NextSeq: f.FirstSeq}, checkpointed: map[uint64]bool{}, yield: yield}
+	job.folder = fold.Folder{Emit: job.writeRecord, NextSeq: f.FirstSeq}
+	for _, document := range documents {
+		if c, err := signed.ReadCheckpoint(document); err == nil {
+			job.checkpointed[c.Row] = true
+		}
+	}
+	start := auditfile.Contents{
+		KeptHashBefore:       previous.KeptHash,
+		KeptHash:             previous.KeptHash,
+		LastDiscontinuitySeq: previous.LastDiscontinuitySeq,
+	}
+	write := func(out io.Writer) (err error) {
+		if job.out, err = auditfile.NewPackWriter(out, start); err != nil {
 			return err
 		}
 		if err := job.readPlainFile(source); err != nil {
@@ -114,25 +122,12 @@ func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield fu
 		}
 		return job.signAndClose(p.SignPack)
 	}
-	tempName := cmp.Or(p.tempName, auditdir.TempName)
-	if err := auditdir.Supersede(source, f.PackedPath(), tempName, write); err != nil {
+	if err := auditdir.Supersede(source, f.PackedPath(), cmp.Or(p.tempName, auditdir.TempName), write); err != nil {
 		return err
 	}
 	// The file's signature also serves as a checkpoint.
 	checkpointErr := auditdir.AppendCheckpoint(p.Dir, job.out.SignedCheckpoint)
 	return errors.Join(checkpointErr, thinSnapshots(p.Dir, &job.out.Contents))
-}
-
-// checkpointedSeqs returns the entries that the directory's checkpoints refer to, which are never folded.
-func checkpointedSeqs(dir string) (map[uint64]bool, error) {
-	documents, err := auditdir.ReadCheckpoints(dir)
-	seqs := make(map[uint64]bool, len(documents))
-	for _, document := range documents {
-		if c, err := signed.ReadCheckpoint(document); err == nil {
-			seqs[c.Row] = true
-		}
-	}
-	return seqs, err
 }
 
 // removePlainDuplicates removes the plain files that a crash left beside their packed ones.
@@ -152,7 +147,7 @@ type packJob struct {
 	checker      auditfile.ChainChecker
 	folder       fold.Folder
 	out          *auditfile.PackWriter
-	checkpointed map[uint64]bool
+	checkpointed map[uint64]bool // the entries that checkpoints refer to, which are never folded
 	yield        func() error
 	// pendingEntry is the last entry that was read. An entry can be folded only if another entry follows, which records
 	// what was folded before it. So each entry waits here for the next line.
@@ -163,62 +158,36 @@ type packJob struct {
 	lineBuffer        []byte
 }
 
-// startOutput begins a packed file whose first entry has the number first, and connects the folder to it.
-func (j *packJob) startOutput(out io.Writer, first uint64, previous auditfile.Contents) (err error) {
-	// The running hash of the kept entries continues from the previous file.
-	start := auditfile.Contents{
-		KeptHashBefore:       previous.KeptHash,
-		KeptHash:             previous.KeptHash,
-		LastDiscontinuitySeq: previous.LastDiscontinuitySeq,
-	}
-	if j.out, err = auditfile.NewPackWriter(out, start); err != nil {
-		return err
-	}
-	j.folder = fold.Folder{Emit: j.writeRecord, NextSeq: first}
-	return nil
-}
-
 // readPlainFile verifies each line of a plain file, and passes its entries and gaps to the folder.
 func (j *packJob) readPlainFile(source io.Reader) error {
 	scanner := auditfile.NewLineScanner(source)
-	for {
-		err := scanner.Scan()
-		if errors.Is(err, io.EOF) {
-			return cmp.Or(j.passPendingToFolder(nil), j.folder.Flush())
-		}
-		if err != nil {
-			return err
-		}
+	for scanner.Scan() {
 		hashBefore := j.checker.LastHash
 		record, decodeErr := j.decodeLine(scanner.Text)
 		if err := j.checker.AdvanceLine(scanner, record, decodeErr); err != nil {
 			return fmt.Errorf("%w on line %d: %w", auditfile.ErrDamaged, scanner.LineNumber, err)
 		}
-		if err := j.addVerifiedRecord(record, hashBefore); err != nil {
+		if err := cmp.Or(j.passPendingToFolder(record.Entry), j.yield()); err != nil {
 			return err
 		}
-	}
-}
-
-// addVerifiedRecord passes on the pending entry, and then takes the next record.
-func (j *packJob) addVerifiedRecord(record auditfile.Record, hashBefore auditfile.Hash) error {
-	if err := cmp.Or(j.passPendingToFolder(record.Entry), j.yield()); err != nil {
-		return err
-	}
-	switch {
-	case record.Header != nil:
-		j.out.Header = *record.Header
-	case record.Gap != nil:
-		return j.folder.AddGap(record.Gap)
-	default:
-		j.pendingEntry = record.Entry
-		j.hashBeforePending = hashBefore
-		j.lastRaftIndex = record.Entry.Index
-		if j.out.FirstEntryMs == 0 { // this is the file's first entry
-			j.out.FirstEntryMs = record.Entry.WallMs
+		switch {
+		case record.Header != nil:
+			j.out.Header = *record.Header
+		case record.Gap != nil:
+			if err := j.folder.AddGap(record.Gap); err != nil {
+				return err
+			}
+		default:
+			j.pendingEntry = record.Entry
+			j.hashBeforePending = hashBefore
+			j.lastRaftIndex = record.Entry.Index
+			j.out.FirstEntryMs = cmp.Or(j.out.FirstEntryMs, record.Entry.WallMs)
 		}
 	}
-	return nil
+	if scanner.Err != nil {
+		return scanner.Err
+	}
+	return cmp.Or(j.passPendingToFolder(nil), j.folder.Flush())
 }
 
 // decodeLine is like auditfile.DecodeLine, but much faster for an entry in the form that this build writes. SkimLine
@@ -242,12 +211,10 @@ func (j *packJob) passPendingToFolder(next *trail.Write) error {
 	}
 	j.pendingEntry = nil
 	// In files of earlier releases, reports need the heartbeats to work out when leases and tickets ended.
-	fromEarlierRelease := j.out.Version < auditfile.FoldingVersion
-	keep := next == nil || j.checkpointed[entry.Seq] || fromEarlierRelease
+	keep := next == nil || j.checkpointed[entry.Seq] || j.out.Version < auditfile.FoldingVersion
 	return j.folder.AddEntry(entry, j.hashBeforePending, keep)
 }
 
-// writeRecord adds an entry or a gap that was not folded to the packed file.
 func (j *packJob) writeRecord(record auditfile.Record) error {
 	if record.Gap != nil || record.Entry.RestoredJSON() != nil {
 		j.out.LastDiscontinuitySeq = record.LastSeq()

@@ -19,7 +19,6 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/auditfile"
 )
@@ -77,11 +76,18 @@ func SaveSeatSnapshot(dir string, view *fsm.View, yield func() error) (SeatSnaps
 	snapshot := SeatSnapshot{WallMs: view.Clock().WallMs, dir: dir}
 	snapshot.Seq, _, _ = view.Chain() // the number of the last audit entry
 	dropErr := dropOldSnapshots(dir)
+	owners := []string{""} // groups belong to the cluster, or to a customer that has a contract
+	for _, contract := range view.Contracts("", math.MaxInt) {
+		owners = append(owners, contract.Customer())
+	}
+	slices.Sort(owners)
 	writeErr := snapshot.write(func(put func(*fsmpb.Outcome) error) error {
-		for _, g := range allGroups(view) {
-			group := &fsmpb.GroupChanged{Customer: g.Customer, Group: g.Name, Size: g.Size(), Added: g.Members}
-			if err := cmp.Or(put(&fsmpb.Outcome{Result: &fsmpb.Outcome_Group{Group: group}}), yield()); err != nil {
-				return err
+		for _, owner := range slices.Compact(owners) {
+			for _, g := range view.CustomerGroups(owner, "", math.MaxInt) {
+				group := &fsmpb.GroupChanged{Customer: g.Customer, Group: g.Name, Size: g.Size(), Added: g.Members}
+				if err := cmp.Or(put(&fsmpb.Outcome{Result: &fsmpb.Outcome_Group{Group: group}}), yield()); err != nil {
+					return err
+				}
 			}
 		}
 		for outcome := range view.Seats {
@@ -94,19 +100,6 @@ func SaveSeatSnapshot(dir string, view *fsm.View, yield func() error) (SeatSnaps
 	return snapshot, errors.Join(dropErr, writeErr)
 }
 
-// allGroups returns the groups of the cluster, and of each customer that has a contract.
-func allGroups(view *fsm.View) (list []*seats.Group) {
-	owners := []string{""}
-	for _, contract := range view.Contracts("", math.MaxInt) {
-		owners = append(owners, contract.Customer())
-	}
-	slices.Sort(owners)
-	for _, owner := range slices.Compact(owners) {
-		list = append(list, view.CustomerGroups(owner, "", math.MaxInt)...)
-	}
-	return list
-}
-
 // write replaces the snapshot's file with the outcomes that produce passes to put.
 func (s SeatSnapshot) write(produce func(put func(*fsmpb.Outcome) error) error) error {
 	return auditdir.Replace(s.path(), func(w io.Writer) error {
@@ -115,25 +108,20 @@ func (s SeatSnapshot) write(produce func(put func(*fsmpb.Outcome) error) error) 
 			return err
 		}
 		var buffer []byte
-		err = produce(func(outcome *fsmpb.Outcome) (err error) {
-			if buffer, err = encodeWithLength(buffer, outcome); err != nil {
+		err = produce(func(outcome *fsmpb.Outcome) error {
+			// This is the format of protodelim, without its allocations.
+			size := outcome.SizeVT()
+			buffer = protowire.AppendVarint(buffer[:0], uint64(size)) //nolint:gosec // G115: a length is not negative
+			prefixSize := len(buffer)
+			buffer = slices.Grow(buffer, size)[:prefixSize+size]
+			if _, err := outcome.MarshalToSizedBufferVTStrict(buffer[prefixSize:]); err != nil {
 				return err
 			}
-			_, err = compressor.Write(buffer)
+			_, err := compressor.Write(buffer)
 			return err
 		})
 		return errors.Join(err, compressor.Close())
 	})
-}
-
-// encodeWithLength encodes an outcome after its length, as protodelim does. It overwrites and reuses buffer.
-func encodeWithLength(buffer []byte, outcome *fsmpb.Outcome) ([]byte, error) {
-	size := outcome.SizeVT()
-	buffer = protowire.AppendVarint(buffer[:0], uint64(size)) //nolint:gosec // G115: a length is not negative
-	prefixSize := len(buffer)
-	buffer = slices.Grow(buffer, size)[:prefixSize+size]
-	_, err := outcome.MarshalToSizedBufferVTStrict(buffer[prefixSize:])
-	return buffer, err
 }
 
 // Read visits the snapshot's groups, and then its pools, leases and tickets, in the form that fsm.View.Seats yields.
@@ -182,8 +170,7 @@ func thinSnapshots(dir string, packed *auditfile.Contents) (err error) {
 	for _, snapshot := range ListSeatSnapshots(dir) {
 		outsideFile := snapshot.Seq < packed.FirstSeq || snapshot.Seq > packed.LastSeq
 		firstOfDay := lastKept.Seq == 0 || dayOf(lastKept.WallMs) != dayOf(snapshot.WallMs)
-		neededForDiscontinuity := lastKept.Seq < packed.LastDiscontinuitySeq
-		if outsideFile || firstOfDay || neededForDiscontinuity {
+		if outsideFile || firstOfDay || lastKept.Seq < packed.LastDiscontinuitySeq {
 			lastKept = snapshot
 		} else {
 			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.path()))

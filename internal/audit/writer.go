@@ -93,7 +93,9 @@ func (w *Writer) appendEntry(entry *trail.Write) error {
 	if entry.RestoredJSON() != nil {
 		w.reportDiscontinuity(entry.Seq)
 	}
-	if w.needsRotationBefore(entry) {
+	// Only closed files are packed, so even a quiet cluster closes one each day. An outdated format ends at once.
+	newDay := w.lastEntryDay != 0 && w.lastEntryDay != dayOf(entry.WallMs)
+	if w.mayPack() && (newDay || w.fileVersion < w.allowedVersion) {
 		if err := w.Rotate(); err != nil {
 			return err
 		}
@@ -104,21 +106,14 @@ func (w *Writer) appendEntry(entry *trail.Write) error {
 	return err
 }
 
-// needsRotationBefore reports whether an entry should begin a new file. Only closed files are packed, so even a quiet
-// cluster closes one each day. A file in an outdated format is closed at once.
-func (w *Writer) needsRotationBefore(entry *trail.Write) bool {
-	newDay := w.lastEntryDay != 0 && w.lastEntryDay != dayOf(entry.WallMs)
-	oldFormat := w.fileVersion < w.allowedVersion
-	return w.mayPack() && (oldFormat || newDay)
-}
-
 // mayPack reports whether the cluster's rules allow packed files.
 func (w *Writer) mayPack() bool { return w.allowedVersion >= auditfile.FoldingVersion }
 
 // appendLine buffers the line of an entry or a gap, after starting a new file if the current one is full. last and
 // chain are the number and the hash of the last entry that the line covers.
 func (w *Writer) appendLine(text []byte, last uint64, chain auditfile.Hash) error {
-	if w.file == nil || w.lacksRoomFor(text) {
+	// A file without entries takes a line of any length.
+	if w.file == nil || w.fileSize+int64(len(text)) > w.MaxFileBytes && w.hasEntries() {
 		if err := w.startNextFile(); err != nil {
 			return err
 		}
@@ -131,11 +126,6 @@ func (w *Writer) appendLine(text []byte, last uint64, chain auditfile.Hash) erro
 		return w.flush()
 	}
 	return nil
-}
-
-// lacksRoomFor reports whether a line would make the file too large. A file without entries takes a line of any length.
-func (w *Writer) lacksRoomFor(line []byte) bool {
-	return w.fileSize > 0 && w.fileSize+int64(len(line)) > w.MaxFileBytes && w.hasEntries()
 }
 
 // hasEntries reports whether the file has more than its header. A file is named after its first entry, so a file that
@@ -168,7 +158,13 @@ func (w *Writer) startNextFile() error {
 		}
 		w.file = nil
 	}
-	intact, damaged, excess, err := w.packAndListExcess()
+	intact, damaged, excess, err := auditdir.ListExcess(w.Options)
+	if err == nil && excess > 0 && w.mayPack() {
+		// Pack first, so that routine renewals never displace more important entries. There is no time for pauses.
+		// The node must continue if this fails. The background Packer meets the same error, and reports it.
+		_ = w.packer.packDueFiles(intact, func() error { return nil }, func(int) bool { return false })
+		intact, damaged, excess, err = auditdir.ListExcess(w.Options)
+	}
 	if err != nil {
 		return err
 	}
@@ -200,34 +196,17 @@ func (w *Writer) createNextFile(oldest uint64) (err error) {
 	if w.file, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600); err != nil {
 		return err
 	}
-	h := auditfile.Header{
+	w.buffer = auditfile.AppendHeader(w.buffer[:0], auditfile.Header{
 		Version:           w.allowedVersion,
 		Node:              w.Node,
 		FirstSeq:          w.lastSeq + 1,
 		HashBefore:        auditfile.HexHash(w.lastHash),
 		OldestRetainedSeq: oldest,
-	}
-	w.buffer = auditfile.AppendHeader(w.buffer[:0], h)
+	})
 	w.fileSize = int64(len(w.buffer))
 	w.fileVersion = w.allowedVersion
 	w.lastEntryDay = 0
 	return errors.Join(w.Sync(), atomicfile.SyncDir(w.Dir))
-}
-
-// packAndListExcess lists the directory's files, and returns as excess how many must be deleted so that a new one fits.
-// If space is short, it first compacts files, which drops routine renewals, so that these never displace more important
-// entries. All files must be closed.
-func (w *Writer) packAndListExcess() (intact, damaged []auditdir.File, excess int, err error) {
-	intact, damaged, excess, err = auditdir.ListExcess(w.Options)
-	if err != nil || excess == 0 || !w.mayPack() {
-		return intact, damaged, excess, err
-	}
-	// Only room matters here, and there is no time for pauses.
-	noYield := func() error { return nil }
-	neverDue := func(int) bool { return false }
-	// The node must continue if this fails. The background Packer meets the same error, and reports it.
-	_ = w.packer.packDueFiles(intact, noYield, neverDue)
-	return auditdir.ListExcess(w.Options)
 }
 
 func (w *Writer) flush() error {
@@ -306,8 +285,15 @@ func Open(options auditdir.Options) (*Writer, []Repair, error) {
 // resumeNewestFile makes the writer continue after the newest usable file of the list.
 func (w *Writer) resumeNewestFile(list []auditdir.File) (repairs []Repair, err error) {
 	for _, f := range slices.Backward(list) {
-		if f.IsPacked() {
-			return repairs, w.resumeAfterPacked(f)
+		if f.IsPacked() { // the next entry starts a new file
+			packed, err := auditfile.ReadContents(f.Path)
+			if err != nil {
+				return repairs, fmt.Errorf("%s: %w; move it elsewhere", f.Path, err)
+			}
+			w.lastSeq = packed.LastSeq
+			w.lastHash = packed.LastHash
+			w.allowedVersion = auditfile.FoldingVersion // the format that introduced packed files
+			break
 		}
 		repair, err := w.resumeFile(f)
 		if err != nil {
@@ -316,24 +302,11 @@ func (w *Writer) resumeNewestFile(list []auditdir.File) (repairs []Repair, err e
 		if repair.TruncatedBytes > 0 {
 			repairs = append(repairs, repair)
 		}
-		if w.file != nil {
+		if w.file != nil { // otherwise, resumeFile has removed f
 			break
 		}
-		// resumeFile has removed f, so try the file before it.
 	}
 	return repairs, nil
-}
-
-// resumeAfterPacked takes over the last entry and the hash chain of a packed file. The next entry starts a new file.
-func (w *Writer) resumeAfterPacked(f auditdir.File) error {
-	packed, err := auditfile.ReadContents(f.Path)
-	if err != nil {
-		return fmt.Errorf("%s: %w; move it elsewhere", f.Path, err)
-	}
-	w.lastSeq = packed.LastSeq
-	w.lastHash = packed.LastHash
-	w.allowedVersion = auditfile.FoldingVersion // the format that introduced packed files
-	return nil
 }
 
 // resumeFile opens the newest file for appending after its last complete entry. A file with an invalid header is
@@ -348,19 +321,24 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Repair, err error) {
 			err = errors.Join(err, source.Close())
 		}
 	}()
-	valid, err := w.replayLines(source, f.FirstSeq)
-	if err != nil {
-		return repair, err
+	scanner := auditfile.NewLineScanner(source)
+	fault := w.replayLines(scanner, f.FirstSeq)
+	if errors.Is(fault, auditfile.ErrNewerVersion) {
+		return repair, fault // a newer version of licet wrote the file, so it must not be repaired
+	}
+	// A complete entry after the invalid line indicates damage rather than an interrupted write.
+	isDamaged := fault != nil && scanForCompleteEntry(scanner)
+	if scanner.Err != nil {
+		return repair, scanner.Err
 	}
 	size := f.Size()
-	hasHeader := valid.endOffset > 0 // the header is the first line
-	if hasHeader && valid.endOffset == size {
+	hasHeader := w.fileSize > 0
+	if hasHeader && w.fileSize == size {
 		w.file = source
-		w.fileSize = valid.endOffset
 		return repair, nil
 	}
-	repair = Repair{TruncatedBytes: size - valid.endOffset, File: f.Path, Reason: valid.fault}
-	if valid.entriesFollow {
+	repair = Repair{TruncatedBytes: size - w.fileSize, File: f.Path, Reason: fault}
+	if isDamaged {
 		repair.DamagedCopyPath = f.Path + auditdir.DamagedSuffix
 		if err := copyFile(repair.DamagedCopyPath, f.Path); err != nil {
 			return repair, err
@@ -370,69 +348,37 @@ func (w *Writer) resumeFile(f auditdir.File) (repair Repair, err error) {
 		return repair, os.Remove(f.Path)
 	}
 	w.file = source
-	w.fileSize = valid.endOffset
-	return repair, source.Truncate(valid.endOffset)
+	return repair, source.Truncate(w.fileSize)
 }
 
-// validPrefix describes the valid lines with which a file begins.
-type validPrefix struct {
-	endOffset int64
-	// fault says why the next line is invalid. It is nil if all lines are valid.
-	fault error
-	// entriesFollow is set if a complete entry follows the invalid line, which indicates damage rather than an
-	// interrupted write.
-	entriesFollow bool
-}
-
-// replayLines reads a file up to its first invalid line, and advances the writer's last entry and hash chain.
-func (w *Writer) replayLines(source io.Reader, first uint64) (validPrefix, error) {
-	var valid validPrefix
+// replayLines advances the writer past the valid lines with which a file begins, and says why the next line is invalid.
+func (w *Writer) replayLines(scanner *auditfile.LineScanner, first uint64) (fault error) {
 	chain := &auditfile.ChainChecker{NextSeq: first}
-	scanner := auditfile.NewLineScanner(source)
-	for {
-		switch err := scanner.Scan(); {
-		case errors.Is(err, io.EOF):
-			return valid, nil
-		case err != nil:
-			return valid, err
-		}
+	for scanner.Scan() {
 		record, decodeErr := auditfile.DecodeLine(scanner.Text)
-		valid.fault = chain.AdvanceLine(scanner, record, decodeErr)
-		if errors.Is(valid.fault, auditfile.ErrNewerVersion) {
-			return valid, valid.fault // a newer version of licet wrote the file, so it must not be repaired
+		if err := chain.AdvanceLine(scanner, record, decodeErr); err != nil {
+			return err
 		}
-		if valid.fault != nil {
-			var err error
-			valid.entriesFollow, err = scanForCompleteEntry(scanner)
-			return valid, err
-		}
-		valid.endOffset = scanner.NextOffset
+		w.fileSize = scanner.NextOffset
 		w.lastSeq = chain.NextSeq - 1
 		w.lastHash = chain.LastHash
 		if record.Header != nil {
 			w.fileVersion = record.Header.Version
 			w.allowedVersion = record.Header.Version
-			w.lastEntryDay = 0
 		} else if record.Entry != nil {
 			w.lastEntryDay = dayOf(record.Entry.WallMs)
 		}
 	}
+	return nil
 }
 
-// scanForCompleteEntry reports whether any of the remaining lines is a complete entry.
-func scanForCompleteEntry(scanner *auditfile.LineScanner) (found bool, err error) {
-	for {
-		switch err := scanner.Scan(); {
-		case errors.Is(err, io.EOF):
-			return false, nil
-		case err != nil:
-			return false, err
-		}
-		record, decodeErr := auditfile.DecodeLine(scanner.Text)
-		if scanner.HasNewline && decodeErr == nil && record.Entry != nil {
-			return true, nil
+func scanForCompleteEntry(scanner *auditfile.LineScanner) (found bool) {
+	for scanner.Scan() {
+		if record, err := auditfile.DecodeLine(scanner.Text); scanner.HasNewline && err == nil && record.Entry != nil {
+			return true
 		}
 	}
+	return false
 }
 
 func copyFile(to, from string) error {

@@ -91,7 +91,7 @@ func (f File) ReadVersionAndStartTime(cache *auditfile.LayoutCache) (version int
 		}
 		return 0, 0
 	}
-	for scanner := auditfile.NewLineScanner(source); scanner.Scan() == nil; {
+	for scanner := auditfile.NewLineScanner(source); scanner.Scan(); {
 		record, err := auditfile.SkimLine(scanner.Text)
 		switch {
 		case err != nil:
@@ -163,11 +163,8 @@ func readFirstSeq(path string) (uint64, error) {
 	}
 	defer func() { _ = source.Close() }() // it was only read
 	scanner := auditfile.NewLineScanner(text.NewReader(source))
-	if err := scanner.Scan(); err != nil {
-		if errors.Is(err, io.EOF) {
-			err = nil
-		}
-		return 0, err
+	if !scanner.Scan() {
+		return 0, scanner.Err
 	}
 	if record, err := auditfile.DecodeLine(scanner.Text); err == nil {
 		switch {
@@ -223,32 +220,24 @@ type cachedEntry struct {
 // Entry returns the directory's first entry, or nil if there is none. Only its fields Seq, WallMs and Fold are set. The
 // caller must not change it.
 func (c *FirstEntryCache) Entry(dir string) (*trail.Write, error) {
-	current := cachedEntry{file: statFirstFile(dir)}
+	var file fs.FileInfo
+	// An error here only bypasses the cache, and ReadEntries then reports it.
+	if files, _, _ := ListFiles(dir); len(files) > 0 {
+		file, _ = os.Stat(files[0].Path)
+	}
 	cached := c.cached.Load()
-	// SameFile is false if current.file is nil.
-	if cached != nil && os.SameFile(cached.file, current.file) && cached.file.ModTime().Equal(current.file.ModTime()) {
+	if cached != nil && os.SameFile(cached.file, file) && cached.file.ModTime().Equal(file.ModTime()) {
 		return cached.entry, nil
 	}
 	entries, err := ReadEntries(dir, 0, 1)
 	if err != nil || len(entries) == 0 {
 		return nil, err
 	}
-	current.entry = &trail.Write{Seq: entries[0].Seq, WallMs: entries[0].WallMs, Fold: entries[0].Fold}
-	if current.file != nil {
-		c.cached.Store(&current)
+	entry := &trail.Write{Seq: entries[0].Seq, WallMs: entries[0].WallMs, Fold: entries[0].Fold}
+	if file != nil {
+		c.cached.Store(&cachedEntry{file, entry})
 	}
-	return current.entry, nil
-}
-
-// statFirstFile describes the first file of an audit directory, or returns nil. It ignores errors, because they only
-// bypass the cache, and ReadEntries then reports them.
-func statFirstFile(dir string) fs.FileInfo {
-	files, _, _ := ListFiles(dir)
-	if len(files) == 0 {
-		return nil
-	}
-	info, _ := os.Stat(files[0].Path)
-	return info
+	return entry, nil
 }
 
 // SignPackFunc returns the signed checkpoint of a packed file, or "" while the node has no key. seq, index and chain
@@ -290,8 +279,7 @@ func LastEntryBefore(
 			return nil, err
 		}
 		// Numbers can be missing from the trail, so the next entry after middle may lie beyond high.
-		inRange := len(entries) > 0 && entries[0].Seq <= high
-		if inRange && WithCorrectedTime(entries[0], setbacks).WallMs < ms {
+		if len(entries) > 0 && entries[0].Seq <= high && WithCorrectedTime(entries[0], setbacks).WallMs < ms {
 			last = entries[0]
 			low = last.Seq
 		} else {
@@ -424,8 +412,7 @@ func Replace(path string, write func(io.Writer) error) error {
 // Supersede puts a new file in the place of an open one, under the same path or another. If the
 // old one was replaced or deleted meanwhile, it changes nothing and returns fs.ErrNotExist.
 func Supersede(old *os.File, path, tempName string, write func(io.Writer) error) error {
-	dir := filepath.Dir(path)
-	tempPath := filepath.Join(dir, tempName)
+	tempPath := filepath.Join(filepath.Dir(path), tempName)
 	if err := writeAndSync(tempPath, write); err != nil {
 		return err
 	}
@@ -434,11 +421,8 @@ func Supersede(old *os.File, path, tempName string, write func(io.Writer) error)
 	if err := CheckNotReplaced(old); err != nil {
 		return errors.Join(err, RemoveIfExists(tempPath))
 	}
-	if err := atomicfile.RenameDurably(tempPath, path); err != nil {
+	if err := atomicfile.RenameDurably(tempPath, path); err != nil || old.Name() == path {
 		return err
-	}
-	if old.Name() == path {
-		return nil // the new file has overwritten the old one
 	}
 	return RemoveIfExists(old.Name())
 }

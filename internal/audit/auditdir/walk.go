@@ -159,29 +159,21 @@ func (w *walker) walkPlain(source *os.File, f File) error {
 		}
 	}
 	scanner := auditfile.NewLineScanner(f.TextReader(source))
-	for !w.done {
-		if err := scanner.Scan(); errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
-			return fmt.Errorf("%s: %w", f.Path, err)
+	for !w.done && scanner.Scan() {
+		stillBeingWritten := !scanner.HasNewline && !f.Exported
+		if auditfile.PeekSeq(scanner.Text) > w.afterSeq && !stillBeingWritten {
+			record, err := auditfile.SkimLine(scanner.Text)
+			if err == nil && record.Entry != nil {
+				w.visitEntry(record.Entry, w.hashBeforeEntry(record.Entry))
+			}
+			w.previousEntry = record.Entry
 		}
-		w.visitLine(scanner, f)
 		w.previousLine = append(w.previousLine[:0], scanner.Text...)
 	}
+	if scanner.Err != nil {
+		return fmt.Errorf("%s: %w", f.Path, scanner.Err)
+	}
 	return nil
-}
-
-// visitLine visits the entry on the scanner's current line, if the line has one that the caller asked for.
-func (w *walker) visitLine(scanner *auditfile.LineScanner, f File) {
-	stillBeingWritten := !scanner.HasNewline && !f.Exported
-	if auditfile.PeekSeq(scanner.Text) <= w.afterSeq || stillBeingWritten {
-		return
-	}
-	record, err := auditfile.SkimLine(scanner.Text)
-	if err == nil && record.Entry != nil {
-		w.visitEntry(record.Entry, w.hashBeforeEntry(record.Entry))
-	}
-	w.previousEntry = record.Entry
 }
 
 // hashBeforeEntry returns the hash chain before an entry according to the previous line, or nil if it is unknown.

@@ -26,10 +26,9 @@ type ExportEncoder struct {
 // AppendHeader appends the first line of a file. It has the first entry's number and the chain before that entry, so
 // that the entry can be verified.
 func (c *ExportEncoder) AppendHeader(b []byte, first uint64, hashBefore Hash) []byte {
-	h := Header{
+	return AppendHeader(b, Header{
 		Version: FirstVersion, Node: c.Node, FirstSeq: first, HashBefore: HexHash(hashBefore), OldestRetainedSeq: first,
-	}
-	return AppendHeader(b, h)
+	})
 }
 
 // AppendEntry appends the line of an entry, preceded by a gap record if entries are missing. hashBefore is the chain
@@ -51,17 +50,15 @@ func appendExportLine(
 	if err != nil {
 		return nil, err
 	}
-	fields := entryLine{
-		Seq:          entry.Seq,
-		Time:         FormatTime(entry),
-		Index:        entry.Index,
-		Actor:        entry.Actor(),
-		RequestID:    entry.RequestID(),
-		Kind:         kindName(entry),
-		Outcome:      OutcomeCode(entry),
-		DenialFacts:  denialFacts(outcome.GetRefusal()),
-		Chain:        hex.EncodeToString(entry.Chain[:]),
-		EncodedEntry: new(trail.RowEncoder).Encode(entry),
+	fields := shortLine(entry)
+	fields.EncodedEntry = new(trail.RowEncoder).Encode(entry)
+	fields.DenialFacts = map[string]any{}
+	for _, fact := range outcome.GetRefusal().GetFacts() {
+		if n, ok := fact.Value.(*fsmpb.Fact_Number); ok {
+			fields.DenialFacts[fact.Name] = n.Number
+		} else {
+			fields.DenialFacts[fact.Name] = fact.GetText()
+		}
 	}
 	fields.FoldedEntries = entry.Seq - entry.FirstSeq()
 	fields.FoldedRepeats = entry.Occurrences() - 1
@@ -88,7 +85,12 @@ func FormatTime(entry *trail.Write) string {
 // ShortExportLine returns an entry's line without the newline, the request and the encoded entry. The chain still
 // identifies the entry.
 func ShortExportLine(entry *trail.Write) []byte {
-	text := appendJSON(nil, entryLine{
+	text := appendJSON(nil, shortLine(entry))
+	return text[:len(text)-1]
+}
+
+func shortLine(entry *trail.Write) entryLine {
+	return entryLine{
 		Seq:          entry.Seq,
 		Time:         FormatTime(entry),
 		Index:        entry.Index,
@@ -98,22 +100,5 @@ func ShortExportLine(entry *trail.Write) []byte {
 		Outcome:      OutcomeCode(entry),
 		Chain:        hex.EncodeToString(entry.Chain[:]),
 		EncodedEntry: []byte{},
-	})
-	return text[:len(text)-1]
-}
-
-// denialFacts returns the facts of a denial by name, or nil if there are none.
-func denialFacts(denial *fsmpb.Refusal) map[string]any {
-	values := make(map[string]any)
-	for _, fact := range denial.GetFacts() {
-		if n, ok := fact.Value.(*fsmpb.Fact_Number); ok {
-			values[fact.Name] = n.Number
-		} else {
-			values[fact.Name] = fact.GetText()
-		}
 	}
-	if len(values) == 0 {
-		return nil
-	}
-	return values
 }

@@ -54,7 +54,6 @@ func (f Filter) LacksAny(probes []Probe) bool {
 	return len(f) > 0 && slices.ContainsFunc(probes, f.lacksTerm)
 }
 
-// lacksTerm reports whether one of a term's bits is clear.
 func (f Filter) lacksTerm(p Probe) bool {
 	for _, bit := range &p {
 		if *f.byteOf(bit)&(1<<(bit%8)) == 0 {
@@ -62,26 +61,6 @@ func (f Filter) lacksTerm(p Probe) bool {
 		}
 	}
 	return false
-}
-
-// termSet collects the terms of one block of a packed file.
-type termSet map[string]struct{}
-
-func (t termSet) add(entry *trail.Write) {
-	VisitTerms(entry, func(term []byte) {
-		// Most terms are already in the set, and a lookup doesn't allocate a string as an assignment does.
-		if _, known := t[string(term)]; !known {
-			t[string(term)] = struct{}{}
-		}
-	})
-}
-
-func (t termSet) buildFilter() Filter {
-	f := NewFilter(len(t))
-	for term := range t {
-		f.Add(ProbeOf(term))
-	}
-	return f
 }
 
 // VisitTerms visits the terms by which a search can find an entry: its request id, actor, kind and outcome, lease ids,
@@ -135,10 +114,10 @@ func findTermFields(message protoreflect.MessageDescriptor, known map[protorefle
 	known[message.FullName()] = fields
 	for i := range message.Fields().Len() {
 		descriptor := message.Fields().Get(i)
-		namesLease := descriptor.Name() == "id" || descriptor.Name() == "lease" || descriptor.Name() == "leases"
+		name := descriptor.Name()
+		namesLease := name == "id" || name == "lease" || name == "leases"
 		field := termField{
-			isText: descriptor.Kind() == protoreflect.StringKind &&
-				!slices.Contains(unindexedFields, descriptor.Name()),
+			isText:    descriptor.Kind() == protoreflect.StringKind && !slices.Contains(unindexedFields, name),
 			isLeaseID: descriptor.Kind() == protoreflect.Uint64Kind && namesLease,
 		}
 		if descriptor.Kind() == protoreflect.MessageKind {

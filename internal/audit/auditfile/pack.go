@@ -329,25 +329,21 @@ type packedRecord struct {
 }
 
 func (e packedRecord) decode() (record Record, err error) {
-	switch e.tag {
-	case tagGap:
+	if e.tag == tagGap {
 		record.Gap, err = decodeGap(e.data)
 		return record, err
-	case tagEntry:
-		if record.Entry, err = DecodeEntry(e.data); err != nil {
-			return record, err
-		}
-		if e.fold.OmittedRows > 0 || e.fold.Repeats > 0 {
-			record.Entry.Fold = new(e.fold)
-		}
-		// Entries are numbered from 1, so fewer than Seq entries can have been dropped before this one.
-		if e.fold.OmittedRows >= record.Entry.Seq {
-			return record, ErrDamaged
-		}
-		return record, nil
-	default:
+	}
+	if record.Entry, err = DecodeEntry(e.data); err != nil {
+		return record, err
+	}
+	if e.fold.OmittedRows > 0 || e.fold.Repeats > 0 {
+		record.Entry.Fold = new(e.fold)
+	}
+	// Entries are numbered from 1, so fewer than Seq entries can have been dropped before this one.
+	if e.fold.OmittedRows >= record.Entry.Seq {
 		return record, ErrDamaged
 	}
+	return record, nil
 }
 
 // recordParser splits a decompressed block into records. If the data ends early, it returns zeros and sets truncated.
@@ -404,7 +400,7 @@ type PackWriter struct {
 	// These fields describe the block that is being filled.
 	blockData        []byte
 	blockRecordCount int
-	blockTerms       termSet
+	blockTerms       map[string]struct{}
 	blockLastSeq     uint64
 	blockHasGap      bool
 	// filters has the Bloom filters of the finished blocks.
@@ -415,7 +411,7 @@ type PackWriter struct {
 func NewPackWriter(out io.Writer, c Contents) (*PackWriter, error) {
 	encoder, err := zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(maxBlockBytes))
 	c.Blocks = nil
-	return &PackWriter{Contents: c, out: out, compressor: encoder, blockTerms: termSet{}}, err
+	return &PackWriter{Contents: c, out: out, compressor: encoder, blockTerms: map[string]struct{}{}}, err
 }
 
 // Add appends an entry or a gap, and writes the current block if it is full.
@@ -444,7 +440,12 @@ func (p *PackWriter) appendEntry(entry *trail.Write) {
 		p.blockData = append(p.blockData, entry.Fold.PreviousChain[:]...)
 	}
 	p.blockData = protowire.AppendBytes(p.blockData, p.entryEncoder.Encode(entry))
-	p.blockTerms.add(entry)
+	VisitTerms(entry, func(term []byte) {
+		// Most terms are already in the set, and a lookup doesn't allocate a string as an assignment does.
+		if _, known := p.blockTerms[string(term)]; !known {
+			p.blockTerms[string(term)] = struct{}{}
+		}
+	})
 }
 
 // endBlock compresses and writes the current block, and keeps its Bloom filter for Close.
@@ -453,10 +454,12 @@ func (p *PackWriter) endBlock() error {
 		return nil
 	}
 	frame := p.compressor.EncodeAll(p.blockData, nil)
-	bloom := p.blockTerms.buildFilter()
-	if p.blockHasGap {
-		bloom = nil // a search must read the block to report the missing entries
-		p.blockHasGap = false
+	var bloom Filter
+	if !p.blockHasGap { // a search must read a block with a gap, to report the missing entries
+		bloom = NewFilter(len(p.blockTerms))
+		for term := range p.blockTerms {
+			bloom.Add(ProbeOf(term))
+		}
 	}
 	//nolint:gosec // G115: a block has some megabytes at most
 	p.Blocks = append(p.Blocks, blockInfo{
@@ -465,6 +468,7 @@ func (p *PackWriter) endBlock() error {
 	p.filters = append(p.filters, bloom...)
 	p.blockData = p.blockData[:0]
 	p.blockRecordCount = 0
+	p.blockHasGap = false
 	clear(p.blockTerms)
 	_, err := p.out.Write(frame)
 	return err

@@ -81,11 +81,13 @@ func (g Gap) String() string {
 
 // gapLine is the JSON form of a gap.
 type gapLine struct {
-	Gap struct {
-		From  uint64   `json:"from"`
-		To    uint64   `json:"to"`
-		After *HexHash `json:"after,omitempty"`
-	} `json:"gap"`
+	Gap gapFields `json:"gap"`
+}
+
+type gapFields struct {
+	From  uint64   `json:"from"`
+	To    uint64   `json:"to"`
+	After *HexHash `json:"after,omitempty"`
 }
 
 // entryLine is the JSON form of an entry. EncodedEntry is the complete entry, and the other fields are for human
@@ -184,31 +186,19 @@ func (c *ChainChecker) AdvanceLine(scanner *LineScanner, record Record, err erro
 		return err
 	case isHeader != (scanner.LineNumber == 1):
 		return errors.New("the header is missing, or is not on the first line")
+	case isHeader && record.Header.FirstSeq != c.NextSeq:
+		return fmt.Errorf("the header belongs to a file that starts with entry %d", record.Header.FirstSeq)
 	case isHeader:
-		if record.Header.FirstSeq != c.NextSeq {
-			return fmt.Errorf("the header belongs to a file that starts with entry %d", record.Header.FirstSeq)
-		}
 		c.LastHash = Hash(record.Header.HashBefore)
 		c.LastHashKnown = true
+	case record.Gap != nil && record.Gap.From != c.NextSeq:
+		return fmt.Errorf("found a gap starting at entry %d where entry %d was expected", record.Gap.From, c.NextSeq)
 	case record.Gap != nil:
-		if record.Gap.From != c.NextSeq {
-			return fmt.Errorf("found a gap starting at entry %d where entry %d was expected",
-				record.Gap.From, c.NextSeq)
-		}
 		c.SkipGap(record.Gap)
-	default:
-		return c.advancePlainEntry(record.Entry)
-	}
-	return nil
-}
-
-// advancePlainEntry checks an entry of a plain file, which can't have a Fold, and advances past it.
-func (c *ChainChecker) advancePlainEntry(entry *trail.Write) error {
-	if entry.Seq != c.NextSeq {
-		return fmt.Errorf("found entry %d where entry %d was expected", entry.Seq, c.NextSeq)
-	}
-	if entry.Fold != nil || !c.Advance(entry) {
-		return fmt.Errorf("entry %d does not match the hash chain", entry.Seq)
+	case record.Entry.Seq != c.NextSeq:
+		return fmt.Errorf("found entry %d where entry %d was expected", record.Entry.Seq, c.NextSeq)
+	case record.Entry.Fold != nil || !c.Advance(record.Entry): // an entry of a plain file can't have a Fold
+		return fmt.Errorf("entry %d does not match the hash chain", record.Entry.Seq)
 	}
 	return nil
 }
@@ -266,8 +256,15 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := copyFoldFields(entry, &fields); err != nil {
-		return nil, err
+	hasHash := fields.LastFoldedHash != nil
+	if hasHash != (fields.FoldedEntries > 0) || hasHash && fields.FoldedEntries >= entry.Seq {
+		return nil, fmt.Errorf("the record of compacted entries in entry %d is altered or damaged", fields.Seq)
+	}
+	if hasHash || fields.FoldedRepeats > 0 {
+		entry.Fold = &trail.Fold{OmittedRows: fields.FoldedEntries, Repeats: fields.FoldedRepeats}
+	}
+	if hasHash {
+		entry.Fold.PreviousChain = *fields.LastFoldedHash
 	}
 	encoded, err := reencodeEntryLine(entry, &fields, text)
 	if err != nil {
@@ -279,26 +276,6 @@ func decodeEntryLine(text []byte) (*trail.Write, error) {
 		return nil, fmt.Errorf("the readable fields of entry %d don't match its encoded content", fields.Seq)
 	}
 	return entry, nil
-}
-
-// copyFoldFields checks what a line says about the entries that compaction dropped, and copies it to entry.Fold.
-func copyFoldFields(entry *trail.Write, fields *entryLine) error {
-	hasHash := fields.LastFoldedHash != nil
-	valid := !hasHash
-	if fields.FoldedEntries > 0 {
-		valid = hasHash && fields.FoldedEntries < entry.Seq
-	}
-	if !valid {
-		return fmt.Errorf("the record of compacted entries in entry %d is altered or damaged", fields.Seq)
-	}
-	if fields.FoldedEntries == 0 && fields.FoldedRepeats == 0 {
-		return nil
-	}
-	entry.Fold = &trail.Fold{OmittedRows: fields.FoldedEntries, Repeats: fields.FoldedRepeats}
-	if hasHash {
-		entry.Fold.PreviousChain = *fields.LastFoldedHash
-	}
-	return nil
 }
 
 // reencodeEntryLine encodes an entry in the format of the line from which it was decoded. That is the format of a
@@ -325,8 +302,7 @@ func SkimLine(text []byte) (Record, error) {
 	decoder := entryDecoders.Get().(*entryDecoder)
 	defer entryDecoders.Put(decoder)
 	var err error
-	encoded := bytes.TrimSuffix(rest, []byte(`"}`))
-	decoder.raw, err = base64.StdEncoding.AppendDecode(decoder.raw[:0], encoded)
+	decoder.raw, err = base64.StdEncoding.AppendDecode(decoder.raw[:0], bytes.TrimSuffix(rest, []byte(`"}`)))
 	if err != nil {
 		return DecodeLine(text)
 	}
@@ -371,14 +347,11 @@ func WithNewline(text []byte) []byte { return append(text[:len(text):len(text)],
 // PeekSeq returns the entry number at the start of a line, or 0 if there is none. It ignores the rest of the line.
 func PeekSeq(text []byte) uint64 {
 	for _, prefix := range []string{`{"seq":`, `{"gap":{"from":`} {
-		rest, ok := bytes.CutPrefix(text, []byte(prefix))
-		if !ok {
-			continue
-		}
-		digits, _, _ := bytes.Cut(rest, []byte(","))
-		n, err := strconv.ParseUint(string(digits), 10, 64)
-		if err == nil {
-			return n
+		if rest, ok := bytes.CutPrefix(text, []byte(prefix)); ok {
+			digits, _, _ := bytes.Cut(rest, []byte(","))
+			if n, err := strconv.ParseUint(string(digits), 10, 64); err == nil {
+				return n
+			}
 		}
 	}
 	return 0
@@ -389,18 +362,13 @@ func AppendHeader(b []byte, h Header) []byte { return appendJSON(b, h) }
 
 // AppendGap appends the line of a gap to b.
 func AppendGap(b []byte, g Gap) []byte {
-	var l gapLine
-	l.Gap.From = g.From
-	l.Gap.To = g.To
-	l.Gap.After = (*HexHash)(g.HashAfter)
-	return appendJSON(b, l)
+	return appendJSON(b, gapLine{gapFields{From: g.From, To: g.To, After: (*HexHash)(g.HashAfter)}})
 }
 
 func appendJSON(b []byte, v any) []byte {
 	text, err := json.Marshal(v)
 	if err != nil {
-		// Numbers, hashes and strings can always be encoded.
-		panic("trail: " + err.Error())
+		panic("trail: " + err.Error()) // numbers, hashes and strings can always be encoded
 	}
 	return append(append(b, text...), '\n')
 }
@@ -434,11 +402,8 @@ func (e *LineEncoder) Append(b []byte, entry *trail.Write) []byte {
 func appendString(b []byte, text string) []byte {
 	for i := range len(text) {
 		if c := text[i]; c < ' ' || c > '~' || c == '"' || c == '\\' {
-			quoted, err := json.Marshal(text)
-			if err != nil {
-				panic("trail: " + err.Error()) // a string can always be encoded
-			}
-			return append(b, quoted...)
+			b = appendJSON(b, text)
+			return b[:len(b)-1] // without the newline
 		}
 	}
 	b = append(b, '"')
@@ -488,6 +453,8 @@ type LineScanner struct {
 	HasNewline bool
 	// NextOffset is where the next line begins.
 	NextOffset int64
+	// Err is the error that has ended the scan. It is nil at the end of the file.
+	Err error
 }
 
 // NewLineScanner returns a scanner that is positioned before the first line.
@@ -495,8 +462,8 @@ func NewLineScanner(source io.Reader) *LineScanner {
 	return &LineScanner{source: bufio.NewReaderSize(source, BufferBytes)}
 }
 
-// Scan advances to the next line. It returns io.EOF if there is none.
-func (s *LineScanner) Scan() error {
+// Scan advances to the next line, and reports whether there is one.
+func (s *LineScanner) Scan() bool {
 	s.Text = s.Text[:0]
 	s.LineNumber++
 	for {
@@ -507,14 +474,16 @@ func (s *LineScanner) Scan() error {
 		case err == nil:
 			s.Text = s.Text[:len(s.Text)-1]
 			s.HasNewline = true
-			return nil
-		case errors.Is(err, io.EOF) && len(s.Text) > 0:
+			return true
+		case errors.Is(err, io.EOF):
 			s.HasNewline = false
-			return nil
+			return len(s.Text) > 0
 		case !errors.Is(err, bufio.ErrBufferFull):
-			return err
+			s.Err = err
+			return false
 		case len(s.Text) > MaxLineBytes:
-			return fmt.Errorf("line %d has more than %d bytes", s.LineNumber, MaxLineBytes)
+			s.Err = fmt.Errorf("line %d has more than %d bytes", s.LineNumber, MaxLineBytes)
+			return false
 		}
 		// The line is longer than the buffer, so read its next part.
 	}

@@ -71,10 +71,9 @@ func (x *Index) Update(dir string, view *fsm.View, upTo uint64, yield func() err
 	x.requesters.setProgress(x.lastIndexedSeq, owners)
 	defer func() { x.requesters.setProgress(x.lastIndexedSeq, owners) }()
 	var yieldErr error
-	after := max(x.lastIndexedSeq, plain[0].FirstSeq-1)
+	after := max(x.lastIndexedSeq, lastPacked)
 	err = auditdir.WalkWithView(dir, view, after, func(entry *trail.Write) bool {
-		previousSeq := max(after, x.lastIndexedSeq) // addTerms advances x.lastIndexedSeq
-		x.requesters.recordGap(previousSeq, entry)
+		x.requesters.recordGap(max(after, x.lastIndexedSeq), entry) // addTerms advances x.lastIndexedSeq
 		// Keep the file that holds this entry at plain[0].
 		for len(plain) > 1 && plain[1].FirstSeq <= entry.Seq {
 			plain = plain[1:]
@@ -96,7 +95,9 @@ func (x *Index) addRequesterAndSize(entry *trail.Write, file auditdir.File) {
 	outcome, _ := x.Outcomes.OutcomeOf(entry) // an entry that can't be read is not a repeat, and names nobody
 	x.requesters.addEntry(entry, outcome)
 	if !x.repeats.TrackRepeat(entry, outcome) {
-		x.packedSizeEstimates[file.FirstSeq] += estimatePackedBytes(entry)
+		// An entry's hashes and its request id do not compress, and the rest shrinks to about a third.
+		const incompressibleBytes = 140
+		x.packedSizeEstimates[file.FirstSeq] += int64(incompressibleBytes + (len(entry.Body())+len(entry.Outcome()))/3)
 	}
 }
 
@@ -111,7 +112,10 @@ func (x *Index) addTerms(entry *trail.Write) {
 	x.lastIndexedSeq = entry.Seq
 	x.openBlockEntries++
 	if x.openBlockEntries == BlockEntries {
-		f := x.openBlockTerms.buildFilter()
+		f := auditfile.NewFilter(len(x.openBlockTerms.hashes))
+		for _, hash := range x.openBlockTerms.hashes {
+			f.Add(probeFromHash(hash))
+		}
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		x.filterByBlock[(entry.Seq-1)/BlockEntries] = f
@@ -188,14 +192,6 @@ func (t *hashedTerms) add(term []byte) {
 	}
 }
 
-func (t *hashedTerms) buildFilter() auditfile.Filter {
-	f := auditfile.NewFilter(len(t.hashes))
-	for _, hash := range t.hashes {
-		f.Add(probeFromHash(hash))
-	}
-	return f
-}
-
 const (
 	day = 24 * time.Hour
 	// growthWindow is the time over which the growth is measured: a whole week, with its weekend.
@@ -212,13 +208,6 @@ type Retention struct {
 	ExpectedSpan time.Duration
 	// DropsHeartbeats is false while the cluster follows the rules of an earlier release.
 	DropsHeartbeats bool
-}
-
-// estimatePackedBytes estimates what an entry takes in a packed file. Its hashes and its request id do not
-// compress, and the rest shrinks to about a third.
-func estimatePackedBytes(entry *trail.Write) int64 {
-	const incompressibleBytes = 140
-	return int64(incompressibleBytes + (len(entry.Body())+len(entry.Outcome()))/3)
 }
 
 // EstimateRetention estimates the retention of the indexed directory. Only the goroutine that updates the index may
@@ -248,9 +237,7 @@ func (x *Index) EstimateRetention(options auditdir.Options, nowMs int64) (Retent
 // measureGrowth looks at the files of about the last week. It returns their size after packing, the current size of the
 // closed files that are not packed yet, and the time that the files cover.
 func (x *Index) measureGrowth(
-	list []auditdir.File,
-	folding bool,
-	nowMs int64,
+	list []auditdir.File, folding bool, nowMs int64,
 ) (finalBytes, unpackedBytes int64, span time.Duration) {
 	for i, f := range slices.Backward(list) {
 		version, fromMs := f.ReadVersionAndStartTime(nil)
@@ -258,8 +245,7 @@ func (x *Index) measureGrowth(
 			continue // the file has no readable entry
 		}
 		// Files from before folding began grew faster, and would distort the estimate.
-		predatesFolding := folding && version < auditfile.FoldingVersion
-		if predatesFolding || span >= growthWindow {
+		if folding && version < auditfile.FoldingVersion || span >= growthWindow {
 			break
 		}
 		span = max(span, time.Duration(nowMs-fromMs)*time.Millisecond)
@@ -332,36 +318,17 @@ func (x *Index) Search(terms ...string) *Search {
 func (s *Search) Part(seq uint64) Part {
 	nextFile := sort.Search(len(s.files), func(i int) bool { return s.files[i].FirstSeq > seq })
 	s.selectFile(nextFile - 1)
-	if part, found := s.partInPackedFile(seq); found {
-		return part
+	if reader := s.packReader; reader != nil {
+		if block := reader.FindBlock(seq); block < len(reader.Blocks) && reader.BlockRange(block).From <= seq {
+			covered := reader.BlockRange(block)
+			read := func(from, to uint64) ([]*trail.Write, error) { return reader.ReadEntries(block, from, to) }
+			return Part{From: covered.From, To: covered.To, CanSkip: s.canSkipBlock(block, seq), ReadEntries: read}
+		}
 	}
-	return s.partInIndex(seq)
-}
-
-// partInPackedFile returns the block of the current file that holds an entry, if that file is packed and readable.
-func (s *Search) partInPackedFile(seq uint64) (part Part, found bool) {
-	reader := s.packReader
-	if reader == nil {
-		return Part{}, false
-	}
-	block := reader.FindBlock(seq)
-	if block >= len(reader.Blocks) || reader.BlockRange(block).From > seq {
-		return Part{}, false
-	}
-	return Part{
-		From:        reader.BlockRange(block).From,
-		To:          reader.BlockRange(block).To,
-		CanSkip:     s.canSkipBlock(block, seq),
-		ReadEntries: func(from, to uint64) ([]*trail.Write, error) { return reader.ReadEntries(block, from, to) },
-	}, true
-}
-
-// partInIndex returns the block of the Index in memory that holds an entry.
-func (s *Search) partInIndex(seq uint64) Part {
-	blockNumber := (seq - 1) / BlockEntries // entries are numbered from 1
+	// No readable packed file has the entry, so the part is a block of the Index.
+	blockNumber := (seq - 1) / BlockEntries
 	from := blockNumber*BlockEntries + 1
-	followsPackedFile := s.packReader == nil && s.fileIndex > 0 && s.files[s.fileIndex-1].IsPacked()
-	if followsPackedFile {
+	if s.packReader == nil && s.fileIndex > 0 && s.files[s.fileIndex-1].IsPacked() {
 		from = max(from, s.files[s.fileIndex].FirstSeq) // don't overlap the last block of the packed file
 	}
 	s.index.mu.RLock()
@@ -482,8 +449,7 @@ func (s *Search) SetKnownMatches(known UserEntries) { s.knownMatches = known.seq
 // seq. partOf returns the range that the search would handle without the list.
 func (u UserEntries) Part(seq uint64, partOf func(uint64) Part) Part {
 	if seq <= u.completeAfter {
-		// The list knows nothing about entries this old.
-		return partOf(seq)
+		return partOf(seq) // the list knows nothing about entries this old
 	}
 	if seq > u.completeUpTo {
 		// The entry is newer than the list. Go back only to where the list takes over.

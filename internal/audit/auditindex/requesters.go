@@ -60,29 +60,24 @@ func (r *recentRequesters) addEntry(entry *trail.Write, outcome *fsmpb.Outcome) 
 		if r.requesterCount >= maxRequesters {
 			r.evictFromLargestCustomer()
 		}
-		r.findOrAddRecord(requester).addEntry(entry)
+		pool := r.byPool[requester.Pool]
+		if pool == nil {
+			pool = &poolRequesters{indexByKey: map[uint64]int32{}}
+			r.byPool[requester.Pool] = pool
+		}
+		key := requester.key()
+		i, known := pool.indexByKey[key]
+		if !known {
+			i = pool.add(requesterRecord{key: key, user: requester.User, host: requester.Host})
+			r.requesterCount++
+		}
+		pool.records[i].addEntry(entry)
 	})
 	if entry.WallMs-r.lastPruneMs > (24 * time.Hour).Milliseconds() {
 		r.lastPruneMs = entry.WallMs
 		lastDropped := r.prune(nil, entry.WallMs-RecentPeriod.Milliseconds())
 		r.incompleteUpTo = max(r.incompleteUpTo, lastDropped)
 	}
-}
-
-// findOrAddRecord returns a requester's record. The caller holds the lock.
-func (r *recentRequesters) findOrAddRecord(requester Requester) *requesterRecord {
-	requesters := r.byPool[requester.Pool]
-	if requesters == nil {
-		requesters = &poolRequesters{indexByKey: map[uint64]int32{}}
-		r.byPool[requester.Pool] = requesters
-	}
-	key := requester.key()
-	i, known := requesters.indexByKey[key]
-	if !known {
-		i = requesters.add(requesterRecord{key: key, user: requester.User, host: requester.Host})
-		r.requesterCount++
-	}
-	return &requesters.records[i]
 }
 
 func (r *recentRequesters) ownerOf(pool string) string {
@@ -94,7 +89,18 @@ func (r *recentRequesters) ownerOf(pool string) string {
 
 // evictFromLargestCustomer drops the older half of the requesters of the customer who has the most.
 func (r *recentRequesters) evictFromLargestCustomer() {
-	customer, pools := r.largestCustomer()
+	poolsByOwner := map[string][]string{}
+	sizes := map[string]int{}
+	customer := ""
+	for pool, requesters := range r.byPool {
+		owner := r.ownerOf(pool)
+		poolsByOwner[owner] = append(poolsByOwner[owner], pool)
+		sizes[owner] += len(requesters.records)
+		if sizes[owner] > sizes[customer] {
+			customer = owner
+		}
+	}
+	pools := poolsByOwner[customer]
 	var times []int64
 	r.forEach(pools, func(_ Requester, record requesterRecord) { times = append(times, record.lastMs) })
 	slices.Sort(times)
@@ -103,23 +109,6 @@ func (r *recentRequesters) evictFromLargestCustomer() {
 	r.evictedUpTo[customer] = max(r.evictedUpTo[customer], lastDropped)
 }
 
-// largestCustomer returns the customer who has the most requesters, and that customer's pools.
-func (r *recentRequesters) largestCustomer() (string, []string) {
-	pools := map[string][]string{}
-	sizes := map[string]int{}
-	largest := ""
-	for pool, requesters := range r.byPool {
-		owner := r.ownerOf(pool)
-		pools[owner] = append(pools[owner], pool)
-		sizes[owner] += len(requesters.records)
-		if sizes[owner] > sizes[largest] {
-			largest = owner
-		}
-	}
-	return largest, pools[largest]
-}
-
-// poolsOrAll returns pools, or all known pools if pools is nil.
 func (r *recentRequesters) poolsOrAll(pools []string) []string {
 	if pools == nil {
 		return slices.Collect(maps.Keys(r.byPool))
@@ -312,29 +301,17 @@ func (r *requesterRecord) addEntry(entry *trail.Write) {
 	switch {
 	case entry.Seq > r.lastSeq:
 		if r.lastSeq != 0 { // a new record has no previous entry
-			r.insertEarlier(len(r.earlierSeqs), r.lastSeq)
+			r.earlierSeqs = append(r.earlierSeqs, r.lastSeq)
 		}
 		r.lastSeq = entry.Seq
 	case entry.Seq < r.lastSeq:
 		if position, known := slices.BinarySearch(r.earlierSeqs, entry.Seq); !known {
-			r.insertEarlier(position, entry.Seq)
+			r.earlierSeqs = slices.Insert(r.earlierSeqs, position, entry.Seq)
 		}
 	}
-}
-
-// insertEarlier inserts an entry number into r.earlierSeqs. If the list is full, the oldest number is dropped.
-func (r *requesterRecord) insertEarlier(position int, seq uint64) {
-	const maxEarlier = maxEntriesPerRequester - 1 // r.lastSeq counts too
-	if len(r.earlierSeqs) < maxEarlier {
-		r.earlierSeqs = slices.Insert(r.earlierSeqs, position, seq)
-		return
+	if len(r.earlierSeqs) == maxEntriesPerRequester { // r.lastSeq counts too
+		r.earlierSeqs = slices.Delete(r.earlierSeqs, 0, 1)
 	}
-	if position == 0 {
-		return // seq itself is the oldest
-	}
-	// Shift the older numbers to the left, which overwrites the oldest and frees a place for seq.
-	copy(r.earlierSeqs, r.earlierSeqs[1:position])
-	r.earlierSeqs[position-1] = seq
 }
 
 // key identifies a requester within a pool. It is a hash, because a map with the names as keys would have to hash

@@ -120,23 +120,16 @@ func (c *Copier) Run(ctx context.Context) {
 	c.lossCountedUpTo = last
 	c.positionSavedAt = time.Now()
 	for ctx.Err() == nil {
-		more := c.copyBatch(ctx, writeTimeout)
-		wait := pollInterval
-		if c.backoff > 0 {
-			wait = c.backoff
-		} else if more {
+		if more := c.copyBatch(ctx, writeTimeout); more {
 			continue
 		}
 		select {
 		case <-ctx.Done():
-		case <-time.After(wait):
+		case <-time.After(cmp.Or(c.backoff, pollInterval)):
 		}
 	}
-	c.drainAndClose(ctx)
-}
 
-// drainAndClose copies the remaining entries and closes the target. ctx has ended, so it sets a deadline of its own.
-func (c *Copier) drainAndClose(ctx context.Context) {
+	// ctx has ended, so the remaining entries get a deadline of their own.
 	stopCtx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
 	defer cancel()
 	for more := true; more && stopCtx.Err() == nil; {
@@ -155,13 +148,36 @@ func (c *Copier) drainAndClose(ctx context.Context) {
 // copyBatch copies some entries, records the success or failure, and says whether there may be more.
 func (c *Copier) copyBatch(ctx context.Context, timeout time.Duration) (more bool) {
 	more, err := c.sendNextBatch(ctx, timeout)
-	if err != nil {
+	if err == nil {
+		c.backoff = 0
+	} else {
 		c.handleFailure(err)
-		return false
 	}
-	c.backoff = 0
-	c.publishProgress()
-	return more
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.progress.Sent = c.lastSent
+	c.progress.Failing = c.failureReported
+	if c.targetIsOpen {
+		c.progress.Sent = max(c.lastSent, c.lastRead) // skipped entries count as progress too
+	}
+	return more && err == nil
+}
+
+// handleFailure closes the target, goes back to the saved position, and increases the back-off.
+func (c *Copier) handleFailure(err error) {
+	if c.targetIsOpen {
+		c.Target.Close(0)
+	}
+	c.targetIsOpen = false
+	// Entries that the target took may not have arrived.
+	if last, loadErr := c.loadPosition(); loadErr == nil {
+		c.lastSent = last
+	}
+	if !c.failureReported {
+		c.OnFailure(err)
+	}
+	c.failureReported = true
+	c.backoff = min(max(2*c.backoff, minBackoff), maxBackoff)
 }
 
 // sendNextBatch writes the next entries to the target, and saves the position if that is due.
@@ -271,34 +287,6 @@ func (c *Copier) reportLostBefore(first uint64) {
 	c.lossCountedUpTo = max(c.lossCountedUpTo, first-1)
 }
 
-// handleFailure closes the target, goes back to the saved position, and increases the back-off.
-func (c *Copier) handleFailure(err error) {
-	if c.targetIsOpen {
-		c.Target.Close(0)
-	}
-	c.targetIsOpen = false
-	// Entries that the target took may not have arrived.
-	if last, loadErr := c.loadPosition(); loadErr == nil {
-		c.lastSent = last
-	}
-	if !c.failureReported {
-		c.OnFailure(err)
-	}
-	c.failureReported = true
-	c.backoff = min(max(2*c.backoff, minBackoff), maxBackoff)
-	c.publishProgress()
-}
-
-func (c *Copier) publishProgress() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	c.progress.Sent = c.lastSent
-	c.progress.Failing = c.failureReported
-	if c.targetIsOpen {
-		c.progress.Sent = max(c.lastSent, c.lastRead) // skipped entries count as progress too
-	}
-}
-
 // position is the stored form of how far a copy has come.
 type position struct {
 	LastDurableSeq uint64 `json:"row"`
@@ -343,8 +331,5 @@ func (c *Copier) savePosition() error {
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.Write(c.positionPath(), append(text, '\n')); err != nil {
-		return err
-	}
-	return atomicfile.SyncDir(c.Dir)
+	return atomicfile.WriteDurably(c.positionPath(), append(text, '\n'))
 }

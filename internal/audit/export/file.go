@@ -10,6 +10,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/auditfile"
 )
 
@@ -50,49 +51,33 @@ func (f *FileTarget) Open(context.Context) (uint64, error) {
 	return last, nil
 }
 
-// resumeCopy prepares a copy of the audit trail for appending, and returns the number of its last entry, or 0.
+// resumeCopy checks by its first line that a file is a copy of the audit trail, and removes an unfinished last line.
+// It returns the number of the last entry, or 0.
 func resumeCopy(file *os.File) (last uint64, err error) {
 	info, err := file.Stat()
 	if err != nil || info.Size() == 0 {
 		return 0, err
 	}
-	if err := checkIsCopy(file, info.Size()); err != nil {
-		return 0, err
-	}
-	tail, err := truncateUnfinishedLine(file, info.Size())
-	if err != nil {
-		return 0, err
-	}
-	return lastSeqOfLines(tail)
-}
-
-// checkIsCopy checks by its first line that a file is a copy of the audit trail.
-func checkIsCopy(file *os.File, size int64) error {
-	scanner := auditfile.NewLineScanner(io.NewSectionReader(file, 0, size))
-	if err := scanner.Scan(); err != nil {
-		return err
+	scanner := auditfile.NewLineScanner(io.NewSectionReader(file, 0, info.Size()))
+	if !scanner.Scan() {
+		return 0, scanner.Err
 	}
 	firstLineInterrupted := !scanner.HasNewline && startsLikeCopy(scanner.Text)
 	if _, err := auditfile.DecodeLine(scanner.Text); err != nil && !firstLineInterrupted {
-		return fmt.Errorf("the file is not a copy of the audit trail; move it away, or use another file: %w", err)
+		return 0, fmt.Errorf("the file is not a copy of the audit trail; move it away, or use another file: %w", err)
 	}
-	return nil
-}
-
-// truncateUnfinishedLine removes an unfinished last line from a file, and returns the tail of what remains.
-func truncateUnfinishedLine(file *os.File, size int64) ([]byte, error) {
-	tailSize := min(size, auditfile.MaxLineBytes)
-	tail := make([]byte, tailSize)
-	if _, err := file.ReadAt(tail, size-tailSize); err != nil {
-		return nil, err
+	tailStart := max(0, info.Size()-auditfile.MaxLineBytes)
+	tail := make([]byte, info.Size()-tailStart)
+	if _, err := file.ReadAt(tail, tailStart); err != nil {
+		return 0, err
 	}
 	complete := auditfile.CompleteLines(tail)
-	if unfinished := int64(len(tail) - len(complete)); unfinished > 0 {
-		if err := file.Truncate(size - unfinished); err != nil {
-			return nil, err
+	if len(complete) < len(tail) {
+		if err := file.Truncate(tailStart + int64(len(complete))); err != nil {
+			return 0, err
 		}
 	}
-	return complete, nil
+	return lastSeqOfLines(complete)
 }
 
 // lastSeqOfLines returns the entry number that the last of some lines has reached, or 0 if there are no lines.
@@ -147,23 +132,9 @@ func (f *FileTarget) Write(entries []Outgoing, _ time.Duration) error {
 	return nil
 }
 
-// wasMoved reports whether the open file is no longer at Path.
-func (f *FileTarget) wasMoved() (bool, error) {
-	atPath, err := os.Stat(f.Path)
-	isGone := errors.Is(err, os.ErrNotExist)
-	if err != nil && !isGone {
-		return false, err
-	}
-	opened, err := f.file.Stat()
-	if err != nil {
-		return false, err
-	}
-	return isGone || !os.SameFile(atPath, opened), nil
-}
-
 // reopenIfMoved opens a new file if the open one is no longer at Path.
 func (f *FileTarget) reopenIfMoved() error {
-	if moved, err := f.wasMoved(); err != nil || !moved {
+	if err := auditdir.CheckNotReplaced(f.file); !errors.Is(err, os.ErrNotExist) {
 		return err
 	}
 	if err := errors.Join(f.file.Sync(), f.file.Close()); err != nil {

@@ -9,7 +9,6 @@ import (
 	"io"
 	"net"
 	"net/url"
-	"strconv"
 	"time"
 
 	"github.com/licet/licet/fsm/trail"
@@ -42,7 +41,6 @@ type Syslog struct {
 	conn net.Conn
 	// peerClosed receives nil when the other side closes the connection in good order, or the error that broke it.
 	peerClosed chan error
-	encoder    auditfile.ExportEncoder
 	// inFlight has the batches after lastDurableSeq, the oldest first.
 	lastDurableSeq uint64
 	inFlight       []sentBatch
@@ -74,15 +72,13 @@ func (s *Syslog) Open(ctx context.Context) (uint64, error) {
 	s.peerClosed = make(chan error, 1)
 	s.inFlight = nil
 	if s.isStream() {
-		go watchForClose(s.conn, s.peerClosed)
+		// Only a read can detect how the connection has ended. Receivers send nothing.
+		go func(conn net.Conn, peerClosed chan<- error) {
+			_, err := io.Copy(io.Discard, conn)
+			peerClosed <- err
+		}(s.conn, s.peerClosed)
 	}
 	return 0, nil
-}
-
-// watchForClose reports how the connection has ended, which only a read can detect. Receivers send nothing.
-func watchForClose(conn net.Conn, peerClosed chan<- error) {
-	_, err := io.Copy(io.Discard, conn)
-	peerClosed <- err
 }
 
 func (s *Syslog) peerHasClosed() bool { return len(s.peerClosed) > 0 }
@@ -97,55 +93,37 @@ func (s *Syslog) Write(entries []Outgoing, timeout time.Duration) error {
 	if err := s.conn.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 		return err
 	}
-	var err error
-	if s.isStream() {
-		err = s.writeToStream(entries)
-	} else {
-		err = s.writeDatagrams(entries)
-	}
-	if err != nil {
+	if err := s.send(entries); err != nil {
 		return err
 	}
 	s.inFlight = append(s.inFlight, sentBatch{lastSeq: entries[len(entries)-1].Seq, sentAt: time.Now()})
 	return nil
 }
 
-// writeToStream sends all entries in one write. Each message follows its length and a space (octet counting).
-func (s *Syslog) writeToStream(entries []Outgoing) error {
+// send writes a datagram for each entry. A stream gets all messages in one write, each after its length and a space.
+func (s *Syslog) send(entries []Outgoing) (err error) {
 	var frames []byte
 	for _, entry := range entries {
 		message, err := s.formatMessage(entry.Write)
 		if err != nil {
 			return err
 		}
-		frames = strconv.AppendInt(frames, int64(len(message)), 10)
-		frames = append(frames, ' ')
-		frames = append(frames, message...)
+		if s.isStream() {
+			frames = fmt.Appendf(frames, "%d %s", len(message), message)
+		} else if _, err := s.conn.Write(message); err != nil {
+			return err
+		}
 	}
-	_, err := s.conn.Write(frames)
+	if s.isStream() {
+		_, err = s.conn.Write(frames)
+	}
 	return err
-}
-
-// writeDatagrams sends each entry as a separate datagram.
-func (s *Syslog) writeDatagrams(entries []Outgoing) error {
-	for _, entry := range entries {
-		message, err := s.formatMessage(entry.Write)
-		if err != nil {
-			return err
-		}
-		if _, err := s.conn.Write(message); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // formatMessage formats an entry as a syslog message. Its text is one line of JSON, so no character of an entry can end
 // the message or start another.
 func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
-	// If an entry is not the one that the encoder expects next, it adds a line about the gap. With 0, it accepts any.
-	s.encoder.NextSeq = 0
-	text, err := s.encoder.AppendEntry(nil, entry, nil)
+	text, err := new(auditfile.ExportEncoder).AppendEntry(nil, entry, nil) // a new encoder adds no line about a gap
 	if err != nil {
 		return nil, err
 	}
@@ -183,10 +161,7 @@ func (s *Syslog) Close(timeout time.Duration) {
 // entries, so they count as durable. A receiver that resets the connection, or has closed it before, may not have.
 func (s *Syslog) awaitDelivery(timeout time.Duration) {
 	stream, canHalfClose := s.conn.(interface{ CloseWrite() error })
-	if !canHalfClose || !s.isStream() || s.peerHasClosed() {
-		return
-	}
-	if err := stream.CloseWrite(); err != nil {
+	if !canHalfClose || !s.isStream() || s.peerHasClosed() || stream.CloseWrite() != nil {
 		return
 	}
 	select {

@@ -38,7 +38,6 @@ func IsHeartbeatCached(entry *trail.Write, outcomes *OutcomeCache) bool {
 	return false
 }
 
-// isMoreThanRenewal reports whether an item of a bulk outcome is not a renewal, or has also changed seats or pools.
 func isMoreThanRenewal(item *fsmpb.Outcome) bool {
 	return item.GetLease().GetLease().GetRenewals() == 0 || len(item.SeatChanges) > 0 || len(item.Followed) > 0
 }
@@ -47,10 +46,7 @@ func isMoreThanRenewal(item *fsmpb.Outcome) bool {
 // decodes nothing.
 func changesSeats(outcome []byte) bool {
 	// Field numbers of fsmpb.Outcome.
-	const (
-		seatChanges = 6
-		poolChanges = 211
-	)
+	const seatChanges, poolChanges = 6, 211
 	for {
 		number, _, n := protowire.ConsumeField(outcome)
 		if n < 0 { // no more fields
@@ -104,12 +100,9 @@ type Folder struct {
 
 // pendingEntry is an entry that is kept unless a later repeat of the same denial replaces it.
 type pendingEntry struct {
-	// entry is nil once it was replaced.
-	entry *trail.Write
-	// hashBefore is the hash chain before the entry.
+	entry      *trail.Write // nil once it was replaced
 	hashBefore auditfile.Hash
-	// repeats counts the earlier denials that the entry replaces.
-	repeats uint64
+	repeats    uint64 // how many earlier denials the entry replaces
 }
 
 // AddEntry adds the next entry, with the hash chain before it. If keep is set, the entry is never dropped.
@@ -124,26 +117,20 @@ func (f *Folder) AddEntry(entry *trail.Write, hashBefore auditfile.Hash, keep bo
 	f.pending = append(f.pending, p)
 	if !isHeartbeat {
 		if series := f.repeats.trackEntry(entry); series != nil {
-			series.add(p, keep)
+			if previous := series.newestRepeat; previous != nil {
+				p.repeats = previous.repeats + 1
+				previous.entry = nil
+			}
+			series.newestRepeat = p
+			if keep {
+				series.newestRepeat = nil // so that the next repeat doesn't drop this entry
+			}
 		}
 	}
 	if len(f.pending) >= maxPending {
 		return f.Flush()
 	}
 	return nil
-}
-
-// add makes an entry the newest repeat of a denial, and drops the previous repeat. If keep is set, the next repeat
-// won't drop this entry.
-func (s *denialSeries) add(p *pendingEntry, keep bool) {
-	if s.newestRepeat != nil {
-		p.repeats = s.newestRepeat.repeats + 1
-		s.newestRepeat.entry = nil
-	}
-	s.newestRepeat = p
-	if keep {
-		s.newestRepeat = nil
-	}
 }
 
 // AddGap adds a gap. The entry before the gap must have been kept.
@@ -302,7 +289,15 @@ func (r *RepeatDetector) trackOutcome(entry *trail.Write, outcome *fsmpb.Outcome
 	}
 	codes := denialCodes(outcome)
 	if codes == "" {
-		r.countGrants(outcome)
+		// Count the grants to users who were denied the same product earlier.
+		for _, item := range OutcomeItems(outcome) {
+			if lease := item.GetLease().GetLease(); lease != nil && len(r.grantsSinceDenial) > 0 {
+				key := userProduct{names.Key(lease.User), lease.Product}
+				if count, wasDenied := r.grantsSinceDenial[key]; wasDenied {
+					r.grantsSinceDenial[key] = count + 1
+				}
+			}
+		}
 		return nil
 	}
 	key := codes + entry.Actor() + "\x00" + r.requestKey(entry)
@@ -312,18 +307,6 @@ func (r *RepeatDetector) trackOutcome(entry *trail.Write, outcome *fsmpb.Outcome
 		r.series[key] = new(denialSeries)
 	}
 	return existing
-}
-
-// countGrants counts the leases in an outcome whose user was denied the same product earlier.
-func (r *RepeatDetector) countGrants(outcome *fsmpb.Outcome) {
-	for _, item := range OutcomeItems(outcome) {
-		if lease := item.GetLease().GetLease(); lease != nil && len(r.grantsSinceDenial) > 0 {
-			key := userProduct{names.Key(lease.User), lease.Product}
-			if count, wasDenied := r.grantsSinceDenial[key]; wasDenied {
-				r.grantsSinceDenial[key] = count + 1
-			}
-		}
-	}
 }
 
 // requestKey returns the same key for two denials of the same request, unless the user was granted a seat between them.
@@ -341,7 +324,7 @@ func (r *RepeatDetector) requestKey(entry *trail.Write) string {
 			key := userProduct{names.Key(checkout.User), checkout.Product}
 			count := r.grantsSinceDenial[key]
 			grants += count
-			r.grantsSinceDenial[key] = count // from now on, countGrants counts for this key
+			r.grantsSinceDenial[key] = count // from now on, trackOutcome counts for this key
 		}
 	}
 	text, err := proto.MarshalOptions{Deterministic: true}.Marshal(body)

@@ -94,27 +94,17 @@ func iterateEntries(dir string, after uint64, err *error) iter.Seq[*trail.Write]
 
 // areConsistent reports whether the current entries of two directories can belong to the same trail. Their numbers may
 // differ, because nodes may fold different entries.
-func areConsistent(left, right *trail.Write) bool {
-	if left.Seq == right.Seq {
-		return left.Chain == right.Chain
-	}
-	if left.Seq < right.Seq {
-		return mayBeAbsent(left, right)
-	}
-	return mayBeAbsent(right, left)
-}
-
-// mayBeAbsent reports whether an entry of one directory may be absent from the other directory, which continues with
-// the later entry nextInOther.
-func mayBeAbsent(entry, nextInOther *trail.Write) bool {
-	if entry.Seq < nextInOther.FirstSeq() {
+func areConsistent(entry, other *trail.Write) bool {
+	switch {
+	case entry.Seq > other.Seq:
+		return areConsistent(other, entry)
+	case entry.Seq == other.Seq:
+		return entry.Chain == other.Chain
+	case entry.Seq < other.FirstSeq():
 		return true // the other directory has a gap here, which is not a conflict
 	}
-	if !fold.IsFoldable(entry) {
-		return false
-	}
-	// Only the last of the folded entries has left a hash to compare with.
-	return entry.Seq+1 != nextInOther.Seq || entry.Chain == nextInOther.Fold.PreviousChain
+	// The other directory has folded the entry. Only the last of the folded entries has left a hash to compare with.
+	return fold.IsFoldable(entry) && (entry.Seq+1 != other.Seq || entry.Chain == other.Fold.PreviousChain)
 }
 
 // hashesDifferAt reports whether both directories know the chain hash of an entry, and disagree about it.
@@ -209,11 +199,9 @@ func (s *Summary) checkContinuity() (between []auditfile.Gap, err error) {
 		if report.FirstSeq == 0 {
 			continue // the directory has no entries
 		}
-		if previous == nil {
-			previous = report
-			continue
-		}
 		switch {
+		case previous == nil:
+			previous = report
 		case report.FirstSeq <= previous.LastSeq:
 			// The directories overlap, so recordFirstConflict has compared them.
 		case report.FirstSeq > previous.LastSeq+1:
@@ -255,10 +243,8 @@ func checkWithCheckpoints(dir string, anchors *TrustAnchors) (*Report, error) {
 	if anchors == nil {
 		anchors = new(TrustAnchors)
 	}
-	info, err := os.Stat(dir)
-	isExportedFile := err == nil && !info.IsDir()
-	var own []string // only a directory has checkpoints of its own
-	if !isExportedFile {
+	var own []string
+	if info, err := os.Stat(dir); err != nil || info.IsDir() { // an exported file has no checkpoints of its own
 		if own, err = auditdir.ReadCheckpoints(dir); err != nil {
 			return nil, err
 		}
@@ -267,7 +253,12 @@ func checkWithCheckpoints(dir string, anchors *TrustAnchors) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	return report, report.checkCheckpoints(own, anchors)
+	for i, document := range slices.Concat(own, anchors.ExternalCheckpoints) {
+		if err := report.checkCheckpoint(document, i < len(own), anchors.Keys); err != nil {
+			return nil, err
+		}
+	}
+	return report, nil
 }
 
 // collectGaps sets Gaps to the entries that no directory has. It starts with the gaps between and within the
@@ -288,19 +279,13 @@ func (s *Summary) collectGaps(between []auditfile.Gap) {
 			missing = rest
 		}
 	}
-	s.Gaps = mergeAdjacentGaps(missing)
-}
-
-// mergeAdjacentGaps sorts gaps, and merges those that overlap or touch. For example, 3-5 and 6-9 become 3-9.
-func mergeAdjacentGaps(gaps []auditfile.Gap) (merged []auditfile.Gap) {
-	slices.SortFunc(gaps, func(a, b auditfile.Gap) int { return cmp.Compare(a.From, b.From) })
-	for _, gap := range gaps {
-		last := len(merged) - 1
-		if last >= 0 && merged[last].To >= gap.From-1 {
-			merged[last].To = max(merged[last].To, gap.To)
+	// Merge the gaps that overlap or touch. For example, 3-5 and 6-9 become 3-9.
+	slices.SortFunc(missing, func(a, b auditfile.Gap) int { return cmp.Compare(a.From, b.From) })
+	for _, gap := range missing {
+		if last := len(s.Gaps) - 1; last >= 0 && s.Gaps[last].To >= gap.From-1 {
+			s.Gaps[last].To = max(s.Gaps[last].To, gap.To)
 		} else {
-			merged = append(merged, gap)
+			s.Gaps = append(s.Gaps, gap)
 		}
 	}
-	return merged
 }

@@ -7,7 +7,6 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -64,13 +63,6 @@ type verifier struct {
 	// missing has the ranges of entries that were skipped without a gap record. They become faults only in finish,
 	// because the entries may still turn up out of order.
 	missing []auditfile.Gap
-	// fileName and line are the current position, for faults.
-	fileName string
-	line     int
-}
-
-func (v *verifier) addFaultf(seq uint64, format string, args ...any) {
-	v.Report.addFault(Fault{seq, v.fileName, v.line, fmt.Sprintf(format, args...)})
 }
 
 // checkFile checks a plain or packed file. The newest may be empty or end within a line, while the node writes it.
@@ -90,19 +82,15 @@ func (v *verifier) checkFile(f auditdir.File, newest bool) error {
 		return v.checkPacked(source, f)
 	}
 	scanner := auditfile.NewLineScanner(f.TextReader(source))
-	for {
-		if err := scanner.Scan(); errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
-			return err
-		}
+	for scanner.Scan() {
 		v.line = scanner.LineNumber
 		if err := v.checkPlainLine(scanner, f, newest); err != nil {
 			return err
 		}
 	}
-	isEmpty := scanner.NextOffset == 0
-	switch {
+	switch isEmpty := scanner.NextOffset == 0; {
+	case scanner.Err != nil:
+		return scanner.Err
 	case isEmpty && newest:
 		v.UnfinishedSeq = v.NextSeq
 	case isEmpty:
@@ -175,11 +163,10 @@ func (v *verifier) checkHeader(h *auditfile.Header, f auditdir.File) {
 			v.deletion.Row)
 	}
 	v.skipTo(h.FirstSeq)
-	hashBeforeFile := auditfile.Hash(h.HashBefore)
 	if !v.LastHashKnown {
-		v.LastHash = hashBeforeFile
+		v.LastHash = h.HashBefore
 		v.LastHashKnown = true
-	} else if v.LastHash != hashBeforeFile {
+	} else if v.LastHash != h.HashBefore {
 		v.addFaultf(h.FirstSeq,
 			"the file does not continue where the previous file ends: entry %d or the header is altered", h.FirstSeq-1)
 	}
@@ -213,7 +200,14 @@ func (v *verifier) checkEntry(entry *trail.Write) {
 	}
 	// Start at v.NextSeq rather than at FirstSeq, because the ranges may overlap in an export that was sent again.
 	first := v.NextSeq
-	v.addEntryToTotals(entry, first)
+	v.StoredEntries++
+	v.FoldedEntries += entry.Seq - first
+	if entry.Erased() {
+		v.ErasedEntries++
+	}
+	v.FirstSeq = cmp.Or(v.FirstSeq, first)
+	v.LastSeq = entry.Seq
+	v.LastHashHex = fmt.Sprintf("%x", entry.Chain)
 	if entry.Erased() && v.keys != nil && !entry.SealedBy(v.keys) {
 		v.addFaultf(entry.Seq,
 			"entry %d is altered: it claims that names were erased, but no key of the cluster signed the erasure",
@@ -222,36 +216,14 @@ func (v *verifier) checkEntry(entry *trail.Write) {
 	// Verifying needs the preceding hash, which comes from the previous line or is stored with the folded entries.
 	// Without that hash, Advance accepts any entry.
 	verifiable := v.LastHashKnown || first < entry.Seq
-	if !v.Advance(entry) {
+	switch last := len(v.verifiedRanges) - 1; {
+	case !v.Advance(entry):
 		v.addFaultf(entry.Seq, "entry %d is altered: it does not follow from entry %d", entry.Seq, entry.Seq-1)
-		return
+	case verifiable && last >= 0 && v.verifiedRanges[last].To == first-1:
+		v.verifiedRanges[last].To = entry.Seq
+	case verifiable:
+		v.verifiedRanges = append(v.verifiedRanges, auditfile.Gap{From: first, To: entry.Seq})
 	}
-	if verifiable {
-		v.markVerified(first, entry.Seq)
-	}
-}
-
-// addEntryToTotals updates the report's totals with an entry that stands for the numbers from first to its own.
-func (v *verifier) addEntryToTotals(entry *trail.Write, first uint64) {
-	v.StoredEntries++
-	v.FoldedEntries += entry.Seq - first
-	if entry.Erased() {
-		v.ErasedEntries++
-	}
-	if v.FirstSeq == 0 {
-		v.FirstSeq = first
-	}
-	v.LastSeq = entry.Seq
-	v.LastHashHex = fmt.Sprintf("%x", entry.Chain)
-}
-
-// markVerified adds entries to verifiedRanges, and extends the last range if they follow it directly.
-func (v *verifier) markVerified(from, to uint64) {
-	if last := len(v.verifiedRanges) - 1; last >= 0 && v.verifiedRanges[last].To == from-1 {
-		v.verifiedRanges[last].To = to
-		return
-	}
-	v.verifiedRanges = append(v.verifiedRanges, auditfile.Gap{From: from, To: to})
 }
 
 // reportOutOfOrder reports an entry that appears after later ones.
@@ -324,18 +296,6 @@ type Certification struct {
 	Checkpoints int `json:"checkpoints"`
 }
 
-// checkCheckpoints compares a directory's entries with its own checkpoints, which were read before the entries, and
-// with those that were kept elsewhere. Without keys, the checkpoints certify nothing, but a mismatch still shows that
-// entries were altered or removed.
-func (r *Report) checkCheckpoints(own []string, anchors *TrustAnchors) error {
-	for i, document := range slices.Concat(own, anchors.ExternalCheckpoints) {
-		if err := r.checkCheckpoint(document, i < len(own), anchors.Keys); err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
 // parseCheckpoint decodes a checkpoint, and verifies its signature if there are keys.
 func parseCheckpoint(document string, keys []ed25519.PublicKey) (*signed.Checkpoint, error) {
 	if keys == nil {
@@ -345,11 +305,12 @@ func parseCheckpoint(document string, keys []ed25519.PublicKey) (*signed.Checkpo
 }
 
 // checkCheckpoint records a fault if a checkpoint is invalid or contradicts the entries. own is set for a checkpoint
-// from the directory itself.
+// from the directory itself. Without keys, a checkpoint certifies nothing, but a mismatch still shows that entries were
+// altered or removed.
 func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.PublicKey) error {
 	checkpoint, err := parseCheckpoint(document, keys)
 	if err != nil {
-		r.addFault(Fault{Text: fmt.Sprintf("a checkpoint is invalid: %v", err)})
+		r.addFaultf(0, "a checkpoint is invalid: %v", err)
 		return nil
 	}
 	signedByThisNode := own || checkpoint.Node == r.Node
@@ -357,42 +318,35 @@ func (r *Report) checkCheckpoint(document string, own bool, keys []ed25519.Publi
 	// The node signed entries that its files lack. An exported file may simply be older than the checkpoint.
 	case checkpoint.Row > r.LastSeq && signedByThisNode && !r.exported:
 		missing := auditfile.Gap{From: r.LastSeq + 1, To: checkpoint.Row}
-		r.addFault(Fault{Seq: checkpoint.Row, Text: fmt.Sprintf(
-			"%s missing at the end: the checkpoint of %s covers entries up to %d",
-			rangeWithVerb(missing), checkpoint.Issued.Format(time.RFC3339), checkpoint.Row)})
-		return nil
-	case checkpoint.Row > r.LastSeq || checkpoint.Row < r.FirstSeq:
-		return nil // there is no entry to compare with
+		r.addFaultf(checkpoint.Row, "%s missing at the end: the checkpoint of %s covers entries up to %d",
+			rangeWithVerb(missing), checkpoint.Issued.Format(time.RFC3339), checkpoint.Row)
+	case checkpoint.Row > r.LastSeq || checkpoint.Row < r.FirstSeq: // there is no entry to compare with
+	case r.contradictsPackedFile(checkpoint):
+		r.addFaultf(checkpoint.Row, "the compacted entries up to entry %d differ from those that the node signed at %s",
+			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))
+	default:
+		return r.compareWithEntry(checkpoint, keys != nil)
 	}
-	return r.compareWithEntry(checkpoint, keys != nil)
+	return nil
 }
 
 // compareWithEntry compares a checkpoint with the entry that it names. It records a mismatch as a fault, and a match in
 // r.Certification if the signature was verified.
 func (r *Report) compareWithEntry(checkpoint *signed.Checkpoint, signatureVerified bool) error {
-	if r.contradictsPackedFile(checkpoint) {
-		r.addFault(Fault{Seq: checkpoint.Row, Text: fmt.Sprintf(
-			"the compacted entries up to entry %d differ from those that the node signed at %s",
-			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})
-		return nil
-	}
 	chain, known, err := ChainHashAt(r.Dir, checkpoint.Row)
 	if err != nil || !known {
 		return err
 	}
 	if hex.EncodeToString(chain[:]) != checkpoint.Chain {
-		r.addFault(Fault{Seq: checkpoint.Row, Text: fmt.Sprintf(
-			"the entries up to entry %d don't match the checkpoint of %s: "+
-				"an entry was altered, and the hash chain after it was recomputed",
-			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))})
+		r.addFaultf(checkpoint.Row, "the entries up to entry %d don't match the checkpoint of %s: "+
+			"an entry was altered, and the hash chain after it was recomputed",
+			checkpoint.Row, checkpoint.Issued.Format(time.RFC3339))
 		return nil
 	}
 	if !signatureVerified {
 		return nil
 	}
-	if r.Certification == nil {
-		r.Certification = new(Certification)
-	}
+	r.Certification = cmp.Or(r.Certification, new(Certification))
 	r.Certification.Checkpoints++
 	if checkpoint.Row >= r.Certification.LastSeq {
 		r.Certification.LastSeq = checkpoint.Row
@@ -551,15 +505,18 @@ type Report struct {
 	verifiedRanges []auditfile.Gap
 	exported       bool
 	packs          []packSummary
+	// fileName and line are the verifier's current position, for faults.
+	fileName string
+	line     int
 }
 
 // IsExported reports whether an exported file was verified, rather than a directory.
 func (r *Report) IsExported() bool { return r.exported }
 
-func (r *Report) addFault(f Fault) {
+func (r *Report) addFaultf(seq uint64, format string, args ...any) {
 	if len(r.Faults) == maxFaults {
 		r.OmittedFaults++
 		return
 	}
-	r.Faults = append(r.Faults, f)
+	r.Faults = append(r.Faults, Fault{seq, r.fileName, r.line, fmt.Sprintf(format, args...)})
 }
