@@ -157,9 +157,6 @@ func Prune(dir string, selects func(Stored) bool) error {
 // uint32Bytes is the size of the format version, and of the length at the start of each frame.
 const uint32Bytes = 4
 
-// hasKeyFrame reports whether a backup of this format version includes the private signing key.
-func hasKeyFrame(version uint32) bool { return version > versionWithoutKey }
-
 // Backup is a backup that was read completely, and whose checksum and state digest are correct.
 type Backup struct {
 	signed.BackupHeader
@@ -184,20 +181,19 @@ func Read(r io.Reader) (*Backup, error) {
 	if err != nil {
 		return nil, err
 	}
-	if b.State, err = in.readState(); err != nil {
+	b.State, err = fsm.Restore(in)
+	switch {
+	case in.err != nil && !errors.Is(in.err, io.EOF):
+		return nil, in.err // report the cause, instead of its effect on Restore
+	case errors.Is(err, store.ErrSnapshotDamaged):
+		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+	case err != nil:
 		return nil, err
 	}
-	if hasKeyFrame(version) {
-		if b.SigningKey, err = in.readSigningKey(); err != nil {
-			return nil, err
-		}
-	}
-	b.SHA256 = hex.EncodeToString(in.checksum.Sum(nil))
-	bytesBeforeSeal := in.bytesRead
-	if b.seal, err = in.readSeal(); err != nil {
+	bytesBeforeSeal, err := in.readTrailer(b, version)
+	if err != nil {
 		return nil, err
 	}
-	b.Bytes = in.bytesRead
 	if err := b.checkConsistency(bytesBeforeSeal); err != nil {
 		return nil, err
 	}
@@ -290,29 +286,29 @@ func (in *frameReader) readHeader(into *signed.BackupHeader) (version uint32, er
 	return version, nil
 }
 
-// readState restores the state from the frames of the snapshot.
-func (in *frameReader) readState() (*fsm.State, error) {
-	state, err := fsm.Restore(in)
-	switch {
-	case in.err != nil && !errors.Is(in.err, io.EOF):
-		return nil, in.err // report the cause, instead of its effect on Restore
-	case errors.Is(err, store.ErrSnapshotDamaged):
-		return nil, fmt.Errorf("%w: %w", ErrDamaged, err)
+// readTrailer reads what follows the snapshot into b. Its errors contain no key material.
+func (in *frameReader) readTrailer(b *Backup, version uint32) (bytesBeforeSeal uint64, err error) {
+	if version > versionWithoutKey {
+		text, err := in.readFrame()
+		if err != nil {
+			return 0, err
+		}
+		if b.SigningKey, err = signed.ParsePrivateKey(text); err != nil {
+			return 0, fmt.Errorf("%w: the private key: %w", ErrDamaged, err)
+		}
 	}
-	return state, err
-}
-
-// readSigningKey reads the frame of the private key. Its errors contain no key material.
-func (in *frameReader) readSigningKey() (ed25519.PrivateKey, error) {
-	text, err := in.readFrame()
+	b.SHA256 = hex.EncodeToString(in.checksum.Sum(nil))
+	bytesBeforeSeal = in.bytesRead
+	seal, err := in.readFrame()
 	if err != nil {
-		return nil, err
+		return 0, err
 	}
-	key, err := signed.ParsePrivateKey(text)
-	if err != nil {
-		return nil, fmt.Errorf("%w: the private key: %w", ErrDamaged, err)
+	if n, err := io.ReadFull(in.r, make([]byte, 1)); n > 0 || !errors.Is(err, io.EOF) {
+		return 0, fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
 	}
-	return key, nil
+	b.seal = string(seal)
+	b.Bytes = in.bytesRead
+	return bytesBeforeSeal, nil
 }
 
 func (in *frameReader) readFrame() ([]byte, error) {
@@ -341,18 +337,6 @@ func (in *frameReader) readFull(b []byte) error {
 	return nil
 }
 
-// readSeal reads the signed document that must end a backup.
-func (in *frameReader) readSeal() (string, error) {
-	document, err := in.readFrame()
-	if err != nil {
-		return "", err
-	}
-	if n, err := io.ReadFull(in.r, make([]byte, 1)); n > 0 || !errors.Is(err, io.EOF) {
-		return "", fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
-	}
-	return string(document), nil
-}
-
 // maxLoadedBytes is the size of the largest backup that Check loads. A second copy of a larger state
 // could take a running node's memory.
 const maxLoadedBytes = 32 << 20
@@ -368,34 +352,24 @@ func Check(r io.Reader, size int64, keys []ed25519.PublicKey) error {
 		}
 		return b.Verify(keys)
 	}
-	return checkWithoutLoading(r, keys)
-}
-
-// checkWithoutLoading verifies a backup's checksum and signature. It only hashes the snapshot, and doesn't decode it.
-func checkWithoutLoading(r io.Reader, keys []ed25519.PublicKey) error {
+	// Only hash the snapshot, without decoding it.
 	in := &frameReader{r: r, checksum: sha256.New()}
-	version, err := in.readHeader(new(signed.BackupHeader))
+	b := new(Backup)
+	version, err := in.readHeader(&b.BackupHeader)
 	if err != nil {
 		return err
 	}
 	if _, err := io.Copy(io.Discard, in); err != nil {
 		return err
 	}
-	if hasKeyFrame(version) {
-		if _, err := in.readSigningKey(); err != nil {
-			return err
-		}
-	}
-	sum := hex.EncodeToString(in.checksum.Sum(nil))
-	document, err := in.readSeal()
-	if err != nil {
+	if _, err := in.readTrailer(b, version); err != nil {
 		return err
 	}
-	seal, err := signed.VerifyBackupSeal(document, keys)
+	seal, err := signed.VerifyBackupSeal(b.seal, keys)
 	switch {
 	case err != nil:
 		return fmt.Errorf("%w: %w", ErrWrongSigner, err)
-	case seal.SHA256 != sum:
+	case seal.SHA256 != b.SHA256:
 		return fmt.Errorf("%w: its checksum does not match its signature", ErrDamaged)
 	}
 	return nil
