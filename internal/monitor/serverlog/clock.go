@@ -42,7 +42,13 @@ func (c *clock) advanceClock(d date, second int) int64 {
 	c.secondOfDay = second
 	switch {
 	case d.year == 0 && d.month != 0:
-		c.advanceYearless(d)
+		startOfYear := c.today - c.today%yearDays
+		next := startOfYear + int64((d.month-1)*monthDays+d.day-1)
+		if c.datesLackYear && next < c.today-yearDays/2 {
+			next += yearDays // a step back by more than half a year means that a new year has begun
+		}
+		c.today = next
+		c.datesLackYear = true
 	case len(c.entries) == 0: // there is no earlier line to compare with
 	case step < -maxStepBack:
 		c.today++ // midnight has passed
@@ -56,17 +62,6 @@ func (c *clock) advanceClock(d date, second int) int64 {
 }
 
 func (c *clock) now() int64 { return c.today*day + int64(c.secondOfDay) }
-
-// advanceYearless moves to a month and a day. A step back by more than half a year means that a new year has begun.
-func (c *clock) advanceYearless(d date) {
-	startOfYear := c.today - c.today%yearDays
-	next := startOfYear + int64((d.month-1)*monthDays+d.day-1)
-	if c.datesLackYear && next < c.today-yearDays/2 {
-		next += yearDays
-	}
-	c.today = next
-	c.datesLackYear = true
-}
 
 // confirmDate sets the real date of the current line, and corrects earlier entries. If the count of midnights was
 // wrong, the server was stopped for days, or two files were joined. That most likely happened at the longest pause

@@ -19,10 +19,8 @@ type debugParser struct {
 	isRLM           bool
 	// hasTimestamps is true if the file has one of FlexNet's six-hourly TIMESTAMP lines.
 	hasTimestamps bool
-	// awaitsDenialReason is true if the previous line was an RLM denial, whose reason comes in the next line.
-	// denialIndex is then the index of its entry.
+	// awaitsDenialReason is true if the last entry is an RLM denial, whose reason comes in the next line.
 	awaitsDenialReason bool
-	denialIndex        int
 	// suites, unless it is nil, collects the components of each suite. currentSuite's list is being read.
 	suites       map[Feature]map[string]bool
 	currentSuite Feature
@@ -37,11 +35,8 @@ func (p *debugParser) matchesFormat(l line) bool {
 	if p.recognisedLines == 0 {
 		return true
 	}
-	if l.isRLM != p.isRLM {
-		return false
-	}
 	// In an RLM log, either all dates have a year or none has.
-	return !l.isRLM || (l.date.year == 0) == p.datesLackYear
+	return l.isRLM == p.isRLM && (!l.isRLM || (l.date.year == 0) == p.datesLackYear)
 }
 
 // parseLine adds at most one entry for a line. It reports false if the line can't be read.
@@ -53,7 +48,7 @@ func (p *debugParser) parseLine(raw string) bool {
 	p.recognisedLines++
 	p.isRLM = l.isRLM
 	if p.awaitsDenialReason && strings.Contains(raw, "All licenses in use") {
-		p.entries[p.denialIndex].Kind = DeniedNoSeat
+		p.entries[len(p.entries)-1].Kind = DeniedNoSeat
 	}
 	p.awaitsDenialReason = false
 	kind, rest := l.kind()
@@ -65,7 +60,18 @@ func (p *debugParser) parseLine(raw string) bool {
 	if !ok {
 		return false
 	}
-	p.addRequest(l, kind, r)
+	// A line without a number of seats means one seat, unless it is a denial or adds seats to an earlier checkout.
+	if !kind.IsDenial() && kind != SeatsAdded {
+		r.seats = max(r.seats, 1)
+	}
+	at := p.advanceClock(l.date, l.secondOfDay)
+	p.entries = append(p.entries, Entry{
+		At: at, Kind: kind,
+		FeatureIndex: p.names.featureIndex(l.daemon, r.feature),
+		HolderIndex:  p.names.holderIndex(r.user, r.host),
+		Seats:        uint32(r.seats), //nolint:gosec // G115: at most maxSeats
+	})
+	p.awaitsDenialReason = l.isRLM && kind == Denied
 	return true
 }
 
@@ -77,11 +83,16 @@ func (p *debugParser) parseServerLine(l line) {
 	p.hasTimestamps = p.hasTimestamps || strings.HasPrefix(l.text, "TIMESTAMP ")
 	p.parseComponents(l)
 	at := p.advanceClock(l.date, l.secondOfDay)
-	if entry, ok := p.parseReservationLine(l, at); ok {
-		p.entries = append(p.entries, entry)
-		return
-	}
-	switch {
+	switch match := reservationPattern().FindStringSubmatch(l.text); {
+	case match != nil && len(l.text) <= maxNameBytes:
+		seats, feature, reservedFor := match[1], match[2], match[3]
+		p.entries = append(p.entries, Entry{
+			At:           at,
+			Kind:         Reserved,
+			Seats:        max(parseSeats(seats), 1),
+			HolderIndex:  p.names.holderIndex(reservedFor, ""),
+			FeatureIndex: p.names.featureIndex(l.daemon, feature),
+		})
 	case p.trackDaemonStart(l):
 		p.entries = append(p.entries, Entry{At: at, Kind: DaemonStarted, FeatureIndex: p.daemonIndexOf(l)})
 	case len(p.entries) == 0 || p.entries[len(p.entries)-1].At != at:
@@ -92,22 +103,6 @@ func (p *debugParser) parseServerLine(l line) {
 
 // daemonIndexOf returns the index for the daemon that wrote a line. A daemon is stored as a feature without a name.
 func (p *debugParser) daemonIndexOf(l line) uint32 { return p.names.featureIndex(l.daemon, "") }
-
-// parseReservationLine returns the entry for a line that reserves seats, or false for any other line.
-func (p *debugParser) parseReservationLine(l line, at int64) (Entry, bool) {
-	match := reservationPattern().FindStringSubmatch(l.text)
-	if match == nil || len(l.text) > maxNameBytes {
-		return Entry{}, false
-	}
-	seats, feature, reservedFor := match[1], match[2], match[3]
-	return Entry{
-		At:           at,
-		Kind:         Reserved,
-		Seats:        max(parseSeats(seats), 1),
-		HolderIndex:  p.names.holderIndex(reservedFor, ""),
-		FeatureIndex: p.names.featureIndex(l.daemon, feature),
-	}, true
-}
 
 // trackDaemonStart reports whether a line is the first sign that a daemon has started. In an RLM log, that is every
 // line "Server started on". FlexNet writes that line in three situations:
@@ -138,46 +133,25 @@ func (p *debugParser) parseComponents(l line) {
 		return
 	}
 	before, list, beginsList := strings.Cut(l.text, " (consisting of:")
-	if beginsList {
+	switch {
+	case beginsList:
 		lastWord := before[strings.LastIndexAny(before, " \t")+1:]
 		p.currentSuite = p.names.Features[p.names.featureIndex(l.daemon, lastWord)]
-		p.addComponents(l.daemon, list)
-	} else if p.currentSuite.Name != "" && p.currentSuite.Daemon == l.daemon {
-		p.addComponents(l.daemon, l.text)
+	case p.currentSuite.Name != "" && p.currentSuite.Daemon == l.daemon:
+		list = l.text
+	default:
+		return
 	}
-}
-
-// addComponents adds the names in one line of a list to the current suite. A closing parenthesis ends the list.
-func (p *debugParser) addComponents(daemon, list string) {
 	if p.suites[p.currentSuite] == nil {
 		p.suites[p.currentSuite] = map[string]bool{}
 	}
 	names, _, endsList := strings.Cut(list, ")")
 	for name := range strings.FieldsSeq(names) {
-		component := p.names.Features[p.names.featureIndex(daemon, name)]
+		component := p.names.Features[p.names.featureIndex(l.daemon, name)]
 		p.suites[p.currentSuite][component.LowerCase().Name] = true
 	}
 	if endsList {
 		p.currentSuite = Feature{}
-	}
-}
-
-// addRequest adds the entry for a line about a request. A line without a number of seats means one seat, unless it is
-// a denial or adds seats to an earlier checkout.
-func (p *debugParser) addRequest(l line, kind Kind, r request) {
-	if !kind.IsDenial() && kind != SeatsAdded {
-		r.seats = max(r.seats, 1)
-	}
-	at := p.advanceClock(l.date, l.secondOfDay)
-	p.entries = append(p.entries, Entry{
-		At: at, Kind: kind,
-		FeatureIndex: p.names.featureIndex(l.daemon, r.feature),
-		HolderIndex:  p.names.holderIndex(r.user, r.host),
-		Seats:        uint32(r.seats), //nolint:gosec // G115: at most maxSeats
-	})
-	if l.isRLM && kind == Denied {
-		p.awaitsDenialReason = true
-		p.denialIndex = len(p.entries) - 1
 	}
 }
 
@@ -256,17 +230,11 @@ func splitLine(raw string) (l line, ok bool) {
 		}
 		timeOfDay = strings.TrimSuffix(strings.TrimSpace(stamp[i+1:]), "Z")
 	}
-	ok = l.readTimeOfDay(timeOfDay)
-	return l, ok
-}
-
-// readTimeOfDay sets l.secondOfDay from hours:minutes:seconds, and reports whether the time is valid.
-func (l *line) readTimeOfDay(text string) bool {
-	clock, n := parseNumbers(text, ':')
+	clock, n := parseNumbers(timeOfDay, ':')
 	hours, minutes, seconds := clock[0], clock[1], clock[2]
 	l.secondOfDay = hour*hours + minute*minutes + seconds
 	complete := n == 3 || n == 2 && l.isRLM // only RLM may omit the seconds
-	return complete && hours < 24 && minutes < 60 && seconds <= 60
+	return l, complete && hours < 24 && minutes < 60 && seconds <= 60
 }
 
 // readDate sets l.date from FlexNet's year-month-day or RLM's month/day[/year], and sets l.isRLM for the latter. It
@@ -383,31 +351,26 @@ type request struct {
 //	(1) solver v2.0 to bob@ws-2            RLM, for a denial
 func (l *line) readRequest(text string) (r request, ok bool) {
 	r.seats, text = l.cutLeadingCount(strings.TrimSpace(text))
-	r.feature, text = l.cutFeature(text)
-	if strings.Contains(r.feature, "@") {
-		return r, false // the line has no feature before its user@host
+	r.feature, text, _ = strings.Cut(text, " ")
+	r.feature = strings.Trim(r.feature, `"`)
+	if l.isRLM {
+		_, text, _ = strings.Cut(text, " ") // the version
 	}
-	user, host, tail, found := cutUserAtHost(text)
-	if !found {
-		return r, false
+	if strings.HasPrefix(text, "to ") || strings.HasPrefix(text, "by ") {
+		text = text[len("to "):]
 	}
-	r.user = user
-	r.host = host
-	r.seats = cmp.Or(seatsIn(tail), r.seats)
-	return r, r.feature != "" && max(len(r.feature), len(r.user), len(r.host)) <= maxNameBytes
-}
-
-// cutUserAtHost splits a text of the form "USER@HOST TAIL". A user name can contain spaces and an @, as in
-// "Ann Adler@ws-1" and "ann@acme.example@ws-1", but a host name can't.
-func cutUserAtHost(text string) (user, host, tail string, found bool) {
 	firstAtSign := strings.IndexByte(text, '@')
-	if firstAtSign < 0 {
-		return "", "", "", false
+	if firstAtSign < 0 || strings.Contains(r.feature, "@") {
+		return r, false // the line lacks user@host, or the feature before it
 	}
+	// Unlike a host name, a user name can contain spaces and an @, as in "Ann Adler@ws-1" and "ann@acme.example@ws-1".
 	restOfWord, tail, _ := strings.Cut(text[firstAtSign:], " ")
 	userAtHost := text[:firstAtSign+len(restOfWord)]
 	lastAtSign := strings.LastIndexByte(userAtHost, '@')
-	return strings.TrimSpace(userAtHost[:lastAtSign]), userAtHost[lastAtSign+1:], tail, true
+	r.user = strings.TrimSpace(userAtHost[:lastAtSign])
+	r.host = userAtHost[lastAtSign+1:]
+	r.seats = cmp.Or(seatsIn(tail), r.seats)
+	return r, r.feature != "" && max(len(r.feature), len(r.user), len(r.host)) <= maxNameBytes
 }
 
 // cutLeadingCount removes what may precede the feature: a denial's count, as in "(1) solver" or FlexNet's "1 solver",
@@ -421,18 +384,6 @@ func (l *line) cutLeadingCount(text string) (seats int, rest string) {
 		return parseCount(firstWord), rest
 	}
 	return 0, text
-}
-
-// cutFeature returns the feature at the start of a text, and what follows from the user on.
-func (l *line) cutFeature(text string) (feature, rest string) {
-	feature, rest, _ = strings.Cut(text, " ")
-	if l.isRLM {
-		_, rest, _ = strings.Cut(rest, " ") // the version
-	}
-	if strings.HasPrefix(rest, "to ") || strings.HasPrefix(rest, "by ") {
-		rest = rest[len("to "):]
-	}
-	return strings.Trim(feature, `"`), rest
 }
 
 // seatsIn finds "(4 licenses)" in a text. For "(4->6 licenses)" it returns the difference. It returns 0 if there is

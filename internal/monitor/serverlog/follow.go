@@ -136,9 +136,18 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 			return nil, fmt.Errorf("%s: %w", pattern, err)
 		}
 		withSuffix, _ := filepath.Glob(pattern + "?*") // the pattern is valid
-		var found bool
-		files, found = appendLogFiles(files, matching, matching)
-		files, _ = appendLogFiles(files, withSuffix, matching)
+		found := false
+		for i, name := range slices.Concat(matching, withSuffix) {
+			info, err := os.Stat(name)
+			if err != nil || !info.Mode().IsRegular() {
+				continue
+			}
+			found = found || i < len(matching) // rotated files alone are not enough
+			listedAsCurrent := func(f logFile) bool { return f.name == name && !f.isRotated() }
+			if !slices.ContainsFunc(files, listedAsCurrent) {
+				files = append(files, logFile{name: name, modTime: info.ModTime(), suffix: suffixOf(name, matching)})
+			}
+		}
 		if !found {
 			return nil, fmt.Errorf("no file matches %s", pattern)
 		}
@@ -148,23 +157,6 @@ func matchingFiles(patterns []string) (files []logFile, err error) {
 		return cmp.Or(a.modTime.Compare(b.modTime), cmp.Compare(len(b.name), len(a.name)))
 	})
 	return files, nil
-}
-
-// appendLogFiles appends the regular files among names, and reports whether there are any. It skips those that are
-// already listed as current files. currentNames are the names to which rotation may have added a suffix.
-func appendLogFiles(files []logFile, names, currentNames []string) (_ []logFile, found bool) {
-	for _, name := range names {
-		info, err := os.Stat(name)
-		if err != nil || !info.Mode().IsRegular() {
-			continue
-		}
-		found = true
-		listedAsCurrent := func(f logFile) bool { return f.name == name && !f.isRotated() }
-		if !slices.ContainsFunc(files, listedAsCurrent) {
-			files = append(files, logFile{name: name, modTime: info.ModTime(), suffix: suffixOf(name, currentNames)})
-		}
-	}
-	return files, found
 }
 
 // suffixOf returns what a name has after the longest of the matching names that it begins with.
@@ -210,14 +202,21 @@ func (u *Update) readNewLines(f logFile, file *os.File) error {
 	if !mayHaveNewLines {
 		return nil
 	}
-	if !compressed {
-		return u.readFrom(f, file, head, start)
+	if compressed {
+		// A compressed file can't seek. readHead has already consumed the leading NULs.
+		if _, err := io.CopyN(io.Discard, buffered, start-head.leadingNULs); err != nil {
+			return err
+		}
+		return u.parse(f, buffered, head, start)
 	}
-	// A compressed file can't seek. readHead has already consumed the leading NULs.
-	if _, err := io.CopyN(io.Discard, buffered, start-head.leadingNULs); err != nil {
+	size, err := file.Seek(0, io.SeekEnd)
+	if err != nil {
 		return err
 	}
-	return u.parse(f, buffered, head, start)
+	if u.IsFirstRun {
+		start = max(start, size-initialTailBytes)
+	}
+	return u.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
 }
 
 // startOffset returns the offset of a file's first new line, and false if the file can't have any.
@@ -241,18 +240,6 @@ func (u *Update) startOffset(f logFile, head fileHead, compressed bool) (int64, 
 	return head.leadingNULs, true // a new file is read from its first text
 }
 
-// readFrom parses an uncompressed file from an offset. The first run reads only the file's tail.
-func (u *Update) readFrom(f logFile, file *os.File, head fileHead, start int64) error {
-	size, err := file.Seek(0, io.SeekEnd)
-	if err != nil {
-		return err
-	}
-	if u.IsFirstRun {
-		start = max(start, size-initialTailBytes)
-	}
-	return u.parse(f, io.NewSectionReader(file, start, max(size-start, 0)), head, start)
-}
-
 // parse adds the entries in content, which begins at the file offset start, and advances the cursor. It also records
 // each entry's offset (u.lineOffsets) and file (u.segments), so that CursorBefore can resume at any entry.
 //
@@ -261,25 +248,24 @@ func (u *Update) readFrom(f logFile, file *os.File, head fileHead, start int64) 
 func (u *Update) parse(f logFile, content io.Reader, head fileHead, start int64) error {
 	parser := &debugParser{names: &u.Names, announcementsSeenBy: map[uint32]int{}}
 	end := start
-	lines := 0
 	var lineOffsets []int64
-	const isComplete = false // the server may still be writing the last line
-	err := eachLine(content, isComplete, func(raw string, read int64) error {
-		lineStart := end
+	err := eachLine(content, func(raw string, read int64, finished bool) error {
+		if !finished {
+			return nil // the server may still be writing the line
+		}
 		if !parser.parseLine(raw) && !u.IsFirstRun {
-			u.Unreadable.add(f.name, "at byte", lineStart, raw)
+			u.Unreadable.add(f.name, "at byte", end, raw)
 		}
 		if len(parser.entries) > len(lineOffsets) { // the line has added an entry
-			lineOffsets = append(lineOffsets, lineStart)
+			lineOffsets = append(lineOffsets, end)
 		}
 		end = start + read
-		lines++
 		return nil
 	})
 	if err != nil {
 		return err
 	}
-	if u.IsFirstRun && lines > 0 && parser.recognisedLines == 0 {
+	if u.IsFirstRun && end > start && parser.recognisedLines == 0 {
 		firstLine, _, _ := bytes.Cut(head.text, []byte("\n"))
 		return notALogError(f.name, string(bytes.TrimSpace(firstLine)))
 	}

@@ -101,8 +101,7 @@ func (l *Log) Licenses(at time.Time) []*License {
 	// Report logs state the number of seats too. Use it where the license files give none.
 	for _, reported := range l.latestReportLogs {
 		for product, seats := range reported.licensedSeats {
-			license := set.getOrAdd(product)
-			if license.Seats == 0 {
+			if license := set.getOrAdd(product); license.Seats == 0 {
 				license.Seats = min(seats, maxSeats)
 			}
 		}
@@ -181,7 +180,16 @@ func (l *Log) effectiveLines(at time.Time) []licenseLine {
 func supersessionTimes(lines []licenseLine) map[Feature]int64 {
 	superseded := map[Feature]int64{}
 	for _, line := range lines {
-		for _, name := range line.supersedes() {
+		option := "SUPERSEDE"
+		if line.keyword == "LICENSE" {
+			option = "REPLACE"
+		}
+		names, found := line.options[option]
+		if !found || line.keyword == "PACKAGE" {
+			continue
+		}
+		// An option without a list of names refers to the line's own feature.
+		for name := range strings.FieldsSeq(strings.ReplaceAll(cmp.Or(names, line.Name), ",", " ")) {
 			f := Feature{line.Daemon, name}.LowerCase()
 			superseded[f] = max(superseded[f], line.issued.Unix())
 		}
@@ -244,8 +252,7 @@ func (l *License) add(line licenseLine, at time.Time) {
 	l.Named.add(line)
 	l.Overdraft += uint64(parseSeats(line.options["OVERDRAFT"]))
 	// The feature's sharing rule is known only if all its valid licenses agree.
-	rule := line.sharing()
-	if rule == nil || l.Sharing == nil || *rule != *l.Sharing {
+	if rule := line.sharing(); rule == nil || l.Sharing == nil || *rule != *l.Sharing {
 		l.Sharing = nil
 	}
 	l.Seats = min(l.Seats+line.seats, maxSeats)
@@ -382,12 +389,10 @@ func (l *Log) readLicenseFile(name, text string) (found bool) {
 		}
 		license, ok := readLicenseLine(keyword, fields)
 		statement := strings.Join(fields, " ")
-		// An invalid line is reported only if its keyword is in capitals. Others are probably prose from an e-mail.
-		exactKeyword := keyword == fields[0]
 		// This is the same map as licenseLine.files, so adding to it updates the earlier line.
 		filesWithStatement := l.filesByStatement[statement]
 		switch {
-		case !ok && exactKeyword:
+		case !ok && keyword == fields[0]: // a keyword that is not in capitals is probably prose from an e-mail
 			l.Unreadable.add(name, "line", int64(number), statement)
 		case filesWithStatement != nil: // a duplicate: only record that this file has it too
 			filesWithStatement[name] = true
@@ -430,20 +435,6 @@ func readLicenseLine(keyword string, fields []string) (license licenseLine, ok b
 	license.seats = uint64(parseSeats(fields[seatsField]))
 	license.lastDay, ok = ParseLicenseDate(fields[expiryField])
 	return license, ok && licenseCount().MatchString(fields[seatsField])
-}
-
-// supersedes returns the features whose earlier licenses the line replaces.
-func (license licenseLine) supersedes() []string {
-	option := "SUPERSEDE"
-	if license.keyword == "LICENSE" {
-		option = "REPLACE"
-	}
-	names, found := license.options[option]
-	if !found || license.keyword == "PACKAGE" {
-		return nil
-	}
-	// An option without a list of names refers to the line's own feature.
-	return strings.Fields(strings.ReplaceAll(cmp.Or(names, license.Name), ",", " "))
 }
 
 // sharing parses the rule by which sessions share a seat, such as "UH:4": up to 4 sessions of one user on one host. It

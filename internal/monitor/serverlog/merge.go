@@ -13,25 +13,14 @@ import (
 // merge combines pieces, which are sorted by their start, in order of time. It drops the lines without an event,
 // and the duplicates in overlapping pieces, which it counts.
 func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int) {
-	entries, overlaps := concatWithSources(pieces)
-	if overlaps == 0 {
-		return entries, 0
-	}
-	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
-	entries = withoutStandbyStarts(entries, features)
-	kept := withoutDuplicates(entries)
-	return kept, len(entries) - len(kept)
-}
-
-// concatWithSources joins the events of all pieces, and counts the pieces that overlap an earlier one. The entries of
-// each such piece get a source number of their own, and all others have source 0. Later, only equal entries from
-// different sources count as duplicates.
-func concatWithSources(pieces [][]Entry) (entries []Entry, overlaps int) {
 	total := 0
 	for _, piece := range pieces {
 		total += len(piece)
 	}
 	entries = make([]Entry, 0, total)
+	// Each piece that overlaps an earlier one gets a source number of its own, and all others have source 0. Only equal
+	// entries from different sources count as duplicates.
+	overlaps := 0
 	end := int64(math.MinInt64) // of all pieces so far
 	for i, piece := range pieces {
 		source := uint16(0)
@@ -48,7 +37,13 @@ func concatWithSources(pieces [][]Entry) (entries []Entry, overlaps int) {
 			}
 		}
 	}
-	return entries, overlaps
+	if overlaps == 0 {
+		return entries, 0
+	}
+	slices.SortStableFunc(entries, func(a, b Entry) int { return cmp.Compare(a.At, b.At) })
+	entries = withoutStandbyStarts(entries, features)
+	kept := withoutDuplicates(entries)
+	return kept, len(entries) - len(kept)
 }
 
 // withoutStandbyStarts handles the logs of three redundant servers, of which only one grants seats at a time. A
@@ -132,24 +127,17 @@ func (r *Reader) periods() map[string][]Period {
 		}
 		for feature := range featuresInPiece {
 			daemon := r.log.Features[feature].Daemon
-			periods[daemon] = extendOrAppendPeriod(periods[daemon], next, resumed)
+			// A long silence or a missing file begins a new period.
+			list := periods[daemon]
+			last := len(list) - 1
+			if last < 0 || next.From-list[last].Until > maxSilence || list[last].Until < resumed {
+				periods[daemon] = append(list, next)
+			} else {
+				list[last].Until = max(list[last].Until, next.Until)
+			}
 		}
 	}
 	return periods
-}
-
-// extendOrAppendPeriod extends the last period to include next. It appends next instead if a long silence or a missing
-// file lies between them. resumed is when the log continued after the latest missing file.
-func extendOrAppendPeriod(list []Period, next Period, resumed int64) []Period {
-	if len(list) == 0 {
-		return append(list, next)
-	}
-	last := &list[len(list)-1]
-	if next.From-last.Until > maxSilence || last.Until < resumed {
-		return append(list, next)
-	}
-	last.Until = max(last.Until, next.Until)
-	return list
 }
 
 // maxSilence is the longest pause between two files, or before a restart, during which the server is assumed to have
@@ -172,12 +160,8 @@ func splitAtGaps(entries []Entry) (pieces [][]Entry) {
 	for i := 1; i < len(entries); i++ {
 		step := entries[i].At - entries[i-1].At
 		switch {
-		case step < -maxStepBack:
-			// The files were joined out of order.
-			cut(i)
-		case step < -minute && overlapsEarlier(entries[start:i], entries[i:]):
-			// The next file repeats the end of the previous one.
-			cut(i)
+		case step < -maxStepBack, step < -minute && overlapsEarlier(entries[start:i], entries[i:]):
+			cut(i) // the files were joined out of order, or the next file repeats the end of the previous one
 		case step > maxSilence:
 			possibleGap = i
 		}

@@ -121,8 +121,8 @@ type Reader struct {
 	Zone *time.Location
 
 	log Log
-	// pieces are continuous runs of entries from debug logs, and reportPieces are those from report logs.
-	pieces, reportPieces [][]Entry
+	// pieces are continuous runs of entries. Those of debug logs wait in debugPieces until all files are known.
+	pieces, debugPieces [][]Entry
 	// limit is how much input is allowed, and consumed is how much has been read.
 	limit, consumed limits
 	// hasTimestamps is true if any file has FlexNet's TIMESTAMP lines.
@@ -144,7 +144,11 @@ func (r *Reader) Read(name string, file io.Reader, written time.Time) error {
 	}
 	f := &inputFile{Reader: r, name: name, unreadable: r.log.Unreadable}
 	f.debug = debugParser{names: &r.log.Names, suites: r.log.componentsBySuite, announcementsSeenBy: map[uint32]int{}}
-	err = f.parseAllLines(content)
+	allowedBytes := r.limit.bytes - r.consumed.bytes + 1 // one extra byte reveals that the limit is exceeded
+	limited := &io.LimitedReader{R: content, N: allowedBytes}
+	err = eachLine(text.NewReader(limited), f.parseLine)
+	r.consumed.bytes += allowedBytes - limited.N
+	err = cmp.Or(r.checkSize(), err)
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF): // the file is cut short, so use the part that was read
 		r.log.TruncatedFiles = append(r.log.TruncatedFiles, fmt.Sprintf("%s, after line %d", name, f.lines))
@@ -170,25 +174,18 @@ func (r *Reader) checkSize() error {
 	return nil
 }
 
-// preferReportLogs combines the pieces of both kinds of log in r.pieces. It leaves out the debug log of a daemon that
-// has a report log, because both have the same requests.
-func (r *Reader) preferReportLogs() {
+// Log merges the files. Call it once, after the last Read.
+func (r *Reader) Log() (*Log, error) {
+	// Leave out the debug log of a daemon that has a report log, because both have the same requests.
 	hasReportLog := func(e Entry) bool { return r.log.HasReportLog(r.log.Features[e.FeatureIndex].Daemon) }
-	combined := r.reportPieces
-	for _, piece := range r.pieces {
+	for _, piece := range r.debugPieces {
 		kept := slices.DeleteFunc(piece, hasReportLog)
 		r.log.SupersededDebugEntries += len(piece) - len(kept)
 		if len(kept) > 0 {
-			combined = append(combined, kept)
+			r.pieces = append(r.pieces, kept)
 		}
 	}
-	r.pieces = combined
-	r.reportPieces = nil
-}
-
-// Log merges the files. Call it once, after the last Read.
-func (r *Reader) Log() (*Log, error) {
-	r.preferReportLogs()
+	r.debugPieces = nil
 	if len(r.pieces) == 0 && len(r.log.licenseLines) > 0 {
 		return nil, errors.New("a license file shows no usage; add the server's log")
 	}
@@ -242,18 +239,8 @@ type inputFile struct {
 	licenseText strings.Builder
 }
 
-// parseAllLines parses the file's content, and fails if that exceeds the Reader's limits.
-func (f *inputFile) parseAllLines(content io.Reader) error {
-	allowedBytes := f.limit.bytes - f.consumed.bytes + 1 // one extra byte reveals that the limit is exceeded
-	limited := &io.LimitedReader{R: content, N: allowedBytes}
-	const includeUnfinishedLine = true // read the last line even if it has no line end
-	err := eachLine(text.NewReader(limited), includeUnfinishedLine, f.parseLine)
-	f.consumed.bytes += allowedBytes - limited.N
-	return cmp.Or(f.checkSize(), err)
-}
-
 // parseLine passes a line to the parser of debug logs, or to that of report logs once such a log has begun.
-func (f *inputFile) parseLine(raw string, _ int64) error {
+func (f *inputFile) parseLine(raw string, _ int64, _ bool) error {
 	f.lines++
 	f.consumed.lines++
 	f.firstLine = cmp.Or(f.firstLine, raw)
@@ -278,7 +265,13 @@ func (f *inputFile) parseLine(raw string, _ int64) error {
 func (f *inputFile) finish(written time.Time) error {
 	switch {
 	case f.report != nil:
-		f.addReportLog()
+		f.pieces = append(f.pieces, splitAtGaps(f.report.entries)...)
+		f.report.entries = nil
+		daemon := toPrintable(f.report.daemon)
+		latest := cmp.Or(f.log.latestReportLogs[daemon], new(reportParser))
+		if f.report.lastLineTime.After(latest.lastLineTime) {
+			f.log.latestReportLogs[daemon] = f.report
+		}
 	case f.firstLine == "":
 		f.log.EmptyFiles = append(f.log.EmptyFiles, f.name)
 	case f.debug.recognisedLines == 0: // not a log, so it must be a license file
@@ -288,37 +281,17 @@ func (f *inputFile) finish(written time.Time) error {
 		f.consumed.licenseBytes += f.licenseText.Len()
 		return f.checkSize()
 	default:
-		f.addDebugLog(written)
+		if !f.debug.seenFullDate && len(f.debug.entries) > 0 {
+			f.log.FilesWithGuessedDates = append(f.log.FilesWithGuessedDates, f.name)
+		}
+		f.debug.guessMissingDates(written)
+		f.hasTimestamps = f.hasTimestamps || f.debug.hasTimestamps
+		f.hasRLMFile = f.hasRLMFile || f.debug.isRLM
+		f.debugPieces = append(f.debugPieces, splitAtGaps(f.debug.entries)...)
 	}
 	f.log.Lines += f.lines
 	f.log.Unreadable = f.unreadable
 	return nil
-}
-
-// addReportLog adds the entries of a report log, and remembers the log if it is its daemon's latest.
-func (f *inputFile) addReportLog() {
-	f.reportPieces = append(f.reportPieces, splitAtGaps(f.report.entries)...)
-	f.report.entries = nil
-	daemon := toPrintable(f.report.daemon)
-	var latestEnd time.Time
-	if latest := f.log.latestReportLogs[daemon]; latest != nil {
-		latestEnd = latest.lastLineTime
-	}
-	if f.report.lastLineTime.After(latestEnd) {
-		f.log.latestReportLogs[daemon] = f.report
-	}
-}
-
-// addDebugLog adds the entries of a debug log. If the log has no dates, they are guessed from written.
-func (f *inputFile) addDebugLog(written time.Time) {
-	debug := &f.debug
-	if !debug.seenFullDate && len(debug.entries) > 0 {
-		f.log.FilesWithGuessedDates = append(f.log.FilesWithGuessedDates, f.name)
-	}
-	debug.guessMissingDates(written)
-	f.hasTimestamps = f.hasTimestamps || debug.hasTimestamps
-	f.hasRLMFile = f.hasRLMFile || debug.isRLM
-	f.pieces = append(f.pieces, splitAtGaps(debug.entries)...)
 }
 
 // maxLineBytes is how many bytes of a line are read. Servers write a few hundred.
@@ -354,16 +327,15 @@ func decompress(file io.Reader) (io.Reader, bool, error) {
 	return content, true, err
 }
 
-// eachLine visits the lines of a text, with the offset after each. A last line without a line end may still be
-// growing, so it is only visited if the text is complete. It stops at the first error of visit.
-func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) error) error {
+// eachLine visits the lines of a text, with the offset after each and whether it has a line end. It stops at the first
+// error of visit.
+func eachLine(r io.Reader, visit func(raw string, end int64, finished bool) error) error {
 	buffered := bufio.NewReaderSize(r, maxLineBytes)
 	end := int64(0)
 	for {
 		raw, err := buffered.ReadSlice('\n')
 		end += int64(len(raw))
 		atEOF := errors.Is(err, io.EOF)
-		isWholeLine := err == nil || (atEOF && complete && len(raw) > 0)
 		switch {
 		case errors.Is(err, bufio.ErrBufferFull):
 			// Skip the start of an overlong line. A log that was truncated while the server had it open begins with a
@@ -371,8 +343,8 @@ func eachLine(r io.Reader, complete bool, visit func(raw string, end int64) erro
 			continue
 		case err != nil && !atEOF:
 			return err
-		case isWholeLine:
-			if err := visit(strings.Trim(string(raw), "\x00 \t\r\n"), end); err != nil {
+		case len(raw) > 0:
+			if err := visit(strings.Trim(string(raw), "\x00 \t\r\n"), end, !atEOF); err != nil {
 				return err
 			}
 		}
@@ -393,8 +365,7 @@ func notALogError(name, firstLine string) error {
 		return fmt.Errorf("%s is compressed, and licet can only unpack gzip; unpack it first", name)
 	case strings.HasPrefix(firstLine, "\xff\xfe"):
 		return fmt.Errorf("%s is in UTF-16, which only `licet report logs` can read; "+
-			"let the server write the log itself, "+
-			"instead of redirecting its output", name)
+			"let the server write the log itself, instead of redirecting its output", name)
 	case licenseKeyword().MatchString(firstLine):
 		return fmt.Errorf("%s looks like a license file, but has %w", name, ErrNoLicenses)
 	case beginsReportLog(firstLine):

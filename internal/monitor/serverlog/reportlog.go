@@ -167,7 +167,13 @@ func (p *reportParser) trackSession(entry Entry, layout reportLayout, fields []s
 	seat := p.seatsByHandle[handle] // nil for a session that this file has not mentioned yet
 	switch layout.kind {
 	case Denied:
-		entry.Kind = reportedDenial(fields[layout.seats+1], fields[layout.seats+2])
+		const allInUse = "-22"
+		status, isLastAttempt := fields[layout.seats+1], fields[layout.seats+2]
+		if isLastAttempt == "0" {
+			entry.Kind = Substituted // the program went on to another server or license
+		} else if status == allInUse {
+			entry.Kind = DeniedNoSeat
+		}
 	case CheckIn, Dequeued:
 		switch {
 		case seat != nil:
@@ -246,18 +252,6 @@ func (s *reportedSeat) endSession(e *Entry) {
 	}
 }
 
-// reportedDenial classifies a DENY line by RLM's status code. lastAttempt is "0" if the program makes another attempt.
-func reportedDenial(status, lastAttempt string) Kind {
-	const allInUse = "-22"
-	switch {
-	case lastAttempt == "0":
-		return Substituted // the program went on to another server or license
-	case status == allInUse:
-		return DeniedNoSeat
-	}
-	return Denied
-}
-
 // advanceClock sets p.lastLineTime to the first time of day among the fields, and reports whether it is valid. The
 // field before the time may have a date, with or without a year.
 func (p *reportParser) advanceClock(fields []string) bool {
@@ -281,20 +275,20 @@ func (p *reportParser) advanceClock(fields []string) bool {
 	if p.lastLineTime.IsZero() && parsed.date.year == 0 {
 		return false // the year is unknown
 	}
-	p.lastLineTime = p.completeTime(parsed.date, dated, clock)
+	p.lastLineTime = p.completeTime(parsed.date, clock)
 	return true
 }
 
-// completeTime returns a line's time, and takes the missing parts of its date from p.lastLineTime. dated is false if
-// the line has no date. clock has the hours, minutes and seconds.
-func (p *reportParser) completeTime(given date, dated bool, clock [3]int) time.Time {
+// completeTime returns a line's time, and takes the missing parts of its date from p.lastLineTime. clock has the hours,
+// minutes and seconds.
+func (p *reportParser) completeTime(given date, clock [3]int) time.Time {
 	year, month, today := p.lastLineTime.Date()
 	year = cmp.Or(given.year, year)
 	month = cmp.Or(time.Month(given.month), month)
 	dayOfMonth := cmp.Or(given.day, today)
 	at := time.Date(year, month, dayOfMonth, clock[0], clock[1], clock[2], 0, time.UTC)
 	switch secondsBack := p.lastLineTime.Unix() - at.Unix(); {
-	case !dated && secondsBack > maxStepBack:
+	case given.month == 0 && secondsBack > maxStepBack:
 		at = at.AddDate(0, 0, 1) // midnight has passed
 	case given.year == 0:
 		// If the date seems to jump back by more than half a year, as from 12/31 to 01/01, it is in the next year. If

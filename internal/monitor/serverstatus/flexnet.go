@@ -122,11 +122,8 @@ func (f *flexNetState) seemsTruncated() bool {
 	if f.feature == nil || f.blankLines > 1 {
 		return false
 	}
-	if f.totalExcludesReserved {
-		// The total can't reveal a lost reservation line, which would make reserved seats look free.
-		return true
-	}
-	if f.awaitsHolder && f.feature.InUse > 0 {
+	// A total without the reservations can't reveal a lost line of them, which would make reserved seats look free.
+	if f.totalExcludesReserved || f.awaitsHolder && f.feature.InUse > 0 {
 		return true
 	}
 	if f.omitsHolders && len(f.feature.Holders) == 0 {
@@ -181,11 +178,13 @@ func parseFlexNetHolder(line string) (HolderLine, bool) {
 const maxNameWords = 5
 
 // userAndMachine splits the text "user machine display" of a holder's line. Each part can have spaces, so it looks for
-// the display, which usually has a form such as /dev/tty or :0, or repeats the machine's name.
+// the display: "desk /dev/tty", "desk :0", or a repeat of the machine's name, as in "desk desk" and "desk desk0.0".
 func userAndMachine(holder string) (user, machine string) {
 	words := strings.SplitN(holder, " ", maxNameWords+3) // the name, then the machine, the display and the rest
 	for i := 1; i <= maxNameWords && i+1 < len(words); i++ {
-		if isMachineAndDisplay(words[i], words[i+1]) {
+		host := strings.ToLower(shortHostName(words[i]))
+		display := strings.ToLower(words[i+1])
+		if shortHostName(display) == host || display == host+"0.0" || displayPattern().MatchString(display) {
 			return strings.Join(words[:i], " "), words[i]
 		}
 	}
@@ -194,14 +193,6 @@ func userAndMachine(holder string) (user, machine string) {
 		return words[0], ""
 	}
 	return words[0], words[1]
-}
-
-// isMachineAndDisplay reports whether two words look like "desk /dev/tty", "desk :0", "desk desk" or "desk desk0.0".
-func isMachineAndDisplay(first, second string) bool {
-	machine := strings.ToLower(shortHostName(first))
-	second = strings.ToLower(second)
-	repeatsMachine := shortHostName(second) == machine || second == machine+"0.0"
-	return repeatsMachine || displayPattern().MatchString(second)
 }
 
 func shortHostName(machine string) string {

@@ -140,7 +140,7 @@ func (f namedFeature) toObserved(o Options) (observed apiv1.ObservedFeature, siz
 	size = minFeatureBytes + len(observed.Expiries)*minHolderBytes // an expiry counts like the smallest holder
 	for i, line := range f.holdersWithRepeatsLast() {
 		h := line.toObservedHolder()
-		holderSize := holderSizeInPart(h)
+		holderSize := encodedSize(h, holderToProto(h).SizeVT(), minHolderBytes)
 		if size+holderSize > maxPartBytes-maxLogBytes {
 			return observed, size, len(f.Holders) - i
 		}
@@ -165,11 +165,11 @@ func (l HolderLine) toObservedHolder() apiv1.ObservedHolder {
 	}
 }
 
-// holderSizeInPart returns how many bytes a holder counts towards maxPartBytes.
-func holderSizeInPart(h apiv1.ObservedHolder) int {
-	text, _ := json.Marshal(h) // texts and a number can always be encoded
-	// The limit for JSON is twice that for protobuf, so the JSON counts with half its length.
-	return max(holderToProto(h).SizeVT()+frameBytes, len(text)/2+1, minHolderBytes)
+// encodedSize returns how many of a part's bytes a holder or an event uses up. A part has three limits: its size as
+// protobuf, twice that size as JSON, and its number of items. An item is charged for the one of which it takes most.
+func encodedSize(item any, protoSize, minSize int) int {
+	text, _ := json.Marshal(item) // an event's time is in range, and the rest can always be encoded
+	return max(protoSize+frameBytes, len(text)/2+1, minSize)
 }
 
 func quantity(n int64) uint64 { return uint64(max(n, 0)) }
@@ -200,8 +200,14 @@ type namedFeature struct {
 
 // nameFeatures returns the features that can have a pool, sorted by the names of their products.
 func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped) {
-	nameCounts := s.countProductNames(o.Server)
+	nameCounts := map[string]int{} // how many features would get each product name, including the unreadable ones
+	for _, f := range s.Features {
+		nameCounts[productName(o.Server, f.FullName())]++
+	}
 	for _, unusable := range s.Skipped {
+		if unusable.Unreadable {
+			nameCounts[productName(o.Server, unusable.Name)]++
+		}
 		if Matches(o.FeaturePatterns, unusable.Name) {
 			skipped = append(skipped, unusable)
 		}
@@ -218,20 +224,6 @@ func (s Status) nameFeatures(o Options) (list []namedFeature, skipped []Skipped)
 	}
 	slices.SortFunc(list, func(a, b namedFeature) int { return cmp.Compare(a.product, b.product) })
 	return list, skipped
-}
-
-// countProductNames counts the features that would get each product name, including the unreadable ones.
-func (s Status) countProductNames(server string) map[string]int {
-	counts := map[string]int{}
-	for _, f := range s.Features {
-		counts[productName(server, f.FullName())]++
-	}
-	for _, skipped := range s.Skipped {
-		if skipped.Unreadable {
-			counts[productName(server, skipped.Name)]++
-		}
-	}
-	return counts
 }
 
 // whySkipped says why a feature can't have a pool, or returns "". sameName counts the features with its product
@@ -284,6 +276,7 @@ func Matches(patterns []string, name string) bool {
 func (s Status) LogBatches(server string, update *serverlog.Update) []*apiv1.ObservedLog {
 	// maxLogBytes is the room in a request. A batch needs some of it for From and To, its two positions in the log.
 	const bytesPerBatch = maxLogBytes - 2*monitoring.MaxLogCursor
+	const minEventBytes = maxLogBytes/monitoring.MaxLogEvents + 1 // keeps a batch within MaxLogEvents
 	products := s.productsOf(server, update.Features)
 	batch := &apiv1.ObservedLog{From: update.StartCursor}
 	bytesLeft := bytesPerBatch
@@ -302,7 +295,7 @@ func (s Status) LogBatches(server string, update *serverlog.Update) []*apiv1.Obs
 			User:    userName(holder.User),
 			Client:  machineName(holder.Host),
 		}
-		size := sizeInBatch(event)
+		size := encodedSize(event, eventToProto(event).SizeVT(), minEventBytes)
 		if size > bytesLeft {
 			batch.To = update.CursorBefore(i)
 			batch = &apiv1.ObservedLog{From: batch.To}
@@ -314,17 +307,6 @@ func (s Status) LogBatches(server string, update *serverlog.Update) []*apiv1.Obs
 	}
 	batch.To = update.CursorBefore(len(update.Entries))
 	return batches
-}
-
-// sizeInBatch returns how many of a batch's bytes an event uses up. A batch has three limits: its size as protobuf, its
-// size as JSON, and its number of events. The event is charged for the limit of which it takes the largest share.
-func sizeInBatch(event apiv1.LogEvent) int {
-	const minSize = maxLogBytes/monitoring.MaxLogEvents + 1 // keeps a batch within MaxLogEvents
-
-	text, _ := json.Marshal(event) // the time is in range, and the rest can always be encoded
-	jsonSize := len(text)/2 + 1    // halved, because the limit for JSON is twice as high
-	protoSize := eventToProto(event).SizeVT() + frameBytes
-	return max(protoSize, jsonSize, minSize)
 }
 
 // Find returns the feature that a log's lines are about, or nil. FlexNet ignores the case of a feature's name.

@@ -111,8 +111,7 @@ func (p *parser) beginSection(name, host, kind string) {
 	p.looksLikeStatus = true
 	// If the pools came without a heading, the first usage section of an unknown server belongs to them.
 	headless := p.isvServers[headlessServerKey]
-	headlessAwaitsUsage := headless != nil && !headless.inUsageSection
-	if isUsageSection && p.isvServers[key] == nil && headlessAwaitsUsage {
+	if isUsageSection && p.isvServers[key] == nil && headless != nil && !headless.inUsageSection {
 		key = headlessServerKey
 	}
 	if earlier := p.isvServers[key]; earlier != nil {
@@ -121,8 +120,7 @@ func (p *parser) beginSection(name, host, kind string) {
 			earlier.inUsageSection = true
 			return
 		}
-		// The output lists this server twice. Finish the first listing and start another, so that seats aren't added
-		// up.
+		// The output lists this server twice. Start another listing, so that seats aren't added up.
 		earlier.finish()
 	}
 	products := map[string]*productTotals{}
@@ -134,7 +132,14 @@ func (p *parser) beginSection(name, host, kind string) {
 // line was one of those.
 func (p *parser) parsePoolLine(v *isvServer, line string) bool {
 	if m := rlmProduct().FindStringSubmatch(line); m != nil {
-		v.pendingProduct = p.findOrAddRLMProduct(v, m[1])
+		name := m[1]
+		if v.products[name] == nil {
+			// The vendor's name is empty if its heading was missing.
+			feature := Feature{Name: name, Daemons: strings.Fields(v.name)}
+			v.products[name] = &productTotals{parsedFeature: parsedFeature{Feature: feature, host: v.host}}
+			p.parsedFeatures = append(p.parsedFeatures, &v.products[name].parsedFeature)
+		}
+		v.pendingProduct = v.products[name]
 		v.pendingProduct.unreadPools++
 		return true
 	}
@@ -144,17 +149,6 @@ func (p *parser) parsePoolLine(v *isvServer, line string) bool {
 	v.pendingProduct.unreadPools--
 	v.pendingProduct = nil
 	return true
-}
-
-func (p *parser) findOrAddRLMProduct(v *isvServer, name string) *productTotals {
-	if known := v.products[name]; known != nil {
-		return known
-	}
-	daemons := strings.Fields(v.name) // the vendor's name, or nothing if its heading was missing
-	added := &productTotals{parsedFeature: parsedFeature{Feature: Feature{Name: name, Daemons: daemons}, host: v.host}}
-	v.products[name] = added
-	p.parsedFeatures = append(p.parsedFeatures, &added.parsedFeature)
-	return added
 }
 
 // addPool adds a pool's seat counts. It reports false if the line is not a pool's line of counts.
@@ -243,14 +237,9 @@ func (v *isvServer) finish() {
 			// pool is missing from the output.
 			totals.Issued = totals.InUse + totals.Reserved + totals.freeSeats
 		}
-		totals.countHeldReservationsAsInUse()
+		// If holders have more seats than the pools report as in use, the excess seats are reserved ones.
+		held := min(totals.Reserved, max(0, -totals.unlistedSeats))
+		totals.InUse += held
+		totals.Reserved -= held
 	}
-}
-
-// countHeldReservationsAsInUse handles holders who have more seats than the pools report as in use. The excess seats
-// are reserved ones, so they move from Reserved to InUse. The number of free seats stays the same.
-func (p *productTotals) countHeldReservationsAsInUse() {
-	held := min(p.Reserved, max(0, -p.unlistedSeats))
-	p.InUse += held
-	p.Reserved -= held
 }

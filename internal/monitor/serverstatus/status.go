@@ -151,10 +151,7 @@ func Read(r io.Reader) (Status, error) {
 func (p *parser) parseLine(line string, truncated bool) {
 	p.firstLine = cmp.Or(p.firstLine, line)
 	p.parseDaemonLine(line)
-	consumed := p.parseTableLine(line, truncated) ||
-		p.parseFlexNetLine(line, truncated) ||
-		p.parseRLMLine(line, truncated)
-	if consumed {
+	if p.parseTableLine(line, truncated) || p.parseFlexNetLine(line, truncated) || p.parseRLMLine(line, truncated) {
 		return
 	}
 	switch {
@@ -208,8 +205,7 @@ func normaliseLine(raw string) string {
 	})
 	for i, word := range words {
 		if !utf8.ValidString(word) {
-			word, _ = charmap.Windows1252.NewDecoder().String(word) // every byte has a character
-			words[i] = word
+			words[i], _ = charmap.Windows1252.NewDecoder().String(word) // every byte has a character
 		}
 	}
 	return strings.Join(words, " ")
@@ -253,7 +249,17 @@ func Command(observation apiv1.Observation) *fsmpb.Body {
 		Partial:  observation.Partial,
 	}
 	for _, f := range observation.Features {
-		cmd.Features = append(cmd.Features, featureToProto(f))
+		feature := &fsmpb.ObservedFeature{
+			Name: f.Name, Issued: f.Issued, InUse: f.InUse, Reserved: f.Reserved,
+			Queued: f.Queued, Dated: f.Dated || len(f.Expiries) > 0, Logged: f.Logged, Ignored: f.Ignored,
+		}
+		for _, h := range f.Holders {
+			feature.Lines = append(feature.Lines, holderToProto(h))
+		}
+		for _, e := range f.Expiries {
+			feature.Expiries = append(feature.Expiries, &fsmpb.Expiry{EndsMs: e.Ends.UnixMilli(), Seats: e.Seats})
+		}
+		cmd.Features = append(cmd.Features, feature)
 	}
 	if observation.Log != nil {
 		cmd.Log = &fsmpb.ObservedLog{From: observation.Log.From, To: observation.Log.To}
@@ -262,20 +268,6 @@ func Command(observation apiv1.Observation) *fsmpb.Body {
 		}
 	}
 	return &fsmpb.Body{Kind: &fsmpb.Body_Observe{Observe: cmd}}
-}
-
-func featureToProto(f apiv1.ObservedFeature) *fsmpb.ObservedFeature {
-	feature := &fsmpb.ObservedFeature{
-		Name: f.Name, Issued: f.Issued, InUse: f.InUse, Reserved: f.Reserved,
-		Queued: f.Queued, Dated: f.Dated || len(f.Expiries) > 0, Logged: f.Logged, Ignored: f.Ignored,
-	}
-	for _, h := range f.Holders {
-		feature.Lines = append(feature.Lines, holderToProto(h))
-	}
-	for _, expiry := range f.Expiries {
-		feature.Expiries = append(feature.Expiries, &fsmpb.Expiry{EndsMs: expiry.Ends.UnixMilli(), Seats: expiry.Seats})
-	}
-	return feature
 }
 
 func eventToProto(e apiv1.LogEvent) *fsmpb.LogEvent {
