@@ -248,14 +248,13 @@ func PeopleFromText(text string, o Options) (people, notes []string, err error) 
 }
 
 func readPeople(read func([]byte, Options) (*List, error), file []byte, o Options) (people, notes []string, err error) {
-	options := Options{
+	list, err := read(file, Options{
 		NameColumn:  o.NameColumn,
 		Sheet:       o.Sheet,
 		DisplayName: o.DisplayName,
 		IDColumn:    noColumn,
 		namesOnly:   true,
-	}
-	list, err := read(file, options)
+	})
 	if err != nil {
 		return nil, nil, err
 	}
@@ -288,14 +287,8 @@ func HoldsPeople(field string) bool {
 // and a failed formula such as "#N/A" are not comments.
 func isComment(line string) bool {
 	rest, marked := strings.CutPrefix(trim(line), "#")
-	if strings.HasPrefix(rest, "sep=") {
-		return true
-	}
-	if !marked {
-		return false
-	}
 	isColumnTitle := strings.IndexAny(rest, separators) == 0
-	return !isColumnTitle && !failedFormula().MatchString(rest)
+	return strings.HasPrefix(rest, "sep=") || marked && !isColumnTitle && !failedFormula().MatchString(rest)
 }
 
 // failedFormula is what follows the # where a spreadsheet's formula has failed, in English, German and French.
@@ -344,9 +337,7 @@ type rowCounter struct{ rows, firstLine int }
 
 func (c *rowCounter) add(r row) {
 	c.rows++
-	if c.firstLine == 0 {
-		c.firstLine = r.line
-	}
+	c.firstLine = cmp.Or(c.firstLine, r.line)
 }
 
 // finish returns the list, or the faults if there are any. columns tells the user which columns were read.
@@ -416,7 +407,7 @@ func (b *listBuilder) addAccount(r row, a Account, rowErr error) error {
 }
 
 func (b *listBuilder) addNotes() {
-	dependsOnEncoding := func(a Account) bool { return b.isWindows1252 && !isASCII(a.Name) }
+	dependsOnEncoding := func(a Account) bool { return b.isWindows1252 && strings.ContainsFunc(a.Name, isNotASCII) }
 	if i := slices.IndexFunc(b.accounts, dependsOnEncoding); i >= 0 {
 		b.addNote("the file is not UTF-8, and was read as Windows-1252: line %d has %q",
 			b.accounts[i].Line, b.accounts[i].Name)
@@ -534,6 +525,4 @@ func checkIntact(field, cell string) error {
 	return nil
 }
 
-func isASCII(s string) bool {
-	return strings.IndexFunc(s, func(r rune) bool { return r > unicode.MaxASCII }) < 0
-}
+func isNotASCII(r rune) bool { return r > unicode.MaxASCII }

@@ -55,13 +55,18 @@ func parseHeader(r row, o Options) *header {
 	if len(r.cells) > maxColumns && r.hasValuesFrom(maxColumns) {
 		return nil // the row is too wide
 	}
-	h := &header{row: row{r.line, slices.Clone(r.cells)}, columns: titledColumnsOf(r)}
+	h := &header{row: row{r.line, slices.Clone(r.cells)}}
+	for i, cell := range r.cells {
+		if title := trim(cell); title != "" && len(title) <= maxTitleBytes && !isUnreadable(title) {
+			h.columns = append(h.columns, column{number: i + 1, title: title, key: titleKey(title)})
+		}
+	}
 	hasChosenColumn := len(h.columnsWithTitle(o.NameColumn)) > 0
 	nameColumns := h.filterColumns(column.mayHoldUserNames)
 	switch {
 	case !hasChosenColumn && len(nameColumns) == 0:
 		return nil
-	case len(h.columnsWithKey("area")) > 0:
+	case h.hasKey("area"):
 		h.rank = rankNameAndArea
 	case hasChosenColumn:
 		h.rank = rankChosen + len(h.columns)
@@ -73,16 +78,6 @@ func parseHeader(r row, o Options) *header {
 		h.rank = len(h.columns)
 	}
 	return h
-}
-
-// titledColumnsOf returns a column for each cell of a row that could be a title.
-func titledColumnsOf(r row) (columns []column) {
-	for i, cell := range r.cells {
-		if title := trim(cell); title != "" && len(title) <= maxTitleBytes && !isUnreadable(title) {
-			columns = append(columns, column{number: i + 1, title: title, key: titleKey(title)})
-		}
-	}
-	return columns
 }
 
 // mayHoldUserNames reports whether the title is "name", or a known title for logins, such as "username" or "mail".
@@ -121,6 +116,8 @@ func (h *header) columnsWithKey(key string) []column {
 	return h.filterColumns(func(c column) bool { return c.key == key })
 }
 
+func (h *header) hasKey(key string) bool { return len(h.columnsWithKey(key)) > 0 }
+
 // firstColumn returns the first column with one of the keys, or the zero column.
 func (h *header) firstColumn(keys map[string]bool) column {
 	if found := h.filterColumns(func(c column) bool { return keys[c.key] }); len(found) > 0 {
@@ -133,37 +130,33 @@ func (h *header) hasColumn(keys map[string]bool) bool { return h.firstColumn(key
 
 // columnsWithTitle returns the columns with exactly this title, or else those with the same key.
 func (h *header) columnsWithTitle(title string) []column {
+	// An empty key would match every title without letters or digits.
 	exact := h.filterColumns(func(c column) bool { return c.title == title })
-	if len(exact) > 0 {
-		return exact
+	if key := titleKey(title); len(exact) == 0 && key != "" {
+		return h.columnsWithKey(key)
 	}
-	key := titleKey(title)
-	if key == "" {
-		return nil // an empty key would match every title without letters or digits
-	}
-	return h.columnsWithKey(key)
+	return exact
 }
 
 // columnForOption returns the column that the user chose with an option, by title or by number.
-func (h *header) columnForOption(title, option string) (column, error) {
-	found := h.columnsWithTitle(title)
+func (t *table) columnForOption(title string, option Option) (column, error) {
+	found := t.columnsWithTitle(title)
 	if number, err := strconv.Atoi(title); err == nil && len(found) == 0 {
-		found = h.filterColumns(func(c column) bool { return c.number == number })
+		found = t.filterColumns(func(c column) bool { return c.number == number })
 	}
 	switch len(found) {
 	case 0:
-		return column{}, faultf(h.line, "%s is %.100q, but the header has the columns %s",
-			option, title, joinWithAnd(h.columns))
+		return column{}, faultf(t.line, "%s is %.100q, but the header has the columns %s",
+			t.options.displayName(option), title, joinWithAnd(t.columns))
 	case 1:
 		return found[0], nil
 	}
-	return column{}, h.duplicateColumnError(found, option)
+	return column{}, t.duplicateColumnError(found, option)
 }
 
-// duplicateColumnError asks which of two columns of one name is meant.
-func (h *header) duplicateColumnError(duplicates []column, option string) error {
-	return faultf(h.line, "two columns of the header are called %v: choose one by its number, %d or %d, with %s",
-		duplicates[1], duplicates[0].number, duplicates[1].number, option)
+func (t *table) duplicateColumnError(duplicates []column, option Option) error {
+	return faultf(t.line, "two columns of the header are called %v: choose one by its number, %d or %d, with %s",
+		duplicates[1], duplicates[0].number, duplicates[1].number, t.options.displayName(option))
 }
 
 // joinWithAnd formats items as "a, b and c", and abbreviates a long list.
@@ -268,13 +261,13 @@ func (b *headerlessBuilder) addRecipients(r row, line string) error {
 	return nil
 }
 
-// columnSurvey is the work that remains if a column can't be chosen by its title, but only by its values. Each plan
-// method (planNameColumn, planIDColumn and so on) either sets its column at once and returns an empty survey, or
-// returns a survey that sets the column later. All surveys then share a single pass over the rows.
+// columnSurvey is the work that remains for the columns that can't be chosen by their titles, but only by their values.
+// Each plan method (planNameColumn, planIDColumn and so on) either sets its column at once, or adds to the survey,
+// which takes a single pass over the rows.
 type columnSurvey struct {
-	// observe is called for each row, and decide after the last one. Either may be nil.
-	observe func(row)
-	decide  func() error
+	// The observers are called for each row that describes a person, and the decisions after the last one.
+	observers []func(row)
+	decisions []func() error
 }
 
 // wasFound reports whether c is a column of the table. A failed search returns the zero column.
@@ -285,60 +278,49 @@ func (t *table) chooseColumns() error {
 	t.classColumn = t.findClassColumn()
 	// Distinguished names suggest an export by Active Directory's csvde, which writes some values in hexadecimal.
 	t.mayHaveHexCells = t.hasColumn(distinguishedNameTitles)
-	var surveys []columnSurvey
-	needsRows := false
-	plans := []func() (columnSurvey, error){t.planNameColumn, t.planIDColumn, t.planStateColumns, t.planDateOrder}
-	for _, plan := range plans {
-		survey, err := plan()
-		if err != nil {
-			return err
-		}
-		surveys = append(surveys, survey)
-		needsRows = needsRows || survey.observe != nil
-	}
-	if needsRows {
-		if err := t.observeRows(surveys); err != nil {
+	survey := new(columnSurvey)
+	for _, plan := range []func(*columnSurvey) error{t.planNameColumn, t.planIDColumn, t.planStateColumns} {
+		if err := plan(survey); err != nil {
 			return err
 		}
 	}
-	for _, survey := range surveys {
-		if survey.decide == nil {
-			continue
+	t.planDateOrder(survey)
+	observeRow := func(r row) error {
+		if r.line >= t.header.line && !t.isNonPerson(r) {
+			for _, observe := range survey.observers {
+				observe(r)
+			}
 		}
-		if err := survey.decide(); err != nil {
+		return nil
+	}
+	if len(survey.observers) > 0 {
+		if err := t.eachNonEmptyRow(observeRow); err != nil {
+			return err
+		}
+	}
+	for _, decide := range survey.decisions {
+		if err := decide(); err != nil {
 			return err
 		}
 	}
 	return t.chooseArea()
 }
 
-// observeRows passes each row that describes a person to the surveys.
-func (t *table) observeRows(surveys []columnSurvey) error {
-	return t.eachDataRow(func(r row) error {
-		for _, survey := range surveys {
-			if survey.observe != nil && !t.isNonPerson(r) {
-				survey.observe(r)
-			}
-		}
-		return nil
-	})
-}
-
-// planNameColumn chooses the column of user names.
-func (t *table) planNameColumn() (survey columnSurvey, err error) {
+func (t *table) planNameColumn(survey *columnSurvey) (err error) {
 	if t.options.NameColumn != "" {
-		t.nameColumn, err = t.columnForOption(t.options.NameColumn, t.options.displayName(OptionName))
+		t.nameColumn, err = t.columnForOption(t.options.NameColumn, OptionName)
 		t.skipsNamelessRows = true
-		return survey, err
+		return err
 	}
 	candidates, err := t.newNameSurvey()
 	if err != nil {
-		return survey, err
+		return err
 	}
-	if candidates.needsRows() {
-		survey.observe = candidates.observe
+	// The values don't matter for a list like licet's own, which has an area column and only one candidate.
+	if !t.hasNameAndArea() || len(t.filterColumns(column.mayHoldUserNames)) > 1 {
+		survey.observers = append(survey.observers, candidates.observe)
 	}
-	survey.decide = func() (err error) {
+	survey.decisions = append(survey.decisions, func() (err error) {
 		t.nameColumn, err = candidates.chooseColumn()
 		// Active Directory's built-in and older accounts have no principal name (ann@example.org), so they fall back
 		// to the short login (ann).
@@ -348,8 +330,8 @@ func (t *table) planNameColumn() (survey columnSurvey, err error) {
 		// If a column of logins was preferred to the column "name", the list may have people without a login.
 		t.skipsNamelessRows = candidates.columnCalledName != nil && t.nameColumn != candidates.columnCalledName.column
 		return err
-	}
-	return survey, nil
+	})
+	return nil
 }
 
 // directoryIDPattern matches a GUID, an Okta id or a Google id.
@@ -359,42 +341,32 @@ var directoryIDPattern = lazy.Regexp(
 
 // planIDColumn chooses the column of permanent ids. A vague title such as "id" counts only if all values look like a
 // directory's ids.
-func (t *table) planIDColumn() (survey columnSurvey, err error) {
+func (t *table) planIDColumn(survey *columnSurvey) (err error) {
 	switch {
 	case strings.EqualFold(t.options.IDColumn, noColumn): // the user has turned ids off
-		return survey, nil
+		return nil
 	case t.options.IDColumn != "":
-		t.idColumn, err = t.columnForOption(t.options.IDColumn, t.options.displayName(OptionID))
-		return survey, err
+		t.idColumn, err = t.columnForOption(t.options.IDColumn, OptionID)
+		return err
 	}
 	candidates := t.filterColumns(func(c column) bool { return possibleIDTitles[c.key] })
 	t.idColumn = t.firstColumn(permanentIDTitles)
 	if t.idColumn.wasFound() || len(candidates) == 0 {
-		return survey, nil
+		return nil
 	}
-	return t.surveyIDCandidates(candidates), nil
-}
-
-// surveyIDCandidates returns a survey that chooses the first candidate which contains directory ids and nothing else.
-func (t *table) surveyIDCandidates(candidates []column) (survey columnSurvey) {
-	hasID := make([]bool, len(candidates))
+	hasValue := make([]bool, len(candidates))
 	hasOtherValue := make([]bool, len(candidates))
-	survey.observe = func(r row) {
+	survey.observers = append(survey.observers, func(r row) {
 		for i, c := range candidates {
-			value := r.cell(c)
-			if value == "" || hasOtherValue[i] {
-				continue
-			}
-			if directoryIDPattern().MatchString(value) {
-				hasID[i] = true
-			} else {
-				hasOtherValue[i] = true
+			if value := r.cell(c); value != "" && !hasOtherValue[i] {
+				hasValue[i] = true
+				hasOtherValue[i] = !directoryIDPattern().MatchString(value)
 			}
 		}
-	}
-	survey.decide = func() error {
+	})
+	survey.decisions = append(survey.decisions, func() error {
 		for i, c := range candidates {
-			if hasID[i] && !hasOtherValue[i] {
+			if hasValue[i] && !hasOtherValue[i] {
 				t.idColumn = c
 				return nil
 			}
@@ -402,8 +374,8 @@ func (t *table) surveyIDCandidates(candidates []column) (survey columnSurvey) {
 		t.addNote("the column %v was ignored because its values don't look like directory ids: "+
 			"if they never change, select it with %s", candidates[0], t.options.displayName(OptionID))
 		return nil
-	}
-	return survey
+	})
+	return nil
 }
 
 // chooseArea decides where the accounts' area comes from: an option, a column, or the default.
@@ -433,7 +405,7 @@ func (t *table) findClassColumn() column {
 	found := slices.Concat(t.columnsWithKey("objectclass"), t.columnsWithKey("objecttype"),
 		t.columnsWithKey("odatatype"), t.columnsWithKey("membertype"))
 	// A column "Type" has the class only in an export of Active Directory's console, which has these titles.
-	if len(t.columnsWithKey("userlogonname"))+len(t.columnsWithKey("prewindows2000logonname")) > 0 {
+	if t.hasKey("userlogonname") || t.hasKey("prewindows2000logonname") {
 		found = append(found, t.columnsWithKey("type")...)
 	}
 	if len(found) == 0 {
@@ -450,7 +422,6 @@ func (t *table) isNonPerson(r row) bool {
 	return class != "" && len(class) <= maxTitleBytes && nonPersonClasses[titleKey(class)]
 }
 
-// describeColumns says which columns were read.
 func (t *table) describeColumns() string {
 	name := t.nameColumn.String()
 	area := "area from " + t.areaColumn.String()

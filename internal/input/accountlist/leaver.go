@@ -56,9 +56,8 @@ func (t *table) newStateColumn(c column) stateColumn {
 
 // isOneLogin reports whether the table looks like an export of OneLogin, which writes states as numbers.
 func (t *table) isOneLogin() bool {
-	hasStatusAndState := len(t.columnsWithKey("status")) > 0 && len(t.columnsWithKey("state")) > 0
 	// Next to postal columns, "state" is more likely a part of the address.
-	return t.hasColumn(oneLoginTitles) || hasStatusAndState && !t.hasColumn(postalTitles)
+	return t.hasColumn(oneLoginTitles) || t.hasKey("status") && t.hasKey("state") && !t.hasColumn(postalTitles)
 }
 
 // isEndTitle reports whether a title names the end of an account or of an employment, and nothing else. It compares
@@ -69,28 +68,22 @@ func isEndTitle(title string) bool {
 	return endDateTitles[strings.Join(words, " ")] || joinedEndDateTitle().MatchString(titleKey(title))
 }
 
-// planDateOrder returns a survey that parses all end dates. From a date such as 31/01/2026, a column's parser learns
-// whether the day or the month comes first. It never fails.
-func (t *table) planDateOrder() (columnSurvey, error) {
+// planDateOrder lets the survey parse all end dates. From a date such as 31/01/2026, a column's parser learns whether
+// the day or the month comes first.
+func (t *table) planDateOrder(survey *columnSurvey) {
+	// If the user chose a column whose title doesn't say what it holds, a date in it does.
 	userChoseUnclearColumn := t.options.StateColumn != "" && len(t.stateColumns) == 1 &&
 		t.stateColumns[0].kind == kindUnclear
 	if !userChoseUnclearColumn && !slices.ContainsFunc(t.stateColumns, stateColumn.isEndDate) {
-		return columnSurvey{}, nil
+		return
 	}
-	parseDates := func(r row) {
+	survey.observers = append(survey.observers, func(r row) {
 		for i, c := range t.stateColumns {
-			switch {
-			case c.isEndDate():
-				c.dates.parseAndLearnOrder(r.cell(c.column))
-			case userChoseUnclearColumn:
-				// The title doesn't say what the column holds, but a date in it does.
-				if c.dates.parseAndLearnOrder(r.cell(c.column)) != nil {
-					t.stateColumns[i].kind = kindEndDate
-				}
+			if (c.isEndDate() || userChoseUnclearColumn) && c.dates.parseAndLearnOrder(r.cell(c.column)) != nil {
+				t.stateColumns[i].kind = kindEndDate
 			}
 		}
-	}
-	return columnSurvey{observe: parseDates}, nil
+	})
 }
 
 // ignoredStateColumns returns the columns that are not read, although their titles suggest that they mark people who
@@ -126,11 +119,10 @@ func (t *table) isStateColumn(number int) bool {
 
 // mayMarkLeaver reports whether a cell of an ignored column could mean that the person has left.
 func (c stateColumn) mayMarkLeaver(cell string) bool {
-	enabled, understood := c.parseCell(cell)
 	if cell == "" {
 		return false
 	}
-	if understood {
+	if enabled, understood := c.parseCell(cell); understood {
 		return !enabled
 	}
 	value := normaliseState(cell)
@@ -149,19 +141,15 @@ func (c stateColumn) mayMarkLeaver(cell string) bool {
 // noteIgnoredColumns takes the row of an active account, and adds a note for each ignored column which suggests that
 // the person has left. It removes such a column from ignoredColumns, so that each gets only one note.
 func (b *listBuilder) noteIgnoredColumns(r row) {
-	stillUnnoted := b.ignoredColumns[:0]
-	for _, c := range b.ignoredColumns {
+	b.ignoredColumns = slices.DeleteFunc(b.ignoredColumns, func(c stateColumn) bool {
 		cell := r.cell(c.column)
 		if !c.mayMarkLeaver(cell) {
-			stillUnnoted = append(stillUnnoted, c)
-			continue
+			return false
 		}
-		b.addNote(
-			"the column %v was ignored, but may mark people who have left: line %d has %.40q for an active user. "+
-				"If it does, select it with %s",
-			c.column, r.line, storedValue(cell), b.options.displayName(OptionState))
-	}
-	b.ignoredColumns = stillUnnoted
+		b.addNote("the column %v was ignored, but may mark people who have left: line %d has %.40q for an active user. "+
+			"If it does, select it with %s", c.column, r.line, storedValue(cell), b.options.displayName(OptionState))
+		return true
+	})
 }
 
 // resolveLocked decides whether locked accounts are inactive. If the list marks people who have left in another way,
@@ -268,20 +256,12 @@ func (p *dateParser) parseNumericDate(first, separator, second, year string) []t
 	case monthFirstErr != nil:
 		p.sawDayFirst = true
 		return []time.Time{p.endOfDay(dayFirst)}
-	}
-	return p.resolveOrder(p.endOfDay(dayFirst), p.endOfDay(monthFirst), separator == ".")
-}
-
-// resolveOrder picks the reading that the column's other dates use. Dates with dots have the day first in every
-// country.
-func (p *dateParser) resolveOrder(dayFirst, monthFirst time.Time, dots bool) []time.Time {
-	switch {
-	case (dots || p.sawDayFirst) && !p.sawMonthFirst:
-		return []time.Time{dayFirst}
+	case (separator == "." || p.sawDayFirst) && !p.sawMonthFirst: // with dots, the day is first in every country
+		return []time.Time{p.endOfDay(dayFirst)}
 	case p.sawMonthFirst && !p.sawDayFirst:
-		return []time.Time{monthFirst}
+		return []time.Time{p.endOfDay(monthFirst)}
 	}
-	return []time.Time{dayFirst, monthFirst}
+	return []time.Time{p.endOfDay(dayFirst), p.endOfDay(monthFirst)}
 }
 
 // parseNumber reads a date that is a number. The unit is inferred from the number's size.
@@ -315,14 +295,4 @@ func (p *dateParser) endOfDay(day time.Time) time.Time {
 	return time.Date(day.Year(), day.Month(), day.Day()+1, 0, 0, 0, 0, p.now.Location())
 }
 
-// hasPassed reports whether a date has passed. ok is false if the cell is not a date, or if the date is
-// ambiguous and the answer depends on how it is read.
-func (p *dateParser) hasPassed(cell string) (passed, ok bool) {
-	ends := p.parseAndLearnOrder(cell)
-	if len(ends) == 0 {
-		return false, false
-	}
-	isPast := func(end time.Time) bool { return end.After(neverEnds) && !end.After(p.now) }
-	passed = isPast(ends[0])
-	return passed, passed == isPast(ends[len(ends)-1])
-}
+func (p *dateParser) hasPassed(end time.Time) bool { return end.After(neverEnds) && !end.After(p.now) }

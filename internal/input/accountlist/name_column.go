@@ -56,13 +56,12 @@ type nameSurvey struct {
 	shortLogin column
 }
 
-// newNameSurvey finds the candidates by their titles. If needsRows is true, pass each row to observe before calling
-// chooseColumn.
+// newNameSurvey finds the candidates by their titles.
 func (t *table) newNameSurvey() (*nameSurvey, error) {
 	s := &nameSurvey{table: t}
 	for _, c := range t.filterColumns(column.mayHoldUserNames) {
 		if duplicates := t.columnsWithKey(c.key); len(duplicates) > 1 {
-			return nil, t.duplicateColumnError(duplicates, t.options.displayName(OptionName))
+			return nil, t.duplicateColumnError(duplicates, OptionName)
 		}
 		if c.key == "name" {
 			s.columnCalledName = &candidate{column: c}
@@ -78,20 +77,9 @@ func (t *table) newNameSurvey() (*nameSurvey, error) {
 	return s, nil
 }
 
-// needsRows reports whether the choice depends on the columns' values. It doesn't for a list like licet's own, which
-// has an area column and only one candidate.
-func (s *nameSurvey) needsRows() bool {
-	candidates := len(s.loginColumns)
-	if s.columnCalledName != nil {
-		candidates++
-	}
-	return !s.table.hasNameAndArea() || candidates > 1
-}
-
 // hasLicetTitle reports whether the title is exactly "name", in lower case, as in the lists that licet writes.
 func (c *candidate) hasLicetTitle() bool { return c.title == Columns[0] }
 
-// observe adds a row to the candidates' statistics.
 func (s *nameSurvey) observe(r row) {
 	for i, c := range s.loginColumns {
 		value := extractAddress(r.cell(c.column))
@@ -127,10 +115,8 @@ var surnamePattern = lazy.Regexp(`^\p{Lu}[\p{L}\p{M} '’-]+$`)
 // suggestsFullName reports whether a character is a space, or belongs to a script that writes full names without
 // spaces.
 func suggestsFullName(r rune) bool {
-	if unicode.IsSpace(r) {
-		return true
-	}
-	return r > unicode.MaxLatin1 && unicode.In(r, unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana)
+	return unicode.IsSpace(r) ||
+		r > unicode.MaxLatin1 && unicode.In(r, unicode.Han, unicode.Hangul, unicode.Hiragana, unicode.Katakana)
 }
 
 // chooseColumn returns the best candidate, or an error if the user has to choose between two.
@@ -141,11 +127,10 @@ func (s *nameSurvey) chooseColumn() (column, error) {
 		return s.chooseFallback()
 	}
 	best := usable[0]
-	useNameColumn, err := s.nameColumnWins(best)
-	if err != nil {
+	switch useNameColumn, err := s.nameColumnWins(best); {
+	case err != nil:
 		return column{}, err
-	}
-	if useNameColumn {
+	case useNameColumn:
 		return s.columnCalledName.column, nil
 	}
 	// The user must choose between two columns with equally good titles but different values. Columns of equal rank are
@@ -411,26 +396,18 @@ func ParseEntry(entry string) ([]string, error) {
 // checkPerson rejects a name that can't be a login or an address. In an exclusion, such a name would silently exclude
 // nobody.
 func checkPerson(name string) error {
+	hasSeparator := strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name)
+	isAddressWithSpace := isAddress(name) && strings.Contains(name, " ")
 	switch {
 	case name == "": // left to the general checks below
-	case looksLikeRowOrSeveralPeople(name):
+	case hasSeparator, strings.Count(name, "@") > 1, tableRowPattern().MatchString(name):
 		return fmt.Errorf("%.80q is not a valid user name: it looks like a table row or several people; "+
 			"enter each login or address separately", name)
-	case !looksLikeLoginOrAddress(name):
+	case !loginStart().MatchString(name), notALogin().MatchString(name), isAddressWithSpace:
 		return fmt.Errorf("%.80q is not a valid user name: "+
 			"write one person's login or address, such as ann or ann@acme.example", name)
 	}
 	return cmp.Or(checkIntact("name", name), plain.CheckLine("name", name))
-}
-
-func looksLikeRowOrSeveralPeople(name string) bool {
-	hasSeparator := strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name)
-	return hasSeparator || strings.Count(name, "@") > 1 || tableRowPattern().MatchString(name)
-}
-
-func looksLikeLoginOrAddress(name string) bool {
-	isAddressWithSpace := isAddress(name) && strings.Contains(name, " ")
-	return loginStart().MatchString(name) && !notALogin().MatchString(name) && !isAddressWithSpace
 }
 
 // CheckPasted rejects the name of a new account if it is an address with other text around it. Other account names are

@@ -44,10 +44,6 @@ func (k stateKind) holdsTimes() bool {
 	return k == kindDeletionTime || k == kindEndDate || k == kindLockTime
 }
 
-// isDecisive reports whether the column alone can show that an account is active. An end date or a lock time can't,
-// because the account may be disabled for another reason.
-func (k stateKind) isDecisive() bool { return k != kindEndDate && k != kindLockTime }
-
 // mayBeEmpty reports whether an empty cell is normal, as it is under "Disabled" or "End date" but not under "Enabled".
 func (k stateKind) mayBeEmpty() bool { return k == kindYesIsInactive || k.holdsTimes() }
 
@@ -113,8 +109,10 @@ func (c stateColumn) parseEndDateCell(cell string) (active, ok bool) {
 	if neverWords[word] {
 		return true, true
 	}
-	if passed, ok := c.dates.hasPassed(cell); ok {
-		return !passed, true
+	// An ambiguous date counts only if both of its readings give the same answer.
+	ends := c.dates.parseAndLearnOrder(cell)
+	if len(ends) > 0 && c.dates.hasPassed(ends[0]) == c.dates.hasPassed(ends[len(ends)-1]) {
+		return !c.dates.hasPassed(ends[0]), true
 	}
 	if yesWords[word] && containsAny(titleWords(c.title), expiryWords) {
 		return false, false // "Expires: Yes" doesn't say whether the date has passed
@@ -187,11 +185,10 @@ func classifyTitle(c column) (kind stateKind, aboutState bool) {
 // are known to mean a mistyped password, and never count.
 func (c stateColumn) isLock() bool { return c.key == "locked" || c.key == "islocked" }
 
-// planStateColumns fills t.stateColumns, as in the table above, unless the user has named a column. The caller runs the
-// returned survey over all rows, to decide on the doubtful columns.
-func (t *table) planStateColumns() (survey columnSurvey, err error) {
+// planStateColumns fills t.stateColumns, as in the table above, unless the user has named a column.
+func (t *table) planStateColumns(survey *columnSurvey) error {
 	if t.options.StateColumn != "" {
-		return survey, t.useStateOption()
+		return t.useStateOption()
 	}
 	for _, c := range t.columns {
 		kind, aboutState := classifyTitle(c)
@@ -200,7 +197,7 @@ func (t *table) planStateColumns() (survey columnSurvey, err error) {
 		if aboutState && !mayBeOutdated {
 			// Two columns with one title are ambiguous, which doesn't matter if the caller wants only the names.
 			if duplicates := t.columnsWithKey(c.key); len(duplicates) > 1 && !t.options.namesOnly {
-				return survey, t.duplicateColumnError(duplicates, t.options.displayName(OptionState))
+				return t.duplicateColumnError(duplicates, OptionState)
 			}
 			t.stateColumns = append(t.stateColumns, t.newStateColumn(c))
 		}
@@ -209,7 +206,8 @@ func (t *table) planStateColumns() (survey columnSurvey, err error) {
 	if hasCertain {
 		t.stateColumns = slices.DeleteFunc(t.stateColumns, stateColumn.yieldsToCertainColumn)
 	}
-	return t.planDoubtfulColumns(hasCertain), nil
+	t.planDoubtfulColumns(survey, hasCertain)
+	return nil
 }
 
 // certainlyHasState reports whether the title alone shows that the column says if an account is active.
@@ -224,17 +222,16 @@ func (c stateColumn) yieldsToCertainColumn() bool {
 	return c.isLock() || isUnclear
 }
 
-// planDoubtfulColumns returns a survey that drops each doubtful column from t.stateColumns, unless one of its values is
-// an account's state. A column is doubtful if its title has a second meaning: "State" may be part of a postal address.
+// planDoubtfulColumns lets the survey drop each doubtful column from t.stateColumns, unless one of its values is an
+// account's state. A column is doubtful if its title has a second meaning: "State" may be part of a postal address.
 // besideCertain is set if another column certainly has the state.
-func (t *table) planDoubtfulColumns(besideCertain bool) columnSurvey {
+func (t *table) planDoubtfulColumns(survey *columnSurvey, besideCertain bool) {
 	isNotDoubtful := func(c stateColumn) bool { return !doubtfulTitles[c.key] }
 	doubtful := slices.DeleteFunc(slices.Clone(t.stateColumns), isNotDoubtful)
 	// Titles such as userPrincipalName and sAMAccountName indicate a directory's export, which may include addresses.
 	mayHaveAddresses := t.hasColumn(postalTitles) || t.hasColumn(principalTitles) || t.hasColumn(shortLoginTitles)
-	needsEvidence := besideCertain || mayHaveAddresses
-	if len(doubtful) == 0 || !needsEvidence {
-		return columnSurvey{} // nothing suggests a second meaning, so all columns stay
+	if len(doubtful) == 0 || !besideCertain && !mayHaveAddresses {
+		return // nothing suggests a second meaning, so all columns stay
 	}
 	for i, c := range doubtful {
 		// Next to both "Enabled" and postal columns, "State" is almost surely part of the address. A value such as "No"
@@ -244,27 +241,22 @@ func (t *table) planDoubtfulColumns(besideCertain bool) columnSurvey {
 			doubtful[i].kind = kindUnclear
 		}
 	}
-	return columnSurvey{
-		observe: func(r row) {
-			// A column stops being doubtful at its first value that is a state.
-			doubtful = slices.DeleteFunc(doubtful, func(c stateColumn) bool {
-				cell := r.cell(c.column)
-				if _, isState := c.parseCell(cell); !isState {
-					return false
-				}
-				// NE is Nebraska, and not the Czech for no.
-				isRegionCode := len(cell) == 2 && cell == strings.ToUpper(cell)
-				return !isRegionCode
-			})
-		},
-		decide: func() error {
-			for _, unrelated := range doubtful {
-				isUnrelated := func(c stateColumn) bool { return c.column == unrelated.column }
-				t.stateColumns = slices.DeleteFunc(t.stateColumns, isUnrelated)
-			}
-			return nil
-		},
-	}
+	survey.observers = append(survey.observers, func(r row) {
+		// A column stops being doubtful at its first value that is a state.
+		doubtful = slices.DeleteFunc(doubtful, func(c stateColumn) bool {
+			cell := r.cell(c.column)
+			_, isState := c.parseCell(cell)
+			isRegionCode := len(cell) == 2 && cell == strings.ToUpper(cell) // NE is Nebraska, and not the Czech for no
+			return isState && !isRegionCode
+		})
+	})
+	survey.decisions = append(survey.decisions, func() error {
+		for _, unrelated := range doubtful {
+			isUnrelated := func(c stateColumn) bool { return c.column == unrelated.column }
+			t.stateColumns = slices.DeleteFunc(t.stateColumns, isUnrelated)
+		}
+		return nil
+	})
 }
 
 // useStateOption selects the column that Options.StateColumn names, and its values for active accounts.
@@ -273,7 +265,7 @@ func (t *table) useStateOption() error {
 		return nil
 	}
 	title, values, hasValues := strings.Cut(t.options.StateColumn, "=")
-	c, err := t.columnForOption(trim(title), t.options.displayName(OptionState))
+	c, err := t.columnForOption(trim(title), OptionState)
 	if err != nil {
 		return err
 	}
@@ -298,7 +290,8 @@ func (t *table) rowState(r row) (state accountState, err error) {
 	var hasDecisiveValue, hasDecisiveColumn bool
 	for _, c := range t.stateColumns {
 		cell := r.cell(c.column)
-		isDecisive := c.kind.isDecisive()
+		// An end date or a lock time can't show that an account is active: it may be disabled for another reason.
+		isDecisive := c.kind != kindEndDate && c.kind != kindLockTime
 		hasDecisiveColumn = hasDecisiveColumn || isDecisive
 		if cell == "" && c.activeValues == nil {
 			if !c.kind.mayBeEmpty() {
@@ -344,24 +337,15 @@ func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
 			c.title, storedValue(cell), t.stateOptionAdvice(c.column))
 	case active:
 		return stateActive, nil
-	}
-	return t.disabledState(c, cell), nil
-}
-
-// disabledState returns the exact state for a cell which says that an account is not active.
-func (t *table) disabledState(c stateColumn, cell string) accountState {
-	switch {
 	case c.activeValues != nil:
-		return stateInactive
+		return stateInactive, nil
 	case c.isEndDate() && c.dates.parseAndLearnOrder(cell) != nil: // the cell is a date, and not a word
-		return stateEnded
-	case c.cellWord(cell) == "locked":
-		return stateLocked
-	case c.isLock() && t.options.StateColumn == "":
-		// The column has a title such as "Locked". A user who chooses it as the state column means "inactive" by it.
-		return stateLocked
+		return stateEnded, nil
+	case c.cellWord(cell) == "locked", c.isLock() && t.options.StateColumn == "":
+		// A user who chooses a column such as "Locked" as the state column means "inactive" by it.
+		return stateLocked, nil
 	}
-	return stateInactive
+	return stateInactive, nil
 }
 
 // checkOtherColumns fails if an unrecognised column has a word such as "disabled", so that somebody who has left

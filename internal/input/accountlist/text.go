@@ -85,13 +85,10 @@ func (t *table) tryHeader(line int, above, fromLine string, needsSeveralColumns 
 			continue
 		}
 		h := parseHeader(row{line, cells}, t.options)
-		if !h.outranks(t.header) {
-			continue
-		}
-		if len(h.columns) > 1 || !needsSeveralColumns {
+		if h.outranks(t.header) && (len(h.columns) > 1 || !needsSeveralColumns) {
 			t.header = h
 			t.headerWidth = len(cells)
-			t.readRows = textRows(above, fromLine, separator)
+			t.readRows = func(visit func(row) error) error { return eachRowOfText(above, fromLine, separator, visit) }
 		}
 	}
 }
@@ -109,19 +106,13 @@ func eachLine(text string, separator rune, visit func(row) error) error {
 	return nil
 }
 
-// textRows returns a function that visits all rows but the header. It ignores quotes in the lines above the header,
-// since they may be prose, and reads the other lines as CSV.
-func textRows(above, fromHeader string, separator rune) func(func(row) error) error {
-	return func(visit func(row) error) error {
-		if err := eachLine(above, separator, visit); err != nil {
-			return err
-		}
-		return eachRowBelowHeader(fromHeader, separator, strings.Count(above, "\n"), visit)
+// eachRowOfText visits all rows but the header. It ignores quotes in the lines above the header, since they may be
+// prose, and reads the other lines as CSV.
+func eachRowOfText(above, fromHeader string, separator rune, visit func(row) error) error {
+	if err := eachLine(above, separator, visit); err != nil {
+		return err
 	}
-}
-
-// eachRowBelowHeader visits the CSV rows of a text that begins with the header. It adds linesAbove to line numbers.
-func eachRowBelowHeader(fromHeader string, separator rune, linesAbove int, visit func(row) error) error {
+	linesAbove := strings.Count(above, "\n")
 	reader := newBoundedCSV(fromHeader, separator, maxLineBytes)
 	for isHeader := true; ; isHeader = false {
 		start := reader.csv.InputOffset()
@@ -210,7 +201,7 @@ func decodeText(file []byte) (decoded string, windows1252 bool, err error) {
 		switch {
 		case !utf8.Valid(line):
 			firstInvalidLine = cmp.Or(firstInvalidLine, lineNumber)
-		case bytes.ContainsFunc(line, func(r rune) bool { return r > unicode.MaxASCII }):
+		case bytes.ContainsFunc(line, isNotASCII):
 			firstUTF8Line = cmp.Or(firstUTF8Line, lineNumber)
 		}
 	}
@@ -328,7 +319,6 @@ func trim(cell string) string {
 	return strings.TrimFunc(cell, func(r rune) bool { return unicode.IsSpace(r) || r == '\ufeff' })
 }
 
-// hasValuesFrom reports whether any cell from an index onwards is not empty.
 func (r row) hasValuesFrom(from int) bool {
 	return slices.ContainsFunc(r.cells[min(from, len(r.cells)):], func(cell string) bool { return trim(cell) != "" })
 }
@@ -370,17 +360,7 @@ func (t *table) addNote(format string, args ...any) {
 	t.notes = append(t.notes, fmt.Sprintf(format, args...))
 }
 
-// eachDataRow visits the rows below the header that have something in them.
-func (t *table) eachDataRow(visit func(row) error) error {
-	return t.eachNonEmptyRow(func(r row) error {
-		if r.line < t.header.line {
-			return nil
-		}
-		return visit(r)
-	})
-}
-
-// eachNonEmptyRow is like eachDataRow, but also visits the rows above the header.
+// eachNonEmptyRow visits the rows that have something in them, those above the header too.
 func (t *table) eachNonEmptyRow(visit func(row) error) error {
 	count := 0
 	return t.readRows(func(r row) error {

@@ -28,9 +28,12 @@ const (
 	maxNameBytes = 256
 )
 
-// workbookReader reads an Excel workbook (.xlsx). It holds the strings and styles that cells refer to by index.
+// workbookReader reads an Excel workbook (.xlsx), which is a ZIP archive of XML files, called parts. It limits how much
+// is unpacked, because a small archive can expand enormously.
 type workbookReader struct {
-	*archive
+	parts                            map[string]*zip.File
+	maxBytesPerPass, bytesLeftInPass int
+	// Cells refer to sharedStrings and styles by index.
 	sharedStrings []string
 	// styles has the number format of each style of cells.
 	styles []*numberFormat
@@ -38,7 +41,7 @@ type workbookReader struct {
 	epoch time.Time
 }
 
-// sheet is a worksheet. A workbook is a ZIP archive of XML files, called parts, and part names the sheet's file.
+// sheet is a worksheet, and part names its file.
 type sheet struct {
 	name, part string
 	hidden     bool
@@ -49,11 +52,15 @@ func (s sheet) String() string { return fmt.Sprintf("%.40q", cmp.Or(s.name, path
 
 // openWorkbook returns the table of the one sheet that has a list of users.
 func openWorkbook(file []byte, o Options) (*table, error) {
-	a, err := openArchive(file)
+	zipped, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
 	if err != nil {
-		return nil, err
+		return nil, damagedError(err)
 	}
-	book := &workbookReader{archive: a}
+	limit := int(min(maxUnpackedBytes, minUnpackedBytes+maxCompressionRatio*int64(len(file))))
+	book := &workbookReader{parts: map[string]*zip.File{}, maxBytesPerPass: limit, bytesLeftInPass: limit}
+	for _, part := range zipped.File {
+		book.parts[normalisePartName(part.Name)] = part
+	}
 	sheets, err := book.listSheets()
 	if err := cmp.Or(err, book.readSharedStrings(), book.readStyles()); err != nil {
 		return nil, err
@@ -70,14 +77,10 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 	if err != nil {
 		return nil, err
 	}
-	return book.tableOfSheet(chosen, o), nil
-}
-
-// tableOfSheet returns a table that reads the sheet's rows, except the header, from the archive whenever it needs them.
-func (book *workbookReader) tableOfSheet(chosen sheet, o Options) *table {
 	t := &table{
 		header: chosen.header, options: o, sheetName: chosen.name, epoch: book.epoch, noHeaderErr: noSheetError(o),
 	}
+	// The table reads the rows from the archive whenever it needs them.
 	t.readRows = func(visit func(row) error) (err error) {
 		book.bytesLeftInPass = book.maxBytesPerPass
 		t.hiddenRows, err = book.eachRow(chosen.part, func(r row) error {
@@ -88,11 +91,10 @@ func (book *workbookReader) tableOfSheet(chosen sheet, o Options) *table {
 		})
 		return err
 	}
-	return t
+	return t, nil
 }
 
-// chooseSheet returns the sheet with the list of users, and sets its header. That is the sheet with the highest
-// rankSheet. If several sheets have that rank, the user must choose.
+// chooseSheet returns the sheet that most likely has the list, and sets its header. At a tie, the user must choose.
 func (book *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error) {
 	var candidates, nonEmpty []sheet
 	bestRank := 0
@@ -107,7 +109,14 @@ func (book *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error
 		if h == nil {
 			continue
 		}
-		switch rank := rankSheet(s, h); {
+		rank := 1
+		if h.hasNameAndArea() {
+			rank++
+		}
+		if !s.hidden {
+			rank += 2 // being visible outweighs an area column
+		}
+		switch {
 		case rank > bestRank:
 			bestRank = rank
 			s.header = h
@@ -116,29 +125,16 @@ func (book *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error
 			candidates = append(candidates, s)
 		}
 	}
-	if len(candidates) == 0 && len(nonEmpty) == 1 {
-		return nonEmpty[0], nil // it may have names without a header
-	}
-	switch len(candidates) {
-	case 0:
-		return sheet{}, noSheetError(o)
-	case 1:
+	switch {
+	case len(candidates) == 1:
 		return candidates[0], nil
+	case len(candidates) == 0 && len(nonEmpty) == 1:
+		return nonEmpty[0], nil // it may have names without a header
+	case len(candidates) == 0:
+		return sheet{}, noSheetError(o)
 	}
 	return sheet{}, faultf(0, "the sheets %s each have a list: choose one with %s", joinWithAnd(candidates),
 		o.displayName(OptionSheet))
-}
-
-// rankSheet rates how likely a sheet with the header h is to have the list. A higher rank is more likely.
-func rankSheet(s sheet, h *header) int {
-	rank := 1
-	if h.hasNameAndArea() {
-		rank++
-	}
-	if !s.hidden {
-		rank += 2 // being visible outweighs an area column
-	}
-	return rank
 }
 
 func noSheetError(o Options) error {
@@ -264,7 +260,7 @@ func (book *workbookReader) readStyles() error {
 			case name == "numFmt" && section == "numFmts":
 				formats[id] = parseFormat(attribute(e, "formatCode"))
 			case name == "xf" && section == "cellXfs":
-				book.styles = append(book.styles, cmp.Or(formats[id], builtInFormat(id)))
+				book.styles = append(book.styles, cmp.Or(formats[id], builtInFormats[id], unsupportedFormat))
 			}
 			return nil
 		},
@@ -287,60 +283,21 @@ const (
 	maxTokenBytes = 1 << 20
 )
 
-// archive reads the XML files ("parts") of an .xlsx workbook, which is a ZIP archive. It limits how much is unpacked,
-// because a small archive can expand enormously.
-type archive struct {
-	parts                            map[string]*zip.File
-	maxBytesPerPass, bytesLeftInPass int
-}
-
-func openArchive(file []byte) (*archive, error) {
-	zipped, err := zip.NewReader(bytes.NewReader(file), int64(len(file)))
-	if err != nil {
-		return nil, damagedError(err)
-	}
-	limit := int(min(maxUnpackedBytes, minUnpackedBytes+maxCompressionRatio*int64(len(file))))
-	a := &archive{parts: map[string]*zip.File{}, maxBytesPerPass: limit, bytesLeftInPass: limit}
-	for _, part := range zipped.File {
-		a.parts[normalisePartName(part.Name)] = part
-	}
-	return a, nil
-}
-
-// normalisePartName converts a part's name to lower case, with forward slashes and no leading slash.
 func normalisePartName(name string) string {
 	return strings.ToLower(strings.TrimPrefix(strings.ReplaceAll(name, `\`, "/"), "/"))
 }
 
-// xmlHandler has the callbacks for the XML elements and texts of a part. Any of them may be nil.
+// xmlHandler has the callbacks for the XML elements and texts of a part. text and end may be nil.
 type xmlHandler struct {
 	start func(xml.StartElement) error
 	text  func([]byte)
 	end   func(name string) error
 }
 
-func (h xmlHandler) visit(token xml.Token) error {
-	switch x := token.(type) {
-	case xml.StartElement:
-		if h.start != nil {
-			return h.start(x)
-		}
-	case xml.EndElement:
-		if h.end != nil {
-			return h.end(x.Name.Local)
-		}
-	case xml.CharData:
-		if h.text != nil {
-			h.text(x)
-		}
-	}
-	return nil
-}
-
 // parsePart passes the XML of a part to a handler, if the archive has the part. It reads raw tokens, because the
 // decoder would otherwise remember every open element and namespace.
-func (a *archive) parsePart(name string, handler xmlHandler) error {
-	part := a.parts[normalisePartName(name)]
+func (book *workbookReader) parsePart(name string, handler xmlHandler) error {
+	part := book.parts[normalisePartName(name)]
 	if part == nil {
 		return nil
 	}
@@ -349,28 +306,36 @@ func (a *archive) parsePart(name string, handler xmlHandler) error {
 		return damagedError(err)
 	}
 	defer func() { _ = content.Close() }() // it was only read
-	in := &boundedReader{archive: a, source: content}
+	in := &boundedReader{workbookReader: book, source: content}
 	decoder := xml.NewDecoder(in)
 	depth := 0 // the number of open elements; a part that ends inside an element is damaged
 	for {
 		in.tokenBytes = 0
 		token, err := decoder.RawToken()
-		var faults Faults
-		switch {
-		case errors.Is(err, io.EOF) && depth == 0:
-			return nil
-		case errors.As(err, &faults):
+		if faults, ok := errors.AsType[Faults](err); ok {
 			return faults // boundedReader has already worded this error for the user
-		case err != nil:
+		}
+		if errors.Is(err, io.EOF) && depth == 0 {
+			return nil
+		}
+		if err != nil {
 			return damagedError(err)
 		}
-		switch token.(type) {
+		switch x := token.(type) {
 		case xml.StartElement:
 			depth++
+			err = handler.start(x)
 		case xml.EndElement:
 			depth--
+			if handler.end != nil {
+				err = handler.end(x.Name.Local)
+			}
+		case xml.CharData:
+			if handler.text != nil {
+				handler.text(x)
+			}
 		}
-		if err := handler.visit(token); err != nil {
+		if err != nil {
 			return err
 		}
 	}
@@ -378,7 +343,7 @@ func (a *archive) parsePart(name string, handler xmlHandler) error {
 
 // boundedReader reads a part, and fails if the archive or one XML token exceeds its size limit.
 type boundedReader struct {
-	*archive
+	*workbookReader
 	source     io.Reader
 	tokenBytes int
 }

@@ -75,7 +75,7 @@ func (s *sheetReader) startRow(e xml.StartElement) error {
 	s.row = row{line, s.row.cells[:0]}
 	s.columnIndex = -1 // startCell advances it to 0
 
-	s.rowHidden, _ = strconv.ParseBool(cmp.Or(attribute(e, "hidden"), "0")) // shown, unless it says otherwise
+	s.rowHidden, _ = strconv.ParseBool(attribute(e, "hidden")) // shown, unless it says otherwise
 	return nil
 }
 
@@ -127,7 +127,6 @@ func (s *sheetReader) finishCell() error {
 	return nil
 }
 
-// cellFormat returns the number format of the current cell.
 func (s *sheetReader) cellFormat() *numberFormat {
 	if n, err := strconv.Atoi(cmp.Or(s.style, "0")); err == nil && n >= 0 && n < len(s.styles) {
 		return s.styles[n]
@@ -137,15 +136,14 @@ func (s *sheetReader) cellFormat() *numberFormat {
 
 // renderCell returns the text that Excel displays for the current cell's stored value.
 func (s *sheetReader) renderCell(stored string) (string, error) {
-	format := s.cellFormat()
+	resultIsEmptyText := s.hasValue && s.cellType == "str"
+	if stored == "" && s.hasFormula && !resultIsEmptyText {
+		return unreadableCell("", "the cell has a formula without a result: open the workbook, and save it again"), nil
+	}
 	if stored == "" {
-		resultIsEmptyText := s.hasValue && s.cellType == "str"
-		if s.hasFormula && !resultIsEmptyText {
-			return unreadableCell("",
-				"the cell has a formula without a result: open the workbook, and save it again"), nil
-		}
 		return "", nil
 	}
+	format := s.cellFormat()
 	switch s.cellType {
 	case "s": // the index of a shared string
 		n, err := strconv.Atoi(stored)
@@ -296,18 +294,9 @@ var (
 	generalFormat     = &numberFormat{sections: []string{string(markValue)}}
 	integerFormat     = &numberFormat{sections: []string{string(markDigit)}}
 	unsupportedFormat = &numberFormat{}
+	// builtInFormats are Excel's predefined formats "General", "0" and "@", which a workbook names only by id.
+	builtInFormats = map[int]*numberFormat{0: generalFormat, 1: integerFormat, 49: generalFormat}
 )
-
-// builtInFormat returns one of Excel's predefined formats, which a workbook names only by id.
-func builtInFormat(id int) *numberFormat {
-	switch id {
-	case 0, 49: // "General" and "@"
-		return generalFormat
-	case 1: // "0"
-		return integerFormat
-	}
-	return unsupportedFormat
-}
 
 // formatToken matches quoted text, an escape, padding, a part in brackets, General, or a character.
 var formatToken = lazy.Regexp(`(?is)"[^"]*"|[\\_*].|\[[^\]]*\]|general|.`)
@@ -388,10 +377,13 @@ func (f *numberFormat) renderNumber(stored string) string {
 		return stored
 	}
 	digits := significantDigits(stored, n)
-	section, ok := f.sectionFor(n)
-	if !ok {
+	if len(f.sections) == 0 || n < 0 && f != generalFormat { // only the format General supports negative numbers
 		return unreadableCell(digits,
 			"the cell is formatted as a date, or with decimals or thousands: format the column as text")
+	}
+	section := f.sections[positiveSection]
+	if n == 0 && len(f.sections) > zeroSection {
+		section = f.sections[zeroSection]
 	}
 	switch {
 	case strings.Contains(digits, "E"): // keep the exponent; see significantDigits
@@ -404,18 +396,6 @@ func (f *numberFormat) renderNumber(stored string) string {
 		digits = strconv.FormatFloat(math.Round(n), 'f', 0, 64)
 	}
 	return fillDigits(section, digits)
-}
-
-// sectionFor returns the template for a number. ok is false if the format is unsupported. Only the format General
-// supports negative numbers.
-func (f *numberFormat) sectionFor(n float64) (section string, ok bool) {
-	switch {
-	case len(f.sections) == 0, n < 0 && f != generalFormat:
-		return "", false
-	case n == 0 && len(f.sections) > zeroSection:
-		return f.sections[zeroSection], true
-	}
-	return f.sections[positiveSection], true
 }
 
 // significantDigits formats a number with the 15 digits that spreadsheets keep. A number that has lost digits keeps its

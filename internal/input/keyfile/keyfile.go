@@ -16,14 +16,9 @@ import (
 // encoding. Its errors never contain key material.
 func Parse(content []byte) ([]ed25519.PublicKey, error) {
 	var keys []ed25519.PublicKey
-	rest := text.PEM(content)
-	blocks := bytes.Count(rest, []byte("-----BEGIN "))
-	for {
-		var block *pem.Block
-		block, rest = pem.Decode(rest)
-		if block == nil {
-			break
-		}
+	normalised := text.PEM(content)
+	blocks := bytes.Count(normalised, []byte("-----BEGIN "))
+	for block, rest := pem.Decode(normalised); block != nil; block, rest = pem.Decode(rest) {
 		key, err := signed.ParsePublicKey(pem.EncodeToMemory(block))
 		if err != nil {
 			return nil, fmt.Errorf("public key: %w", err)

@@ -135,11 +135,9 @@ func normaliseSigmas(name string) string {
 		if r != 'σ' && r != 'ς' {
 			continue
 		}
-		wordContinues := i+1 < len(runes) && (unicode.IsLetter(runes[i+1]) || unicode.IsMark(runes[i+1]))
-		if wordContinues {
+		runes[i] = 'ς'
+		if i+1 < len(runes) && (unicode.IsLetter(runes[i+1]) || unicode.IsMark(runes[i+1])) {
 			runes[i] = 'σ'
-		} else {
-			runes[i] = 'ς'
 		}
 	}
 	return string(runes)

@@ -79,8 +79,8 @@ var structuralSpaces = lazy.Regexp(`(?m)^[\p{Zs}\x{200b}-]*(?:[\w.-]+:\p{Zs}+)?`
 
 // syntaxFault takes line and message from the library's error, without the lines around it.
 func syntaxFault(err error, lines [][]byte) *Fault {
-	var yamlErr yaml.Error
-	if !errors.As(err, &yamlErr) || yamlErr.GetToken() == nil || yamlErr.GetToken().Position == nil {
+	yamlErr, ok := errors.AsType[yaml.Error](err)
+	if !ok || yamlErr.GetToken() == nil || yamlErr.GetToken().Position == nil {
 		return &Fault{0, fmt.Sprintf("invalid YAML: %.200q", err)}
 	}
 	lineNumber := yamlErr.GetToken().Position.Line
