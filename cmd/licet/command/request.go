@@ -19,8 +19,7 @@ import (
 // A query follows the flags of ReadFlags, and a change those of WriteFlags.
 type Request[T any] struct {
 	session *Session
-	// Send sends the request, and returns the response.
-	Send func() (*client.Answer[T], error)
+	Send    func() (*client.Answer[T], error)
 }
 
 // Print sends the request, and prints the response as PrintAnswer does.
@@ -45,11 +44,26 @@ func (r Request[T]) BeforeUpdate() (before T, err error) {
 	return answer.Value, nil
 }
 
-// QueryFunc returns a request that calls Read.
+// QueryFunc returns the query that read makes, with the client and the options that the flags describe.
 func QueryFunc[T any](
 	s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
 ) Request[T] {
-	return Request[T]{s, func() (*client.Answer[T], error) { return Read(s, read) }}
+	return Request[T]{s, func() (*client.Answer[T], error) {
+		options, err := s.ReadOptions()
+		if err != nil {
+			return nil, err
+		}
+		c, err := s.Client()
+		if err != nil {
+			return nil, err
+		}
+		defer c.Close() // at once, because a verb may send thousands of requests
+		// Only a command with --stale may show the last known state. Any other may base a change on what it reads.
+		if flagNamed(s.Command.Flags, "stale") != nil && !s.Bool("stale") {
+			return readOrLastKnown(s, c, options, read)
+		}
+		return read(c, options)
+	}}
 }
 
 // Query returns the query of a method with no arguments.
@@ -90,15 +104,24 @@ func QueryPages[T any, K comparable](
 	})
 }
 
-// ChangeFunc returns a request that calls SendChange.
+// ChangeFunc returns the change that send makes, with the client and the context that the flags describe.
 func ChangeFunc[T any](s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error)) Request[T] {
-	return Request[T]{s, func() (*client.Answer[T], error) { return SendChange(s, send) }}
+	return Request[T]{s, func() (*client.Answer[T], error) {
+		ctx, err := s.WriteContext()
+		if err != nil {
+			return nil, err
+		}
+		c, err := s.Client()
+		if err != nil {
+			return nil, err
+		}
+		defer c.Close() // as in QueryFunc
+		return send(ctx, c)
+	}}
 }
 
 // Change returns the change of a method with no arguments.
-func Change[T any](
-	s *Session, method func(*client.Client, context.Context) (*client.Answer[T], error),
-) Request[T] {
+func Change[T any](s *Session, method func(*client.Client, context.Context) (*client.Answer[T], error)) Request[T] {
 	return ChangeFunc(s, func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
 		return method(c, ctx)
 	})
@@ -122,41 +145,18 @@ func Change2[X, Y, T any](
 	})
 }
 
-// Read sends a read request, with the client and the options that the flags describe.
+// Read sends the request of QueryFunc.
 func Read[T any](
 	s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
 ) (*client.Answer[T], error) {
-	options, err := s.ReadOptions()
-	if err != nil {
-		return nil, err
-	}
-	c, err := s.Client()
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	// During a network partition, a command that only displays data may show the last known state. Such commands have
-	// --stale (see ReadFlags). Any other command may base a change on what it reads, and so must not get outdated data.
-	if flagNamed(s.Command.Flags, "stale") != nil && !s.Bool("stale") {
-		return readOrLastKnown(s, c, options, read)
-	}
-	return read(c, options)
+	return QueryFunc(s, read).Send()
 }
 
-// SendChange sends a write, with the client and the context that the flags describe.
+// SendChange sends the request of ChangeFunc.
 func SendChange[T any](
 	s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error),
 ) (*client.Answer[T], error) {
-	ctx, err := s.WriteContext()
-	if err != nil {
-		return nil, err
-	}
-	c, err := s.Client()
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	return send(ctx, c)
+	return ChangeFunc(s, send).Send()
 }
 
 // SendIfUnchanged sends a write that fails if its object no longer has the revision that the command has
@@ -175,15 +175,8 @@ func SendIfUnchanged[T any](
 	return answer, err
 }
 
-// mayShowLastKnown reports whether the command may fall back to stale data. It may at a terminal, where the user sees
-// a warning with the data's age. A file would lack that warning, and might replace a newer one.
-func (s *Session) mayShowLastKnown() bool {
-	return s.Interactive() && !s.IsSet("out") && s.Name() != "cluster backup"
-}
-
 // readOrLastKnown makes a read that doesn't wait for a network partition to end. At an isolated node, a person gets
-// the last known state, and a script gets an error. A node is isolated if it can't reach a quorum (a majority) of the
-// cluster.
+// the last known state, and a script gets an error.
 func readOrLastKnown[T any](
 	s *Session, c *client.Client, options []client.ReadOption,
 	read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
@@ -197,7 +190,8 @@ func readOrLastKnown[T any](
 	if !failed || !clientErr.Isolated() {
 		return answer, err
 	}
-	if s.mayShowLastKnown() && s.useIsolatedNode(c, clientErr) == nil {
+	// At a terminal, the user sees a warning with the data's age. A file would lack it, and might replace a newer one.
+	if s.Interactive() && !s.IsSet("out") && s.Name() != "cluster backup" && s.useIsolatedNode(c, clientErr) == nil {
 		return read(s.isolatedClient, append(options, client.Stale()))
 	}
 	// Add advice to clientErr, which is part of err, and drop the node's original JSON, which lacks that advice.
@@ -223,8 +217,8 @@ func (s *Session) useIsolatedNode(c *client.Client, e *client.Error) error {
 	return nil
 }
 
-// FetchAllPages fetches every page of a paginated list, and merges them into one response. nextCursor returns the
-// cursor of the following page, or the zero value after the last page.
+// FetchAllPages merges all pages of a list into one response, for a caller that already has a client. nextCursor
+// returns the cursor of the following page, or the zero value after the last page.
 func FetchAllPages[T any, K comparable](
 	fetch func(after K) (*client.Answer[T], error), nextCursor func(*T) K,
 ) (*client.Answer[T], error) {

@@ -97,12 +97,13 @@ func downloadAndVerifyBackup(s *command.Session, file *command.OutputFile, name 
 		_, _ = io.Copy(io.Discard, source) // drain the pipe, so that a parse error never blocks the writer
 	})
 	progress := s.NewByteProgress("backup", 0)
-	answer, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
+	download := func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
 		if s.Bool("with-signing-key") {
 			o = append(o, client.WithSigningKey())
 		}
 		return c.Backup(s.Ctx(), io.MultiWriter(sink, verifier, progress), o...)
-	})
+	}
+	answer, err := command.QueryFunc(s, download).Send()
 	progress.Done()
 	_ = verifier.Close() // it never fails
 	verifying.Wait()

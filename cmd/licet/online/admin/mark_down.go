@@ -43,7 +43,7 @@ func markSiteDown(s *command.Session) error {
 		}
 		return c.DeclareDark(ctx, s.Args[0])
 	}
-	answer, err := command.SendChange(s, send)
+	answer, err := command.ChangeFunc(s, send).Send()
 	if err != nil {
 		return err
 	}

@@ -85,7 +85,7 @@ func webhookPut(s *command.Session, name string) error {
 		}
 		return sendWebhookDefinition(ctx, s, c, name, before)
 	}
-	answer, err := command.SendChange(s, send)
+	answer, err := command.ChangeFunc(s, send).Send()
 	if err != nil {
 		return err
 	}
@@ -263,7 +263,7 @@ func sendTestNotification(s *command.Session, test apiv1.NoticeTest) error {
 		}
 		return awaitDelivery(ctx, c, sent.Value.ID)
 	}
-	answer, err := command.SendChange(s, send)
+	answer, err := command.ChangeFunc(s, send).Send()
 	if err != nil {
 		return err
 	}

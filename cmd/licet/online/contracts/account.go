@@ -426,7 +426,7 @@ func importAccounts(
 	// The cluster's errors name lines, so the CSV must have each user on the same line as the original file. Write
 	// returns nil if that is impossible. Such a list is staged too, because staged users carry their line numbers.
 	text := accountlist.Write(list)
-	return command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
+	return command.ChangeFunc(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
 		if text != nil && len(text) <= maxUnstagedBytes {
 			return c.ImportAccounts(ctx, serial, text)
 		}
@@ -434,7 +434,7 @@ func importAccounts(
 			return c.ImportStaged(ctx, serial, l)
 		}
 		return stageAndApply(ctx, s, c, serial, toStagedAccounts(list), apply)
-	})
+	}).Send()
 }
 
 func showImported(p *command.Page, x apiv1.Imported) {

@@ -93,7 +93,7 @@ func accountSync(s *command.Session) error {
 		}
 		return sendSync(ctx, s, c, serial, list, options)
 	}
-	answer, err := command.SendChange(s, send)
+	answer, err := command.ChangeFunc(s, send).Send()
 	if err != nil {
 		return err
 	}

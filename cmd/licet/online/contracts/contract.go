@@ -279,7 +279,7 @@ func quotaSet(s *command.Session) error {
 		}
 		return command.SendIfUnchanged(ctx, s, before.Revision, put)
 	}
-	answer, err := command.SendChange(s, send)
+	answer, err := command.ChangeFunc(s, send).Send()
 	if err != nil {
 		return err
 	}

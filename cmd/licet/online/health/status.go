@@ -266,7 +266,6 @@ func probeEach(
 		if err != nil {
 			return err
 		}
-		defer c.Close()
 		endpoints := s.NodeEndpoints(c)
 		for _, endpoint := range endpoints {
 			nodeClient, err := c.At(endpoint)

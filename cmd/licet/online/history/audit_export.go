@@ -193,9 +193,9 @@ const exportPageSize = 1000
 // that was the newest when it began. To be verifiable, an export also needs the hash that precedes its first entry,
 // and the one at the end of each gap.
 func exportCluster(s *command.Session, after uint64, e *exporter) error {
-	// Read may call the function again during a network partition. The export then continues from this position.
+	// The query may call the function again during a network partition. The export then continues from here.
 	position := exportPosition{seq: after}
-	_, err := command.Read(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 		position.seq = e.seekStart(s.Ctx(), c, position.seq, o)
 		position.hash = readChainHash(s, c, position.seq, o)
 		newest := uint64(0)
@@ -214,7 +214,8 @@ func exportCluster(s *command.Session, after uint64, e *exporter) error {
 				return answer, err
 			}
 		}
-	})
+	}
+	_, err := command.QueryFunc(s, read).Send()
 	return err
 }
 

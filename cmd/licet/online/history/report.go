@@ -447,11 +447,12 @@ func runQueryOnCluster(s *command.Session, query reports.Question) (report *repo
 			percentShown = percent
 		}
 	}
-	// command.Read supplies the client. A report is not a client.Answer, so the callback stores it in report instead.
-	_, err = command.Read(s, func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
+	// A report is not a client.Answer, so the query stores it in report instead.
+	ask := func(c *client.Client, o []client.ReadOption) (_ *client.Answer[struct{}], err error) {
 		report, err = remote.Ask(s.Ctx(), c, query, showProgress, o...)
 		return nil, err
-	})
+	}
+	_, err = command.QueryFunc(s, ask).Send()
 	if percentShown > 0 {
 		progress.Done()
 	}

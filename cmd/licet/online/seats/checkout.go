@@ -88,7 +88,7 @@ func checkout(s *command.Session) error {
 		}
 		return waitAndClaim(ctx, s, c, request, waitLimit)
 	}
-	answer, err := command.SendChange(s, send)
+	answer, err := command.ChangeFunc(s, send).Send()
 	if err != nil {
 		hintIfProductIsPool(s, err, request.Product)
 		return seatrequest.ExplainOlderNode(err)

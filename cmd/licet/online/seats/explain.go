@@ -44,7 +44,7 @@ func explain(s *command.Session) error {
 		}
 		return c.Explain(s.Ctx(), request, o...)
 	}
-	answer, err := command.Read(s, fetch)
+	answer, err := command.QueryFunc(s, fetch).Send()
 	if err != nil {
 		return seatrequest.ExplainOlderNode(err)
 	}

@@ -191,7 +191,7 @@ func (u *updateResult) sendAndPrint(
 	s *command.Session, send func(context.Context, *client.Client) (*client.Answer[apiv1.PoolChange], error),
 	details func(*command.Page, apiv1.PoolChange),
 ) (err error) {
-	if u.Answer, err = command.SendChange(s, send); err != nil {
+	if u.Answer, err = command.ChangeFunc(s, send).Send(); err != nil {
 		return err
 	}
 	s.NoteChanges(u.changes())
