@@ -169,7 +169,6 @@ func commandsFor(system string) []func() *cli.Command {
 	return all
 }
 
-// disableIfNodeCommand makes a command fail with an explanation if it is one of nodeCommands.
 func disableIfNodeCommand(path string, c *cli.Command) {
 	if path == "doctor" {
 		c.Before = rejectNodeChecks

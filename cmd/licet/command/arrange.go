@@ -30,8 +30,7 @@ func Arrange(app *cli.App, args []string) ([]string, error) {
 	parser.markOmitted() // inserts a placeholder if the user has left out an optional first argument
 	arranged := slices.Concat(parser.globalFlags, parser.path, parser.commandFlags)
 	if parser.command != nil && len(parser.command.Subcommands) == 0 {
-		arranged = append(arranged, "--")
-		arranged = append(arranged, parser.positional...)
+		return slices.Concat(arranged, []string{"--"}, parser.positional), nil
 	}
 	return arranged, nil
 }
@@ -82,7 +81,6 @@ func (a *argParser) parseNext() error {
 
 func isFlag(word string) bool { return strings.HasPrefix(word, "-") && word != "-" }
 
-// commandName returns the name of the command parsed so far, for error messages.
 func (a *argParser) commandName() string { return cmp.Or(strings.Join(a.path, " "), "licet") }
 
 func (a *argParser) helpHint() string {
@@ -97,7 +95,6 @@ func (a *argParser) nextCommands() []*cli.Command {
 	return a.app.Commands
 }
 
-// commandIsComplete reports whether all words of the command's name have been read.
 func (a *argParser) commandIsComplete() bool {
 	return len(a.nextCommands()) == 0 && !a.aliasIncomplete
 }
@@ -231,7 +228,6 @@ func (a *argParser) visibleFlags() []cli.Flag {
 	return slices.Concat(a.command.VisibleFlags(), a.app.Flags)
 }
 
-// flagArity reports whether a flag takes a value, and whether it may be repeated.
 func flagArity(f cli.Flag) (takesValue, repeatable bool) {
 	if d, ok := f.(cli.DocGenerationFlag); ok {
 		takesValue = d.TakesValue()
@@ -276,11 +272,10 @@ func (a *argParser) checkFlagsAfterProgram() error {
 	// The first release required --user and --client, and its help put flags last. Such lines must keep working.
 	hasUser := slices.Contains(tail.licetFlags, "--user")
 	hasClient := slices.Contains(tail.licetFlags, "--client")
-	hasEither := hasUser || hasClient
 	switch {
 	case tail.helpFlag != "":
 		return a.ambiguousFlagError(tail.helpFlag)
-	case hasUser && hasClient, hasEither && tail.flagsComeLast:
+	case hasUser && hasClient, (hasUser || hasClient) && tail.flagsComeLast:
 		return nil
 	case tail.hasUnknownFlag:
 		return nil // parseFlag reports the unknown flag later

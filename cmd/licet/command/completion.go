@@ -30,7 +30,6 @@ var (
 	fishCompletion string
 )
 
-// shell is a shell that licet has completion for: its script, and the format in which it expects a suggestion.
 type shell struct {
 	script string
 	format func(suggestion) string
@@ -45,7 +44,6 @@ var shells = map[string]shell{
 	},
 }
 
-// suggestion is a possible next word of a command line, with its description.
 type suggestion struct{ word, description string }
 
 // Completion is `licet completion`.
@@ -144,8 +142,7 @@ func filterByPrefix(prefix string, all []suggestion) []suggestion {
 	return slices.DeleteFunc(all, func(x suggestion) bool { return !strings.HasPrefix(x.word, prefix) })
 }
 
-func suggestCommands(commands []*cli.Command) []suggestion {
-	var found []suggestion
+func suggestCommands(commands []*cli.Command) (found []suggestion) {
 	for _, c := range commands {
 		if !c.Hidden {
 			found = append(found, suggestion{c.Name, c.Usage})
@@ -155,8 +152,7 @@ func suggestCommands(commands []*cli.Command) []suggestion {
 }
 
 // suggestFlags returns the flags that are not used yet, or can be repeated.
-func (c completer) suggestFlags() []suggestion {
-	var found []suggestion
+func (c completer) suggestFlags() (found []suggestion) {
 	for _, f := range c.visibleFlags() {
 		if _, repeatable := flagArity(f); repeatable || !c.seenFlags[f.Names()[0]] {
 			_, meaning := DescribeFlag(f)
@@ -219,8 +215,7 @@ func (c completer) suggestValues(placeholder string) (found []suggestion, wantsF
 	return nil, false
 }
 
-func suggestWords(list ...string) []suggestion {
-	var found []suggestion
+func suggestWords(list ...string) (found []suggestion) {
 	for _, word := range list {
 		found = append(found, suggestion{word, ""})
 	}
@@ -229,8 +224,7 @@ func suggestWords(list ...string) []suggestion {
 
 // suggestClusterNames asks the cluster for names. It drops invalid names, which could contain shell syntax.
 func (c completer) suggestClusterNames(placeholder string) (found []suggestion) {
-	// fetchList fills in only one of these fields, so only one of the loops below has work to do.
-	var list struct {
+	var list struct { // only one of the fields is filled in
 		Contracts []apiv1.Contract
 		Instances []apiv1.Instance
 		Pools     []apiv1.Pool

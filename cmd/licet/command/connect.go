@@ -41,11 +41,10 @@ func (s *Session) Connect(onWait func(string, time.Duration)) (*client.Client, e
 	}
 	options.ProvableSeats = s.Bool("proof")
 	c, err := client.New(options)
-	if err != nil && client.CodeOf(err) != client.CodeKeyMistyped {
-		return nil, s.Usagef("%v", err)
-	}
 	if err == nil {
 		context.AfterFunc(s.lifetime, c.Close)
+	} else if client.CodeOf(err) != client.CodeKeyMistyped {
+		return nil, s.Usagef("%v", err)
 	}
 	return c, err
 }
@@ -177,8 +176,13 @@ func (s *Session) desktopEndpoints(c *client.Client) ([]string, error) {
 		return nil, err
 	}
 	if err == nil && status.Value.PublicURL != "" {
-		s.notePublicAddressCA(c, status.Value.PublicURL)
-		return []string{status.Value.PublicURL}, nil
+		address := status.Value.PublicURL
+		if strings.HasPrefix(address, "https://") && !slices.Contains(c.Endpoints(), strings.TrimRight(address, "/")) {
+			s.Note("the connection file has the public address %s, and the CA that this command trusts. "+
+				"If a proxy terminates TLS there, put the proxy's CA into the file's field `ca`, "+
+				"or create the file through the proxy with --endpoints and --ca", address)
+		}
+		return []string{address}, nil
 	}
 	answer, err := c.Members(s.Ctx())
 	endpoints := s.NodeEndpoints(c)
@@ -196,21 +200,10 @@ func (s *Session) desktopEndpoints(c *client.Client) ([]string, error) {
 		endpoints = append(endpoints, m.HTTP)
 		if m.HTTP == "" {
 			s.Note("member %s is unreachable, so its address may be missing from the file. "+
-				"Add the address, or the desktops at its site can't keep working through a network partition",
-				Sanitise(m.ID))
+				"Add the address, or the desktops at its site can't keep working through a network partition", m.ID)
 		}
 	}
 	return endpoints, nil
-}
-
-// notePublicAddressCA warns that the file's CA may not suit the public address, unless this command uses that address.
-func (s *Session) notePublicAddressCA(c *client.Client, address string) {
-	if !strings.HasPrefix(address, "https://") || slices.Contains(c.Endpoints(), strings.TrimRight(address, "/")) {
-		return
-	}
-	s.Note("the connection file has the public address %s, and the CA that this command trusts. "+
-		"If a proxy terminates TLS there, put the proxy's CA into the file's field `ca`, "+
-		"or create the file through the proxy with --endpoints and --ca", Sanitise(address))
 }
 
 // explicitEndpoints returns the addresses from --endpoints or the environment, or nil.
@@ -229,8 +222,6 @@ func splitEndpoints(list string) (endpoints []string) {
 	return endpoints
 }
 
-// readCertificates loads the CA, the client certificate and its key into the options. For each file, a flag or an
-// environment variable overrides the saved login.
 func (s *Session) readCertificates(options *client.Options, saved *Login) error {
 	options.CA = saved.CACertificates()
 	// The login has the CA itself, not the name of a file.

@@ -16,6 +16,11 @@ import (
 // StringFlag returns a flag that takes a value. The word in backquotes in usage is the value's placeholder.
 func StringFlag(name, usage string) cli.Flag { return &cli.StringFlag{Name: name, Usage: usage} }
 
+// TopicFlag is StringFlag for a flag that `licet help TOPIC` explains, which keeps its command's help short.
+func TopicFlag(topic, name, usage string) cli.Flag {
+	return &cli.StringFlag{Name: name, Usage: usage, Category: topic}
+}
+
 // RepeatedFlag is StringFlag for a flag that may be given several times.
 func RepeatedFlag(name, usage string) cli.Flag { return &cli.StringSliceFlag{Name: name, Usage: usage} }
 
@@ -39,7 +44,7 @@ func FieldFlag(f noun.Field, topic string) []cli.Flag {
 	case f.Kind == noun.KindBool:
 		return []cli.Flag{&cli.BoolFlag{Name: FieldFlagName(&f), Usage: f.Flag, Category: topic}}
 	}
-	return []cli.Flag{&cli.StringFlag{Name: FieldFlagName(&f), Usage: f.Flag, Category: topic}}
+	return []cli.Flag{TopicFlag(topic, FieldFlagName(&f), f.Flag)}
 }
 
 // FieldFlagName is the name of a field's flag.
@@ -49,8 +54,7 @@ func FieldFlagName(f *noun.Field) string { return strings.ReplaceAll(f.Name, "_"
 func (s *Session) ReadFields(fields noun.Fields, into any) error {
 	for _, f := range fields {
 		switch flag := FieldFlagName(&f); {
-		case f.Flag == "" || !s.IsSet(flag):
-			// The field keeps its value.
+		case f.Flag == "" || !s.IsSet(flag): // the field keeps its value
 		case f.Kind == noun.KindBool:
 			f.Set(into, s.Bool(flag))
 		default:
@@ -275,10 +279,6 @@ func (s *Session) ListFlag(flag string) ([]string, error) {
 // ReplaceFlags adds WriteFlags and --if-revision, for commands that replace an object. The revision keeps two users
 // from overwriting each other's changes (rule E4).
 func ReplaceFlags(more ...cli.Flag) []cli.Flag {
-	return WriteFlags(append(more, &cli.StringFlag{
-		Name:     "if-revision",
-		Category: SharedFlags,
-		Usage: "change the object only if it still has revision `N`, " +
-			"which its show or list command prints with -o json",
-	})...)
+	return WriteFlags(append(more, TopicFlag(SharedFlags, "if-revision",
+		"change the object only if it still has revision `N`, which its show or list command prints with -o json"))...)
 }

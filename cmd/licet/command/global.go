@@ -41,7 +41,6 @@ func (s *Session) FlagOrEnv(flag, variable string) (value, source string) {
 	return s.Getenv(variable), variable
 }
 
-// outputForm returns the form of output that the user has chosen, or "".
 func (s *Session) outputForm() string {
 	form, _ := s.FlagOrEnv("output", "LICET_OUTPUT")
 	return form
@@ -51,12 +50,10 @@ func (s *Session) outputForm() string {
 // wide are both tables.
 func (s *Session) OutputFormat() string {
 	switch form := s.outputForm(); {
-	case IsWorkbook(form):
-		return outputCSV // an Excel workbook gets the same rows as CSV
 	case form == OutputJSON:
 		return OutputJSON
-	case form == outputCSV && (s.IsSet("output") || s.followsCSVVariable()):
-		return outputCSV
+	case IsWorkbook(form), form == outputCSV && (s.IsSet("output") || s.followsCSVVariable()):
+		return outputCSV // an Excel workbook gets the same rows as CSV
 	case form == OutputYAML && s.IsSet("output"): // LICET_OUTPUT can't select yaml
 		return OutputYAML
 	}
@@ -109,9 +106,7 @@ func (s *Session) checkOutputForm() error {
 	form, source := s.FlagOrEnv("output", "LICET_OUTPUT")
 	fromFlag := s.IsSet("output")
 	switch {
-	case form == "" && !fromFlag:
-		// The user has not chosen a form.
-	case form == OutputTable, form == outputShort, form == outputWide, form == OutputJSON:
+	case form == "" && !fromFlag, form == OutputTable, form == outputShort, form == outputWide, form == OutputJSON:
 		// Every command supports these forms.
 	case form == OutputYAML && fromFlag:
 		if s.Name() != "pool show" {
@@ -139,11 +134,7 @@ func ReadFlags(more ...cli.Flag) []cli.Flag {
 			Category: SharedFlags,
 			Usage:    "accept data that may be out of date; this works without a leader",
 		},
-		&cli.StringFlag{
-			Name:     "min-index",
-			Category: SharedFlags,
-			Usage:    "wait until the node has applied Raft index `N`",
-		},
+		TopicFlag(SharedFlags, "min-index", "wait until the node has applied Raft index `N`"),
 	)
 }
 
@@ -172,10 +163,8 @@ func DryRunFlag() cli.Flag {
 
 // RequestIDFlag returns --request-id. Use it alone for writes that have no dry run.
 func RequestIDFlag() cli.Flag {
-	return &cli.StringFlag{
-		Name: "request-id", Category: SharedFlags,
-		Usage: "retry the request `ID`, whose outcome is unknown; the cluster applies it only once",
-	}
+	return TopicFlag(SharedFlags, "request-id",
+		"retry the request `ID`, whose outcome is unknown; the cluster applies it only once")
 }
 
 // WriteContext returns a context that passes --request-id, --dry-run and --if-revision to the client.
@@ -198,11 +187,7 @@ func (s *Session) WriteContext() (context.Context, error) {
 func WatchFlags(more ...cli.Flag) []cli.Flag {
 	return append(more,
 		BoolFlag("watch", "show every change, until you press q or Ctrl-C"),
-		&cli.StringFlag{
-			Name:     "every",
-			Category: SharedFlags,
-			Usage:    "with --watch: refresh every `DURATION`, 1s to 1h (default 2s)",
-		},
+		TopicFlag(SharedFlags, "every", "with --watch: refresh every `DURATION`, 1s to 1h (default 2s)"),
 	)
 }
 

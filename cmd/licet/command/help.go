@@ -34,8 +34,7 @@ licet run sets these variables for the program that it starts:
   LICET_HELD         the seats that the job already holds, so that a nested licet run does not wait for them
 `
 
-// SharedFlags is the help topic of the flags that many commands have. To keep a command's help short, a flag can name a
-// topic in its Category. It is then explained by `licet help TOPIC` instead.
+// SharedFlags is the help topic of the flags that many commands have. A flag's topic is its Category.
 const SharedFlags = "flags"
 
 func helpCommand(app *cli.App) *cli.Command {
@@ -67,7 +66,6 @@ func writeRequestedHelp(s *Session, app *cli.App) error {
 			return err
 		}
 	}
-	// Other programs share these commands. adaptText replaces "licet" with the name of the running one.
 	return s.Write([]byte(s.Program.adaptText(app, p.String())))
 }
 
@@ -179,8 +177,7 @@ func listOwnFlags(p *Page, flags []cli.Flag) {
 		switch topic := TopicOf(f); topic {
 		case "":
 			own = append(own, f)
-		case SharedFlags:
-			// This topic is always named, at the end.
+		case SharedFlags: // it is always named, at the end
 		default:
 			topics = append(topics, "`licet help "+topic+"`")
 		}
@@ -336,11 +333,8 @@ func (a *argParser) guessCommand(word string, names []string) string {
 // synonymAmong returns the one of names that means the same as word, such as "delete" for "rm", or "".
 func synonymAmong(word string, names []string) string {
 	for _, verbs := range synonyms {
-		if !slices.Contains(verbs, word) {
-			continue
-		}
 		for _, verb := range verbs {
-			if slices.Contains(names, verb) {
+			if slices.Contains(verbs, word) && slices.Contains(names, verb) {
 				return verb
 			}
 		}

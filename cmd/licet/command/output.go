@@ -192,7 +192,7 @@ func PEMBody(text string) string {
 func (s *Session) PrintFiles(key string, files []string) error {
 	return s.PrintValue(map[string][]string{key: files}, func(p *Page) {
 		for _, name := range files {
-			p.Line("%s", Sanitise(name))
+			p.SafeLine("%s", name)
 		}
 	})
 }
@@ -298,9 +298,7 @@ func (p *Page) Fields(pairs ...string) {
 	}
 	w := p.newColumnWriter()
 	for i := 0; i+1 < len(pairs); i += 2 {
-		key := p.ChooseWording(pairs[i])
-		value := pairs[i+1]
-		if key != "" && value != "" {
+		if key, value := p.ChooseWording(pairs[i]), pairs[i+1]; key != "" && value != "" {
 			fmt.Fprintf(w, "%s\t%s\n", Sanitise(key), Sanitise(value))
 		}
 	}
@@ -438,7 +436,6 @@ func isControl(r rune) bool { return unicode.IsControl(r) || unicode.Is(unicode.
 // Sanitise replaces control characters with '?', so that untrusted text can't control the terminal.
 func Sanitise(text string) string { return sanitiseExcept(text, "") }
 
-// sanitiseExcept is like Sanitise, but leaves the characters in kept unchanged.
 func sanitiseExcept(text, kept string) string {
 	return strings.Map(func(r rune) rune {
 		if isControl(r) && !strings.ContainsRune(kept, r) || r == unicode.ReplacementChar {
@@ -507,10 +504,9 @@ const redrawInterval = 200 * time.Millisecond
 
 // Progress shows a running count on one line of the terminal. A nil Progress is valid, and shows nothing.
 type Progress struct {
-	w     io.Writer
-	label string
-	total int64
-	// format formats the count and the total.
+	w      io.Writer
+	label  string
+	total  int64
 	format func(int64) string
 
 	count     int64

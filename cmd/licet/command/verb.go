@@ -141,8 +141,7 @@ func (v Verb) checkArgs(s *Session) error {
 	}
 	if !variadic && len(s.Args) > len(v.Args) {
 		extra := s.Args[len(v.Args)]
-		// The user has probably typed a number such as 1 000.
-		if isDigitGroup(extra) {
+		if isDigitGroup(extra) { // as in 1 000
 			return s.Usagef("%s is one argument too many. Write numbers without spaces", extra)
 		}
 		return s.Usagef("%.60q is one argument too many", extra)
@@ -154,8 +153,7 @@ func (v Verb) checkArgs(s *Session) error {
 func (s *Session) missingArgError(name string, index int) error {
 	// `licet run cad make` is read as the pool cad and the product make, without a program. The user has probably
 	// left out the optional pool, and means `licet run cad -- make`.
-	programIsAbsent := name == programArgs && index == len(s.Args)
-	if programIsAbsent && s.Args[0] != OmittedArg {
+	if name == programArgs && index == len(s.Args) && s.Args[0] != OmittedArg {
 		return s.Usagef("PROGRAM is missing. If %.200s is the program, write -- before it", s.Args[index-1])
 	}
 	return s.Usagef("%s is missing", strings.TrimSuffix(name, "..."))
@@ -257,8 +255,7 @@ func commandNamed(commands []*cli.Command, name string) *cli.Command {
 	return commands[i]
 }
 
-func visibleNames(commands []*cli.Command) []string {
-	var names []string
+func visibleNames(commands []*cli.Command) (names []string) {
 	for _, c := range commands {
 		if !c.Hidden {
 			names = append(names, c.Name)

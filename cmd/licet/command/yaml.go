@@ -176,8 +176,7 @@ func (d *yamlDecoder) expectKind(path string, value *yamlfile.Node, wanted strin
 		return true
 	}
 	hint := invisibleCharacterHint(value.Text)
-	needsQuotes := value.Kind == yamlfile.Bool || value.Kind == yamlfile.Reference
-	if kinds[0] == yamlfile.Text && needsQuotes {
+	if kinds[0] == yamlfile.Text && (value.Kind == yamlfile.Bool || value.Kind == yamlfile.Reference) {
 		hint = "; put the text in quotes"
 	}
 	d.addProblem(value.Line, "%.80s: expected %s, but found %s%s", path, wanted, value.Kind, hint)
@@ -232,13 +231,11 @@ func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *nou
 	return 0
 }
 
-// This part decodes YAML nodes into Go values by reflection, and collects all problems instead of stopping at the
-// first. Its functions share these parameters:
+// This part decodes YAML nodes into Go values by reflection. Its functions share these parameters:
 //   - path names the value in messages, such as products.cad.cap. d.lines has the line of each path that was read.
 //   - into is the Go value to fill, and tagOptions are the options in its struct tag, such as omitempty.
 //   - schema describes the valid values, such as a number's range. It is nil if there are no such limits.
 
-// structField is a field of a Go struct, with the name and the options from its yaml or json tag.
 type structField struct {
 	name    string
 	options []string
@@ -296,7 +293,6 @@ func validFieldsHint(path string, fields []structField) string {
 	return "; the valid fields are " + strings.Join(names, ", ")
 }
 
-// decodeValue reads a YAML node into a Go value of any supported type.
 func (d *yamlDecoder) decodeValue(
 	path string, node *yamlfile.Node, into reflect.Value, tagOptions []string, schema *noun.Field,
 ) {
@@ -351,8 +347,7 @@ func (d *yamlDecoder) decodeMapItems(
 	}
 	d.forEachField(node.Pairs, path+".", func(itemPath, name string, itemNode *yamlfile.Node) {
 		item := reflect.New(into.Type().Elem()).Elem()
-		isObject := item.Kind() == reflect.Struct && item.Type() != timeType
-		if isObject && itemNode.Kind == yamlfile.Nothing {
+		if item.Kind() == reflect.Struct && item.Type() != timeType && itemNode.Kind == yamlfile.Nothing {
 			// Read a key without a value as an empty mapping, which is valid if all fields are optional.
 			d.decodeObject(nil, itemPath, item, nil)
 		} else {
@@ -400,8 +395,7 @@ func (d *yamlDecoder) decodeScalar(path string, node *yamlfile.Node, into reflec
 		}
 		into.SetUint(n)
 	}
-	selectsDefault := schema != nil && into.IsZero() && !schema.Required
-	if len(d.problems) > problemsBefore || schema == nil || selectsDefault {
+	if len(d.problems) > problemsBefore || schema == nil || into.IsZero() && !schema.Required { // zero is the default
 		return
 	}
 	parsed, err := schema.Parse(fmt.Sprintf("%.80s", path), fmt.Sprint(into))
@@ -421,7 +415,6 @@ func (format YAMLFormat[T]) Write(value *T, always ...string) []byte {
 	return []byte(strings.Join(lines, "\n") + "\n")
 }
 
-// objectLines writes the fields of the struct to which a value points.
 func objectLines(pointer reflect.Value, fields noun.Fields, always []string) (lines []string) {
 	for _, f := range fields {
 		value := reflect.Indirect(f.ValueIn(pointer.Interface()))

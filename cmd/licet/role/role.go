@@ -57,17 +57,13 @@ func FromFlags(s *command.Session) (role roles.Role, scope roles.Scope, err erro
 		return "", scope, err
 	}
 	if err := roles.CheckRole(role, scope); err != nil {
-		return "", scope, s.Usagef("%s", describeWithFlags(err))
+		// Each line of the error begins with a field, which has a flag of the same name.
+		text := "--" + strings.ReplaceAll(err.Error(), "\n", "; --")
+		// The error about a missing site doesn't mention that a customer will do as well.
+		text = strings.ReplaceAll(text, "site-operator needs one", "site-operator needs one, or --customer")
+		return "", scope, s.Usagef("%s", text)
 	}
 	return role, scope, nil
-}
-
-// describeWithFlags rewords an error of roles.CheckRole for the command line. Each line of the error begins with a
-// field, which has a flag of the same name: "site: ...\nuser: ..." becomes "--site: ...; --user: ...".
-func describeWithFlags(err error) string {
-	text := "--" + strings.ReplaceAll(err.Error(), "\n", "; --")
-	// The error about a missing site doesn't mention that a customer will do as well.
-	return strings.ReplaceAll(text, "site-operator needs one", "site-operator needs one, or --customer")
 }
 
 // Encode encodes a role and its scope, such as "client?pool=cad". A client certificate carries this after

@@ -83,7 +83,6 @@ func saveBackup(s *command.Session) error {
 	return printBackup(s, finalName, verified)
 }
 
-// downloadAndVerifyBackup writes a backup to file, and returns its parsed content. name is for error messages.
 func downloadAndVerifyBackup(s *command.Session, file *command.OutputFile, name string) (*backup.Backup, error) {
 	// A disk error also makes the download fail. Record it, so that the node isn't blamed.
 	sink := &command.ErrorRecorder{Writer: file}
@@ -144,8 +143,7 @@ func printBackup(s *command.Session, name string, b *backup.Backup) error {
 // checkSameCluster refuses to replace the backup of another cluster, which may be its only one.
 func checkSameCluster(name string, b *backup.Backup) error {
 	old, err := backup.Describe(name)
-	replacesBackup := err == nil && name != "-" // "-" is standard output
-	if replacesBackup && old.Cluster != b.Cluster {
+	if err == nil && name != "-" && old.Cluster != b.Cluster { // "-" is standard output
 		return command.Failf(command.ExitRefused,
 			"If the cluster has lost its data, restore that backup. Otherwise choose another file, or a directory.",
 			"%.200s is a backup of cluster %s, but this is cluster %s. The file was not replaced.", name, old.Cluster,
@@ -183,10 +181,7 @@ func Restore() *cli.Command {
 	}.Command()
 }
 
-// restoreBackup selects and verifies a backup, checks that it is from the intended cluster, and sends it to the
-// leader.
 func restoreBackup(s *command.Session) error {
-	// A recovery file has a cluster's id and its private signing keys. It is nil without --recovery-file.
 	recoveryFile, err := recovery.Open(s)
 	if err != nil {
 		return err
@@ -198,8 +193,13 @@ func restoreBackup(s *command.Session) error {
 		return err
 	}
 	from := filter.expectedOrigin(chosen)
-	if err := checkBackupOrigin(chosen, from, into); err != nil {
-		return err
+	if expected := cmp.Or(from, into); chosen.Cluster != expected {
+		next := "Choose the right backup."
+		if from == "" {
+			next = "Check the id in --into. To restore another cluster's backup, add --from " + chosen.Cluster + "."
+		}
+		return command.Failf(command.ExitRefused, next,
+			"the backup is from cluster %s, not from %s", chosen.Cluster, expected)
 	}
 	if recoveryFile != nil {
 		if content, err = withSigningKey(s, chosen, content, recoveryFile.SigningKey(signerOf(chosen))); err != nil {
@@ -237,28 +237,13 @@ func restoreBackup(s *command.Session) error {
 // none. A recovery file can stand in for --from: it accepts any backup that one of its keys has signed, and otherwise
 // only the backups of its own cluster.
 func (f backupFilter) expectedOrigin(b *backup.Backup) string {
-	if f.from != "" || f.recoveryFile == nil {
+	switch {
+	case f.from != "" || f.recoveryFile == nil:
 		return f.from
-	}
-	if f.hasSigningKey(b) {
+	case f.hasSigningKey(b):
 		return b.Cluster
 	}
 	return f.recoveryFile.Cluster
-}
-
-// checkBackupOrigin checks that the cluster named by from has written a backup. If from is empty, the backup must come
-// from the cluster that it will overwrite.
-func checkBackupOrigin(b *backup.Backup, from, into string) error {
-	switch {
-	case from == "" && b.Cluster != into:
-		return command.Failf(command.ExitRefused,
-			"Check the id in --into. To restore another cluster's backup, add --from "+b.Cluster+".",
-			"the backup is from cluster %s, not from %s", b.Cluster, into)
-	case from != "" && b.Cluster != from:
-		return command.Failf(command.ExitRefused, "Choose the right backup.",
-			"the backup is from cluster %s, not from %s", b.Cluster, from)
-	}
-	return nil
 }
 
 // readBackup verifies a backup and also returns its bytes, because standard input can be read only once. The bytes
@@ -284,12 +269,10 @@ func withSigningKey(s *command.Session, b *backup.Backup, content []byte, key ed
 		return content, nil
 	}
 	buffer := bytes.NewBuffer(content[:0])
-	const includeKey = true
-	err := backup.Write(buffer, b.State.View(), b.BackupHeader, key, includeKey)
+	err := backup.Write(buffer, b.State.View(), b.BackupHeader, key, true) // includes the key
 	return buffer.Bytes(), err
 }
 
-// restoreThroughLeader uploads a backup directly to the leader, and shows the progress.
 func restoreThroughLeader(
 	s *command.Session, request client.RestoreOf, file io.Reader,
 ) (*client.Answer[apiv1.Restored], error) {
@@ -316,11 +299,8 @@ func restoreThroughLeader(
 // hintIfLeaderNotReached changes the advice in err if the upload did not reach the leader. A proxy may pass the upload
 // to another node, and the leader's own address may be unreachable or have a certificate from another CA.
 func hintIfLeaderNotReached(err error, leaderID string) {
-	e, ok := errors.AsType[*client.Error](err)
-	if !ok {
-		return
-	}
-	if e.Code == apiv1.CodeLeaderOnly || e.Code == client.CodeUntrusted || e.Code == client.CodeUnreachable {
+	notReached := []apiv1.Code{apiv1.CodeLeaderOnly, client.CodeUntrusted, client.CodeUnreachable}
+	if e, ok := errors.AsType[*client.Error](err); ok && slices.Contains(notReached, e.Code) {
 		e.Next = "A restore must reach the leader directly, not through a proxy. Copy the backup to node " +
 			command.Sanitise(leaderID) + ", and run the command there as root, without --endpoints and --ca."
 	}
@@ -351,10 +331,8 @@ func findLeader(s *command.Session, c *client.Client) (*client.Client, string, e
 
 // backupFilter selects the backup that `licet cluster restore` takes from a directory.
 type backupFilter struct {
-	// into is the id of the cluster to overwrite.
-	into string
-	// from is the id of the cluster that wrote the backup. It is empty without --from.
-	from string
+	// into and from are the cluster ids of --into and --from.
+	into, from string
 	// recoveryFile has the id and the signing keys of a lost cluster. It is nil without --recovery-file.
 	recoveryFile *recovery.Contents
 }
@@ -393,7 +371,14 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 	}
 	best, reasons := f.chooseBackup(s, list)
 	if best < 0 {
-		return nil, nil, f.noBackupError(name, list)
+		next := "Specify the directory that contains the backups."
+		isForeign := func(x backup.Stored) bool { return x.Cluster != f.sourceCluster() && x.Cluster != f.into }
+		if i := slices.IndexFunc(list, isForeign); i >= 0 {
+			next = "The directory has backups of cluster " + list[i].Cluster +
+				". To restore one of them, add --from " + list[i].Cluster + "."
+		}
+		return nil, nil, command.Failf(command.ExitRefused, next,
+			"%.200s has no intact backup of cluster %s", name, f.sourceCluster())
 	}
 	// Explain why newer backups were skipped, but give each reason only once.
 	for i, reason := range reasons[:best] {
@@ -403,17 +388,6 @@ func (f backupFilter) findBackup(s *command.Session, name string) (*backup.Backu
 		}
 	}
 	return readBackup(s, list[best].Path)
-}
-
-// noBackupError says that a directory has no usable backup. It suggests --from if a third cluster has backups there.
-func (f backupFilter) noBackupError(dir string, list []backup.Stored) error {
-	next := "Specify the directory that contains the backups."
-	isForeign := func(x backup.Stored) bool { return x.Cluster != f.sourceCluster() && x.Cluster != f.into }
-	if i := slices.IndexFunc(list, isForeign); i >= 0 {
-		next = "The directory has backups of cluster " + list[i].Cluster +
-			". To restore one of them, add --from " + list[i].Cluster + "."
-	}
-	return command.Failf(command.ExitRefused, next, "%.200s has no intact backup of cluster %s", dir, f.sourceCluster())
 }
 
 // chooseBackup returns the index of the best backup, or -1. The list has the newest backup first. The best is the

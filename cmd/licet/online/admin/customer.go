@@ -27,9 +27,7 @@ func Customer() *cli.Command {
 			Name:  "list",
 			Usage: "list the customers by renewal date",
 			Run:   customerList,
-			Flags: command.ViewFlags(
-				command.BoolFlag("removed", "also list the customers that were removed"),
-			),
+			Flags: command.ViewFlags(command.BoolFlag("removed", "also list the customers that were removed")),
 			About: "RENEWAL DUE is when the customer's next contract or pool expires. DENIALS counts the denials of\n" +
 				"the last 30 days. In a pipe, these columns are called DUE and REFUSALS. REQUESTS counts the open\n" +
 				"requests for more seats, which `licet contract request list` shows.",
@@ -48,7 +46,8 @@ func Customer() *cli.Command {
 			BriefInPipes: true,
 			Flags: command.WriteFlags(
 				command.StringFlag("contact",
-					"tell users to contact `WHOM`, such as an e-mail address (default: the setting operator_address)"), eventTimeFlag()),
+					"tell users to contact `WHOM`, such as an e-mail address (default: the setting operator_address)"),
+				eventTimeFlag()),
 			About: "licet denies the customer's checkouts and logins at once. Running programs lose their seats when\n" +
 				"their leases expire. Borrowed seats keep working, and keep counting.",
 		}.Command(),
@@ -62,9 +61,7 @@ func Customer() *cli.Command {
 			Args:         customerArg,
 			Run:          customerExport,
 			BriefInPipes: true,
-			Flags: command.ReadFlags(
-				command.StringFlag("out", "write to `FILE`, which only you can read"),
-			),
+			Flags:        command.ReadFlags(command.StringFlag("out", "write to `FILE`, which only you can read")),
 			About: "The file has the customer's contracts, pools, groups, instances, named users, tokens, leases, requests\n" +
 				"and usage by day. It has no secrets and nothing of other customers, so you can hand it over.",
 		}.Command(),
@@ -263,20 +260,6 @@ func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 	return order, err
 }
 
-// readDocument signs the contract of a sale, or reads the one in FILE. The sale is nil for a file.
-func readDocument(s *command.Session) (document string, sold *sale, err error) {
-	if s.IsSet("product") {
-		sold = &sale{Session: s, product: s.String("product")}
-		document, err = sold.sign()
-		return document, sold, err
-	}
-	if name := s.FirstSet(saleFlags()); name != "" {
-		return "", nil, s.Usagef("--%s needs --product", name)
-	}
-	document, err = contracts.ReadSigned(s)
-	return document, nil, err
-}
-
 // customerFiles are the files of `licet customer add`. Each output is nil if the file isn't wanted.
 type customerFiles struct {
 	connectionFile
@@ -317,8 +300,16 @@ func customerAdd(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	var sold *sale
-	if order.Document, sold, err = readDocument(s); err != nil {
+	var sold *sale // it stays nil for a contract file
+	if s.IsSet("product") {
+		sold = &sale{Session: s, product: s.String("product")}
+		order.Document, err = sold.sign()
+	} else if name := s.FirstSet(saleFlags()); name != "" {
+		err = s.Usagef("--%s needs --product", name)
+	} else {
+		order.Document, err = contracts.ReadSigned(s)
+	}
+	if err != nil {
 		return err
 	}
 	var files customerFiles
@@ -358,7 +349,6 @@ func connectionPathForContract(document string) string {
 	return contract.ID + ".licet"
 }
 
-// customerAddOutput is what `licet customer add` prints.
 type customerAddOutput struct {
 	apiv1.CustomerSetup
 	// ConnectionPath and TokenPath name the files that were written, if any.

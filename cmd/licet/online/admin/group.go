@@ -139,21 +139,22 @@ func groupCreate(s *command.Session) (err error) {
 		if s.Bool("replace") {
 			return put(ctx)
 		}
-		// AbsentRevision makes the request fail if the group exists.
-		answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
-		return answer, explainAlreadyExists(err, "Group "+s.Args[0],
+		return createIfAbsent(ctx, s, put, "Group "+s.Args[0],
 			"`licet group add` adds members, and --replace replaces them.")
 	}))
 }
 
-// explainAlreadyExists rewords the revision conflict that the cluster returns if an object to be created exists.
-func explainAlreadyExists(err error, what, next string) error {
+// createIfAbsent calls put so that it fails if the object exists. what names the object in that error.
+func createIfAbsent[T any](
+	ctx context.Context, s *command.Session, put func(context.Context) (T, error), what, next string,
+) (T, error) {
+	answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeChangedMeanwhile {
 		e.Detail = what + " already exists."
 		e.Next = next
 		e.Raw = nil // the cluster's original response has the old wording
 	}
-	return err
+	return answer, err
 }
 
 func groupAddMembers(s *command.Session, members *apiv1.GroupMembers) error {
@@ -185,24 +186,20 @@ func groupImport(s *command.Session) error {
 		return s.Usagef("%v", err)
 	}
 	// Validate all users first. Each group is a separate request, so a later error would leave a partial import.
-	for _, name := range slices.Sorted(maps.Keys(file.Groups)) {
+	sorted := slices.Sorted(maps.Keys(file.Groups))
+	for _, name := range sorted {
 		for _, user := range file.Groups[name].Users {
 			if _, err := accountlist.ParseEntry(user); err != nil {
 				return s.Usagef("%s: group %s: %v", s.Args[0], name, err)
 			}
 		}
 	}
-	if err := checkCaseCollisions(s, slices.Sorted(maps.Keys(file.Groups))); err != nil {
+	if err := checkCaseCollisions(s, sorted); err != nil {
 		return err
 	}
-	return putImportedGroups(s, file.Groups)
-}
-
-// putImportedGroups sends one request for each group, and prints the responses as if they were a single one.
-func putImportedGroups(s *command.Session, groups map[string]apiv1.GroupMembers) (err error) {
 	all := &client.Answer[[]apiv1.GroupChange]{Value: []apiv1.GroupChange{}}
-	for _, name := range slices.Sorted(maps.Keys(groups)) {
-		answer, err := command.Change2(s, (*client.Client).PutGroup, name, groups[name]).Send()
+	for _, name := range sorted {
+		answer, err := command.Change2(s, (*client.Client).PutGroup, name, file.Groups[name]).Send()
 		if err != nil {
 			s.Note("group %s and the groups after it in alphabetical order were not imported", name)
 			return err
@@ -318,9 +315,9 @@ func readDirectoryUsers(s *command.Session) (users []string, err error) {
 	for _, p := range people {
 		if p.NameErr != nil {
 			skipped = append(skipped, p.DN+": "+p.NameErr.Error())
-			continue
+		} else {
+			users = append(users, p.Name)
 		}
-		users = append(users, p.Name)
 	}
 	directory.NoteAll(s, "entries were skipped", skipped)
 	// Reject an empty result. It would empty the group, and a pool that excludes the group would let its members in.

@@ -63,8 +63,7 @@ func showKeys(s *command.Session) error {
 	})
 }
 
-// Gossip is `licet cluster gossip-key`. Gossip is the protocol with which nodes discover each other and detect
-// failures.
+// Gossip is `licet cluster gossip-key`.
 func Gossip() *cli.Command {
 	return command.Group("gossip-key", "manage the key that encrypts gossip between nodes",
 		command.Verb{
@@ -118,7 +117,6 @@ func gossipKeyShow(s *command.Session) error {
 	})
 }
 
-// gossipKeysSummary says whether the reachable members have the same key, and what to do if they don't.
 func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 	keys := map[string]bool{} // "" stands for no key
 	rotating := false

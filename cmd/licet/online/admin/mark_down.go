@@ -17,8 +17,7 @@ func markDownVerb() command.Verb {
 		Name: "mark-down", Usage: "mark a site as down after it has lost power, and free its seats",
 		Args: []string{"SITE"},
 		Flags: command.WriteFlags(
-			command.BoolFlag("force",
-				"continue even if a node at the site is isolated but still running")),
+			command.BoolFlag("force", "continue even if a node at the site is isolated but still running")),
 		Run: markSiteDown,
 		About: "A pool with a partition grace period (ride_out) keeps the seats of an unreachable site in use;\n" +
 			"`licet status` shows them.\n" +
@@ -43,17 +42,13 @@ func markSiteDown(s *command.Session) error {
 		}
 		return c.DeclareDark(ctx, s.Args[0])
 	}
-	answer, err := command.ChangeFunc(s, send).Send()
-	if err != nil {
-		return err
-	}
-	if risks := answer.Value.AtRisk; risks != nil {
-		s.Note("if the site is only isolated, its programs keep running:")
-		s.NoteRisks(risks)
-	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, site apiv1.DarkSite) {
+	return command.ChangeFunc(s, send).Print(func(p *command.Page, site apiv1.DarkSite) {
+		if site.AtRisk != nil {
+			s.Note("if the site is only isolated, its programs keep running:")
+			s.NoteRisks(site.AtRisk)
+		}
 		format := "Site %s is marked as down. This frees %s held by %s, as soon as each lease expires."
-		if answer.DryRun {
+		if p.DryRun {
 			format = "Marking site %s as down would free %s held by %s."
 		}
 		p.SafeLine(format, site.Site, humanize.Plural(site.Seats, "seat"), humanize.Plural(site.Leases, "lease"))

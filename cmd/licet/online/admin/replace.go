@@ -18,9 +18,7 @@ import (
 )
 
 const (
-	// defaultReplaceWait is how long a replacement may take to join and catch up, unless --wait says otherwise.
 	defaultReplaceWait = 10 * time.Minute
-	// memberPollInterval is the pause between two reads of the member list.
 	memberPollInterval = 500 * time.Millisecond
 	// unknownNodePolls is how many polls the command waits before it reports that the leader doesn't know a node. A
 	// node that was never a member needs no replacement, and may join by itself in that time.
@@ -191,12 +189,8 @@ func (r *replacement) awaitNewNode(ctx context.Context) (*apiv1.Member, error) {
 					"neither %s nor %s is a member", r.oldID, r.newID)
 			}
 			r.recordMembers(list)
-			state, err = describeReplacementWait(old, successor, r.newID)
-			if err != nil {
-				return nil, err
-			}
-			if state == "" {
-				return old, nil
+			if state, err = describeReplacementWait(old, successor, r.newID); state == "" {
+				return old, err
 			}
 			r.reportProgress(state)
 		}
@@ -211,7 +205,6 @@ func (r *replacement) awaitNewNode(ctx context.Context) (*apiv1.Member, error) {
 	}
 }
 
-// recordMembers remembers the members for the command's final message.
 func (r *replacement) recordMembers(list apiv1.MemberList) {
 	r.remaining = nil
 	for _, m := range list.Members {
@@ -227,12 +220,11 @@ func (r *replacement) recordMembers(list apiv1.MemberList) {
 // old and successor are nil if they are not members, and id is the successor's id. A replica never votes, and any other
 // new member becomes a voter once it has caught up.
 func describeReplacementWait(old, successor *apiv1.Member, id string) (string, error) {
-	replacesVoter := old != nil && old.Voter
 	mayReplaceVoter := old == nil || old.Voter // once the old node is gone, its role is unknown
 	switch {
 	case successor == nil:
 		return "waiting for " + id + " to join", nil
-	case replacesVoter && successor.Replica && !successor.Voter:
+	case old != nil && old.Voter && successor.Replica && !successor.Voter:
 		return "", command.Failf(command.ExitRefused, "Set node.voter to true on "+id+" and restart it.",
 			"%s is a replica and never votes, but %s is a voter", id, old.ID)
 	case !successor.Healthy:

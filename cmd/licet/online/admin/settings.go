@@ -118,7 +118,6 @@ func setClockVerb() command.Verb {
 	}
 }
 
-// setClock corrects the cluster's time after the nodes' clocks were wrong, and lists what the correction affects.
 func setClock(s *command.Session) error {
 	request := command.Change1(s, (*client.Client).SetClusterTime, apiv1.ClockChange{Forward: s.Bool("forward")})
 	return request.Print(func(p *command.Page, result apiv1.ClockSet) {

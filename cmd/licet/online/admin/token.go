@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -55,20 +56,15 @@ func Token() *cli.Command {
 	)
 }
 
-// isNameRatherThanNumber reports whether an argument is a valid name that doesn't consist only of digits.
 func isNameRatherThanNumber(arg string) bool {
 	return !humanize.IsDigits(arg) && signed.CheckName("", arg) == nil
 }
 
 func tokenList(s *command.Session) error {
-	all, err := queryTokens(s).Send()
-	if err != nil {
-		return err
-	}
-	if s.IsSet("customer") && len(all.Value.Tokens) == 0 {
-		s.Note("no token belongs to a customer %q; `licet contract list` shows the customers", s.String("customer"))
-	}
-	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.TokenList) {
+	return queryTokens(s).Print(func(p *command.Page, list apiv1.TokenList) {
+		if s.IsSet("customer") && len(list.Tokens) == 0 {
+			s.Note("no token belongs to a customer %q; `licet contract list` shows the customers", s.String("customer"))
+		}
 		command.PrintList(p, noun.TokenColumns, list.Tokens)
 	})
 }
@@ -188,14 +184,11 @@ func searchCreationsAndAccesses(s *command.Session, actor string) (entries apiv1
 	} {
 		page := client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"}
 		answer, err := command.Query1(s, (*client.Client).SearchAudit, page).Send()
-		if client.CodeOf(err) == apiv1.CodeBadRequest {
-			// An older node doesn't know this kind.
-			continue
-		}
-		if err != nil {
+		if err == nil {
+			entries.Rows = append(entries.Rows, answer.Value.Rows...)
+		} else if client.CodeOf(err) != apiv1.CodeBadRequest { // an older node doesn't know every kind
 			return entries, err
 		}
-		entries.Rows = append(entries.Rows, answer.Value.Rows...)
 	}
 	return entries, nil
 }
@@ -221,9 +214,18 @@ func tokenUpdateVerb() command.Verb {
 }
 
 func tokenUpdate(s *command.Session, id uint64) error {
-	limits, err := readTokenChanges(s)
-	if err != nil {
+	readLimit := func(flag string) (uint64, error) { return s.Number(flag, 0, tokens.MaxTokenLimit) }
+	readPriority := func(string) (uint32, error) { return readMaxPriority(s) }
+	maxLeases, leasesErr := command.ParseIfSet(s, "max-leases", readLimit)
+	maxTickets, ticketsErr := command.ParseIfSet(s, "max-tickets", readLimit)
+	priority, priorityErr := command.ParseIfSet(s, "max-head-start", readPriority)
+	pools, poolsErr := command.ParseIfSet(s, "pools", s.ListFlag)
+	if err := cmp.Or(leasesErr, ticketsErr, priorityErr, poolsErr); err != nil {
 		return err
+	}
+	limits := apiv1.TokenLimits{Pools: pools, MaxLeases: maxLeases, MaxTickets: maxTickets, MaxHeadStart: priority}
+	if limits == (apiv1.TokenLimits{}) {
+		return s.Usagef("--pools, --max-leases, --max-tickets or --max-head-start is missing")
 	}
 	before, err := command.Query1(s, (*client.Client).Token, id).BeforeUpdate()
 	if err != nil {
@@ -241,29 +243,4 @@ func tokenUpdate(s *command.Session, id uint64) error {
 	return change.Print(command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {
 		p.ConfirmUpdate("token "+token.Name, noun.Changes(limitsOf(before), limitsOf(token)))
 	}, showToken))
-}
-
-// readTokenChanges reads the flags of `licet token update`. A field is nil if its flag is not set.
-func readTokenChanges(s *command.Session) (limits apiv1.TokenLimits, err error) {
-	readLimit := func(flag string) (uint64, error) { return s.Number(flag, 0, tokens.MaxTokenLimit) }
-	if limits.MaxLeases, err = command.ParseIfSet(s, "max-leases", readLimit); err != nil {
-		return limits, err
-	}
-	if limits.MaxTickets, err = command.ParseIfSet(s, "max-tickets", readLimit); err != nil {
-		return limits, err
-	}
-	priority, err := readMaxPriority(s)
-	if err != nil {
-		return limits, err
-	}
-	if s.IsSet("max-head-start") {
-		limits.MaxHeadStart = &priority
-	}
-	if limits.Pools, err = command.ParseIfSet(s, "pools", s.ListFlag); err != nil {
-		return limits, err
-	}
-	if limits == (apiv1.TokenLimits{}) {
-		return limits, s.Usagef("--pools, --max-leases, --max-tickets or --max-head-start is missing")
-	}
-	return limits, nil
 }

@@ -113,8 +113,12 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 	if !s.IsSet("role") && roles.RoleOfTask(s.String("only")) == "" {
 		return request, s.Usagef("--role is missing")
 	}
-	if err := resolveInstance(s); err != nil {
-		return request, err
+	if name := s.String("instance"); isNameRatherThanNumber(name) {
+		serial, err := contracts.ResolveSerial(s, name)
+		if err != nil {
+			return request, err
+		}
+		_ = s.Set("instance", humanize.FormatUint(serial)) // the flag exists, and takes any text
 	}
 	role, scope, err := role.FromFlags(s)
 	if err != nil {
@@ -138,27 +142,10 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 		MaxLeases:  command.IfSet(s, "max-leases", s.Uint64),
 		MaxTickets: command.IfSet(s, "max-tickets", s.Uint64),
 	}
-	if err := checkPerson(s); err != nil {
-		return request, err
-	}
-	if request.MaxHeadStart, err = readMaxPriority(s); err != nil {
-		return request, err
-	}
-	request.Expires, err = command.ParseIfSet(s, "expires", s.EndTime)
-	return request, err
-}
-
-// resolveInstance replaces a name in --instance by its serial number.
-func resolveInstance(s *command.Session) error {
-	name := s.String("instance")
-	if !isNameRatherThanNumber(name) {
-		return nil
-	}
-	serial, err := contracts.ResolveSerial(s, name)
-	if err != nil {
-		return err
-	}
-	return s.Set("instance", humanize.FormatUint(serial))
+	var priorityErr, expiresErr error
+	request.MaxHeadStart, priorityErr = readMaxPriority(s)
+	request.Expires, expiresErr = command.ParseIfSet(s, "expires", s.EndTime)
+	return request, cmp.Or(checkPerson(s), priorityErr, expiresErr)
 }
 
 // checkPerson checks --person, which gives the role to a company account instead of creating a secret. An empty value

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -67,7 +68,6 @@ func Webhook() *cli.Command {
 	)
 }
 
-// webhookName is the webhook that the first argument names.
 func webhookName(s *command.Session) (string, error) {
 	return s.Args[0], s.CheckArgs(signed.CheckName("NAME", s.Args[0]))
 }
@@ -85,19 +85,16 @@ func webhookPut(s *command.Session, name string) error {
 		}
 		return sendWebhookDefinition(ctx, s, c, name, before)
 	}
-	answer, err := command.ChangeFunc(s, send).Send()
-	if err != nil {
-		return err
-	}
-	isNew := before.Name == ""
-	fields := func(w apiv1.Webhook) any { return map[string]string{"url": w.URL, "kinds": formatKinds(w.Kinds)} }
-	changes := noun.Changes(fields(before), fields(answer.Value))
-	if !isNew {
-		s.NoteChanges(changes)
-	}
-	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, w apiv1.Webhook) {
+	return command.ChangeFunc(s, send).Print(func(p *command.Page, w apiv1.Webhook) {
+		fields := func(w apiv1.Webhook) any { return map[string]string{"url": w.URL, "kinds": formatKinds(w.Kinds)} }
+		changes := noun.Changes(fields(before), fields(w))
+		if before.Name != "" {
+			s.NoteChanges(changes)
+		}
 		switch {
-		case isNew:
+		case !p.Brief:
+			showWebhook(p, w)
+		case before.Name == "":
 			p.Confirm("create", "webhook %s for these notifications: %s", name, formatKinds(w.Kinds))
 		case changes == nil:
 			// Responses leave out the secret part of the URL, so a change to that part doesn't show in changes.
@@ -105,7 +102,7 @@ func webhookPut(s *command.Session, name string) error {
 		default:
 			p.ConfirmUpdate("webhook "+name, changes)
 		}
-	}, showWebhook))
+	})
 }
 
 // sendWebhookDefinition sends the request of `update`, `create --replace` or `create`. before is the existing webhook,
@@ -134,9 +131,7 @@ func sendWebhookDefinition(
 	case s.Bool("replace"):
 		return put(ctx)
 	}
-	// Create the webhook only if it doesn't exist.
-	answer, err := command.SendIfUnchanged(ctx, s, client.AbsentRevision, put)
-	return answer, explainAlreadyExists(err, "Webhook "+name, "`licet settings webhook update` changes it.")
+	return createIfAbsent(ctx, s, put, "Webhook "+name, "`licet settings webhook update` changes it.")
 }
 
 func webhookDelete(s *command.Session, name string) error {
@@ -150,12 +145,7 @@ func showWebhook(p *command.Page, w apiv1.Webhook) {
 	p.Fields("webhook", w.Name, "url", w.URL, "kinds", formatKinds(w.Kinds), "changed", humanize.FormatTime(w.Changed))
 }
 
-func formatKinds(kinds []string) string {
-	if len(kinds) == 0 {
-		return "all"
-	}
-	return strings.Join(kinds, ", ")
-}
+func formatKinds(kinds []string) string { return cmp.Or(strings.Join(kinds, ", "), "all") }
 
 func webhookList(s *command.Session) error {
 	return command.Query(s, (*client.Client).Webhooks).Print(func(p *command.Page, list apiv1.WebhookList) {
@@ -175,10 +165,6 @@ func webhookTest(s *command.Session, name string) error {
 	return sendTestNotification(s, apiv1.NoticeTest{Webhook: name})
 }
 
-// testTimeout is how long a test waits for its notification to arrive.
-const testTimeout = time.Minute
-
-// listDeliveries lists deliveries. A delivery is the sending of one notification to one recipient.
 func listDeliveries(s *command.Session) (err error) {
 	page := client.DeliveryPage{State: s.String("state")}
 	if states := []string{"waiting", "delivered", "dead"}; s.IsSet("state") && !slices.Contains(states, page.State) {
@@ -279,6 +265,7 @@ func sendTestNotification(s *command.Session, test apiv1.NoticeTest) error {
 
 // awaitDelivery waits until a notification with one recipient is delivered, or an attempt has failed.
 func awaitDelivery(ctx context.Context, c *client.Client, notice uint64) (*client.Answer[apiv1.DeliveryList], error) {
+	const testTimeout = time.Minute
 	ctx, cancel := context.WithTimeout(ctx, testTimeout)
 	defer cancel()
 	a, err := c.AwaitDelivery(ctx, notice)
@@ -329,7 +316,6 @@ func notificationList(s *command.Session) error {
 				humanize.FormatUint(n.ID), humanize.FormatTime(n.Time), n.Kind, n.Contract, n.Address, n.Subject,
 			})
 		}
-		// In a heading with two spellings, scripts get the first and people the second.
 		p.Table([]string{"NOTICE|NOTIFICATION", "TIME", "KIND", "CONTRACT", "MAILED TO", "SUBJECT"}, rows)
 	})
 }

@@ -20,9 +20,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// Account is `licet account`. An account is a named user of an instance, which is one installation of an application.
-// Its seats are divided into areas, such as primary and extranet, and each user belongs to one area.
-// The argument INSTANCE is the instance's serial number.
+// Account is `licet account`. An account is a named user of an instance.
 func Account() *cli.Command {
 	oneUser := []string{"INSTANCE", "NAME"}
 	severalUsers := []string{"INSTANCE", "NAME..."}
@@ -91,16 +89,10 @@ func Account() *cli.Command {
 	)
 }
 
-// readArea returns the value of --area, which is required.
-func readArea(s *command.Session) (string, error) {
-	return s.String("area"), s.CheckArgs(signed.CheckName("--area", s.String("area")))
-}
-
-func accountCreate(s *command.Session, serial uint64) (err error) {
-	var area string
-	if s.IsSet("area") {
-		area, err = readArea(s)
-	} else {
+func accountCreate(s *command.Session, serial uint64) error {
+	area := s.String("area")
+	err := s.CheckFlag("area", signed.CheckName)
+	if !s.IsSet("area") {
 		area, err = onlyAreaOfInstance(s, "--area", serial)
 	}
 	if err != nil {
@@ -213,14 +205,13 @@ func accountUpdate(s *command.Session) error {
 	if s.Bool("with-licenses") && s.IsSet("area") {
 		return s.Usagef("--with-licenses needs --to, and can't move licenses to another area")
 	}
-	area, err := readArea(s)
-	switch {
-	case err != nil && s.IsSet("area"):
+	if err := s.CheckFlag("area", signed.CheckName); err != nil {
 		return err
-	case s.IsSet("to"):
-		return moveAccounts(s, area)
 	}
-	return updateAccounts(s, apiv1.AccountChange{Area: &area})
+	if s.IsSet("to") {
+		return moveAccounts(s, s.String("area"))
+	}
+	return updateAccounts(s, apiv1.AccountChange{Area: new(s.String("area"))})
 }
 
 func accountRename(s *command.Session, serial uint64) error {
@@ -335,7 +326,6 @@ func showAccount(p *command.Page, result apiv1.AccountChanged) {
 	if account.Login != nil {
 		loginState := "allowed"
 		if !account.Login.Allowed {
-			// Scripts get "refused", as in earlier releases, and people get "denied".
 			loginState = p.ChooseWording("refused|denied") + " (" + account.Login.Reason + ")"
 		}
 		fields = append(fields, "login", loginState, "last login", noun.FormatValue(noun.LastLogin(account)))
@@ -426,7 +416,7 @@ func importAccounts(
 	// The cluster's errors name lines, so the CSV must have each user on the same line as the original file. Write
 	// returns nil if that is impossible. Such a list is staged too, because staged users carry their line numbers.
 	text := accountlist.Write(list)
-	return command.ChangeFunc(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Imported], error) {
 		if text != nil && len(text) <= maxUnstagedBytes {
 			return c.ImportAccounts(ctx, serial, text)
 		}
@@ -434,7 +424,8 @@ func importAccounts(
 			return c.ImportStaged(ctx, serial, l)
 		}
 		return stageAndApply(ctx, s, c, serial, toStagedAccounts(list), apply)
-	}).Send()
+	}
+	return command.ChangeFunc(s, send).Send()
 }
 
 func showImported(p *command.Page, x apiv1.Imported) {

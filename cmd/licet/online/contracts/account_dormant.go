@@ -11,8 +11,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// accountDormant is `licet account dormant`. A named user is dormant if they have not logged in for a given number of
-// days.
+// accountDormant is `licet account dormant`.
 func accountDormant() *cli.Command {
 	instanceArg := []string{"INSTANCE"}
 	days := func() cli.Flag { return command.StringFlag("days", "`N` whole days (UTC) without a login") }

@@ -96,8 +96,7 @@ func (m accountMove) moveLicenses() error {
 	if _, err := m.client.ResizeInstance(m.ctx, m.from, lowered); err != nil {
 		return err
 	}
-	_, err := m.client.ResizeInstance(m.ctx, m.to, raised)
-	if err != nil {
+	if _, err := m.client.ResizeInstance(m.ctx, m.to, raised); err != nil {
 		_, undoErr := m.client.ResizeInstance(m.ctx, m.from, before)
 		return errors.Join(err, undoErr)
 	}

@@ -49,10 +49,8 @@ func accountSyncVerb() command.Verb {
 	}
 }
 
-// accountSync makes the named users of an instance match a file or an LDAP directory.
 func accountSync(s *command.Session) error {
-	hasFile := len(s.Args) > 1 && s.Args[1] != ""
-	if !hasFile && !s.IsSet("ldap") {
+	if (len(s.Args) == 1 || s.Args[1] == "") && !s.IsSet("ldap") {
 		return s.Usagef("FILE or --ldap URL is missing")
 	}
 	serial, err := readSerial(s)
@@ -106,8 +104,14 @@ func sendSync(
 	ctx context.Context, s *command.Session, c *client.Client, serial uint64,
 	list []apiv1.StagedAccount, options []client.SyncOption,
 ) (*client.Answer[apiv1.Synced], error) {
-	if estimateRequestSize(list) <= maxUnstagedBytes {
-		return c.SyncAccounts(ctx, serial, toListedAccounts(list), options...)
+	listed := make([]apiv1.ListedAccount, len(list))
+	size := 0 // an estimate for the list as JSON
+	for i, a := range list {
+		listed[i] = apiv1.ListedAccount{Name: a.Name, Area: a.Area, ExternalID: a.ExternalID}
+		size += len(a.Name) + len(a.Area) + len(a.ExternalID) + len(`{"name":"","area":""},`)
+	}
+	if size <= maxUnstagedBytes {
+		return c.SyncAccounts(ctx, serial, listed, options...)
 	}
 	return stageAndApply(ctx, s, c, serial, list, func(l apiv1.StagedList) (*client.Answer[apiv1.Synced], error) {
 		return c.SyncStaged(ctx, serial, l, options...)
@@ -128,9 +132,8 @@ func stageAndApply[T any](
 	}
 	e, ok := errors.AsType[*client.Error](err)
 	rejected := ok && e.Status >= http.StatusBadRequest && e.Status < http.StatusInternalServerError
-	dryRunDone := err == nil && answer.DryRun
 	// Keep the upload if the outcome is unknown, because the cluster may still apply the request.
-	if rejected || dryRunDone {
+	if rejected || err == nil && answer.DryRun {
 		_, _ = c.DropStaged(ctx, serial, upload.Staging) // otherwise the cluster forgets it in an hour
 	}
 	return answer, err
@@ -230,14 +233,6 @@ func checkIDs(file string, list []accountlist.Account) error {
 	return nil
 }
 
-// estimateRequestSize returns the approximate size of a list as JSON, in bytes.
-func estimateRequestSize(list []apiv1.StagedAccount) (n int) {
-	for _, a := range list {
-		n += len(a.Name) + len(a.Area) + len(a.ExternalID) + len(`{"name":"","area":""},`)
-	}
-	return n
-}
-
 // showSync counts the results, and lists the users who got no seat. In a dry run, it lists those who would change.
 func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced) {
 	heading := "WITHOUT A SEAT"
@@ -279,11 +274,9 @@ const (
 	// maxUnstagedBytes is the size of the largest list that is sent in one request. A longer list is staged: it is
 	// uploaded in parts, and then applied at once.
 	maxUnstagedBytes = 128 << 10
-	// maxShownRows limits the rejected rows in an error message.
-	maxShownRows = 20
+	maxShownRows     = 20
 )
 
-// columnFlags returns the flags that select the sheet and the columns of a user list.
 func columnFlags() []cli.Flag {
 	return []cli.Flag{
 		command.StringFlag("name-column",
@@ -390,14 +383,6 @@ func toStagedAccounts(list []accountlist.Account) []apiv1.StagedAccount {
 		if account.Blocked {
 			out[i].State = new(apiv1.AccountStateBlocked)
 		}
-	}
-	return out
-}
-
-func toListedAccounts(list []apiv1.StagedAccount) []apiv1.ListedAccount {
-	out := make([]apiv1.ListedAccount, len(list))
-	for i, a := range list {
-		out[i] = apiv1.ListedAccount{Name: a.Name, Area: a.Area, ExternalID: a.ExternalID}
 	}
 	return out
 }

@@ -101,7 +101,6 @@ func contractApply(s *command.Session) error {
 	return command.PrintAnswer(s, answer, command.BriefOrDetailed(confirmContract, showContract))
 }
 
-// confirmContract says that a contract was loaded, or would be in a dry run, and what it grants.
 func confirmContract(p *command.Page, c apiv1.Contract) {
 	grants := humanize.AbbreviateList(noun.DescribeGrants(c))
 	p.Confirm("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, grants,
@@ -120,7 +119,6 @@ func showContractNotes(p *command.Page, c apiv1.Contract) {
 	}
 }
 
-// contractName is the contract that the first argument names.
 func contractName(s *command.Session) (string, error) {
 	return s.Args[0], s.CheckArgs(signed.CheckContractName("CONTRACT", s.Args[0]))
 }
@@ -144,8 +142,7 @@ func showContract(p *command.Page, c apiv1.Contract) {
 		p.Line("")
 		command.PrintList(p, noun.ContractAreaColumns, noun.ContractAreasOf(c, nil))
 	}
-	products := noun.ContractProductsOf(c)
-	if len(products) > 0 {
+	if products := noun.ContractProductsOf(c); len(products) > 0 {
 		p.Line("")
 		command.PrintList(p, noun.ContractProductColumns, products)
 	}
@@ -154,12 +151,9 @@ func showContract(p *command.Page, c apiv1.Contract) {
 
 // contractUsage shows how many seats were in use in a month, and writes a signed usage report for the vendor.
 func contractUsage(s *command.Session) error {
-	var month time.Time
-	if s.IsSet("month") {
-		var err error
-		if month, err = time.Parse("2006-01", s.String("month")); err != nil {
-			return s.Usagef("--month: %.40q is not a month such as 2026-12", s.String("month"))
-		}
+	month, err := time.Parse("2006-01", s.String("month")) // zero without the flag
+	if err != nil && s.IsSet("month") {
+		return s.Usagef("--month: %.40q is not a month such as 2026-12", s.String("month"))
 	}
 	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
@@ -293,7 +287,6 @@ func quotaSet(s *command.Session) error {
 		func(p *command.Page, quota apiv1.Share) { showQuotas(p, quota) }))
 }
 
-// quotaLimits returns a quota's limits by area and by product.
 func quotaLimits(quota apiv1.Share) apiv1.ShareChange {
 	limits := apiv1.ShareChange{Areas: apiv1.Quantities{}, Products: apiv1.Quantities{}}
 	for _, line := range quota.Lines {

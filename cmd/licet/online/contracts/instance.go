@@ -20,8 +20,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Instance is `licet instance`. An instance is one installation of an application. It is allocated a number of named
-// users in each area (category of users) of its contract.
+// Instance is `licet instance`.
 func Instance() *cli.Command {
 	outFlag := func() cli.Flag {
 		return command.StringFlag("out", "write the license key to `FILE`, which only you can read")
@@ -146,8 +145,7 @@ func instanceUpdate(s *command.Session, serial uint64) (err error) {
 		return err
 	}
 	// If no other flag changes anything, --allocate is required, and readAllocation reports that it is missing.
-	hasOtherChanges := !reflect.ValueOf(change).IsZero()
-	if s.IsSet("allocate") || !hasOtherChanges {
+	if s.IsSet("allocate") || reflect.ValueOf(change).IsZero() {
 		area := func() (string, error) { return onlyAreaOfInstance(s, "--allocate", serial) }
 		if change.Allocation, err = readAllocation(s, area); err != nil {
 			return err
@@ -163,7 +161,6 @@ func instanceUpdate(s *command.Session, serial uint64) (err error) {
 	})
 }
 
-// updatableFields is the part of an instance that an update can change.
 func updatableFields(instance apiv1.Instance) any {
 	return map[string]any{"allocation": allocationOf(instance), "site": instance.Site, "note": instance.Note}
 }
@@ -195,11 +192,9 @@ func changeAndPrintInstance(
 	}
 	defer s.PrintWarnings(answer.Value.Warnings)
 	return command.PrintAnswer(s, answer, func(p *command.Page, instance apiv1.Instance) {
-		show := command.BriefOrDetailed(confirm, showInstance)
-		show(p, instance)
+		command.BriefOrDetailed(confirm, showInstance)(p, instance)
 		switch {
-		case instance.Key == "":
-			// The change has issued no new key.
+		case instance.Key == "": // the change has issued no new key
 		case file != "":
 			p.Paragraph("The license key is in %s.", command.Sanitise(file))
 		case p.Brief:
@@ -265,8 +260,6 @@ func instanceKey(s *command.Session, serial uint64) error {
 	})
 }
 
-// showInstance prints an instance and its areas. A brief page is meant for people rather than scripts, so it also gets
-// explanations.
 func showInstance(p *command.Page, instance apiv1.Instance) {
 	fields := noun.InstanceColumns.Details(instance)
 	if instance.DormantDays != 0 {
@@ -282,8 +275,7 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 		}
 	}
 	// Senders are the copies of the application that have reported user counts. Scripts see them only if they disagree.
-	wantsSenders := p.Brief || instance.SendersDisagree
-	if len(instance.Senders) > 0 && wantsSenders {
+	if len(instance.Senders) > 0 && (p.Brief || instance.SendersDisagree) {
 		p.Line("")
 		command.PrintList(p, noun.SenderColumns, instance.Senders)
 	}
@@ -349,8 +341,7 @@ func readSerial(s *command.Session) (uint64, error) { return ResolveSerial(s, s.
 
 // ResolveSerial finds the instance that a name or a serial number stands for.
 func ResolveSerial(s *command.Session, text string) (uint64, error) {
-	isName := !humanize.IsDigits(humanize.StripSeparators(text)) && signed.CheckName("", text) == nil
-	if !isName {
+	if humanize.IsDigits(humanize.StripSeparators(text)) || signed.CheckName("", text) != nil {
 		n, err := humanize.ParseUint(text, 1, humanize.MaxSafeInteger)
 		if err != nil {
 			return 0, command.Usagef(listInstancesHint, "%s: INSTANCE: %.40q is neither a name nor a serial number",

@@ -17,9 +17,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// accountPageSize is the number of existing accounts that one request reads.
-const accountPageSize = 1000
-
 // ldapArea is an area of an instance, with the LDAP filter that selects its users.
 type ldapArea struct{ name, filter string }
 
@@ -64,8 +61,7 @@ func readDirectoryUsers(
 		return nil, nil, err
 	}
 	builder := newUserListBuilder()
-	err = source.Read(func() error { return builder.build(s, source, serial, areas) })
-	if err != nil {
+	if err := source.Read(func() error { return builder.build(s, source, serial, areas) }); err != nil {
 		return nil, nil, err
 	}
 	directory.NoteAll(s, "entries were skipped", builder.skipped)
@@ -100,7 +96,8 @@ func (builder *userListBuilder) build(
 	if err != nil {
 		return err
 	}
-	page := client.AccountPage{Limit: accountPageSize}
+	const pageSize = 1000
+	page := client.AccountPage{Limit: pageSize}
 	for {
 		answer, err := c.Accounts(s.Ctx(), serial, page)
 		if err != nil {
@@ -134,7 +131,7 @@ func (builder *userListBuilder) noteEmptyArea(s *command.Session, area string) {
 }
 
 // userListBuilder turns the entries of an LDAP directory into the user list for `licet account sync`. Call addEntries
-// for each area (a group of named-user licenses), then addExistingAccounts, and finally resolveNames.
+// for each area, then addExistingAccounts, and finally resolveNames.
 //
 // An entry is a person in the directory, and an account is a named user in licet. Several entries can have the same
 // name, but the list may have each name only once. An entry also has a permanent id, which survives a rename, and which
@@ -179,8 +176,7 @@ func (builder *userListBuilder) addEntries(area string, people []directory.Perso
 	}
 	for _, p := range people {
 		switch key := names.Key(p.Name); {
-		case builder.seen[p.DN]:
-			// An earlier area already has this entry.
+		case builder.seen[p.DN]: // in an earlier area
 		case !p.Enabled:
 			builder.disabled++
 		case p.NameErr != nil:
@@ -268,8 +264,7 @@ func (builder *userListBuilder) choosePermanentID(
 	if err != nil {
 		return "", err
 	}
-	nameIsAmbiguous := len(matches) > 1 || len(builder.entries[names.Key(entry.Name)]) > 1
-	if nameIsAmbiguous {
+	if len(matches) > 1 || len(builder.entries[names.Key(entry.Name)]) > 1 {
 		builder.notes = append(builder.notes, fmt.Sprintf("%s stays blocked, because several entries have that name. "+
 			"If %s is another person, run `licet account unblock`", entry.Name, entry.DN))
 		return "", nil

@@ -91,8 +91,7 @@ func vendorsList(s *command.Session) error {
 	})
 }
 
-// vendorKeyGroup is `licet contract vendor key`. The cluster accepts only contracts that are signed with one of
-// these keys.
+// vendorKeyGroup is `licet contract vendor key`.
 func vendorKeyGroup() *cli.Command {
 	return command.Group("key", "list and rotate the vendor keys that the cluster accepts",
 		command.Verb{

@@ -50,9 +50,8 @@ type Directory struct {
 	base, attribute string
 
 	// The remaining fields are set during Read.
-	ctx  context.Context
-	conn *ldap.Conn
-	// progress shows the user how many entries have been read.
+	ctx         context.Context
+	conn        *ldap.Conn
 	progress    *command.Progress
 	entriesRead int
 	// skippedEntries has the DNs of the entries that are not people.
@@ -147,7 +146,6 @@ func (d *Directory) connect(ctx context.Context) (*ldap.Conn, error) {
 	return conn, nil
 }
 
-// errTooMany says that a directory has more entries than a sync takes.
 var errTooMany = errors.New("too many entries")
 
 // search returns the matching entries, or errTooMany if they exceed limit. It reads them in pages (RFC 2696), and
@@ -268,7 +266,9 @@ func isNonPersonClass(class string) bool {
 // user name.
 func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 	values := entry.GetEqualFoldAttributeValues(attribute)
-	others := slices.DeleteFunc(slices.Clone(entry.Attributes), isExtraAttribute)
+	others := slices.DeleteFunc(slices.Clone(entry.Attributes), func(a *ldap.EntryAttribute) bool {
+		return slices.ContainsFunc(extraAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
+	})
 	if len(values) == 0 && len(others) == 1 {
 		// A directory may return the name attribute under an alias, such as cn for commonName or 2.5.4.3. The search
 		// asked only for the name and the extraAttributes, so the one remaining attribute must be the name.
@@ -289,10 +289,6 @@ func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 // extraAttributes are requested besides the name: the entry's class, the permanent ids of RFC 4530 and Active
 // Directory, and the attributes that mark people who have left. Directories ignore unknown attributes.
 var extraAttributes = append([]string{"objectClass", "entryUUID", "objectGUID"}, accountlist.LeaverAttributes...)
-
-func isExtraAttribute(a *ldap.EntryAttribute) bool {
-	return slices.ContainsFunc(extraAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
-}
 
 // isEnabled reports whether an entry is neither disabled nor expired. The default filter can't test that, because it
 // would match nothing in directories that lack the attributes.
@@ -367,7 +363,6 @@ func New(s *command.Session) (*Directory, error) {
 	return d, readBindPassword(s, d)
 }
 
-// checkDNFlags checks the distinguished names (DNs) in --base and --bind-dn.
 func checkDNFlags(s *command.Session, d *Directory) error {
 	for flag, dn := range map[string]string{"base": d.base, "bind-dn": d.bindDN} {
 		// Active Directory also accepts user@domain and DOMAIN\user for binding.
@@ -504,9 +499,6 @@ func unescape(value string) string {
 	})
 }
 
-// maxNoted is how many items a note shows.
-const maxNoted = 20
-
 // internalPartition matches the referrals that Active Directory adds to every search of a domain. They lead to no
 // people.
 var internalPartition = lazy.Regexp(`(?i)/(DC=DomainDnsZones|DC=ForestDnsZones|CN=Configuration),`)
@@ -529,6 +521,7 @@ func NoteAll(s *command.Session, description string, items []string) {
 	if len(items) == 0 {
 		return
 	}
+	const maxNoted = 20
 	s.Note("%d %s", len(items), description)
 	for _, text := range items[:min(len(items), maxNoted)] {
 		s.Note("  %s", text)

@@ -144,9 +144,8 @@ func (d *doctor) checkEndpoints(options client.Options) {
 		return
 	}
 	defer c.Close()
-	const allMembers = true
-	snapshot := takeSnapshot(d.Session, c, allMembers)
-	snapshot.DropIndirectNodes() // it is no failure if this machine can't reach a healthy member
+	snapshot := takeSnapshot(d.Session, c, true) // of all members
+	snapshot.DropIndirectNodes()                 // it is no failure if this machine can't reach a healthy member
 	d.excuseFormerPeers(snapshot.Members)
 	if diagnosis := snapshot.Diagnose(); diagnosis.State == health.Working {
 		d.OK("cluster", "%s", diagnosis.Summary)
@@ -165,8 +164,7 @@ func (d *doctor) excuseFormerPeers(members []apiv1.Member) {
 		return // the members are unknown
 	}
 	for address, i := range d.silentPeers {
-		hasAddress := func(m apiv1.Member) bool { return m.Address == address }
-		if !slices.ContainsFunc(members, hasAddress) {
+		if !slices.ContainsFunc(members, func(m apiv1.Member) bool { return m.Address == address }) {
 			d.Findings[i] = health.Finding{
 				Result: health.Warning,
 				Check:  "peers",

@@ -46,8 +46,7 @@ func (d *doctor) checkDisk(dir string) {
 
 func (d *doctor) checkSpace(dir string, disk cluster.Disk) {
 	const next = "Free some space, or enlarge the disk: a node with a full disk stops."
-	text := fmt.Sprintf("%s of %s left for %s",
-		health.FormatBytes(disk.Free), health.FormatBytes(disk.Size), dir)
+	text := fmt.Sprintf("%s of %s left for %s", health.FormatBytes(disk.Free), health.FormatBytes(disk.Size), dir)
 	switch {
 	case disk.Free < minFreeBytes:
 		d.Fail("space", next, "%s", text)

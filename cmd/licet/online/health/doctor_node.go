@@ -66,7 +66,6 @@ func (d *doctor) checkConfiguredNode(cfg config.Config, options *client.Options)
 	}
 }
 
-// checkHTTPCertificate checks the API's certificate, if the configuration names one.
 func (d *doctor) checkHTTPCertificate(c config.HTTP) {
 	if c.Cert == "" {
 		return
@@ -109,7 +108,6 @@ func (d *doctor) checkCertificate(cfg config.Config, certificates *transport.Cer
 // checkDirectory checks that the data directory belongs to this node, and that the node can start from it.
 func (d *doctor) checkDirectory(cfg config.Config) {
 	owner, err := cluster.DirectoryOf(cfg.Node.DataDir)
-	needsRejoin := owner.Left || owner.IsCopy
 	switch {
 	case err != nil:
 		d.Fail("data", "Check the owner and mode of the directory. If the file is damaged, "+rejoinAdvice(cfg),
@@ -119,7 +117,7 @@ func (d *doctor) checkDirectory(cfg config.Config) {
 	case owner.Node != cfg.Node.ID:
 		d.Fail("data", "Correct node.id or node.data_dir.",
 			"%s has the data of node %s, not of %s", cfg.Node.DataDir, owner.Node, cfg.Node.ID)
-	case cfg.Cluster.Rejoin && needsRejoin:
+	case cfg.Cluster.Rejoin && (owner.Left || owner.IsCopy):
 		d.Warn("data", "Start the node while the other nodes are running.",
 			"%s is a copy, or belongs to a former member: the node will rejoin", cfg.Node.DataDir)
 	case owner.IsCopy && !owner.Left:

@@ -39,16 +39,18 @@ func (d *doctor) surveyNodes(cfg config.Config, certificates *transport.Certific
 	if err != nil {
 		d.Warn("peers", "", "closing connections: %v", err)
 	}
-	d.noClusterYet = noneHasCluster(cfg.Node.DataDir, nodes)
+	owner, ownerErr := cluster.DirectoryOf(cfg.Node.DataDir)
+	d.noClusterYet = ownerErr == nil && owner.Cluster == "" &&
+		!slices.ContainsFunc(nodes, func(s cluster.SurveyResult) bool { return s.HasClusterData })
 	for i, node := range nodes {
 		if node.Err == nil && node.HTTP != "" {
 			endpoints = append(endpoints, apiAddress(node, cfg.HTTP.Listen))
 		}
 		if i == 0 { // this machine's node
 			d.checkPorts(cfg, certificates, node)
-			continue
+		} else {
+			d.checkPeer(cfg, node)
 		}
-		d.checkPeer(cfg, node)
 	}
 	d.checkIdentities(cfg, nodes)
 	return endpoints
@@ -65,13 +67,6 @@ func apiAddress(node cluster.SurveyResult, listen config.HostPort) string {
 		return node.HTTP
 	}
 	return advertised.Scheme + "://" + net.JoinHostPort(host, fmt.Sprint(listen.Port()))
-}
-
-// noneHasCluster reports whether neither the data directory nor any of the nodes belongs to a cluster.
-func noneHasCluster(dir string, nodes []cluster.SurveyResult) bool {
-	owner, err := cluster.DirectoryOf(dir)
-	return err == nil && owner.Cluster == "" &&
-		!slices.ContainsFunc(nodes, func(s cluster.SurveyResult) bool { return s.HasClusterData })
 }
 
 // checkPeer checks that another node responds, and compares its clock with this machine's.

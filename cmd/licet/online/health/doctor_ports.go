@@ -25,8 +25,7 @@ func (d *doctor) checkPorts(cfg config.Config, certificates *transport.Certifica
 		}
 		return
 	}
-	nodePortFree := probePort(d.Ctx(), cfg.Node.Listen.String(), false) == nil
-	if nodePortFree {
+	if probePort(d.Ctx(), cfg.Node.Listen.String(), false) == nil {
 		d.checkStopped(cfg)
 	} else if d.respondsLocally(cfg, certificates) {
 		d.Fail("ports",

@@ -60,7 +60,14 @@ func showStatus(s *command.Session) error {
 		snapshot.DropIndirectNodes()
 	}
 	diagnosis := snapshot.Diagnose()
-	output := map[string]any{"nodes": nodesAsJSON(snapshot.Nodes)}
+	nodes := make([]nodeJSON, len(snapshot.Nodes))
+	for i, node := range snapshot.Nodes {
+		nodes[i] = nodeJSON{Endpoint: node.Endpoint, Status: node.RawStatus, Value: node.Status}
+		if node.Err != nil {
+			_, nodes[i].Problem = command.AsFailure(node.Err)
+		}
+	}
+	output := map[string]any{"nodes": nodes}
 	// The exposure is how many of the seats in use would be lost in a network partition.
 	if exposure := snapshot.QueryExposure(s.Ctx(), c); exposure != nil {
 		output["exposure"] = exposure
@@ -108,18 +115,6 @@ type nodeJSON struct {
 	Value *apiv1.NodeStatus
 }
 
-func nodesAsJSON(nodes []health.Node) []nodeJSON {
-	list := make([]nodeJSON, len(nodes))
-	for i, node := range nodes {
-		list[i] = nodeJSON{Endpoint: node.Endpoint, Status: node.RawStatus, Value: node.Status}
-		if node.Err != nil {
-			_, list[i].Problem = command.AsFailure(node.Err)
-		}
-	}
-	return list
-}
-
-// showCluster prints the text form of `licet status`: two tables of nodes, a summary, and the problems.
 func showCluster(p *command.Page, snapshot *health.Snapshot, diagnosis health.Diagnosis) {
 	if snapshot.DetailsWithheld() {
 		p.Line("%s", diagnosis.Summary)
@@ -194,7 +189,6 @@ func showResources(p *command.Page, statuses []*apiv1.NodeStatus) {
 		})
 	}
 	p.Line("")
-	// The column "CLOCK|" appears only in a pipe, and "|CLOCK" only on a terminal.
 	p.Table([]string{
 		"NODE", "VERSION", "TO APPLY", "LAST CONTACT", "WAITING", "CLOCK|", "|CLOCK", "DISK FREE", "CERTIFICATE",
 	}, rows)
@@ -261,11 +255,7 @@ func Alive() *cli.Command {
 func probeEach(
 	probe func(*client.Client, context.Context) (*client.Answer[apiv1.Health], error), pipeText, terminalText string,
 ) func(*command.Session) error {
-	return func(s *command.Session) error {
-		c, err := s.Client()
-		if err != nil {
-			return err
-		}
+	return command.WithArg((*command.Session).Client, func(s *command.Session, c *client.Client) error {
 		endpoints := s.NodeEndpoints(c)
 		for _, endpoint := range endpoints {
 			nodeClient, err := c.At(endpoint)
@@ -285,5 +275,5 @@ func probeEach(
 				p.SafeLine("%s %s", endpoint, text)
 			}
 		})
-	}
+	})
 }

@@ -4,7 +4,6 @@ package history
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -63,14 +62,14 @@ func auditList(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if err := command.PrintAnswer(s, answer, func(p *command.Page, list apiv1.AuditList) {
+	err = command.PrintAnswer(s, answer, func(p *command.Page, list apiv1.AuditList) {
 		ShowAuditList(p, list)
 		s.PrintCaveats(p, describeMissingEntries(answer)...)
-	}); err != nil {
-		return err
+	})
+	if err == nil {
+		printAuditNotes(s, answer, page)
 	}
-	printAuditNotes(s, answer, page)
-	return nil
+	return err
 }
 
 func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
@@ -104,8 +103,7 @@ func describeMissingEntries(a *client.Answer[apiv1.AuditList]) (notes []string) 
 
 // printAuditNotes says where the entries came from, and how to see more.
 func printAuditNotes(s *command.Session, answer *client.Answer[apiv1.AuditList], page client.AuditPage) {
-	filtersByCode := page.Kind != "" || page.Outcome != ""
-	if len(answer.Value.Rows) == 0 && filtersByCode {
+	if len(answer.Value.Rows) == 0 && (page.Kind != "" || page.Outcome != "") {
 		s.Note("no entry matches; `licet audit list` shows how kinds and outcomes are spelled")
 	}
 	if len(answer.Value.Rows) > 0 && answer.Value.Rows[0].Source == apiv1.AuditSourceFile {
@@ -121,8 +119,7 @@ func printAuditNotes(s *command.Session, answer *client.Answer[apiv1.AuditList],
 	}
 }
 
-// ShowAuditList shows audit entries as a table. In a title such as "ROW|ENTRY", scripts see the left side and people
-// the right.
+// ShowAuditList shows audit entries as a table.
 func ShowAuditList(p *command.Page, list apiv1.AuditList) {
 	if p.Short {
 		showShortAudit(p, list)
@@ -166,35 +163,27 @@ func showShortAudit(p *command.Page, list apiv1.AuditList) {
 
 func auditShow(s *command.Session) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditRow], error) {
-		if seq, err := humanize.ParseUint(s.Args[0], 1, humanize.MaxSafeInteger); err == nil {
+		id := s.Args[0]
+		if seq, err := humanize.ParseUint(id, 1, humanize.MaxSafeInteger); err == nil {
 			return c.AuditRow(s.Ctx(), seq, o...)
 		}
-		if err := client.CheckRequestID(s.Args[0]); err != nil {
+		if err := client.CheckRequestID(id); err != nil {
 			return nil, s.Usagef("SEQ|REQUEST-ID: this is neither an entry number nor a request id: %v", err)
 		}
-		seq, err := findRequest(s.Ctx(), c, s.Args[0], o)
+		newest, err := c.SearchAudit(s.Ctx(), client.AuditPage{RequestID: id, Limit: 1}, o...)
 		if err != nil {
 			return nil, err
 		}
-		return c.AuditRow(s.Ctx(), seq, o...)
+		if len(newest.Value.Rows) == 0 {
+			reasons := []string{fmt.Sprintf("node %s has no audit entry with request id %s", newest.Node, id)}
+			reasons = append(reasons, describeMissingEntries(newest)...)
+			return nil, command.Failf(command.ExitNotFound,
+				"Try the other nodes, because each keeps its own files of older entries.",
+				"%s", strings.Join(reasons, "; "))
+		}
+		return c.AuditRow(s.Ctx(), newest.Value.Rows[0].Seq, o...)
 	}
 	return command.QueryFunc(s, read).Print(showAuditEntry)
-}
-
-// findRequest returns the number of the newest entry with a request id.
-func findRequest(ctx context.Context, c *client.Client, id string, o []client.ReadOption) (uint64, error) {
-	answer, err := c.SearchAudit(ctx, client.AuditPage{RequestID: id, Limit: 1}, o...)
-	if err != nil {
-		return 0, err
-	}
-	if len(answer.Value.Rows) == 0 {
-		reasons := []string{fmt.Sprintf("node %s has no audit entry with request id %s", answer.Node, id)}
-		reasons = append(reasons, describeMissingEntries(answer)...)
-		return 0, command.Failf(command.ExitNotFound,
-			"Try the other nodes, because each keeps its own files of older entries.",
-			"%s", strings.Join(reasons, "; "))
-	}
-	return answer.Value.Rows[0].Seq, nil
 }
 
 func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
@@ -295,23 +284,20 @@ func showEvents(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	for row, err := range c.Events(s.Ctx(), filter) {
+	for entry, err := range c.Events(s.Ctx(), filter) {
 		if err != nil {
 			return err
 		}
-		if err := writeEvent(s, row); err != nil {
+		// The columns have fixed widths, because later events are not known yet.
+		err = s.PrintValue(entry, func(p *command.Page) {
+			p.SafeLine("%-8d %s  %-18s %-12s %s",
+				entry.Seq, humanize.FormatTime(entry.Time), entry.Event, entry.Actor, summariseEvent(entry))
+		})
+		if err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// writeEvent prints an event at once. The columns have fixed widths, because later events are not known yet.
-func writeEvent(s *command.Session, entry apiv1.AuditRow) error {
-	return s.PrintValue(entry, func(p *command.Page) {
-		p.SafeLine("%-8d %s  %-18s %-12s %s",
-			entry.Seq, humanize.FormatTime(entry.Time), entry.Event, entry.Actor, summariseEvent(entry))
-	})
 }
 
 // summariseEvent returns the reason for a denial, or else the request and the number of what was granted.

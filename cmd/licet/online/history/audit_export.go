@@ -19,7 +19,10 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-const exportBufferSize = 64 << 10
+const (
+	exportBufferSize = 64 << 10
+	exportPageSize   = 1000
+)
 
 func auditExportVerb() command.Verb {
 	return command.Verb{
@@ -69,7 +72,15 @@ func auditExport(s *command.Session) error {
 	if err := export.exportTo(s, out, dir, after); err != nil {
 		return err
 	}
-	export.printSummary(s)
+	if export.first == 0 {
+		s.Note("no entries match")
+	} else {
+		s.Note("exported entries %d to %d", export.first, export.last)
+	}
+	if export.missing > 0 {
+		s.Note("entries from before %s are missing (%d in total); another node may have them, "+
+			"unless they were deleted because of their age", humanize.FormatTime(export.completeFrom), export.missing)
+	}
 	return nil
 }
 
@@ -174,21 +185,6 @@ func (e *exporter) encodeAndWrite(entry *trail.Write, previousHash *auditfile.Ha
 	return err
 }
 
-func (e *exporter) printSummary(s *command.Session) {
-	if e.first == 0 {
-		s.Note("no entries match")
-	} else {
-		s.Note("exported entries %d to %d", e.first, e.last)
-	}
-	if e.missing > 0 {
-		s.Note("entries from before %s are missing (%d in total); another node may have them, "+
-			"unless they were deleted because of their age", humanize.FormatTime(e.completeFrom), e.missing)
-	}
-}
-
-// exportPageSize is the number of entries in one request.
-const exportPageSize = 1000
-
 // exportCluster exports the cluster's entries whose numbers are greater than after, page by page. It stops at the entry
 // that was the newest when it began. To be verifiable, an export also needs the hash that precedes its first entry,
 // and the one at the end of each gap.
@@ -207,7 +203,11 @@ func exportCluster(s *command.Session, after uint64, e *exporter) error {
 			}
 			if newest == 0 { // this is the first page
 				newest = answer.Value.Last
-				e.setbacks = toClockSetbacks(answer.Value.ClockSetbacks)
+				e.setbacks = nil
+				for _, x := range answer.Value.ClockSetbacks {
+					setback := &fsmpb.ClockSetback{Row: x.Row, FromMs: x.From.UnixMilli(), ToMs: x.To.UnixMilli()}
+					e.setbacks = append(e.setbacks, setback)
+				}
 			}
 			more, err := e.exportPage(answer, &position, newest)
 			if err != nil || !more {
@@ -223,21 +223,6 @@ func exportCluster(s *command.Session, after uint64, e *exporter) error {
 type exportPosition struct {
 	seq  uint64
 	hash *auditfile.Hash // the entry's chain hash, or nil if that is unknown
-}
-
-// hashBefore returns the chain hash before an entry, which is known only if the entry directly follows the position.
-func (p *exportPosition) hashBefore(entry *trail.Write) *auditfile.Hash {
-	if entry.FirstSeq() == p.seq+1 {
-		return p.hash
-	}
-	return nil
-}
-
-func toClockSetbacks(list []apiv1.ClockSetback) (setbacks base.ClockSetbacks) {
-	for _, x := range list {
-		setbacks = append(setbacks, &fsmpb.ClockSetback{Row: x.Row, FromMs: x.From.UnixMilli(), ToMs: x.To.UnixMilli()})
-	}
-	return setbacks
 }
 
 // seekStart skips the entries before --from. It advances the encoder, and returns the number of the last skipped
@@ -265,15 +250,18 @@ func (e *exporter) seekStart(ctx context.Context, c *client.Client, after uint64
 func (e *exporter) exportPage(
 	answer *client.Answer[apiv1.AuditList], position *exportPosition, newest uint64,
 ) (more bool, err error) {
-	for i := range answer.Value.Rows {
-		row := &answer.Value.Rows[i]
-		entry, err := decodeFullEntry(row)
+	for _, row := range answer.Value.Rows {
+		entry, err := decodeFullEntry(&row)
 		if err != nil {
 			return false, command.Failf(command.ExitInternal,
 				"Check that the client and the nodes have compatible versions.",
 				"entry %d from node %s: %v", row.Seq, answer.Node, err)
 		}
-		if entry.Seq > newest || !e.writeEntry(entry, position.hashBefore(entry)) {
+		var previousHash *auditfile.Hash // it is known only if the entry directly follows the position
+		if entry.FirstSeq() == position.seq+1 {
+			previousHash = position.hash
+		}
+		if entry.Seq > newest || !e.writeEntry(entry, previousHash) {
 			return false, nil
 		}
 		*position = exportPosition{seq: entry.Seq, hash: &entry.Chain}

@@ -158,8 +158,7 @@ func findAuditDirectory(dir string) (string, error) {
 	if err == nil && info.IsDir() {
 		return subdirectory, nil
 	}
-	isAbsent := errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrInvalid)
-	if err != nil && !isAbsent {
+	if err != nil && !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrInvalid) {
 		return "", err
 	}
 	// Check that dir is a readable directory, because HasFiles returns no clear error if it is a file.
@@ -173,13 +172,8 @@ func findAuditDirectory(dir string) (string, error) {
 	return dir, err
 }
 
-// This part of `licet audit verify --server` compares running nodes with each other and with files.
-// Each audit entry (a row in the API) has a number, seq, and a chain hash that covers all entries up to it. Two copies
-// of the trail therefore agree up to an entry if they have the same hash there.
-//
-// A node has its recent entries in its replicated state, and the older ones only in its files.
-
-// nodeChain describes the end of the audit trail on one node: the newest entry's number and chain hash.
+// nodeChain describes the end of the audit trail on one node: the newest entry's number and chain hash. That hash
+// covers all entries up to it, so two copies of the trail agree up to an entry if they have the same hash there.
 type nodeChain struct {
 	Endpoint string `json:"endpoint"`
 	Node     string `json:"node,omitempty"`
@@ -232,8 +226,7 @@ func (v *verification) compareChains(s *command.Session) error {
 	for i := range v.Nodes {
 		n := &v.Nodes[i]
 		switch {
-		case n.Problem != "":
-			// The node did not respond.
+		case n.Problem != "": // the node did not respond
 		case first == nil:
 			first = n
 		default:
@@ -275,9 +268,8 @@ func (v *verification) compareFiles(s *command.Session, node *nodeChain, report 
 	if seq == 0 {
 		return nil
 	}
-	areNewestFiles := report.LastSeq == v.LastSeq
 	firstAfterFiles := report.LastSeq + 1
-	hasGap := areNewestFiles && firstAfterFiles < node.Oldest
+	hasGap := report.LastSeq == v.LastSeq && firstAfterFiles < node.Oldest
 	if hasGap {
 		v.Gaps = append(v.Gaps, auditfile.Gap{From: firstAfterFiles, To: node.Oldest - 1})
 	}
@@ -285,25 +277,12 @@ func (v *verification) compareFiles(s *command.Session, node *nodeChain, report 
 	if err != nil || !filesHaveEntry {
 		return err
 	}
-	nodeHash, nodeHasEntry := node.chainAt(s, seq)
-	if nodeHasEntry {
+	if nodeHash, nodeHasEntry := node.chainAt(s, seq); nodeHasEntry {
 		v.compareHashes(seq, report.Dir, hex.EncodeToString(fileHash[:]), "node "+node.Node, nodeHash)
-		return nil
-	}
-	if !hasGap && node.Problem == "" { // either would explain it
+	} else if !hasGap && node.Problem == "" { // either would explain it
 		node.Problem = fmt.Sprintf("It can't be compared with %s: the node no longer has entry %d.", report.Dir, seq)
 	}
 	return nil
-}
-
-// unverifiedEndpoints returns the endpoints of the nodes that could not be checked.
-func (v *verification) unverifiedEndpoints() (list []string) {
-	for _, n := range v.Nodes {
-		if n.Problem != "" {
-			list = append(list, n.Endpoint)
-		}
-	}
-	return list
 }
 
 // compareHashes records a conflict if two sources have different chain hashes for an entry.
@@ -334,17 +313,12 @@ func (n *nodeChain) chainAt(s *command.Session, seq uint64) (string, bool) {
 // lastUncompacted returns the number of the last entry up to seq that the node has not removed by compaction, which
 // drops heartbeats and repeated denials from its files. If the node can't tell, the result is seq.
 func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
-	isInState := seq >= n.Oldest // only the files are compacted
-	if seq == 0 || isInState {
+	if seq == 0 || seq >= n.Oldest { // only the files are compacted
 		return seq
 	}
 	// Ask for the entry itself. If a later one comes back and none is reported missing, the entry was compacted.
 	answer, err := n.client.Audit(s.Ctx(), client.AuditPage{After: new(seq - 1), Limit: 1}, client.Stale())
-	if err != nil || len(answer.Value.Rows) == 0 {
-		return seq
-	}
-	compacted := answer.Value.Rows[0].Seq != seq && len(answer.Value.Missing) == 0
-	if !compacted {
+	if err != nil || len(answer.Value.Rows) == 0 || answer.Value.Rows[0].Seq == seq || len(answer.Value.Missing) > 0 {
 		return seq
 	}
 	// Ask for the nearest earlier entry.
@@ -360,7 +334,13 @@ func (n *nodeChain) lastUncompacted(s *command.Session, seq uint64) uint64 {
 func reportVerification(s *command.Session, v *verification) error {
 	v.State = "whole"
 	var failure error
-	switch unverified := v.unverifiedEndpoints(); {
+	var unverified []string
+	for _, n := range v.Nodes {
+		if n.Problem != "" {
+			unverified = append(unverified, n.Endpoint)
+		}
+	}
+	switch {
 	case v.Damaged():
 		v.State = "damaged"
 		failure = command.Failf(command.ExitRefused,
@@ -380,20 +360,7 @@ func reportVerification(s *command.Session, v *verification) error {
 	return cmp.Or(s.PrintValue(v, func(p *command.Page) { showVerification(p, v) }), failure)
 }
 
-// showVerification prints the result as text. In a wording such as "ROWS|ENTRIES", scripts get the left side and
-// people the right.
 func showVerification(p *command.Page, v *verification) {
-	showVerifiedFilesTable(p, v)
-	showNodeChainTable(p, v)
-	showVerificationFindings(p, v)
-	state := v.State
-	if state == "whole" {
-		state = p.ChooseWording("whole|intact")
-	}
-	p.Line("%s", state)
-}
-
-func showVerifiedFilesTable(p *command.Page, v *verification) {
 	var rows [][]string
 	for _, report := range v.Reports {
 		damaged := uint64(len(report.Faults) + report.OmittedFaults) //nolint:gosec // G115: a count or a length is not negative
@@ -410,16 +377,19 @@ func showVerifiedFilesTable(p *command.Page, v *verification) {
 	if len(rows) > 0 {
 		p.Table([]string{"FILES", "NODE", "FIRST", "LAST", "ROWS|ENTRIES", "GAPS", "DAMAGE"}, rows)
 	}
-}
-
-func showNodeChainTable(p *command.Page, v *verification) {
-	var rows [][]string
+	var nodes [][]string
 	for _, n := range v.Nodes {
-		rows = append(rows, []string{n.Endpoint, n.Node, humanize.FormatUint(n.Last), n.Chain, n.Problem})
+		nodes = append(nodes, []string{n.Endpoint, n.Node, humanize.FormatUint(n.Last), n.Chain, n.Problem})
 	}
-	if len(rows) > 0 {
-		p.Table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN|CHAIN HASH", "PROBLEM"}, rows)
+	if len(nodes) > 0 {
+		p.Table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN|CHAIN HASH", "PROBLEM"}, nodes)
 	}
+	showVerificationFindings(p, v)
+	state := v.State
+	if state == "whole" {
+		state = p.ChooseWording("whole|intact")
+	}
+	p.Line("%s", state)
 }
 
 // showVerificationFindings prints the findings for each directory or file, and then those from comparing them.
@@ -431,8 +401,11 @@ func showVerificationFindings(p *command.Page, v *verification) {
 				report.Dir)
 		}
 		showCompacted(p, report, v.checkpointsChecked)
-		if v.checkpointsChecked {
-			showSigned(p, report)
+		if c := report.Certification; v.checkpointsChecked && c == nil {
+			p.SafeLine("note: %s: no checkpoint covers its entries", report.Dir)
+		} else if v.checkpointsChecked {
+			p.Line("signed: %s: up to entry %d, by node %s at %s (checkpoints: %d)",
+				command.Sanitise(report.Dir), c.LastSeq, c.Node, humanize.FormatTime(c.Issued), c.Checkpoints)
 		}
 	}
 	for _, c := range v.Conflicts {
@@ -458,24 +431,11 @@ func showCompacted(p *command.Page, report *verify.Report, checkpointsChecked bo
 		report.Dir, formatEntryCount(report.FoldedEntries), proof)
 }
 
-// formatEntryCount returns "1 entry" or "N entries".
 func formatEntryCount(n uint64) string {
 	if n == 1 {
 		return "1 entry"
 	}
 	return humanize.FormatUint(n) + " entries"
-}
-
-// showSigned says up to which entry a node's signed checkpoint covers the files.
-func showSigned(p *command.Page, r *verify.Report) {
-	if r.Certification == nil {
-		p.SafeLine("note: %s: no checkpoint covers its entries", r.Dir)
-		return
-	}
-	p.Line("signed: %s: up to entry %d, by node %s at %s (checkpoints: %d)",
-		command.Sanitise(r.Dir), r.Certification.LastSeq, r.Certification.Node,
-		humanize.FormatTime(r.Certification.Issued),
-		r.Certification.Checkpoints)
 }
 
 // showReport lists the damage, gaps and deletions in one directory or file.

@@ -17,7 +17,6 @@ import (
 	"github.com/licet/licet/internal/report/replay"
 )
 
-// maxDenials limits the length of the list.
 const maxDenials = 1000
 
 // summaryFlags are the flags of `licet denials` that only the summary can follow.

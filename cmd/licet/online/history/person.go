@@ -17,13 +17,6 @@ import (
 	"github.com/licet/licet/internal/system/pace"
 )
 
-// erasePollInterval is the pause between two checks of the nodes' progress in erasing a name.
-const erasePollInterval = 250 * time.Millisecond
-
-// eraseTimeout is how long the command waits for the nodes to erase a name from their disks. The nodes continue
-// after the timeout.
-const eraseTimeout = 10 * time.Minute
-
 // Person is `licet person`.
 func Person() *cli.Command {
 	return command.Group("person", "end somebody's access now or on a date, or show or erase their data",
@@ -97,9 +90,7 @@ func personForget(s *command.Session) error {
 	})
 }
 
-// printErasedData says what the command has erased, or would erase.
 func printErasedData(p *command.Page, name string, result apiv1.PersonForgotten, clearedNodes []string) {
-	// Of a label such as "forgotten|erased", scripts get the left side, as in earlier releases, and people the right.
 	nameLabel, othersLabel := "forgotten|erased", "also erased"
 	if p.DryRun {
 		nameLabel = "forgotten|would erase"
@@ -113,7 +104,6 @@ func printErasedData(p *command.Page, name string, result apiv1.PersonForgotten,
 		"disks cleared|erased from nodes", strings.Join(clearedNodes, ", "),
 	)
 	p.Line("")
-	// Confirm words its sentence as something that was done, or in a dry run as something that would be done.
 	if result.Records == 0 {
 		p.Line("No named user, list or token has this name. If you expected one, check the spelling.")
 		p.Confirm("erase", "the name from the audit trail and the reports, if it appears there")
@@ -175,6 +165,8 @@ func printCopies(p *command.Page, result apiv1.PersonForgotten) {
 // the timeout. It doesn't wait for nodes that are unreachable or have no leader. It returns the ids of the nodes that
 // have finished.
 func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared []string) {
+	const eraseTimeout = 10 * time.Minute // the nodes continue afterwards
+	const erasePollInterval = 250 * time.Millisecond
 	ctx, cancel := context.WithTimeout(ctx, eraseTimeout)
 	defer cancel()
 	for {

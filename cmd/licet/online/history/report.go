@@ -118,21 +118,14 @@ func reportFlags(extra ...cli.Flag) []cli.Flag {
 		command.StringFlag("from", "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 "+
 			"(default: the oldest data; for recommend, what-if and forecast, a year before the end)"),
 		command.StringFlag("to", "end at `TIME`, or at the end of a date (default: the newest data)"),
-		&cli.StringFlag{
-			Name: "dir", Category: "report-flags",
-			Usage: "read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster",
-		},
-		&cli.StringFlag{
-			Name:     "file",
-			Category: "report-flags",
-			Usage:    "read `FILE` from `licet audit export`, instead of the cluster",
-		},
+		command.TopicFlag("report-flags", "dir",
+			"read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster"),
+		command.TopicFlag("report-flags", "file", "read `FILE` from `licet audit export`, instead of the cluster"),
 	}, extra...)...)
 }
 
 func reportUsage(s *command.Session, query reports.Question, report *reports.Answer) error {
-	split := query.SplitBy
-	if err := saveChart(s, chart.Usage(report.Points, query.Step(), split), report.Notes); err != nil {
+	if err := saveChart(s, chart.Usage(report.Points, query.Step(), query.SplitBy), report.Notes); err != nil {
 		return err
 	}
 	return printReport(s, report, map[string]any{
@@ -140,7 +133,7 @@ func reportUsage(s *command.Session, query reports.Question, report *reports.Ans
 		"per":    query.SplitBy,
 		"until":  report.Until,
 		"points": report.Points,
-	}, reportnoun.Usage(split, query.GroupBy), report.Points)
+	}, reportnoun.Usage(query.SplitBy, query.GroupBy), report.Points)
 }
 
 func reportIdle(s *command.Session, _ reports.Question, report *reports.Answer) error {
@@ -156,12 +149,11 @@ func reportIdle(s *command.Session, _ reports.Question, report *reports.Answer) 
 }
 
 func reportForecast(s *command.Session, query reports.Question, report *reports.Answer) error {
-	split := query.SplitBy
-	if err := saveChart(s, chart.Forecast(report.Points, report.Forecasts, split), report.Notes); err != nil {
+	if err := saveChart(s, chart.Forecast(report.Points, report.Forecasts, query.SplitBy), report.Notes); err != nil {
 		return err
 	}
 	value := map[string]any{"until": report.Until, "forecasts": report.Forecasts}
-	return printReport(s, report, value, reportnoun.Forecasts(split), report.Forecasts)
+	return printReport(s, report, value, reportnoun.Forecasts(query.SplitBy), report.Forecasts)
 }
 
 func reportWhatIf(s *command.Session, query reports.Question, report *reports.Answer) error {
@@ -237,8 +229,7 @@ func readQuery(s *command.Session, kind string) (query reports.Question, err err
 	query.SplitBy, perErr = readChoice(s, "per", perChoices...)
 	query.AllowedWait, withinErr = s.Duration("within", replay.DefaultAllowedWait, minFlagDuration, maxFlagDuration)
 	query.IdleAfter, idleErr = s.Duration("idle", reports.DefaultIdle, minFlagDuration, maxFlagDuration)
-	// Check the chart's file (--picture) now, so that a bad name fails before the report is computed.
-	_, chartErr = readChartFormat(s)
+	_, chartErr = readChartFormat(s) // so that a bad name fails before the report is computed
 	query.Zone, zoneErr = readZone(s)
 	userErr := applyReportUserFlag(s, &query)
 	if err := cmp.Or(userErr, spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr); err != nil {
@@ -255,8 +246,7 @@ func applyReportUserFlag(s *command.Session, query *reports.Question) error {
 	if !s.IsSet("user") {
 		return nil
 	}
-	conflictsWithBy := s.IsSet("by") && query.GroupBy != "user"
-	if s.String("user") == "" || conflictsWithBy {
+	if s.String("user") == "" || s.IsSet("by") && query.GroupBy != "user" {
 		return s.Usagef("--user needs a name, and can only be combined with --by user")
 	}
 	query.GroupBy = "user"
@@ -264,7 +254,6 @@ func applyReportUserFlag(s *command.Session, query *reports.Question) error {
 	return nil
 }
 
-// applyWhatIfFlags checks that a what-if query names a pool, and adds the changes of --seats to the query.
 func applyWhatIfFlags(s *command.Session, query *reports.Question) (err error) {
 	if query.Pool == "" {
 		return s.Usagef("--pool is missing")
@@ -365,22 +354,18 @@ func checkSelection(s *command.Session, query reports.Question) error {
 		}
 		if !slices.Contains(known, filter.name) {
 			slices.Sort(known)
-			return unknownSelection(filter.flag, filter.name, span.Pool, slices.Compact(known))
+			next := "Choose another period. `licet pool list` shows today's pools and products."
+			if len(known) > 0 {
+				next = fmt.Sprintf("Choose another period, or one of these %ss: %s.",
+					filter.flag, humanize.AbbreviateList(slices.Compact(known)))
+			}
+			name := humanize.JoinNonEmpty(" in pool ", filter.name, span.Pool)
+			return command.Failf(command.ExitNotFound, next,
+				"the report found no %s %s in this period", filter.flag, name)
 		}
 		span.Pool = query.Pool
 	}
 	return nil
-}
-
-func unknownSelection(flag, name, pool string, known []string) error {
-	next := "Choose another period. `licet pool list` shows today's pools and products."
-	if len(known) > 0 {
-		next = fmt.Sprintf("Choose another period, or one of these %ss: %s.", flag, humanize.AbbreviateList(known))
-	}
-	if pool != "" {
-		name += " in pool " + pool
-	}
-	return command.Failf(command.ExitNotFound, next, "the report found no %s %s in this period", flag, name)
 }
 
 // adviseOnReportError adds an exit status and a next step to the errors that it knows.
@@ -418,7 +403,6 @@ func runQuery(s *command.Session, query reports.Question) (*reports.Answer, erro
 	return runQueryOnCluster(s, query)
 }
 
-// runQueryOnFiles checks the audit files at path, and computes the report from them.
 func runQueryOnFiles(s *command.Session, query reports.Question, path string) (report *reports.Answer, err error) {
 	// The check can't be cancelled, so it runs in a goroutine, and Ctrl-C still ends the command at once.
 	verified := make(chan error, 1)

@@ -279,7 +279,6 @@ func priceSet(s *command.Session) error {
 	})
 }
 
-// priceFields returns a price in the form that noun.Changes compares.
 func priceFields(price apiv1.Price) map[string]string {
 	if price.Cents == 0 {
 		return map[string]string{}

@@ -3,6 +3,7 @@
 package observe
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"fmt"
@@ -49,7 +50,6 @@ func Command() *cli.Command {
 	}.Command()
 }
 
-// summary is what the command prints.
 type summary struct {
 	Server string `json:"server"`
 	Pools  int    `json:"pools"`
@@ -96,10 +96,7 @@ func runObserve(s *command.Session) error {
 	case readErr != nil:
 		return command.Failf(command.ExitRefused, answer.Value.describeEffect(s), "%v", readErr)
 	}
-	if err := printSummary(s, answer.Value); err != nil {
-		return err
-	}
-	return upload.logError // set if the status had to be sent without the log
+	return cmp.Or(printSummary(s, answer.Value), upload.logError)
 }
 
 func parseOptions(s *command.Session) (options serverstatus.Options, err error) {
@@ -114,7 +111,6 @@ func parseOptions(s *command.Session) (options serverstatus.Options, err error) 
 	return options, err
 }
 
-// describeEffect describes how a failed observation has affected the pools.
 func (sum *summary) describeEffect(s *command.Session) string {
 	if sum.Stale == 0 || s.Bool("dry-run") {
 		return "Nothing has changed."
@@ -133,16 +129,13 @@ func printSummary(s *command.Session, sum summary) error {
 	if s.Bool("dry-run") {
 		s.Note("this was a dry run: nothing has changed")
 	}
-	if err != nil {
-		return err
-	}
-	if conflicts := sum.Foreign; len(conflicts) > 0 {
+	if conflicts := sum.Foreign; err == nil && len(conflicts) > 0 {
 		return command.Failf(command.ExitRefused,
 			"Monitor the server under a different NAME, or delete the conflicting pools.",
 			"licet skipped %s not created by monitoring server %s: %s",
 			humanize.Plural(len(conflicts), "pool"), sum.Server, humanize.AbbreviateList(conflicts))
 	}
-	return nil
+	return err
 }
 
 // printFields prints the summary for people. It includes the skipped features, because cron would mail separate
@@ -349,7 +342,15 @@ func (s *sender) sendParts(ctx context.Context, c *client.Client, options server
 func (s *sender) sendPart(
 	ctx context.Context, c *client.Client, part apiv1.Observation, log *apiv1.ObservedLog,
 ) (apiv1.Observed, error) {
-	ctx = s.withPartRequestID(ctx, part, log)
+	// Each request needs an id of its own, which is derived from --request-id, and from where the part and the log
+	// begin. The first part of a status without a log uses the flag's value unchanged.
+	if s.requestID != "" && (part.From != "" || log != nil) {
+		key := s.requestID + " " + part.From
+		if log != nil {
+			key += " " + log.From
+		}
+		ctx = client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(key))))
+	}
 	answer, err := c.Observe(ctx, part)
 	if client.CodeOf(err) == apiv1.CodeBadRequest && log == nil {
 		// A node of an earlier release rejects the fields that it doesn't know.
@@ -363,22 +364,6 @@ func (s *sender) sendPart(
 		return apiv1.Observed{}, err
 	}
 	return answer.Value, nil
-}
-
-// withPartRequestID gives each request an id of its own if --request-id is set. The id is derived from that flag, and
-// from where the part and the log begin. The first part of a status without a log uses the flag's value unchanged.
-func (s *sender) withPartRequestID(
-	ctx context.Context, part apiv1.Observation, log *apiv1.ObservedLog,
-) context.Context {
-	isFirstWithoutLog := part.From == "" && log == nil
-	if s.requestID == "" || isFirstWithoutLog {
-		return ctx
-	}
-	partKey := part.From
-	if log != nil {
-		partKey += " " + log.From
-	}
-	return client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(s.requestID+" "+partKey))))
 }
 
 // add counts one part's features. It leaves out foreign pools, which were not created by monitoring this server.

@@ -24,12 +24,6 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 )
 
-// maxCostCentre is the maximum length of --cost-centre.
-const maxCostCentre = 64
-
-// maxWait is the largest value of --wait.
-const maxWait = 7 * 24 * time.Hour
-
 // MaxTTL is the longest lease time that any pool or token can allow, in seconds. It also limits --priority, which is a
 // duration too (rule Q8).
 const MaxTTL = 30 * 24 * 3600
@@ -44,41 +38,20 @@ func Flags() []cli.Flag {
 			"`USER` who gets the seats; use an e-mail address if the pool's rules do (default: your login)"),
 		command.StringFlag("client", "`NAME` of the host or device (default: this host)"),
 		command.StringFlag("count", "check out `N` seats, all or none (default 1)"),
-		&cli.StringFlag{
-			Name: "ttl", Category: checkoutTopic,
-			Usage: "lease time: keep the seats for `DURATION` without a renewal (default: the pool's setting)",
-		},
-		&cli.StringFlag{
-			Name: "project", Category: checkoutTopic, Usage: "`PROJECT` to connect to, for mono and team products",
-		},
-		&cli.StringFlag{
-			Name:     "groups",
-			Category: checkoutTopic,
-			Usage:    "comma-separated `GROUPS` of the user, for a pool that trusts groups sent by clients",
-		},
-		&cli.StringFlag{
-			Name:     "vendor",
-			Category: checkoutTopic,
-			Usage:    "`VENDOR` of the product, if you name no pool and several vendors have it",
-		},
-		&cli.StringFlag{
-			Name:     "cost-centre",
-			Category: checkoutTopic,
-			Usage:    "charge the seats to `COST-CENTRE` in reports",
-		},
-		&cli.StringFlag{
-			Name: "released", Category: checkoutTopic,
-			Usage: "release `DATE` of the program, for a contract that covers only releases up to a date",
-		},
+		command.TopicFlag(checkoutTopic, "ttl",
+			"lease time: keep the seats for `DURATION` without a renewal (default: the pool's setting)"),
+		command.TopicFlag(checkoutTopic, "project", "`PROJECT` to connect to, for mono and team products"),
+		command.TopicFlag(checkoutTopic, "groups",
+			"comma-separated `GROUPS` of the user, for a pool that trusts groups sent by clients"),
+		command.TopicFlag(checkoutTopic, "vendor",
+			"`VENDOR` of the product, if you name no pool and several vendors have it"),
+		command.TopicFlag(checkoutTopic, "cost-centre", "charge the seats to `COST-CENTRE` in reports"),
+		command.TopicFlag(checkoutTopic, "released",
+			"release `DATE` of the program, for a contract that covers only releases up to a date"),
 		command.StringFlag("seat", "check out the shared resource `SEAT`, by name or number"),
-		&cli.StringFlag{
-			Name: "priority", Category: checkoutTopic,
-			Usage: "queue as if you had arrived `DURATION` earlier, such as 30m; the pool or your token must allow it",
-		},
-		&cli.StringFlag{
-			Name: "job", Category: checkoutTopic,
-			Usage: "`TEXT` that identifies the job in lists of leases and tickets",
-		},
+		command.TopicFlag(checkoutTopic, "priority",
+			"queue as if you had arrived `DURATION` earlier, such as 30m; the pool or your token must allow it"),
+		command.TopicFlag(checkoutTopic, "job", "`TEXT` that identifies the job in lists of leases and tickets"),
 	}
 }
 
@@ -98,10 +71,7 @@ func SetDefaultUserAndHost(s *command.Session) error {
 // FromFlags reads a checkout from arguments and flags.
 func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 	for i, argName := range []string{"POOL", "PRODUCT"} {
-		if s.Args[i] == command.OmittedArg { // the user may leave out the pool
-			continue
-		}
-		if err := signed.CheckName(argName, s.Args[i]); err != nil {
+		if err := signed.CheckName(argName, s.Args[i]); err != nil && s.Args[i] != command.OmittedArg {
 			return request, s.Usagef("%v", err)
 		}
 	}
@@ -132,21 +102,17 @@ func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 
 // readLeaseFlags reads the optional flags that say how many seats are wanted, for how long and for what.
 func readLeaseFlags(s *command.Session, request *apiv1.Checkout) (err error) {
-	if request.Count, err = s.Number("count", 1, signed.MaxQuantity); err != nil {
-		return err
-	}
-	if request.TTL, err = s.ScaledFlag("ttl", noun.InSeconds, 1, MaxTTL); err != nil {
-		return err
-	}
+	var countErr, ttlErr, releasedErr error
+	request.Count, countErr = s.Number("count", 1, signed.MaxQuantity)
+	request.TTL, ttlErr = s.ScaledFlag("ttl", noun.InSeconds, 1, MaxTTL)
+	request.Released, releasedErr = command.ParseIfSet(s, "released", s.StartTime)
+	const maxCostCentre = 64
 	checkCostCentre := func(label, text string) error { return signed.CheckText(label, text, maxCostCentre) }
-	if err := s.CheckFlag("cost-centre", checkCostCentre); err != nil {
+	if err := cmp.Or(countErr, ttlErr, s.CheckFlag("cost-centre", checkCostCentre), releasedErr); err != nil {
 		return err
 	}
 	if s.IsSet("groups") {
 		request.Groups = strings.Split(s.String("groups"), ",")
-	}
-	if request.Released, err = command.ParseIfSet(s, "released", s.StartTime); err != nil {
-		return err
 	}
 	if s.IsSet("borrow-days") {
 		if request.BorrowDays, err = ParseBorrowDays(s.String("borrow-days")); err != nil {
@@ -174,6 +140,7 @@ func ParseBorrowDays(text string) (uint32, error) {
 
 // WaitLimit returns how long to wait for a seat. It is 0 without --wait.
 func WaitLimit(s *command.Session) (time.Duration, error) {
+	const maxWait = 7 * 24 * time.Hour
 	return s.Duration("wait", 0, time.Nanosecond, maxWait)
 }
 
@@ -347,10 +314,5 @@ func OutageNote(s *command.Session) func(error) bool {
 // GiveUpAfter makes an outage handler give up once limit has passed from now. A limit of 0 means never.
 func GiveUpAfter(limit time.Duration, handle func(error) bool) func(error) bool {
 	start := time.Now()
-	return func(err error) bool {
-		if limit != 0 && time.Since(start) >= limit {
-			return false
-		}
-		return handle(err)
-	}
+	return func(err error) bool { return (limit == 0 || time.Since(start) < limit) && handle(err) }
 }

@@ -89,8 +89,13 @@ func checkout(s *command.Session) error {
 		return waitAndClaim(ctx, s, c, request, waitLimit)
 	}
 	answer, err := command.ChangeFunc(s, send).Send()
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeNoPool {
+		if seatrequest.PoolExists(s, request.Product) {
+			e.Next = fmt.Sprintf("If you mean the pool %s, name the product after it: `licet checkout %[1]s PRODUCT`.",
+				request.Product)
+		}
+	}
 	if err != nil {
-		hintIfProductIsPool(s, err, request.Product)
 		return seatrequest.ExplainOlderNode(err)
 	}
 	if err := savePipelineFiles(s, answer); err != nil {
@@ -99,22 +104,11 @@ func checkout(s *command.Session) error {
 	return printCheckout(s, answer)
 }
 
-// hintIfProductIsPool changes the advice in err if the user has typed the name of a pool in place of the product.
-func hintIfProductIsPool(s *command.Session, err error, product string) {
-	e, ok := errors.AsType[*client.Error](err)
-	if ok && e.Code == apiv1.CodeNoPool && seatrequest.PoolExists(s, product) {
-		e.Next = "If you mean the pool " + product + ", name the product after it: " +
-			"`licet checkout " + product + " PRODUCT`."
-	}
-}
-
 // waitAndClaim checks out seats, and waits for them in the queue and through outages. If waitLimit passes first,
 // it returns the response with the queue ticket.
 func waitAndClaim(
 	ctx context.Context, s *command.Session, c *client.Client, request apiv1.Checkout, waitLimit time.Duration,
 ) (*client.Answer[apiv1.CheckoutDone], error) {
-	// An outage handler decides whether the client keeps retrying while the cluster is unavailable. Both of these tell
-	// the user about the outage.
 	keepRetrying := seatrequest.OutageNote(s)
 	retryUntilLimit := seatrequest.GiveUpAfter(waitLimit, keepRetrying)
 	// ctx carries the user's request id, which only the first checkout may use: a second one with the same id would
@@ -223,8 +217,6 @@ func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) 
 	secret, kind := checkoutSecret(s, result)
 	outFile := command.Sanitise(s.String("out"))
 	handleFile := command.Sanitise(s.String("handle-file"))
-	// fileHasID is true if --handle-file has the id of the lease or the ticket as well as its handle. The kind is
-	// kindBare if the file has only a handle, or if there is no file.
 	fileHasID := peekHandleFile(s).kind != kindBare
 	if p.Brief && result.Lease != nil && (fileHasID || !result.Lease.Borrow) {
 		switch secretFile := cmp.Or(outFile, handleFile); {
@@ -238,10 +230,8 @@ func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) 
 		return
 	}
 	switch {
-	case outFile != "":
-		p.Paragraph("The %s is in %s.", kind, outFile)
-	case fileHasID:
-		p.Paragraph("The %s is in %s.", kind, handleFile)
+	case outFile != "" || fileHasID:
+		p.Paragraph("The %s is in %s.", kind, cmp.Or(outFile, handleFile))
 	case handleFile != "":
 		// `licet queue claim` has read the ticket's handle from this file, and the lease has the same handle.
 		p.Paragraph("The %s is in %s, as before.", kind, handleFile)
@@ -291,7 +281,7 @@ func Checkin() *cli.Command {
 }
 
 // checkin releases a seat. The argument is a lease's number, a handle file or a borrow token, and can be omitted if
-// --handle-file names the lease. A handle is the secret that a checkout returns.
+// --handle-file names the lease.
 func checkin(s *command.Session) error {
 	if len(s.Args) == 0 {
 		handle, err := readNumberedHandle(s)
@@ -327,9 +317,8 @@ func checkinFileOrToken(s *command.Session) error {
 	if handle := parseHandle([]byte(text)); handle.kind != kindBare {
 		return checkinHandle(s, handle)
 	}
-	mayContainToken := strings.Contains(text, "licet-") // every token has this prefix
 	// Under its name from before 0.5.0 (LegacyOutput), the command keeps its old error messages.
-	if !s.LegacyOutput && !mayContainToken {
+	if !s.LegacyOutput && !strings.Contains(text, "licet-") { // every token has this prefix
 		return command.Usagef("Pass the lease number from `licet lease list` and the handle: "+
 			"`licet checkin LEASE --handle-file FILE`.",
 			"%s: %.60q is neither the number of a lease nor a handle file", s.Name(), s.Args[0])

@@ -174,12 +174,11 @@ func checkMoveUnambiguous(s *command.Session, c *client.Client, r desktop.Reques
 	if !r.Checkout.Move || r.Checkout.MoveFrom != "" || !s.Interactive() {
 		return nil
 	}
-	hosts := desktop.Open(s.Getenv).MoveChoices(s.Ctx(), c, r)
-	if hosts == "" { // there is nothing to choose from
-		return nil
+	if hosts := desktop.Open(s.Getenv).MoveChoices(s.Ctx(), c, r); hosts != "" {
+		return command.Usagef("Name the machine that gives up its seat with --move-from HOST.",
+			"You have borrowed %s on several machines: %s. Nothing was moved", r.Checkout.Product, hosts)
 	}
-	return command.Usagef("Name the machine that gives up its seat with --move-from HOST.",
-		"You have borrowed %s on several machines: %s. Nothing was moved", r.Checkout.Product, hosts)
+	return nil
 }
 
 // adviseNamingHost adds advice to the denial of a --move, which finds only the seats of the user's own login.

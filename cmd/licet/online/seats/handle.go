@@ -18,7 +18,7 @@ import (
 	"github.com/licet/licet/internal/input/text"
 )
 
-// A handle is the secret that proves ownership of a lease or a queue ticket. These are the kinds of a savedHandle.
+// These are the kinds of a savedHandle.
 const (
 	// kindBare is a secret alone, without the number of its lease or ticket.
 	kindBare   = ""
@@ -29,9 +29,6 @@ const (
 	// kindNone stands for a checkout that has got neither a lease nor a ticket.
 	kindNone = "none"
 )
-
-// maxHandleFile is the largest size of a handle file, in bytes.
-const maxHandleFile = 64 << 10
 
 // savedHandle is the content of a handle file, or of LICET_HANDLE. `licet checkout --handle-file` writes
 // KIND:NUMBER:SECRET, so that later commands need no number. The hidden --out writes only the secret, because scripts
@@ -90,6 +87,7 @@ func readHandle(s *command.Session) (savedHandle, error) {
 		}
 		return handle, nil
 	}
+	const maxHandleFile = 64 << 10
 	content, err := s.ReadFile("--handle-file", s.String("handle-file"), maxHandleFile)
 	if err != nil {
 		return savedHandle{}, err
@@ -167,8 +165,7 @@ func prepareHandleFile(s *command.Session, request *apiv1.Checkout) error {
 	case previous.kind == kindBare && !s.Bool("dry-run"):
 		// The file is missing or names no lease or ticket, so it can be overwritten.
 		return savedHandle{kind: kindNone}.save(s)
-	case s.IsSet("request-id"):
-		// A retry with the same id gets the same lease or ticket again.
+	case s.IsSet("request-id"): // a retry with the same id gets the same lease or ticket again
 	case previous.kind == kindLease, previous.kind == kindBorrow:
 		return checkLeaseEnded(s, previous)
 	case previous.kind == kindTicket && !s.Bool("dry-run"):

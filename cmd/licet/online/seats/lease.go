@@ -24,7 +24,7 @@ import (
 
 const aboutOptionalLease = "You can leave out LEASE if the handle comes from `licet checkout --handle-file`."
 
-// Lease is `licet lease`. A lease is a checkout of seats. Its holder proves ownership with a secret, the handle.
+// Lease is `licet lease`.
 func Lease() *cli.Command {
 	return command.Group("lease", "see who has seats, and end somebody's session",
 		command.Verb{
@@ -156,12 +156,9 @@ func leaseShow(s *command.Session, lease savedHandle) error {
 
 func leaseRenew(s *command.Session, lease savedHandle) error {
 	const maxIdleSeconds = signed.MaxIdleMinutes * 60
-	idle, err := s.ScaledFlag("idle", noun.InSeconds, 0, maxIdleSeconds)
-	if err != nil {
-		return err
-	}
-	ttl, err := s.ScaledFlag("ttl", noun.InSeconds, 1, seatrequest.MaxTTL)
-	if err != nil {
+	idle, idleErr := s.ScaledFlag("idle", noun.InSeconds, 0, maxIdleSeconds)
+	ttl, ttlErr := s.ScaledFlag("ttl", noun.InSeconds, 1, seatrequest.MaxTTL)
+	if err := cmp.Or(idleErr, ttlErr); err != nil {
 		return err
 	}
 	if lease.secret == "" {
@@ -210,9 +207,6 @@ func describeLeaseEnd(result apiv1.LeaseEnded, dryRun bool) string {
 	}
 	return fmt.Sprintf("Lease %d has ended.", result.Lease)
 }
-
-// describeTimeout limits a request whose answer is only needed for a message.
-const describeTimeout = 5 * time.Second
 
 func revokeVerb() *cli.Command {
 	return command.Verb{
@@ -264,11 +258,10 @@ func leaseRevoke(s *command.Session) error {
 		}
 		showLeaseEnded(p, result)
 	})
-	if err != nil {
-		return err
+	if err == nil {
+		noteRevocation(s, answer.Value)
 	}
-	noteRevocation(s, answer.Value)
-	return nil
+	return err
 }
 
 // describeLease says whose lease it is, for a terminal. It returns "" in a pipe, or if the lease can't be read.
@@ -280,6 +273,7 @@ func describeLease(s *command.Session, id uint64) string {
 	if err != nil {
 		return ""
 	}
+	const describeTimeout = 5 * time.Second // the answer is only needed for a message
 	ctx, cancel := context.WithTimeout(s.Ctx(), describeTimeout)
 	defer cancel()
 	answer, err := c.Lease(ctx, id)
@@ -297,8 +291,7 @@ func noteRevocation(s *command.Session, result apiv1.LeaseEnded) {
 	force := s.Bool("force")
 	waitsForSite := result.EndsBy != nil // the seat may still be in use at an isolated site until then
 	switch {
-	case result.Already:
-		// The lease had ended before, so --force makes no difference.
+	case result.Already: // --force makes no difference
 	case waitsForSite && force:
 		s.Note("--force can't free the seat of lease %d before %s is reachable: it frees only shared resources, and "+
 			"only once the cluster's upgrade is finalised. If no programs are running at that site, use "+

@@ -19,9 +19,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// idBits is the size of lease and ticket numbers, which JSON must represent exactly.
-const idBits = 53
-
 // Mine is `licet lease mine`.
 func Mine() *cli.Command {
 	return command.Verb{
@@ -58,6 +55,7 @@ func changeOwn[T any](
 	s *command.Session, flag string,
 	send func(*client.Client, context.Context, uint64) (*client.Answer[T], error), render func(*command.Page, T),
 ) error {
+	const idBits = 53 // JSON must represent the numbers exactly
 	id, err := strconv.ParseUint(s.String(flag), 10, idBits)
 	if err != nil || id == 0 {
 		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", flag, s.String(flag))
@@ -66,14 +64,10 @@ func changeOwn[T any](
 }
 
 func mineList(s *command.Session) error {
-	answer, err := command.Query(s, (*client.Client).MySeats).Send()
-	if err != nil {
-		return err
-	}
-	if answer.Value.More {
-		s.Note("the list is truncated; you have more leases or tickets than are shown")
-	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, own apiv1.MySeats) {
+	return command.Query(s, (*client.Client).MySeats).Print(func(p *command.Page, own apiv1.MySeats) {
+		if own.More {
+			s.Note("the list is truncated; you have more leases or tickets than are shown")
+		}
 		var rows [][]string
 		for _, x := range own.Leases {
 			rows = append(rows, []string{
@@ -87,7 +81,6 @@ func mineList(s *command.Session) error {
 				string(x.State), noun.QueuePosition(x).Code, humanize.FormatTime(x.Since), x.Seat, x.Job,
 			})
 		}
-		// "CLIENT|HOST" has the released heading, which scripts may parse, and the current one for people.
 		header := []string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT|HOST", "STATE", "POSITION", "SINCE"}
 		p.Table(withSeatAndJob(header, rows), rows)
 	})

@@ -62,7 +62,6 @@ func Pool() *cli.Command {
 	)
 }
 
-// poolName is the pool that the first argument names.
 func poolName(s *command.Session) (string, error) {
 	return s.Args[0], s.CheckArgs(signed.CheckName("POOL", s.Args[0]))
 }
@@ -125,7 +124,6 @@ func poolUsage(s *command.Session, pool string) error {
 				humanize.FormatTime(hour.Hour), humanize.FormatUint(hour.HighWater), strings.Join(denials, ", "),
 			})
 		}
-		// The second column has two titles: HIGH WATER in the output for scripts, and PEAK for people.
 		p.Table([]string{"HOUR", "HIGH WATER|PEAK", "DENIALS"}, rows)
 		if usage.KeptFrom != nil {
 			s.PrintCaveats(p, "hours before "+humanize.FormatTime(*usage.KeptFrom)+" are no longer kept "+
@@ -193,7 +191,6 @@ func showInactive(p *command.Page, pool apiv1.Pool) {
 	}
 }
 
-// showPoolChange prints the whole pool, and the effects of its change.
 func showPoolChange(p *command.Page, change apiv1.PoolChange) {
 	if change.Deleted {
 		change.Pool.State = "deleted"
@@ -210,8 +207,7 @@ func showEffects(p *command.Page, change apiv1.PoolChange) {
 		leaseEffect = "would not be granted again"
 	}
 	if change.LeasesTotal > 0 {
-		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), leaseEffect,
-			joinNumbers(change.Leases))
+		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), leaseEffect, joinNumbers(change.Leases))
 	}
 	if change.UsersTotal > 0 {
 		p.SafeLine("Held by %s: %s", humanize.Plural(change.UsersTotal, "user"), strings.Join(change.Users, ", "))

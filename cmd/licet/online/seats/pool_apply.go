@@ -64,8 +64,6 @@ const sizeFromContracts = 0
 
 func (step *applyStep) poolExists() bool { return step.current != nil }
 
-func (step *applyStep) createsPool() bool { return !step.poolExists() }
-
 func poolApply(s *command.Session) error {
 	files, err := expandPoolFiles(s, slices.Concat(s.StringSlice("filename"), s.Args))
 	if err != nil {
@@ -117,10 +115,12 @@ func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error 
 		}
 	}
 	slices.SortStableFunc(steps, func(a, b *applyStep) int { return cmp.Compare(a.sortRank(), b.sortRank()) })
-	changing := selectChangingSteps(steps)
-	isSingleUpdate := len(changing) == 1 && changing[0].poolExists()
-	if len(changing) == 0 || isSingleUpdate {
-		// At most one write is needed anyway.
+	// A pool that matches its file can still change, if its size depends on a pool that does.
+	changing := slices.DeleteFunc(slices.Clone(steps), func(step *applyStep) bool {
+		return !step.hasChanges() && !slices.ContainsFunc(steps, step.dependsOn)
+	})
+	if len(changing) == 0 || len(changing) == 1 && changing[0].poolExists() {
+		// At most one update is needed anyway.
 		return applyOneByOne(s, c, steps)
 	}
 	losses, err := applyBatch(s, c, changing)
@@ -138,18 +138,6 @@ func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error 
 	return applyOneByOne(s, c, steps)
 }
 
-// selectChangingSteps returns the steps that must be sent. A pool that matches its file can still change, if its size
-// depends on a pool that does.
-func selectChangingSteps(steps []*applyStep) []*applyStep {
-	changing := make([]*applyStep, 0, len(steps))
-	for _, step := range steps {
-		if step.hasChanges() || slices.ContainsFunc(steps, step.dependsOn) {
-			changing = append(changing, step)
-		}
-	}
-	return changing
-}
-
 func (step *applyStep) hasChanges() bool { return step.result != nil || step.shortageErr != nil }
 
 // dependsOn reports whether another step can change the size of this step's pool. For example, if this pool gets
@@ -157,7 +145,7 @@ func (step *applyStep) hasChanges() bool { return step.result != nil || step.sho
 func (step *applyStep) dependsOn(other *applyStep) bool {
 	// A shared pool is allocated no seats of its own.
 	getsRemainingSeats := step.desired.Size == sizeFromContracts && !step.desired.Shared
-	if !getsRemainingSeats || step.createsPool() || !other.hasChanges() {
+	if !getsRemainingSeats || !step.poolExists() || !other.hasChanges() {
 		return false
 	}
 	otherContracts := noun.ContractsOf(other.desired)
@@ -223,7 +211,9 @@ func (step *applyStep) sortRank() int {
 // not enough, because the cluster normalises a definition.
 func (step *applyStep) dryRun(ctx context.Context, c *client.Client) error {
 	if step.poolExists() {
-		if bytes.Equal(poolfile.Print(step.current.Definition), poolfile.Print(withExplicitTrust(step.desired))) {
+		desired := step.desired
+		desired.TrustCallerGroups = cmp.Or(desired.TrustCallerGroups, new(false)) // as in a stored pool
+		if bytes.Equal(poolfile.Print(step.current.Definition), poolfile.Print(desired)) {
 			return nil // the pool already matches its file
 		}
 		spellOutRemovals(&step.desired, step.current.Definition)
@@ -234,16 +224,10 @@ func (step *applyStep) dryRun(ctx context.Context, c *client.Client) error {
 		step.shortageErr = err
 	case err != nil:
 		return err
-	case step.createsPool() || poolChanges(step.current.Definition, answer.Value.Pool.Definition) != nil:
+	case !step.poolExists() || poolChanges(step.current.Definition, answer.Value.Pool.Definition) != nil:
 		step.result = answer
 	}
 	return nil
-}
-
-// withExplicitTrust sets an omitted TrustCallerGroups to false, so that a file compares equal to the stored pool.
-func withExplicitTrust(d apiv1.PoolDefinition) apiv1.PoolDefinition {
-	d.TrustCallerGroups = cmp.Or(d.TrustCallerGroups, new(false))
-	return d
 }
 
 // spellOutRemovals explicitly clears the fields that were deleted from the file, because the API keeps their
@@ -262,7 +246,7 @@ func spellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
 }
 
 func (step *applyStep) send(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-	if step.createsPool() {
+	if !step.poolExists() {
 		return pooldef.Create(ctx, c, step.desired)
 	}
 	return c.ReplacePool(ctx, step.desired, client.IfRevision(step.current.Revision))
@@ -305,7 +289,7 @@ func applyBatch(s *command.Session, c *client.Client, steps []*applyStep) ([]api
 	}
 	var items []apiv1.PoolBatchItem
 	for _, step := range steps {
-		item := apiv1.PoolBatchItem{Definition: step.desired, Create: step.createsPool()}
+		item := apiv1.PoolBatchItem{Definition: step.desired, Create: !step.poolExists()}
 		if step.poolExists() {
 			item.Revision = step.current.Revision
 		}
@@ -359,9 +343,8 @@ func annotateBatchError(steps []*applyStep, err error) error {
 	if !ok {
 		return err
 	}
-	rejectedPool := e.Facts["definition"]
 	for _, step := range steps {
-		if rejectedPool == apiv1.Text(step.desired.Name) {
+		if e.Facts["definition"] == apiv1.Text(step.desired.Name) {
 			if len(steps) > 1 {
 				e.Detail += " This takes the other files into account. No pool was changed."
 			}
@@ -425,7 +408,6 @@ func readSteps(s *command.Session, c *client.Client, files []string) (steps []*a
 	return steps, nil
 }
 
-// stepOutput is the JSON output for one step.
 type stepOutput struct {
 	Pool string `json:"pool"`
 	File string `json:"file"`
@@ -444,7 +426,7 @@ func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss
 	for _, step := range steps {
 		output := stepOutput{Pool: step.desired.Name, File: step.file, Action: "none"}
 		switch {
-		case step.createsPool():
+		case !step.poolExists():
 			output.Action = "create"
 			if step.result != nil { // it is nil if the pool can't be checked yet
 				output.Warnings = step.result.Value.Warnings
@@ -479,7 +461,7 @@ func (step *applyStep) show(p *command.Page) {
 		f, _ := command.AsFailure(step.shortageErr)
 		p.Line("Pool %s can't be checked until the other pools have been changed. With their current settings: %s",
 			name, command.Sanitise(f.Detail))
-	case step.createsPool():
+	case !step.poolExists():
 		showCreated(p, step.result.Value)
 	case step.result == nil:
 		p.ConfirmUpdate("pool "+name, nil)

@@ -92,7 +92,6 @@ func adviseOnRemainingSeats(err error, next func(product, free string) string) e
 	return err
 }
 
-// completeDefinition completes a definition with the flags, the contract and the defaults.
 func completeDefinition(
 	s *command.Session, c *client.Client, definition apiv1.PoolDefinition,
 ) (apiv1.PoolDefinition, error) {

@@ -51,8 +51,7 @@ func seatGroup() *cli.Command {
 			Args:         poolAndSeat,
 			Run:          changeSeat,
 			Flags: command.ReplaceFlags(
-				command.StringFlag("name",
-					"the resource's new `NAME`; an empty NAME removes the name"),
+				command.StringFlag("name", "the resource's new `NAME`; an empty NAME removes the name"),
 				valueFlag(". An empty TEXT removes the value")),
 			About: "SEAT is the resource's name or number. A running job keeps the values that it started with.",
 		}.Command(),

@@ -56,8 +56,7 @@ func poolToChange(s *command.Session) (string, error) {
 }
 
 func poolUpdate(s *command.Session) error {
-	// LegacyOutput means that the command was called by its old name, the command "pool change", which also takes a
-	// file.
+	// Under its old name, "pool change", the command also takes a file.
 	if s.LegacyOutput && len(s.Args) > 0 && isPoolFile(s.Args[0]) {
 		return replaceFromFile(s)
 	}
@@ -87,9 +86,7 @@ func applyFlagsToPool(s *command.Session, pool string) error {
 		return current.Definition, err
 	}, showPoolChange)
 	if capCouldHelp {
-		// If err says that the contract has too few seats of one product, suggest limiting only that product. Any
-		// other err, including nil, stays as it is.
-		err = adviseOnRemainingSeats(err, func(product, free string) string {
+		return adviseOnRemainingSeats(err, func(product, free string) string {
 			return "Cap the product with `--product " + product + "=" + free + "`, or ask the vendor for more."
 		})
 	}
@@ -238,25 +235,19 @@ func poolEdit(s *command.Session, pool string) error {
 	if err == nil {
 		err = applyDraft(s, c, file, &current.Value)
 	}
-	removeOrKeepDraft(s, pool, file, original, err)
-	return err
-}
-
-// removeOrKeepDraft removes the draft, unless it has changes that were not applied. It then tells the user where they
-// are. editErr is the error from editing or applying the draft.
-func removeOrKeepDraft(s *command.Session, pool, file string, original []byte, editErr error) {
 	edited, _ := os.ReadFile(file) // a file that is gone has nothing to keep
-	applied := editErr == nil && !s.Bool("dry-run")
+	applied := err == nil && !s.Bool("dry-run")
 	hasChanges := len(edited) > 0 && !bytes.Equal(edited, original)
 	switch {
 	case applied || !hasChanges:
 		_ = os.Remove(file) // it is a temporary file
-	case client.CodeOf(editErr) == apiv1.CodePoolChanged:
+	case client.CodeOf(err) == apiv1.CodePoolChanged:
 		// Applying the file would undo the change that somebody else has made meanwhile.
 		s.Note("your changes are in %s. Run `licet pool edit %s` again, and copy them from there", file, pool)
 	default:
 		s.Note("your changes are in %s. To apply them later, run `licet pool apply -f %[1]s`", file)
 	}
+	return err
 }
 
 func writeDraft(pool string, text []byte) (string, error) {
@@ -310,8 +301,7 @@ func moveSeatsVerb() *cli.Command {
 		Name: "move-seats", Usage: "move seats of a product to another pool of the same contract",
 		Args: []string{"N", "PRODUCT", "POOL"}, Run: moveSeats,
 		Flags: command.WriteFlags(
-			command.StringFlag("from",
-				"take the seats from `POOL` (default: the contract's unallocated seats)")),
+			command.StringFlag("from", "take the seats from `POOL` (default: the contract's unallocated seats)")),
 		About: "Either both pools change or neither does, and nobody loses a seat that is in use. In a pool\n" +
 			"with several products, licet sets caps so that the other products keep their number of seats.\n" +
 			"For pools that count units, PRODUCT is the product that grants the units.",
@@ -347,8 +337,7 @@ func addContractVerb() *cli.Command {
 	return command.Verb{
 		Name: "add-contract", Usage: "add the seats of another purchase to a pool", Args: []string{"POOL", "CONTRACT"},
 		Flags: command.ReplaceFlags(
-			command.StringFlag("size",
-				"set the pool's size to `N` seats, and leave its caps unchanged")),
+			command.StringFlag("size", "set the pool's size to `N` seats, and leave its caps unchanged")),
 		About: "The pool and its caps grow by the contract's seats that are not allocated to other pools.\n" +
 			"If the contract has not started yet, its seats count from its start date. If it starts just as\n" +
 			"the pool expires, it takes over as a renewal, and the pool's size stays the same.",
@@ -370,8 +359,7 @@ func removeContractVerb() *cli.Command {
 	return command.Verb{
 		Name: "remove-contract", Usage: "remove a contract from a pool", Args: []string{"POOL", "CONTRACT"},
 		Flags: command.ReplaceFlags(
-			command.StringFlag("size",
-				"set the pool's size to `N` seats (default: the current size)")),
+			command.StringFlag("size", "set the pool's size to `N` seats (default: the current size)")),
 		About: "Seats in use move to the pool's other contracts. If those contracts don't have enough free\n" +
 			"seats, the command fails and changes nothing.",
 		Run: changeContracts(func(s *command.Session, _ *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {

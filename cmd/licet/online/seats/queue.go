@@ -12,8 +12,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Queue is `licet queue`. A waiting request has a ticket. Seats that become free are offered to a ticket, and its
-// owner then claims them. The owner proves who they are with the ticket's handle, which is a secret.
+// Queue is `licet queue`.
 func Queue() *cli.Command {
 	return command.Group("queue", "see who is waiting for seats, and claim an offer",
 		command.Verb{
@@ -32,9 +31,7 @@ func Queue() *cli.Command {
 			Usage: "wait until a ticket moves up in the queue or is offered seats",
 			Args:  []string{"TICKET"},
 			Run:   queueWait,
-			Flags: command.ReadFlags(
-				command.StringFlag("for", "wait up to `DURATION`, at most 60s (default 60s)"),
-			),
+			Flags: command.ReadFlags(command.StringFlag("for", "wait up to `DURATION`, at most 60s (default 60s)")),
 			About: "This command doesn't renew the ticket. To keep your place, run `licet queue keep`.",
 		}.Command(),
 		command.Verb{

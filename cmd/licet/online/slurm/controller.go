@@ -23,9 +23,7 @@ const (
 	renewBefore    = 300 * 24 * time.Hour
 )
 
-// controller talks to the controller of Slurm, a batch scheduler, through scontrol and squeue. Slurm has its own count
-// of each license. licet keeps a reservation in Slurm for the seats that jobs can't have, such as those in use outside
-// Slurm.
+// controller talks to the controller of Slurm, a batch scheduler, through scontrol and squeue.
 type controller struct {
 	ctx     context.Context
 	environ []string

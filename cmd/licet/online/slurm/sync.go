@@ -60,9 +60,16 @@ type license struct {
 }
 
 func run(s *command.Session) error {
-	licenses, err := parseLicenses(s.Args)
-	if err != nil {
-		return s.Usagef("%v", err)
+	var licenses []license
+	for _, arg := range s.Args {
+		parsed, err := parseLicense(arg)
+		if err != nil {
+			return s.Usagef("%v", err)
+		}
+		if slices.ContainsFunc(licenses, func(l license) bool { return l.Name == parsed.Name }) {
+			return s.Usagef("the license %s is named twice", parsed.Name)
+		}
+		licenses = append(licenses, parsed)
 	}
 	interval, err := s.Duration("interval", 0, time.Second, time.Hour)
 	if err != nil {
@@ -83,23 +90,8 @@ func run(s *command.Session) error {
 	return cmp.Or(printLicenses(s, synced), failure)
 }
 
-// parseLicenses reads arguments of the form LICENSE[=POOL[/PRODUCT]].
-func parseLicenses(args []string) (licenses []license, err error) {
-	for _, arg := range args {
-		parsed, err := parseLicense(arg)
-		if err != nil {
-			return nil, err
-		}
-		if slices.ContainsFunc(licenses, func(l license) bool { return l.Name == parsed.Name }) {
-			return nil, fmt.Errorf("the license %s is named twice", parsed.Name)
-		}
-		licenses = append(licenses, parsed)
-	}
-	return licenses, nil
-}
-
-// parseLicense reads one argument. It checks each name in it, which also keeps out the characters that separate
-// values in Slurm's commands.
+// parseLicense reads LICENSE[=POOL[/PRODUCT]]. It checks each name, which also keeps out the characters that
+// separate values in Slurm's commands.
 func parseLicense(arg string) (license, error) {
 	name, poolAndProduct, hasPool := strings.Cut(arg, "=")
 	// A license from Slurm's database is called NAME@SERVER.
@@ -134,8 +126,7 @@ func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, i
 			}
 		}
 		if failure != nil && failure.Error() != lastFailure {
-			const noColour = false
-			command.PrintError(failure, s.JSON(), noColour, s.Err)
+			command.PrintError(failure, s.JSON(), false, s.Err) // without colours
 		}
 		lastSynced = synced
 		lastFailure = fmt.Sprint(failure)
@@ -150,7 +141,9 @@ func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, i
 // syncAll updates the reservation of each license, and returns the licenses for which that worked.
 // A failure of one license doesn't affect the others. It closes pools.
 func syncAll(s *command.Session, pools *poolReader, licenses []license) (synced []license, err error) {
-	defer pools.close()
+	if pools.client != nil {
+		defer pools.client.Close()
+	}
 	slurm := controller{ctx: s.Ctx(), environ: s.Environ, dryRun: s.Bool("dry-run")}
 	totals, err := slurm.totals()
 	if err != nil {
@@ -182,7 +175,13 @@ func syncAll(s *command.Session, pools *poolReader, licenses []license) (synced 
 		}
 		synced = append(synced, l)
 	}
-	return synced, joinFailures(failures)
+	if len(failures) == 0 {
+		return synced, nil
+	}
+	// The error has a line for each failure, and the exit status and next step of the first.
+	f, _ := command.AsFailure(failures[0])
+	detail := errors.Join(failures...).Error()
+	return synced, &command.Failure{Exit: f.Exit, Code: f.Code, Detail: detail, Next: f.Next}
 }
 
 // licenseError adds the license to an error, and keeps the error's exit status and next step.
@@ -190,15 +189,6 @@ func licenseError(l license, what string, err error) error {
 	f, _ := command.AsFailure(err)
 	detail := fmt.Sprintf("license %s: %s: %s", l.Name, what, f.Detail)
 	return &command.Failure{Exit: f.Exit, Code: f.Code, Detail: detail, Next: f.Next}
-}
-
-// joinFailures returns one error with a line for each failure, and the exit status and next step of the first.
-func joinFailures(failures []error) error {
-	if len(failures) == 0 {
-		return nil
-	}
-	f, _ := command.AsFailure(failures[0])
-	return &command.Failure{Exit: f.Exit, Code: f.Code, Detail: errors.Join(failures...).Error(), Next: f.Next}
 }
 
 func printLicenses(s *command.Session, licenses []license) error {
@@ -248,12 +238,6 @@ func newPoolReader(s *command.Session) *poolReader {
 		return &poolReader{fatalErr: s.Usagef("%v", err)}
 	}
 	return &poolReader{ctx: s.Ctx(), client: c}
-}
-
-func (c *poolReader) close() {
-	if c.client != nil {
-		c.client.Close()
-	}
 }
 
 // usage is the state of one product of a pool.
