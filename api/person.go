@@ -211,7 +211,7 @@ func noteKeptHosts(v *fsm.View, hosts []string, out *apiv1.PersonForgotten) {
 	})
 }
 
-var errDomainBlock = errors.New("name: a block is for one person; to exclude a domain, use a pool's access rules")
+var errDomainBlock = errors.New("a block is for one person; to exclude a domain, use a pool's access rules")
 
 // blockPerson blocks a person in all pools and instances, or in those of one customer (rule R7).
 func (s *service) blockPerson(c *call) (any, error) { return s.changeBlock(c, false) }
