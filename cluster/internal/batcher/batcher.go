@@ -75,8 +75,7 @@ func start[T any](b *Batcher[T], queueSize, slots int) *Batcher[T] {
 	b.hardSlots = make(chan struct{}, maxBatchesInFlight)
 	b.batchFull = make(chan struct{}, 1)
 	b.stop = make(chan struct{})
-	b.running.Add(1)
-	go b.run()
+	b.running.Go(b.run)
 	return b
 }
 
@@ -112,7 +111,6 @@ func (b *Batcher[T]) Close() {
 
 // run builds one batch after another, and flushes each in its own goroutine, until the batcher stops.
 func (b *Batcher[T]) run() {
-	defer b.running.Done()
 	// leftover has the item that did not fit into the previous batch, if any. It begins the next batch.
 	var leftover []T
 	for {
@@ -136,35 +134,29 @@ func (b *Batcher[T]) run() {
 	}
 }
 
-// awaitFirstItem waits for the item that begins a batch. A lingering batcher then also waits for more items to be
-// queued. ok is false if the batcher stops first.
+// awaitFirstItem waits for the item that begins a batch. A lingering batcher then also waits until the batch is
+// full or b.linger has passed. ok is false if the batcher stops first.
 func (b *Batcher[T]) awaitFirstItem() (item T, ok bool) {
 	select {
 	case item = <-b.queue:
 	case <-b.stop:
 		return item, false
 	}
-	if b.linger > 0 {
-		return item, b.waitForMoreItems()
+	if b.linger <= 0 {
+		return item, true
 	}
-	return item, true
-}
-
-// waitForMoreItems waits until the batch is full or b.linger has passed. It returns false if the batcher stops
-// first.
-func (b *Batcher[T]) waitForMoreItems() bool {
 	timer := time.NewTimer(b.linger)
 	defer timer.Stop()
 	for !b.hasFullBatch() {
 		select {
 		case <-b.batchFull:
 		case <-timer.C:
-			return true
+			return item, true
 		case <-b.stop:
-			return false
+			return item, false
 		}
 	}
-	return true
+	return item, true
 }
 
 // flushBatch flushes one batch, and frees its slots.

@@ -126,8 +126,12 @@ func (c *Clock) Stamp() (ms, jumpMs int64, fault *failure.Error) {
 	}
 	now, steady := c.Now()
 	c.skipHang(steady) // time in which the process hung counts as a jump
-	if fault := c.checkJumpSinceComparison(now, steady); fault != nil {
-		return 0, 0, fault
+	expected := c.comparedWall.Add(steady.Sub(c.comparedSteady))
+	if jump := now.Sub(expected); jump.Abs() > c.maxSkew {
+		return 0, 0, failure.Errorf(failure.ClockSkew,
+			"This node's clock jumped by %s, which is more than the limit of %s. "+
+				"The node accepts no writes until other nodes confirm its time.",
+			jump.Round(time.Millisecond), c.maxSkew)
 	}
 	smoothed := c.smoothedTime(now, steady)
 	if c.ShouldHoldJump(smoothed, now) {
@@ -222,20 +226,6 @@ func (c *Clock) Fault() *failure.Error {
 
 func (c *Clock) markCompared() { c.comparedWall, c.comparedSteady = c.Now() }
 
-// checkJumpSinceComparison returns an error if the wall clock has moved too far against the steady clock since it was
-// compared with the other nodes. The caller holds c.mu.
-func (c *Clock) checkJumpSinceComparison(wall, steady time.Time) *failure.Error {
-	expected := c.comparedWall.Add(steady.Sub(c.comparedSteady))
-	jump := wall.Sub(expected)
-	if jump.Abs() <= c.maxSkew {
-		return nil
-	}
-	return failure.Errorf(failure.ClockSkew,
-		"This node's clock jumped by %s, which is more than the limit of %s. "+
-			"The node accepts no writes until other nodes confirm its time.",
-		jump.Round(time.Millisecond), c.maxSkew)
-}
-
 // SetMaxSkew changes how far this clock may differ from the others.
 func (c *Clock) SetMaxSkew(limit time.Duration) {
 	c.mu.Lock()
@@ -255,10 +245,7 @@ func (c *Clock) AgreesWith(node string) bool {
 func (c *Clock) Status() Status {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	s := Status{MaxSkew: c.maxSkew, Offsets: maps.Clone(c.offsets)}
-	if c.fault != nil {
-		s.Fault = c.fault
-	}
+	s := Status{MaxSkew: c.maxSkew, Offsets: maps.Clone(c.offsets), Fault: failure.AsError(c.fault)}
 	if s.Offsets != nil {
 		s.Age = c.Since(c.comparedSteady)
 	}

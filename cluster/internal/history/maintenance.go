@@ -77,11 +77,19 @@ type Node struct {
 // Maintain updates the statistics and the index, takes seat snapshots, compacts files and carries out erasures, until
 // the node stops. The node can serve without this work, so a failure is only logged and retried.
 func (k *Keeper) Maintain(ctx context.Context, node Node) {
-	k.loadMaintenanceProgress(node)
+	// Continue from where the maintenance had got when the node last stopped.
+	state := k.maintenance
+	if snapshots := audit.ListSeatSnapshots(k.dir); len(snapshots) > 0 {
+		newest := snapshots[len(snapshots)-1]
+		state.seatSnapshotEntry.Store(newest.Seq)
+		state.seatSnapshotMs = newest.WallMs
+	}
+	state.lastErasureIndex.Store(k.readErasureProgress().Index)
+	_ = k.estimateRetention(node.View()) // the next round reports what fails
+
 	var lastFullRound, lastBusyRound time.Time
 	pause := maintenanceInterval
 	for pace.SleepUntilBeat(ctx, pause) {
-		state := k.maintenance
 		view := node.View()
 		yield := node.Pacer.Job(ctx)
 		lastEntry := lastAuditEntryOf(view)
@@ -95,7 +103,13 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 			err = errors.Join(err, state.index.Update(k.dir, view, lastEntry, yield))
 		} else {
 			lastFullRound = time.Now()
-			err = errors.Join(err, k.runFullRound(ctx, node, view, yield))
+			// A step that fails doesn't stop the later ones. Each calls yield regularly, to give way to writes.
+			err = errors.Join(err,
+				k.eraseFromDisk(ctx, node, view, yield),
+				k.snapshotSeatsIfDue(view, yield),
+				k.compactAndIndex(view, yield),
+				state.index.BackfillRequesters(k.dir, view.Clock().WallMs, yield), // the users that Update skipped
+				k.saveDailyRecords(node, view, yield))
 		}
 		// Drop the cached outcomes that this round has handled. Their number shows how busy the node is.
 		if state.outcomes.DropUpTo(view.Index()) >= busyOutcomes {
@@ -111,34 +125,6 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 			pace.Sleep(ctx, retryDelay)
 		}
 	}
-}
-
-// runFullRound does all maintenance apart from the statistics. A step that fails doesn't stop the later ones. The steps
-// call yield regularly, to give way to the node's writes.
-func (k *Keeper) runFullRound(ctx context.Context, node Node, view *fsm.View, yield func() error) error {
-	return errors.Join(
-		k.eraseFromDisk(ctx, node, view, yield),
-		k.snapshotSeatsIfDue(view, yield),
-		k.compactAndIndex(view, yield),
-		// indexes the users that Update skipped
-		k.maintenance.index.BackfillRequesters(k.dir, view.Clock().WallMs, yield),
-		k.saveDailyRecords(node, view, yield))
-}
-
-// loadMaintenanceProgress reads from disk how far the maintenance had got when the node last stopped.
-func (k *Keeper) loadMaintenanceProgress(node Node) {
-	if snapshots := audit.ListSeatSnapshots(k.dir); len(snapshots) > 0 {
-		newest := snapshots[len(snapshots)-1]
-		k.maintenance.seatSnapshotEntry.Store(newest.Seq)
-		k.maintenance.seatSnapshotMs = newest.WallMs
-	}
-	k.maintenance.lastErasureIndex.Store(k.readErasureProgress().Index)
-	_ = k.estimateRetention(node.View()) // the next round reports what fails
-}
-
-// needsSeatSnapshot reports whether the entries since the newest seat snapshot can't reproduce the seats.
-func (state *maintenanceState) needsSeatSnapshot() bool {
-	return max(state.seatSnapshotNeededAt.Load(), state.stats.NeededSnapshot()) > state.seatSnapshotEntry.Load()
 }
 
 // compactAndIndex compacts (in package audit, "packs") and indexes the files. It does not touch the disk of an idle
@@ -186,9 +172,9 @@ func (k *Keeper) snapshotSeatsIfDue(v *fsm.View, yield func() error) error {
 	manyEntries := lastEntry-snapshotEntry >= uint64(max(minEntriesPerSnapshot, entriesPerLease*v.LeaseCount()))
 	// The cluster's clock may have been set back since the snapshot.
 	snapshotMs := v.ClockSetbacks().CorrectedMs(snapshotEntry, state.seatSnapshotMs)
-	snapshotAgeMs := v.Clock().WallMs - snapshotMs
-	dayHasPassed := snapshotAgeMs >= (24 * time.Hour).Milliseconds()
-	if !manyEntries && !state.needsSeatSnapshot() && !dayHasPassed {
+	dayHasPassed := v.Clock().WallMs-snapshotMs >= (24 * time.Hour).Milliseconds()
+	entriesFallShort := max(state.seatSnapshotNeededAt.Load(), state.stats.NeededSnapshot()) > snapshotEntry
+	if !manyEntries && !entriesFallShort && !dayHasPassed {
 		return nil
 	}
 	snapshot, err := audit.SaveSeatSnapshot(k.dir, v, yield)

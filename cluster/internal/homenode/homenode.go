@@ -195,11 +195,14 @@ func (h *HomeNode) extendInMemory(renewal *fsmpb.Renew, nodeName string) (*fsmpb
 		return &fsmpb.Outcome{Refusal: seats.Resumed(renewal.Lease)}, 0
 	}
 	wall, steady := h.options.Now()
+	// The cluster's wall clock shows at most the later of two estimates: this node's wall clock plus the allowed skew,
+	// and the lease clock plus the time that it has stood still.
+	latestWallMs := max(wall.Add(h.options.MaxSkew()).UnixMilli(), leaseMs+view.Clock().PauseMs)
 	outcome, endsMs := view.Extend(renewal, seats.ExtensionInput{
 		Node:           nodeName,
 		ConfirmedEndMs: max(next.EndedMs, h.clock.lapsedUntilMs()),
 		LeaseMs:        leaseMs,
-		WallMs:         h.latestClusterWallMs(view, wall, leaseMs),
+		WallMs:         latestWallMs,
 	})
 	result := outcome.GetLease()
 	if result == nil {
@@ -232,12 +235,6 @@ func (h *HomeNode) extendInMemory(renewal *fsmpb.Renew, nodeName string) (*fsmpb
 	}
 	h.trackResumption(renewal)
 	return outcome, h.extensionVersion
-}
-
-// latestClusterWallMs returns the latest time that the cluster's wall clock can show now. It takes the later of two
-// estimates: this node's wall clock plus the allowed skew, and the lease clock plus the time that it has stood still.
-func (h *HomeNode) latestClusterWallMs(view *fsm.View, ownWall time.Time, leaseClockMs int64) int64 {
-	return max(ownWall.Add(h.options.MaxSkew()).UnixMilli(), leaseClockMs+view.Clock().PauseMs)
 }
 
 // trackExtension remembers an extension, so that the node doesn't confirm the lease's end while the extension runs.
@@ -375,7 +372,6 @@ func (c *leaseClock) restore(options Options, saved record) {
 		c.wallAtReading = time.UnixMilli(saved.WallMs)
 		return
 	}
-	c.downtimeUnknown = false
 	c.readingMs = saved.LeaseMs + withDrift(maxDowntime).Milliseconds()
 	// The node may also have kept running for up to saveEvery after it last saved the record.
 	minDowntime := measuredDowntime - options.MaxSkew() - saveEvery

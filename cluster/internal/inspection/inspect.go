@@ -152,11 +152,10 @@ func (i *Inspection) readVotes(store raft.StableStore) error {
 		}
 		return err
 	}
-	term, termErr := store.GetUint64([]byte(core.CurrentTermKey))
-	votedTerm, votedTermErr := store.GetUint64([]byte(core.LastVoteTermKey))
+	var termErr, votedTermErr error
+	i.Term, termErr = store.GetUint64([]byte(core.CurrentTermKey))
+	i.VotedTerm, votedTermErr = store.GetUint64([]byte(core.LastVoteTermKey))
 	candidate, candidateErr := store.Get([]byte("LastVoteCand"))
-	i.Term = term
-	i.VotedTerm = votedTerm
 	i.VotedFor = string(candidate)
 	return errors.Join(ignoreMissing(termErr), ignoreMissing(votedTermErr), ignoreMissing(candidateErr))
 }

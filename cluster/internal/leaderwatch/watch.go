@@ -213,11 +213,9 @@ func (w *Watch) WaitBeforeRetry(ctx context.Context, changed <-chan struct{}) *f
 				"its quorum.",
 			outage.Round(100*time.Millisecond))
 	}
-	tick := time.NewTimer(retryInterval)
-	defer tick.Stop()
 	select {
 	case <-changed:
-	case <-tick.C:
+	case <-time.After(retryInterval):
 	case <-ctx.Done():
 	}
 	if ctx.Err() != nil {

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"net"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -17,7 +16,7 @@ import (
 
 // peerLog filters Raft's log. Raft logs an error for every failed message, which means every
 // heartbeat while a peer is down. peerLog warns once per peer and reason, and logs repeats at debug
-// level. Certificate errors are also debug lines, because cluster.Refusals reports them. Other
+// level. Certificate errors are also debug lines, because peers.Refusals reports them. Other
 // messages pass unchanged. It is safe for concurrent use.
 type peerLog struct {
 	hclog.Logger
@@ -32,7 +31,6 @@ func newPeerLog(log hclog.Logger) *peerLog {
 	return &peerLog{Logger: log, filter: logfilter.NewFilter(time.Now)}
 }
 
-// Error implements hclog.Logger.
 func (l *peerLog) Error(message string, args ...any) {
 	peer, reason := peerAndReason(args)
 	switch {
@@ -58,8 +56,8 @@ func (l *peerLog) Error(message string, args ...any) {
 func isCertificateError(args []any) bool {
 	return slices.ContainsFunc(args, func(value any) bool {
 		err, _ := value.(error)
-		var certificate *transport.CertificateError
-		return errors.As(err, &certificate) || errors.Is(err, transport.ErrRefusedByPeer)
+		_, rejectedHere := errors.AsType[*transport.CertificateError](err)
+		return rejectedHere || errors.Is(err, transport.ErrRefusedByPeer)
 	})
 }
 
@@ -68,9 +66,7 @@ func isCertificateError(args []any) bool {
 func peerAndReason(args []any) (peer, reason string) {
 	// args alternates between keys and values.
 	for i := 0; i+1 < len(args); i += 2 {
-		key := args[i]
-		value := args[i+1]
-		switch key {
+		switch value := args[i+1]; args[i] {
 		case "peer", "target":
 			peer = fmt.Sprint(value)
 		case "error":
@@ -102,41 +98,25 @@ var pipelineMessages = []string{"pipelining replication", "aborting pipeline rep
 // reports a missing leader or an unreachable member. It is safe for concurrent use.
 type electionLog struct {
 	hclog.Logger
-	now func() time.Time
-
-	mu       sync.Mutex
-	lastSeen map[string]time.Time
+	filter *logfilter.Filter
 }
 
 func newElectionLog(log hclog.Logger) *electionLog {
-	return &electionLog{Logger: log, now: time.Now, lastSeen: make(map[string]time.Time, len(electionMessages))}
+	return &electionLog{Logger: log, filter: logfilter.NewFilter(time.Now)}
 }
 
-// Warn implements hclog.Logger.
 func (l *electionLog) Warn(message string, args ...any) {
 	l.Log(l.level(hclog.Warn, message), message, args...)
 }
 
-// Info implements hclog.Logger.
 func (l *electionLog) Info(message string, args ...any) {
 	l.Log(l.level(hclog.Info, message), message, args...)
 }
 
-// level lowers a message to debug level if it is in pipelineMessages, or is in electionMessages and was seen within
-// logfilter.Window.
+// level lowers a message to debug level if it is in pipelineMessages, or is a repeat of one in electionMessages.
 func (l *electionLog) level(level hclog.Level, message string) hclog.Level {
-	if slices.Contains(pipelineMessages, message) {
-		return hclog.Debug
-	}
-	if !slices.Contains(electionMessages, message) {
-		return level
-	}
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	last := l.lastSeen[message]
-	now := l.now()
-	l.lastSeen[message] = now
-	if now.Sub(last) <= logfilter.RepeatWindow {
+	isRepeat := slices.Contains(electionMessages, message) && l.filter.RecordAndChooseLevel(message, "") == hclog.Debug
+	if isRepeat || slices.Contains(pipelineMessages, message) {
 		return hclog.Debug
 	}
 	return level

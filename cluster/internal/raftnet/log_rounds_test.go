@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+
+	"github.com/licet/licet/cluster/internal/logfilter"
 )
 
 // A node that is isolated for an hour logs each election message once, not thousands of times.
@@ -15,7 +17,7 @@ func TestRoundLog(t *testing.T) {
 	var out bytes.Buffer
 	now := time.Now()
 	l := newElectionLog(hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true}))
-	l.now = func() time.Time { return now }
+	l.filter = logfilter.NewFilter(func() time.Time { return now })
 	for range 3600 {
 		l.Warn("Election timeout reached, restarting election")
 		l.Info("entering candidate state", "term", 3)

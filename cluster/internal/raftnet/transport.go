@@ -135,7 +135,7 @@ func (t Transport) Close() error {
 func (t Transport) AppendEntries(
 	id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) error {
-	if isHeartbeat := args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0; isHeartbeat {
+	if args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0 {
 		return t.heartbeat(id, target, args, resp)
 	}
 	t.fillToSizeLimit(args)
@@ -244,8 +244,6 @@ func (t Transport) awaitReturn(back <-chan struct{}, id raft.ServerID, target ra
 		}
 	}
 }
-
-var _ raft.Transport = Transport{}
 
 // absenceCheckInterval is how often a call that waits for an absent follower checks whether this node still
 // replicates to that follower.

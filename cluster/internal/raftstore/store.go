@@ -60,11 +60,6 @@ type Database interface {
 	Close() error
 }
 
-var (
-	_ raft.LogStore    = Store{}
-	_ raft.StableStore = Store{}
-)
-
 // Open opens the database. The Store calls fail when the node must stop. bbolt can panic on a file that was being
 // written during a power cut, and Open returns that as an error.
 func Open(dir string, fail func(error)) (s Store, err error) {
@@ -126,23 +121,22 @@ func (s Store) runOperation(action string, operation func() error) (err error) {
 	return operation()
 }
 
-// FirstIndex implements raft.LogStore.
-func (s Store) FirstIndex() (n uint64, err error) {
-	err = s.runOperation("read its first index", func() (err error) {
-		n, err = s.bolt.FirstIndex()
+// read is runOperation for an operation with a result.
+func read[T any](s Store, action string, operation func() (T, error)) (result T, err error) {
+	err = s.runOperation(action, func() (err error) {
+		result, err = operation()
 		return err
 	})
-	return n, err
+	return result, err
+}
+
+// FirstIndex implements raft.LogStore.
+func (s Store) FirstIndex() (uint64, error) {
+	return read(s, "read its first index", s.bolt.FirstIndex)
 }
 
 // LastIndex implements raft.LogStore.
-func (s Store) LastIndex() (n uint64, err error) {
-	err = s.runOperation("read its last index", func() (err error) {
-		n, err = s.bolt.LastIndex()
-		return err
-	})
-	return n, err
-}
+func (s Store) LastIndex() (uint64, error) { return read(s, "read its last index", s.bolt.LastIndex) }
 
 // GetLog implements raft.LogStore.
 func (s Store) GetLog(index uint64, l *raft.Log) error {
@@ -161,7 +155,8 @@ func (s Store) StoreLog(l *raft.Log) error { return s.StoreLogs([]*raft.Log{l}) 
 func (s Store) StoreLogs(entries []*raft.Log) error {
 	checksummed := make([]*raft.Log, len(entries))
 	for i, l := range entries {
-		checksummed[i] = withChecksum(l)
+		checksummed[i] = new(*l)
+		checksummed[i].Extensions = entryChecksum(l)
 	}
 	// gofail: var beforeStore struct{}
 	err := s.runOperation("write entries", func() error {
@@ -217,12 +212,8 @@ func (s Store) Set(key, value []byte) error {
 }
 
 // Get implements raft.StableStore.
-func (s Store) Get(key []byte) (value []byte, err error) {
-	err = s.runOperation("read a vote", func() (err error) {
-		value, err = s.bolt.Get(key)
-		return err
-	})
-	return value, err
+func (s Store) Get(key []byte) ([]byte, error) {
+	return read(s, "read a vote", func() ([]byte, error) { return s.bolt.Get(key) })
 }
 
 // SetUint64 implements raft.StableStore.
@@ -234,12 +225,8 @@ func (s Store) SetUint64(key []byte, value uint64) error {
 }
 
 // GetUint64 implements raft.StableStore.
-func (s Store) GetUint64(key []byte) (value uint64, err error) {
-	err = s.runOperation("read a term", func() (err error) {
-		value, err = s.bolt.GetUint64(key)
-		return err
-	})
-	return value, err
+func (s Store) GetUint64(key []byte) (uint64, error) {
+	return read(s, "read a term", func() (uint64, error) { return s.bolt.GetUint64(key) })
 }
 
 // checkNotTruncated rejects a truncated database. bbolt maps the file into memory, and reading beyond its
@@ -307,15 +294,9 @@ const checksumVersion = 1
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// withChecksum returns a copy of an entry with a checksum in Extensions, which Raft stores and sends with the entry.
-// bbolt only checksums its meta pages, and a flipped bit could turn an entry into a different command.
-func withChecksum(l *raft.Log) *raft.Log {
-	c := *l
-	c.Extensions = entryChecksum(l)
-	return &c
-}
-
-// entryChecksum returns the checksum of an entry's index, term, type and data.
+// entryChecksum returns the checksum of an entry's index, term, type and data. It goes into Extensions, which Raft
+// stores and sends with the entry. bbolt only checksums its meta pages, and a flipped bit could turn an entry into a
+// different command.
 func entryChecksum(l *raft.Log) []byte {
 	const (
 		termOffset = 8

@@ -340,7 +340,7 @@ func (rd *Reader) CheckCaughtUp() error {
 		rd.core.Options.ID, rd.core.Leader.ID(), applied, committed)
 }
 
-// ConfirmLeadership is the leader's check before it gives out a read index (Raft dissertation, section 6.4). It returns
+// ConfirmLeadership is the leader's check before it grants a read index (Raft dissertation, section 6.4). It returns
 // nil once a quorum, including the leader, has reported a term no later than the leader's. Each report must come after
 // the call began. Those voters have not voted in a later term, so no other leader can have been elected. The node that
 // wants the read has already sent its term, callerTerm. If it and the leader form a quorum, nobody else is asked.

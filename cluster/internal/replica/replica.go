@@ -334,7 +334,6 @@ func (r recoveryReplica) Apply(l *raft.Log) any {
 	return r.Replica.Apply(l)
 }
 
-// Snapshot implements raft.FSM.
 func (r recoveryReplica) Snapshot() (raft.FSMSnapshot, error) {
 	if r.fatalErr != nil {
 		return nil, r.fatalErr
@@ -401,7 +400,6 @@ type snapshot struct {
 	counts  *recount.Checker
 }
 
-// Persist implements raft.FSMSnapshot.
 func (s snapshot) Persist(sink raft.SnapshotSink) error {
 	// Postpone the snapshot while the state's derived counts are wrong. A node that started from it would recompute
 	// them, and then decide differently from its peers.
@@ -444,5 +442,4 @@ func (s snapshot) write(sink raft.SnapshotSink) error {
 	return sink.Close()
 }
 
-// Release implements raft.FSMSnapshot.
 func (s snapshot) Release() {}

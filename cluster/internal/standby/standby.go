@@ -275,8 +275,7 @@ func (k *Keeper) Grant(origin *fsmpb.Command, cmd *fsmpb.Checkout) (outcome *fsm
 		return nil, ""
 	}
 	for _, checkout := range checkouts {
-		outcome, handle := k.grantUnusedSeat(view, start, checkout, requestKey)
-		if outcome != nil {
+		if outcome, handle := k.grantUnusedSeat(view, start, checkout, requestKey); outcome != nil {
 			return outcome, handle
 		}
 	}
@@ -407,11 +406,8 @@ func (k *Keeper) blocksOnGrant(renewal *fsmpb.Renew) (blocks accounts.Blocks) {
 // k.updateMu.
 func (k *Keeper) reportOutage(ctx context.Context) error {
 	for {
-		if err := k.prepareReport(); err != nil {
+		if err := k.prepareReport(); err != nil || k.pendingReport == nil {
 			return err
-		}
-		if k.pendingReport == nil {
-			return nil // nothing is left to report
 		}
 		outcome, err := k.writer.Propose(ctx, k.pendingReport)
 		if err != nil {

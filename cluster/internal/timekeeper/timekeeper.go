@@ -91,10 +91,8 @@ func (t *Timekeeper) TimeAhead() time.Duration {
 	wall := t.core.Clock.Wall()
 	clockStatus := t.core.Clock.Status()
 	ahead := clusterTime.Sub(wall)
-	if clockStatus.Fault != nil {
-		return 0
-	}
-	if ahead > base.ClockTolerance+clockStatus.MaxSkew || t.ShouldHoldJump(clusterTime, wall) {
+	isFarAhead := ahead > base.ClockTolerance+clockStatus.MaxSkew
+	if clockStatus.Fault == nil && (isFarAhead || t.ShouldHoldJump(clusterTime, wall)) {
 		return ahead
 	}
 	return 0
@@ -284,11 +282,7 @@ type Stopwatches struct {
 // a little longer, and the waiting periods for finalising an upgrade and accepting a clock jump start again.
 func OpenStopwatches(dir string) *Stopwatches {
 	s := &Stopwatches{path: filepath.Join(dir, StopwatchFile)}
-	text, err := os.ReadFile(s.path)
-	if err == nil {
-		err = json.Unmarshal(text, &s.BeforeRestart)
-	}
-	if err != nil {
+	if text, err := os.ReadFile(s.path); err != nil || json.Unmarshal(text, &s.BeforeRestart) != nil {
 		s.BeforeRestart = Readings{}
 	}
 	s.current = s.BeforeRestart
