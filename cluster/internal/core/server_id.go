@@ -56,8 +56,34 @@ func (c *Core) RaftServers() []raft.Server {
 	return future.Configuration().Servers
 }
 
-// Members is like RaftServers, with plain addresses.
+// Members is like RaftServers, with plain addresses. The caller may change the result.
 func (c *Core) Members() []raft.Server { return WithoutAdmissions(c.RaftServers()) }
+
+// OtherMembers is like Members, without this node.
+func (c *Core) OtherMembers() []raft.Server {
+	return slices.DeleteFunc(c.Members(), func(m raft.Server) bool { return string(m.ID) == c.Options.ID })
+}
+
+// Voters is like Members, without those that don't vote.
+func (c *Core) Voters() []raft.Server {
+	return slices.DeleteFunc(c.Members(), func(m raft.Server) bool { return m.Suffrage != raft.Voter })
+}
+
+// IDs returns the ids of servers.
+func IDs(servers []raft.Server) (ids []string) {
+	for _, m := range servers {
+		ids = append(ids, string(m.ID))
+	}
+	return ids
+}
+
+// Addresses returns the addresses of servers.
+func Addresses(servers []raft.Server) (addresses []string) {
+	for _, m := range servers {
+		addresses = append(addresses, string(m.Address))
+	}
+	return addresses
+}
 
 // FindMember looks up a member by id.
 func (c *Core) FindMember(id string) (raft.Server, bool) {

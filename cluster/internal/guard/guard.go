@@ -112,7 +112,6 @@ type guardedStream struct {
 	isForeign func(node string) bool
 }
 
-// Dial implements raft.StreamLayer.
 func (s guardedStream) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
 	node, _, _ := strings.Cut(string(address), "@") // the address has the form ID@HOST:PORT
 	if s.isForeign(node) {
@@ -121,7 +120,6 @@ func (s guardedStream) Dial(address raft.ServerAddress, timeout time.Duration) (
 	return s.RaftLayer.Dial(address, timeout)
 }
 
-// Accept implements raft.StreamLayer.
 func (s guardedStream) Accept() (net.Conn, error) {
 	for {
 		conn, err := s.RaftLayer.Accept()
@@ -159,11 +157,7 @@ func identifyPeer(conn net.Conn) (id, greeting string) {
 // not know its leader yet. A node that skips the removal by installing a snapshot doesn't learn of it.
 func (g *Guard) RecordMembers(index uint64, servers []raft.Server) {
 	g.committedServers.Store(&servers)
-	members := make([]string, len(servers))
-	for i, m := range servers {
-		members[i] = string(m.ID)
-	}
-	removed, err := g.core.Identity.SaveMembers(index, members)
+	removed, err := g.core.Identity.SaveMembers(index, core.IDs(servers))
 	if err != nil {
 		g.core.FailAfterWriteError(err)
 	}
@@ -202,7 +196,7 @@ func (g *Guard) AuthoriseCall(
 			"node %s is no longer a member, according to node %s; to rejoin, wipe its data directory, start it and "+
 				"run `licet cluster replace %s`", caller, g.core.Options.ID, caller)
 	}
-	ownCluster, _ := g.core.Identity.Cluster()
+	ownCluster := g.core.Identity.ClusterID()
 	callerCluster := metadata.ValueFromIncomingContext(ctx, peers.ClusterHeader)
 	// Promise is called while a cluster is being created, before the nodes are its members.
 	membersOnly := !openToAll && method != clusterpb.Node_Promise_FullMethodName
@@ -275,7 +269,7 @@ func (o *Outsiders) isForeign(node string) bool {
 // recordCaller remembers the sender of a probe if this node may belong to the sender's cluster: this node has no
 // cluster yet, or has a different one, or has missed a recovery.
 func (g *Guard) recordCaller(caller string, request *clusterpb.ProbeRequest) {
-	ownCluster, _ := g.core.Identity.Cluster()
+	ownCluster := g.core.Identity.ClusterID()
 	if request.Cluster == "" && request.AppliedIndex == 0 {
 		return // the caller is empty
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/fsm"
@@ -27,8 +28,7 @@ func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 	if g.core.RunningRaft.Load() == nil {
 		return // during start-up, CheckDataIsCurrent checks the replies
 	}
-	ownCluster, _ := g.core.Identity.Cluster()
-	foreign := identity.IsOtherCluster(ownCluster, reply.Cluster)
+	foreign := identity.IsOtherCluster(g.core.Identity.ClusterID(), reply.Cluster)
 	if m, member := g.core.FindMember(reply.Node); member && string(m.Address) == reply.Address {
 		g.updateForeignMark(reply, foreign)
 	}
@@ -48,17 +48,14 @@ func (g *Guard) HandleProbeReply(reply *clusterpb.ProbeReply) {
 // recordReply records what a member reports in its answer to a probe.
 func (g *Guard) recordReply(reply *clusterpb.ProbeReply) {
 	servers := g.core.Members()
-	members := map[string]bool{}
-	for _, m := range servers {
-		members[string(m.ID)] = true
-	}
+	members := core.IDs(servers)
 	// A node without members is still creating or joining a cluster. It records which features its peers support, so
 	// that a new cluster starts with the newest rules even if its first leader misses a probe.
-	isRelevant := func(id string) bool { return members[id] || len(members) == 0 }
+	isRelevant := func(id string) bool { return slices.Contains(members, id) || len(members) == 0 }
 	if !isRelevant(reply.Node) || reply.Node == g.core.Options.ID {
 		return
 	}
-	if members[reply.Node] {
+	if slices.Contains(members, reply.Node) {
 		g.reconcileMembership(reply) // stops this node if it was replaced, or its data was rolled back
 		if g.core.Gossip != nil {
 			g.core.Gossip.AddMember(reply.Node, reply.Gossip.GetAddress())
@@ -87,7 +84,7 @@ func (g *Guard) updateForeignMark(reply *clusterpb.ProbeReply, foreign bool) {
 // retireIfSuperseded returns an error if a probe reply shows that the real cluster continues without this node. It
 // normally also marks the data directory, so that the node can't start again.
 func (g *Guard) retireIfSuperseded(reply *clusterpb.ProbeReply) error {
-	ownCluster, _ := g.core.Identity.Cluster()
+	ownCluster := g.core.Identity.ClusterID()
 	bothHaveCluster := ownCluster != "" && reply.Cluster != "" && reply.HasClusterData()
 	switch {
 	case !bothHaveCluster || reply.Node == g.core.Options.ID:
@@ -138,9 +135,7 @@ func (g *Guard) DescribeMembership(
 	committed := len(members) > 0 && g.isCommitted(members)
 	reply.Member = slices.ContainsFunc(members, func(m raft.Server) bool { return string(m.ID) == request.Node })
 	if committed { // Raft may still undo an uncommitted list of members
-		for _, m := range members {
-			reply.Members = append(reply.Members, string(m.ID))
-		}
+		reply.Members = core.IDs(members)
 		reply.MembersIndex = g.core.Identity.MembersIndex()
 	}
 	if caller, ok := transport.CallerNodeID(ctx); ok {

@@ -105,7 +105,7 @@ func (g *Guard) SaveProgressPeriodically() {
 // ignores an unreadable progress file.
 func (g *Guard) savedProgress() (term, index uint64) {
 	if text, err := os.ReadFile(filepath.Join(g.core.Options.DataDir, ProgressFile)); err == nil {
-		if count, err := fmt.Sscanf(string(text), "%d %d\n", &term, &index); err != nil || count != 2 {
+		if _, err := fmt.Sscanf(string(text), "%d %d\n", &term, &index); err != nil {
 			term = 0
 			index = 0
 		}
@@ -134,9 +134,7 @@ func (g *Guard) CheckDataIsCurrent() error {
 	if len(snapshots) > 0 {
 		// The newest snapshot comes first. Its members are worth asking too, besides the configured peers.
 		lastIndex = max(lastIndex, snapshots[0].Index)
-		for _, m := range core.WithoutAdmissions(snapshots[0].Configuration.Servers) {
-			addresses = append(addresses, string(m.Address))
-		}
+		addresses = append(addresses, core.Addresses(core.WithoutAdmissions(snapshots[0].Configuration.Servers))...)
 	}
 	term, err := g.core.StoredTerm(core.CurrentTermKey)
 	if err != nil {
@@ -186,9 +184,8 @@ func (g *Guard) checkDataWithPeers(addresses []string, lastIndex, term uint64) e
 
 // checkNotRolledBack returns an error if a probe reply shows that this node was once beyond the given index or term.
 func (g *Guard) checkNotRolledBack(reply *clusterpb.ProbeReply, lastIndex, term uint64) error {
-	cluster, _ := g.core.Identity.Cluster()
 	wasFurther := reply.SeenIndex > lastIndex || reply.SeenTerm > term
-	if reply.Cluster != cluster || !wasFurther {
+	if reply.Cluster != g.core.Identity.ClusterID() || !wasFurther {
 		return nil
 	}
 	return fmt.Errorf("%w: the log in %s ends at entry %d, term %d, but node %s saw this node at entry %d, term %d. "+
@@ -248,14 +245,13 @@ func DescribeLog(
 	request *clusterpb.CompareLogsRequest,
 ) *clusterpb.CompareLogsReply {
 	caller, _ := transport.CallerNodeID(ctx)
-	cluster, _ := own.Cluster()
 	isCaller := func(m raft.Server) bool {
 		_, admission := core.SplitAdmission(m.Address)
 		return string(m.ID) == caller && admission == request.Admission
 	}
 	return &clusterpb.CompareLogsReply{
 		Node:        own.Node(),
-		Cluster:     cluster,
+		Cluster:     own.ClusterID(),
 		RecoveredMs: own.Recovery().AtMs,
 		Admission:   own.Admission(),
 		Term:        end.Term,
@@ -319,8 +315,7 @@ func (g *Guard) LastMembershipChangeIndex() uint64 {
 // holds the expected admission number, this node's own, and its cluster id. Older versions read only the two numbers.
 func (g *Guard) AddressAndGreeting(address string) (dialled, greeting string) {
 	dialled, expectedAdmission := core.SplitAdmission(raft.ServerAddress(address))
-	cluster, _ := g.core.Identity.Cluster()
-	greeting = fmt.Sprintf("%d.%d.%s", expectedAdmission, g.core.Identity.Admission(), cluster)
+	greeting = fmt.Sprintf("%d.%d.%s", expectedAdmission, g.core.Identity.Admission(), g.core.Identity.ClusterID())
 	return dialled, strings.TrimSuffix(greeting, ".")
 }
 
@@ -332,7 +327,7 @@ func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
 	// Versions without admission numbers send no greeting. Both numbers then stay 0, as for the nodes that created
 	// the cluster.
 	_, _ = fmt.Sscanf(greeting, "%d.%d.%s", &expectedAdmission, &senderAdmission, &senderCluster)
-	cluster, _ := g.core.Identity.Cluster()
+	cluster := g.core.Identity.ClusterID()
 	awaitedLeader := g.awaitedLeader()
 	switch ownAdmission := g.core.Identity.Admission(); {
 	case g.core.IsBlank():
@@ -357,7 +352,7 @@ func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
 
 // checkNotReplaced returns an error if a probe reply shows that another node has since joined with this node's id.
 func (g *Guard) checkNotReplaced(reply *clusterpb.ProbeReply) error {
-	cluster, _ := g.core.Identity.Cluster()
+	cluster := g.core.Identity.ClusterID()
 	if cluster == "" || reply.Cluster != cluster || reply.CallerAdmission <= g.core.Identity.Admission() {
 		return nil
 	}

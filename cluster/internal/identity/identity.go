@@ -145,7 +145,13 @@ func (i *Identity) load(node string) error {
 	path := filepath.Join(i.dir, File)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		if err := i.create(node, inode); err != nil {
+		if _, err := os.Stat(filepath.Join(i.dir, raftstore.File)); err == nil { // the owner of that data is unknown
+			return fmt.Errorf(
+				"data directory %s is incomplete: it has a Raft log but no %s; restore the directory or wipe it",
+				i.dir, File)
+		}
+		i.doc = Document{Node: node, LockInode: inode}
+		if err := i.save(); err != nil {
 			return err
 		}
 		// An operator may have put a lost cluster's signing key here, to create its replacement.
@@ -168,18 +174,6 @@ func (i *Identity) load(node string) error {
 	return i.loadSigningKeys()
 }
 
-// create writes the identity of a new directory. It refuses a directory with Raft data, because the
-// owner of that data is unknown.
-func (i *Identity) create(node string, inode uint64) error {
-	if _, err := os.Stat(filepath.Join(i.dir, raftstore.File)); err == nil {
-		return fmt.Errorf(
-			"data directory %s is incomplete: it has a Raft log but no %s; restore the directory or wipe it",
-			i.dir, File)
-	}
-	i.doc = Document{Node: node, LockInode: inode}
-	return i.save()
-}
-
 func (i *Identity) save() error {
 	text, err := json.MarshalIndent(i.doc, "", "  ")
 	if err != nil {
@@ -188,12 +182,15 @@ func (i *Identity) save() error {
 	return atomicfile.Write(filepath.Join(i.dir, File), append(text, '\n'))
 }
 
-// Node returns the id of the node that owns the directory.
-func (i *Identity) Node() string {
+// document returns a copy of the document. The copy shares its slices and maps, so the caller must not read those.
+func (i *Identity) document() Document {
 	i.mu.Lock()
 	defer i.mu.Unlock()
-	return i.doc.Node
+	return i.doc
 }
+
+// Node returns the id of the node that owns the directory.
+func (i *Identity) Node() string { return i.document().Node }
 
 // Cluster returns the cluster that the node belongs or is promised to, and the founder that got the promise.
 func (i *Identity) Cluster() (id, founder string) {
@@ -202,12 +199,14 @@ func (i *Identity) Cluster() (id, founder string) {
 	return i.doc.Cluster, i.doc.Founder
 }
 
-// MembersIndex returns the log index of the last configuration known to be committed.
-func (i *Identity) MembersIndex() uint64 {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	return i.doc.MembersIndex
+// ClusterID returns the cluster that the node belongs or is promised to, or "".
+func (i *Identity) ClusterID() string {
+	id, _ := i.Cluster()
+	return id
 }
+
+// MembersIndex returns the log index of the last configuration known to be committed.
+func (i *Identity) MembersIndex() uint64 { return i.document().MembersIndex }
 
 // BindToCluster ties the directory to a cluster, and saves that before it returns.
 func (i *Identity) BindToCluster(cluster, founder string, admission uint64, signing signingkey.Set) error {
@@ -338,12 +337,8 @@ func (i *Identity) SaveMembers(index uint64, members []string) (newlyRemoved []s
 	if index <= i.doc.MembersIndex {
 		return nil, nil
 	}
-	for _, node := range i.doc.Members {
-		if !slices.Contains(members, node) {
-			newlyRemoved = append(newlyRemoved, node)
-		}
-	}
 	isMember := func(node string) bool { return slices.Contains(members, node) }
+	newlyRemoved = slices.DeleteFunc(slices.Clone(i.doc.Members), isMember)
 	// Removed is ordered by age, so the newly removed nodes go to its end.
 	removed := slices.DeleteFunc(slices.Clone(i.doc.Removed), func(node string) bool {
 		return isMember(node) || slices.Contains(newlyRemoved, node)
@@ -393,11 +388,7 @@ func (i *Identity) Admission() uint64 {
 }
 
 // OfferedAdmission returns the admission number that a leader has offered, or 0.
-func (i *Identity) OfferedAdmission() uint64 {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	return i.doc.Admission
-}
+func (i *Identity) OfferedAdmission() uint64 { return i.document().Admission }
 
 // SaveOfferedAdmission saves an offered admission number before it is used.
 func (i *Identity) SaveOfferedAdmission(admission uint64) error {
@@ -448,11 +439,7 @@ func RecoveryFromProto(r *clusterpb.Recovery) Recovery {
 }
 
 // Recovery returns the last recovery that the node's data went through.
-func (i *Identity) Recovery() Recovery {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	return i.doc.Recovery
-}
+func (i *Identity) Recovery() Recovery { return i.document().Recovery }
 
 // AdoptRecovery saves a recovery that another node made.
 func (i *Identity) AdoptRecovery(r Recovery) error {
@@ -518,7 +505,7 @@ func (i *Identity) SaveRecovery(r Recovery, dropped []Member) error {
 }
 
 func (i *Identity) loadSigningKeys() error {
-	path := filepath.Join(i.dir, signingFile)
+	path := SigningKeyFile(i.dir)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
@@ -538,7 +525,7 @@ func (i *Identity) writeSigningKeys(keys signingkey.Set) error {
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.Write(filepath.Join(i.dir, signingFile), text); err != nil {
+	if err := atomicfile.Write(SigningKeyFile(i.dir), text); err != nil {
 		return err
 	}
 	i.signingKeys = keys

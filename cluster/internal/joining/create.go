@@ -1,6 +1,7 @@
 package joining
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -87,20 +88,11 @@ func (j *Joiner) ResetInterruptedBootstrap() error {
 	if _, founder := j.core.Identity.Cluster(); founder != j.core.Options.ID {
 		return nil
 	}
-	votedTerm, err := j.core.StoredTerm(core.LastVoteTermKey)
-	if err != nil {
-		return err
-	}
-	lastIndex, err := j.core.Store.LastIndex()
-	if err != nil {
-		return err
-	}
-	snapshots, err := j.core.Snapshots.List()
-	if err != nil {
-		return err
-	}
-	term, err := j.core.StoredTerm(core.CurrentTermKey)
-	if err != nil {
+	votedTerm, voteErr := j.core.StoredTerm(core.LastVoteTermKey)
+	lastIndex, indexErr := j.core.Store.LastIndex()
+	snapshots, snapshotsErr := j.core.Snapshots.List()
+	term, termErr := j.core.StoredTerm(core.CurrentTermKey)
+	if err := cmp.Or(voteErr, indexErr, snapshotsErr, termErr); err != nil {
 		return err
 	}
 	if term != 1 || votedTerm != 0 || lastIndex != 0 || len(snapshots) != 0 {

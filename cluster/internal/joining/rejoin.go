@@ -84,11 +84,8 @@ func (j *Joiner) resumeOrLeave(
 	others.HeartbeatTimeout = j.core.Options.HeartbeatTimeout
 	others.Dial = j.core.Options.Dial
 	defer func() { err = errors.Join(err, others.Close()) }()
-	addresses := slices.Clone(j.core.Options.Peers)
-	for _, m := range log.Members {
-		addresses = append(addresses, m.Address)
-	}
-	addresses = j.core.WithoutOwnAddress(addresses)
+	memberAddresses := core.Addresses(core.WithoutAdmissions(log.Servers))
+	addresses := j.core.WithoutOwnAddress(append(memberAddresses, j.core.Options.Peers...))
 	// The number identifies this process to other copies. Its lowest bit is set, because 0 stands for an original.
 	number := rand.Uint64() | 1 //nolint:gosec // G404: it is no secret
 	waiting := &waitingCopy{identity: own, log: log, copyID: number, address: j.core.Options.Advertise}
@@ -150,7 +147,7 @@ func noLeaderError(missing []string) error {
 func (j *Joiner) findLeader(
 	others *peers.Pool, own *identity.Identity, addresses *[]string,
 ) (leader *clusterpb.ProbeReply, err error) {
-	cluster, _ := own.Cluster()
+	cluster := own.ClusterID()
 	latestRecoveryMs := own.Recovery().AtMs
 	request := &clusterpb.ProbeRequest{Node: j.core.Options.ID, Admission: own.Admission()}
 	for _, probe := range others.Probe(j.core.Ctx, *addresses, request) {

@@ -34,7 +34,6 @@ type waitingCopy struct {
 	callers guard.Outsiders
 }
 
-// CompareLogs implements clusterpb.NodeServer.
 func (c *waitingCopy) CompareLogs(
 	ctx context.Context, request *clusterpb.CompareLogsRequest,
 ) (*clusterpb.CompareLogsReply, error) {
@@ -67,7 +66,16 @@ func (c *waitingCopy) compareWithOthers(
 	slices.Sort(addresses)
 	addresses = slices.Compact(addresses)
 	request := &clusterpb.CompareLogsRequest{Admission: c.identity.Admission(), Address: c.address}
-	replies := requestLogComparisons(ctx, others, addresses, request)
+	replies := make([]*clusterpb.CompareLogsReply, len(addresses))
+	var calls sync.WaitGroup
+	for i, address := range addresses {
+		calls.Go(func() {
+			if client, err := others.ClientAt(address); err == nil {
+				replies[i], _ = client.CompareLogs(ctx, request) // decideResumption reports the silent nodes
+			}
+		})
+	}
+	calls.Wait()
 	// Add the reply that this copy would give to itself.
 	self := guard.DescribeLog(ctx, c.identity, nil, c.log.LogEnd, request)
 	self.Copy = c.copyID
@@ -82,23 +90,6 @@ func (c *waitingCopy) compareWithOthers(
 		}
 	}
 	return answers
-}
-
-// requestLogComparisons calls CompareLogs at all addresses at once. The reply is nil where the call has failed.
-func requestLogComparisons(
-	ctx context.Context, others *peers.Pool, addresses []string, request *clusterpb.CompareLogsRequest,
-) []*clusterpb.CompareLogsReply {
-	replies := make([]*clusterpb.CompareLogsReply, len(addresses))
-	var calls sync.WaitGroup
-	for i, address := range addresses {
-		calls.Go(func() {
-			if client, err := others.ClientAt(address); err == nil {
-				replies[i], _ = client.CompareLogs(ctx, request) // decideResumption reports the silent nodes
-			}
-		})
-	}
-	calls.Wait()
-	return replies
 }
 
 // decideResumption decides what this copy does next. There are three outcomes:

@@ -165,8 +165,7 @@ func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confi
 // IsReachable reports whether a home node responds to this node or to another one. It sends an empty request, which
 // confirms nothing.
 func (e *Extender) IsReachable(ctx context.Context, name string) bool {
-	_, err := e.RequestConfirmation(ctx, &fsmpb.Confirmation{Node: name})
-	if err == nil {
+	if _, err := e.RequestConfirmation(ctx, &fsmpb.Confirmation{Node: name}); err == nil {
 		return true
 	}
 	_, id, _ := seats.SplitHomeNodeName(name)
@@ -197,8 +196,7 @@ func (e *Extender) HandOverSeats(ctx context.Context) {
 		if !e.isThisNode(name) {
 			continue
 		}
-		confirmation := e.HomeNode.Leave(name)
-		if err := e.sendToAnyMember(ctx, confirmation); err != nil {
+		if err := e.sendToAnyMember(ctx, e.HomeNode.Leave(name)); err != nil {
 			e.core.Log.Warn("failed to hand over the leases that have this node as their home node; "+
 				"to free their seats, run `licet cluster mark-down` with this node's id", "reason", err)
 		}
@@ -208,10 +206,7 @@ func (e *Extender) HandOverSeats(ctx context.Context) {
 // sendToAnyMember tries the other members in turn until one accepts the confirmation. If none does, it returns the
 // last error.
 func (e *Extender) sendToAnyMember(ctx context.Context, confirmation *fsmpb.Confirmation) (err error) {
-	for _, m := range e.core.Members() {
-		if string(m.ID) == e.core.Options.ID {
-			continue
-		}
+	for _, m := range e.core.OtherMembers() {
 		var client clusterpb.NodeClient
 		if client, err = e.core.Peers.ClientAt(string(m.Address)); err != nil {
 			continue
@@ -269,7 +264,9 @@ type Site struct {
 func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 	var leaseClockMs int64 // the present time on the clock by which leases expire
 	var isNodeIsolated func(name string, overdue bool) bool
-	selfIsolated = e.isSelfIsolated()
+	// A node that is already extending leases counts as isolated at once, unless its link to the leader works.
+	selfIsolated = e.IsolatedFor() > 0 ||
+		e.HomeNode.IsExtending() && !e.core.Links.Rows().Reaches(e.core.Options.ID, e.core.Leader.ID())
 	switch {
 	case selfIsolated:
 		leaseClockMs = e.HomeNode.MaxLeaseClockMs()
@@ -307,15 +304,6 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 	return sites, selfIsolated
 }
 
-// isSelfIsolated reports whether this node has been without a leader for a while, or is already extending leases and
-// has no working link to the leader.
-func (e *Extender) isSelfIsolated() bool {
-	if e.IsolatedFor() > 0 {
-		return true
-	}
-	return e.HomeNode.IsExtending() && !e.core.Links.Rows().Reaches(e.core.Options.ID, e.core.Leader.ID())
-}
-
 // firstLossMs returns the earliest time at which a lease of these home nodes loses its seat, or 0 if none will.
 func firstLossMs(view *fsm.View, homeNodes []string, leaseClockMs int64) (first int64) {
 	for _, name := range homeNodes {
@@ -332,12 +320,10 @@ func firstLossMs(view *fsm.View, homeNodes []string, leaseClockMs int64) (first 
 func (e *Extender) isIsolated(name string, overdue bool) bool {
 	_, id, _ := seats.SplitHomeNodeName(name)
 	if !e.isMember(name) {
-		if _, idIsReused := e.core.FindMember(id); idIsReused {
-			// The node was replaced. It counts once a seat is waiting for its confirmation, which the replacement
-			// can't give (rule S3).
-			return overdue
-		}
-		return true // the node was removed
+		// A removed node counts at once. A replaced one counts once a seat is waiting for its confirmation, which the
+		// replacement can't give (rule S3).
+		_, wasReplaced := e.core.FindMember(id)
+		return !wasReplaced || overdue
 	}
 	linkReports := e.core.Links.Rows()
 	observer := e.core.Leader.ID()

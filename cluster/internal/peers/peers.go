@@ -142,8 +142,7 @@ func (p *Pool) addClusterHeader(
 	invoke grpc.UnaryInvoker,
 	options ...grpc.CallOption,
 ) error {
-	cluster, _ := p.Identity.Cluster()
-	ctx = metadata.AppendToOutgoingContext(ctx, ClusterHeader, cluster)
+	ctx = metadata.AppendToOutgoingContext(ctx, ClusterHeader, p.Identity.ClusterID())
 	return invoke(ctx, method, request, reply, conn, options...)
 }
 
