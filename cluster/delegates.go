@@ -118,7 +118,9 @@ func (n *Node) RotateGossipKey(ctx context.Context, principal roles.Principal) (
 }
 
 // RotateSigningKey asks the leader to switch the cluster to a new signing key.
-func (n *Node) RotateSigningKey(ctx context.Context, p roles.Principal, requestID string) (SigningKeyRotation, error) {
+func (n *Node) RotateSigningKey(
+	ctx context.Context, p roles.Principal, requestID string,
+) (keys.SigningKeyRotation, error) {
 	return n.keys.RotateSigningKey(ctx, p, requestID)
 }
 
@@ -190,7 +192,7 @@ func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 }
 
 // Restore replaces the cluster's contents with a backup.
-func (n *Node) Restore(ctx context.Context, source io.Reader, r RestoreRequest) (*RestoreResult, error) {
+func (n *Node) Restore(ctx context.Context, source io.Reader, r RestoreRequest) (*archive.RestoreResult, error) {
 	return n.archive.Restore(ctx, source, r)
 }
 
@@ -216,32 +218,12 @@ func (n *Node) Erased() uint64 { return n.archive.Trail.LastErasureIndex() }
 // Callers can't import the packages below internal, so they get these names from here. The
 // definitions have the details.
 
-// Code says why a request to a node failed.
-type Code = failure.Code
-
-// The codes of Error.
+// The codes of Error that other packages look for.
 const (
-	NoLeader               = failure.NoLeader
-	Overloaded             = failure.Overloaded
-	ClockSkew              = failure.ClockSkew
-	NotReady               = failure.NotReady
-	ShuttingDown           = failure.ShuttingDown
-	OutcomeUnknown         = failure.OutcomeUnknown
-	IndexTimeout           = failure.IndexTimeout
-	Timeout                = failure.Timeout
-	MemberNotFound         = failure.MemberNotFound
-	MemberRefused          = failure.MemberRefused
-	GossipPlain            = failure.GossipPlain
-	RotationIncomplete     = failure.RotationIncomplete
-	SigningKeyLimitReached = failure.SigningKeyLimitReached
-	Unsupported            = failure.Unsupported
-	LeaderOnly             = failure.LeaderOnly
-	WrongCluster           = failure.WrongCluster
-	SeatsAtRisk            = failure.SeatsAtRisk
-	BackupInvalid          = failure.BackupInvalid
-	IdempotencyMismatch    = failure.IdempotencyMismatch
-	StorageFailed          = failure.StorageFailed
-	Forbidden              = failure.Forbidden
+	NotReady       = failure.NotReady
+	OutcomeUnknown = failure.OutcomeUnknown
+	BackupInvalid  = failure.BackupInvalid
+	Forbidden      = failure.Forbidden
 )
 
 // Error describes why a request to a node failed.
@@ -257,20 +239,14 @@ type ClockStatus = clock.Status
 // while it runs and at its next start.
 var ErrNotMember = identity.ErrNotMember
 
-// Directory says which node and cluster a data directory belongs to.
-type Directory = identity.Directory
-
 // DirectoryOf reads a data directory's identity without locking it.
-func DirectoryOf(dir string) (Directory, error) { return identity.DirectoryOf(dir) }
+func DirectoryOf(dir string) (identity.Directory, error) { return identity.DirectoryOf(dir) }
 
 // SigningKeyFile returns the path of the cluster's private signing keys in a data directory.
 func SigningKeyFile(dir string) string { return identity.SigningKeyFile(dir) }
 
-// Refusals logs the connections that this node refuses on its port.
-type Refusals = peers.Refusals
-
-// NewRefusals returns a Refusals that writes to log.
-func NewRefusals(log hclog.Logger) *Refusals { return peers.NewRefusals(log) }
+// NewRefusals returns a logger for the connections that this node refuses on its port.
+func NewRefusals(log hclog.Logger) *peers.Refusals { return peers.NewRefusals(log) }
 
 // Disk is the size and free space of a file system, in bytes.
 type Disk = core.Disk
@@ -311,17 +287,11 @@ type InspectedEntry = inspection.Entry
 // Consistency says how up to date a view must be.
 type Consistency = reader.Consistency
 
-// SigningKeyRotation is the result of rotating the cluster's signing key.
-type SigningKeyRotation = keys.SigningKeyRotation
-
 // Member describes one node of the cluster, as this node sees it.
 type Member = members.Member
 
 // RestoreRequest holds the parameters for restoring a backup.
 type RestoreRequest = archive.RestoreRequest
-
-// RestoreResult is the result of restoring a backup.
-type RestoreResult = archive.RestoreResult
 
 // RecoverAdvice is the next step when the quorum is lost for good.
 const RecoverAdvice = failure.RecoverAdvice

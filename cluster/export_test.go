@@ -12,12 +12,37 @@ import (
 	autopilot "github.com/hashicorp/raft-autopilot"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/archive"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/gossip"
+	"github.com/licet/licet/cluster/internal/keys"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/fsm"
+)
+
+// Types below internal that the tests name.
+type (
+	Code               = failure.Code
+	SigningKeyRotation = keys.SigningKeyRotation
+	RestoreResult      = archive.RestoreResult
+)
+
+// More codes of Error.
+const (
+	NoLeader            = failure.NoLeader
+	ClockSkew           = failure.ClockSkew
+	IndexTimeout        = failure.IndexTimeout
+	MemberNotFound      = failure.MemberNotFound
+	MemberRefused       = failure.MemberRefused
+	GossipPlain         = failure.GossipPlain
+	RotationIncomplete  = failure.RotationIncomplete
+	Unsupported         = failure.Unsupported
+	LeaderOnly          = failure.LeaderOnly
+	WrongCluster        = failure.WrongCluster
+	SeatsAtRisk         = failure.SeatsAtRisk
+	IdempotencyMismatch = failure.IdempotencyMismatch
 )
 
 // Raft exposes the Raft instance, so that tests can write entries that no node would.

@@ -69,13 +69,6 @@ const (
 	AdmissionOffered Code = "number_offered"
 )
 
-// Codes lists the codes that a node's callers can receive.
-var Codes = []Code{
-	NoLeader, Overloaded, ClockSkew, NotReady, ShuttingDown, OutcomeUnknown, IndexTimeout, Timeout,
-	MemberNotFound, MemberRefused, GossipPlain, RotationIncomplete, SigningKeyLimitReached, Unsupported,
-	LeaderOnly, WrongCluster, BackupInvalid, SeatsAtRisk, IdempotencyMismatch, StorageFailed, Forbidden,
-}
-
 var defaultAdvice = map[Code]string{
 	NoLeader: "Try again shortly, or use another node. " +
 		"`licet status` shows which nodes can reach each other.",
@@ -166,7 +159,7 @@ func (e *Error) Is(target error) bool {
 	return target == errors.ErrUnsupported && e.Kind == Unsupported
 }
 
-// Code returns one of Codes.
+// Code returns the kind of the error.
 func (e *Error) Code() string { return string(e.Kind) }
 
 // Next tells the client what to do about the error.
