@@ -71,7 +71,6 @@ type Node struct {
 	archive    *archive.Archive         // keeps the audit trail, and writes and restores backups
 	term       *term.Leader             // does the leader's work while this node leads
 	watch      *watch.Watcher           // checks this node's membership, and which nodes it reaches
-	endpoints  *watch.Endpoints         // tracks the URLs of the members' APIs
 
 	// raftLog and gossipLog are the loggers of the two libraries. Stop silences them.
 	raftLog, gossipLog hclog.Logger
@@ -113,7 +112,6 @@ func newNode(o Options) *Node {
 	n.archive = archive.New(n.core, n.upgrade, n.timekeeper, n.writer, n.keys, n.grace)
 	n.term = term.New(n.core, n.upgrade, n.timekeeper, n.grace, n.writer, n.keys, n.members)
 	n.watch = watch.New(n.core, n.guard, n.members, n.joining)
-	n.endpoints = watch.NewEndpoints(n.core)
 	return n
 }
 
@@ -275,7 +273,7 @@ func (n *Node) run() {
 	n.running.Go(n.keys.DeleteObsoleteKeysPeriodically)
 	n.running.Go(n.upgrade.WatchRollback)
 	n.running.Go(n.watchCounts)
-	n.running.Go(n.endpoints.Watch)
+	n.running.Go(n.watch.WatchEndpoints)
 	n.running.Go(n.watch.WatchLinks)
 	n.running.Go(func() {
 		n.joining.JoinOrCreate(n.core.Ctx)
@@ -304,7 +302,7 @@ func (n *Node) startRPCServer() {
 }
 
 // Endpoints returns the URLs of the members' APIs, and a digest that changes with them.
-func (n *Node) Endpoints() (urls []string, digest string) { return n.endpoints.List() }
+func (n *Node) Endpoints() (urls []string, digest string) { return n.watch.Endpoints() }
 
 // Ready returns an *Error that says why the node can't serve now, or nil.
 func (n *Node) Ready() error {
@@ -327,13 +325,6 @@ func (n *Node) Ready() error {
 func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {
 	view, _, err := n.Read(ctx, Consistency{})
 	if err != nil {
-		return nil, err
-	}
-	if err := n.writer.CheckCommand(c); err != nil {
-		return nil, err
-	}
-	// Like a real write, a dry run fails if a voter's version is too old to read the command.
-	if err := n.upgrade.Gate().AdaptOrReject(c); err != nil {
 		return nil, err
 	}
 	return n.writer.DryRun(view, c)
@@ -366,7 +357,7 @@ func (n *Node) Stop(ctx context.Context) error {
 		// Releasing the standby seats means waiting for the cluster, so do it only if the caller has time.
 		n.standby.Close()
 	}
-	if alreadyStopping := n.core.Stopping.Swap(true); alreadyStopping {
+	if n.core.Stopping.Swap(true) { // it was already stopping
 		<-n.core.Stopped
 		return nil
 	}
@@ -391,19 +382,15 @@ func (n *Node) Stop(ctx context.Context) error {
 // handOver transfers leadership before a stop. It waits at most half of stopTimeout, because Raft
 // never answers if its disk hangs.
 func (n *Node) handOver(ctx context.Context) {
-	hasOtherVoters := slices.ContainsFunc(n.core.Members(), func(m raft.Server) bool {
-		return m.Suffrage == raft.Voter && string(m.ID) != n.core.Options.ID
+	hasOtherVoters := slices.ContainsFunc(n.core.OtherMembers(), func(m raft.Server) bool {
+		return m.Suffrage == raft.Voter
 	})
 	if n.core.Raft.State() != raft.Leader || !hasOtherVoters || n.core.HasFailed.Load() || ctx.Err() != nil {
 		return
 	}
 	done := make(chan *Error, 1)
-	go func() {
-		handover := members.Handover{Actor: members.NodeActor(n.core.Options.ID), Reason: "it is shutting down"}
-		done <- n.members.TransferAsLeader("", handover)
-	}()
-	timer := time.NewTimer(stopTimeout / 2)
-	defer timer.Stop()
+	actor := members.NodeActor(n.core.Options.ID)
+	go func() { done <- n.members.TransferAsLeader("", actor, "it is shutting down") }()
 	reason := context.DeadlineExceeded
 	select {
 	case err := <-done:
@@ -411,7 +398,7 @@ func (n *Node) handOver(ctx context.Context) {
 			return
 		}
 		reason = err
-	case <-timer.C:
+	case <-time.After(stopTimeout / 2):
 	case <-ctx.Done():
 	}
 	n.core.Log.Warn("stopping without transferring leadership", "reason", reason)

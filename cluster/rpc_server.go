@@ -21,13 +21,12 @@ type server struct {
 func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*clusterpb.ProbeReply, error) {
 	n := s.node
 	view := n.core.View()
-	cluster, _ := n.core.Identity.Cluster()
 	reply := &clusterpb.ProbeReply{
 		Node:          n.core.Options.ID,
 		Site:          n.core.Options.Site,
 		Address:       n.core.Options.Advertise,
 		HttpAddress:   n.core.Options.HTTPAdvertise,
-		Cluster:       cluster,
+		Cluster:       n.core.Identity.ClusterID(),
 		Formed:        n.core.HasClusterData(),
 		Expect:        uint32(n.core.Options.ExpectedNodes), //nolint:gosec // G115: the configuration bounds it
 		WallMs:        n.core.Clock.Wall().UnixMilli(),
@@ -152,16 +151,14 @@ func (s *server) Promise(ctx context.Context, request *clusterpb.PromiseRequest)
 	return s.node.joining.ServePromise(ctx, request)
 }
 
-func (s *server) GetKeyring(
-	ctx context.Context, request *clusterpb.GetKeyringRequest,
-) (*clusterpb.GetKeyringReply, error) {
-	return s.node.keys.ServeGetKeyring(ctx, request)
+func (s *server) GetKeyring(ctx context.Context, _ *clusterpb.GetKeyringRequest) (*clusterpb.GetKeyringReply, error) {
+	return s.node.keys.ServeGetKeyring(ctx), nil
 }
 
 func (s *server) PutKeyring(
 	ctx context.Context, request *clusterpb.PutKeyringRequest,
 ) (*clusterpb.PutKeyringReply, error) {
-	return s.node.keys.ServePutKeyring(ctx, request)
+	return &clusterpb.PutKeyringReply{Fault: s.node.keys.ServePutKeyring(ctx, request).Proto()}, nil
 }
 
 func (s *server) GetSigningKey(
@@ -173,7 +170,7 @@ func (s *server) GetSigningKey(
 func (s *server) PutSigningKey(
 	ctx context.Context, request *clusterpb.PutSigningKeyRequest,
 ) (*clusterpb.PutSigningKeyReply, error) {
-	return s.node.keys.ServePutSigningKey(ctx, request)
+	return &clusterpb.PutSigningKeyReply{Fault: s.node.keys.ServePutSigningKey(ctx, request).Proto()}, nil
 }
 
 func (s *server) PutSecrets(

@@ -10,7 +10,6 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	"go.etcd.io/bbolt"
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/archive"
@@ -19,7 +18,6 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
-	"github.com/licet/licet/cluster/internal/term"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/transport"
@@ -62,8 +60,6 @@ type Status struct {
 	IsolatedFor time.Duration
 	// QueuedWrites is the number of queued writes, and QueueLimit the size of a queue.
 	QueuedWrites, QueueLimit int
-	// Replica is set if the node never votes.
-	Replica bool
 	// Clock describes how the node's clock compares with the others.
 	Clock ClockStatus
 	// TimeAhead is how far the cluster's time is ahead of this node's clock. It is negative while
@@ -100,7 +96,6 @@ func (n *Node) Status() Status {
 		QueueLimit:         o.QueueLimit,
 		View:               view,
 		Fault:              n.Ready(),
-		Replica:            o.Nonvoter,
 		Clock:              n.core.Clock.Status(),
 		DataLost:           n.guard.DataLossError() != nil,
 		TimeAhead:          n.timekeeper.TimeAhead(),
@@ -109,7 +104,7 @@ func (n *Node) Status() Status {
 	if fault, ok := errors.AsType[*failure.Error](s.Fault); ok {
 		s.QuorumLost = fault.QuorumLost
 	}
-	s.LeaderHTTP = n.endpoints.URL(s.Leader)
+	s.LeaderHTTP = n.watch.URL(s.Leader)
 	own, isMember := n.core.FindMember(o.ID)
 	s.Voter = isMember && own.Suffrage == raft.Voter
 	// Only the leader stamps entries, so a follower with a wrong clock can still serve.
@@ -123,8 +118,8 @@ func (n *Node) Status() Status {
 type SurveyResult struct {
 	Address string
 	// Err is nil if the node replied. The fields below come from its reply.
-	Err                                error
-	Node, Site, Version, HTTP, Cluster string
+	Err                          error
+	Node, Version, HTTP, Cluster string
 	// ExpectedNodes is how many nodes it takes to create a cluster.
 	HasClusterData bool
 	ExpectedNodes  int
@@ -140,30 +135,24 @@ type SurveyResult struct {
 // running node, so it can check a setup before the start. It returns when all have answered or ctx ends.
 func Survey(ctx context.Context, certificates *transport.Certificates, addresses []string) ([]SurveyResult, error) {
 	pool := peers.New(certificates, peers.NewRefusals(hclog.NewNullLogger()), peers.AnyNodeAt, time.Now)
-	results := make([]peers.ProbeResult, len(addresses))
+	list := make([]SurveyResult, len(addresses))
 	var probes sync.WaitGroup
 	for i, address := range addresses {
 		probes.Go(func() {
 			request := &clusterpb.ProbeRequest{Node: certificates.Identity().Name}
-			results[i] = pool.ProbeOne(ctx, peers.AnyNodeAt(address), request)
-			if results[i].Err != nil {
+			result := pool.ProbeOne(ctx, peers.AnyNodeAt(address), request)
+			if result.Err != nil {
+				list[i] = SurveyResult{Address: address, Err: result.Err}
 				return
 			}
 			// On a long link, the first probe's handshakes would look like a difference of the clocks.
 			if again := pool.ProbeOne(ctx, peers.AnyNodeAt(address), request); again.Err == nil {
-				results[i] = again
+				result = again
 			}
-		})
-	}
-	probes.Wait()
-	list := make([]SurveyResult, len(addresses))
-	for i, result := range results {
-		list[i] = SurveyResult{Address: result.Address, Err: result.Err}
-		if r := result.Reply; result.Err == nil {
+			r := result.Reply
 			list[i] = SurveyResult{
-				Address:         result.Address,
+				Address:         address,
 				Node:            r.Node,
-				Site:            r.Site,
 				Version:         r.Version,
 				HTTP:            r.HttpAddress,
 				Cluster:         r.Cluster,
@@ -174,31 +163,17 @@ func Survey(ctx context.Context, certificates *transport.Certificates, addresses
 				ClockDifference: result.ClockOffset(clock.System{}),
 				QuorumLost:      r.QuorumLost != "",
 			}
-		}
+		})
 	}
+	probes.Wait()
 	return list, pool.Close()
 }
 
 // Vitals holds the values that an operator monitors in addition to Status.
 type Vitals struct {
-	// IsLeader is true once the node serves as the leader of its term.
-	IsLeader bool
-	// Voters and Nonvoters are how many members the node knows.
-	Voters, Nonvoters int
-	// Peers holds the other members' status from the leader's last probe. It is nil on a follower.
-	Peers []term.Peer
-	// ClockFault says why the node's clock is not trusted, or is nil. ClockLimit is the allowed skew.
-	ClockFault error
+	Disk Disk
+	// ClockLimit is the allowed skew.
 	ClockLimit time.Duration
-	// Each of these queue lengths is at most Status.QueueLimit.
-	QueuedProposals, QueuedForwards, QueuedReads int
-	Snapshot                                     core.SnapshotOnDisk
-	Disk                                         Disk
-	// Store and StoreBytes are the statistics and size of raft.db.
-	Store      bbolt.Stats
-	StoreBytes int64
-	// LastAuditEntry is the last entry of the audit trail in the node's files.
-	LastAuditEntry uint64
 	// TrailRetention is how far back the audit files go. It is nil while the node starts.
 	TrailRetention *archive.TrailRetention
 	// CertificateEnds is the earliest expiry in the chain of the node's certificate.
@@ -209,34 +184,12 @@ type Vitals struct {
 // the disk are zero. It is safe for concurrent use.
 func (n *Node) Vitals() Vitals {
 	v := Vitals{
-		IsLeader:        n.core.IsServingLeader(),
 		ClockLimit:      n.core.Clock.Status().MaxSkew,
-		QueuedProposals: n.writer.WaitingProposals(),
-		QueuedForwards:  n.writer.WaitingForwards(),
-		QueuedReads:     n.reader.QueueLength(),
-		Snapshot:        n.core.NewestSnapshot(),
-		Store:           n.core.Store.Stats(),
-		LastAuditEntry:  n.archive.Trail.LastWrittenEntry(),
 		TrailRetention:  n.archive.Retention(),
 		CertificateEnds: n.core.Options.Certificates.NotAfter(),
-		Peers:           n.term.PeerStatus(),
-	}
-	// Fault returns a pointer, and a nil pointer would become a non-nil error.
-	if fault := n.core.Clock.Fault(); fault != nil {
-		v.ClockFault = fault
-	}
-	for _, m := range n.core.Members() {
-		if m.Suffrage == raft.Voter {
-			v.Voters++
-		} else {
-			v.Nonvoters++
-		}
 	}
 	if disk, err := core.DiskOf(n.core.Options.DataDir); err == nil {
 		v.Disk = disk
-	}
-	if info, err := os.Stat(filepath.Join(n.core.Options.DataDir, raftstore.File)); err == nil {
-		v.StoreBytes = info.Size()
 	}
 	return v
 }
@@ -245,44 +198,53 @@ func (n *Node) Vitals() Vitals {
 func (n *Node) Sample() metrics.Sample {
 	status := n.Status()
 	vitals := n.Vitals()
+	store := n.core.Store.Stats()
 	sample := metrics.Sample{
 		Version:      status.Version,
 		Ready:        status.Fault == nil,
-		IsLeader:     vitals.IsLeader,
+		IsLeader:     n.core.IsServingLeader(),
 		LeaderKnown:  status.Leader != "",
 		Voter:        status.Voter,
 		ContactAge:   status.SinceLeaderContact,
-		Voters:       vitals.Voters,
-		Nonvoters:    vitals.Nonvoters,
-		ClockTrusted: vitals.ClockFault == nil,
+		Peers:        n.term.PeerStatus(),
+		ClockTrusted: status.Clock.Fault == nil,
 		ClockLimit:   vitals.ClockLimit,
 		Term:         status.Term,
 		LastIndex:    status.LastIndex,
 		CommitIndex:  status.CommitIndex,
-		Snapshot:     metrics.Snapshot(vitals.Snapshot),
-		Proposals:    vitals.QueuedProposals,
-		Forwards:     vitals.QueuedForwards,
-		Reads:        vitals.QueuedReads,
+		Snapshot:     n.core.NewestSnapshot(),
+		Proposals:    n.writer.WaitingProposals(),
+		Forwards:     n.writer.WaitingForwards(),
+		Reads:        n.reader.QueueLength(),
 		QueueLimit:   status.QueueLimit,
 		TimeAhead:    status.TimeAhead,
 		DiskFree:     vitals.Disk.Free,
 		DiskSize:     vitals.Disk.Size,
-		AuditLastSeq: vitals.LastAuditEntry,
+		AuditLastSeq: n.archive.Trail.LastWrittenEntry(),
 		View:         status.View,
 		Store: metrics.Store{
-			FileBytes:     vitals.StoreBytes,
-			FreePages:     vitals.Store.FreePageN,
-			PendingPages:  vitals.Store.PendingPageN,
-			FreeBytes:     vitals.Store.FreeAlloc,
-			FreelistBytes: vitals.Store.FreelistInuse,
-			OpenReads:     vitals.Store.OpenTxN,
-			Writes:        vitals.Store.TxStats.GetWrite(),
-			WriteTime:     vitals.Store.TxStats.GetWriteTime(),
-			SpillTime:     vitals.Store.TxStats.GetSpillTime(),
-			RebalanceTime: vitals.Store.TxStats.GetRebalanceTime(),
+			FreePages:     store.FreePageN,
+			PendingPages:  store.PendingPageN,
+			FreeBytes:     store.FreeAlloc,
+			FreelistBytes: store.FreelistInuse,
+			OpenReads:     store.OpenTxN,
+			Writes:        store.TxStats.GetWrite(),
+			WriteTime:     store.TxStats.GetWriteTime(),
+			SpillTime:     store.TxStats.GetSpillTime(),
+			RebalanceTime: store.TxStats.GetRebalanceTime(),
 		},
 		CertificateExpiries: map[string]time.Time{"node": vitals.CertificateEnds},
 		GraceLeft:           map[string]time.Duration{},
+	}
+	for _, m := range n.core.Members() {
+		if m.Suffrage == raft.Voter {
+			sample.Voters++
+		} else {
+			sample.Nonvoters++
+		}
+	}
+	if info, err := os.Stat(filepath.Join(n.core.Options.DataDir, raftstore.File)); err == nil {
+		sample.Store.FileBytes = info.Size()
 	}
 	if vitals.TrailRetention != nil {
 		sample.AuditCoverage = vitals.TrailRetention.ExpectedSpan
@@ -294,9 +256,6 @@ func (n *Node) Sample() metrics.Sample {
 		if site.FirstLossMs != 0 {
 			sample.GraceLeft[site.Site] = max(0, time.UnixMilli(site.FirstLossMs).Sub(n.Wall()))
 		}
-	}
-	for _, p := range vitals.Peers {
-		sample.Peers = append(sample.Peers, metrics.Peer(p))
 	}
 	return sample
 }

@@ -114,7 +114,7 @@ func (a *Archive) Retention() *TrailRetention {
 // signCheckpoint signs a checkpoint: the number and the chain hash of an audit entry, which can later prove that the
 // entries up to that one are unchanged. It returns "" if the node has no cluster or no signing key yet.
 func (a *Archive) signCheckpoint(end history.Checkpoint) (string, error) {
-	cluster, _ := a.core.Identity.Cluster()
+	cluster := a.core.Identity.ClusterID()
 	key := a.keys.SigningKeyOrNil(a.core.View())
 	if cluster == "" || key == nil {
 		return "", nil
@@ -242,7 +242,7 @@ func readBackupToRestore(source io.Reader, request RestoreRequest, currentView *
 	b, err := backup.Read(source)
 	switch {
 	case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNewer), errors.Is(err, store.ErrSnapshotVersion):
-		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
+		return nil, invalidBackup(err)
 	case err != nil:
 		return nil, err
 	case b.Cluster != request.TargetCluster && b.Cluster != request.SourceCluster:
@@ -256,29 +256,25 @@ func readBackupToRestore(source io.Reader, request RestoreRequest, currentView *
 	// This cluster's keys can verify only the backups that it wrote itself.
 	if b.Cluster == request.TargetCluster {
 		if err := b.Verify(currentView.SigningKeys()); err != nil {
-			return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
+			return nil, invalidBackup(err)
 		}
 	}
-	if fault := checkKeyNotRetired(b, currentView); fault != nil {
+	// A retired key must never sign again. The backup lists the current key as retired if the cluster was set up with
+	// an old copy of signing.key, from before a key rotation.
+	current := currentView.SigningKeys()[0]
+	if slices.ContainsFunc(b.State.View().RetiredKeys(), func(k ed25519.PublicKey) bool { return k.Equal(current) }) {
+		fault := failure.Errorf(failure.BackupInvalid,
+			"Nothing was changed: this cluster signs with key %s, which was retired before the backup was written.",
+			signed.KeyID(current))
+		fault.Advice = "If you have a newer copy of signing.key, wipe the nodes and set them up with that copy. " +
+			"Otherwise run `licet cluster signing-key rotate`, and restore again."
 		return nil, fault
 	}
 	return b, nil
 }
 
-// checkKeyNotRetired fails if the backup lists the cluster's current signing key as retired, because a retired key must
-// never sign again. That happens if the cluster was set up with an old copy of signing.key, from before a key rotation.
-func checkKeyNotRetired(b *backup.Backup, currentView *fsm.View) *failure.Error {
-	current := currentView.SigningKeys()[0]
-	isCurrent := func(key ed25519.PublicKey) bool { return key.Equal(current) }
-	if !slices.ContainsFunc(b.State.View().RetiredKeys(), isCurrent) {
-		return nil
-	}
-	fault := failure.Errorf(failure.BackupInvalid,
-		"Nothing was changed: this cluster signs with key %s, which was retired before the backup was written.",
-		signed.KeyID(current))
-	fault.Advice = "If you have a newer copy of signing.key, wipe the nodes and set them up with that copy. " +
-		"Otherwise run `licet cluster signing-key rotate`, and restore again."
-	return fault
+func invalidBackup(err error) *failure.Error {
+	return failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
 }
 
 // replaceState stages a backup and then makes it the state.
@@ -309,9 +305,14 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 	a.core.Log.Warn("restoring a backup",
 		"cluster", b.Cluster, "index", b.Index, "digest", b.Digest, "written_by", b.Node,
 		"actor", request.Actor, "request_id", request.RequestID, "leases_at_risk", len(risks))
-	completion, fault := a.stageAllParts(ctx, term, b)
-	if fault != nil {
+	completion, err := b.State.SplitForRestore(func(part *fsmpb.StageRestoration) error {
+		return failure.AsError(a.stagePart(ctx, term, part))
+	})
+	if fault, fromStagePart := errors.AsType[*failure.Error](err); fromStagePart {
 		return nil, fault
+	}
+	if err != nil {
+		return nil, invalidBackup(err)
 	}
 	b.State = nil // Free this copy, because the current and the restored state must fit into memory too.
 	completion.BackupSha256 = b.SHA256
@@ -332,7 +333,7 @@ func (a *Archive) tryRestore(b *backup.Backup, present *fsm.View, key ed25519.Pu
 		Index: present.Index(), Term: present.Term(), NowMs: a.timekeeper.Wall().UnixMilli(), SigningKey: key,
 	})
 	if err != nil {
-		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
+		return nil, invalidBackup(err)
 	}
 	return trial.View(), nil
 }
@@ -389,21 +390,6 @@ func (a *Archive) findEarlierResult(
 func newRestoreCommand(r RestoreRequest, complete *fsmpb.CompleteRestoration) (*fsmpb.Command, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_CompleteRestoration{CompleteRestoration: complete}}
 	return fsm.NewCommand(r.Actor, r.RequestID, body)
-}
-
-// stageAllParts replicates a backup to the other nodes in parts. It returns the command that switches to those parts.
-func (a *Archive) stageAllParts(
-	ctx context.Context, term uint64, b *backup.Backup,
-) (*fsmpb.CompleteRestoration, *failure.Error) {
-	stage := func(part *fsmpb.StageRestoration) error { return failure.AsError(a.stagePart(ctx, term, part)) }
-	completion, err := b.State.SplitForRestore(stage)
-	if fault, fromStagePart := errors.AsType[*failure.Error](err); fromStagePart {
-		return nil, fault
-	}
-	if err != nil {
-		return nil, failure.Errorf(failure.BackupInvalid, "Nothing was changed: %v.", err)
-	}
-	return completion, nil
 }
 
 // stagePart proposes one part of a backup and waits for it. Sending parts one at a time lets other

@@ -155,11 +155,19 @@ func (c *Core) IsServingLeader() bool { return c.LeaderTerm.Load() != 0 }
 // HasClusterData reports whether the node has a log or a snapshot of a cluster.
 func (c *Core) HasClusterData() bool { return c.Raft.LastIndex() > 0 }
 
+// CheckHasCluster returns an error unless HasClusterData holds.
+func (c *Core) CheckHasCluster() *failure.Error {
+	if c.HasClusterData() {
+		return nil
+	}
+	return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", c.Options.ID)
+}
+
 // IsBlank reports whether the node has neither a cluster id nor a Raft log. Such a node is either new, or a voter that
 // has lost its disk and so has forgotten its votes and the entries that it acknowledged. A node that creates or joins a
 // cluster stores the cluster's id before its first entry, so it is not blank even while its log is still empty.
 func (c *Core) IsBlank() bool {
-	if cluster, _ := c.Identity.Cluster(); cluster != "" {
+	if c.Identity.ClusterID() != "" {
 		return false
 	}
 	r := c.RunningRaft.Load()
@@ -210,6 +218,9 @@ func (c *Core) AwaitFuture(future raft.Future) error {
 		return raft.ErrRaftShutdown
 	}
 }
+
+// Barrier waits until this leader has applied its whole log. It fails if the node has been deposed.
+func (c *Core) Barrier() error { return c.AwaitFuture(c.Raft.Barrier(c.Options.RequestTimeout)) }
 
 // ChanMutex is a mutex for code that waits for Raft, the disk or other nodes while it holds the lock. The simulation
 // needs it: testing/synctest advances virtual time while a goroutine waits for a channel, but not while it waits for a
@@ -267,6 +278,11 @@ func (c *Core) CheckIsLeader() *failure.Error {
 		c.Options.ID, c.Leader.ID())
 }
 
+// NotLeaderError returns the error that makes a caller look for the leader again.
+func (c *Core) NotLeaderError() *failure.Error {
+	return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", c.Options.ID)
+}
+
 // OpenStore opens the database for Raft's log and votes. It calls fail when the disk fails later.
 func OpenStore(o Options, fail func(error)) (raftstore.Store, error) {
 	if o.OpenStore == nil {
@@ -294,20 +310,13 @@ func (c *Core) StoredTerm(key string) (uint64, error) {
 	return term, err
 }
 
-// SnapshotOnDisk describes the newest snapshot. It is the zero value if there is none.
-type SnapshotOnDisk struct {
-	Index uint64
-	Taken time.Time
-	Bytes int64
-}
-
 // NewestSnapshot describes the newest snapshot, or is zero if there is none that can be listed.
-func (c *Core) NewestSnapshot() SnapshotOnDisk {
+func (c *Core) NewestSnapshot() metrics.Snapshot {
 	list, err := c.Snapshots.List()
 	if err != nil || len(list) == 0 {
-		return SnapshotOnDisk{}
+		return metrics.Snapshot{}
 	}
-	newest := SnapshotOnDisk{Index: list[0].Index, Bytes: list[0].Size}
+	newest := metrics.Snapshot{Index: list[0].Index, Bytes: list[0].Size}
 	// Raft names a snapshot TERM-INDEX-MILLISECONDS, with the time at which it was started.
 	if i := strings.LastIndexByte(list[0].ID, '-'); i >= 0 {
 		if ms, err := strconv.ParseInt(list[0].ID[i+1:], 10, 64); err == nil {
@@ -342,7 +351,7 @@ func (c *Core) NewProbeRequest() *clusterpb.ProbeRequest {
 		FeaturesSum:  feature.OwnSum(),
 	}
 	if c.HasClusterData() {
-		request.Cluster, _ = c.Identity.Cluster()
+		request.Cluster = c.Identity.ClusterID()
 		request.Address = c.Options.Advertise
 		request.RecoveredMs = c.Identity.Recovery().AtMs
 	}
@@ -356,18 +365,17 @@ func (c *Core) ProbeMembers(ctx context.Context) map[string]peers.ProbeResult {
 
 // MemberReplies is like ProbeMembers, but yields each reply as soon as it arrives.
 func (c *Core) MemberReplies(ctx context.Context, r *clusterpb.ProbeRequest) iter.Seq2[string, peers.ProbeResult] {
-	var addresses []string
-	for _, m := range c.Members() {
-		if string(m.ID) != c.Options.ID {
-			addresses = append(addresses, string(m.Address))
-		}
-	}
-	return c.Peers.Replies(ctx, c.ResolvePeer, addresses, r)
+	return c.Peers.Replies(ctx, c.ResolvePeer, Addresses(c.OtherMembers()), r)
+}
+
+// Probe probes some addresses, and returns the replies that arrive in time, by address.
+func (c *Core) Probe(ctx context.Context, addresses ...string) map[string]peers.ProbeResult {
+	return c.Peers.Probe(ctx, addresses, c.NewProbeRequest())
 }
 
 // ProbeAddress probes one address. It returns nil if there is no answer in time.
 func (c *Core) ProbeAddress(address string) *clusterpb.ProbeReply {
-	return c.Peers.Probe(c.Ctx, []string{address}, c.NewProbeRequest())[address].Reply
+	return c.Probe(c.Ctx, address)[address].Reply
 }
 
 // IsNodeAt reports whether the node with this id answers at the address.

@@ -27,6 +27,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
@@ -140,7 +141,7 @@ func (m *Members) Gate(voters []string) Gate {
 }
 
 // Check returns an error that names the voters to upgrade before the command can be proposed, or nil.
-func (g Gate) Check(body *fsmpb.Body) error {
+func (g Gate) Check(body *fsmpb.Body) *failure.Error {
 	var outdated []string
 	missing := ""
 	for _, id := range slices.Sorted(maps.Keys(g)) {
@@ -152,50 +153,45 @@ func (g Gate) Check(body *fsmpb.Body) error {
 	if outdated == nil {
 		return nil
 	}
-	return gateErrorf(
+	return failure.Errorf(failure.Unsupported,
 		"The command needs %s, which not all voting nodes support yet. Nodes to upgrade: %s. Nothing was done.",
 		missing, strings.Join(outdated, ", "))
 }
 
-// dropOptionalFields clears the fields that a command can do without, so that contracts can be
-// loaded during an upgrade, too. It reports whether any was set.
-func dropOptionalFields(body *fsmpb.Body) bool {
-	put := body.GetPutContract()
-	if !put.GetWaits() && !put.GetReplacesRevoked() {
-		return false
-	}
-	put.Waits = false
-	put.ReplacesRevoked = false
-	return true
-}
-
 // AdaptOrReject is like Check, for an encoded command that has already been validated. If the voters lack only
 // optional fields, it removes those from the command instead.
-func (g Gate) AdaptOrReject(c *fsmpb.Command) error {
+func (g Gate) AdaptOrReject(c *fsmpb.Command) *failure.Error {
 	if g == nil {
 		return nil
 	}
 	body, err := fsm.DecodeBody(c.GetBody())
 	if err != nil {
-		return gateErrorf("The command can't be read: %v.", err)
+		return failure.Errorf(failure.Unsupported, "The command can't be read: %v.", err)
 	}
 	fault := g.Check(body)
 	if fault == nil {
 		return nil
 	}
-	if !dropOptionalFields(body) || g.Check(body) != nil {
+	// A contract can do without these fields, so that it can be loaded during an upgrade, too.
+	put := body.GetPutContract()
+	if !put.GetWaits() && !put.GetReplacesRevoked() {
+		return fault
+	}
+	put.Waits = false
+	put.ReplacesRevoked = false
+	if g.Check(body) != nil {
 		return fault
 	}
 	reduced, err := fsm.NewCommand(c.Actor, c.RequestId, body)
 	if err != nil {
-		return gateErrorf("%v", err)
+		return failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	c.Body = reduced.Body
 	return nil
 }
 
 // CheckAllFeatures returns an error that names the voters that lack any feature of this build, or nil.
-func (g Gate) CheckAllFeatures() error {
+func (g Gate) CheckAllFeatures() *failure.Error {
 	if g == nil {
 		return nil
 	}
@@ -203,17 +199,10 @@ func (g Gate) CheckAllFeatures() error {
 	for _, id := range slices.Sorted(maps.Keys(g)) {
 		outdated = append(outdated, fmt.Sprintf("%s (version %s)", id, g[id].Version))
 	}
-	return gateErrorf(
+	return failure.Errorf(failure.Unsupported,
 		"Some voting nodes can't read everything that this node writes. Nodes to upgrade: %s. Nothing was done.",
 		strings.Join(outdated, ", "))
 }
-
-// gateError is the error of a Gate: whole sentences, for the user who sent the command.
-type gateError string
-
-func (r gateError) Error() string { return string(r) }
-
-func gateErrorf(format string, args ...any) error { return gateError(fmt.Sprintf(format, args...)) }
 
 const announcementsFile = "announced.json"
 
@@ -341,9 +330,13 @@ type Members struct {
 func Open(dir, node, version string) (*Members, error) {
 	m := &Members{ownID: node, path: filepath.Join(dir, announcementsFile)}
 	m.SetOwnAnnouncement(OwnAnnouncement(version))
-	members, err := readAnnouncements(m.path)
-	if err != nil {
+	text, err := os.ReadFile(m.path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
+	}
+	members := map[string]Announcement{}
+	if err := json.Unmarshal(text, &members); err != nil {
+		clear(members) // a missing or damaged file counts as empty
 	}
 	m.announcements.Store(&members) // nobody else has m yet, so the map may still change below
 	m.loadPreviousVersion()
@@ -360,19 +353,6 @@ func Open(dir, node, version string) (*Members, error) {
 		return m, saveJSON(m.path, members)
 	}
 	return m, nil
-}
-
-// readAnnouncements reads the saved announcements by node id. A missing or damaged file counts as empty.
-func readAnnouncements(path string) (map[string]Announcement, error) {
-	text, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, err
-	}
-	members := map[string]Announcement{}
-	if err := json.Unmarshal(text, &members); err != nil {
-		clear(members)
-	}
-	return members, nil
 }
 
 // SetOwnAnnouncement replaces what this node announces. Tests use it to simulate an older build.
@@ -473,10 +453,7 @@ func (m *Members) previousVersionPath() string {
 func (m *Members) loadPreviousVersion() {
 	var previous PreviousVersion
 	text, err := os.ReadFile(m.previousVersionPath())
-	if err != nil {
-		return
-	}
-	if err := json.Unmarshal(text, &previous); err != nil || previous.UpgradedTo != m.own.Load().Version {
+	if err != nil || json.Unmarshal(text, &previous) != nil || previous.UpgradedTo != m.own.Load().Version {
 		return
 	}
 	previous.Announcement = previous.withDerivedFields()

@@ -5,7 +5,7 @@
 // gossip addresses over the node port (AddMember).
 //
 // A Keyring holds the keys that encrypt gossip. The first key comes from the configuration, and later ones are kept in
-// the data directory. Package rotation changes them.
+// the data directory. Package keys changes them.
 package gossip
 
 import (
@@ -170,22 +170,16 @@ type gossipNodes struct {
 // gossipNode holds a node's gossip address, and its node-port address if known.
 type gossipNode struct{ gossipAddress, nodeAddress string }
 
-var _ memberlist.EventDelegate = (*gossipNodes)(nil)
-
-// NotifyJoin implements memberlist.EventDelegate.
 func (a *gossipNodes) NotifyJoin(n *memberlist.Node) {
 	var meta gossipMeta
-	// Unreadable metadata leaves the address empty.
-	_ = json.Unmarshal(n.Meta, &meta)
+	_ = json.Unmarshal(n.Meta, &meta) // unreadable metadata leaves the address empty
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.nodes[n.Name] = gossipNode{gossipAddress: n.Address(), nodeAddress: meta.Address}
 }
 
-// NotifyUpdate implements memberlist.EventDelegate.
 func (a *gossipNodes) NotifyUpdate(n *memberlist.Node) { a.NotifyJoin(n) }
 
-// NotifyLeave implements memberlist.EventDelegate.
 func (a *gossipNodes) NotifyLeave(n *memberlist.Node) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -252,9 +246,6 @@ func newGossipConflicts(own string, log hclog.Logger) *gossipConflicts {
 	return &gossipConflicts{ownID: own, log: log, now: time.Now, byNode: map[string]conflict{}}
 }
 
-var _ memberlist.ConflictDelegate = (*gossipConflicts)(nil)
-
-// NotifyConflict implements memberlist.ConflictDelegate.
 func (c *gossipConflicts) NotifyConflict(existing, other *memberlist.Node) {
 	if c.recordConflict(existing.Name) {
 		c.log.Error("two nodes use the same node id; stop one of them",

@@ -42,10 +42,8 @@ func listen(c *memberlist.Config) (*limitedTransport, error) {
 	return t, nil
 }
 
-// StreamCh implements memberlist.Transport.
 func (t *limitedTransport) StreamCh() <-chan net.Conn { return t.streams }
 
-// Shutdown implements memberlist.Transport.
 func (t *limitedTransport) Shutdown() error {
 	// The inner transport can only stop while somebody takes its connections.
 	defer close(t.stopped)

@@ -110,9 +110,9 @@ func (g *Guard) checkDivergence(servers []raft.Server, results map[string]compar
 	if overruledByLeader {
 		differingNode = string(leader)
 	}
-	fault := failure.Errorf(failure.NotReady, "The state of node %s has diverged from node %s at index %d.",
-		g.core.Options.ID, differingNode, results[differingNode].index)
 	id := g.core.Options.ID
+	fault := failure.Errorf(failure.NotReady, "The state of node %s has diverged from node %s at index %d.",
+		id, differingNode, results[differingNode].index)
 	fault.Advice = "Compare the nodes with `licet status --all`. If " + id + " is the one that differs, stop it, " +
 		"copy its data directory for a bug report, wipe the directory, start the node and run " +
 		"`licet cluster replace " + id + "`."
@@ -127,7 +127,7 @@ func (g *Guard) checkDivergence(servers []raft.Server, results map[string]compar
 
 // MemberHasDiverged reports whether a probe reply shows that the member's data differs from the cluster's.
 func (g *Guard) MemberHasDiverged(reply *clusterpb.ProbeReply) bool {
-	ownCluster, _ := g.core.Identity.Cluster()
+	ownCluster := g.core.Identity.ClusterID()
 	c := &g.comparisons
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -163,6 +163,6 @@ func (g *Guard) FindDivergence() (anyDiffers bool, successor string) {
 func (g *Guard) CompareWithLeader(leaderCtx context.Context) {
 	if address := g.core.Leader.Address(); address != g.core.Options.Advertise {
 		// The result is not needed here, because the replies to all probes are passed to compareState.
-		g.core.Peers.Probe(leaderCtx, []string{address}, g.core.NewProbeRequest())
+		g.core.Probe(leaderCtx, address)
 	}
 }

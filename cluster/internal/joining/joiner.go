@@ -80,7 +80,7 @@ func (j *Joiner) tryToJoin(ctx context.Context) (emptyNodes []*clusterpb.ProbeRe
 		j.core.Gossip.JoinSeeds()
 	}
 	addresses := j.guard.KnownAddresses()
-	answers := j.core.Peers.Probe(ctx, addresses, j.core.NewProbeRequest())
+	answers := j.core.Probe(ctx, addresses...)
 	unreachable := slices.DeleteFunc(slices.Clone(addresses), func(address string) bool {
 		_, answered := answers[address]
 		return answered
@@ -185,8 +185,17 @@ func withLaterRecovery(a, b *peers.ProbeResult) *peers.ProbeResult {
 
 // join asks a cluster's leader to add this node, and returns a status for the log.
 func (j *Joiner) join(ctx context.Context, probe peers.ProbeResult) string {
-	if message := j.alreadyBoundMessage(probe); message != "" {
-		return message
+	switch cluster, founder := j.core.Identity.Cluster(); {
+	case cluster == "":
+		// Only a node that neither belongs nor is promised to a cluster may ask.
+	case cluster != probe.Reply.Cluster:
+		return fmt.Sprintf("this node has already agreed to join cluster %s, but %s belongs to cluster %s; "+
+			"to join the latter, wipe this node's data directory", cluster, probe.Reply.Node, probe.Reply.Cluster)
+	case founder == j.core.Options.ID:
+		return fmt.Sprintf("this node created cluster %s, but no longer has its data; %s",
+			cluster, j.core.RejoinAdvice())
+	default:
+		return "waiting for the log of cluster " + cluster
 	}
 	if probe.Reply.LeaderAddress == "" {
 		return j.recordNoLeader(probe.Reply)
@@ -227,11 +236,11 @@ func (j *Joiner) saveJoinReply(reply *clusterpb.JoinReply) string {
 	if err != nil {
 		return "joining: " + err.Error()
 	}
-	if err := j.core.Identity.AdoptRecovery(identity.RecoveryFromProto(reply.Recovery)); err != nil {
-		j.core.FailAfterWriteError(err)
-		return ""
+	err = j.core.Identity.AdoptRecovery(identity.RecoveryFromProto(reply.Recovery))
+	if err == nil {
+		err = j.core.Identity.BindToCluster(reply.Cluster, "", reply.Admission, keys)
 	}
-	if err := j.core.Identity.BindToCluster(reply.Cluster, "", reply.Admission, keys); err != nil {
+	if err != nil {
 		j.core.FailAfterWriteError(err)
 		return ""
 	}
@@ -252,23 +261,6 @@ func (j *Joiner) recordNoLeader(r *clusterpb.ProbeReply) string {
 			"Start the other nodes, then add this node again")
 	}
 	return fmt.Sprintf("cluster %s currently has no leader", r.Cluster)
-}
-
-// alreadyBoundMessage explains why a node that already belongs or is promised to a cluster must not ask to
-// join. It returns "" if the node is free.
-func (j *Joiner) alreadyBoundMessage(probe peers.ProbeResult) string {
-	switch cluster, founder := j.core.Identity.Cluster(); {
-	case cluster == "":
-		return ""
-	case cluster != probe.Reply.Cluster:
-		return fmt.Sprintf("this node has already agreed to join cluster %s, but %s belongs to cluster %s; "+
-			"to join the latter, wipe this node's data directory", cluster, probe.Reply.Node, probe.Reply.Cluster)
-	case founder == j.core.Options.ID:
-		return fmt.Sprintf("this node created cluster %s, but no longer has its data; %s",
-			cluster, j.core.RejoinAdvice())
-	default:
-		return "waiting for the log of cluster " + cluster
-	}
 }
 
 // askToJoin sends a join request. If the leader offers an admission number, it saves the number and asks again.
@@ -296,10 +288,10 @@ func (j *Joiner) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*c
 // while adding it. If the admission was not committed, the node would wait for a leader for ever. If it was, the
 // node is a member without the cluster's id and signing key.
 func (j *Joiner) JoinAgain() {
-	if cluster, _ := j.core.Identity.Cluster(); cluster != "" {
+	if j.core.Identity.ClusterID() != "" {
 		return
 	}
-	answers := j.core.Peers.Probe(j.core.Ctx, j.guard.KnownAddresses(), j.core.NewProbeRequest())
+	answers := j.core.Probe(j.core.Ctx, j.guard.KnownAddresses()...)
 	if _, clusterNode, conflict := j.classifyPeers(answers); clusterNode != nil && conflict == "" {
 		j.core.Log.Info("joining again, because the leader that added this node did not respond",
 			"state", j.join(j.core.Ctx, *clusterNode))

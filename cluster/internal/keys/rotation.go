@@ -15,7 +15,6 @@ import (
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/rights"
-	"github.com/licet/licet/cluster/internal/rotation"
 	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -27,39 +26,14 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// rotator returns the interface to this node that key rotations use. The caller holds ks.rotationMu.
-func (ks *Keys) rotator() rotation.Leader {
-	return rotation.Leader{
-		ID:             ks.core.Options.ID,
-		Log:            ks.core.Log,
-		LogFilter:      ks.core.Refusals.Filter,
-		Members:        ks.core.Members,
-		Client:         ks.core.Peers.ClientAt,
-		Keyring:        ks.Keyring,
-		SigningKeys:    ks.core.Identity.SigningKeys,
-		SaveSigningKey: ks.core.Identity.SaveSigningKey,
-	}
-}
-
 // SyncKeys brings the keys of all members up to date, unless a rotation is under way.
 func (ks *Keys) SyncKeys(ctx context.Context, answers map[string]peers.ProbeResult) {
 	if !ks.rotationMu.TryLock() {
 		return
 	}
 	defer ks.rotationMu.Unlock()
-	replies := make(map[string]*clusterpb.ProbeReply, len(answers))
-	for address, probe := range answers {
-		replies[address] = probe.Reply
-	}
-	ks.rotator().SyncGossipKey(ctx, replies)
-	ks.rotator().SyncSigningKey(ctx, replies, ks.core.View())
-}
-
-// ShareSigningKey stores a private key on all reachable members. The caller holds ks.rotationMu.
-func (ks *Keys) ShareSigningKey(
-	ctx context.Context, key ed25519.PrivateKey,
-) (reached []string, missed []*clusterpb.MissedNode, _ *failure.Error) {
-	return ks.rotator().ShareSigningKey(ctx, key, ks.core.View())
+	ks.syncGossipKey(ctx, answers)
+	ks.syncSigningKey(ctx, answers)
 }
 
 // ImportBackupKey distributes the backup's private key to the members, so that the cluster can sign
@@ -99,25 +73,26 @@ type GossipKey struct {
 
 // GossipKeys asks all members which gossip keys they have.
 func (ks *Keys) GossipKeys(ctx context.Context) ([]MemberKeys, error) {
-	if !ks.core.HasClusterData() {
-		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
+	if fault := ks.core.CheckHasCluster(); fault != nil {
+		return nil, fault
 	}
 	own := ks.KeyringState()
 	answers := ks.core.ProbeMembers(ctx)
 	var list []MemberKeys
 	for _, m := range ks.core.Members() {
-		keys := MemberKeys{ID: string(m.ID)}
-		probe := answers[string(m.Address)]
+		probe, answered := answers[string(m.Address)]
 		state := probe.Reply.GetKeyring()
-		isSelf := string(m.ID) == ks.core.Options.ID
-		if isSelf {
+		if string(m.ID) == ks.core.Options.ID {
+			answered = true
 			state = own
 		}
-		keys.Answered = isSelf || probe.Reply != nil
-		keys.Generation = state.GetGeneration()
-		keys.Key = state.GetPrimary()
-		keys.Other = state.GetOther()
-		list = append(list, keys)
+		list = append(list, MemberKeys{
+			ID:         string(m.ID),
+			Answered:   answered,
+			Key:        state.GetPrimary(),
+			Other:      state.GetOther(),
+			Generation: state.GetGeneration(),
+		})
 	}
 	slices.SortFunc(list, func(a, b MemberKeys) int { return strings.Compare(a.ID, b.ID) })
 	return list, nil
@@ -143,9 +118,8 @@ func (ks *Keys) RotateGossipKey(ctx context.Context, principal roles.Principal) 
 		reply, fault = ks.RotateGossipKeyAsLeader(ctx, principal)
 		return fault
 	}
-	forwardToLeader := func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
+	forwardToLeader := func(ctx context.Context, leader clusterpb.NodeClient) (_ *clusterpb.Fault, err error) {
 		request := &clusterpb.RotateKeyringRequest{Principal: rights.PrincipalProto(principal)}
-		var err error
 		reply, err = leader.RotateKeyring(ctx, request)
 		return reply.GetFault(), err
 	}
@@ -208,37 +182,28 @@ func (ks *Keys) RotateGossipKeyAsLeader(
 	ks.rotationMu.Lock()
 	defer ks.rotationMu.Unlock()
 	// A deposed leader that hasn't noticed yet must not create a key.
-	if err := ks.core.AwaitFuture(ks.core.Raft.Barrier(ks.core.Options.RequestTimeout)); err != nil {
+	if err := ks.core.Barrier(); err != nil {
 		return nil, failure.FromRaft(err)
 	}
-	return ks.rotator().RotateGossipKey(ctx, principal.Actor())
+	return ks.rotateKeyring(ctx, principal.Actor())
 }
 
 // ServeGetKeyring returns this node's gossip keys to another member.
-func (ks *Keys) ServeGetKeyring(
-	ctx context.Context, _ *clusterpb.GetKeyringRequest,
-) (*clusterpb.GetKeyringReply, error) {
+func (ks *Keys) ServeGetKeyring(ctx context.Context) *clusterpb.GetKeyringReply {
 	if fault := ks.checkKeyringAccess(ctx); fault != nil {
-		return &clusterpb.GetKeyringReply{Fault: fault.Proto()}, nil
+		return &clusterpb.GetKeyringReply{Fault: fault.Proto()}
 	}
-	return &clusterpb.GetKeyringReply{Keyring: ks.Keyring.Current()}, nil
+	return &clusterpb.GetKeyringReply{Keyring: ks.Keyring.Current()}
 }
 
 // ServePutKeyring installs the gossip keys that another member sends, unless this node has newer ones.
-func (ks *Keys) ServePutKeyring(
-	ctx context.Context, request *clusterpb.PutKeyringRequest,
-) (*clusterpb.PutKeyringReply, error) {
-	return &clusterpb.PutKeyringReply{Fault: ks.installSentKeyring(ctx, request).Proto()}, nil
-}
-
-func (ks *Keys) installSentKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) *failure.Error {
+func (ks *Keys) ServePutKeyring(ctx context.Context, request *clusterpb.PutKeyringRequest) *failure.Error {
 	if fault := ks.checkKeyringAccess(ctx); fault != nil {
 		return fault
 	}
 	caller, _ := transport.CallerNodeID(ctx)
 	before := ks.KeyringState()
-	fromLeader := caller == ks.core.Leader.ID()
-	accepted, err := ks.Keyring.Replace(request.Keyring, fromLeader)
+	accepted, err := ks.Keyring.Replace(request.Keyring, caller == ks.core.Leader.ID())
 	if err != nil {
 		return failure.Errorf(failure.RotationIncomplete, "%v.", err)
 	}
@@ -284,8 +249,7 @@ func (ks *Keys) RotateSigningKey(ctx context.Context, p roles.Principal, request
 		reply, fault = ks.RotateSigningKeyAsLeader(ctx, p, requestID)
 		return fault
 	}
-	askLeader := func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-		var err error
+	askLeader := func(ctx context.Context, leader clusterpb.NodeClient) (_ *clusterpb.Fault, err error) {
 		request := &clusterpb.RotateSigningKeyRequest{Principal: rights.PrincipalProto(p), RequestId: requestID}
 		reply, err = leader.RotateSigningKey(ctx, request)
 		return reply.GetFault(), err
@@ -307,17 +271,14 @@ type SigningKeyHolder struct {
 
 // SigningKeyHolders asks all members which private signing keys they have, and sorts them by member id.
 func (ks *Keys) SigningKeyHolders(ctx context.Context) ([]SigningKeyHolder, error) {
-	if !ks.core.HasClusterData() {
-		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", ks.core.Options.ID)
+	if fault := ks.core.CheckHasCluster(); fault != nil {
+		return nil, fault
 	}
 	answers := ks.core.ProbeMembers(ctx)
 	var list []SigningKeyHolder
 	for _, m := range ks.core.Members() {
-		holder := SigningKeyHolder{ID: string(m.ID)}
-		if probe, ok := answers[string(m.Address)]; ok {
-			holder.Answered = true
-			holder.Keys = probe.Reply.SigningKeys
-		}
+		probe, answered := answers[string(m.Address)]
+		holder := SigningKeyHolder{ID: string(m.ID), Answered: answered, Keys: probe.Reply.GetSigningKeys()}
 		if holder.ID == ks.core.Options.ID {
 			holder.Answered = true
 			holder.Keys = ks.core.Identity.SigningKeys().IDs()
@@ -338,10 +299,10 @@ func (ks *Keys) RotateSigningKeyAsLeader(
 	defer ks.rotationMu.Unlock()
 	term := ks.core.LeaderTerm.Load()
 	if term == 0 {
-		return nil, failure.Errorf(failure.NotLeader, "Node %s is not the leader.", ks.core.Options.ID)
+		return nil, ks.core.NotLeaderError()
 	}
 	// A deposed leader that hasn't noticed yet must not distribute keys.
-	if err := ks.core.AwaitFuture(ks.core.Raft.Barrier(ks.core.Options.RequestTimeout)); err != nil {
+	if err := ks.core.Barrier(); err != nil {
 		return nil, failure.FromRaft(err)
 	}
 	_, key, err := ed25519.GenerateKey(rand.Reader)
@@ -426,11 +387,9 @@ func rejectedKeyError(r *fsmpb.Refusal) *failure.Error {
 	return failure.Errorf(failure.RotationIncomplete, "The signing key was not rotated: %s", refusals.Detail(r))
 }
 
-const keyCleanupInterval = time.Second
-
 // DeleteObsoleteKeysPeriodically deletes the private keys that the cluster no longer signs with.
 func (ks *Keys) DeleteObsoleteKeysPeriodically() {
-	for pace.SleepUntilBeat(ks.core.Ctx, keyCleanupInterval) {
+	for pace.SleepUntilBeat(ks.core.Ctx, time.Second) {
 		deleted, err := ks.core.Identity.DeleteObsoleteKeys(ks.core.View())
 		if err != nil {
 			ks.core.FailAfterWriteError(err)
@@ -461,19 +420,16 @@ func (ks *Keys) ServeGetSigningKey(
 }
 
 // ServePutSigningKey saves a private signing key that another member sends.
-func (ks *Keys) ServePutSigningKey(
-	ctx context.Context, request *clusterpb.PutSigningKeyRequest,
-) (*clusterpb.PutSigningKeyReply, error) {
+func (ks *Keys) ServePutSigningKey(ctx context.Context, request *clusterpb.PutSigningKeyRequest) *failure.Error {
 	if fault := ks.guard.CheckCallerIsMember(ctx); fault != nil {
-		return &clusterpb.PutSigningKeyReply{Fault: fault.Proto()}, nil
+		return fault
 	}
 	key, err := signed.ParsePrivateKey(request.SigningKey)
 	if err == nil {
 		err = ks.core.Identity.SaveSigningKey(key, ks.core.View())
 	}
 	if err != nil {
-		fault := failure.Errorf(failure.RotationIncomplete, "%v.", err)
-		return &clusterpb.PutSigningKeyReply{Fault: fault.Proto()}, nil
+		return failure.Errorf(failure.RotationIncomplete, "%v.", err)
 	}
-	return &clusterpb.PutSigningKeyReply{}, nil
+	return nil
 }

@@ -1,6 +1,6 @@
 // Package keys signs with the cluster's key and derives secrets from it (signing.go), and rotates the signing and
 // gossip keys (rotation.go). The replicated state has only public keys. The members send each other the private keys
-// directly, and keep them on disk. Errors are *failure.Error.
+// directly (distribution.go), and keep them on disk. Errors are *failure.Error.
 package keys
 
 import (
@@ -104,8 +104,7 @@ func (ks *Keys) SigningKeyOrNil(v *fsm.View) ed25519.PrivateKey {
 	if len(publicKeys) == 0 {
 		return nil
 	}
-	current := publicKeys[0] // the others are former keys
-	return ks.core.Identity.SigningKeys().PrivateKeyFor(current)
+	return ks.core.Identity.SigningKeys().PrivateKeyFor(publicKeys[0]) // the others are former keys
 }
 
 // ServePutSecrets replaces this node's secret files and derivation keys with those that a member sends, as `licet

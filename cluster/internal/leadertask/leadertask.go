@@ -30,6 +30,18 @@ type Leader struct {
 	NowMs func(*fsm.View) int64
 	// Propose commits a command in this term. It returns errors.ErrUnsupported if a voter doesn't know the command yet.
 	Propose func(*fsmpb.Body) error
+
+	// LeaseClockMs returns the lease clock as it would be after an entry proposed now.
+	LeaseClockMs func() int64
+	// RequestConfirmation asks a home node to confirm that its leases have ended. It may confirm less than requested.
+	RequestConfirmation func(context.Context, *fsmpb.Confirmation) (*fsmpb.Confirmation, error)
+
+	// Deliver makes one attempt to deliver a letter, which is a notification addressed to one receiver.
+	Deliver func(context.Context, *fsm.View, *notices.Letter) notices.Attempt
+	// MemberChanges lists the members that went silent or came back, unless the view already records that.
+	MemberChanges func(*fsm.View) []*fsmpb.NodeSubject
+	// ExpiringCertificates lists the members whose certificates need a reminder.
+	ExpiringCertificates func(*fsm.View) []*fsmpb.CertificateSubject
 }
 
 // WhileLeading calls lead each time the node is elected, and cancels its context when the node
@@ -54,14 +66,11 @@ func WhileLeading(ctx context.Context, elected <-chan bool, lead func(context.Co
 // startTerm runs lead in a goroutine. stop cancels its context and waits for it to return.
 func startTerm(ctx context.Context, lead func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		lead(ctx)
-	}()
+	var running sync.WaitGroup
+	running.Go(func() { lead(ctx) })
 	return func() {
 		cancel()
-		<-done
+		running.Wait()
 	}
 }
 
@@ -112,25 +121,17 @@ const (
 	confirmRetryDelay = 500 * time.Millisecond
 )
 
-// HomeNodes holds the callbacks that ConfirmWhenDue needs besides the leader.
-type HomeNodes struct {
-	// LeaseClockMs returns the lease clock as it would be after an entry proposed now.
-	LeaseClockMs func() int64
-	// RequestConfirmation asks a home node to confirm that its leases have ended. It may confirm less than requested.
-	RequestConfirmation func(context.Context, *fsmpb.Confirmation) (*fsmpb.Confirmation, error)
-}
-
 // ConfirmWhenDue asks the home nodes of leases that have ended to confirm the end, and proposes an Expire command
 // with each answer (rule S3). A lease's home node may have extended it during a network partition, so the seat
 // stays taken until then. An isolated home node doesn't delay the others.
-func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
+func ConfirmWhenDue(ctx context.Context, leader Leader) {
 	var inProgress sync.Map
 	var running sync.WaitGroup
 	defer running.Wait()
 	for pace.SleepUntilBeat(ctx, confirmInterval) {
 		// Read the time before the view. If a restore sets the clock back in between, the view holds the restored
 		// leases, which have no home nodes, so the outdated time is not used.
-		now := homeNodes.LeaseClockMs()
+		now := leader.LeaseClockMs()
 		view := leader.View()
 		for _, node := range view.DueHomeNodes(now) {
 			if _, busy := inProgress.LoadOrStore(node, true); busy {
@@ -139,7 +140,7 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 			running.Go(func() {
 				defer inProgress.Delete(node)
 				request := &fsmpb.Confirmation{Node: node, EndedMs: now, Index: view.Index()}
-				if !confirmEndedLeases(ctx, leader, homeNodes, request) {
+				if !confirmEndedLeases(ctx, leader, request) {
 					pace.Sleep(ctx, confirmRetryDelay)
 				}
 			})
@@ -148,8 +149,8 @@ func ConfirmWhenDue(ctx context.Context, leader Leader, homeNodes HomeNodes) {
 }
 
 // confirmEndedLeases asks one home node, and reports whether a confirmation with any effect was committed.
-func confirmEndedLeases(ctx context.Context, leader Leader, homeNodes HomeNodes, request *fsmpb.Confirmation) bool {
-	confirmed, err := homeNodes.RequestConfirmation(ctx, request)
+func confirmEndedLeases(ctx context.Context, leader Leader, request *fsmpb.Confirmation) bool {
+	confirmed, err := leader.RequestConfirmation(ctx, request)
 	if err != nil {
 		leader.Log.Debug("a home node has not confirmed that its leases have expired",
 			"anchor", request.Node, "reason", err)
@@ -178,21 +179,10 @@ const (
 	maxDeliveries = 16
 )
 
-// Notifier holds the callbacks that DeliverNotifications needs besides the leader.
-type Notifier struct {
-	// Deliver makes one attempt to deliver a letter, which is a notification addressed to one receiver.
-	Deliver func(context.Context, *fsm.View, *notices.Letter) notices.Attempt
-	// MemberChanges lists the members that went silent or came back, unless the view already records that.
-	MemberChanges func(*fsm.View) []*fsmpb.NodeSubject
-	// ExpiringCertificates lists the members whose certificates need a reminder.
-	ExpiringCertificates func(*fsm.View) []*fsmpb.CertificateSubject
-}
-
 // dispatcher delivers notifications ("notices" in package fsm) during one term. The next leader repeats only the
 // attempts that the state has not recorded.
 type dispatcher struct {
-	Notifier
-	leader Leader
+	Leader
 	// scan remembers which part of the state to scan next.
 	scan     fsm.NoticeScan
 	lastScan time.Time
@@ -207,13 +197,8 @@ type dispatcher struct {
 }
 
 // DeliverNotifications creates and delivers notifications until ctx ends.
-func DeliverNotifications(ctx context.Context, leader Leader, callbacks Notifier) {
-	d := &dispatcher{
-		Notifier:     callbacks,
-		leader:       leader,
-		inProgress:   make(map[string]*notices.Letter),
-		receiverIdle: make(chan struct{}, 1),
-	}
+func DeliverNotifications(ctx context.Context, leader Leader) {
+	d := &dispatcher{Leader: leader, inProgress: map[string]*notices.Letter{}, receiverIdle: make(chan struct{}, 1)}
 	defer d.running.Wait()
 	failing := false
 	for d.waitForWork(ctx) {
@@ -232,10 +217,8 @@ func DeliverNotifications(ctx context.Context, leader Leader, callbacks Notifier
 
 // waitForWork waits until there may be work to do. It returns false if ctx ends first.
 func (d *dispatcher) waitForWork(ctx context.Context) bool {
-	timer := time.NewTimer(pace.UntilBeat(deliveryInterval))
-	defer timer.Stop()
 	select {
-	case <-timer.C:
+	case <-time.After(pace.UntilBeat(deliveryInterval)):
 	case <-d.receiverIdle:
 	case <-ctx.Done():
 	}
@@ -244,7 +227,7 @@ func (d *dispatcher) waitForWork(ctx context.Context) bool {
 
 // createNotifications proposes a command that creates any new notifications and queues their deliveries.
 func (d *dispatcher) createNotifications() error {
-	view := d.leader.View()
+	view := d.View()
 	var command *fsmpb.PostNotices
 	if now := time.Now(); now.Sub(d.lastScan) >= scanInterval {
 		d.lastScan = now
@@ -257,12 +240,12 @@ func (d *dispatcher) createNotifications() error {
 		// The state already has notifications whose deliveries aren't queued yet. An empty command queues them.
 		command = new(fsmpb.PostNotices)
 	}
-	return d.leader.Propose(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: command}})
+	return d.Propose(&fsmpb.Body{Kind: &fsmpb.Body_PostNotices{PostNotices: command}})
 }
 
 // scanForSubjects returns what in the state or among the members needs a notification, or nil.
 func (d *dispatcher) scanForSubjects(view *fsm.View) *fsmpb.PostNotices {
-	command := d.scan.Next(view, d.leader.NowMs(view))
+	command := d.scan.Next(view, d.NowMs(view))
 	nodes := d.MemberChanges(view)
 	certificates := d.ExpiringCertificates(view)
 	if len(nodes) == 0 && len(certificates) == 0 {
@@ -282,26 +265,21 @@ func (d *dispatcher) startDeliveries(ctx context.Context) {
 	defer d.mu.Unlock()
 	// Take the view while holding the lock. Otherwise a delivery could finish and leave inProgress in between. The
 	// view would still show that delivery as due, and it would be sent twice.
-	view := d.leader.View()
+	view := d.View()
 	inProgress := slices.Collect(maps.Values(d.inProgress))
-	for _, letter := range view.DueLetters(d.leader.NowMs(view), maxDeliveries, inProgress...) {
+	for _, letter := range view.DueLetters(d.NowMs(view), maxDeliveries, inProgress...) {
 		receiver := letter.Receiver()
 		d.inProgress[receiver] = letter
 		d.running.Go(func() {
 			d.attemptDelivery(ctx, view, letter)
-			d.releaseReceiver(receiver)
+			d.mu.Lock()
+			defer d.mu.Unlock()
+			delete(d.inProgress, receiver)
+			select {
+			case d.receiverIdle <- struct{}{}:
+			default: // A signal is already pending.
+			}
 		})
-	}
-}
-
-// releaseReceiver lets the next delivery to a receiver start, and wakes the dispatcher.
-func (d *dispatcher) releaseReceiver(receiver string) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	delete(d.inProgress, receiver)
-	select {
-	case d.receiverIdle <- struct{}{}:
-	default: // A signal is already pending.
 	}
 }
 
@@ -315,7 +293,7 @@ func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter
 	}
 	// gofail: var beforeDeliveryIsNoted struct{}
 	if !result.Delivered {
-		d.leader.Log.Warn("failed to deliver a notification",
+		d.Log.Warn("failed to deliver a notification",
 			"delivery", letter.ID, "to", loggedReceiver(letter), "attempt", letter.Attempts+1,
 			"hopeless", result.FailedPermanently, "reason", mailAddresses().ReplaceAllString(result.Reason, "*@"))
 	}
@@ -323,16 +301,16 @@ func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter
 	if letter.IsTest && !result.Delivered {
 		result.FailedPermanently = true
 	}
-	err := d.leader.Propose(result.Command(letter.ID))
+	err := d.Propose(result.Command(letter.ID))
 	if errors.Is(err, errors.ErrUnsupported) {
 		// A node with an older version can't record that a receiver wants a pause (PauseMs) or no more notifications
 		// (Gone). Record the attempt without these fields, so that it isn't repeated at once.
 		result.PauseMs = 0
 		result.UnsubscribedURL = ""
-		err = d.leader.Propose(result.Command(letter.ID))
+		err = d.Propose(result.Command(letter.ID))
 	}
 	if err != nil {
-		d.leader.Log.Warn("failed to record a delivery; the notification will be sent again",
+		d.Log.Warn("failed to record a delivery; the notification will be sent again",
 			"delivery", letter.ID, "to", loggedReceiver(letter), "reason", err)
 	}
 }

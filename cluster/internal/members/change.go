@@ -8,7 +8,6 @@ package members
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -38,18 +37,27 @@ type Manager struct {
 
 	// Pilot promotes and removes members automatically while this node leads.
 	Pilot *pilot.Pilot
-	// probeRounds passes each round of the pilot's probe replies to package term.
-	probeRounds chan map[string]peers.ProbeResult
 	// changing is held while the leader changes Raft's configuration.
-	changing      core.ChanMutex
-	rejoinPermits rejoinPermits
+	changing core.ChanMutex
+
+	permitsMu sync.Mutex
+	// rejoinPermits holds the node ids that operators have allowed to rejoin after data loss or removal. The leader
+	// keeps them only for its term.
+	rejoinPermits map[string]rejoinPermit
 }
 
 // New returns a Manager. Call CreatePilot once Raft runs.
 func New(
 	core *core.Core, upgrade *upgrade.Upgrade, guard *guard.Guard, rights *rights.Checker, keys *keys.Keys,
 ) *Manager {
-	return &Manager{core: core, upgrade: upgrade, guard: guard, rights: rights, keys: keys}
+	return &Manager{
+		core:          core,
+		upgrade:       upgrade,
+		guard:         guard,
+		rights:        rights,
+		keys:          keys,
+		rejoinPermits: map[string]rejoinPermit{},
+	}
 }
 
 // Remove asks the leader to remove a member. The leader refuses if the remaining healthy voters would not be a quorum.
@@ -75,7 +83,7 @@ func (mgr *Manager) Leave(ctx context.Context, principal roles.Principal) error 
 			return err
 		}
 		// A leader can't remove itself, so it hands leadership over first.
-		if err := mgr.TransferAsLeader("", Handover{principal.Actor(), "it is leaving the cluster"}); err != nil {
+		if err := mgr.TransferAsLeader("", principal.Actor(), "it is leaving the cluster"); err != nil {
 			return err
 		}
 	}
@@ -102,24 +110,19 @@ func (mgr *Manager) ServeRemove(principal roles.Principal, id string) *failure.E
 // over leadership first, so that there is a leader to answer.
 func (mgr *Manager) removeAsLeader(id, actor string) *failure.Error {
 	if mgr.core.Raft.State() != raft.Leader {
-		return mgr.notLeader()
+		return mgr.core.NotLeaderError()
 	}
 	mgr.changing.Lock()
 	defer mgr.changing.Unlock()
-	servers := mgr.core.RaftServers()
-	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == id })
+	m, isMember := mgr.core.FindMember(id)
 	switch {
-	case i < 0:
+	case !isMember:
 		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", id)
 	case id == mgr.core.Options.ID:
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s is the leader. Run `licet cluster transfer` first, or run `licet cluster leave` on that node.", id)
 	}
-	return mgr.removeMember(servers[i], actor)
-}
-
-func (mgr *Manager) notLeader() *failure.Error {
-	return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", mgr.core.Options.ID)
+	return mgr.removeMember(m, actor)
 }
 
 // removeMember removes a server from Raft's configuration. The caller holds mgr.changing.
@@ -158,8 +161,8 @@ func (mgr *Manager) checkQuorumWithout(id string) *failure.Error {
 // countVotersExcept counts the voters other than id, and how many of those follow this leader.
 func (mgr *Manager) countVotersExcept(id string) (voters, healthy int) {
 	answers := mgr.core.ProbeMembers(mgr.core.Ctx)
-	for _, m := range mgr.core.Members() {
-		if m.Suffrage != raft.Voter || string(m.ID) == id {
+	for _, m := range mgr.core.Voters() {
+		if string(m.ID) == id {
 			continue
 		}
 		voters++
@@ -176,12 +179,12 @@ func (mgr *Manager) countVotersExcept(id string) (voters, healthy int) {
 // must never run with one id, so the leader refuses if another process still answers under that id at the old address.
 func (mgr *Manager) ChangeAddress(request *clusterpb.JoinRequest) *failure.Error {
 	if mgr.core.Raft.State() != raft.Leader {
-		return mgr.notLeader()
+		return mgr.core.NotLeaderError()
 	}
 	if mgr.core.Identity.IsFormerMember(request.Node) {
 		return failure.Errorf(failure.MemberRefused, "Node %s was removed from the cluster.", request.Node)
 	}
-	if own, _ := mgr.core.Identity.Cluster(); own != request.Cluster {
+	if own := mgr.core.Identity.ClusterID(); own != request.Cluster {
 		return failure.Errorf(failure.MemberRefused, "Node %s has data of cluster %s, but this is cluster %s.",
 			request.Node, request.Cluster, own)
 	}
@@ -259,48 +262,16 @@ func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
 // replaceTimeout is how long the leader waits for a replacement node to join. After that, the operator must ask again.
 const replaceTimeout = 30 * time.Second
 
-// rejoinPermits holds the node ids that operators have allowed to rejoin after data loss or removal.
-// The leader keeps them only for its term. It is safe for concurrent use.
-type rejoinPermits struct {
-	mu    sync.Mutex
-	nodes map[string]rejoinPermit
-}
-
 type rejoinPermit struct {
 	actor string
 	until time.Time
 }
 
-func (r *rejoinPermits) allow(node string, permission rejoinPermit) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if r.nodes == nil {
-		r.nodes = map[string]rejoinPermit{}
-	}
-	r.nodes[node] = permission
-}
-
-// allowedBy returns who allowed the node to rejoin, or "" if there is no permission at that time.
-func (r *rejoinPermits) allowedBy(node string, at time.Time) (actor string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if permission := r.nodes[node]; at.Before(permission.until) {
-		return permission.actor
-	}
-	return ""
-}
-
-func (r *rejoinPermits) forget(node string) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.nodes, node)
-}
-
 // ClearRejoinPermits drops the permissions to rejoin from earlier terms.
 func (mgr *Manager) ClearRejoinPermits() {
-	mgr.rejoinPermits.mu.Lock()
-	defer mgr.rejoinPermits.mu.Unlock()
-	clear(mgr.rejoinPermits.nodes)
+	mgr.permitsMu.Lock()
+	defer mgr.permitsMu.Unlock()
+	clear(mgr.rejoinPermits)
 }
 
 // AllowReplacement lets an empty node join with the id of a current or former member, within replaceTimeout.
@@ -319,7 +290,7 @@ func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.
 		return err
 	}
 	if !mgr.core.IsServingLeader() {
-		return mgr.notLeader()
+		return mgr.core.NotLeaderError()
 	}
 	m, isMember := mgr.core.FindMember(id)
 	switch {
@@ -339,10 +310,10 @@ func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.
 				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
 	}
 	if !isMember || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
-		mgr.rejoinPermits.allow(id, rejoinPermit{
-			actor: principal.Actor(),
-			until: mgr.core.Clock.Steady().Add(replaceTimeout),
-		})
+		permit := rejoinPermit{actor: principal.Actor(), until: mgr.core.Clock.Steady().Add(replaceTimeout)}
+		mgr.permitsMu.Lock()
+		defer mgr.permitsMu.Unlock()
+		mgr.rejoinPermits[id] = permit
 	}
 	return nil
 }
@@ -360,8 +331,11 @@ func (mgr *Manager) checkVotersSupportAdmissions(id string) *failure.Error {
 // mayReuseID reports whether a node may rejoin with its old id, and who allowed it. It may if an operator allowed
 // it, if the policy allows rejoining without a token, or if it has a valid join token.
 func (mgr *Manager) mayReuseID(request *clusterpb.JoinRequest) (actor string, ok bool) {
-	if actor := mgr.rejoinPermits.allowedBy(request.Node, mgr.core.Clock.Steady()); actor != "" {
-		return actor, true
+	mgr.permitsMu.Lock()
+	permit := mgr.rejoinPermits[request.Node]
+	mgr.permitsMu.Unlock()
+	if permit.actor != "" && mgr.core.Clock.Steady().Before(permit.until) {
+		return permit.actor, true
 	}
 	if p := mgr.core.Policy.Load(); p.Rejoin && !p.RequireJoinToken {
 		return NodeActor(request.Node), true
@@ -371,54 +345,17 @@ func (mgr *Manager) mayReuseID(request *clusterpb.JoinRequest) (actor string, ok
 
 // CreatePilot sets mgr.Pilot. Call it once Raft runs.
 func (mgr *Manager) CreatePilot() {
-	mgr.probeRounds = make(chan map[string]peers.ProbeResult, 1)
-	mgr.Pilot = pilot.New(pilot.Node{
-		ID:               mgr.core.Options.ID,
-		Site:             mgr.core.Options.Site,
-		HeartbeatTimeout: mgr.core.Options.HeartbeatTimeout,
-		Raft:             mgr.core.Raft,
-		Log:              mgr.core.Log,
-		MembershipLock:   &mgr.changing,
-		Members:          mgr.core.Members,
-		Steady:           mgr.core.Clock.Steady,
-		ClockAgrees:      mgr.core.Clock.AgreesWith,
-		Probe:            mgr.probeRound,
-		IsNodeAt:         mgr.core.IsNodeAt,
-		Policy: func() pilot.Policy {
-			p := mgr.core.Policy.Load()
-			return pilot.Policy{
-				PreferredSites:  p.PreferredSites,
-				PreferredAfter:  p.PreferredAfter,
-				Stabilisation:   p.Stabilisation,
-				RemoveDeadAfter: p.RemoveDeadAfter,
-				MinVoters:       p.MinVoters,
-			}
-		},
+	mgr.Pilot = pilot.New(mgr.core, pilot.Node{
+		MembershipLock: &mgr.changing,
 		Remove: func(id string) error {
 			return failure.AsError(mgr.removeAsLeader(id, pilot.Actor))
 		},
 		TransferLeadership: func(id raft.ServerID) error {
 			err := mgr.transferTo(id)
 			if err == nil {
-				mgr.logHandover(string(id), Handover{pilot.Actor, "its site is preferred"})
+				mgr.logHandover(string(id), pilot.Actor, "its site is preferred")
 			}
 			return err
 		},
 	})
 }
-
-// probeRound probes the members for the pilot, and passes the answers to ProbeRounds too.
-func (mgr *Manager) probeRound(ctx context.Context) (list []pilot.TimedReply) {
-	answers := mgr.core.ProbeMembers(ctx)
-	select {
-	case mgr.probeRounds <- answers:
-	default: // the reader of ProbeRounds is still busy with the previous round
-	}
-	for _, probe := range answers {
-		list = append(list, pilot.TimedReply{Reply: probe.Reply, ReceivedAt: probe.RepliedAt})
-	}
-	return list
-}
-
-// ProbeRounds returns the channel that gets the replies of each round.
-func (mgr *Manager) ProbeRounds() <-chan map[string]peers.ProbeResult { return mgr.probeRounds }

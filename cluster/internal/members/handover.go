@@ -21,33 +21,31 @@ import (
 // TransferLeadership hands leadership to a voter. If id is empty, it picks the most up-to-date voter at the most
 // preferred site (see core.Policy).
 func (mgr *Manager) TransferLeadership(ctx context.Context, id string, principal roles.Principal) error {
+	request := &clusterpb.TransferRequest{
+		Node:      id,
+		Actor:     principal.Actor(),
+		Principal: rights.PrincipalProto(principal),
+	}
 	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeTransfer(principal, id) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			request := &clusterpb.TransferRequest{
-				Node:      id,
-				Actor:     principal.Actor(),
-				Principal: rights.PrincipalProto(principal),
-			}
 			reply, err := leader.Transfer(ctx, request)
 			return reply.GetFault(), err
 		})
 }
-
-// Handover records who requested a leadership transfer, and why.
-type Handover struct{ Actor, Reason string }
 
 // ServeTransfer is the leader's side of TransferLeadership.
 func (mgr *Manager) ServeTransfer(principal roles.Principal, id string) *failure.Error {
 	if err := mgr.rights.CheckMayAdminister(principal); err != nil {
 		return err
 	}
-	return mgr.TransferAsLeader(id, Handover{principal.Actor(), "requested"})
+	return mgr.TransferAsLeader(id, principal.Actor(), "requested")
 }
 
 // TransferAsLeader hands leadership to a voter, or to the best one if id is empty. This node must be the leader.
-func (mgr *Manager) TransferAsLeader(id string, handover Handover) *failure.Error {
+// actor and reason are for the log.
+func (mgr *Manager) TransferAsLeader(id, actor, reason string) *failure.Error {
 	if mgr.core.Raft.State() != raft.Leader {
-		return mgr.notLeader()
+		return mgr.core.NotLeaderError()
 	}
 	if id == mgr.core.Options.ID {
 		return nil
@@ -66,13 +64,20 @@ func (mgr *Manager) TransferAsLeader(id string, handover Handover) *failure.Erro
 	if err != nil {
 		return failure.Errorf(failure.MemberRefused, "Failed to transfer leadership: %v.", err)
 	}
-	mgr.logHandover(to, handover)
+	mgr.logHandover(to, actor, reason)
 	return nil
 }
 
-func (mgr *Manager) logHandover(to string, handover Handover) {
+// stepDown is TransferAsLeader on the node's own initiative. It logs a failure.
+func (mgr *Manager) stepDown(successor, reason string) {
+	if err := mgr.TransferAsLeader(successor, NodeActor(mgr.core.Options.ID), reason); err != nil {
+		mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
+	}
+}
+
+func (mgr *Manager) logHandover(to, actor, reason string) {
 	to = cmp.Or(to, "the most up-to-date node")
-	mgr.core.Log.Info("leadership transferred", "to", to, "by", handover.Actor, "reason", handover.Reason)
+	mgr.core.Log.Info("leadership transferred", "to", to, "by", actor, "reason", reason)
 }
 
 // NodeActor returns the actor name for something that a node does on its own initiative.
@@ -141,7 +146,7 @@ func (mgr *Manager) VerifyClockOrStepDown(answers map[string]peers.ProbeResult) 
 		if err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransfer()); err != nil {
 			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
 		} else {
-			mgr.logHandover("", Handover{NodeActor(mgr.core.Options.ID), "its clock is not trusted"})
+			mgr.logHandover("", NodeActor(mgr.core.Options.ID), "its clock is not trusted")
 		}
 	}
 	return false
@@ -152,10 +157,7 @@ func (mgr *Manager) VerifyClockOrStepDown(answers map[string]peers.ProbeResult) 
 func (mgr *Manager) ResolveDivergence() {
 	anyDiffers, successor := mgr.guard.FindDivergence()
 	if mgr.guard.HasDiverged() && successor != "" && mgr.core.Raft.State() == raft.Leader {
-		handover := Handover{NodeActor(mgr.core.Options.ID), "its state has diverged"}
-		if err := mgr.TransferAsLeader(successor, handover); err != nil {
-			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
-		}
+		mgr.stepDown(successor, "its state has diverged")
 	}
 	if anyDiffers {
 		// The guard compares the states in the replies as they arrive.
@@ -163,19 +165,16 @@ func (mgr *Manager) ResolveDivergence() {
 	}
 }
 
-const (
-	diskCheckInterval = time.Second
-	// minFreeBytes is the free space below which a disk counts as almost full. It covers a few minutes
-	// of writes and a snapshot of a medium-sized state.
-	minFreeBytes = 64 << 20
-)
+// minFreeBytes is the free space below which a disk counts as almost full. It covers a few minutes of writes and a
+// snapshot of a medium-sized state.
+const minFreeBytes = 64 << 20
 
 // WatchDiskSpace transfers leadership when the disk is almost full, before it fills up and stops the node. It does so
 // once per shortage, so that nodes with full disks don't pass leadership round for ever.
 func (mgr *Manager) WatchDiskSpace() {
 	almostFull := false
 	transferred := false
-	for pace.SleepUntilBeat(mgr.core.Ctx, diskCheckInterval) {
+	for pace.SleepUntilBeat(mgr.core.Ctx, time.Second) {
 		free, err := mgr.core.Options.FreeSpace(mgr.core.Options.DataDir)
 		switch {
 		case err != nil:
@@ -190,15 +189,9 @@ func (mgr *Manager) WatchDiskSpace() {
 		almostFull = free < minFreeBytes
 		if !almostFull {
 			transferred = false
-			continue
-		}
-		if transferred || mgr.core.Raft.State() != raft.Leader {
-			continue
-		}
-		transferred = true
-		handover := Handover{NodeActor(mgr.core.Options.ID), "its disk is almost full"}
-		if err := mgr.TransferAsLeader("", handover); err != nil {
-			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
+		} else if !transferred && mgr.core.Raft.State() == raft.Leader {
+			transferred = true
+			mgr.stepDown("", "its disk is almost full")
 		}
 	}
 }

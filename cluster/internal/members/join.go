@@ -1,8 +1,8 @@
 package members
 
 import (
+	"cmp"
 	"context"
-	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -26,7 +26,7 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 		return &clusterpb.JoinReply{Fault: e.Proto()}, nil
 	}
 	if mgr.core.Raft.State() != raft.Leader {
-		return refuse(mgr.notLeader())
+		return refuse(mgr.core.NotLeaderError())
 	}
 	if request.Cluster != "" {
 		// The node already belongs to a cluster, and only reports a new address.
@@ -72,24 +72,17 @@ func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinReques
 func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admission uint64, fault *failure.Error) {
 	term := mgr.core.LeaderTerm.Load()
 	if term == 0 {
-		return 0, mgr.notLeader()
+		return 0, mgr.core.NotLeaderError()
 	}
-	servers := mgr.core.RaftServers()
-	i := slices.IndexFunc(servers, func(m raft.Server) bool { return string(m.ID) == request.Node })
-	isMember := i >= 0
-	isVoter := isMember && servers[i].Suffrage == raft.Voter
-	var memberAddress string
-	var memberAdmission uint64
-	if isMember {
-		memberAddress, memberAdmission = core.SplitAdmission(servers[i].Address)
-	}
+	m, isMember := mgr.core.FindMember(request.Node)
+	isVoter := isMember && m.Suffrage == raft.Voter
 	// A non-voter with the same id and address is taken to be this node, added by an earlier request.
-	isRetry := isMember && !isVoter && memberAddress == request.Address
-	if isRetry && memberAdmission != 0 && memberAdmission == request.Admission {
-		return memberAdmission, nil // the node was already added, but the reply was lost
+	isRetry := isMember && !isVoter && string(m.Address) == request.Address
+	if isRetry && request.Admission != 0 && request.Admission == mgr.core.AdmissionOf(request.Node) {
+		return request.Admission, nil // the node was already added, but the reply was lost
 	}
-	actor, fault := mgr.authoriseJoin(request, isMember, isRetry)
-	if fault != nil {
+	actor, fault := mgr.checkJoin(request, isMember, isRetry)
+	if fault := cmp.Or(fault, mgr.checkAddressIsFree(request)); fault != nil {
 		return 0, fault
 	}
 	admission, fault = mgr.acceptOrOfferAdmission(request)
@@ -97,7 +90,7 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admissio
 		return admission, fault
 	}
 	if isVoter { // a voter that asks to join has lost its data
-		if fault := mgr.removeMember(servers[i], actor); fault != nil {
+		if fault := mgr.removeMember(m, actor); fault != nil {
 			return 0, fault
 		}
 	}
@@ -132,29 +125,16 @@ func (mgr *Manager) addMember(request *clusterpb.JoinRequest, admission uint64, 
 		return failure.FromRaft(err)
 	}
 	// gofail: var afterAdmission struct{}
-	mgr.rejoinPermits.forget(request.Node) // a permit is valid only once
+	mgr.permitsMu.Lock()
+	delete(mgr.rejoinPermits, request.Node) // a permit is valid only once
+	mgr.permitsMu.Unlock()
 	mgr.core.Log.Info("node added as non-voter", "node", request.Node, "address", request.Address, "by", actor)
 	return nil
 }
 
-// authoriseJoin checks whether a node may join, and returns the actor who allowed it. It logs a missing or invalid
-// token. isRetry is set for a non-voter that repeats its request.
-func (mgr *Manager) authoriseJoin(
-	request *clusterpb.JoinRequest, isMember, isRetry bool,
-) (actor string, fault *failure.Error) {
-	actor, fault = mgr.checkJoin(request, isMember, isRetry)
-	if fault == nil {
-		fault = mgr.checkAddressIsFree(request)
-	}
-	if fault != nil && fault.Kind == failure.JoinRefused {
-		mgr.core.Log.Warn("rejected a node's request to join",
-			"node", request.Node, "address", request.Address, "reason", fault)
-	}
-	return actor, fault
-}
-
 // checkJoin applies the rules for joining, and returns the actor who allowed it. A new id needs at most a join token.
-// The id of a current or former member needs permission to be reused.
+// The id of a current or former member needs permission to be reused. isRetry is set for a non-voter that repeats its
+// request.
 func (mgr *Manager) checkJoin(
 	request *clusterpb.JoinRequest, isMember, isRetry bool,
 ) (actor string, fault *failure.Error) {
@@ -164,6 +144,10 @@ func (mgr *Manager) checkJoin(
 	case !isMember && !mgr.core.Identity.IsFormerMember(request.Node):
 		if mgr.core.Policy.Load().RequireJoinToken {
 			fault = mgr.verifyJoinToken(request)
+		}
+		if fault != nil {
+			mgr.core.Log.Warn("rejected a node's request to join",
+				"node", request.Node, "address", request.Address, "reason", fault)
 		}
 		return NodeActor(request.Node), fault
 	}
@@ -224,9 +208,8 @@ func (mgr *Manager) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 	if err != nil {
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s was not issued by this cluster.", r.Node)
 	}
-	cluster, _ := mgr.core.Identity.Cluster()
 	switch {
-	case claims.Cluster != cluster:
+	case claims.Cluster != mgr.core.Identity.ClusterID():
 		return failure.Errorf(failure.JoinRefused, "The join token of node %s is for cluster %s.",
 			r.Node, claims.Cluster)
 	case claims.Node != r.Node:

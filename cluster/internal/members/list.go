@@ -8,7 +8,6 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
-	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/internal/system/roundtrip"
@@ -29,9 +28,8 @@ type Member struct {
 	// WrongCounts names the counters in the member's state that don't match its stored data. It is empty again once
 	// the cluster has recomputed them.
 	WrongCounts []string
-	// LastIndex is the end of the member's log. AppliedIndex and Digest describe its state.
-	LastIndex, AppliedIndex uint64
-	Digest                  string
+	// LastIndex is the end of the member's log.
+	LastIndex uint64
 	// SinceLeaderContact is the time since the member last heard from a leader. It is negative if it never has.
 	SinceLeaderContact time.Duration
 	// ClockDifference is how far the member's clock is ahead of this node's.
@@ -52,8 +50,51 @@ type Member struct {
 	HealthyElsewhere bool
 }
 
-// setMaintenanceStatus fills in what a member says about its certificates, backups and last upgrade.
-func (m *Member) setMaintenanceStatus(reply *clusterpb.ProbeReply) {
+// Members lists the members, and probes each for its status.
+func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
+	if fault := mgr.core.CheckHasCluster(); fault != nil {
+		return nil, fault
+	}
+	servers := mgr.core.Members()
+	// A person is waiting, and the connections to running members are open.
+	ctx, cancel := context.WithTimeout(ctx, max(roundtrip.Reply, mgr.core.Options.HeartbeatTimeout))
+	defer cancel()
+	request := mgr.core.NewProbeRequest()
+	request.Thorough = true
+	answers := mgr.core.Peers.Probe(ctx, core.Addresses(servers), request)
+	leader := mgr.core.Leader.ID()
+	links := mgr.core.Links.Rows()
+	list := make([]Member, len(servers))
+	for i, m := range servers {
+		id := string(m.ID)
+		list[i] = Member{ID: id, Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: id == leader}
+		list[i].Site = links[id].GetSite()
+		list[i].HealthyElsewhere = links.IsBroken(mgr.core.Options.ID, id) && links[id].GetHealthy()
+		if links.HasReported(id) {
+			list[i].Links = links[id]
+		}
+		if probe, ok := answers[string(m.Address)]; ok {
+			mgr.fillMemberFromProbe(&list[i], probe)
+		}
+	}
+	return list, nil
+}
+
+func (mgr *Manager) fillMemberFromProbe(m *Member, probe peers.ProbeResult) {
+	reply := probe.Reply
+	m.Reachable = true
+	m.Replica = reply.Nonvoter
+	m.HasDiverged = mgr.guard.MemberHasDiverged(reply)
+	m.HTTPAddress = reply.HttpAddress
+	m.Site = reply.Site
+	m.Version = reply.Version
+	m.LastIndex = reply.LastIndex
+	m.SinceLeaderContact = time.Duration(reply.ContactMs) * time.Millisecond
+	m.ClockDifference = probe.ClockOffset(mgr.core.Clock)
+	m.WrongCounts = reply.Miscounted
+	m.HeartbeatTimeout = time.Duration(reply.HeartbeatTimeoutMs) * time.Millisecond
+	m.PreferredSites = reply.PreferredSites
+	m.Gossip = reply.Gossip
 	m.CertificateEnds = timeOrZero(reply.CertificateEndsMs)
 	if s := reply.Safeguards; s != nil {
 		m.Safeguards = &core.Safeguards{
@@ -75,59 +116,6 @@ func (m *Member) setMaintenanceStatus(reply *clusterpb.ProbeReply) {
 			BlockedAt: timeOrZero(rollback.ClosedMs),
 		}
 	}
-}
-
-// Members lists the members, and probes each for its status.
-func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
-	if !mgr.core.HasClusterData() {
-		return nil, failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", mgr.core.Options.ID)
-	}
-	servers := mgr.core.Members()
-	addresses := make([]string, len(servers))
-	for i, m := range servers {
-		addresses[i] = string(m.Address)
-	}
-	// A person is waiting, and the connections to running members are open.
-	ctx, cancel := context.WithTimeout(ctx, max(roundtrip.Reply, mgr.core.Options.HeartbeatTimeout))
-	defer cancel()
-	request := mgr.core.NewProbeRequest()
-	request.Thorough = true
-	answers := mgr.core.Peers.Probe(ctx, addresses, request)
-	leader := mgr.core.Leader.ID()
-	links := mgr.core.Links.Rows()
-	list := make([]Member, len(servers))
-	for i, m := range servers {
-		id := string(m.ID)
-		list[i] = Member{ID: id, Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: id == leader}
-		list[i].Site = links[id].GetSite()
-		list[i].HealthyElsewhere = links.IsBroken(mgr.core.Options.ID, id) && links[id].GetHealthy()
-		if links.HasReported(id) {
-			list[i].Links = links[id]
-		}
-		if probe, ok := answers[string(m.Address)]; ok {
-			mgr.fillMemberFromProbe(&list[i], probe)
-		}
-	}
-	return list, nil
-}
-
-func (mgr *Manager) fillMemberFromProbe(m *Member, probe peers.ProbeResult) {
-	m.Reachable = true
-	m.Replica = probe.Reply.Nonvoter
-	m.HasDiverged = mgr.guard.MemberHasDiverged(probe.Reply)
-	m.HTTPAddress = probe.Reply.HttpAddress
-	m.Site = probe.Reply.Site
-	m.Version = probe.Reply.Version
-	m.LastIndex = probe.Reply.LastIndex
-	m.AppliedIndex = probe.Reply.AppliedIndex
-	m.Digest = probe.Reply.Digest
-	m.SinceLeaderContact = time.Duration(probe.Reply.ContactMs) * time.Millisecond
-	m.ClockDifference = probe.ClockOffset(mgr.core.Clock)
-	m.WrongCounts = probe.Reply.Miscounted
-	m.HeartbeatTimeout = time.Duration(probe.Reply.HeartbeatTimeoutMs) * time.Millisecond
-	m.PreferredSites = probe.Reply.PreferredSites
-	m.Gossip = probe.Reply.Gossip
-	m.setMaintenanceStatus(probe.Reply)
 }
 
 // Rollback says whether the cluster can go back to the version before its last upgrade.

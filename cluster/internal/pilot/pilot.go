@@ -20,6 +20,8 @@ import (
 	autopilot "github.com/hashicorp/raft-autopilot"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
@@ -33,36 +35,10 @@ const (
 	Actor = "autopilot"
 )
 
-// Policy is the part of cluster.Policy that the pilot follows. The fields are explained there.
-type Policy struct {
-	PreferredSites                                 []string
-	Stabilisation, PreferredAfter, RemoveDeadAfter time.Duration
-	MinVoters                                      uint
-}
-
-// TimedReply is a member's reply to a probe, with its arrival time on the steady (monotonic) clock.
-type TimedReply struct {
-	Reply      *clusterpb.ProbeReply
-	ReceivedAt time.Time
-}
-
-// Node gives the pilot access to its node.
+// Node gives the pilot the operations of package members.
 type Node struct {
-	ID, Site         string
-	HeartbeatTimeout time.Duration
-	Raft             *raft.Raft
-	Log              hclog.Logger
 	// MembershipLock is held while a member is promoted or removed.
 	MembershipLock sync.Locker
-	Policy         func() Policy
-	// Members lists the members with their plain addresses.
-	Members func() []raft.Server
-	// Steady reads the steady clock. ClockAgrees reports whether a member's clock is near ours.
-	Steady      func() time.Time
-	ClockAgrees func(id string) bool
-	// Probe probes all other members. IsNodeAt reports whether one member answers at an address.
-	Probe    func(context.Context) []TimedReply
-	IsNodeAt func(address, id string) bool
 	// Remove removes a member, unless the cluster would lose its quorum.
 	Remove func(id string) error
 	// TransferLeadership gives leadership to a voter, and waits until that is done.
@@ -71,6 +47,10 @@ type Node struct {
 
 // Pilot runs HashiCorp's autopilot library on the leader, and supplies it with the members' status.
 type Pilot struct {
+	// ProbeRounds gets the replies to each round of probes, unless its reader is still busy with the previous round.
+	ProbeRounds chan map[string]peers.ProbeResult
+
+	core      *core.Core
 	node      Node
 	autopilot *autopilot.Autopilot
 	// termCtx ends with the node's leadership.
@@ -79,18 +59,16 @@ type Pilot struct {
 	mu sync.Mutex
 	// leaderSince is when the node became leader, on the steady clock.
 	leaderSince time.Time
-	lastReplies map[raft.ServerID]TimedReply
-	// lastRound has the replies to the last round of probes.
-	lastRound []TimedReply
+	lastReplies map[raft.ServerID]peers.ProbeResult
+	// lastRound has the members that replied to the last round of probes.
+	lastRound []raft.ServerID
 }
 
-var _ autopilot.ApplicationIntegration = (*Pilot)(nil)
-
 // New returns a Pilot that does nothing until Start.
-func New(n Node) *Pilot {
-	p := &Pilot{node: n}
-	p.autopilot = autopilot.New(guardedRaft{n.Raft, n}, p,
-		autopilot.WithLogger(pilotLog{n.Log}),
+func New(c *core.Core, n Node) *Pilot {
+	p := &Pilot{ProbeRounds: make(chan map[string]peers.ProbeResult, 1), core: c, node: n}
+	p.autopilot = autopilot.New(guardedRaft{c.Raft, c.Log, n}, p,
+		autopilot.WithLogger(pilotLog{c.Log}),
 		autopilot.WithPromoter(&promoter{pilot: p}),
 		autopilot.WithUpdateInterval(autopilotEvery),
 		autopilot.WithReconcileInterval(autopilotEvery))
@@ -102,8 +80,8 @@ func (p *Pilot) Start(ctx context.Context, running *sync.WaitGroup) {
 	p.mu.Lock()
 	p.termCtx = ctx
 	p.lastRound = nil
-	p.leaderSince = p.node.Steady()
-	p.lastReplies = map[raft.ServerID]TimedReply{}
+	p.leaderSince = p.core.Clock.Steady()
+	p.lastReplies = map[raft.ServerID]peers.ProbeResult{}
 	p.mu.Unlock()
 	running.Go(func() {
 		p.autopilot.Start(ctx) // waits for the first round of probes
@@ -118,24 +96,24 @@ func (p *Pilot) LastReply(id raft.ServerID) (*clusterpb.ProbeReply, time.Duratio
 	defer p.mu.Unlock()
 	a, ok := p.lastReplies[id]
 	if !ok {
-		return nil, p.node.Steady().Sub(p.leaderSince)
+		return nil, p.core.Clock.Since(p.leaderSince)
 	}
-	return a.Reply, p.node.Steady().Sub(a.ReceivedAt)
+	return a.Reply, p.core.Clock.Since(a.RepliedAt)
 }
 
 func (p *Pilot) timeAsLeader() time.Duration {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.node.Steady().Sub(p.leaderSince)
+	return p.core.Clock.Since(p.leaderSince)
 }
 
 // AutopilotConfig implements autopilot.ApplicationIntegration.
 func (p *Pilot) AutopilotConfig() *autopilot.Config {
-	policy := p.node.Policy()
+	policy := p.core.Policy.Load()
 	return &autopilot.Config{
 		CleanupDeadServers:      policy.RemoveDeadAfter > 0,
 		MinQuorum:               policy.MinVoters,
-		LastContactThreshold:    roundtrip.Scale(roundtrip.Reply, p.node.HeartbeatTimeout),
+		LastContactThreshold:    roundtrip.Scale(roundtrip.Reply, p.core.Options.HeartbeatTimeout),
 		MaxTrailingLogs:         maxTrailingEntries,
 		ServerStabilizationTime: policy.Stabilisation,
 	}
@@ -146,10 +124,10 @@ func (p *Pilot) NotifyState(*autopilot.State) {}
 
 // KnownServers implements autopilot.ApplicationIntegration.
 func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
-	removeAfter := p.node.Policy().RemoveDeadAfter
+	removeAfter := p.core.Policy.Load().RemoveDeadAfter
 	known := map[raft.ServerID]*autopilot.Server{}
-	for _, m := range p.node.Members() {
-		isSelf := string(m.ID) == p.node.ID
+	for _, m := range p.core.Members() {
+		isSelf := string(m.ID) == p.core.Options.ID
 		reply, silence := p.LastReply(m.ID)
 		status := autopilot.NodeAlive
 		kind := autopilot.NodeVoter
@@ -178,15 +156,20 @@ func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
 func (p *Pilot) FetchServerStats(
 	_ context.Context, servers map[raft.ServerID]*autopilot.Server,
 ) map[raft.ServerID]*autopilot.ServerStats {
-	n := p.node
 	stats := map[raft.ServerID]*autopilot.ServerStats{
-		raft.ServerID(n.ID): {LastTerm: n.Raft.CurrentTerm(), LastIndex: n.Raft.LastIndex()},
+		raft.ServerID(p.core.Options.ID): {LastTerm: p.core.Raft.CurrentTerm(), LastIndex: p.core.Raft.LastIndex()},
 	}
-	answers := n.Probe(p.termCtx) // autopilot's own deadline of half a second is too short for a far member
+	answers := p.core.ProbeMembers(p.termCtx) // autopilot's own deadline of half a second is too short for a far member
+	select {
+	case p.ProbeRounds <- answers:
+	default:
+	}
 	p.mu.Lock()
-	p.lastRound = answers
-	for _, a := range answers {
-		p.lastReplies[raft.ServerID(a.Reply.Node)] = a
+	p.lastRound = nil
+	for _, answer := range answers {
+		id := raft.ServerID(answer.Reply.Node)
+		p.lastRound = append(p.lastRound, id)
+		p.lastReplies[id] = answer
 	}
 	p.mu.Unlock()
 	for _, answer := range answers {
@@ -208,12 +191,12 @@ func (p *Pilot) FetchServerStats(
 // operator. It probes the member once more first, because all members look silent to a leader that was suspended.
 func (p *Pilot) RemoveFailedServer(s *autopilot.Server) {
 	_, silence := p.LastReply(s.ID)
-	if p.node.IsNodeAt(string(s.Address), string(s.ID)) {
+	if p.core.IsNodeAt(string(s.Address), string(s.ID)) {
 		return
 	}
-	p.node.Log.Warn("removing an unreachable member", "node", s.ID, "silent", silence.Round(time.Second))
+	p.core.Log.Warn("removing an unreachable member", "node", s.ID, "silent", silence.Round(time.Second))
 	if err := p.node.Remove(string(s.ID)); err != nil {
-		p.node.Log.Warn("failed to remove the unreachable member", "node", s.ID, "reason", err)
+		p.core.Log.Warn("failed to remove the unreachable member", "node", s.ID, "reason", err)
 	}
 }
 
@@ -221,6 +204,7 @@ func (p *Pilot) RemoveFailedServer(s *autopilot.Server) {
 // old, so it could otherwise add a node that has just left back as a dead voter.
 type guardedRaft struct {
 	*raft.Raft
+	log  hclog.Logger
 	node Node
 }
 
@@ -242,7 +226,7 @@ func (g guardedRaft) AddVoter(
 			// Wait under the lock, so that nobody removes the node meanwhile. The caller gets any
 			// error from the future.
 			if err := change.Error(); err == nil {
-				g.node.Log.Info("member promoted to voter", "node", id, "by", Actor)
+				g.log.Info("member promoted to voter", "node", id, "by", Actor)
 			}
 			return change
 		}
@@ -250,7 +234,6 @@ func (g guardedRaft) AddVoter(
 	return resolvedFuture{errNotNonvoter}
 }
 
-// LeadershipTransferToServer implements autopilot.Raft.
 func (g guardedRaft) LeadershipTransferToServer(id raft.ServerID, _ raft.ServerAddress) raft.Future {
 	return resolvedFuture{g.node.TransferLeadership(id)}
 }
@@ -264,10 +247,8 @@ func (resolvedFuture) Index() uint64  { return 0 }
 // pilotLog lowers autopilot's announcements to debug level, because the node logs the results itself.
 type pilotLog struct{ hclog.Logger }
 
-// Named implements hclog.Logger.
 func (l pilotLog) Named(name string) hclog.Logger { return pilotLog{l.Logger.Named(name)} }
 
-// Info implements hclog.Logger.
 func (l pilotLog) Info(message string, args ...any) { l.Debug(message, args...) }
 
 // Error implements hclog.Logger. It logs two harmless errors at debug level: the loss of
@@ -292,7 +273,6 @@ type promoter struct {
 	pilot *Pilot
 }
 
-// GetNodeTypes implements autopilot.Promoter.
 func (*promoter) GetNodeTypes(_ *autopilot.Config, s *autopilot.State) map[raft.ServerID]autopilot.NodeType {
 	types := map[raft.ServerID]autopilot.NodeType{}
 	for id, server := range s.Servers {
@@ -318,13 +298,13 @@ func (p *promoter) CalculatePromotionsAndDemotions(c *autopilot.Config, s *autop
 // healthy for PreferredAfter, have a correct clock (D3), and prefer the same sites. This keeps
 // leadership from bouncing, even between nodes with different configurations.
 func (p *promoter) preferredLeader(s *autopilot.State) raft.ServerID {
-	n := p.pilot.node
-	policy := n.Policy()
+	c := p.pilot.core
+	policy := c.Policy.Load()
 	order := policy.PreferredSites
 	if len(order) == 0 || p.pilot.timeAsLeader() < policy.PreferredAfter {
 		return ""
 	}
-	bestRank := siteRank(order, n.Site)
+	bestRank := siteRank(order, c.Options.Site)
 	bestID := raft.ServerID("")
 	now := time.Now()
 	for _, id := range slices.Sorted(maps.Keys(s.Servers)) {
@@ -334,7 +314,7 @@ func (p *promoter) preferredLeader(s *autopilot.State) raft.ServerID {
 			continue
 		}
 		rank := siteRank(order, reply.Site)
-		if rank < bestRank && slices.Equal(reply.PreferredSites, order) && n.ClockAgrees(string(id)) {
+		if rank < bestRank && slices.Equal(reply.PreferredSites, order) && c.Clock.AgreesWith(string(id)) {
 			bestRank = rank
 			bestID = id
 		}
@@ -345,20 +325,19 @@ func (p *promoter) preferredLeader(s *autopilot.State) raft.ServerID {
 func (p *Pilot) repliedLastRound(id raft.ServerID) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return slices.ContainsFunc(p.lastRound, func(r TimedReply) bool { return r.Reply.Node == string(id) })
+	return slices.Contains(p.lastRound, id)
 }
 
 // Successor picks the next leader from the reachable voters with a correct clock. It prefers the
 // best site, and then the longest log.
 func (p *Pilot) Successor() (best raft.Server, found bool) {
-	n := p.node
-	order := n.Policy().PreferredSites
+	order := p.core.Policy.Load().PreferredSites
 	var bestRank int
 	var bestIndex uint64
-	for _, m := range n.Members() {
+	for _, m := range p.core.OtherMembers() {
 		reply, _ := p.LastReply(m.ID)
 		reachable := reply != nil && p.repliedLastRound(m.ID)
-		if m.Suffrage != raft.Voter || string(m.ID) == n.ID || !reachable || !n.ClockAgrees(string(m.ID)) {
+		if m.Suffrage != raft.Voter || !reachable || !p.core.Clock.AgreesWith(string(m.ID)) {
 			continue
 		}
 		rank := siteRank(order, reply.Site)

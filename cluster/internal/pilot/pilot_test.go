@@ -11,6 +11,8 @@ import (
 	autopilot "github.com/hashicorp/raft-autopilot"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/peers"
 )
 
 // Autopilot acts on a member list that can be a second old. A node that was removed since must not
@@ -23,7 +25,7 @@ func TestPromotionOfWhoIsGone(t *testing.T) {
 	if err := r.RemoveServer("quimper", 0, 0).Error(); err != nil {
 		t.Fatal(err)
 	}
-	g := guardedRaft{r, Node{Log: hclog.NewNullLogger(), MembershipLock: new(sync.Mutex)}}
+	g := guardedRaft{r, hclog.NewNullLogger(), Node{MembershipLock: new(sync.Mutex)}}
 	for _, id := range []raft.ServerID{"quimper", loneID} {
 		if err := g.AddVoter(id, "nowhere", 0, 0).Error(); !errors.Is(err, errNotNonvoter) {
 			t.Errorf("the promotion of %s: %v", id, err)
@@ -75,17 +77,17 @@ func TestPreferredSite(t *testing.T) {
 			if c.theirs == nil {
 				c.theirs = c.order
 			}
-			n := Node{
-				ID: "bordeaux", Site: "bordeaux", Steady: time.Now,
-				Policy:      func() Policy { return Policy{PreferredSites: c.order, PreferredAfter: time.Minute} },
-				ClockAgrees: func(id string) bool { return id != "paris" || c.off == 0 },
-			}
+			n := core.New(core.Options{
+				ID: "bordeaux", Site: "bordeaux", MaxClockSkew: time.Second, Log: hclog.NewNullLogger(),
+				Policy: core.Policy{PreferredSites: c.order, PreferredAfter: time.Minute},
+			})
+			_, _ = n.Clock.RecordComparison(map[string]time.Duration{"paris": c.off, "lyon": 0})
 			paris := &clusterpb.ProbeReply{Site: "paris", PreferredSites: c.theirs}
 			lyon := &clusterpb.ProbeReply{Site: "lyon", PreferredSites: c.order}
 			p := promoter{
 				pilot: &Pilot{
-					node: n, leaderSince: c.led,
-					lastReplies: map[raft.ServerID]TimedReply{"paris": {Reply: paris}, "lyon": {Reply: lyon}},
+					core: n, leaderSince: c.led,
+					lastReplies: map[raft.ServerID]peers.ProbeResult{"paris": {Reply: paris}, "lyon": {Reply: lyon}},
 				},
 			}
 			server := func(id raft.ServerID, healthy bool, since time.Time, state autopilot.RaftState) *autopilot.ServerState {

@@ -86,7 +86,7 @@ func (c *Checker) VerifiedPrincipal(principal roles.Principal) (roles.Principal,
 // gossip keys. It fails if this node is not the leader.
 func (c *Checker) CheckMayAdminister(principal roles.Principal) *failure.Error {
 	if c.core.Raft.State() != raft.Leader {
-		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", c.core.Options.ID)
+		return c.core.NotLeaderError()
 	}
 	verified, fault := c.VerifiedPrincipal(principal)
 	if fault == nil && verified.DenialReason(roles.MayAdminister) != "" {

@@ -9,6 +9,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/internal/metrics"
 )
 
 // An unreachable member or a missing leader is logged once when it happens, and once when it is
@@ -16,11 +17,11 @@ import (
 func TestEventsAreToldOnce(t *testing.T) {
 	var out bytes.Buffer
 	ld := &Leader{core: &core.Core{Log: hclog.New(&hclog.LoggerOptions{Level: hclog.Info, Output: &out, DisableTime: true})}}
-	lyon, back := []Peer{{ID: "lyon"}, {ID: "paris", Reachable: true}}, []Peer{
+	lyon, back := []metrics.Peer{{ID: "lyon"}, {ID: "paris", Reachable: true}}, []metrics.Peer{
 		{ID: "lyon", Reachable: true}, {ID: "paris", Reachable: true},
 	}
-	var before []Peer
-	for _, seen := range [][]Peer{back, back, lyon, lyon, lyon, back, back} {
+	var before []metrics.Peer
+	for _, seen := range [][]metrics.Peer{back, back, lyon, lyon, lyon, back, back} {
 		ld.logPeerChanges(before, seen)
 		before = seen
 	}

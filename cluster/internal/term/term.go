@@ -29,6 +29,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -42,7 +43,7 @@ type Leader struct {
 	keys       *keys.Keys
 	members    *members.Manager
 
-	peerStatus atomic.Pointer[[]Peer]
+	peerStatus atomic.Pointer[[]metrics.Peer]
 }
 
 // New returns a Leader. Call Run to start it.
@@ -85,23 +86,18 @@ func (ld *Leader) lead(ctx context.Context) {
 	}
 	ld.core.Log.Info("this node is now the leader", "term", term)
 	select {
-	case <-ld.members.ProbeRounds(): // drop answers from an earlier term
+	case <-ld.members.Pilot.ProbeRounds: // drop answers from an earlier term
 	default:
 	}
 	var running sync.WaitGroup
 	ld.members.Pilot.Start(ctx, &running)
 	running.Go(func() { ld.handleProbeRounds(ctx, term) })
-	running.Go(func() { ld.deliverNotifications(ctx, term) })
-	running.Go(func() {
-		// A lease's home node may have extended it during a network partition, so the leader asks that node to confirm
-		// that the lease has ended.
-		homeNodes := leadertask.HomeNodes{
-			LeaseClockMs:        ld.timekeeper.LeaseNowMs,
-			RequestConfirmation: ld.grace.RequestConfirmation,
-		}
-		leadertask.ConfirmWhenDue(ctx, ld.taskLeader(term), homeNodes)
-	})
-	leadertask.ExpireWhenDue(ctx, ld.taskLeader(term))
+	leader := ld.taskLeader(term)
+	if ld.core.Options.DeliverNotification != nil {
+		running.Go(func() { leadertask.DeliverNotifications(ctx, leader) })
+	}
+	running.Go(func() { leadertask.ConfirmWhenDue(ctx, leader) })
+	leadertask.ExpireWhenDue(ctx, leader)
 	running.Wait()
 }
 
@@ -110,7 +106,7 @@ func (ld *Leader) lead(ctx context.Context) {
 // serve. The caller retries until openTerm succeeds or the term ends.
 func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 	// Wait until the whole log is applied, because the cluster's clock must continue from the last entry's timestamp.
-	if err := ld.core.AwaitFuture(ld.core.Raft.Barrier(ld.core.Options.RequestTimeout)); err != nil {
+	if err := ld.core.Barrier(); err != nil {
 		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
 	}
@@ -166,7 +162,7 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 	if ld.core.View().ClusterID() != "" {
 		return nil
 	}
-	cluster, _ := ld.core.Identity.Cluster()
+	cluster := ld.core.Identity.ClusterID()
 	signing := ld.core.Identity.SigningKeys().Private
 	if cluster == "" || len(signing) == 0 {
 		return failure.Errorf(failure.NotReady,
@@ -198,7 +194,7 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {
 	for {
 		select {
-		case probeReplies := <-ld.members.ProbeRounds():
+		case probeReplies := <-ld.members.Pilot.ProbeRounds:
 			ld.writer.FinaliseUpgradeIfDue(term, ld.timekeeper.UpgradeReadyFor(probeReplies))
 			ld.fixCounts(term, probeReplies)
 			ld.recordPeerStatus(probeReplies)
@@ -212,29 +208,26 @@ func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {
 
 // taskLeader returns the interface to this node that the leader's tasks use during a term.
 func (ld *Leader) taskLeader(term uint64) leadertask.Leader {
-	propose := func(body *fsmpb.Body) error {
-		_, fault := ld.writer.CommitLeaderCommand(term, body)
-		return failure.AsError(fault)
+	return leadertask.Leader{
+		Log:                  ld.core.Log,
+		View:                 ld.core.View,
+		NowMs:                ld.timekeeper.NowMs,
+		LeaseClockMs:         ld.timekeeper.LeaseNowMs,
+		RequestConfirmation:  ld.grace.RequestConfirmation,
+		MemberChanges:        ld.memberChanges,
+		ExpiringCertificates: ld.expiringCertificates,
+		Propose: func(body *fsmpb.Body) error {
+			_, fault := ld.writer.CommitLeaderCommand(term, body)
+			return failure.AsError(fault)
+		},
+		Deliver: func(ctx context.Context, v *fsm.View, l *notices.Letter) notices.Attempt {
+			return ld.core.Options.DeliverNotification(ctx, l, ld.keys.SigningKeyOrNil(v))
+		},
 	}
-	return leadertask.Leader{Log: ld.core.Log, View: ld.core.View, NowMs: ld.timekeeper.NowMs, Propose: propose}
 }
 
 // lostAfter is how long a member must be silent before a notification reports it.
 const lostAfter = 5 * time.Minute
-
-// deliverNotifications delivers notifications until ctx ends, if the node has a means to do so.
-func (ld *Leader) deliverNotifications(ctx context.Context, term uint64) {
-	if ld.core.Options.DeliverNotification == nil {
-		return
-	}
-	leadertask.DeliverNotifications(ctx, ld.taskLeader(term), leadertask.Notifier{
-		MemberChanges:        ld.memberChanges,
-		ExpiringCertificates: ld.expiringCertificates,
-		Deliver: func(ctx context.Context, v *fsm.View, l *notices.Letter) notices.Attempt {
-			return ld.core.Options.DeliverNotification(ctx, l, ld.keys.SigningKeyOrNil(v))
-		},
-	})
-}
 
 // memberChanges lists the members that have newly gone silent, and the lost ones that are back or were removed. It
 // probes a silent member once more first, because all members look silent to a leader whose machine was suspended.
@@ -244,11 +237,8 @@ func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
 	for _, id := range view.NotifiedNodes(notices.NodeLost) {
 		noLongerLost[id] = true
 	}
-	for _, m := range ld.core.Members() {
+	for _, m := range ld.core.OtherMembers() {
 		id := string(m.ID)
-		if id == ld.core.Options.ID {
-			continue
-		}
 		reply, silence := ld.members.Pilot.LastReply(m.ID)
 		if noLongerLost[id] { // it was reported as lost
 			if silence >= lostAfter || reply == nil {
@@ -299,19 +289,9 @@ func (ld *Leader) expiringCertificates(view *fsm.View) (list []*fsmpb.Certificat
 	return list
 }
 
-// Peer is a member's status at the leader's last probe.
-type Peer struct {
-	ID        string
-	Reachable bool
-	Voter     bool
-	// Lag is how many entries the member's log is behind, and Offset how far its clock is ahead.
-	// Both are zero if it is unreachable.
-	Lag    uint64
-	Offset time.Duration
-}
-
-// PeerStatus returns the other members' status from the leader's last probe, or nil on a follower.
-func (ld *Leader) PeerStatus() []Peer {
+// PeerStatus returns the other members' status from the leader's last probe, or nil on a follower. Lag and
+// Offset are zero for an unreachable member.
+func (ld *Leader) PeerStatus() []metrics.Peer {
 	if statuses := ld.peerStatus.Load(); statuses != nil {
 		return *statuses
 	}
@@ -320,12 +300,9 @@ func (ld *Leader) PeerStatus() []Peer {
 
 func (ld *Leader) recordPeerStatus(answers map[string]peers.ProbeResult) {
 	lastIndex := ld.core.Raft.LastIndex()
-	var statuses []Peer
-	for _, m := range ld.core.Members() {
-		if string(m.ID) == ld.core.Options.ID {
-			continue
-		}
-		p := Peer{ID: string(m.ID), Voter: m.Suffrage == raft.Voter}
+	var statuses []metrics.Peer
+	for _, m := range ld.core.OtherMembers() {
+		p := metrics.Peer{ID: string(m.ID), Voter: m.Suffrage == raft.Voter}
 		if probe, ok := answers[string(m.Address)]; ok {
 			p.Reachable = true
 			p.Offset = probe.ClockOffset(ld.core.Clock)
@@ -333,16 +310,13 @@ func (ld *Leader) recordPeerStatus(answers map[string]peers.ProbeResult) {
 		}
 		statuses = append(statuses, p)
 	}
-	before := ld.peerStatus.Swap(&statuses)
-	if before != nil {
-		ld.logPeerChanges(*before, statuses)
-	} else {
-		ld.logPeerChanges(nil, statuses)
-	}
+	before := ld.PeerStatus()
+	ld.peerStatus.Store(&statuses)
+	ld.logPeerChanges(before, statuses)
 }
 
 // logPeerChanges logs the members that have become unreachable, and those that are back.
-func (ld *Leader) logPeerChanges(before, now []Peer) {
+func (ld *Leader) logPeerChanges(before, now []metrics.Peer) {
 	wasUnreachable := map[string]bool{}
 	for _, p := range before {
 		wasUnreachable[p.ID] = !p.Reachable
@@ -362,7 +336,14 @@ func (ld *Leader) logPeerChanges(before, now []Peer) {
 // upgraded.
 func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	view := ld.core.View()
-	recount := ld.firstMiscount(view, answers)
+	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.CountChecker.WrongCounts(view)}
+	for _, probe := range answers {
+		// The first report counts. A member's report is outdated unless the member has applied the last Recount.
+		if r := probe.Reply; len(recount.Wrong) == 0 && r.AppliedIndex >= view.CountedAt() {
+			recount.Node = r.Node
+			recount.Wrong = r.Miscounted
+		}
+	}
 	if len(recount.Wrong) == 0 {
 		return
 	}
@@ -380,21 +361,4 @@ func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	default:
 		ld.core.Log.Info("recount completed", "found_by", recount.Node, "index", outcome.Index)
 	}
-}
-
-// firstMiscount returns a Recount for the first node that reports wrong counts, beginning with this leader. Its field
-// Wrong is empty if no node does.
-func (ld *Leader) firstMiscount(view *fsm.View, answers map[string]peers.ProbeResult) *fsmpb.Recount {
-	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.CountChecker.WrongCounts(view)}
-	for _, probe := range answers {
-		if len(recount.Wrong) > 0 {
-			break
-		}
-		// A member's report is outdated unless the member has applied the last Recount.
-		if r := probe.Reply; r.AppliedIndex >= view.CountedAt() {
-			recount.Node = r.Node
-			recount.Wrong = r.Miscounted
-		}
-	}
-	return recount
 }

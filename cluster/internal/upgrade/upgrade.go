@@ -12,7 +12,6 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
-	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -26,72 +25,34 @@ type Upgrade struct {
 
 	// Features records which commands and formats the members can read.
 	Features *feature.Members
-	scan     rollbackScan
+
+	scanMu sync.Mutex
+	// scannedUpTo is how far the log was searched for an entry that the previous version can't read.
+	scannedUpTo uint64
 }
 
 // New returns an Upgrade. Set Features before any other call.
-func New(core *core.Core) *Upgrade {
-	return &Upgrade{core: core}
-}
+func New(core *core.Core) *Upgrade { return &Upgrade{core: core} }
 
-// Gate wraps a feature.Gate to return *Error. It is nil if no voter lacks a feature.
-type Gate feature.Gate
-
-// Check returns an error if some voter can't read the command.
-func (g Gate) Check(body *fsmpb.Body) *failure.Error {
-	return unsupportedError(feature.Gate(g).Check(body))
-}
-
-// AdaptOrReject is like Check, for an encoded command. If the voters lack only optional fields, it removes those.
-func (g Gate) AdaptOrReject(c *fsmpb.Command) *failure.Error {
-	return unsupportedError(feature.Gate(g).AdaptOrReject(c))
-}
-
-// CheckAllFeatures returns an error if some voter lacks any feature.
-func (g Gate) CheckAllFeatures() *failure.Error {
-	return unsupportedError(feature.Gate(g).CheckAllFeatures())
-}
-
-func unsupportedError(err error) *failure.Error {
-	if err == nil {
-		return nil
-	}
-	return failure.Errorf(failure.Unsupported, "%v", err)
-}
-
-// Gate returns the gate for the current voters.
-func (u *Upgrade) Gate() Gate {
-	var voters []string
-	for _, m := range u.core.Members() {
-		if m.Suffrage == raft.Voter {
-			voters = append(voters, string(m.ID))
-		}
-	}
-	return Gate(u.Features.Gate(voters))
-}
+// Gate returns the gate for the current voters. It is nil if no voter lacks a feature.
+func (u *Upgrade) Gate() feature.Gate { return u.Features.Gate(core.IDs(u.core.Voters())) }
 
 // CheckSnapshotFormat returns an error while a member could not read a snapshot of this build.
-func (u *Upgrade) CheckSnapshotFormat() error { return u.Features.CheckSnapshotFormat(u.memberIDs()) }
-
-func (u *Upgrade) memberIDs() (ids []string) {
-	for _, m := range u.core.Members() {
-		ids = append(ids, string(m.ID))
-	}
-	return ids
+func (u *Upgrade) CheckSnapshotFormat() error {
+	return u.Features.CheckSnapshotFormat(core.IDs(u.core.Members()))
 }
 
 // IsReadyToFinalise reports whether all members support a newer revision of the state machine's rules than the cluster
 // uses, so that the upgrade can be finalised.
 func (u *Upgrade) IsReadyToFinalise(v *fsm.View) bool {
-	return v.Rules() != rules.Newest && u.Features.Gate(u.memberIDs()) == nil
+	return v.Rules() != rules.Newest && u.Features.Gate(core.IDs(u.core.Members())) == nil
 }
 
 // VotersWithoutAdmissions lists the voters, other than except, whose version doesn't support admission numbers.
 func (u *Upgrade) VotersWithoutAdmissions(except string) (outdated []string) {
-	for _, m := range u.core.Members() {
-		a := u.Features.Announcement(string(m.ID))
-		if m.Suffrage == raft.Voter && string(m.ID) != except && !a.SupportsAdmissionNumbers {
-			outdated = append(outdated, string(m.ID)+" (version "+a.Version+")")
+	for _, id := range core.IDs(u.core.Voters()) {
+		if a := u.Features.Announcement(id); id != except && !a.SupportsAdmissionNumbers {
+			outdated = append(outdated, id+" (version "+a.Version+")")
 		}
 	}
 	return outdated
@@ -100,12 +61,6 @@ func (u *Upgrade) VotersWithoutAdmissions(except string) (outdated []string) {
 // rollbackScanInterval is how often the log is searched for entries that prevent a rollback. It is short enough that
 // the log still has all entries since the last search.
 const rollbackScanInterval = 2 * time.Second
-
-// rollbackScan remembers how far the log was searched for an entry that the previous version can't read.
-type rollbackScan struct {
-	mu        sync.Mutex
-	lastIndex uint64
-}
 
 // WatchRollback searches the log in the background, so that applying an entry costs no extra time.
 func (u *Upgrade) WatchRollback() {
@@ -120,8 +75,8 @@ func (u *Upgrade) WatchRollback() {
 // finds, and returns whether the last upgrade can still be rolled back. If it can't, ClosedBy gives the reason. The
 // result is nil if the node knows of no upgrade.
 func (u *Upgrade) UpdateRollbackStatus() *clusterpb.Rollback {
-	u.scan.mu.Lock()
-	defer u.scan.mu.Unlock()
+	u.scanMu.Lock()
+	defer u.scanMu.Unlock()
 	previous := u.Features.PreviousVersion()
 	if previous == nil {
 		return nil
@@ -142,11 +97,11 @@ func (u *Upgrade) UpdateRollbackStatus() *clusterpb.Rollback {
 }
 
 // findRollbackBlocker returns the first thing that keeps the previous version from running, and when it happened.
-// The reason is "" if there is none. It continues the search of the log at u.scan.lastIndex, which it advances.
+// The reason is "" if there is none. It continues the search of the log at u.scannedUpTo, which it advances.
 func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason string, wallMs int64) {
 	view := u.core.View()
 	first, _ := u.core.Store.FirstIndex() // after an error first is 0, and missing entries are skipped below
-	for index := max(first, u.scan.lastIndex+1); index <= view.Index(); index++ {
+	for index := max(first, u.scannedUpTo+1); index <= view.Index(); index++ {
 		var log raft.Log
 		var entry fsmpb.Entry
 		err := u.core.Store.GetLog(index, &log)
@@ -159,7 +114,7 @@ func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason
 			}
 		}
 	}
-	u.scan.lastIndex = view.Index()
+	u.scannedUpTo = view.Index()
 
 	// The remaining changes show in no command of this node's log.
 	// A member that joined later has an admission number in its Raft address, which old versions can't parse.

@@ -36,6 +36,7 @@ type Watcher struct {
 	// voterCount lets the node explain why there is no leader: too few voters are reachable, or too many have lost
 	// their data. It is nil while there is a leader.
 	voterCount atomic.Pointer[voterCount]
+	endpoints  atomic.Pointer[endpointList]
 }
 
 // New returns a Watcher. WatchMembership runs it.
@@ -103,18 +104,8 @@ func (w *Watcher) WatchMembership() {
 func (w *Watcher) searchForLeader() (removed bool) {
 	replies, emptyNodes := w.probeCluster()
 	w.updateVoterCount(replies, emptyNodes)
-	removed = w.stopIfRemoved(replies)
-	if !removed {
-		// The leader may be silent because it gave this node's address to another node in the meantime.
-		_ = w.announceAddress(replies)
-	}
-	return removed
-}
-
-// stopIfRemoved stops this node if a leader replies that it is not a member. A removed node never receives the log
-// entry that removes it, so it has to ask. It only trusts a leader with a committed configuration and a term at least
-// as new as its own.
-func (w *Watcher) stopIfRemoved(replies []*clusterpb.ProbeReply) (removed bool) {
+	// A removed node never receives the log entry that removes it, so it has to ask. It only trusts a leader with a
+	// committed configuration and a term at least as new as its own.
 	for _, r := range replies {
 		if r.IsLeader() && !r.CallerIsMember() && r.LastTerm >= w.core.Raft.CurrentTerm() {
 			if err := w.core.Identity.MarkLeft(); err != nil {
@@ -125,6 +116,8 @@ func (w *Watcher) stopIfRemoved(replies []*clusterpb.ProbeReply) (removed bool) 
 			return true
 		}
 	}
+	// The leader may be silent because it gave this node's address to another node in the meantime.
+	_ = w.announceAddress(replies)
 	return false
 }
 
@@ -132,53 +125,38 @@ func (w *Watcher) stopIfRemoved(replies []*clusterpb.ProbeReply) (removed bool) 
 // the replies from this cluster, and the ids of the nodes without any data, by address. It also records the new
 // addresses of members that have moved.
 func (w *Watcher) probeCluster() (replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
-	cluster, _ := w.core.Identity.Cluster()
-	search := clusterProbes{cluster: cluster, emptyNodes: map[string]string{}}
-	// Also try the nodes that have recently called this one.
-	addresses := append(w.guard.KnownAddresses(), w.guard.TakeCallerAddresses()...)
-	for _, m := range w.core.Members() {
-		addresses = append(addresses, string(m.Address))
-	}
-	unprobedLeaders := w.probeAndCollect(addresses, &search)
-	w.probeAndCollect(unprobedLeaders, &search)
-	w.core.UpdateAddressOverrides(search.fromCluster)
-	for _, probe := range search.fromCluster {
-		replies = append(replies, probe.Reply)
-	}
-	return replies, search.emptyNodes
-}
-
-type clusterProbes struct {
-	// cluster is the id of this node's cluster, and fromCluster has the results from its other nodes.
-	cluster     string
-	fromCluster []peers.ProbeResult
-	emptyNodes  map[string]string
-}
-
-// probeAndCollect probes some addresses, and adds the results to search. It returns the addresses of any further
-// leaders that the replies name.
-func (w *Watcher) probeAndCollect(addresses []string, search *clusterProbes) (unprobedLeaders []string) {
-	addresses = w.core.WithoutOwnAddress(addresses)
-	for _, probe := range w.probeAnyNode(w.core.Ctx, addresses) {
-		reply := probe.Reply
-		switch {
-		case !reply.HasClusterData() && reply.Cluster == "":
-			search.emptyNodes[probe.Address] = reply.Node
-		case reply.HasClusterData() && reply.Cluster == search.cluster && reply.Node != w.core.Options.ID:
-			search.fromCluster = append(search.fromCluster, probe)
-			if leader := reply.LeaderAddress; leader != "" && !slices.Contains(addresses, leader) {
-				unprobedLeaders = append(unprobedLeaders, leader)
+	cluster := w.core.Identity.ClusterID()
+	emptyNodes = map[string]string{}
+	var fromCluster []peers.ProbeResult
+	probeAll := func(addresses []string) (unprobedLeaders []string) {
+		addresses = w.core.WithoutOwnAddress(addresses)
+		for _, probe := range w.probeAnyNode(addresses) {
+			switch reply := probe.Reply; {
+			case !reply.HasClusterData() && reply.Cluster == "":
+				emptyNodes[probe.Address] = reply.Node
+			case reply.HasClusterData() && reply.Cluster == cluster && reply.Node != w.core.Options.ID:
+				fromCluster = append(fromCluster, probe)
+				replies = append(replies, reply)
+				if leader := reply.LeaderAddress; leader != "" && !slices.Contains(addresses, leader) {
+					unprobedLeaders = append(unprobedLeaders, leader)
+				}
 			}
 		}
+		return unprobedLeaders
 	}
-	return unprobedLeaders
+	// Also try the nodes that have recently called this one.
+	known := slices.Concat(w.guard.KnownAddresses(), w.guard.TakeCallerAddresses(), core.Addresses(w.core.Members()))
+	unprobedLeaders := probeAll(known)
+	probeAll(unprobedLeaders)
+	w.core.UpdateAddressOverrides(fromCluster)
+	return replies, emptyNodes
 }
 
 // probeAnyNode probes each address twice: once for the expected member, and once for any node.
 // Members may have swapped addresses.
-func (w *Watcher) probeAnyNode(ctx context.Context, addresses []string) []peers.ProbeResult {
-	fromAnyNode := w.core.Peers.Replies(ctx, peers.AnyNodeAt, addresses, w.core.NewProbeRequest())
-	fromMembers := w.core.Peers.Probe(ctx, addresses, w.core.NewProbeRequest())
+func (w *Watcher) probeAnyNode(addresses []string) []peers.ProbeResult {
+	fromAnyNode := w.core.Peers.Replies(w.core.Ctx, peers.AnyNodeAt, addresses, w.core.NewProbeRequest())
+	fromMembers := w.core.Probe(w.core.Ctx, addresses...)
 	var list []peers.ProbeResult
 	for _, answers := range []map[string]peers.ProbeResult{fromMembers, maps.Collect(fromAnyNode)} {
 		for _, address := range addresses {
@@ -213,11 +191,10 @@ func (w *Watcher) reportNewAddress() {
 
 // moveRequest returns the request that changes this node's address. A member moves by joining again.
 func (w *Watcher) moveRequest() *clusterpb.JoinRequest {
-	cluster, _ := w.core.Identity.Cluster()
 	return &clusterpb.JoinRequest{
 		Node:      w.core.Options.ID,
 		Address:   w.core.Options.Advertise,
-		Cluster:   cluster,
+		Cluster:   w.core.Identity.ClusterID(),
 		Admission: w.core.Identity.Admission(),
 	}
 }
@@ -237,56 +214,43 @@ func (w *Watcher) announceAddress(replies []*clusterpb.ProbeReply) *failure.Erro
 	return peers.CallLeader(ctx, w.core.Peers, peers.Peer{Address: replies[i].Address, ID: replies[i].Node}, move)
 }
 
-// Endpoints tracks the URLs at which the members serve the API. Raft's configuration doesn't have
-// them, so they come from the members' probe replies, which core.Links stores. It is safe for concurrent use.
-type Endpoints struct {
-	core *core.Core
-	list atomic.Pointer[endpointList]
-}
-
+// endpointList has the URLs at which the members serve the API. Raft's configuration doesn't have them, so they come
+// from the members' probe replies, which core.Links stores.
 type endpointList struct {
 	urls   []string
 	digest string
 }
 
-// NewEndpoints returns an Endpoints that knows no member yet. Watch runs it.
-func NewEndpoints(core *core.Core) *Endpoints { return &Endpoints{core: core} }
-
 // URL returns the URL of a member's API, or "" if it is not known.
-func (e *Endpoints) URL(id string) string { return e.core.Links.Rows()[id].GetHttpAddress() }
+func (w *Watcher) URL(id string) string { return w.core.Links.Rows()[id].GetHttpAddress() }
 
-// List returns the members' sorted URLs, and a digest that changes with them. The list has "" if a
+// Endpoints returns the members' sorted URLs, and a digest that changes with them. The list has "" if a
 // member's URL is not known. It is nil while this node may have missed a change of members.
-func (e *Endpoints) List() (urls []string, digest string) {
-	list := e.list.Load()
+func (w *Watcher) Endpoints() (urls []string, digest string) {
+	list := w.endpoints.Load()
 	if list == nil {
 		return nil, ""
 	}
 	return list.urls, list.digest
 }
 
-// Watch updates the list every second, until the node stops.
-func (e *Endpoints) Watch() {
-	for pace.SleepUntilBeat(e.core.Ctx, time.Second) {
-		_, member := e.core.FindMember(e.core.Options.ID)
-		if !member || e.core.Leader.ID() == "" {
-			e.list.Store(nil)
+// WatchEndpoints updates the result of Endpoints every second, until the node stops.
+func (w *Watcher) WatchEndpoints() {
+	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
+		if _, isMember := w.core.FindMember(w.core.Options.ID); !isMember || w.core.Leader.ID() == "" {
+			w.endpoints.Store(nil)
 			continue
 		}
-		e.publish()
+		var urls []string
+		for _, m := range w.core.Members() {
+			urls = append(urls, w.URL(string(m.ID)))
+		}
+		slices.Sort(urls)
+		urls = slices.Compact(urls)
+		const digestBytes = 8
+		sum := sha256.Sum256([]byte(strings.Join(urls, " ")))
+		w.endpoints.Store(&endpointList{urls, hex.EncodeToString(sum[:digestBytes])})
 	}
-}
-
-func (e *Endpoints) publish() {
-	var urls []string
-	for _, m := range e.core.Members() {
-		urls = append(urls, e.URL(string(m.ID)))
-	}
-	slices.Sort(urls)
-	urls = slices.Compact(urls)
-	const digestBytes = 8
-	sum := sha256.Sum256([]byte(strings.Join(urls, " ")))
-	e.list.Store(&endpointList{urls, hex.EncodeToString(sum[:digestBytes])})
 }
 
 // HandleProbe passes the result of every probe to the guard and to the table of links. id is the member that was
@@ -295,8 +259,7 @@ func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	if result.Err == nil {
 		w.guard.HandleProbeReply(result.Reply)
 	}
-	ownCluster, _ := w.core.Identity.Cluster()
-	sameCluster := result.Err == nil && !identity.IsOtherCluster(ownCluster, result.Reply.Cluster)
+	sameCluster := result.Err == nil && !identity.IsOtherCluster(w.core.Identity.ClusterID(), result.Reply.Cluster)
 	if sameCluster {
 		w.core.Links.Merge(result.Reply, result.SentAt)
 	}
@@ -313,12 +276,7 @@ func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 // WatchLinks probes the members while one of them is new or has missed a probe.
 func (w *Watcher) WatchLinks() {
 	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
-		var ids []string
-		for _, m := range w.core.Members() {
-			if string(m.ID) != w.core.Options.ID {
-				ids = append(ids, string(m.ID))
-			}
-		}
+		ids := core.IDs(w.core.OtherMembers())
 		if w.core.Leader.ID() != "" {
 			w.core.Links.KeepOnly(ids) // forget former members
 		}
@@ -341,10 +299,7 @@ func (c *voterCount) quorum() int { return c.voters/2 + 1 }
 // each node without data to its id.
 func (w *Watcher) updateVoterCount(replies []*clusterpb.ProbeReply, emptyNodes map[string]string) {
 	count := new(voterCount)
-	for _, m := range w.core.Members() {
-		if m.Suffrage != raft.Voter {
-			continue
-		}
+	for _, m := range w.core.Voters() {
 		count.voters++
 		isFromMember := func(r *clusterpb.ProbeReply) bool { return r.Node == string(m.ID) }
 		if string(m.ID) == w.core.Options.ID || slices.ContainsFunc(replies, isFromMember) {
@@ -388,7 +343,7 @@ func (w *Watcher) NoLeaderError() *failure.Error {
 	}
 	count := w.voterCount.Load()
 	if count == nil {
-		return failure.Errorf(failure.NoLeader, "Node %s has no leader.", w.core.Options.ID)
+		return failure.Errorf(failure.NoLeader, "Node %s has no leader.", id)
 	}
 	return failure.Errorf(failure.NoLeader,
 		"Node %s has no leader. It can reach %d of %d voting nodes, and a quorum of %d is needed to elect one.%s",

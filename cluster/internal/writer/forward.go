@@ -151,12 +151,6 @@ func (w *Writer) sendToLeader(ctx context.Context, p *proposal) answer {
 	return w.awaitAnswer(ctx, p)
 }
 
-// CheckCommand keeps commands that replicas can't read out of the log.
-func (w *Writer) CheckCommand(c *fsmpb.Command) *failure.Error {
-	_, err := w.decodeCommand(c)
-	return err
-}
-
 // decodeCommand returns a command's body, or an error if the command must not enter the log.
 func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	if len(c.GetBody()) > fsm.MaxBody {

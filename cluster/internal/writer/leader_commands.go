@@ -1,8 +1,6 @@
 package writer
 
 import (
-	"slices"
-	"sync"
 	"time"
 
 	"github.com/licet/licet/cluster/internal/clock"
@@ -23,7 +21,7 @@ func (w *Writer) CommitLeaderCommand(term uint64, body *fsmpb.Body) (*fsmpb.Outc
 		return nil, failure.Errorf(failure.Unsupported, "%v", err)
 	}
 	view := w.core.View()
-	if fault := w.dryRuns.tryCommand(term, view, c, w.timekeeper.NowMs(view)); fault != nil {
+	if fault := w.tryCommand(term, view, c, w.timekeeper.NowMs(view)); fault != nil {
 		return nil, fault
 	}
 	applied, fault := w.Commit(term, []*fsmpb.Command{c}, nil)
@@ -33,19 +31,12 @@ func (w *Writer) CommitLeaderCommand(term uint64, body *fsmpb.Body) (*fsmpb.Outc
 	return applied.Outcomes[0], nil
 }
 
-// dryRuns keeps a leader from repeatedly writing an entry that crashes the state machine. For example, if ending
+// tryCommand keeps a leader from repeatedly writing an entry that crashes the state machine. For example, if ending
 // a lease hit a bug, that lease is still due after a recovery. So in each term, the leader first tries each kind of
-// its own commands on a copy of the state, until one completes all its work. It is safe for concurrent use.
-type dryRuns struct {
-	// passedInTerm maps a command kind to the last term in which its dry run succeeded.
-	passedInTerm sync.Map
-}
-
-// tryCommand runs a command on a copy of the state, unless its kind has already passed in this term. It returns an
-// error only if the command panics.
-func (t *dryRuns) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *failure.Error) {
+// its own commands on a copy of the state, until one completes all its work. It fails only if the command panics.
+func (w *Writer) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs int64) (fault *failure.Error) {
 	name := trail.CommandName(c)
-	if last, _ := t.passedInTerm.Load(name); last == term {
+	if last, _ := w.dryRunTerms.Load(name); last == term {
 		return nil
 	}
 	defer func() {
@@ -57,7 +48,7 @@ func (t *dryRuns) tryCommand(term uint64, v *fsm.View, c *fsmpb.Command, nowMs i
 	}()
 	outcome, err := v.DryRun(c, nowMs)
 	if err == nil && !outcome.GetExpired().GetMore() {
-		t.passedInTerm.Store(name, term)
+		w.dryRunTerms.Store(name, term)
 	}
 	return nil
 }
@@ -79,22 +70,20 @@ func (w *Writer) FinaliseUpgradeIfDue(term uint64, supportedFor time.Duration) {
 	w.core.Log.Info("upgrade finalised; older versions can no longer join the cluster", "rules", rules.Newest)
 }
 
-// finaliseUpgradeBeforeMiscount adopts the newest rules at once if the present ones would miscount a command of the
-// batch, and all members support the corrected rules.
-func (w *Writer) finaliseUpgradeBeforeMiscount(batch []*proposal) {
-	v := w.core.View()
-	if slices.ContainsFunc(batch, func(p *proposal) bool { return v.WouldMiscount(p.command) }) {
-		w.FinaliseUpgradeIfDue(w.core.LeaderTerm.Load(), finaliseAfter) // as if the waiting period were over
-	}
-}
-
 // setsClock reports whether a command is a SetClock. The timestamps of entries normally never go back, and don't follow
 // a large forward jump of the clock at once. With SetClock, an operator sets the cluster's time to the leader's wall
 // clock anyway, for example after a wrong clock was corrected.
 func setsClock(c *fsmpb.Command) bool { return trail.CommandName(c) == "set_clock" }
 
-// DryRun returns the outcome that a command would have in a view.
+// DryRun returns the outcome that a command would have in a view. Like a real write, it fails if this node or a voter
+// can't read the command.
 func (w *Writer) DryRun(view *fsm.View, c *fsmpb.Command) (*fsmpb.Outcome, error) {
+	if _, fault := w.decodeCommand(c); fault != nil {
+		return nil, fault
+	}
+	if fault := w.upgrade.Gate().AdaptOrReject(c); fault != nil {
+		return nil, fault
+	}
 	if !setsClock(c) {
 		return view.DryRun(c, w.timekeeper.Wall().UnixMilli())
 	}

@@ -6,6 +6,7 @@ package writer
 import (
 	"context"
 	"slices"
+	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -43,7 +44,8 @@ type Writer struct {
 	renewalCommitQueue, renewalForwardQueue *batcher.Batcher[*proposal]
 	// stampMu is held while the leader stamps an entry and hands it to Raft.
 	stampMu core.ChanMutex
-	dryRuns dryRuns
+	// dryRunTerms maps a kind of command to the last term in which its dry run succeeded.
+	dryRunTerms sync.Map
 }
 
 // New returns a Writer. It takes commands between Start and Stop.
@@ -135,18 +137,36 @@ func failAll(batch []*proposal, err *failure.Error) {
 	}
 }
 
+// rejectIf answers the proposals for which check returns an error, and returns the others.
+func rejectIf(batch []*proposal, check func(*proposal) *failure.Error) []*proposal {
+	kept := batch[:0]
+	for _, p := range batch {
+		if fault := check(p); fault != nil {
+			p.done <- answer{err: fault}
+		} else {
+			kept = append(kept, p)
+		}
+	}
+	return kept
+}
+
 // proposeBatch commits one batch as one Raft entry, and sends each caller its outcome.
 func (w *Writer) proposeBatch(batch []*proposal) {
 	w.traceWait(batch)
 	batch = w.startBatch(batch, w.core.Metrics.EntryCommands)
-	batch = w.rejectUnreadable(batch)
+	if gate := w.upgrade.Gate(); gate != nil { // a voter with an older release can't decode some commands
+		batch = rejectIf(batch, func(p *proposal) *failure.Error { return gate.AdaptOrReject(p.command) })
+	}
 	batch = w.commitClockCommands(batch)
 	if len(batch) == 0 {
 		return
 	}
 	// After an upgrade, the state machine keeps its older revision of the rules for a while. Old revisions miscount the
 	// seats after some changes to pools, so try to switch to the newest one before such a command.
-	w.finaliseUpgradeBeforeMiscount(batch)
+	view := w.core.View()
+	if slices.ContainsFunc(batch, func(p *proposal) bool { return view.WouldMiscount(p.command) }) {
+		w.FinaliseUpgradeIfDue(w.core.LeaderTerm.Load(), finaliseAfter) // as if the waiting period were over
+	}
 	commands := make([]*fsmpb.Command, len(batch))
 	for i, p := range batch {
 		commands[i] = p.command
@@ -180,11 +200,17 @@ func (w *Writer) commitClockCommands(batch []*proposal) []*proposal {
 
 // startBatch drops the expired proposals from a batch, and records the batch's size and waiting times.
 func (w *Writer) startBatch(batch []*proposal, sizeMetric interface{ Observe(float64) }) []*proposal {
-	batch = rejectExpired(batch)
+	now := time.Now()
+	batch = rejectIf(batch, func(p *proposal) *failure.Error {
+		if p.deadline.Before(now) {
+			return failure.Errorf(failure.Timeout,
+				"The request timed out while waiting in the write queue; nothing was done.")
+		}
+		return nil
+	})
 	if len(batch) == 0 {
 		return nil
 	}
-	now := time.Now()
 	for _, p := range batch {
 		if !p.mayWait {
 			w.core.Metrics.QueueWait.Observe(now.Sub(p.queuedAt).Seconds())
@@ -192,38 +218,6 @@ func (w *Writer) startBatch(batch []*proposal, sizeMetric interface{ Observe(flo
 	}
 	sizeMetric.Observe(float64(len(batch)))
 	return batch
-}
-
-// rejectExpired fails the proposals whose deadline passed in the queue, and returns the rest.
-func rejectExpired(batch []*proposal) []*proposal {
-	now := time.Now()
-	kept := batch[:0]
-	for _, p := range batch {
-		if p.deadline.Before(now) {
-			p.done <- answer{err: failure.Errorf(failure.Timeout,
-				"The request timed out while waiting in the write queue; nothing was done.")}
-		} else {
-			kept = append(kept, p)
-		}
-	}
-	return kept
-}
-
-// rejectUnreadable refuses the proposals that a voter with an older release can't decode, and returns the others.
-func (w *Writer) rejectUnreadable(batch []*proposal) []*proposal {
-	gate := w.upgrade.Gate()
-	if gate == nil { // no command needs to be checked
-		return batch
-	}
-	kept := batch[:0]
-	for _, p := range batch {
-		if fault := gate.AdaptOrReject(p.command); fault != nil {
-			p.done <- answer{err: fault}
-		} else {
-			kept = append(kept, p)
-		}
-	}
-	return kept
 }
 
 // Commit stamps an entry, replicates it and returns its outcomes. term is the term that this node leads, or 0 if it
@@ -243,17 +237,13 @@ func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, traced *entryTra
 		return nil, fault
 	}
 	if applied.View.Clock().WallMs > entry.WallMs {
-		w.advanceClockToState()
+		// The state can be ahead after a backup with a later time was restored. Its time would then stand still, and no
+		// lease would expire, until the leader's clock caught up.
+		w.stampMu.Lock()
+		defer w.stampMu.Unlock()
+		w.core.Clock.AdvanceTo(w.core.View().Clock().WallMs)
 	}
 	return applied, nil
-}
-
-// advanceClockToState moves the leader's clock forward to the state's time. The state can be ahead after a backup with
-// a later time was restored. Its time would then stand still, and no lease would expire, until the leader caught up.
-func (w *Writer) advanceClockToState() {
-	w.stampMu.Lock()
-	defer w.stampMu.Unlock()
-	w.core.Clock.AdvanceTo(w.core.View().Clock().WallMs)
 }
 
 // awaitEntry waits for an entry that Raft has accepted, and returns its outcomes.
@@ -307,11 +297,9 @@ func (w *Writer) submitToRaft(entry *fsmpb.Entry) (raft.ApplyFuture, *failure.Er
 
 // enqueue hands a command to one of the leader's batchers. It never forwards.
 func (w *Writer) enqueue(p *proposal) *failure.Error {
-	if p.mayWait && w.core.IsServingLeader() {
-		if w.renewalCommitQueue.TryEnqueue(p) {
-			return nil // proposeRenewals makes the checks of checkMayCommit later
-		}
-		// The queue for renewals is full, so treat this one like any other command.
+	// If the queue for renewals is full, a renewal is treated like any other command.
+	if p.mayWait && w.core.IsServingLeader() && w.renewalCommitQueue.TryEnqueue(p) {
+		return nil // proposeRenewals makes the checks of checkMayCommit later
 	}
 	if fault := w.checkMayCommit(p); fault != nil {
 		return fault
@@ -329,7 +317,7 @@ func (w *Writer) checkMayCommit(p *proposal) *failure.Error {
 		return fault
 	}
 	if !w.core.IsServingLeader() || w.core.Stopping.Load() {
-		return failure.Errorf(failure.NotLeader, "Node %s is not the leader.", w.core.Options.ID)
+		return w.core.NotLeaderError()
 	}
 	return w.Authorise(p.principal, p.command, p.body)
 }
@@ -399,12 +387,5 @@ func (w *Writer) isDelayableRenewal(body *fsmpb.Body, deadline time.Time) bool {
 // proposeRenewals commits the renewals that have waited at the leader. Rights are checked after the
 // wait, so that a token that was revoked meanwhile renews nothing.
 func (w *Writer) proposeRenewals(batch []*proposal) {
-	authorised := slices.DeleteFunc(batch, func(p *proposal) bool {
-		fault := w.checkMayCommit(p)
-		if fault != nil {
-			p.done <- answer{err: fault}
-		}
-		return fault != nil
-	})
-	w.proposeBatch(authorised)
+	w.proposeBatch(rejectIf(batch, w.checkMayCommit))
 }

@@ -93,10 +93,9 @@ func (w *Writer) traceWait(batch []*proposal) {
 // entryTrace holds the spans of an entry's commands. It is nil if none of them is traced. It is not
 // safe for concurrent use.
 type entryTrace struct {
-	tracer       trace.Tracer
-	began        time.Time
-	firstSpanCtx context.Context
-	spans        []trace.Span
+	tracer trace.Tracer
+	began  time.Time
+	spans  []trace.Span
 }
 
 func (w *Writer) traceEntry(batch []*proposal) *entryTrace {
@@ -111,24 +110,17 @@ func (w *Writer) traceEntry(batch []*proposal) *entryTrace {
 		if e == nil {
 			e = &entryTrace{tracer: w.core.Options.Tracer, began: time.Now()}
 		}
-		e.startSpan(p, len(batch))
+		options := []trace.SpanStartOption{
+			trace.WithTimestamp(e.began),
+			trace.WithAttributes(attribute.Int("licet.entry.commands", len(batch))),
+		}
+		if len(e.spans) > 0 {
+			options = append(options, trace.WithLinks(trace.Link{SpanContext: e.spans[0].SpanContext()}))
+		}
+		_, span := e.tracer.Start(p.context(), spanEntry, options...)
+		e.spans = append(e.spans, span)
 	}
 	return e
-}
-
-func (e *entryTrace) startSpan(p *proposal, commands int) {
-	options := []trace.SpanStartOption{
-		trace.WithTimestamp(e.began),
-		trace.WithAttributes(attribute.Int("licet.entry.commands", commands)),
-	}
-	if len(e.spans) > 0 {
-		options = append(options, trace.WithLinks(trace.Link{SpanContext: e.spans[0].SpanContext()}))
-	}
-	ctx, span := e.tracer.Start(p.context(), spanEntry, options...)
-	if len(e.spans) == 0 {
-		e.firstSpanCtx = ctx
-	}
-	e.spans = append(e.spans, span)
 }
 
 // recordApplied adds the entry's index and term to the spans, and records the times for replicating and applying it.
@@ -147,7 +139,7 @@ func (e *entryTrace) recordApplied(index, term uint64, a *replica.Applied) {
 }
 
 func (e *entryTrace) addChildSpan(name string, began, ended time.Time) {
-	_, span := e.tracer.Start(e.firstSpanCtx, name, trace.WithTimestamp(began))
+	_, span := e.tracer.Start(trace.ContextWithSpan(context.Background(), e.spans[0]), name, trace.WithTimestamp(began))
 	span.End(trace.WithTimestamp(ended))
 }
 

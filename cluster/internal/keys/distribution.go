@@ -1,11 +1,4 @@
-// Package rotation is the leader's side of changing the gossip key and the signing key.
-//
-// Secret keys never enter the Raft log. The leader sends them to each member over the node port, and a member
-// writes them to disk before it answers. A rotation needs a quorum.
-//
-// A member that was down gets its keys later: the leader compares the key ids in each round of
-// probes, and sends what is missing. If the leader itself missed a rotation, it fetches the keys.
-package rotation
+package keys
 
 import (
 	"context"
@@ -15,39 +8,30 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/gossip"
-	"github.com/licet/licet/cluster/internal/logfilter"
-	"github.com/licet/licet/cluster/internal/signingkey"
+	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
+// Secret keys never enter the Raft log. The leader sends them to each member over the node port, and a member writes
+// them to disk before it answers. A rotation needs a quorum.
+//
+// A member that was down gets its keys later: the leader compares the key ids in each round of probes, and sends what
+// is missing. If the leader itself missed a rotation, it fetches the keys.
+//
+// The callers of the methods in this file hold ks.rotationMu.
+
 // stepTimeout limits one rotation step on one node, including its write to disk.
 const stepTimeout = roundtrip.Connect
-
-// Leader runs key rotations on the leading node. Its methods must not run concurrently.
-type Leader struct {
-	ID  string
-	Log hclog.Logger
-	// LogFilter keeps a failure that recurs from filling the log.
-	LogFilter *logfilter.Filter
-	// Members lists all members, and Client connects to one.
-	Members func() []raft.Server
-	Client  func(address string) (clusterpb.NodeClient, error)
-	// Keyring has the node's gossip keys. It is nil if gossip is not encrypted.
-	Keyring *gossip.Keyring
-	// SigningKeys returns the node's private keys, and SaveSigningKey adds one on disk.
-	SigningKeys    func() signingkey.Set
-	SaveSigningKey func(ed25519.PrivateKey, *fsm.View) error
-}
 
 // callError returns the fault in a member's reply, or else the call's own error.
 func callError(fault *clusterpb.Fault, err error) error {
@@ -58,17 +42,14 @@ func callError(fault *clusterpb.Fault, err error) error {
 }
 
 // checkQuorum refuses a key rotation unless a quorum has answered. others are the other members that have answered.
-func (l Leader) checkQuorum(keyKind string, others []raft.Server) *failure.Error {
-	countVoters := func(list []raft.Server) (count int) {
-		for _, m := range list {
-			if m.Suffrage == raft.Voter {
-				count++
-			}
+func (ks *Keys) checkQuorum(keyKind string, others []raft.Server) *failure.Error {
+	reachableVoters := 1 // this node
+	for _, m := range others {
+		if m.Suffrage == raft.Voter {
+			reachableVoters++
 		}
-		return count
 	}
-	reachableVoters := 1 + countVoters(others) // includes this node
-	allVoters := countVoters(l.Members())
+	allVoters := len(ks.core.Voters())
 	if reachableVoters <= allVoters/2 {
 		return failure.Errorf(failure.RotationIncomplete,
 			"The %s key was not rotated: only %d of %d voting nodes are reachable.",
@@ -87,17 +68,17 @@ func (a memberResult[T]) reason() string { return status.Convert(a.err).Message(
 
 // callMembers runs call on all other members in parallel, and waits at most stepTimeout.
 func callMembers[T any](
-	ctx context.Context, l Leader, call func(context.Context, clusterpb.NodeClient) (T, error),
+	ctx context.Context, ks *Keys, call func(context.Context, clusterpb.NodeClient) (T, error),
 ) []memberResult[T] {
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	members := slices.DeleteFunc(slices.Clone(l.Members()), func(m raft.Server) bool { return string(m.ID) == l.ID })
+	members := ks.core.OtherMembers()
 	results := make([]memberResult[T], len(members))
 	var done sync.WaitGroup
 	for i, m := range members {
 		results[i].member = m
 		done.Go(func() {
-			client, err := l.Client(string(m.Address))
+			client, err := ks.core.Peers.ClientAt(string(m.Address))
 			if err == nil {
 				results[i].reply, err = call(ctx, client)
 			}
@@ -114,37 +95,35 @@ const (
 	fromMember = false
 )
 
-// RotateGossipKey completes the rotation in progress, or else carries out a whole new one, on all members that answer.
+// rotateKeyring completes the rotation in progress, or else carries out a whole new one, on all members that answer.
 // It logs who asked for it. See gossip.NextRotationStep for the steps.
-func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.RotateKeyringReply, *failure.Error) {
-	reached, missed, fault := l.gatherKeyrings(ctx)
+func (ks *Keys) rotateKeyring(ctx context.Context, actor string) (*clusterpb.RotateKeyringReply, *failure.Error) {
+	reached, missed, fault := ks.gatherKeyrings(ctx)
 	if fault != nil {
 		return nil, fault
 	}
-	if fault := l.checkQuorum("gossip", reached); fault != nil {
+	if fault := ks.checkQuorum("gossip", reached); fault != nil {
 		return nil, fault
 	}
-	keyring := l.Keyring.Current()
+	keyring := ks.Keyring.Current()
 	for {
 		keyring = gossip.NextRotationStep(keyring)
-		if fault := l.applyStep(ctx, keyring, reached); fault != nil {
-			l.Log.Warn("rotation of the gossip key stopped", "generation", keyring.Generation, "reason", fault)
+		if fault := ks.applyStep(ctx, keyring, reached); fault != nil {
+			ks.core.Log.Warn("rotation of the gossip key stopped", "generation", keyring.Generation, "reason", fault)
 			return nil, fault
 		}
 		if keyring.Step == clusterpb.KeyringStep_KEYRING_STEP_UNSPECIFIED {
 			break // only the new key is left
 		}
 	}
-	reply := &clusterpb.RotateKeyringReply{Keyring: l.keyringState(), Reached: []string{l.ID}, Missed: missed}
+	reply := &clusterpb.RotateKeyringReply{Keyring: ks.KeyringState(), Missed: missed}
+	reply.Reached = append(core.IDs(reached), ks.core.Options.ID)
 	var missedIDs []string
-	for _, m := range reached {
-		reply.Reached = append(reply.Reached, string(m.ID))
-	}
 	for _, m := range missed {
 		missedIDs = append(missedIDs, m.Node)
 	}
 	slices.Sort(reply.Reached)
-	l.Log.Info("gossip key rotated",
+	ks.core.Log.Info("gossip key rotated",
 		"key", reply.Keyring.Primary, "generation", reply.Keyring.Generation,
 		"nodes", reply.Reached, "missed", missedIDs, "by", actor)
 	return reply, nil
@@ -152,10 +131,10 @@ func (l Leader) RotateGossipKey(ctx context.Context, actor string) (*clusterpb.R
 
 // gatherKeyrings adopts the newest keys that any member has, and returns which members answered. It fails
 // if a member's version can't rotate keys, because a rotation would isolate that member.
-func (l Leader) gatherKeyrings(
+func (ks *Keys) gatherKeyrings(
 	ctx context.Context,
 ) (reached []raft.Server, missed []*clusterpb.MissedNode, fault *failure.Error) {
-	results := callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
+	results := callMembers(ctx, ks, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
 		reply, err := node.GetKeyring(ctx, &clusterpb.GetKeyringRequest{})
 		return reply.GetKeyring(), callError(reply.GetFault(), err)
 	})
@@ -166,7 +145,7 @@ func (l Leader) gatherKeyrings(
 		}
 		if result.err == nil {
 			// Replace ignores keys that are not newer. If it fails, the member counts as missed.
-			_, result.err = l.Keyring.Replace(result.reply, fromMember)
+			_, result.err = ks.Keyring.Replace(result.reply, fromMember)
 		}
 		if result.err != nil {
 			missed = append(missed, &clusterpb.MissedNode{Node: string(result.member.ID), Reason: result.reason()})
@@ -179,20 +158,20 @@ func (l Leader) gatherKeyrings(
 
 // applyStep installs one step's keyring on this node and then on the other members. It must succeed on
 // every member in reached, which are those that answered when the rotation began.
-func (l Leader) applyStep(ctx context.Context, keyring *clusterpb.Keyring, reached []raft.Server) *failure.Error {
-	accepted, err := l.Keyring.Replace(keyring, fromLeader)
+func (ks *Keys) applyStep(ctx context.Context, keyring *clusterpb.Keyring, reached []raft.Server) *failure.Error {
+	accepted, err := ks.Keyring.Replace(keyring, fromLeader)
 	switch {
 	case err != nil:
 		return failure.Errorf(failure.RotationIncomplete,
 			"The gossip key was not rotated: node %s failed to install key generation %d: %v.",
-			l.ID, keyring.Generation, err)
+			ks.core.Options.ID, keyring.Generation, err)
 	case !accepted:
 		return failure.Errorf(failure.RotationIncomplete,
 			"The gossip key was not rotated: another rotation has reached key generation %d.",
-			l.Keyring.Current().Generation)
+			ks.Keyring.Current().Generation)
 	}
 	var failed []string
-	results := callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
+	results := callMembers(ctx, ks, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
 		return nil, putKeyring(ctx, node, keyring)
 	})
 	for _, result := range results {
@@ -215,64 +194,65 @@ func putKeyring(ctx context.Context, node clusterpb.NodeClient, keyring *cluster
 	return callError(reply.GetFault(), err)
 }
 
-// SyncGossipKey sends the current keys to members that missed a rotation, or fetches them if the leader missed it.
+// syncGossipKey sends the current keys to members that missed a rotation, or fetches them if the leader missed it.
 // answers has the members' replies to the leader's probes, by address.
-func (l Leader) SyncGossipKey(ctx context.Context, answers map[string]*clusterpb.ProbeReply) {
-	if l.Keyring == nil {
+func (ks *Keys) syncGossipKey(ctx context.Context, answers map[string]peers.ProbeResult) {
+	if ks.Keyring == nil {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	for address, reply := range answers {
-		own := l.keyringState()
-		theirs := reply.Keyring
+	for address, probe := range answers {
+		own := ks.KeyringState()
+		theirs := probe.Reply.Keyring
 		if theirs == nil {
 			continue
 		}
 		if theirs.Generation == own.Generation && theirs.Primary == own.Primary && theirs.Other == own.Other {
 			continue
 		}
-		if err := l.syncKeyringWith(ctx, address, theirs.Generation > own.Generation); err != nil {
-			reason := status.Convert(err).Message()
-			l.Log.Log(l.LogFilter.RecordAndChooseLevel(reply.Node, reason), "gossip keys could not be synchronised",
-				"node", reply.Node, "reason", reason)
+		if err := ks.syncKeyringWith(ctx, address, theirs.Generation > own.Generation); err != nil {
+			ks.logSyncFailure("gossip keys could not be synchronised", probe.Reply.Node, err)
 			continue
 		}
-		l.Log.Info("gossip keys synchronised",
-			"node", reply.Node, "key", l.keyringState().Primary, "generation", l.keyringState().Generation)
+		ks.core.Log.Info("gossip keys synchronised",
+			"node", probe.Reply.Node, "key", ks.KeyringState().Primary, "generation", ks.KeyringState().Generation)
 	}
 }
 
+// logSyncFailure warns of a new failure, and logs a repeated one at debug level.
+func (ks *Keys) logSyncFailure(message, node string, err error) {
+	reason := status.Convert(err).Message()
+	level := ks.core.Refusals.Filter.RecordAndChooseLevel(node, reason)
+	ks.core.Log.Log(level, message, "node", node, "reason", reason)
+}
+
 // syncKeyringWith fetches a member's keys if they are newer, and otherwise sends it the leader's keys.
-func (l Leader) syncKeyringWith(ctx context.Context, address string, memberIsAhead bool) error {
-	client, err := l.Client(address)
+func (ks *Keys) syncKeyringWith(ctx context.Context, address string, memberIsAhead bool) error {
+	client, err := ks.core.Peers.ClientAt(address)
 	if err != nil {
 		return err
 	}
 	if !memberIsAhead {
-		return putKeyring(ctx, client, l.Keyring.Current())
+		return putKeyring(ctx, client, ks.Keyring.Current())
 	}
 	reply, err := client.GetKeyring(ctx, &clusterpb.GetKeyringRequest{})
 	if err := callError(reply.GetFault(), err); err != nil {
 		return err
 	}
-	_, err = l.Keyring.Replace(reply.Keyring, fromMember)
+	_, err = ks.Keyring.Replace(reply.Keyring, fromMember)
 	return err
-}
-
-func (l Leader) keyringState() *clusterpb.KeyringState {
-	return gossip.DescribeKeyring(l.Keyring.Current())
 }
 
 // ShareSigningKey stores a private key on this node and on all reachable members. It returns the nodes that have stored
 // the key, and those that it couldn't reach. It fails if a member rejects the key, or if the nodes with the key are not
 // a quorum.
-func (l Leader) ShareSigningKey(
-	ctx context.Context, key ed25519.PrivateKey, v *fsm.View,
+func (ks *Keys) ShareSigningKey(
+	ctx context.Context, key ed25519.PrivateKey,
 ) (reached []string, missed []*clusterpb.MissedNode, fault *failure.Error) {
-	if err := l.SaveSigningKey(key, v); err != nil {
+	if err := ks.core.Identity.SaveSigningKey(key, ks.core.View()); err != nil {
 		return nil, nil, failure.Errorf(failure.RotationIncomplete,
-			"The signing key was not rotated: node %s failed to store the new key: %v.", l.ID, err)
+			"The signing key was not rotated: node %s failed to store the new key: %v.", ks.core.Options.ID, err)
 	}
 	text, err := signed.EncodePrivateKey(key)
 	if err != nil {
@@ -280,8 +260,7 @@ func (l Leader) ShareSigningKey(
 	}
 	var followersWithKey []raft.Server
 	var failed []string
-	reached = []string{l.ID}
-	results := callMembers(ctx, l, func(ctx context.Context, node clusterpb.NodeClient) (struct{}, error) {
+	results := callMembers(ctx, ks, func(ctx context.Context, node clusterpb.NodeClient) (struct{}, error) {
 		return struct{}{}, putSigningKey(ctx, node, text)
 	})
 	for _, result := range results {
@@ -296,15 +275,15 @@ func (l Leader) ShareSigningKey(
 			missed = append(missed, &clusterpb.MissedNode{Node: string(result.member.ID), Reason: result.reason()})
 		default:
 			followersWithKey = append(followersWithKey, result.member)
-			reached = append(reached, string(result.member.ID))
 		}
 	}
 	if len(failed) > 0 {
 		return nil, nil, failure.Errorf(failure.RotationIncomplete,
 			"The signing key was not rotated: storing the new key failed on %s.", strings.Join(failed, ", "))
 	}
+	reached = append(core.IDs(followersWithKey), ks.core.Options.ID)
 	slices.Sort(reached)
-	return reached, missed, l.checkQuorum("signing", followersWithKey)
+	return reached, missed, ks.checkQuorum("signing", followersWithKey)
 }
 
 func putSigningKey(ctx context.Context, node clusterpb.NodeClient, key []byte) error {
@@ -312,8 +291,9 @@ func putSigningKey(ctx context.Context, node clusterpb.NodeClient, key []byte) e
 	return callError(reply.GetFault(), err)
 }
 
-// SyncSigningKey sends the current key to members that lack it, or fetches it from a member if the leader lacks it.
-func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterpb.ProbeReply, v *fsm.View) {
+// syncSigningKey sends the current key to members that lack it, or fetches it from a member if the leader lacks it.
+func (ks *Keys) syncSigningKey(ctx context.Context, answers map[string]peers.ProbeResult) {
+	v := ks.core.View()
 	if len(v.SigningKeys()) == 0 {
 		return
 	}
@@ -321,31 +301,30 @@ func (l Leader) SyncSigningKey(ctx context.Context, answers map[string]*clusterp
 	defer cancel()
 	current := v.SigningKeys()[0]
 	id := signed.KeyID(current)
-	ownKey := l.SigningKeys().PrivateKeyFor(current)
-	for address, reply := range answers {
+	ownKey := ks.core.Identity.SigningKeys().PrivateKeyFor(current)
+	for address, probe := range answers {
+		reply := probe.Reply
 		leaderHasKey := ownKey != nil
 		memberHasKey := slices.Contains(reply.SigningKeys, id)
 		memberCanRotate := len(reply.SigningKeys) > 0 // older versions report no keys
 		if !memberCanRotate || memberHasKey == leaderHasKey {
 			continue
 		}
-		client, err := l.Client(address)
+		client, err := ks.core.Peers.ClientAt(address)
 		if err == nil {
-			err = l.exchangeSigningKey(ctx, client, ownKey, id, v)
+			err = ks.exchangeSigningKey(ctx, client, ownKey, id, v)
 		}
 		if err != nil {
-			reason := status.Convert(err).Message()
-			l.Log.Log(l.LogFilter.RecordAndChooseLevel(reply.Node, reason), "signing keys could not be synchronised",
-				"node", reply.Node, "reason", reason)
+			ks.logSyncFailure("signing keys could not be synchronised", reply.Node, err)
 			continue
 		}
-		ownKey = l.SigningKeys().PrivateKeyFor(current) // the leader may just have fetched it
-		l.Log.Info("signing keys synchronised", "node", reply.Node, "key", id)
+		ownKey = ks.core.Identity.SigningKeys().PrivateKeyFor(current) // the leader may just have fetched it
+		ks.core.Log.Info("signing keys synchronised", "node", reply.Node, "key", id)
 	}
 }
 
 // exchangeSigningKey sends ownKey to a member. If ownKey is nil, it fetches the key from that member instead.
-func (l Leader) exchangeSigningKey(
+func (ks *Keys) exchangeSigningKey(
 	ctx context.Context, node clusterpb.NodeClient, ownKey ed25519.PrivateKey, id string, v *fsm.View,
 ) error {
 	if ownKey != nil {
@@ -363,5 +342,5 @@ func (l Leader) exchangeSigningKey(
 	if err != nil {
 		return err
 	}
-	return l.SaveSigningKey(key, v)
+	return ks.core.Identity.SaveSigningKey(key, v)
 }
