@@ -120,7 +120,6 @@ func (t *Tables) isLiveBorrow(l *Lease) bool {
 	return t.HasRule(rules.BorrowsCountUntilTheyEnd) || !t.LeaseHasEnded(l)
 }
 
-// meterSeats adds an event, such as an early return, to this month's usage of each contract of some seats.
 func (s *State) meterSeats(l *Lease, held SeatCount, update func(row *Meter, seats uint64)) {
 	for _, part := range s.PoolByID(l.PoolID).CountedIn(held.Charge, held.Count) {
 		s.editMeter(part.Name, l.Product, func(row *Meter) { update(row, seatsIn(held.Charge, part.N)) })
@@ -131,7 +130,6 @@ func borrowKey(pool uint64, endsMs int64, id uint64) PoolKey {
 	return PoolKey{pool, uint64(endsMs), id} //nolint:gosec // G115: it is after 1970
 }
 
-// borrowsAfter yields the borrows of a pool that end after a wall time, the earliest first.
 func (t *Tables) borrowsAfter(p *Pool, ms int64) iter.Seq[*Lease] {
 	return rowsIn(t.LeaseTable, t.borrows, borrowKey(p.ID, ms+1, 0))
 }
@@ -150,7 +148,6 @@ func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, includ
 	return n
 }
 
-// roomUntilMs returns until when, up to untilMs, a contract has room for what a further borrow needs.
 func (t *Tables) roomUntilMs(c *contracts.Contract, needed base.Quantities, untilMs int64) int64 {
 	if !t.HasRule(rules.BorrowsCountUntilTheyEnd) {
 		return untilMs
@@ -177,7 +174,6 @@ func (t *Tables) wantsLongestBorrow(ask *fsmpb.Checkout) bool {
 	return ask.BorrowDays == MaxCheckoutDays && t.HasRule(rules.BorrowsLastAsAllowed)
 }
 
-// decideCheckout is Decide for a request as a program sends it.
 func (t *Tables) decideCheckout(r Request) *Decision {
 	r.Ask = t.withBestBorrowDays(r)
 	return t.Decide(r)
@@ -282,7 +278,7 @@ func (t *Tables) extensionEndsMs(old *Lease, c *contracts.Contract, line base.Qu
 // allows early ends always, never, or for a number of seats called Moves (rule C8). Returning a borrow, revoking it and
 // moving it to another host all count, in the meters.
 
-// earlyReturnMonths is the number of calendar months, including this one, that a contract's limit on moves covers.
+// earlyReturnMonths is the number of calendar months, including this one, that a limit on moves covers.
 const earlyReturnMonths = 12
 
 // ReturnBorrow ends a borrow early. The caller must present its token (rule K4).
@@ -327,7 +323,6 @@ func (s *State) returnLease(l *Lease) (fsmpb.Result, *fsmpb.Refusal) {
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: ended}, nil
 }
 
-// returnPolicyOf returns the strictest rule on early returns among the contracts of a borrow.
 func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
 	charged := t.countingContracts(t.PoolByID(l.PoolID), l.Held.Charge)
 	policyOf := func(c *contracts.Contract) contracts.ReturnPolicy { return c.ReturnPolicy(l.Product) }
@@ -373,8 +368,7 @@ func (t *Tables) earlyEndRefusal(l *Lease, wholePool bool) *fsmpb.Refusal {
 	return nil
 }
 
-// poolEndBorrowRefusal refuses to end a pool at wall time poolEndMs if that would cut a borrow short which can't
-// be returned early. It names the oldest such borrow.
+// poolEndBorrowRefusal refuses to end a pool during a borrow that can't be returned early, and names the oldest.
 func (t *Tables) poolEndBorrowRefusal(p *Pool, poolEndMs int64) *fsmpb.Refusal {
 	if !t.HasRule(rules.ContractsHaveTerms) || t.UseOf(p).borrowed == 0 {
 		return nil
@@ -387,8 +381,7 @@ func (t *Tables) poolEndBorrowRefusal(p *Pool, poolEndMs int64) *fsmpb.Refusal {
 	return nil
 }
 
-// poolChangeBorrowRefusal refuses an earlier end of a pool, or a switch to another contract, that would cut short a
-// borrow which can't be returned early.
+// poolChangeBorrowRefusal is poolEndBorrowRefusal for an earlier end of a pool, or a switch to another contract.
 func (t *Tables) poolChangeBorrowRefusal(old *Pool, next *fsmpb.Pool) *fsmpb.Refusal {
 	if old == nil {
 		return nil

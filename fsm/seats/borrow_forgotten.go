@@ -25,7 +25,6 @@ import (
 // extension of lease 90, which the backup still has, it replaces lease 90. A borrow stays valid but uncounted if its
 // seats aren't free, or if its id is not among the lost ones.
 
-// lostBorrow is what a request knows of the borrow that it brings back.
 type lostBorrow struct {
 	id     uint64
 	endsMs int64
@@ -78,8 +77,7 @@ func (t *Tables) isLeaseOf(token *signed.Borrow, l *Lease) bool {
 	return t.issuedHere(token) || l.Borrow && l.Pool == token.Pool && sameTime
 }
 
-// verifyWithLock verifies the command's token and returns its content. If the token is locked to a machine, the
-// command must include the signed lock, so that a copy of the token can't bring the seat to another machine.
+// verifyWithLock needs the signed lock of a locked token, so that a copy can't bring the seat to another machine.
 func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error) {
 	token, err := signed.VerifyBorrow(cmd.Token, t.Meta.SigningKeys)
 	if err != nil {
@@ -91,16 +89,14 @@ func (t *Tables) verifyWithLock(cmd *fsmpb.ConfirmBorrow) (*signed.Borrow, error
 			return nil, err
 		}
 	}
-	// The grant doesn't matter here, but its suffix must go before AttachLock can see the lock's.
-	token.Attach(nil)
+	token.Attach(nil) // the grant's suffix must go before AttachLock can see the lock's
 	if !token.AttachLock(lock) {
 		return nil, fmt.Errorf("%w: the token's machine lock is missing", signed.ErrMalformed)
 	}
 	return token, nil
 }
 
-// checkoutForToken returns a request for the remaining time of a token's borrow. Fields that the token lacks come
-// from given, which may be nil.
+// checkoutForToken asks for the remaining time of a token's borrow. given, which may be nil, has the other fields.
 func (t *Tables) checkoutForToken(token *signed.Borrow, given *fsmpb.Checkout) *fsmpb.Checkout {
 	days := t.daysUntil(token.Expiry.UnixMilli())
 	ask := &fsmpb.Checkout{
@@ -116,9 +112,7 @@ func (t *Tables) checkoutForToken(token *signed.Borrow, given *fsmpb.Checkout) *
 		CostCentre:  given.GetCostCentre(),
 		Replaces:    given.GetReplaces(),
 		Fingerprint: given.GetFingerprint(),
-		// The new lease must be locked only if the token is. A fingerprint would lock it, so Portable cancels that
-		// effect here, and is cleared below for a locked token.
-		Portable: given.GetFingerprint() != "",
+		Portable:    given.GetFingerprint() != "", // or else the fingerprint would lock the new lease
 	}
 	if token.Lock != nil {
 		ask.Fingerprint = token.Lock.Fingerprint
@@ -131,7 +125,6 @@ func (t *Tables) daysUntil(wallMs int64) int64 {
 	return (wallMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
 }
 
-// borrowState returns the state of a token's borrow. ask is the checkout for that token.
 func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) string {
 	unlessEnded := func(l *Lease, state string) string {
 		if t.LeaseHasEnded(l) {
@@ -216,8 +209,7 @@ func (t *Tables) endIsRecorded(l *Lease) bool {
 	return hasOwnEnding || endedOn(l.machineKey()) || l.machineKey() != "" && endedOn(l.machineKeyInToken())
 }
 
-// hashBorrower hashes what stays the same when a borrow is extended. It uses the pool's name, because a restore may
-// lose the pool.
+// hashBorrower hashes what an extension doesn't change. It takes the pool's name, since a restore may lose the pool.
 func hashBorrower(pool, product, user, machine string) uint64 {
 	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
 }

@@ -34,14 +34,12 @@ import (
 
 const anyMachine, anyLogin = "", ""
 
-// lockedKey identifies the machine of a locked borrow. It includes the host name, because the containers of one
-// image may share a fingerprint.
+// lockedKey includes the host name, because the containers of one image may share a fingerprint.
 func lockedKey(machine, fingerprint string) string {
 	return "locked " + ShortHostName(machine) + " " + fingerprint
 }
 
-// portableKey identifies the machine of a borrow without a lock. It uses the client's whole name, because one machine
-// may borrow for many others.
+// portableKey has the client's whole name, because one machine may borrow for many others.
 func portableKey(client, fingerprint string) string {
 	return "named " + plain.Lower(client) + " " + fingerprint
 }
@@ -55,7 +53,6 @@ func borrowerKey(pool uint64, user, product, machine string, id uint64) PoolKey 
 // hostName returns the canonical name of a lease's machine (rule N1).
 func (l *Lease) hostName() string { return cmp.Or(l.details().machine, plain.Lower(l.Client)) }
 
-// machineKey identifies the machine of a borrow. It is "" for a borrow without a fingerprint.
 func (l *Lease) machineKey() string {
 	switch {
 	case l.details().fingerprint == "":
@@ -89,16 +86,14 @@ func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
 	}
 }
 
-// borrowsOf yields a user's borrows of the request's pool and product on a machine, the oldest first.
 func (c *Claim) borrowsOf(user, machine string) iter.Seq[*Lease] {
 	t := c.tables
 	from := borrowerKey(c.pool.ID, user, c.Ask.Product, machine, 0)
-	// A key's group is a hash, which other borrows may share. So the product and the user are checked again below.
-	grouped := t.leasesInGroup(t.Borrowers, from)
 	isUser := func(name string) bool {
 		return user == anyLogin || t.personIn(c.pool, name) == t.personIn(c.pool, user)
 	}
-	return lists.Where(grouped, func(l *Lease) bool {
+	// A key's group is a hash, which other borrows may share. So check the product and the user again.
+	return lists.Where(t.leasesInGroup(t.Borrowers, from), func(l *Lease) bool {
 		return t.isLiveBorrow(l) && l.Product == c.Ask.Product && slices.ContainsFunc(l.logins(), isUser)
 	})
 }
@@ -127,8 +122,7 @@ func (d *Decision) leaseLock() (fingerprint string, locked bool) {
 	return d.Ask.Fingerprint, slices.ContainsFunc(d.tables.countingContracts(d.pool, d.seats.Charge), demandsLock)
 }
 
-// BorrowLock returns the content of the document that locks a borrow to its machine, or nil if the borrow is not
-// locked. The caller adds the hash of the borrow's token.
+// BorrowLock returns the content of a borrow's machine lock, or nil. The caller adds the hash of the borrow's token.
 func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 	if !l.GetLocked() {
 		return nil
@@ -146,8 +140,7 @@ func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 	return lock
 }
 
-// findReplacedBorrow makes a request to borrow replace the borrow that its machine already has in the pool. If there is
-// none, the request may move the user's borrow from another machine.
+// findReplacedBorrow replaces the machine's own borrow in the pool, or else moves the user's from another machine.
 func (c *Claim) findReplacedBorrow() *fsmpb.Refusal {
 	if c.Ask.BorrowDays == 0 || c.wantsFurtherBorrow {
 		return nil
@@ -164,10 +157,10 @@ func (c *Claim) findReplacedBorrow() *fsmpb.Refusal {
 	if l == nil && c.Ask.ForAnyLogin && c.tables.LoginsShare(c.pool.Name, c.Ask.Product) {
 		l = c.oldestBorrowOnSourceHost(anyLogin) // the seat is the machine's, whoever borrowed it
 	}
-	if l == nil && c.Ask.MoveFrom != "" {
+	switch {
+	case l == nil && c.Ask.MoveFrom != "":
 		return refusals.New(refusals.BorrowNotMovable, "field", "move_from", "product", c.Ask.Product)
-	}
-	if l == nil {
+	case l == nil:
 		return nil // there is nothing to move, so the request is an ordinary borrow
 	}
 	if refusal := c.borrowMoveRefusal(l); refusal != nil {
@@ -177,7 +170,6 @@ func (c *Claim) findReplacedBorrow() *fsmpb.Refusal {
 	return c.replace(l)
 }
 
-// ownBorrow returns the borrow that the request's machine already has in the pool, or nil.
 func (c *Claim) ownBorrow() *Lease {
 	return cmp.Or(
 		c.borrowOn(lockedKey(machineOf(c.Ask), c.Ask.Fingerprint)),
@@ -186,14 +178,12 @@ func (c *Claim) ownBorrow() *Lease {
 		c.borrowSharedByLogins())
 }
 
-// extendsBorrow reports whether a claim extends its machine's borrow. It then gets at least the time that is left,
-// whereas other replacements are denied if they ask for less.
+// extendsBorrow reports whether a claim extends its machine's borrow, and so gets at least the time that is left.
 func (c *Claim) extendsBorrow() bool {
 	return c.replacedBorrow() != nil && (c.foundOwnBorrow || c.Ask.Fingerprint != "" && !c.movesBorrow)
 }
 
-// maxOtherLogins is how many logins a borrow remembers beside its user. Further logins can use the borrow, but can't
-// move it to another machine.
+// maxOtherLogins is how many logins a borrow remembers beside its user. Further ones can use it, but not move it.
 const maxOtherLogins = 16
 
 // LoginsShare reports whether the locked borrows of a product serve all logins of their machines.
@@ -202,7 +192,6 @@ func (t *Tables) LoginsShare(pool, product string) bool {
 	return p != nil && t.HasRule(rules.LoginsShareBorrows) && t.sharingOf(p, product).kind == signed.SeatMachine
 }
 
-// borrowSharedByLogins returns the borrow that the request's machine has for all its logins, or nil.
 func (c *Claim) borrowSharedByLogins() *Lease {
 	if c.Ask.Fingerprint == "" || !c.tables.LoginsShare(c.pool.Name, c.Ask.Product) {
 		return nil
@@ -218,7 +207,6 @@ func (l *Lease) OtherLogins() []string { return l.details().otherLogins }
 // logins returns a new list of all users of a borrow, the earliest first.
 func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
 
-// inheritedLogins returns the users of the borrow that a claim extends, apart from the requester.
 func (c *Claim) inheritedLogins() (others []string) {
 	if c.lostBorrow != nil && c.lostBorrow.logins != nil {
 		return c.lostBorrow.logins
@@ -245,7 +233,6 @@ func (s *State) DropLogin(lease uint64, name string) {
 	s.ReplaceLease(l, next)
 }
 
-// borrowMoveRefusal returns why the caller can't move a borrow, which counts as an early return, or nil.
 func (c *Claim) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
 	if refusal := c.tables.returnRefusal(l); refusal != nil {
 		refusal.Code = string(refusals.BorrowNotMovable)

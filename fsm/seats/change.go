@@ -40,7 +40,6 @@ const (
 	CauseReplaced    = fsmpb.SeatCause_SEAT_CAUSE_REPLACED
 )
 
-// recordGrant records a new lease, abbreviated.
 func (s *State) recordGrant(claim *Claim, l *Lease) {
 	if s.Recorder.Outcome == nil {
 		return
@@ -54,8 +53,7 @@ func (s *State) recordGrant(claim *Claim, l *Lease) {
 	}
 }
 
-// recordLease records what happens to a lease after its grant, unless it is a standby seat. taken is the change in the
-// seats in use.
+// recordLease records what happens to a lease after its grant. taken is the change in the seats in use.
 func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease, taken int64) {
 	if s.Recorder.Outcome == nil || l.Standby() != nil {
 		return
@@ -86,8 +84,7 @@ func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticke
 // SeatChanges returns in full what one command, or one item of a bulk command, did to leases, offers and tickets, in
 // order. Outcomes from before rules.Revision4 have none. The changes must not be modified.
 func SeatChanges(o *fsmpb.Outcome) []*fsmpb.SeatChange {
-	// An outcome has one result, and so at most one abbreviated change.
-	i := slices.IndexFunc(o.GetSeatChanges(), isAbbreviatedChange)
+	i := slices.IndexFunc(o.GetSeatChanges(), isAbbreviatedChange) // an outcome has one result, so at most one
 	if i < 0 {
 		return o.GetSeatChanges()
 	}
@@ -154,15 +151,11 @@ const (
 // ChangeRecorder adds what a command does to seats to its outcome. The zero value records nothing.
 type ChangeRecorder struct {
 	// Outcome is the outcome of the command, or of the current item of a bulk command. It is nil if recording is off.
-	Outcome *fsmpb.Outcome
-	// Bytes estimates the size of the changes so far.
-	Bytes int
-	// CommandTooLong is true if the command is too long for its audit entry.
-	CommandTooLong bool
-	// queueReason is the code of the denial for which a request is about to get a ticket.
-	queueReason string
-	// checkedInMs is set while a monitored server's lease ends, to the time of the check-in in that server's log.
-	checkedInMs int64
+	Outcome        *fsmpb.Outcome
+	Bytes          int    // an estimate of the size of the changes so far
+	CommandTooLong bool   // the command is too long for its audit entry
+	queueReason    string // the code of the denial for which a request is about to get a ticket
+	checkedInMs    int64  // while a monitored server's lease ends, the time of the check-in in its log
 }
 
 // SwitchTo records further changes in the outcome of an item of a bulk command, if recording is on.

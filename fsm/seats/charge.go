@@ -16,10 +16,8 @@ import (
 
 // SeatCount describes the seats that a lease, a holding or an offer has.
 type SeatCount struct {
-	// Count is the weight of the seats: 2 seats at 5 units each count as 10.
-	Count uint64
-	// reserved is how much of Count comes from the named reservation.
-	reserved    uint64
+	Count       uint64 // their weight: 2 seats at 5 units each count as 10
+	reserved    uint64 // how much of Count comes from the reservation
 	reservation string
 	// Charge says how much of Count comes from each contract, such as 7 units from one and 3 from another. It is nil
 	// for plain seats of the pool's first contract.
@@ -28,11 +26,9 @@ type SeatCount struct {
 
 // newSeatCount builds a SeatCount from the fields of a stored record. number is in seats, never in units.
 func newSeatCount(number, reserved uint64, reservation string, charge *fsmpb.Charge) SeatCount {
-	count := number * max(charge.GetCost(), 1)
-	return SeatCount{Count: count, reserved: reserved, reservation: reservation, Charge: charge}
+	return SeatCount{number * max(charge.GetCost(), 1), reserved, reservation, charge}
 }
 
-// seats returns how many seats the program has, whatever each of them costs.
 func (x SeatCount) seats() uint64 { return x.Count / max(x.Charge.GetCost(), 1) }
 
 func (x SeatCount) first(n uint64) SeatCount {
@@ -78,15 +74,13 @@ func (t *Tables) countingContracts(p *Pool, charge *fsmpb.Charge) []*contracts.C
 
 func (t *Tables) successor(key string) *contracts.Contract { return t.ContractNamed(key).AtStart() }
 
-// seatsIn converts n, one contract's part of a charge, to seats. It rounds up, so a seat whose units come from two
-// contracts counts as a seat in both.
+// seatsIn converts n, one contract's part of a charge, to seats. A seat with units of two contracts counts in both.
 func seatsIn(charge *fsmpb.Charge, n uint64) uint64 {
 	cost := max(charge.GetCost(), 1)
 	return (n + cost - 1) / cost
 }
 
-// contractLinesOf returns what n, one contract's part of a charge, takes from each of its lines: seats of the product,
-// and units if the product is priced in units.
+// contractLinesOf returns what n, one contract's part of a charge, takes of the product's seats and of any units.
 func contractLinesOf(product string, charge *fsmpb.Charge, n uint64) base.Quantities {
 	lines := base.Quantities{{Name: product, N: seatsIn(charge, n)}}
 	if units := charge.GetUnits(); units != "" {
@@ -101,8 +95,7 @@ func (t *Tables) contractsOfCharge(p *Pool, charge *fsmpb.Charge) []*contracts.C
 	return lists.Map(p.ChargedTo(charge, 0), contractOf)
 }
 
-// findContractsOfCharge is like countingContracts, for a charge from the outcome of an earlier command. It returns nil
-// if the pool or one of the contracts no longer exists.
+// findContractsOfCharge is countingContracts for an earlier outcome, or nil if the pool or a contract is gone.
 func (t *Tables) findContractsOfCharge(pool string, charge *fsmpb.Charge) []*contracts.Contract {
 	p, refusal := t.findPool(pool)
 	if refusal != nil || slices.Contains(t.countingContracts(p, charge), nil) {
@@ -145,9 +138,8 @@ func (m *Meter) UnitsOf() (product string, ok bool) {
 // outcome comes from its vendor, or "" (rule C6).
 func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	if ask := o.GetTicket().GetTicket().GetAsk(); ask != nil {
-		// A ticket grants nothing, so any bound contract will do.
 		if p, refusal := t.findPool(ask.Pool); refusal == nil {
-			for _, c := range t.ContractsOfPool(p) {
+			for _, c := range t.ContractsOfPool(p) { // a ticket grants nothing, so any bound contract will do
 				if t.ProofChain(c) != nil && !c.HasEnded(t.Now) {
 					return c.Key()
 				}
@@ -185,7 +177,6 @@ type occupant struct {
 	offer   *Ticket
 }
 
-// occupantOf returns the occupant of the seats that a lease uses, which is the lease itself unless it shares them.
 func (t *Tables) occupantOf(l *Lease) occupant {
 	if key := l.HoldingKey(); key != "" {
 		return t.seatsOf(t.Holding(key))
@@ -237,8 +228,7 @@ func (t *Tables) occupants(p *Pool, matches func(*contracts.Contract) bool) (lis
 			add(t.occupantOf(l))
 		} else if !seenKeys[key] {
 			seenKeys[key] = true
-			// More leases than one seat allows take several holdings, which have the same key.
-			for _, x := range t.HoldingsOf(key) {
+			for _, x := range t.HoldingsOf(key) { // more leases than one seat allows take several
 				add(holdingOccupant(x))
 			}
 		}
@@ -324,7 +314,6 @@ func (t *Tables) canChangeCost(p *Pool, occ occupant, weight uint64) bool {
 		!slices.ContainsFunc(t.leasesOf(occ), atLimit)
 }
 
-// setHeldAtNewCost is setHeld for seats that take costChange more units. It also updates limits and the audit trail.
 func (s *State) setHeldAtNewCost(occ occupant, newSeats SeatCount, costChange int64) {
 	s.tallyOccupant(store.Remove, occ)
 	s.tallyOccupant(store.Add, s.setHeld(occ, newSeats))

@@ -52,8 +52,7 @@ func (s *State) answerWithLease(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checko
 	o.Result = d.grantResult(s.grant(d))
 }
 
-// answerWithTicket queues a checkout that lacks seats, or denies it if the queue doesn't accept it. The ticket takes
-// the place of expired, which is normally nil.
+// answerWithTicket queues a checkout, or denies it. The ticket takes the place of expired, which is normally nil.
 func (s *State) answerWithTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checkout, expired *Ticket) {
 	ask.Replaces = nil // a user who has to wait keeps the lease that they wanted to replace
 	if s.HasRule(rules.TicketsSayWhy) {
@@ -129,15 +128,12 @@ func (s *State) createLease(d *Decision) *Lease {
 
 // Condition is the result of checking one condition of a checkout (rule K7).
 type Condition struct {
-	Name string
-	// Checked is false if the condition was skipped because an earlier one failed.
-	Checked bool
-	// Refusal is nil if the condition holds.
-	Refusal *fsmpb.Refusal
+	Name    string
+	Checked bool           // false if the condition was skipped because an earlier one failed
+	Refusal *fsmpb.Refusal // nil if the condition holds
 }
 
-// ExplainCheckout reports which conditions a checkout would pass and fail, without granting it. It sets the state's
-// clock, so call it only on a private copy, as View.Explain does.
+// ExplainCheckout reports which conditions a checkout would pass. It sets the clock, so call it on a private copy.
 func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]Condition, error) {
 	ask, err := s.receiveForExplaining(cmd, nowMs)
 	if err != nil {
@@ -208,8 +204,7 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 			"released: it is not between 1970 and 9900"))
 }
 
-// PublicAsk copies the fields of a request that results may show. It leaves out the hash of the handle, and what only
-// the state machine needs.
+// PublicAsk copies the fields of a request that results may show, without the handle's hash and internal ones.
 func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
 	return &fsmpb.Checkout{
 		Pool: ask.Pool, Product: ask.Product, Count: ask.Count, Seat: ask.Seat, ReleasedMs: ask.ReleasedMs,

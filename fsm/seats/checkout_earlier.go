@@ -15,8 +15,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// answerWithOwnTicket answers a checkout under revision 0, in which a user has one ticket for each pool and product. It
-// reports whether it has.
+// answerWithOwnTicket reports whether it has answered. Under revision 0, a user has one ticket per pool and product.
 func (s *State) answerWithOwnTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checkout) bool {
 	if s.Meta.Rules > 0 || !ask.Queue && ask.Project == "" {
 		return false
@@ -58,8 +57,7 @@ func (t *Tables) firstTicketFor(ask *fsmpb.Checkout) *Ticket {
 	return lists.First(lists.Where(t.ticketsOfUser(p, ask.User), sameProduct))
 }
 
-// earlierChoiceRefusal answers a checkout without a pool as the nodes do that lack the feature: they see an invalid
-// name.
+// earlierChoiceRefusal answers as the nodes do that can't choose a pool: they see an invalid name.
 func (t *Tables) earlierChoiceRefusal(c *fsmpb.Choice) *fsmpb.Refusal {
 	switch {
 	case !t.HasRule(rules.LicetChoosesPools):
@@ -70,8 +68,7 @@ func (t *Tables) earlierChoiceRefusal(c *fsmpb.Choice) *fsmpb.Refusal {
 	return nil
 }
 
-// withEarlierRelease notes the newest release of the programs on some seats in their charge, as revision 4 did. Today
-// each lease keeps its own.
+// withEarlierRelease notes the newest release of some seats' programs in their charge, as revision 4 did.
 func (t *Tables) withEarlierRelease(charge *fsmpb.Charge, ask *fsmpb.Checkout) *fsmpb.Charge {
 	if charge == nil || t.HasRule(rules.SeatsMoveAsRequests) || charge.ReleasedMs >= ask.ReleasedMs {
 		return charge
@@ -81,8 +78,7 @@ func (t *Tables) withEarlierRelease(charge *fsmpb.Charge, ask *fsmpb.Checkout) *
 	return charge
 }
 
-// replaceAllSessions lets a borrow end all sessions of a seat, as before rules.SessionsShareBorrows, and reports
-// whether it can.
+// replaceAllSessions tries to let a borrow end all sessions of a seat, as before rules.SessionsShareBorrows.
 func (c *Claim) replaceAllSessions(holding *Holding) bool {
 	const maxSessions = 64
 	sessions := c.tables.sessionsOf(holding.Key(), maxSessions+1)
@@ -121,19 +117,12 @@ func (s *State) tryMoveAtOldCost(p *Pool, occ occupant, mustLeave func(*contract
 	parts := to.split(moving, lastTier)
 	held := occ.held
 	held.Charge = &fsmpb.Charge{
-		Contracts:  staying.Plus(parts).Proto(),
-		Units:      old.GetUnits(),
-		Cost:       old.GetCost(),
-		ReleasedMs: ask.ReleasedMs,
+		Contracts: staying.Plus(parts).Proto(), Units: old.GetUnits(), Cost: old.GetCost(), ReleasedMs: ask.ReleasedMs,
 	}
-	if parts == nil {
-		return false // the other contracts have too few free seats
-	}
-	return s.tryRecharge(p, occ, held)
+	return parts != nil && s.tryRecharge(p, occ, held)
 }
 
-// wakeAtNextExpire has the seats that a renewal has freed offered by the next Expire command, as before
-// rules.QueuesAreServedLast.
+// wakeAtNextExpire leaves the seats that a renewal has freed to the next Expire, as before rules.QueuesAreServedLast.
 func (s *State) wakeAtNextExpire(p *Pool) {
 	if !s.HasRule(rules.QueuesAreServedLast) && s.queues.Keys.Len() > 0 {
 		s.setStockDue(p, s.Now.WallMs)

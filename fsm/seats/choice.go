@@ -26,8 +26,7 @@ const (
 	MaxOrder   = 1_000_000 // the highest value of a pool's order setting
 )
 
-// checkoutInAnyPool decides a checkout that names no pool, as if it had named the chosen one. The
-// outcome records that request, so that audit rows and reports know the pool.
+// checkoutInAnyPool decides a checkout as if it had named the chosen pool, and records that request for reports.
 func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	o.Refusal = s.earlierChoiceRefusal(original.Choice)
 	if o.Refusal != nil {
@@ -59,8 +58,7 @@ func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 	}
 }
 
-// choosePool picks the pool for a request that names none (rule K8). It returns the request with that
-// pool in place of the choice, and all pools that it tried.
+// choosePool returns a request with the best pool in place of its choice, and all pools that it tried (rule K8).
 func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*Pool, *fsmpb.Refusal) {
 	pools := s.candidatePools(original.Choice, original)
 	if len(pools) == 0 {
@@ -122,12 +120,10 @@ func ChoiceOf(p roles.Principal) *fsmpb.Choice {
 type PoolAnswer struct {
 	Pool       string
 	Conditions []Condition
-	// Chosen marks the pool that would serve the request, or whose denial it would get.
-	Chosen bool
+	Chosen     bool // the pool would serve the request, or give it its denial
 }
 
-// ExplainPoolChoice returns what each candidate pool would answer to a checkout that names no pool. It changes the
-// state, so call it on a copy.
+// ExplainPoolChoice returns each candidate pool's answer to a checkout. It changes the state, so call it on a copy.
 func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]PoolAnswer, *fsmpb.Refusal) {
 	original, err := s.receiveForExplaining(cmd, nowMs)
 	if err != nil {
@@ -146,7 +142,6 @@ func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64
 	return list, nil
 }
 
-// candidatePools returns the pools of a choice that have the product of a request, in the order of trying.
 func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*Pool) {
 	switch {
 	case len(c.Pools) > 0 && !roles.HasWildcard(c.Pools):
@@ -195,8 +190,6 @@ func (t *Tables) hasBoundContract(p *Pool) bool {
 	return slices.ContainsFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool { return c.Binding != "" })
 }
 
-// comparePools orders pools as licet tries them: by their order setting, then purchases before trials, then those
-// that have seats set aside before shared ones, then by name.
 func (t *Tables) comparePools(a, b *Pool) int {
 	order := func(p *Pool) uint32 { return cmp.Or(p.Order, MaxOrder+1) }
 	purchased := func(c *contracts.Contract) bool { return !t.yieldsToPurchases(c) }
@@ -205,8 +198,7 @@ func (t *Tables) comparePools(a, b *Pool) int {
 		cmp.Compare(order(a), order(b)),
 		compareFlags(isTrial(a), isTrial(b)),
 		compareFlags(a.Shared, b.Shared),
-		strings.Compare(a.Name, b.Name),
-	)
+		strings.Compare(a.Name, b.Name))
 }
 
 // compareFlags orders false before true.
@@ -225,36 +217,29 @@ func (t *Tables) yieldsToPurchases(c *contracts.Contract) bool {
 	return c.Doc.TrialDays > 0 && t.HasRule(rules.PurchasesTakeOver)
 }
 
-// merit ranks what a pool would answer. licet takes the first pool with the highest merit.
+// merit ranks what a pool would answer, from worst to best. licet takes the first pool with the highest merit.
 type merit int
 
-// The merits, from worst to best.
 const (
-	unrated merit = iota
-	// poolGone and personExcluded mark the pools that the person can't use at all.
-	poolGone
+	unrated  merit = iota
+	poolGone       // this merit and the next mark the pools that the person can't use at all
 	personExcluded
 	poolNotOpenYet
-	// needsOtherRequest is a denial that another request would avoid, such as one for fewer seats.
-	needsOtherRequest
-	// tryLater is a temporary denial for which the request can't queue.
-	tryLater
-	// queueIsFull and mayQueue mean that the request would have to wait in the pool's queue.
+	needsOtherRequest // a denial that another request would avoid, such as one for fewer seats
+	tryLater          // a temporary denial for which the request can't queue
 	queueIsFull
 	mayQueue
 	hasFreeSeats
 	// deniedByOpenProject is a denial by the pool in which the request's project is already open. It outranks free
 	// seats, because a second project token from another pool would get around the denial (rules T2 and T4).
 	deniedByOpenProject
-	// needsNoNewSeat means that the request joins a shared seat, or gets its lingering seat back.
-	needsNoNewSeat
+	needsNoNewSeat // the request joins a shared seat, or gets its lingering seat back
 )
 
 type poolRating struct {
-	pool  *Pool
-	merit merit
-	// tieBreaker decides between equal merits. It is a granted borrow's end, or the maximum that a denial names.
-	tieBreaker int64
+	pool       *Pool
+	merit      merit
+	tieBreaker int64 // a granted borrow's end, or the maximum that a denial names
 }
 
 func (a poolRating) isBetterThan(b poolRating) bool {
@@ -306,14 +291,11 @@ func (d *Decision) rating() poolRating {
 // each, until one of them offers it seats (rule Q7). It is stored once, under its home pool. The other pools count and
 // index it as they do their own tickets.
 
-// ticketChoice is immutable.
+// ticketChoice says where else a ticket waits. It is immutable.
 type ticketChoice struct {
-	// scope limits the pools to choose among: to those that the caller may use, and to one vendor.
-	scope *fsmpb.Choice
-	// otherPoolIDs has the pools besides its home pool, in ascending order. It is empty once the ticket has an offer.
-	otherPoolIDs []uint64
-	// nextContractStartMs is when the start of a contract lets one more pool serve the ticket, or 0.
-	nextContractStartMs int64
+	scope               *fsmpb.Choice // the pools that the caller may use, of one vendor
+	otherPoolIDs        []uint64      // ascending, without its home pool; empty once the ticket has an offer
+	nextContractStartMs int64         // when the start of a contract lets one more pool serve the ticket, or 0
 }
 
 // PoolIDs returns the ids of the pools in which a ticket waits, its home pool first.
@@ -493,8 +475,7 @@ func (s *State) rejectTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) (en
 	return true
 }
 
-// WidenQueues adds the tickets that named no pool to each pool of a contract that has become able to serve them.
-// It makes no offers.
+// WidenQueues adds the tickets that named no pool to each pool of a contract that can now serve them, without offers.
 func (s *State) WidenQueues(contract string) {
 	if s.choosers.Keys.Len() == 0 {
 		return

@@ -15,20 +15,14 @@ import (
 
 // Request is a question to Decide. With only Ask, it is an ordinary checkout in a named pool.
 type Request struct {
-	Ask *fsmpb.Checkout
-	// Ticket is set if the request is already in the queue.
-	Ticket  *Ticket
-	purpose purpose
-	// token is the caller's API token, or nil if that has no limits.
-	token *tokens.Token
-	// explains asks for all obstacles instead of the first.
-	explains bool
-	// wantsFurtherBorrow leaves the borrow alone that the machine already has.
-	wantsFurtherBorrow bool
-	// lostBorrow is set for forLostBorrow.
-	lostBorrow *lostBorrow
-	// converts is the project's connection, for forConversion.
-	converts *Lease
+	Ask                *fsmpb.Checkout
+	Ticket             *Ticket // set if the request is already in the queue
+	purpose            purpose
+	token              *tokens.Token // the caller's API token, or nil if that has no limits
+	explains           bool          // asks for all obstacles instead of the first
+	wantsFurtherBorrow bool          // leaves the borrow alone that the machine already has
+	lostBorrow         *lostBorrow   // for forLostBorrow
+	converts           *Lease        // the project's connection, for forConversion
 }
 
 // purpose says why a request is decided. The table conditions says what each purpose waives.
@@ -38,22 +32,18 @@ const forCheckout purpose = 0
 
 const (
 	// forOffer is for seats that are already set aside: an offer, or a standby seat.
-	forOffer purpose = 1 << iota
-	// forWaiting asks whether the pool could ever serve a ticket.
-	forWaiting
-	// forResuming starts a program on an existing lease, at an isolated node (rule S7).
-	forResuming
+	forOffer    purpose = 1 << iota
+	forWaiting          // asks whether the pool could ever serve a ticket
+	forResuming         // starts a program on an existing lease, at an isolated node (rule S7)
 	// forCounting and forStandby ask on behalf of anybody: for the count of free seats, and for a standby seat.
 	forCounting
 	forStandby
 	// forLostBorrow counts a borrow again that a restore has lost. Its machine is using the seats anyway (rule K15).
 	forLostBorrow
-	// forConversion exchanges a project's token for one of the other model (rule T5).
-	forConversion
+	forConversion // exchanges a project's token for one of the other model (rule T5)
 
-	forAnybody = forCounting | forStandby
-	// takesNoSeats are the purposes that don't look for free seats.
-	takesNoSeats = forOffer | forWaiting | forResuming
+	forAnybody   = forCounting | forStandby
+	takesNoSeats = forOffer | forWaiting | forResuming // they don't look for free seats
 )
 
 func (p purpose) is(oneOf purpose) bool { return p&oneOf != 0 }
@@ -64,24 +54,19 @@ type Claim struct {
 	tables *Tables
 	// pool is nil if there is no such pool, and model is empty if the pool or its contract lacks the product. The
 	// other fields are then empty too.
-	pool    *Pool
-	product *fsmpb.PoolProduct
-	model   signed.Model
-	// contract is the pool's lead contract for the request.
-	contract *contracts.Contract
-	// reservation is the one that the request may use, or "".
-	reservation string
-	// sources are the contracts that could serve the request. weight is the least that it would take of the pool.
-	sources sources
-	weight  uint64
+	pool        *Pool
+	product     *fsmpb.PoolProduct
+	model       signed.Model
+	contract    *contracts.Contract // the pool's lead contract for the request
+	reservation string              // the one that the request may use, or ""
+	sources     sources
+	weight      uint64 // the least that the request would take of the pool
 	// holdingRef names the request's holding, if it shares seats. joins is that holding if it is open and has room.
 	holdingRef holdingRef
 	joins      *Holding
-	// givesBack is the lingering or replaced lease whose seats the request takes over, or nil.
-	givesBack *Lease
+	givesBack  *Lease // the lingering or replaced lease whose seats the request takes over, or nil
 	replacement
-	// projectRefusal says why the request can't join its open project.
-	projectRefusal *fsmpb.Refusal
+	projectRefusal *fsmpb.Refusal // why the request can't join its open project
 }
 
 // Decide is the one answer to whether a request gets seats, and which. It changes nothing. [State.grant] commits it.
@@ -137,8 +122,7 @@ func (t *Tables) resolvePool(r Request) *Claim {
 	return c
 }
 
-// claimInQueue is resolve for a ticket whose turn is in question. Its conditions were checked when it was queued, and
-// whenever its pool changed.
+// claimInQueue is resolve for a waiting ticket, whose conditions were checked at its start and at each pool change.
 func (t *Tables) claimInQueue(p *Pool, ask *fsmpb.Checkout, reservation string) *Claim {
 	c := &Claim{
 		Request: Request{Ask: ask, purpose: forWaiting}, tables: t, pool: p, product: p.Product(ask.Product),
@@ -191,27 +175,21 @@ func (c *Claim) withoutOwnSeats() *Tables {
 		return c.tables
 	}
 	t := c.tables.withScratchCounts()
-	switch {
-	case hasOffer:
+	if hasOffer {
 		t.tallyOffer(store.Remove, c.Ticket)
-	case borrowStaysInUse:
+		return t
+	}
+	if borrowStaysInUse {
 		// The sessions that share the borrow keep its seats, which are then no longer borrowed (rule H4).
 		t.addUse(c.pool, old.Product, useDelta{borrowed: old.useDelta().borrowed}.negative())
-	default:
-		t.giveBack(c)
+		return t
 	}
-	return t
-}
-
-// giveBack takes the seats of c.givesBack out of scratch counts.
-func (t *Tables) giveBack(c *Claim) {
 	l := c.givesBack
 	t.addUse(t.PoolByID(l.PoolID), l.Product, t.occupantOf(l).useDelta().negative())
 	if l.Borrow {
 		t.borrows = store.Without(t.borrows, borrowKey(l.PoolID, l.EndsMs, l.ID))
 	}
-	// Sessions share the seat, but each has its own entry in the limits.
-	sessions := c.replaced
+	sessions := c.replaced // they share the seat, but each has its own entry in the limits
 	if c.sharers != nil && len(c.pool.Limits) > 0 {
 		sessions = t.leasesOf(holdingOccupant(c.sharers))
 	}
@@ -221,6 +199,7 @@ func (t *Tables) giveBack(c *Claim) {
 			t.tallyLease(store.Remove, other)
 		}
 	}
+	return t
 }
 
 // withScratchCounts returns a copy of the tables in which addUse and the tallies can be changed for the length of a

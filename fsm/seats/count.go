@@ -14,13 +14,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// use holds the seat counts of a pool or of one of its products.
 type use struct {
 	// Used is the weight of all leases, holdings and offers. The next three fields are parts of it.
 	Used, Offered, borrowed, standby uint64
-	// Waiting is the number of tickets without an offer.
-	Waiting      uint64
-	freeReserved uint64
+	Waiting                          uint64 // the tickets without an offer
+	freeReserved                     uint64
 	// These copy the hour and the peak of the latest hourly usage row, to save a lookup.
 	cachedHour      int64
 	cachedHighWater uint64
@@ -49,30 +47,25 @@ func (u use) Equal(other use) bool {
 type productUse struct {
 	Product string
 	use
-	// reservedInUse counts the seats taken from each reservation (rule P7).
-	reservedInUse base.Quantities
-	// usedWithCharge is the part of Used that has a charge.
-	usedWithCharge uint64
+	reservedInUse  base.Quantities // the seats taken from each reservation (rule P7)
+	usedWithCharge uint64          // the part of Used that has a charge
 }
 
 // PoolUse is a pool with its seat counts. It is derived data and immutable. Every pool has one.
 type PoolUse struct {
 	Pool *Pool
 	use
-	// Products holds every product with a non-zero count, even if it has been removed from the pool.
-	Products []*productUse
-	// chargedByLine counts the seats and units that have a charge, by contract and product (lineKey).
-	chargedByLine base.Quantities
-	// inSuccessors is the part of chargedByLine that counts borrows in the contracts that will take them over.
-	inSuccessors base.Quantities
+	Products      []*productUse   // those with a non-zero count, even if they were removed from the pool
+	chargedByLine base.Quantities // the seats and units that have a charge, by lineKey
+	inSuccessors  base.Quantities // the part of those that counts borrows in their successors
 }
 
 // Equal ignores the order of the products, which is that of their first use.
 func (u *PoolUse) Equal(other *PoolUse) bool {
 	differs := func(counts *productUse) bool {
 		theirs := other.ofProduct(counts.Product)
-		sameReservations := slices.Equal(counts.reservedInUse, theirs.reservedInUse)
-		return !counts.Equal(theirs.use) || counts.usedWithCharge != theirs.usedWithCharge || !sameReservations
+		return !counts.Equal(theirs.use) || counts.usedWithCharge != theirs.usedWithCharge ||
+			!slices.Equal(counts.reservedInUse, theirs.reservedInUse)
 	}
 	return u.Pool.RowHash() == other.Pool.RowHash() && u.use.Equal(other.use) &&
 		slices.Equal(u.chargedByLine, other.chargedByLine) && slices.Equal(u.inSuccessors, other.inSuccessors) &&
@@ -123,7 +116,6 @@ func (u *PoolUse) edit(product string) (*PoolUse, *productUse) {
 	return next, next.Products[i]
 }
 
-// lineKey names a line of a contract in PoolUse.chargedByLine.
 func lineKey(contract, line string) string { return contract + " " + line }
 
 func (u *PoolUse) usedOfLine(contract, line string) (n uint64) {
@@ -203,12 +195,10 @@ func (x SeatCount) freedDelta() useDelta { return x.takenDelta().negative() }
 
 type useDelta struct {
 	used, offered, borrowed, waiting int64
-	// reserved is the part of used that comes from the named reservation.
-	reservation string
-	reserved    int64
-	// charge names the contracts of the used seats, as in SeatCount.
-	charge    *fsmpb.Charge
-	isStandby bool
+	reservation                      string
+	reserved                         int64         // the part of used that comes from the reservation
+	charge                           *fsmpb.Charge // as in SeatCount
+	isStandby                        bool
 }
 
 // plus adds two changes. They must not refer to different reservations, or to standby leases.
@@ -242,12 +232,9 @@ type LineUse struct {
 	// sharedUse plus excessUse is what pools use beyond their promises. excessUse is for unshared pools without a
 	// stock, such as one that has shrunk to 4 with 6 in use.
 	sharedUse, excessUse uint64
-	// sharedPoolTickets counts the waiting tickets of shared pools without a stock, for poolsCompete.
-	sharedPoolTickets uint64
-	// poolsWithStock is the number of pools with a stock that can draw on the product.
-	poolsWithStock uint64
-	// unitsInUse counts the units of another product that the product's seats use (rule U2).
-	unitsInUse uint64
+	sharedPoolTickets    uint64 // the waiting tickets of shared pools without a stock, for poolsCompete
+	poolsWithStock       uint64 // the pools with a stock that can draw on the product
+	unitsInUse           uint64 // the units of another product that the product's seats use (rule U2)
 	// These copy the latest row of monthly usage (Meter), to save a lookup.
 	CachedMonthEndMs int64
 	CachedPeak       uint64

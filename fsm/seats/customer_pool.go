@@ -21,8 +21,7 @@ import (
 // A cluster's operator, such as a vendor, can host several customers, who manage their own pools and must gain no
 // access to the contracts, groups or pool names of others. A pool belongs to the customer of its first contract.
 
-// checkAndResolveOwnership checks that a pool's new definition takes no contract or pool name of another customer, and
-// stays within the customer's quota of pools. It also fills in next.privateGroups and next.Fixed.
+// checkAndResolveOwnership keeps customers apart and within their quota of pools. It sets privateGroups and Fixed.
 func (s *State) checkAndResolveOwnership(old, next *Pool) *fsmpb.Refusal {
 	owner := s.CustomerOf(cmp.Or(old, next).Contract)
 	for i, key := range next.Contracts() {
@@ -69,16 +68,14 @@ func (s *State) resolvePrivateGroups(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// RematchForNewCustomer updates a contract's pools if it has a new customer, because their group names now refer
-// to that customer's groups. old may be nil.
+// RematchForNewCustomer makes the group names in a contract's pools refer to its new customer's. old may be nil.
 func (s *State) RematchForNewCustomer(old, next *contracts.Contract) {
 	if old != nil && old.Customer() != next.Customer() && s.customerGroups.groups > 0 {
 		s.RematchGroups(s.ContractPools(next.Key()), new(fsmpb.PoolChanged))
 	}
 }
 
-// resolveFixed fills in whether a pool is fixed. Only operators may change that, or the size, the end or the
-// contracts of a fixed pool (rule M5).
+// resolveFixed sets next.Fixed. Only operators may change it, or a fixed pool's size, end or contracts (rule M5).
 func (s *State) resolveFixed(old, next *Pool) *fsmpb.Refusal {
 	wasFixed := old != nil && old.GetFixed()
 	fixed := lists.ValueOr(next.Fixed, wasFixed)
@@ -126,7 +123,6 @@ func (p *Pool) sale() *fsmpb.Sale {
 	return sale
 }
 
-// hasMoreThan reports whether pool a has seats, time or a contract that b lacks.
 func hasMoreThan(a, b *Pool) bool {
 	if a.GetFollow() && !b.GetFollow() {
 		return true // a pool that follows its contracts grows with each purchase
@@ -184,7 +180,6 @@ func (s *State) SetFormerPool(r *fsmpb.FormerPoolRecord) {
 	s.formerPoolsOf.Keys.Set(store.OwnedName{Owner: r.Customer, Name: r.Name})
 }
 
-// freePoolName forgets the deleted pool of a name, and returns it or nil.
 func (s *State) freePoolName(name string) *formerPool {
 	former, ok := s.FormerPoolTable.Get(name)
 	if ok {
@@ -249,9 +244,7 @@ func (t *Tables) CustomerOfPool(name string) string {
 		if c, ok := t.ContractOrShelved(p.Contract); ok {
 			return c.Customer()
 		}
-		return ""
-	}
-	if former, ok := t.FormerPoolTable.Get(name); ok {
+	} else if former, ok := t.FormerPoolTable.Get(name); ok {
 		return former.Customer
 	}
 	return ""
@@ -269,16 +262,14 @@ func (t *Tables) CallerQuotaCustomer(scope roles.Scope) string {
 	return customer
 }
 
-// TokensForCustomer returns a customer's tokens, and other tokens that give access only to the customer's pools
-// or to one of their instances. It reads all tokens.
+// TokensForCustomer reads all tokens, and returns a customer's, and those that give access only to what is theirs.
 func (t *Tables) TokensForCustomer(customer string) []*tokens.Token {
 	return slices.Collect(store.RowsWhere(t.TokenTable, func(x *tokens.Token) bool {
 		return cmp.Or(x.Scope.Customer, t.CustomerOfScope(x.Scope)) == customer
 	}))
 }
 
-// CustomerOfScope returns the customer who owns everything that a token's scope names: its instance, or all of its
-// pools. It returns "" if there is no single owner. It ignores deleted pools.
+// CustomerOfScope returns the single owner of a scope's instance or of all its existing pools, or "".
 func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
 	if i, ok := t.InstanceTable.Get(scope.Instance); ok {
 		return t.CustomerOf(i.Contract)
@@ -420,16 +411,12 @@ func (p *Pool) HasContractsOf(other *Pool) bool {
 	return slices.Equal(lists.SortedSet(p.Contracts()), lists.SortedSet(other.Contracts()))
 }
 
-// FollowMark is a reminder to resize the pools that follow their contracts. It names either a contract that has
-// changed, or a single pool whose size may be out of date.
+// FollowMark is a reminder to resize following pools. It names either a changed contract or a single pool.
 type FollowMark struct {
 	Contract, Pool string
-	// AddedProducts lists the products that the contract did not grant before.
-	AddedProducts []string
-	// Order is set if the contract's seats have just been ordered.
-	Order *fsmpb.Order
-	// EndsTrial is true if the contract was a trial before this order.
-	EndsTrial bool
+	AddedProducts  []string     // the products that the contract did not grant before
+	Order          *fsmpb.Order // set if the contract's seats have just been ordered
+	EndsTrial      bool         // the contract was a trial before this order
 }
 
 // SchedulePoolUpdate keeps a mark for the end of the command.

@@ -17,7 +17,6 @@ import (
 // The state lists the people who were recently denied a seat (rule K16), and notifies a contract's contact address when
 // a pool is short of seats (rule K17).
 
-// The limits of the list of recent denials.
 const (
 	maxDenials        = 10_000
 	denialRetentionMs = base.DayMs
@@ -58,8 +57,7 @@ func (d *Denial) key() string {
 	return denialPrefix(d.Product, d.Person(), d.Machine) + store.NameKey(d.Pool, d.Customer)
 }
 
-// denialAge orders denials by time. Every denial is indexed under the customer "", for the whole cluster, and a
-// customer's denial a second time under that customer.
+// denialAge orders denials by time: under the customer "" for the whole cluster, and again under their own customer.
 type denialAge struct {
 	customer string
 	ms       int64
@@ -236,10 +234,8 @@ func (t *Tables) unservedDenials(p *Pool, product, user, machine string) (list [
 }
 
 const (
-	// notificationDelayMs is how long a notification waits for further denials, and for people to join the queue.
-	notificationDelayMs = 30_000
-	// shortageQuietMs is the time without a denial after which a shortage is over.
-	shortageQuietMs = base.HourMs
+	notificationDelayMs = 30_000      // a notification waits for further denials, and for people to join the queue
+	shortageQuietMs     = base.HourMs // without a denial for this long, a shortage is over
 )
 
 // shortagePausesMs has the minimum pause before a shortage's first notification, before its second, and so on. The last

@@ -19,8 +19,7 @@ func PoolDeadline(p *Pool) base.Deadline {
 	return base.Deadline{Ms: p.ValidUntilMs, Kind: base.PoolEnds, Name: p.Name}
 }
 
-// ExpireLeaseOrTicket handles a deadline that has passed, and lists what has expired in done. It reclaims a lease that
-// was not renewed (rule K2), passes an unclaimed offer on (rule Q2), or drops an abandoned ticket (rule Q3).
+// ExpireLeaseOrTicket handles a deadline that has passed, and lists what has expired in done (rules K2, Q2, Q3).
 func (s *State) ExpireLeaseOrTicket(deadline base.LeaseDeadline, done *fsmpb.Expired) {
 	id := deadline.ID()
 	if deadline.IsTicket() {
@@ -176,8 +175,7 @@ func (s *State) dropEnding(lease uint64) {
 	s.endingsOf.Keys.Delete(customerEnding{x.Customer, x.ageKey()})
 }
 
-// addEnding stores a lease's first ending. At a limit, it forgets the oldest ending: the customer's own if they have
-// used up their quota, and otherwise the cluster's.
+// addEnding stores a lease's first ending. At the customer's quota or the cluster's limit, it forgets their oldest.
 func (s *State) addEnding(r *fsmpb.EndingRecord) {
 	if _, known := s.EndingTable.Get(r.Lease); known {
 		return // a withdrawn lease can be revoked a second time

@@ -11,7 +11,14 @@ const (
 	MaxSeatValues      = maxResourceValues
 )
 
-func (l *Lease) AnchorAt(node string) *fsmpb.Anchor { return l.findHomeNode(node) }
+func (l *Lease) AnchorAt(node string) *fsmpb.Anchor {
+	for _, anchor := range l.HomeNodes.GetAnchors() {
+		if anchor.Node == node {
+			return anchor
+		}
+	}
+	return nil
+}
 
 var NormaliseCheckout = normaliseCheckout
 

@@ -19,20 +19,16 @@ import (
 type Decision struct {
 	*Claim
 	placement
-	obstacles []obstacle
-	// shortage has the details if the condition "seats" has failed for lack of free ones.
-	shortage *Shortage
-	// ownSeatsFree caches withoutOwnSeats.
-	ownSeatsFree *Tables
+	obstacles    []obstacle
+	shortage     *Shortage // set if the condition "seats" has failed for lack of free ones
+	ownSeatsFree *Tables   // caches withoutOwnSeats
 }
 
 // placement says which seats a claim gets. It is empty for a claim that joins a holding or has an offer.
 type placement struct {
-	seats SeatCount
-	// endsMs is when a borrow of the seats would end.
-	endsMs int64
-	// moves must be made first, to free the seats.
-	moves []move
+	seats  SeatCount
+	endsMs int64  // when a borrow of the seats would end
+	moves  []move // they must be made first, to free the seats
 }
 
 type obstacle struct {
@@ -41,11 +37,10 @@ type obstacle struct {
 }
 
 type condition struct {
-	name      string
-	check     func(*Decision) *fsmpb.Refusal
-	waivedFor purpose
-	// blocksRest is true if the later conditions can't be checked after this one has failed.
-	blocksRest bool
+	name       string
+	check      func(*Decision) *fsmpb.Refusal
+	waivedFor  purpose
+	blocksRest bool // the later conditions can't be checked after this one has failed
 }
 
 // conditions lists what a request must pass, in the order of rule K1. The first obstacle is the denial.
@@ -197,8 +192,7 @@ func (p *Pool) ttlRefusal(ttl uint32) *fsmpb.Refusal {
 	return nil
 }
 
-// checkPriority denies a priority that neither the pool nor the caller's token allows. A ticket keeps its priority in
-// the queues that it has already entered.
+// checkPriority denies more priority than the pool or the token allows, except in queues that a ticket has entered.
 func (c *Claim) checkPriority() *fsmpb.Refusal {
 	allowed := c.pool.MaxHeadStart
 	if c.token != nil {
@@ -324,7 +318,6 @@ func (d *Decision) place(earmarks earmarks, maxWeight uint64) (shortage *Shortag
 	return shortage
 }
 
-// checkPlacement checks what depends on the contracts of the chosen seats.
 func (d *Decision) checkPlacement() *fsmpb.Refusal {
 	if d.lostBorrow != nil {
 		// The token works until it expires, so an earlier end would free seats that are still in use.
@@ -446,7 +439,6 @@ func addFacts(refusal *fsmpb.Refusal, facts ...any) *fsmpb.Refusal {
 	return refusal
 }
 
-// ticketRefusal returns why a pool could never serve a ticket, or nil if it could.
 func (t *Tables) ticketRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
 	token, _ := t.TokenTable.Get(ticket.apiToken)
 	return t.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, purpose: forWaiting, token: token}).Refusal()

@@ -22,7 +22,6 @@ import (
 // MaxMoveSteps is the most leases that one search for room examines.
 const MaxMoveSteps = 1000
 
-// move charges the seats that a lease has or shares to other contracts.
 type move struct {
 	lease *Lease
 	seats SeatCount
@@ -56,20 +55,16 @@ func moverKeyOf(l *Lease) moverKey {
 // roomSearch looks for moves that free seats for a claim, one path at a time. Its plans have only the moves of the
 // current path, so that a path costs the same however many came before it.
 type roomSearch struct {
-	claim *Claim
-	// group has the sources in which the claim needs room.
-	group sources
-	// tier is the last one that the claim and the moved leases may use.
-	tier     int
+	claim    *Claim
+	group    sources // those in which the claim needs room
+	tier     int     // the last one that the claim and the moved leases may use
 	earmarks earmarks
 	steps    int
-	// visited has the contracts that are on the current path, or have turned out to be dead ends.
-	visited map[*contracts.Contract]bool
+	visited  map[*contracts.Contract]bool // those on the current path, and dead ends
 	// settled has the moves of the earlier paths, and moved the seats that they lead to.
-	settled []move
-	moved   map[moverKey]SeatCount
-	// firstUnmoved has, by a class's first key, the id below which all its leases are in moved.
-	firstUnmoved map[PoolKey]uint64
+	settled      []move
+	moved        map[moverKey]SeatCount
+	firstUnmoved map[PoolKey]uint64 // by a class's first key, the id below which all its leases are in moved
 }
 
 func (t *Tables) mayMakeRoomFor(c *Claim) bool {
@@ -91,7 +86,6 @@ func (t *Tables) withLinked(keys []string) []string {
 	return keys
 }
 
-// makeRoom returns moves after which a group of a claim's sources has room for it within a tier, or nil.
 func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) *plan {
 	weight := group.amountNeeded(c.Ask)
 	var unused uint64 // in the running contracts that moves can reach
@@ -141,7 +135,6 @@ func (t *Tables) searchRoom(c *Claim, group sources, weight uint64, tier int, ea
 	return &plan{now.Tables, m.settled}, free(now)
 }
 
-// free returns how much some of a claim's sources can give it after a plan.
 func (m *roomSearch) free(after *plan, c *Claim, group sources) uint64 {
 	list := after.sourcesUnder(c.pool, c.contract, c.Ask)
 	m.earmarks.deductFrom(after.Tables, c, list)
@@ -173,8 +166,7 @@ func (m *roomSearch) vacate(now *plan, group sources, free func(*plan) uint64) *
 	return nil
 }
 
-// waysToMove yields the plans that move a seat of one lease of a class off a contract: to one that has room or, with
-// chains, to one in which room can be made.
+// waysToMove yields the plans that move one seat of a class to a contract that has room, or with chains can get some.
 func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Contract, chains bool) iter.Seq[*plan] {
 	occ := m.plannedSeats(now, class.first)
 	ask := now.requestOf(occupant{product: occ.product, lease: class.first})

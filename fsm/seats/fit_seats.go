@@ -15,23 +15,17 @@ import (
 
 // Shortage says which limit left a claim without seats.
 type Shortage struct {
-	Code        refusals.Code
-	used, limit uint64
-	// wholePool is true if the limit applies to all products of the pool, as its size does.
-	wholePool bool
-	// line is the contract's line that has run out, or "" if another limit was reached.
-	line string
-	// onlyUnpromised is true if other pools may still have seats free within their own promises.
-	onlyUnpromised bool
-	// unitsPerSeat is 0 unless the product uses units.
-	unitsPerSeat uint64
-	// unitsOverLimit is set if a contract has the seats, but they would weigh too much for a limit.
-	unitsOverLimit uint64
+	Code           refusals.Code
+	used, limit    uint64
+	wholePool      bool   // the limit applies to all products of the pool, as its size does
+	line           string // the contract's line that has run out, or "" for another limit
+	onlyUnpromised bool   // other pools may still have seats free within their own promises
+	unitsPerSeat   uint64 // 0 unless the product uses units
+	unitsOverLimit uint64 // set if a contract has the seats, but they would weigh too much for a limit
 	// heldBack is true if earlier tickets have earmarked the seats. aheadInOtherPools counts those of other pools.
 	heldBack          bool
 	aheadInOtherPools uint64
-	// awaitedResource is the shared resource that the claim has to wait for, or nil.
-	awaitedResource *fsmpb.OwnSeat
+	awaitedResource   *fsmpb.OwnSeat // the shared resource that the claim has to wait for, or nil
 }
 
 const noLimit = math.MaxUint64
@@ -136,7 +130,6 @@ func (t *Tables) costsMayDiffer(p *Pool) bool {
 	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.HasRule(rules.AllCostsAreWeighed)
 }
 
-// fitPool checks a weight against the pool's resources, its size, the product's cap and the reservations.
 func (t *Tables) fitPool(c *Claim, weight uint64) (SeatCount, *Shortage) {
 	if shortage := t.awaitedResource(c, c.reusedLease()); shortage != nil {
 		return SeatCount{}, shortage
@@ -165,8 +158,7 @@ func (c *Claim) fitsReservation(t *Tables) bool {
 	return c.weight <= t.freeInReservation(c.pool, c.Ask.Product, c.reservation)
 }
 
-// poolShortage says why a pool has no room for a weight, or returns nil. Seats that are reserved for others count as
-// used (rule P7).
+// poolShortage says why a pool has no room for a weight, or is nil. Seats reserved for others count as used (rule P7).
 func (t *Tables) poolShortage(p *Pool, product *fsmpb.PoolProduct, reservation string, weight uint64) *Shortage {
 	total := t.UseOf(p)
 	counts := total.ofProduct(product.Name)
@@ -258,8 +250,7 @@ func (t *Tables) ranksBefore(a, b sources, ask *fsmpb.Checkout) bool {
 	return a.lastingUntil(untilMs).tierFor(a.amountNeeded(ask)) < b.lastingUntil(untilMs).tierFor(b.amountNeeded(ask))
 }
 
-// borrowableUntilMs returns the latest time, up to the requested end of a borrow, until which a group has enough bought
-// seats. It is 0 if the group has too few even now, or if the request is not for a borrow.
+// borrowableUntilMs returns until when, up to a borrow's requested end, a group has enough bought seats, or else 0.
 func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64) {
 	if ask.BorrowDays == 0 || !t.HasRule(rules.BorrowsGetLastingSeats) {
 		return 0
@@ -273,13 +264,11 @@ func (t *Tables) borrowableUntilMs(group sources, ask *fsmpb.Checkout) (ms int64
 	return ms
 }
 
-// requestedEndMs returns the wall time at which a borrow would end if nothing cut it short.
 func (t *Tables) requestedEndMs(ask *fsmpb.Checkout) int64 {
 	return t.Now.WallMs + int64(ask.BorrowDays)*base.DayMs
 }
 
-// chargeFor divides a claim's seats among the contracts of a group. It prefers those that last as long as the lease or
-// borrow would. A pool without a stock needs no charge.
+// chargeFor divides a claim's seats among a group's contracts, and prefers those that last as long as the lease would.
 func (t *Tables) chargeFor(c *Claim, group sources) *fsmpb.Charge {
 	if c.pool.Stock == nil {
 		return nil
@@ -306,8 +295,7 @@ func (c *Claim) maxSeats() (n uint64) {
 	return n
 }
 
-// poolLimitFor returns the most weight that an empty pool allows a claim: the pool's size or the product's cap, less
-// what is reserved for others.
+// poolLimitFor returns the most weight that an empty pool allows a claim, less what is reserved for others.
 func (t *Tables) poolLimitFor(c *Claim) uint64 {
 	p, product := c.pool, c.product
 	reservedByServer := p.Monitoring.GetReserved()

@@ -26,15 +26,12 @@ import (
 // A session belongs to the key, not to one holding. Only the last holding gains and loses sessions, so the others stay
 // full, and the contracts of every holding must allow every session (rule U1). A project has a single holding.
 type Holding struct {
-	Pool, Product string
-	// Project is set for a project. Otherwise User, Machine or both are.
-	Project, User, Machine string
+	Pool, Product          string
+	Project, User, Machine string // either Project is set, or one or both of the others
 	Connections            uint64 // the number of sessions
 	SinceMs                int64
-	// seatsPerSession is how many seats each session has asked for. It is 0 for a project.
-	seatsPerSession uint64
-	// Number is the holding's position among those of its key, from 0. The last holding has the highest.
-	Number uint64
+	seatsPerSession        uint64 // what each session has asked for, or 0 for a project
+	Number                 uint64 // its position among the holdings of its key, from 0
 	// Held is empty while the sessions share the seats of the borrow whose id is in Borrow (rule H4).
 	Held   SeatCount
 	Borrow uint64
@@ -65,7 +62,6 @@ func (x *Holding) Proto() *fsmpb.ProjectRecord {
 	}
 }
 
-// projectKey is the key of a project's holding. A pool's projects sort before its other holdings.
 func projectKey(pool, project string) string { return pool + "\x00" + project }
 
 // seatKey is the key of a person's or machine's holdings. Only sessions that ask for the same count share seats.
@@ -95,8 +91,7 @@ func holdingRowKey(key string, number uint64) string {
 
 // Holding returns the last holding of a key, or nil if none is open.
 func (t *Tables) Holding(key string) (last *Holding) {
-	// The last holding sorts first.
-	t.HoldingTable.Rows.Ascend(key, func(row string, holding *Holding) bool {
+	t.HoldingTable.Rows.Ascend(key, func(row string, holding *Holding) bool { // the last holding sorts first
 		if row == key || holding.Project == "" && strings.HasPrefix(row, key) {
 			last = holding
 		}
@@ -336,8 +331,7 @@ func (c *Claim) mayShareWith(l *Lease, holding *Holding) bool {
 	if holding.Number > 0 {
 		return false // the sessions need several seats
 	}
-	anyNumber := c.tables.sharingOf(c.pool, l.Product).sessionsPerSeat == 0
-	if anyNumber && len(c.pool.Limits) == 0 {
+	if c.tables.sharingOf(c.pool, l.Product).sessionsPerSeat == 0 && len(c.pool.Limits) == 0 {
 		return true
 	}
 	sessions := c.tables.sessionsOf(holding.Key(), maxBorrowSharers+1)

@@ -37,8 +37,7 @@ func (c *Claim) findHolding() *fsmpb.Refusal {
 	case !t.mayJoinHolding(c.pool, open, c.Ask):
 		return nil
 	}
-	// The earlier tickets that are invited to the holding come first.
-	room := t.roomIn(c.pool, open, c.holdingRef)
+	room := t.roomIn(c.pool, open, c.holdingRef) // the earlier tickets that are invited to it come first
 	if room == unlimitedRoom || room > 0 && room > t.invitationsBefore(c.pool, c.holdingRef, c.ticketID()) {
 		c.joins = open
 		if c.givesBack != nil && c.givesBack.HoldingKey() == c.holdingRef.key {
@@ -75,7 +74,6 @@ func (t *Tables) contractsKeepOut(p *Pool, open *Holding, ask *fsmpb.Checkout) b
 	return t.HasRule(rules.SessionsFitTheirSeats) && !t.mayJoinHolding(p, open, ask)
 }
 
-// holdingReleaseRefusal says why a holding's contracts don't cover a program's release, or have ended for good.
 func (t *Tables) holdingReleaseRefusal(p *Pool, holding *Holding, ask *fsmpb.Checkout) *fsmpb.Refusal {
 	for _, c := range t.contractsOfCharge(p, holding.Held.Charge) {
 		if c.HasEnded(t.Now) && !t.isMovable(holdingOccupant(holding)) {
@@ -97,7 +95,7 @@ func (t *Tables) chargeAllowsSessions(p *Pool, newSeats SeatCount, occ occupant)
 	})
 }
 
-// holdingRef says which holding a request belongs to. The zero value means that the request shares no seats.
+// holdingRef says which holding a request belongs to. It is zero if the request shares no seats.
 type holdingRef struct {
 	key string
 	sharing
@@ -193,8 +191,7 @@ func (t *Ticket) IsInvited() bool { return t.Offered && t.Held.Count == 0 }
 
 // holdingTickets yields in queue order the tickets that wait for a holding or are invited to it. project may be empty.
 func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Seq[*Ticket] {
-	// An index narrows the search to the tickets of the holding's project, host or user.
-	index := t.ticketPlaces
+	index := t.ticketPlaces // it narrows the search to the tickets of the holding's project, host or user
 	name := cmp.Or(project, ref.machine)
 	if ref.user != "" {
 		index = t.ticketUsers
@@ -279,7 +276,6 @@ func (t *Tables) invitationsToChange(p *Pool, ref holdingRef, project string, re
 	return list
 }
 
-// markInvitationsOfLease marks the invitations to the holding of a lease that was checked in or has ended.
 func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
 	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
 	if l.Project == "" {

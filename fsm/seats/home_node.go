@@ -31,10 +31,8 @@ import (
 // the home node from the lease, which then ends like any other (rules S1 to S4).
 
 const (
-	// MaxPartitionGrace is the longest partition grace period (ride_out) of a pool, in seconds.
-	MaxPartitionGrace = 7 * 24 * 3600
-	// maxHomeNodes limits the home nodes of one lease.
-	maxHomeNodes = 5
+	MaxPartitionGrace = 7 * 24 * 3600 // the longest partition grace period (ride_out) of a pool, in seconds
+	maxHomeNodes      = 5             // for one lease
 )
 
 // HomeNodeName names a home node in leases. The admission number keeps a node from confirming for its predecessor.
@@ -59,11 +57,6 @@ func (l *Lease) keptUntilMs() (ms int64) {
 		ms = max(ms, anchor.UntilMs)
 	}
 	return ms
-}
-
-func (l *Lease) findHomeNode(node string) *fsmpb.Anchor {
-	atNode := func(a *fsmpb.Anchor) bool { return a.Node == node }
-	return lists.First(lists.Where(slices.Values(l.HomeNodes.GetAnchors()), atNode))
 }
 
 // addHomeNode makes the node that received the current request a home node of a lease that is not stored yet (rule
@@ -210,7 +203,6 @@ func (t *Tables) HomeNodeLeaseExpires(node string, untilMs int64) bool {
 	return t.homeNodeLeaseEndsBetween(node, t.Now.LeaseMs()+1, untilMs)
 }
 
-// homeNodeLeaseEndsBetween reports whether a running lease of a home node ends between two times, inclusive.
 func (t *Tables) homeNodeLeaseEndsBetween(node string, fromMs, toMs int64) bool {
 	k, ok := t.leasesByHomeNode.FirstFrom(runningHomeNodeKey(node, fromMs))
 	return ok && k.node == node && k.position <= toMs
@@ -225,9 +217,8 @@ const DriftParts = 200
 
 // ExtensionInput is the input to Extend: what the home node knows about itself and about the time.
 type ExtensionInput struct {
-	// Node is the home node's HomeNodeName, and ConfirmedEndMs the latest lease end that it has confirmed.
-	Node           string
-	ConfirmedEndMs int64
+	Node           string // its HomeNodeName
+	ConfirmedEndMs int64  // the latest lease end that it has confirmed
 	// LeaseMs and WallMs are the latest times that the cluster's lease clock and wall clock can show now.
 	LeaseMs, WallMs int64
 }
@@ -250,12 +241,12 @@ func (t *Tables) Extend(cmd *fsmpb.Renew, home ExtensionInput) (o *fsmpb.Outcome
 	if t.mustEndForBlock(p, l, home.WallMs) {
 		return &fsmpb.Outcome{Refusal: BlockedLeaseRefusal(l.ID)}, 0
 	}
-	anchor := l.findHomeNode(home.Node)
+	atHome := func(a *fsmpb.Anchor) bool { return a.Node == home.Node }
+	anchor := lists.First(lists.Where(slices.Values(l.HomeNodes.GetAnchors()), atHome))
 	if anchor == nil || anchor.EndsMs <= home.ConfirmedEndMs || p.RideOut == 0 {
 		return nil, 0
 	}
-	stillIdle := l.Idleness().Warned && cmd.Idle != 0
-	if stillIdle || t.CustomerRefusal(p.Contract) != nil {
+	if l.Idleness().Warned && cmd.Idle != 0 || t.CustomerRefusal(p.Contract) != nil {
 		return nil, 0
 	}
 	ttl, refusal := renewalTTL(p, l, cmd.Ttl)
@@ -303,8 +294,7 @@ func (t *Tables) MayExtendInPartition(id uint64) bool {
 	return ok && l.HomeNodes != nil || id > t.Counters.LastLease
 }
 
-// LeaseOutlasts reports whether an extension no longer matters, because its lease has since been renewed until the
-// extension's end on the lease clock, or is gone.
+// LeaseOutlasts reports whether a lease is gone, or was renewed until an extension's end on the lease clock.
 func (t *Tables) LeaseOutlasts(id uint64, extensionEndMs int64) bool {
 	l, ok := t.LeaseTable.Get(id)
 	if !ok {
@@ -318,9 +308,8 @@ type LocalStart struct {
 	Ask *fsmpb.Checkout
 	// Origin only carries what the node has observed about the caller, for the access rules (rule W1). It may be nil.
 	Origin *fsmpb.Command
-	// Lease is the lease to use, and Holder is the hash of its handle.
 	Lease  uint64
-	Holder []byte
+	Holder []byte // the hash of the lease's handle
 	// Extend is called once all checks have passed. It renews the lease at this node alone, or returns nil (rule S2).
 	Extend func(*fsmpb.Renew) *fsmpb.Outcome
 }

@@ -13,16 +13,13 @@ import (
 // holder always keeps its seat until the end that it was promised (rules K2, L1 to L3).
 
 const (
-	// minWarningSeconds is the time that a holder has to react to the first warning, unless its TTL is shorter.
-	minWarningSeconds = 60
-	// maxIdleExamined limits the idle leases that one renewal examines to find out what the queue needs.
-	maxIdleExamined = 128
+	minWarningSeconds = 60  // a holder's time to react to the first warning, unless its TTL is shorter
+	maxIdleExamined   = 128 // the idle leases that one renewal examines to find out what the queue needs
 )
 
 // Idleness is the idle time that a lease's last renewal reported, and what licet decided about it.
 type Idleness struct {
-	// seconds is for how long nobody had used the program.
-	seconds uint32
+	seconds uint32 // for how long nobody had used the program
 	// overdue is true if that was too long for the pool, and Warned if the lease was therefore not extended.
 	overdue, Warned bool
 }
@@ -46,8 +43,7 @@ func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, timeoutSeconds 
 	case idleness.Warned && l.Idleness().Warned:
 		next.EndsMs = l.EndsMs // the end stays as announced
 	case idleness.Warned:
-		warningMs := int64(min(next.TTL, minWarningSeconds)) * 1000
-		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+warningMs)
+		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+int64(min(next.TTL, minWarningSeconds))*1000)
 	}
 }
 
@@ -132,8 +128,7 @@ func (t *Tables) ticketsAwaitSeatsOf(p *Pool) bool {
 	return slices.ContainsFunc(t.scanQueues(p).queues, hasWaitingTickets)
 }
 
-// otherIdleLeases returns the idle leases that don't share l's seat, from the pools whose seats can serve the same
-// tickets. unwarned has up to maxIdleExamined of those that have not been warned.
+// otherIdleLeases returns competing pools' idle leases that don't share l's seat, up to maxIdleExamined unwarned.
 func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) {
 	for _, pool := range t.sharedPoolsOf(p) {
 		idleLeases := rowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: pool.ID})
@@ -174,13 +169,10 @@ func (t *Tables) sharedPoolsOf(p *Pool) (list []*Pool) {
 // idleSimulation is a copy of the state in which idle leases end, and every offer is claimed at once.
 type idleSimulation struct {
 	*State
-	// served counts the tickets that got an offer.
-	served int
-	// leaseBudget is how many more leases may end. It bounds the work for one renewal.
-	leaseBudget int
+	served      int // the tickets that got an offer
+	leaseBudget int // how many more leases may end; it bounds the work for one renewal
 }
 
-// endSessions ends a lease and all other sessions of its holding, and claims the offers that result.
 func (sim *idleSimulation) endSessions(l *Lease) {
 	list := []*Lease{l}
 	if key := l.HoldingKey(); key != "" {

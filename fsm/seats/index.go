@@ -117,8 +117,7 @@ func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
 	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: ticket.turn()})
 }
 
-// PoolKey orders the leases or tickets of a pool by their ids. An index that keeps some of them together gives them
-// the same group, such as the hash of their user's name.
+// PoolKey orders a pool's leases or tickets by id. Those with the same group, such as a user's hash, stay together.
 type PoolKey struct{ Pool, group, ID uint64 }
 
 func (a PoolKey) less(b PoolKey) bool {
@@ -132,12 +131,9 @@ func (a PoolKey) less(b PoolKey) bool {
 }
 
 func rowsIn[R store.Row](table store.Table[uint64, R], index store.Index[PoolKey], from PoolKey) iter.Seq[R] {
-	return store.RowsBy(table, index, from, func(k PoolKey) (id uint64, inPool bool) {
-		return k.ID, k.Pool == from.Pool
-	})
+	return store.RowsBy(table, index, from, func(k PoolKey) (uint64, bool) { return k.ID, k.Pool == from.Pool })
 }
 
-// leasesInGroup yields the leases in the same pool and group as from, beginning with its id.
 func (t *Tables) leasesInGroup(index store.Index[PoolKey], from PoolKey) iter.Seq[*Lease] {
 	return store.RowsBy(t.LeaseTable, index, from, func(k PoolKey) (uint64, bool) {
 		return k.ID, k.Pool == from.Pool && k.group == from.group
@@ -153,8 +149,7 @@ func firstOfEachGroup(index store.Index[PoolKey], p *Pool) iter.Seq[PoolKey] {
 	}
 }
 
-// ticketKey orders the tickets of a pool by their turns. An index that keeps those of each user, project or
-// machine together sets nameHash to the hash of that name.
+// ticketKey orders a pool's tickets by their turns. nameHash can keep those of a user, project or machine together.
 type ticketKey struct {
 	pool, nameHash uint64
 	turn
@@ -221,8 +216,7 @@ type askKind struct {
 	resourceName string
 }
 
-// kindOfAsk returns what separates a request's lane from others for the same product and reservation. It is empty if
-// the pool can serve all such requests from the same seats.
+// kindOfAsk is empty if the pool can serve all requests for the product and reservation from the same seats.
 func kindOfAsk(p *Pool, ask *fsmpb.Checkout) askKind {
 	if ask.Seat != "" || len(p.lookup.outOfService) > 0 {
 		return askKind{seats: ask.Count, resourceName: ask.Seat}

@@ -30,15 +30,8 @@ func (s *State) addLease(d *Decision, held SeatCount) *Lease {
 
 func (s *State) newLease(d *Decision, held SeatCount) *Lease {
 	l := &Lease{
-		Pool:     d.pool.Name,
-		PoolID:   d.pool.ID,
-		Product:  d.product.Name,
-		User:     d.Ask.User,
-		Client:   d.Ask.Client,
-		Project:  d.Ask.Project,
-		Held:     held,
-		SinceMs:  s.Now.WallMs,
-		apiToken: d.token.IDOrZero(),
+		Pool: d.pool.Name, PoolID: d.pool.ID, Product: d.product.Name, Held: held, SinceMs: s.Now.WallMs,
+		User: d.Ask.User, Client: d.Ask.Client, Project: d.Ask.Project, apiToken: d.token.IDOrZero(),
 	}
 	if d.lostBorrow != nil {
 		l.ID = d.lostBorrow.id
@@ -69,7 +62,6 @@ func (s *State) newLease(d *Decision, held SeatCount) *Lease {
 	return l
 }
 
-// leaseDetails returns what a lease keeps of its request, or nil if there is nothing.
 func (d *Decision) leaseDetails() *LeaseDetails {
 	ask := d.Ask
 	details := LeaseDetails{
@@ -160,7 +152,6 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	return &fsmpb.Outcome_Lease{Lease: status}, nil
 }
 
-// renewalTTL returns the lease time that a renewal gets. asked is 0 if it names none.
 func renewalTTL(p *Pool, l *Lease, asked uint32) (uint32, *fsmpb.Refusal) {
 	current := min(max(l.TTL, p.TtlMin), p.TtlMax) // the pool's limits may have changed
 	return cmp.Or(asked, current), p.ttlRefusal(asked)
@@ -191,8 +182,7 @@ func (s *State) setLastHeard(l *Lease) {
 
 // lastHeardMs returns the wall time of the last checkout, renewal or check-in by a lease's holder.
 func (t *Tables) lastHeardMs(l *Lease) int64 {
-	onlyCheckedOut := l.Renewals == 0 && !l.Lingering
-	if l.HeardMs != 0 || onlyCheckedOut {
+	if l.HeardMs != 0 || l.Renewals == 0 && !l.Lingering {
 		return max(l.HeardMs, l.SinceMs)
 	}
 	return t.inferHeardMs(l)
@@ -200,32 +190,26 @@ func (t *Tables) lastHeardMs(l *Lease) int64 {
 
 // Lease holds the seats of a successful checkout (rules K2 to K6). It is immutable.
 type Lease struct {
-	// ID also serves as a fencing token: a later lease always has a higher ID (rule K6).
-	ID                  uint64
+	ID                  uint64 // also a fencing token: a later lease always has a higher ID (rule K6)
 	Pool, Product, User string
 	PoolID              uint64
 	Client, Project     string
-	// Held is empty if the lease is a session of a holding.
-	Held       SeatCount
-	HandleHash [HandleHashSize]byte
-	SinceMs    int64
-	// EndsMs is on the lease clock, or for a borrow on the wall clock.
-	EndsMs int64
+	Held                SeatCount // empty if the lease is a session of a holding
+	HandleHash          [HandleHashSize]byte
+	SinceMs             int64
+	EndsMs              int64 // on the lease clock, or for a borrow on the wall clock
 	// TTL is the lease time in seconds, or 0 for a borrow. It is next to the flags to keep a Lease at 256 bytes.
 	TTL               uint32
 	Borrow, Lingering bool
 	Renewals          uint64
 	// HeardMs is the wall time of the last renewal or check-in, or 0 if there was neither since rules.Revision4.
 	HeardMs int64
-	// Details is nil if the lease needs none of its fields.
-	Details *LeaseDetails
-	// session is nil unless the lease shares a person's or machine's seat, or is idle.
-	session *session
+	Details *LeaseDetails // nil if the lease needs none of its fields
+	session *session      // nil unless the lease shares a person's or machine's seat, or is idle
 	// HomeNodes lists the nodes that may extend the lease during a network partition (rule S1). It also records an
 	// early end that still awaits confirmation. It is nil if there is neither, and is immutable.
 	HomeNodes *fsmpb.Anchorage
-	// apiToken is the id of the API token that took the lease, or 0 if that token has no limits.
-	apiToken uint64
+	apiToken  uint64 // the API token that took the lease, or 0 if that token has no limits
 	store.Hashed
 }
 
@@ -236,12 +220,10 @@ type LeaseDetails struct {
 	// ip and vouchedGroups are the caller's address and groups, as the node observed them (rule W1).
 	ip            string
 	vouchedGroups []string
-	// signIn is the company account behind the lease, if that is not its user (rule R7).
-	signIn string
+	signIn        string // the company account behind the lease, if that is not its user (rule R7)
 	// machine is the canonical name of the host, if Client differs from it by more than a domain and ASCII case.
-	machine string
-	// resourceNumbers says which shared resources the lease has (rule V5).
-	resourceNumbers []uint32
+	machine         string
+	resourceNumbers []uint32 // its shared resources (rule V5)
 	// These restrict the contracts to which the seats may move (rules U1, T5): the program's release date, whether it
 	// asked for a proof of its license, and the vendor keys that it trusts.
 	releasedMs  int64
@@ -254,12 +236,10 @@ type LeaseDetails struct {
 	// fingerprint identifies the machine that asked for a borrow. A locked borrow works only there (rule K12).
 	fingerprint string
 	locked      bool
-	// otherLogins are the machine's other users who have earlier tokens for this borrow (rule K11).
-	otherLogins []string
+	otherLogins []string // the machine's other users who have earlier tokens for this borrow (rule K11)
 	// standby is set while a node keeps the lease in reserve for a partition. Client is then its site (rule S8).
-	standby *fsmpb.Standby
-	// resumption is the number of the latest resumption that the cluster has heard of (rule S7).
-	resumption uint64
+	standby    *fsmpb.Standby
+	resumption uint64 // the latest one that the cluster has heard of (rule S7)
 }
 
 var noDetails = new(LeaseDetails)
@@ -273,14 +253,12 @@ func (l *Lease) EditDetails(change func(*LeaseDetails)) {
 	l.Details = newLeaseDetails(details)
 }
 
-// copyOriginTo gives a request what a lease knows of its holder and their program.
 func (x *LeaseDetails) copyOriginTo(ask *fsmpb.Checkout) {
 	ask.Groups, ask.VouchedGroups = x.Groups, x.vouchedGroups
 	ask.Ip, ask.SignIn = x.ip, x.signIn
 	ask.ReleasedMs, ask.Proof, ask.TrustedKeys = x.releasedMs, x.needsProof, x.trustedKeys
 }
 
-// newLeaseDetails returns a pointer to a copy of x, or nil if x has nothing worth storing.
 func newLeaseDetails(x LeaseDetails) *LeaseDetails {
 	noTexts := x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == ""
 	noLists := len(x.Groups) == 0 && len(x.vouchedGroups) == 0 && len(x.resourceNumbers) == 0 && len(x.statusLines) == 0
@@ -404,8 +382,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 	return l
 }
 
-// grantResult is the result for the new lease of a request. HasValues says whether a contract may have custom
-// values for the program (rule C8). If it is false, the API saves looking them up.
+// grantResult describes a new lease. If HasValues is false, the API needn't look up custom values (rule C8).
 func (c *Claim) grantResult(l *Lease) fsmpb.Result {
 	status := c.tables.leaseStatus(c.pool, l)
 	status.HasValues = len(c.contract.Doc.Terms[c.Ask.Product].Values) > 0 || len(c.pool.MoreContracts) > 0

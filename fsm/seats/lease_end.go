@@ -15,12 +15,9 @@ import (
 type Ender int
 
 const (
-	// ByHolder means that the program has given up the lease, or that the lease's time is over.
-	ByHolder Ender = iota
-	// ByOthers is anybody else, including the lease's user and the cluster itself.
-	ByOthers
-	// ByForce is an operator who says that the job on the lease's shared resources has stopped.
-	ByForce
+	ByHolder Ender = iota // the program has given up the lease, or the lease's time is over
+	ByOthers              // anybody else, including the lease's user and the cluster itself
+	ByForce               // an operator who says that the job on the lease's shared resources has stopped
 )
 
 // EndLease is the only way to end a lease. It reports whether the lease is gone, or is only withdrawn.
@@ -74,7 +71,6 @@ func (t *Tables) overridesHomeNodes(l *Lease, by Ender) bool {
 		contracts.IsResourceContract(t.PoolByID(l.PoolID).Contract)
 }
 
-// holderKeepsSeats reports whether the seats of a lease that others have ended must wait for its holder.
 func (t *Tables) holderKeepsSeats(l *Lease, cause fsmpb.SeatCause) bool {
 	if l.Borrow {
 		// The token works offline until it expires. Only a return, a revocation or deleting the pool overrides that.
@@ -84,8 +80,7 @@ func (t *Tables) holderKeepsSeats(l *Lease, cause fsmpb.SeatCause) bool {
 	if len(l.ResourceNumbers()) == 0 || l.Lingering || !t.HasRule(rules.ResourcesAwaitHolders) {
 		return false
 	}
-	awaitsOnlyHomeNodes := l.Withdrawn() && !l.HomeNodes.AwaitsHolder
-	return t.Now.LeaseMs() < l.EndsMs && !awaitsOnlyHomeNodes
+	return t.Now.LeaseMs() < l.EndsMs && (!l.Withdrawn() || l.HomeNodes.AwaitsHolder)
 }
 
 // removeLease deletes a lease and frees its seats. Only EndLease knows whether that is safe.
@@ -134,7 +129,6 @@ func (s *State) endWithdrawn(l *Lease) {
 	}
 }
 
-// awaitedUntilMs returns the wall time until which a withdrawn lease waits for its holder, or 0.
 func (t *Tables) awaitedUntilMs(l *Lease) int64 {
 	if !l.HomeNodes.AwaitsHolder {
 		return 0

@@ -162,7 +162,6 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 	return status
 }
 
-// leaseEndsMs returns the wall time at which a lease ends unless it is renewed, or usableUntilMs if earlier.
 func (t *Tables) leaseEndsMs(p *Pool, l *Lease) int64 {
 	return min(t.wallEndMs(l), t.usableUntilMs(p, l))
 }
@@ -219,18 +218,13 @@ func (t *Tables) leaseOfHolder(id uint64, holder []byte) (*Lease, *fsmpb.Refusal
 
 // LeaseFilter selects leases. An empty field matches every lease.
 type LeaseFilter struct {
-	// MatchesUserOrHost selects a lease if it returns true for the name of the lease's user or host.
-	MatchesUserOrHost func(string) bool
-	// Selects must return true for the lease.
-	Selects func(*Lease) bool
-	// InPool must return true for the lease's pool. It is called for every lease that is read.
-	InPool        func(string) bool
-	Pool, Project string
-	// Users holds the spellings of one user's name.
-	Users []string
-	// After is the id after which the list starts. Limit is the maximum length of the list.
-	After uint64
-	Limit int
+	MatchesUserOrHost func(string) bool // must be true for the name of the lease's user or host
+	Selects           func(*Lease) bool
+	InPool            func(string) bool // it is called for every lease that is read
+	Pool, Project     string
+	Users             []string // the spellings of one user's name
+	After             uint64   // the id after which the list starts
+	Limit             int
 }
 
 // matches reports whether the filter selects a lease. It never selects a standby lease, which has no user.
@@ -308,8 +302,7 @@ func (t *Tables) UserTicketStatuses(p *Pool, user string, limit int) []*fsmpb.Ti
 	return lists.Map(lists.UpTo(limit, lists.Where(t.ticketsOfUser(p, user), own)), t.TicketStatus)
 }
 
-// HandleHash returns the hash of a lease's or ticket's handle, or nil if neither id exists. A node uses the hash on
-// behalf of callers who may act without the handle.
+// HandleHash returns the hash of a lease's or ticket's handle, or nil, for callers who may act without the handle.
 func (t *Tables) HandleHash(leaseID, ticketID uint64) []byte {
 	if l, ok := t.LeaseTable.Get(leaseID); ok {
 		return l.HandleHash[:]
@@ -320,7 +313,6 @@ func (t *Tables) HandleHash(leaseID, ticketID uint64) []byte {
 	return nil
 }
 
-// matchingLeases yields in id order the view's leases that match the filter.
 func (t *Tables) matchingLeases(f *LeaseFilter) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		ids, indexed := t.indexedLeaseIDs(f.Pool)

@@ -136,7 +136,6 @@ func (s *State) offerLingering(p *Pool) bool {
 	return false
 }
 
-// updateLingerWaits adds a person to lingerWaits or removes them, after their leases or tickets have changed.
 func (t *Tables) updateLingerWaits(pool, user uint64) {
 	if t.LingeringLeases.Keys.Len() == 0 && t.lingerWaits.Keys.Len() == 0 {
 		return // there is nobody to add or remove

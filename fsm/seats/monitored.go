@@ -24,8 +24,7 @@ import (
 // the server's status, which has a status line for each checkout, the new events in its log, and a cursor that says how
 // far it has read. Package monitoring applies them. In protobuf, an observation is a Sighting, and monitoring is Watch.
 
-// UnnamedUser is the user of the seats that a server counts as in use, but lists no status line for.
-// It also stands for the unknown user of a standby seat.
+// UnnamedUser has the seats that a monitored server counts without a status line, and the unreported standby seats.
 const UnnamedUser = "(unnamed)"
 
 // IsExternal reports whether the lease stands for a checkout at a monitored server.
@@ -82,8 +81,7 @@ func (s *State) keepLinesAsExternal(p *Pool, l *Lease, cause fsmpb.SeatCause) {
 		return
 	}
 	switch cause {
-	case CauseReturned, CauseReplaced:
-		// The job itself has given up the lease.
+	case CauseReturned, CauseReplaced: // the job itself has given up the lease
 	case CauseRanOut:
 		// The lease has only expired, so its handle stays with the lines. A suspended job can then take them back
 		// when it wakes, instead of waiting for seats that it occupies itself.
@@ -107,8 +105,7 @@ func (c *Claim) leaseWithExpiredLines() *Lease {
 		return l.PoolID == c.pool.ID && len(l.StatusLines()) > 0 && !l.Withdrawn() &&
 			bytes.Equal(l.HandleHash[:], expired.Holder)
 	}
-	afterID := expired.Lease - 1 // the search includes the expired lease
-	return lists.First(lists.Where(c.tables.leasesByName(c.Ask.User, afterID), hasItsLines))
+	return lists.First(lists.Where(c.tables.leasesByName(c.Ask.User, expired.Lease-1), hasItsLines)) // from its own id
 }
 
 // SetStatusLines replaces a lease's status lines. The lease must be new, or a copy.
@@ -154,8 +151,7 @@ func (s *State) RecordLoggedRequest(p *Pool, logged *fsmpb.LogEvent, kind fsmpb.
 	s.Recorder.addSize(change)
 }
 
-// FindLogCursor returns how far a server's log has been read, and the pool that stores this. The cursor is nil if
-// the log has never been read, and the pool is nil if the server has no pools.
+// FindLogCursor returns how far a server's log has been read, or nil, and the pool that stores this, or nil.
 func (t *Tables) FindLogCursor(server string) (*fsmpb.LogCursor, *Pool) {
 	for p := range t.PoolsOfServer(server) {
 		if cursor := t.LastObservation(p).GetCursor(); cursor != nil {
@@ -214,21 +210,13 @@ func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {
 func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch *fsmpb.Watch) *Pool {
 	name := MonitoredPoolName(server, f.Name)
 	spec, _ := NormalisePool(&fsmpb.Pool{
-		Name:              name,
-		Contract:          contracts.ResourceContractKey(name),
-		Size:              f.Issued,
-		QueueLimit:        MaxQueue,
-		TrustCallerGroups: new(false),
-		Products:          []*fsmpb.PoolProduct{{Name: strings.Clone(f.Name)}},
+		Name: name, Contract: contracts.ResourceContractKey(name), Size: f.Issued, QueueLimit: MaxQueue,
+		TrustCallerGroups: new(false), Products: []*fsmpb.PoolProduct{{Name: strings.Clone(f.Name)}},
 	})
 	s.Counters.LastPool++
 	p := &Pool{
-		Pool:       spec,
-		ID:         s.Counters.LastPool,
-		Active:     true,
-		CreatedMs:  s.Now.WallMs,
-		Revision:   s.Counters.LastAuditRow + 1, // the number of this command's audit entry
-		Monitoring: watch,
+		Pool: spec, ID: s.Counters.LastPool, Active: true, CreatedMs: s.Now.WallMs, Monitoring: watch,
+		Revision: s.Counters.LastAuditRow + 1, // the number of this command's audit entry
 	}
 	s.swapContract(nil, builtInContractOf(spec))
 	s.ReplacePool(nil, p)
@@ -236,8 +224,7 @@ func (s *State) AddMonitoredPool(server string, f *fsmpb.ObservedFeature, watch 
 	return p
 }
 
-// UpdateMonitoredPool gives a pool the size and monitoring data from an observation, and returns the updated pool.
-// The settings that an operator has made stay as they are.
+// UpdateMonitoredPool returns a pool with the size and data of an observation. An operator's settings stay as they are.
 func (s *State) UpdateMonitoredPool(old *Pool, size uint64, watch *fsmpb.Watch) *Pool {
 	p := store.Edit(old)
 	p.Monitoring = watch
@@ -264,7 +251,6 @@ func (s *State) recordMonitoredPool(x *fsmpb.PoolRecord) {
 	}
 }
 
-// checkMonitoredChange rejects settings that only the monitored server can decide.
 func checkMonitoredChange(old *Pool, next *fsmpb.Pool) error {
 	product := next.Products[0] // a monitored pool has one product: the feature
 	switch {
@@ -337,8 +323,7 @@ func (t *Tables) MonitoredPools(yield func(*Pool, time.Time) bool) {
 	})
 }
 
-// PoolIsStale reports whether a monitored pool's last observation has expired (rule O5), even if no Expire command
-// has marked the pool yet.
+// PoolIsStale reports whether a monitored pool's last observation has expired, even before Expire marks it (rule O5).
 func (t *Tables) PoolIsStale(p *Pool) bool {
 	return p.Monitoring != nil && t.Now.LeaseMs() >= t.LastObservation(p).GetUntilMs()
 }
@@ -354,19 +339,14 @@ func (s *State) MarkPoolStale(p *Pool) {
 	s.SetObservation(p, next)
 	p = s.UpdateMonitoredPool(p, p.Size, &fsmpb.Watch{
 		Server: p.Monitoring.Server, Reserved: p.Monitoring.Reserved,
-		Expiries: p.Monitoring.Expiries, Logged: p.Monitoring.Logged,
-		Stale: true,
+		Expiries: p.Monitoring.Expiries, Logged: p.Monitoring.Logged, Stale: true,
 	})
 	s.withdrawOffers(p, new(fsmpb.PoolChanged))
 }
 
 // ExpireObservations marks as stale the pools whose last observation has expired by a time on the lease clock.
 func (s *State) ExpireObservations(ms int64) {
-	for {
-		next, ok := s.StaleDue.Keys.Min()
-		if !ok || next.Ms > ms {
-			return
-		}
+	for next, ok := s.StaleDue.Keys.Min(); ok && next.Ms <= ms; next, ok = s.StaleDue.Keys.Min() {
 		s.MarkPoolStale(s.PoolByID(next.TaggedID)) // also removes the key from StaleDue
 	}
 }

@@ -210,7 +210,6 @@ func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
 	s.WakeContracts(p.Contracts()...)
 }
 
-// usesEndedContract reports whether a pool that has not ended still has seats of a contract that has.
 func (t *Tables) usesEndedContract(p *Pool) bool {
 	ended := func(key string) bool { return t.ContractNamed(key).HasEnded(t.Now) }
 	return len(p.MoreContracts) > 0 && !t.PoolHasEnded(p) && slices.ContainsFunc(t.UseOf(p).usedContracts(), ended)

@@ -33,8 +33,7 @@ const (
 	MaxLinger        = 24 * 3600
 	DefaultOfferTTL  = 60
 	DefaultTicketTTL = 120
-	// MinMailedOffer is the shortest offer time for a pool that announces offers by e-mail.
-	MinMailedOffer = 600
+	MinMailedOffer   = 600 // the shortest offer time for a pool that announces offers by e-mail
 )
 
 func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
@@ -85,7 +84,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	s.applyExpiry(old, next, changed)
 	s.recordRisksOfExpiry(old, next.ValidUntilMs)
 	s.ReplacePool(old, next)
-	_ = s.leaveDroppedContracts(old, next) // droppedContractsRefusal has tried it on a copy of the state
+	_ = s.leaveDroppedContracts(old, next) // checkAndAssignStock has tried it on a copy of the state
 	s.noteContractsHavePool(old, next)
 	if exists {
 		s.markPoolsForResize(old)
@@ -132,7 +131,6 @@ func (s *State) noteContractsHavePool(old, p *Pool) {
 	}
 }
 
-// moveUseToNewContract moves a pool's seats from one contract's counts to those of its new, only contract.
 func (s *State) moveUseToNewContract(from string, p *Pool) {
 	for _, counts := range s.UseOf(p).Products {
 		source := store.Edit(s.UseOfLine(from, counts.Product))
@@ -196,23 +194,18 @@ func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
 // Pool grants seats of its contracts' products to programs (rules P1 to P7). For example, a pool of size 10 offers cad
 // and sim, with a cap of 3 on sim: 10 seats can be in use at once, at most 3 of them for sim. It is immutable.
 type Pool struct {
-	// Pool is the operator's definition, with defaults filled in and lists sorted.
-	*fsmpb.Pool
-	ID     uint64 // it is never reused
-	Active bool
+	*fsmpb.Pool        // the operator's definition, with defaults filled in and lists sorted
+	ID          uint64 // it is never reused
+	Active      bool
 	// Ended is set once a command has applied ValidUntilMs (rules P3, D4). PoolHasEnded also looks at the clock.
 	Ended     bool
 	CreatedMs int64
-	// Deleting is true while the last leases and tickets of a deleted pool are being ended.
-	Deleting bool
+	Deleting  bool // the last leases and tickets of a deleted pool are being ended
 	// Revision is the audit entry that last changed the definition. It grows even if the pool is deleted and recreated.
-	Revision uint64
-	// Stock is nil for a simple pool, which has one contract and no units (rules U1, U2).
-	Stock *fsmpb.Stock
-	// Monitoring is nil unless the pool mirrors another server (rule O1).
-	Monitoring *fsmpb.Watch
-	// Oversized is true while a pool that follows its contracts should shrink, but the seats are still in use.
-	Oversized bool
+	Revision   uint64
+	Stock      *fsmpb.Stock // nil for a simple pool, which has one contract and no units (rules U1, U2)
+	Monitoring *fsmpb.Watch // nil unless the pool mirrors another server (rule O1)
+	Oversized  bool         // it follows its contracts and should shrink, but the seats are still in use
 	// privateGroups lists, sorted, the definition's groups that can only mean the customer's own (rule M3).
 	privateGroups []string
 	lookup        poolLookup // SetPool derives it from the definition
@@ -243,7 +236,6 @@ func (p *Pool) Product(name string) *fsmpb.PoolProduct {
 	return nil
 }
 
-// capOf returns how many seats of one of its products the pool's definition allows.
 func (p *Pool) capOf(x *fsmpb.PoolProduct) uint64 { return min(p.Size, cmp.Or(x.Cap, p.Size)) }
 
 // MaxInUse returns the pool's size, or the sum of its caps if that is less (rule P2).
@@ -309,8 +301,7 @@ func (t *Tables) poolUseProto(p *Pool) *fsmpb.PoolUse {
 	return out
 }
 
-// FindExcludedHolders lists the users who hold seats but could not check them out again. They keep those
-// seats until they check them in. It scans all leases of the pool, so only dry runs use it.
+// FindExcludedHolders lists who keeps seats but could not get them again. It scans the pool, so it is for dry runs.
 func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 	previousUser := ""
 	for _, l := range s.leasesByUser(p) {

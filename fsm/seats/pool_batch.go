@@ -19,12 +19,10 @@ import (
 // replaced by a stand-in that has only the seats that it keeps: 10 for A, and 5 for B. Then the new definitions are
 // stored one by one, each with an outcome of its own for the audit trail, and at the end the queues are served.
 
-// maxBatchBytes limits the old and new definitions in a PutPools. The command's audit entry contains them, and
-// snapshots limit the size of an entry.
+// maxBatchBytes limits the old and new definitions in a PutPools, whose audit entry must fit into a snapshot.
 const maxBatchBytes = 512 << 10
 
-// PutPools creates or changes all the pools of a command, or none (rule P12). If it refuses one of them, the refusal's
-// fact "definition" names that pool.
+// PutPools defines all the pools of a command, or none (rule P12). A refusal's fact "definition" names the pool.
 func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := plain.CheckRange("pools", uint64(len(cmd.Pools)), 1, plain.MaxPoolsAtOnce); err != nil {
 		return nil, refusals.BadInput(err)
@@ -198,7 +196,6 @@ func (t *Tables) keptStock(old, next *Pool, fillsInSameOrder bool) *fsmpb.Stock 
 	return stock
 }
 
-// maxDemandOn returns the most that a pool's definition can ask of a contract's line.
 func (t *Tables) maxDemandOn(p *Pool, key contractLine) (n uint64) {
 	if !p.DrawsOn(key.contract) {
 		return 0
@@ -223,13 +220,10 @@ type poolShift struct {
 	gained, lost uint64
 }
 
-// MoveSeats changes all the pools that a command names, or none (rule P10). The result has an
-// outcome for each pool, as PutPool would give it.
+// MoveSeats changes all the pools that a command names, or none (rule P10). Each has an outcome, as from PutPool.
 func (s *State) MoveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
-	if err := cmp.Or(
-		signed.CheckName("product", cmd.Product),
-		plain.CheckRange("moves", uint64(len(cmd.Moves)), 1, MaxMoves),
-	); err != nil {
+	movesErr := plain.CheckRange("moves", uint64(len(cmd.Moves)), 1, MaxMoves)
+	if err := cmp.Or(signed.CheckName("product", cmd.Product), movesErr); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	shifts, refusal := s.sumMovesByPool(cmd.Moves)
@@ -264,7 +258,6 @@ func (s *State) MoveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
 	})
 }
 
-// sumMovesByPool checks the moves, and adds up what each pool gains and loses.
 func (t *Tables) sumMovesByPool(moves []*fsmpb.SeatMove) ([]*poolShift, *fsmpb.Refusal) {
 	var shifts []*poolShift
 	shiftOf := func(p *Pool) *poolShift {
@@ -312,7 +305,6 @@ func (t *Tables) poolAtRevision(name string, expected uint64) (*Pool, *fsmpb.Ref
 	return p, refusal
 }
 
-// amountBeforeMove returns how many seats or units of a product the pool has, or a refusal if they can't be moved.
 func (x *poolShift) amountBeforeMove(product string) (uint64, *fsmpb.Refusal) {
 	units := x.Stock.GetUnits()
 	entry := x.Product(product)

@@ -19,9 +19,8 @@ import (
 // Capacity is how much can be in use in a pool at once, while other pools keep what they have (rule
 // P9). It counts units if the pool does. An inactive pool has what it would have if it were active.
 type Capacity struct {
-	N uint64
-	// LimitedBy is set if N is less than the pool's definition allows.
-	LimitedBy refusals.NoneFree
+	N         uint64
+	LimitedBy refusals.NoneFree // set if N is less than the pool's definition allows
 }
 
 // Capacities returns the capacity of the pool, and that of each of its products in their order. They are
@@ -123,7 +122,6 @@ type lineSupply struct {
 	overdrawn bool
 }
 
-// lineSupplyOf adds up the sources from which a checkout of a product would take its seats.
 func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 	poolSources := t.sourcesFor(p, &fsmpb.Checkout{Product: product})
 	supply := lineSupply{line: t.lineOf(p, product), overdrawn: len(poolSources) > 0}
@@ -151,8 +149,7 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 	return supply
 }
 
-// usedOfLine returns how much of a product is in use in a pool. If the product uses units, the pool's other products of
-// the same line count too, because they share one supply.
+// usedOfLine returns a pool's use of a product, and of the others that share the supply of its units.
 func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
 	for _, other := range t.UseOf(p).Products {
 		if other.Product == product || line != product && t.lineOf(p, other.Product) == line {
@@ -162,13 +159,11 @@ func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
 	return used
 }
 
-// exceedsOwnQuantity reports whether a contract gives a product a quantity of its own, and more than that is in use.
 func (t *Tables) exceedsOwnQuantity(contract, product string) bool {
 	quantity := t.contractQuantity(contract, product)
 	return quantity > 0 && t.UseOfLine(contract, product).inUse() > quantity
 }
 
-// lineOf returns the line to which a pool charges the seats of an ordinary checkout of a product.
 func (t *Tables) lineOf(p *Pool, product string) string {
 	return cmp.Or(t.definingContract(p, product).Doc.Terms[product].Uses, product)
 }
@@ -211,12 +206,10 @@ func (t *Tables) supplyAt(p *Pool, d *demand, atMs int64) (sum uint64) {
 type Shrinking struct {
 	Contract, Line string
 	AtMs           int64
-	// From and To are the pool's seats just before and afterwards.
-	From, To uint64
+	From, To       uint64 // the pool's seats just before and afterwards
 }
 
-// PoolTimeline returns what a pool's contracts supply of a product, whatever the pool's own size and expiry, and how
-// much of that is in use now.
+// PoolTimeline returns what a pool's contracts supply of a product, whatever its size and expiry, and its use now.
 func (t *Tables) PoolTimeline(p *Pool, product string) (_ contracts.Timeline, used uint64) {
 	differs := func(c *contracts.Contract) bool { return t.countsDifferently(p, c, product) }
 	timeline := contracts.SeatTimeline(product, slices.DeleteFunc(t.ContractsOfPool(p), differs)...)
@@ -243,10 +236,8 @@ func (t *Tables) partOf(p *Pool, contract, line string, quantity uint64) uint64 
 type Supply struct {
 	Contract        string
 	StartMs, EndsMs int64
-	// Expiry is when its grace period begins.
-	Expiry time.Time
-	// Proven is true if the cluster can prove to programs that the vendor issued the contract for it (rule C6).
-	Proven bool
+	Expiry          time.Time // when its grace period begins
+	Proven          bool      // the cluster can prove to programs that the vendor issued it for this cluster (rule C6)
 	// Allotted is the contract's part of the pool's size, and Used counts the seats in use. Both are by line.
 	Allotted, Used base.Quantities
 	// IncompatibleProducts get no seats from the contract, because it defines a seat differently from the lead one.
@@ -259,7 +250,6 @@ func (t *Tables) CurrentSupply(p *Pool) uint64 {
 	return min(p.Size, lists.Sum(t.demands(p), supplyNow))
 }
 
-// supplies describes the contracts of a pool that has several, in the order in which the pool lists them.
 func (t *Tables) supplies(p *Pool) (list []Supply) {
 	for _, c := range t.ContractsOfPool(p) {
 		supply := Supply{

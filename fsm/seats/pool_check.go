@@ -43,8 +43,7 @@ func (s *State) checkAndCompletePool(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb
 	return s.checkAndAssignSupply(c, old, next)
 }
 
-// existsRefusal refuses to create a pool that exists, or to change one that is being deleted. It reveals nothing about
-// another customer's pool.
+// existsRefusal is also for changing a pool that is being deleted. It reveals nothing about another customer's pool.
 func (s *State) existsRefusal(p *Pool) *fsmpb.Refusal {
 	switch customer := s.Command.GetCustomer(); {
 	case customer != "" && customer != s.CustomerOf(p.Contract):
@@ -128,7 +127,6 @@ func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *Pool) *
 	return cmp.Or(s.promiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
 }
 
-// takeoverRefusal checks that a contract would grant each request that has seats in a pool.
 func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *Pool) *fsmpb.Refusal {
 	if !t.HasRule(rules.SeatsMoveAsRequests) {
 		return nil
@@ -200,11 +198,9 @@ func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
 
 // poolField is a setting of a pool that is a number or a boolean. poolFields is generated from api/spec/pools.yaml.
 type poolField struct {
-	name protoreflect.Name
-	// least and most are its bounds. A boolean counts as 0 or 1.
-	least, most uint64
-	// since is the revision of the rules that a value other than 0 needs.
-	since uint32
+	name        protoreflect.Name
+	least, most uint64 // its bounds; a boolean counts as 0 or 1
+	since       uint32 // the revision of the rules that a value other than 0 needs
 }
 
 func (f poolField) value(p *fsmpb.Pool) uint64 {

@@ -138,8 +138,7 @@ func (c *Claim) checkRestriction() *fsmpb.Refusal {
 		"user", c.Ask.User, "of", "product", "name", c.product.Name)
 }
 
-// exclusionRefusal returns a denial with these facts if a restriction excludes the requester, or else nil. The denial's
-// Hint is not part of the replicated state, so its wording may change between releases.
+// exclusionRefusal is nil unless the requester is excluded. Hint is not replicated, so its wording may change.
 func (r *Requester) exclusionRefusal(restriction *fsmpb.Restriction, code refusals.Code, facts ...any) *fsmpb.Refusal {
 	rule := r.ExcludedBy(restriction)
 	if rule == "" {
@@ -162,8 +161,7 @@ func (r *Requester) exclusionRefusal(restriction *fsmpb.Restriction, code refusa
 	return refusal
 }
 
-// ExcludedBy returns the rule of a restriction that excludes the requester, or "" if there is none (rule
-// P5). An unknown IP address counts as excluded if any network is.
+// ExcludedBy returns the rule of a restriction that excludes the requester, or "" (rule P5).
 func (r *Requester) ExcludedBy(restriction *fsmpb.Restriction) string {
 	switch {
 	case restriction == nil:
@@ -177,7 +175,7 @@ func (r *Requester) ExcludedBy(restriction *fsmpb.Restriction) string {
 	case r.onMachine(restriction.ExcludeMachines):
 		return "exclude_machines"
 	case r.inNetwork(restriction.ExcludeNetworks), r.ip == "" && len(restriction.ExcludeNetworks) > 0:
-		return "exclude_networks"
+		return "exclude_networks" // an unknown address might be in one
 	case r.IsOneOf(restriction.IncludeEmails), r.IsOneOf(restriction.IncludeUsers):
 		return "" // a user who is included by name is allowed even if their domain is excluded
 	case matchDomain(restriction.ExcludeDomains, r.domain()):
@@ -287,8 +285,7 @@ func (c *Claim) accessEndsMs() int64 {
 // OutlastsBlock reports whether a block leaves a lease alone, because its program would keep working anyway.
 func (l *Lease) OutlastsBlock() bool { return l.Borrow || l.IsExternal() }
 
-// EndBlockedLease revokes a lease that doesn't outlast a block, unless it is withdrawn already (rule S4). Its holder is
-// told of the block in either case.
+// EndBlockedLease revokes a lease for a block, unless it is withdrawn already (rule S4), and tells its holder why.
 func (s *State) EndBlockedLease(l *Lease) {
 	if !l.Withdrawn() {
 		s.endForCaller(l, CauseRevoked, ByOthers)

@@ -19,35 +19,23 @@ import (
 // PoolStatus is a pool with its current use.
 type PoolStatus struct {
 	*Pool
-	Use *fsmpb.PoolUse
-	// Free has an entry for each product, in the pool's order.
-	Free []Free
-	// Expiry is when the pool's last contract expires, not counting its grace period.
-	Expiry time.Time
-	// Ends is the latest time at which the pool's leases end.
-	Ends     time.Time
-	HasEnded bool
-	// Supplies says what each contract gives to the pool. Like the next field, it is set only for a pool with
-	// several contracts (rules U1, U3).
-	Supplies []Supply
-	// SuppliedSeats is the number of seats that the contracts supply now.
-	SuppliedSeats uint64
-	// ObservedAt is when the other license server behind a monitored pool was last observed.
-	ObservedAt time.Time
-	// Tables is the state that the status describes.
-	Tables *Tables
+	Use           *fsmpb.PoolUse
+	Free          []Free    // for each product, in the pool's order
+	Expiry        time.Time // when the pool's last contract expires, not counting its grace period
+	Ends          time.Time // the latest time at which the pool's leases end
+	HasEnded      bool
+	Supplies      []Supply  // what each contract gives, if the pool has several (rules U1, U3)
+	SuppliedSeats uint64    // the seats that those supply now
+	ObservedAt    time.Time // when a monitored pool's server was last observed
+	Tables        *Tables   // the state that the status describes
 }
 
 // PoolStatus works out a pool's current use and free seats.
 func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	last := t.PoolTerm(p)
 	status := PoolStatus{
-		Pool:     p,
-		Use:      t.poolUseProto(p),
-		Expiry:   last.Expiry(),
-		Ends:     time.UnixMilli(min(cmp.Or(p.ValidUntilMs, last.UntilMs), last.UntilMs)).UTC(),
-		HasEnded: t.PoolHasEnded(p),
-		Tables:   t,
+		Pool: p, Tables: t, Use: t.poolUseProto(p), Expiry: last.Expiry(), HasEnded: t.PoolHasEnded(p),
+		Ends: time.UnixMilli(min(cmp.Or(p.ValidUntilMs, last.UntilMs), last.UntilMs)).UTC(),
 	}
 	for _, product := range p.Products {
 		free := t.countFree(p, product.Name)
@@ -82,8 +70,7 @@ func (t *Tables) PoolTerm(p *Pool) contracts.Period {
 // definition. A waiting request or a denial alone doesn't make a pool full.
 func Full(used, seats uint64) bool { return seats > 0 && used >= seats }
 
-// UnderPressure reports whether the pool is full, has waiting requests, or is active and has no free seat of
-// one of its products (rule P9).
+// UnderPressure reports whether the pool is full, has a queue, or is active but out of one of its products (rule P9).
 func (x PoolStatus) UnderPressure() bool {
 	if x.Use.GetUsed() >= x.Size || x.Use.GetWaiting() > 0 || x.Monitoring.GetQueued() > 0 {
 		return true
@@ -97,15 +84,11 @@ func (x PoolStatus) UnderPressure() bool {
 type ProductStatus struct {
 	Name string
 	signed.Product
-	// Promised is the number of seats that are set aside for pools (rule P1). Used is the number in use.
-	Promised, Used uint64
-	// Overpromised is by how much Promised exceeds the bought quantity (rule C4). Overdrawn is by how much Used exceeds
-	// that quantity (rule P7).
-	Overpromised, Overdrawn uint64
+	Promised, Used          uint64 // the seats that are set aside for pools (rule P1), and those in use
+	Overpromised, Overdrawn uint64 // by how much each exceeds the bought quantity (rules C4, P7)
 }
 
-// Products returns the products of a contract, sorted by name. It includes products that a revision
-// has dropped while pools still promise or use them (rule C4).
+// Products returns a contract's products by name, with dropped ones that pools still promise or use (rule C4).
 func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 	inUse := store.KeysAfter(t.Draws, store.NameKey(c.Key(), ""))
 	names := append(slices.Sorted(maps.Keys(c.Doc.Products)), inUse...)
@@ -188,17 +171,13 @@ func (t *Tables) ascendPools(after string, visit func(*Pool) bool) {
 
 // Free says how many seats of a product a pool could grant now (rule P9).
 type Free struct {
-	// Seats is how many somebody without a reservation could have at once.
-	Seats uint64
-	// Reserved is the number of reserved seats that nobody uses.
-	Reserved uint64
-	// Why is set if Seats is 0.
-	Why refusals.NoneFree
+	Seats    uint64            // how many somebody without a reservation could have at once
+	Reserved uint64            // the reserved seats that nobody uses
+	Why      refusals.NoneFree // set if Seats is 0
 	// Dropped means that the pool takes its products from its contracts, which no longer include this one. The pool
 	// only keeps the product's rules for a later purchase (rule P11).
-	Dropped bool
-	// deniesAll means that the pool would serve no request for the product, even if it were active.
-	deniesAll bool
+	Dropped   bool
+	deniesAll bool // the pool would serve no request for the product, even if it were active
 }
 
 // closedPoolReasons translates the denial of a pool that serves nobody into the reason why no seat is free.
@@ -273,7 +252,6 @@ func (t *Tables) whyNoneFree(p *Pool, product string, shortage *Shortage) refusa
 	return refusals.NoneInUse
 }
 
-// whyNeverFree says why a pool could not grant a claim one seat even if nothing were in use.
 func (c *Claim) whyNeverFree() refusals.NoneFree {
 	t, p, product := c.tables, c.pool, c.Ask.Product
 	ask := store.Clone(c.askToExplain())

@@ -109,8 +109,7 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 	return ok && len(c.Doc.Terms) > 0 && slices.ContainsFunc(next.Products, usesUnits)
 }
 
-// allot returns the stock for next, and the demands, which tell the caller whether the contracts have enough seats. The
-// promises of old count as free.
+// allot returns the stock for next, and the demands, which show whether it is enough. old's promises count as free.
 func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	stock := new(fsmpb.Stock)
 	demands := t.demands(next)
@@ -138,16 +137,12 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 //	unshared, B later reduced to 5 30      20 + 5   20 + 10
 //	shared                         30      20 + 20  20 + 20
 type demand struct {
-	line   string
-	wanted uint64
-	// contracts lists the contracts that can give some: first those in force, then those to come.
-	contracts []*contracts.Contract
-	// covered is the sum of what the contracts can really give.
-	covered uint64
-	// allotted is covered plus the pool's earlier promises that the contracts no longer cover.
-	allotted uint64
-	// exceededQuota is the site's quota if that was too small, or nil.
-	exceededQuota *contracts.SiteQuota
+	line          string
+	wanted        uint64
+	contracts     []*contracts.Contract // those that can give some: first those in force, then those to come
+	covered       uint64                // what they can really give
+	allotted      uint64                // covered, plus earlier promises that they no longer cover
+	exceededQuota *contracts.SiteQuota  // the site's quota if that was too small, or nil
 }
 
 // demands returns what a pool wants of each line, in the order of its products. Products with the same units share one.
@@ -195,7 +190,6 @@ func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *demand) {
 	}
 }
 
-// nextContractStartMs returns when the next of a pool's contracts begins, or 0 if all have.
 func (t *Tables) nextContractStartMs(p *Pool) (ms int64) {
 	for _, c := range t.ContractsOfPool(p) {
 		if start := c.StartMs(); start > t.Now.WallMs && (ms == 0 || start < ms) {
@@ -205,8 +199,7 @@ func (t *Tables) nextContractStartMs(p *Pool) (ms int64) {
 	return ms
 }
 
-// availableFor returns how much a contract adds to a demand, within the quota of the pool's site (rule
-// P8). If that quota lowers the result, availableFor also sets d.exceededQuota.
+// availableFor returns what a contract adds to a demand, and sets d.exceededQuota if a quota lowers that (rule P8).
 func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand) uint64 {
 	line, _ := c.ProductLine(d.line)
 	// A shared pool sets nothing aside, so it may use the whole line, and the overdraft that is allowed beyond it.
@@ -333,10 +326,6 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 	if refusal := s.poolQuotaRefusal(old, next); refusal != nil {
 		return refusal
 	}
-	return s.droppedContractsRefusal(old, next)
-}
-
-func (s *State) droppedContractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	if old == nil || len(slices.DeleteFunc(old.Contracts(), next.DrawsOn)) == 0 {
 		return nil
 	}
@@ -362,8 +351,8 @@ func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
 }
 
 func checkMoreContracts(p *fsmpb.Pool) error {
-	if err := plain.CheckRange("number of more_contracts", uint64(len(p.MoreContracts)), 0,
-		MaxMoreContracts); err != nil {
+	err := plain.CheckRange("number of more_contracts", uint64(len(p.MoreContracts)), 0, MaxMoreContracts)
+	if err != nil {
 		return fmt.Errorf("%w; remove the expired contracts", err)
 	}
 	for i, key := range p.MoreContracts {
@@ -411,7 +400,6 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-// productCountingRefusal checks that a contract of the pool grants a product, and that the others count it alike.
 func (s *State) productCountingRefusal(old, next *Pool, product string, hadProduct bool) *fsmpb.Refusal {
 	lead := s.definingContract(next, product)
 	if _, granted := lead.Doc.Products[product]; !granted && !hadProduct {

@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// projectOpenCodes has the denial for a project that is already open with another product, by that product's model.
 var projectOpenCodes = map[signed.Model]refusals.Code{
 	signed.Mono: refusals.ProjectOpenAsMono,
 	signed.Team: refusals.ProjectOpenAsTeam,

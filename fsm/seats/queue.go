@@ -33,8 +33,7 @@ type queueScan struct {
 	contracts []string
 	earmarks  earmarks
 	scarcity
-	// offerIsDue is true if a request must wait because an earlier ticket is about to get seats.
-	offerIsDue bool
+	offerIsDue bool // a request must wait because an earlier ticket is about to get seats
 }
 
 type laneHead struct {
@@ -44,17 +43,15 @@ type laneHead struct {
 
 // scannedQueue says which later requests the skipped tickets of one pool hold back.
 type scannedQueue struct {
-	pool         *Pool
-	poolFull     bool
-	blockedLanes []productLane
-	// reservationsCompete is true if a ticket waits for a seat that several reservations compete for.
-	reservationsCompete bool
+	pool                *Pool
+	poolFull            bool
+	blockedLanes        []productLane
+	reservationsCompete bool // a ticket waits for a seat that several reservations compete for
 	// reservationsNeedingRoom has those of the tickets that wait for a named resource, and for room in the pool.
 	reservationsNeedingRoom []string
 	limits                  limitQueue
 }
 
-// productLane names a product and one of its reservations. reservation is empty for unreserved seats.
 type productLane struct{ product, reservation string }
 
 // possibleOffer is an offer that a pool could make. ticket is nil if there is none.
@@ -123,7 +120,6 @@ func (q *queueScan) skip(head laneHead, c *Claim, earlier earmarks, shortage *Sh
 	}
 }
 
-// block holds back the later requests that want the same seats as a claim, or any seats of the pool.
 func (q *scannedQueue) block(c *Claim, wholePool bool) {
 	q.blockedLanes = append(q.blockedLanes, productLane{c.Ask.Product, c.reservation})
 	q.poolFull = q.poolFull || wholePool
@@ -144,7 +140,6 @@ func (q *queueScan) holdsBack(c *Claim) bool {
 	return blocked || q.tables.takesRoomOf(queue.reservationsNeedingRoom, c) || q.countAheadInOtherPools(c) > 0
 }
 
-// scanTicketsAhead returns the finished scan of the tickets that are ahead of a claim.
 func (c *Claim) scanTicketsAhead() *queueScan {
 	scan := c.tables.scanQueues(c.pool)
 	if c.Ticket != nil || c.Ask.HeadStart > 0 {
@@ -159,8 +154,7 @@ func (c *Claim) scanTicketsAhead() *queueScan {
 	return scan
 }
 
-// scanQueues starts a scan of the queues of some pools. If one of them competes with other pools for any product, the
-// scan also includes all other queues of its contracts.
+// scanQueues starts a scan of some pools' queues, and of all queues of their contracts if they compete for a product.
 func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
 	scan := &queueScan{tables: t}
 	for _, p := range pools {
@@ -290,8 +284,7 @@ type turn struct {
 	// ms is the time of arrival on the lease clock, minus the priority. It is 0 for tickets from before the cluster had
 	// priorities, so those stay in front.
 	ms int64
-	// id is the ticket's id, which breaks ties.
-	id uint64
+	id uint64 // the ticket's id, which breaks ties
 }
 
 // lastTurn comes after the turn of every ticket. The zero value comes before them all.
@@ -316,8 +309,7 @@ func (t *Tables) turnMsOf(ask *fsmpb.Checkout) int64 {
 type earmark struct {
 	ticketID, pool uint64
 	reservation    string
-	// line is the requested product, or the one whose units pay for it.
-	contract, line string
+	contract, line string // the requested product, or the one whose units pay for it
 	// coversPromises is true if even the seats that are promised to other pools are earmarked. That happens only if the
 	// contract can't keep its promise to the ticket's own pool, or if the earmark is on a product's seats, and the
 	// pools were promised only its units.
@@ -327,8 +319,7 @@ type earmark struct {
 // earmarks are in the order of the queue.
 type earmarks []earmark
 
-// madeBy returns the earmarks of a ticket that lacks seats, one for each contract that it could use. list has those
-// of the tickets ahead of it.
+// madeBy returns the earmarks of a ticket that lacks seats, behind those in list: one for each usable contract.
 func (list earmarks) madeBy(c *Claim, ticketID uint64) (made earmarks) {
 	// What the ticket is short of depends on the earlier earmarks. Whether a contract can keep its promise doesn't.
 	left := slices.Clone(c.sources)
@@ -363,8 +354,7 @@ func (t *Tables) needsLastSeats(src source, ask *fsmpb.Checkout) bool {
 	return line.Quantity > 0 && t.UseOfLine(src.Key(), ask.Product).Used+ask.Count >= line.Quantity+line.Overdraft
 }
 
-// without leaves out a ticket's own earmarks, which are the last in the list. A ticket that waits in several pools must
-// not block itself.
+// without leaves out a ticket's own earmarks, the last in the list, so that it doesn't block itself in another pool.
 func (list earmarks) without(ticket *Ticket) earmarks {
 	for len(list) > 0 && list[len(list)-1].ticketID == ticket.ID {
 		list = list[:len(list)-1]
@@ -414,8 +404,7 @@ func (mark earmark) covers(src source, product string) bool {
 
 func withholdOverdraft(list sources) {
 	for i, src := range list {
-		boughtOrPromised := max(src.free[boughtTier], src.unusedPromise)
-		list[i].free[overdraftTier] = min(src.free[overdraftTier], boughtOrPromised)
+		list[i].free[overdraftTier] = min(src.free[overdraftTier], max(src.free[boughtTier], src.unusedPromise))
 	}
 }
 

@@ -14,12 +14,9 @@ import (
 // seat in before borrowing it, somebody in the queue would get it. A checkout extends a borrow, or gives a crashed
 // program its seat back, in the same way.
 type replacement struct {
-	// replaced has that lease, or is nil. Only earlier rules replace several.
-	replaced []*Lease
-	// notReplaced says why the claim may not replace the lease that it would have to.
-	notReplaced *fsmpb.Refusal
-	// sharers is the holding whose other sessions are to share the requested borrow (rule H4), or nil.
-	sharers *Holding
+	replaced    []*Lease       // that lease, or nil; only earlier rules replace several
+	notReplaced *fsmpb.Refusal // why the claim may not replace the lease that it would have to
+	sharers     *Holding       // its other sessions are to share the requested borrow (rule H4), or nil
 	// foundOwnBorrow is true if licet has found the replaced borrow on the same machine (rule K11). movesBorrow is true
 	// if it is on another machine, and so counts as returned (rule K13).
 	foundOwnBorrow, movesBorrow bool
@@ -73,7 +70,6 @@ func (c *Claim) askFor(count uint64) {
 	c.Ask.Count = count
 }
 
-// replace checks that the claim may replace l, and notes whether that gives its seats back.
 func (c *Claim) replace(l *Lease) *fsmpb.Refusal {
 	t := c.tables
 	if why := c.whyNotReplace(l); why != "" {
@@ -141,7 +137,6 @@ func (t *Tables) isForOtherHolder(l *Lease, ask *fsmpb.Checkout) bool {
 		ShortHostName(l.hostName()) != ShortHostName(machineOf(ask))
 }
 
-// resourcesStillSuit reports whether a lease's resources are in the pool, in service, and the ones asked for.
 func (p *Pool) resourcesStillSuit(l *Lease, ask *fsmpb.Checkout) bool {
 	removed := func(n uint32) bool { return p.resourceNumbered(n) == nil }
 	return p.canReuse(l, ask) && !slices.ContainsFunc(l.ResourceNumbers(), removed)

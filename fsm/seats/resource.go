@@ -29,8 +29,7 @@ const (
 	MaxSharedResources = plain.MaxSharedResources
 )
 
-// findResource returns the seat of a resource pool that has this name or number, or nil. The caller must not change it.
-// Pools with a vendor's contract and monitored pools have no such seats.
+// findResource returns a resource pool's seat with this name or number, or nil. The caller must not change it.
 func (p *Pool) findResource(name string) *fsmpb.OwnSeat {
 	if name == "" || !contracts.IsResourceContract(p.Contract) || p.Monitoring != nil {
 		return nil
@@ -81,8 +80,7 @@ func indexResources(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, out
 // service (rules V6, V7).
 func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusal) {
 	old, exists := t.PoolTable.Get(cmd.Pool.Name)
-	outdated := exists && cmd.Expected != 0 && cmd.Expected != old.Revision
-	if !exists || cmd.Create || outdated {
+	if !exists || cmd.Create || cmd.Expected != 0 && cmd.Expected != old.Revision {
 		old = &Pool{Pool: new(fsmpb.Pool)} // either the pool is new, or putPool is going to refuse the command
 	}
 	cmd = store.Clone(cmd)
@@ -135,8 +133,7 @@ func (t *Tables) normaliseResources(p *fsmpb.Pool, old *Pool) error {
 	slices.SortFunc(p.Seats, func(a, b *fsmpb.OwnSeat) int { return cmp.Compare(a.Number, b.Number) })
 	p.Seats = p.Seats[:size] // a pool that shrinks loses its highest numbers
 	_, outOfService := indexResources(p.Seats)
-	numbersHaveNoGaps := int(p.Seats[size-1].Number) == size
-	if !hasNamesOrValues && len(outOfService) == 0 && numbersHaveNoGaps {
+	if !hasNamesOrValues && len(outOfService) == 0 && int(p.Seats[size-1].Number) == size {
 		p.Seats = nil
 		return nil
 	}
@@ -232,7 +229,6 @@ func builtInContractOf(p *fsmpb.Pool) *contracts.Contract {
 	return contracts.NewResourceContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
 }
 
-// checkResourcePool checks a pool with a built-in contract. monitored is the stored pool, if that is a monitored one.
 func checkResourcePool(p *fsmpb.Pool, monitored *Pool) error {
 	switch product := p.Products[0]; {
 	case p.Contract != contracts.ResourceContractKey(p.Name) || len(p.MoreContracts) > 0:
@@ -278,31 +274,24 @@ func normaliseResource(seat *fsmpb.OwnSeat) error {
 	); err != nil {
 		return err
 	}
-	return normaliseResourceValues(field, seat.Values)
-}
-
-// normaliseResourceValues sorts a seat's values by name, and validates them. It ignores the case of the names, because
-// they become the names of environment variables, in capitals.
-func normaliseResourceValues(field string, values []*fsmpb.SeatValue) error {
+	// The values become environment variables, in capitals, so the case of their names doesn't matter.
 	const letters, digits = "abcdefghijklmnopqrstuvwxyz", "0123456789"
-	slices.SortStableFunc(values, func(a, b *fsmpb.SeatValue) int {
+	slices.SortStableFunc(seat.Values, func(a, b *fsmpb.SeatValue) int {
 		return strings.Compare(plain.Lower(a.Name), plain.Lower(b.Name))
 	})
-	for i, v := range values {
+	for i, v := range seat.Values {
 		err := cmp.Or(signed.CheckName(field+".values", v.Name), plain.CheckNote(field+".values."+v.Name, v.Value))
 		if err != nil {
 			return err
 		}
 		name := plain.Lower(v.Name)
-		hasOtherCharacters := strings.Trim(name, letters+digits+"_") != ""
-		startsWithLetter := strings.Contains(letters, name[:1])
 		switch {
-		case hasOtherCharacters || !startsWithLetter:
+		case strings.Trim(name, letters+digits+"_") != "" || !strings.Contains(letters, name[:1]):
 			return fmt.Errorf("%s.values: %s must begin with a letter, and have only letters, digits and underscores",
 				field, v.Name)
 		case name == "name":
 			return fmt.Errorf("%s.values: a value can't be called name, which is reserved for the seat's name", field)
-		case i > 0 && name == plain.Lower(values[i-1].Name):
+		case i > 0 && name == plain.Lower(seat.Values[i-1].Name):
 			return fmt.Errorf("%s.values: %s appears twice", field, name)
 		case v.Value == "":
 			return fmt.Errorf("%s.values.%s: it is empty", field, v.Name)

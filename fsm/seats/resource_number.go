@@ -31,7 +31,6 @@ func (t *Tables) sizeInService(p *Pool) uint64 {
 	return size
 }
 
-// resourceToRepair returns a resource that must be put back into service before a request can be served, or nil.
 func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation string) *fsmpb.OwnSeat {
 	if len(p.lookup.outOfService) == 0 {
 		return nil
@@ -40,8 +39,7 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 		return resource
 	}
 	reservedForOthers := ReservedSeats(p.Products[0], reservation)
-	fitsOwnReservation := ask.Count <= reservationNamed(p.Products[0], reservation).GetSeats()
-	if fitsOwnReservation && t.HasRule(rules.ReservationsGiveWay) {
+	if ask.Count <= reservationNamed(p.Products[0], reservation).GetSeats() && t.HasRule(rules.ReservationsGiveWay) {
 		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
 		reservedForOthers = 0
 	}
@@ -52,7 +50,6 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 	return nil
 }
 
-// awaitedRepair returns a resource that must be put back into service before a ticket can be served, or nil.
 func (t *Tables) awaitedRepair(p *Pool, ticket *Ticket) *fsmpb.OwnSeat {
 	if len(p.lookup.outOfService) == 0 {
 		return nil
@@ -76,10 +73,8 @@ func (t *Tables) awaitedResource(c *Claim, own *Lease) *Shortage {
 
 // isOverbooked reports whether a pool has more reserved seats than seats in service (rule P7).
 func (t *Tables) isOverbooked(p *Pool) bool {
-	if len(p.lookup.outOfService) == 0 || !t.HasRule(rules.ReservationsGiveWay) {
-		return false
-	}
-	return ReservedSeats(p.Products[0], "")+uint64(len(p.lookup.outOfService)) > p.Size
+	return len(p.lookup.outOfService) > 0 && t.HasRule(rules.ReservationsGiveWay) &&
+		ReservedSeats(p.Products[0], "")+uint64(len(p.lookup.outOfService)) > p.Size
 }
 
 func (t *Tables) leaseOnResource(p *Pool, ask *fsmpb.Checkout) *Lease {
@@ -109,8 +104,7 @@ func (t *Tables) needsRoomForResource(c *Claim) bool {
 	if holder == nil {
 		return true // An offer has the resource, possibly under another reservation.
 	}
-	holdsOnlyReservedSeats := holder.Held.reserved == holder.Held.Count
-	return holdsOnlyReservedSeats && holder.Held.reservation != c.reservation
+	return holder.Held.reserved == holder.Held.Count && holder.Held.reservation != c.reservation
 }
 
 // takesRoomOf reports whether a later claim would take the seat that is kept for a ticket like Ann's. While QA holds
@@ -127,8 +121,7 @@ func (t *Tables) takesRoomOf(ticketReservations []string, c *Claim) bool {
 
 func (p *Pool) canReuse(l *Lease, ask *fsmpb.Checkout) bool {
 	inLease := func(x *fsmpb.OwnSeat) bool { return slices.Contains(l.ResourceNumbers(), x.GetNumber()) }
-	hasWantedResource := ask.Seat == "" || inLease(p.findResource(ask.Seat))
-	return hasWantedResource && !slices.ContainsFunc(p.lookup.outOfService, inLease)
+	return (ask.Seat == "" || inLease(p.findResource(ask.Seat))) && !slices.ContainsFunc(p.lookup.outOfService, inLease)
 }
 
 // WithdrawOffersWithoutSeat puts tickets back into the queue if their offers can't be honoured any more, the latest
@@ -178,8 +171,7 @@ func (t *Tables) assignResources(c *Claim, l *Lease) {
 	for i := 0; i < len(p.Seats) && needsMore(); i++ {
 		takeIfFree(p.Seats[i])
 	}
-	// A pool that doesn't list its resources has only numbers.
-	for needsMore() {
+	for needsMore() { // a pool that doesn't list its resources has only numbers
 		takeIfFree(&fsmpb.OwnSeat{Number: t.lowestFreeResource(p.ID)})
 	}
 	slices.Sort(details.resourceNumbers)
@@ -188,10 +180,9 @@ func (t *Tables) assignResources(c *Claim, l *Lease) {
 
 // resourceKey is the index key for one of a pool's shared resources (rule V5).
 type resourceKey struct {
-	pool   uint64
-	number uint32
-	// leaseID is the id of the lease that has the resource, or 0 if no lease has it. less ignores this field.
-	leaseID uint64
+	pool    uint64
+	number  uint32
+	leaseID uint64 // the lease that has the resource, or 0; less ignores it
 }
 
 func (a resourceKey) less(b resourceKey) bool {

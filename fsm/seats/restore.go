@@ -18,16 +18,12 @@ import (
 // restore moves the seats in use into a restored backup, which is the embedded State.
 type restore struct {
 	*State
-	// present is a private copy of the state that the restore replaces.
-	present *State
-	// backup is the backup as it was written.
-	backup *Tables
-	// lost lists the leases whose holders must check out again.
-	lost []uint64
+	present *State   // a private copy of the state that the restore replaces
+	backup  *Tables  // the backup as it was written
+	lost    []uint64 // the leases whose holders must check out again
 }
 
-// KeepSeatsOf replaces the leases and tickets of s, a restored backup, with those of present, which it also changes.
-// backup is s before the restore began.
+// KeepSeatsOf gives the restored s the leases and tickets of present, which it changes. backup is s as it was written.
 func (s *State) KeepSeatsOf(present *State, backup *Tables) {
 	r := &restore{State: s, present: present, backup: backup}
 	r.repeatNewerEndings()
@@ -67,8 +63,7 @@ func (r *restore) restoredPool(presentID uint64) *Pool {
 	return p
 }
 
-// repeatNewerEndings ends the present leases whose end only the backup has seen. After a recovery, a backup can be
-// newer than the present state.
+// repeatNewerEndings ends the present leases whose end only the backup has seen, which is possible after a recovery.
 func (r *restore) repeatNewerEndings() {
 	for _, l := range r.present.LeaseTable.Rows.Values() {
 		if l.ID > r.backup.Counters.LastLease || r.present.lastHeardMs(l) >= r.backup.Now.WallMs {
@@ -150,7 +145,6 @@ func (r *restore) isOutdated(l *Lease) bool {
 	return inPresent || !unseen || hasEnding && !l.Withdrawn() || l.Borrow && r.endIsRecorded(l)
 }
 
-// collides reports whether the present state uses the shared seat or one of the resources of a lease of the backup.
 func (r *restore) collides(l *Lease) bool {
 	old, exists := r.present.PoolTable.Get(l.Pool)
 	if !exists {
@@ -318,8 +312,7 @@ func (r *restore) leaveForeignContracts(p *Pool) {
 	}
 }
 
-// dropOverdrawn removes the revived leases whose seats have since been granted again. A borrow stays, because its
-// token works anyway.
+// dropOverdrawn removes the revived leases whose seats were granted again, except borrows, whose tokens work anyway.
 func (r *restore) dropOverdrawn(revived []uint64) {
 	for _, id := range revived {
 		l, ok := r.LeaseTable.Get(id)

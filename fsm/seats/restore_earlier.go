@@ -54,9 +54,8 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 		s.EndLease(l, fsmpb.SeatCause(current.HomeNodes.Cause), ByOthers)
 	case current.Renewals > l.Renewals:
 		// Each state has its own lease clock, so carry over the remaining time instead of the end.
-		remainingMs := current.EndsMs - present.Now.LeaseMs()
 		next := store.Edit(l)
-		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+remainingMs)
+		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+current.EndsMs-present.Now.LeaseMs())
 		s.ReplaceLease(l, next)
 	}
 }
@@ -73,8 +72,7 @@ func (s *State) dropOutdatedTickets(present *Tables) {
 	for _, ticket := range s.TicketTable.Rows.Values() {
 		_, waits := present.TicketTable.Get(ticket.ID)
 		// A ticket that has disappeared together with its pool didn't leave the queue, so it is restored.
-		leftQueue := !waits && present.hasLivePool(ticket.PoolID)
-		if poolsWithForgotten[ticket.PoolID] || leftQueue {
+		if poolsWithForgotten[ticket.PoolID] || !waits && present.hasLivePool(ticket.PoolID) {
 			s.DropTicket(s.PoolByID(ticket.PoolID), ticket, CauseReturned)
 		}
 	}
@@ -87,8 +85,7 @@ func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
 	// The borrow may be missing from the present state because it was extended. Normally keepLaterBorrows then
 	// replaces it with the extension, which it matches by machine. A borrow whose machine is unknown can't be
 	// matched, so it must end here, or its seats would count twice.
-	machineUnknown := l.machineKey() == ""
-	mayCountTwice := machineUnknown && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
+	mayCountTwice := l.machineKey() == "" && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
 	if mayCountTwice || s.endIsRecorded(l) {
 		// Any other cause would count as an early return, which the present usage statistics already include.
 		s.EndLease(l, CauseReplaced, ByHolder)

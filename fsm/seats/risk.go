@@ -19,8 +19,7 @@ const MaxNamedRisks = 100
 // Risk describes seats that can be in use twice after an operator's action.
 type Risk struct {
 	*fsmpb.RiskRecord
-	// Site is the site of a home node that can't be reached and may be extending the lease, or "".
-	Site string
+	Site string // the site of an isolated home node that may be extending the lease, or ""
 	// UntilMs is the wall time at which a borrow or the site's partition grace period ends. It is 0 for other
 	// leases, whose programs find out at their next renewal.
 	UntilMs int64
@@ -100,8 +99,7 @@ func (s *State) RecordRisks(leases []*Lease, cause fsmpb.SeatCause, by Ender) {
 	s.addRisks(s.risksOfEnding(leases, cause, by))
 }
 
-// recordRisksOfExpiry records the risks if a pool's expiry is brought forward to a wall time. A program that renews
-// before then learns of it in time.
+// recordRisksOfExpiry is for a pool whose expiry is brought forward. A program that renews before learns of it in time.
 func (s *State) recordRisksOfExpiry(old *Pool, expiryMs int64) {
 	if old == nil || expiryMs == 0 || old.ValidUntilMs != 0 && old.ValidUntilMs <= expiryMs {
 		return
@@ -155,7 +153,6 @@ func (t *Tables) RisksOfDropping(dropped Isolated) []*fsmpb.RiskRecord {
 	return t.risksOfLosing(slices.DeleteFunc(slices.Compact(leases), notExtended), dropped)
 }
 
-// risksOfLosing describes the leases that may be in use, if their seats are freed without waiting for anybody.
 func (t *Tables) risksOfLosing(leases []*Lease, isolated Isolated) (records []*fsmpb.RiskRecord) {
 	counter := seatCounter{}
 	for _, l := range leases {

@@ -76,11 +76,10 @@ func (s *State) inviteTo(p *Pool, ask *fsmpb.Checkout) {
 	if ask == nil {
 		s.updatePoolInvitations(p)
 	} else {
-		s.updateInvitations(p, ask, false)
+		s.updateInvitations(p, ask, false) // the invited tickets are at the front of the queue
 	}
 }
 
-// offerNext makes one offer in the marked pools, and reports whether there was any to make.
 func (s *State) offerNext() bool {
 	for _, key := range s.withLinked(s.FreedContracts) {
 		for _, p := range s.poolsWithQueue(key) {
@@ -121,17 +120,13 @@ func (s *State) offerNext() bool {
 
 // marks records what the current command has changed. It is empty between commands.
 type marks struct {
-	// changedPools lists the pools whose queues may be able to move.
-	changedPools []uint64
-	// FreedContracts lists the contracts with freed seats that several pools compete for.
-	FreedContracts []string
+	changedPools   []uint64 // the pools whose queues may be able to move
+	FreedContracts []string // the contracts with freed seats that several pools compete for
 	// changedContracts lists the contracts whose terms or pools have changed. ServeQueues treats them like
 	// FreedContracts, but first checks again which pools and holdings the tickets may use.
 	changedContracts []string
-	// joinable lists the holdings whose invitations may be out of date.
-	joinable []holdingMark
-	// arrivedTickets lists the tickets that have just entered a further queue, and may be able to join a holding there.
-	arrivedTickets []PoolKey
+	joinable         []holdingMark // the holdings whose invitations may be out of date
+	arrivedTickets   []PoolKey     // tickets that have just entered a further queue, and may join a holding there
 }
 
 // holdingMark names the holding that the request ask would join, or all of the pool's holdings if ask is nil.

@@ -39,8 +39,7 @@ func (s *State) WakePool(p *Pool) {
 	if len(s.changedPools) == 0 && s.UseOf(p).Waiting == 0 && !s.competesForAny(p) {
 		return
 	}
-	for s.offerFirst(s.scanQueues(p)) {
-		// Each call makes one offer.
+	for s.offerFirst(s.scanQueues(p)) { // each call makes one offer
 	}
 }
 
@@ -73,8 +72,7 @@ func (s *State) WakeChangedPools() {
 		return
 	}
 	s.inviteArrivedTickets()
-	for len(s.changedPools) > 0 && s.offerFirst(&queueScan{tables: s.Tables}) {
-		// The scan is empty, so each call makes one offer in changedPools.
+	for len(s.changedPools) > 0 && s.offerFirst(&queueScan{tables: s.Tables}) { // each call makes one offer
 	}
 }
 
@@ -113,9 +111,8 @@ func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 }
 
-// offerFirst makes one offer, and returns false if no ticket can get seats. It chooses the oldest ticket that can,
-// among the queues in scan and those of changedPools. Along the way, it removes the pools that can make no offer from
-// changedPools.
+// offerFirst makes an offer to the oldest ticket that can get seats, in scan or in changedPools, and reports whether
+// there is one. It removes the pools that can make no offer from changedPools.
 func (s *State) offerFirst(scan *queueScan) bool {
 	first := scan.nextOffer()
 	poolsWithOffers := s.changedPools[:0]
@@ -169,11 +166,9 @@ func (t *Tables) earlierScansOmit(p, rival *Pool) bool {
 type scarcity []scarceProduct
 
 type scarceProduct struct {
-	// pool is where the ticket waits.
-	pool    *Pool
-	product string
-	// onlyUnpromised is false if the ticket also competes for the seats that are promised to other pools.
-	onlyUnpromised bool
+	pool           *Pool // where the ticket waits
+	product        string
+	onlyUnpromised bool // false if the ticket also competes for the seats that are promised to other pools
 }
 
 // noteScarcity records a ticket's shortage, and reports whether the earlier rules apply.

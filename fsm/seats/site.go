@@ -20,16 +20,13 @@ import (
 
 // IsolatedSite counts the seats that are kept for an isolated site (rule S2).
 type IsolatedSite struct {
-	Site string
-	// Seats and Leases are the totals. Revoked counts those of the Leases that were withdrawn.
-	Seats, Leases, Revoked uint64
-	// UntilMs is the wall time at which the last lease ends if the site stays isolated.
-	UntilMs int64
+	Site                   string
+	Seats, Leases, Revoked uint64 // Revoked counts those of the Leases that were withdrawn
+	UntilMs                int64  // the wall time at which the last lease ends if the site stays isolated
 }
 
-// IsolatedSites returns the isolated sites that still have leases, sorted by name. The callback decides whether a home
-// node is isolated; its argument overdue is true if the node has failed to confirm the end of a lease.
-// Only the leases of isolated nodes are read.
+// IsolatedSites returns by name the isolated sites that still have leases, and reads only those. The callback decides
+// whether a home node is isolated; overdue is true if the node has failed to confirm the end of a lease.
 func (t *Tables) IsolatedSites(leaseNowMs int64, isolated func(node string, overdue bool) bool) (list []IsolatedSite) {
 	counter := seatCounter{}
 	for key := range t.firstHomeNodeKeys { // one key for each home node, grouped by site
@@ -74,14 +71,12 @@ func (t *Tables) FirstLossMs(node string, leaseNowMs int64) (first int64) {
 	return first
 }
 
-// confirmationOverdue reports whether a home node should have confirmed the end of a lease by now, as it does within 2
-// seconds unless it is isolated.
+// confirmationOverdue reports whether a home node has failed to confirm a lease's end. A connected one takes 2 seconds.
 func (t *Tables) confirmationOverdue(node string, leaseNowMs int64) bool {
 	const confirmationTimeoutMs = 2000
 	return t.homeNodeLeaseEndsBetween(node, 0, leaseNowMs-confirmationTimeoutMs)
 }
 
-// leasesOfHomeNode returns the leases of which a node is a current or former home node.
 func (t *Tables) leasesOfHomeNode(node string) []*Lease {
 	leaseID := func(k homeNodeKey) (uint64, bool) { return k.id, k.node == node }
 	return slices.Collect(store.RowsBy(t.LeaseTable, t.leasesByHomeNode, homeNodeKey{node: node}, leaseID))
@@ -89,20 +84,14 @@ func (t *Tables) leasesOfHomeNode(node string) []*Lease {
 
 // Exposure counts the seats in use by what would happen to them if their holder's site were isolated.
 type Exposure struct {
-	// Safe seats would keep working.
-	Safe uint64
-	// NoPartitionGrace seats would be lost because their pool has no partition grace period.
-	NoPartitionGrace uint64
-	// NoHomeNode seats would be lost because their program asks for no home node.
-	NoHomeNode uint64
-	// RemoteHomeNode seats would be lost because their home node is at another site.
-	RemoteHomeNode uint64
-	// Sites are those whose networks are known.
-	Sites []string
+	Safe             uint64   // they would keep working; the others would be lost
+	NoPartitionGrace uint64   // their pool has no partition grace period
+	NoHomeNode       uint64   // their program asks for no home node
+	RemoteHomeNode   uint64   // their home node is at another site
+	Sites            []string // those whose networks are known
 }
 
-// Exposure counts the seats of all leases that need renewals, so it reads the whole table. A shared seat counts as
-// its oldest session does.
+// Exposure reads all leases, and counts those that need renewals. A shared seat counts as its oldest session does.
 func (t *Tables) Exposure() (exposure Exposure) {
 	for site := range t.sites {
 		exposure.Sites = append(exposure.Sites, site)
@@ -127,8 +116,7 @@ func (t *Tables) Exposure() (exposure Exposure) {
 	return exposure
 }
 
-// MarkSiteDown marks a site as down. It removes the site's nodes from their leases, as if they had confirmed that they
-// no longer extend them (rule S5).
+// MarkSiteDown removes a site's nodes from their leases, as if they had confirmed that they have stopped (rule S5).
 func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := signed.CheckName("site", cmd.Site); err != nil {
 		return nil, refusals.BadInput(err)
@@ -176,8 +164,7 @@ func (t *Tables) HomeNodesToMarkDown(name string) []string {
 			continue
 		}
 		all = append(all, k.node)
-		hasWithdrawnLease := !k.running // k is the node's first key, and withdrawn leases sort before running ones
-		if hasWithdrawnLease || t.confirmationOverdue(k.node, t.Now.LeaseMs()) {
+		if !k.running || t.confirmationOverdue(k.node, t.Now.LeaseMs()) { // a node's withdrawn leases sort first
 			awaited = append(awaited, k.node)
 		}
 	}

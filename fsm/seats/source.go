@@ -22,7 +22,6 @@ const (
 	tierCount
 )
 
-// source is what one contract can give a pool of a product, in seats or units.
 type source struct {
 	*contracts.Contract
 	// unitLine is the line whose units a seat takes, and cost how many. Both are empty for plain seats.
@@ -102,8 +101,7 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 		return lead
 	}
 	var defining *contracts.Contract
-	hasRequirements := ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof
-	if hasRequirements && t.HasRule(rules.SessionsFitTheirSeats) {
+	if (ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof) && t.HasRule(rules.SessionsFitTheirSeats) {
 		defining = t.definingContract(p, ask.Product)
 	}
 	best := contracts.LacksProduct
@@ -119,8 +117,7 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 	return lead
 }
 
-// definingContract returns the contract that says what a seat of a product is in a pool: the lead contract of a request
-// without a release date, a borrow or a proof.
+// definingContract returns the contract that says what a seat of a product is in a pool: the lead of a plain request.
 func (t *Tables) definingContract(p *Pool, product string) *contracts.Contract {
 	if len(p.MoreContracts) == 0 {
 		return t.LastContract(p)
@@ -193,7 +190,6 @@ func (t *Tables) sourcesUnder(p *Pool, lead *contracts.Contract, ask *fsmpb.Chec
 	return list
 }
 
-// insertInGroup appends src to the first group with the same cost and no conflicting source, or starts a new group.
 func (g sources) insertInGroup(src source, conflicts func(source) bool) sources {
 	src.startsGroup = true
 	position := 0
@@ -228,10 +224,8 @@ func (g sources) groupsWhere(passes func(sources) bool) (list sources) {
 	return list
 }
 
-// amountNeeded returns a request's weight in a group.
 func (g sources) amountNeeded(ask *fsmpb.Checkout) uint64 { return ask.Count * max(g[0].cost, 1) }
 
-// charge returns the record of seats that are charged to a group. parts has each contract's amount.
 func (g sources) charge(parts base.Quantities) *fsmpb.Charge {
 	return &fsmpb.Charge{Contracts: parts.Proto(), Units: g[0].unitLine, Cost: g[0].cost}
 }

@@ -26,8 +26,7 @@ import (
 // request would otherwise be denied or use overdraft, and the node releases it (rule S9).
 
 const (
-	// maxStandby is the maximum number of standby seats in a cluster.
-	maxStandby = 1000
+	maxStandby = 1000 // in the whole cluster
 	// StandbyTTLMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
 	// can't release the leases of its former process.
 	StandbyTTLMs = 15_000
@@ -85,8 +84,7 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 	for _, l := range s.StandbyAt(node) {
 		handleHash := string(l.HandleHash[:])
 		switch {
-		case l.Withdrawn():
-		// The lease ends when the node confirms that it has stopped extending it (rule S4).
+		case l.Withdrawn(): // it ends when the node confirms that it has stopped extending it (rule S4)
 		case released[handleHash]:
 			s.EndLease(l, CauseReturned, ByHolder)
 		case !s.LeaseHasEnded(l):
@@ -101,8 +99,7 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 		}
 		delete(pending, handleHash)
 	}
-	// Waiting requests get the released seats before any new standby lease does.
-	s.ServeQueues()
+	s.ServeQueues() // waiting requests get the released seats before any new standby lease does
 	for _, seat := range cmd.Keep {
 		if pending[string(seat.GetHolder())] && len(seat.GetHolder()) == HandleHashSize {
 			s.takeStandby(node, seat)
@@ -112,7 +109,6 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 	return &fsmpb.Outcome_StandbyKept{StandbyKept: &fsmpb.AnchorStatus{ClockMs: s.Now.LeaseMs()}}, nil
 }
 
-// editStandby returns a copy of a standby lease whose details may be changed.
 func (l *Lease) editStandby() *Lease {
 	next := store.Edit(l)
 	next.Details = &LeaseDetails{standby: store.Clone(l.Standby())}
@@ -174,7 +170,6 @@ func (t *Tables) StandbySeats(p *Pool, product, site string, spent []uint64) (re
 	return ready, unconfirmed
 }
 
-// standbyChargedTo returns how much of a contract's line the standby leases of a pool take.
 func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
 	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		if cmp.Or(l.Held.Charge.GetUnits(), l.Product) == line {
@@ -195,13 +190,11 @@ func (t *Tables) ignoresRecall(l *Lease) bool {
 	return standby.RecalledMs != 0 && !standby.Abandoned && t.Now.LeaseMs() >= standby.RecalledMs+timeoutMs
 }
 
-// isRecallable reports whether a standby lease's node can be expected to release it.
 func (t *Tables) isRecallable(l *Lease) bool {
 	return !l.Standby().Abandoned && !l.Withdrawn() && t.Now.LeaseMs() < l.EndsMs && !t.ignoresRecall(l)
 }
 
-// RecallableStandby returns the standby leases of the nodes that seem to be connected. A node that ignores one
-// recall counts as isolated, and all its leases are left out.
+// RecallableStandby returns the standby leases of the nodes that seem connected, because they ignore no recall.
 func (t *Tables) RecallableStandby() []*Lease {
 	isolatedNodes := map[string]bool{}
 	for l := range lists.Where(t.standbyLeases(), t.ignoresRecall) {
@@ -303,7 +296,7 @@ func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
 func (t *Tables) decideSpareSeat(site, pool, product string) *Decision {
 	p := t.PoolDefinition(pool)
 	endsSoon := func(c *contracts.Contract) bool { return !c.Ended && c.EndsMs() < t.Now.WallMs+standbyReleaseLeadMs }
-	// Without a partition grace period, an isolated node could not keep the lease alive.
+	// An isolated node needs a partition grace period to keep the lease alive, and leases that move need the seats.
 	if p == nil || p.RideOut == 0 || len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), endsSoon) {
 		return nil
 	}
@@ -431,7 +424,6 @@ func (s *State) copyReportedUse(l *Lease, request *fsmpb.OutageRequest) {
 	l.HeardMs = min(max(request.HeardMs, l.HeardMs), s.Now.WallMs)
 }
 
-// beginStandbyUse replaces a standby lease with the same lease in use.
 func (s *State) beginStandbyUse(p *Pool, old, next *Lease) {
 	s.EndLease(old, CauseReplaced, ByHolder)
 	s.storeLease(p, next)

@@ -51,9 +51,8 @@ type Tables struct {
 	// links counts the pools that join two contracts, under both orders of their keys.
 	links store.Ordered[string, uint64]
 	// Tallies counts the seats and sessions under each limit, as who_limit.go explains.
-	Tallies store.Ordered[string, uint64]
-	// LimitCount counts the limits of all pools. Tallies are kept only while there are any.
-	LimitCount int
+	Tallies    store.Ordered[string, uint64]
+	LimitCount int // the limits of all pools; Tallies are kept only while there are any
 
 	// The second group is about leases and tickets.
 
@@ -169,12 +168,9 @@ type State struct {
 	*Tables
 	*base.Current
 	marks
-	// FollowMarks is empty between commands.
-	FollowMarks []FollowMark
-	// Recorder collects what the current command does to seats. It is not replicated.
-	Recorder ChangeRecorder
-	// OfferWaits has the milliseconds waited for each offer of the current log entry. It is not replicated.
-	OfferWaits []int64
+	FollowMarks []FollowMark   // empty between commands
+	Recorder    ChangeRecorder // what the current command does to seats; not replicated
+	OfferWaits  []int64        // the milliseconds waited for each offer of the log entry; not replicated
 }
 
 // fork returns a copy of the state on which to try something out. It has no current command.
@@ -285,8 +281,7 @@ func (s *State) LoadTicket(r *fsmpb.TicketRecord) error {
 	// Until it is offered a seat, a ticket can also wait in the queues of other pools, whose ids it lists in order.
 	for i, id := range r.OtherPools {
 		_, exists := s.PoolUses.Get(id)
-		ascending := i == 0 || id > r.OtherPools[i-1]
-		if !exists || r.Offered || id == p.ID || !ascending {
+		if !exists || r.Offered || id == p.ID || i > 0 && id <= r.OtherPools[i-1] {
 			return store.Damaged(fmt.Errorf("ticket %d can't wait in pool %d", r.Id, id))
 		}
 	}

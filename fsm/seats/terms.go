@@ -161,8 +161,7 @@ func checkIdleSetting(field string, seconds uint32) error {
 	return plain.CheckRange(field, uint64(seconds), MinIdle, MaxIdle)
 }
 
-// Grant returns the contract terms that a program gets with its lease. The field SHA256, which ties the result to a
-// borrow token, stays empty.
+// Grant returns the contract terms that a program gets with its lease. SHA256, the tie to a borrow token, stays empty.
 func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 	list := t.findContractsOfCharge(l.GetPool(), l.GetCharge())
 	return contracts.CommonGrant(l.GetProduct(), list, l.GetCharge().GetSuccessors())
@@ -174,8 +173,7 @@ func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 	pool, product, charge := l.GetPool(), l.GetProduct(), l.GetCharge()
 	stored, isStored := t.LeaseTable.Get(l.GetId())
-	if isStored && pool == "" {
-		// The outcome of a renewal omits these.
+	if isStored && pool == "" { // the outcome of a renewal omits these
 		pool, product, charge = stored.Pool, stored.Product, t.chargeOf(t.PoolByID(stored.PoolID), stored)
 	}
 	charged := t.findContractsOfCharge(pool, charge)

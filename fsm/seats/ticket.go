@@ -19,24 +19,17 @@ import (
 
 // Ticket is a checkout that waits for seats or has an offer (rules Q1 to Q5). It is immutable.
 type Ticket struct {
-	ID      uint64
-	Ask     *fsmpb.Checkout
-	SinceMs int64
-	// TurnMs is the ticket's time of arrival, moved earlier by any priority (HeadStart). TurnMs and ID order the queue.
-	TurnMs int64
-	// EndsMs is when the ticket is dropped or its offer ends, on the lease clock.
-	EndsMs  int64
-	Offered bool
-	// Held is the seats that are kept for the offer.
-	Held SeatCount
-	// ResourceNumber is the shared resource that is kept for the offer, or 0 if any will do (rule V6).
-	ResourceNumber uint32
-	// PoolID is the pool that the ticket belongs to, even if it also waits in others.
-	PoolID uint64
-	// apiToken is as in Lease.
-	apiToken uint64
-	// choice is set if the request named no pool (rule Q7).
-	choice *ticketChoice
+	ID             uint64
+	Ask            *fsmpb.Checkout
+	SinceMs        int64
+	TurnMs         int64 // see turn
+	EndsMs         int64 // when the ticket is dropped or its offer ends, on the lease clock
+	Offered        bool
+	Held           SeatCount     // the seats that are kept for the offer
+	ResourceNumber uint32        // the shared resource that is kept for it, or 0 if any will do (rule V6)
+	PoolID         uint64        // its home pool, even if it also waits in others
+	apiToken       uint64        // as in Lease
+	choice         *ticketChoice // set if the request named no pool (rule Q7)
 	store.Hashed
 }
 
@@ -88,13 +81,8 @@ func (s *State) enqueue(c *Claim, expired *Ticket) fsmpb.Result {
 	ahead := s.UseOf(c.pool).Waiting
 	s.Counters.LastTicket++
 	ticket := &Ticket{
-		ID:       s.Counters.LastTicket,
-		PoolID:   c.pool.ID,
-		Ask:      c.Ask,
-		SinceMs:  s.Now.WallMs,
-		TurnMs:   s.turnMsOf(c.Ask),
-		EndsMs:   s.newTicketEndMs(c.pool),
-		apiToken: c.token.IDOrZero(),
+		ID: s.Counters.LastTicket, PoolID: c.pool.ID, Ask: c.Ask, apiToken: c.token.IDOrZero(),
+		SinceMs: s.Now.WallMs, TurnMs: s.turnMsOf(c.Ask), EndsMs: s.newTicketEndMs(c.pool),
 	}
 	if expired != nil {
 		s.removeTicket(c.pool, expired, CauseRanOut)
@@ -301,15 +289,8 @@ func (t *Ticket) record(into *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 
 func ticketFromProto(r *fsmpb.TicketRecord, p *Pool) *Ticket {
 	ticket := &Ticket{
-		ID:             r.Id,
-		PoolID:         p.ID,
-		Ask:            r.Ask,
-		SinceMs:        r.SinceMs,
-		TurnMs:         r.TurnMs,
-		EndsMs:         r.EndsMs,
-		Offered:        r.Offered,
-		ResourceNumber: r.SeatNumber,
-		apiToken:       r.ApiToken,
+		ID: r.Id, PoolID: p.ID, Ask: r.Ask, apiToken: r.ApiToken,
+		SinceMs: r.SinceMs, TurnMs: r.TurnMs, EndsMs: r.EndsMs, Offered: r.Offered, ResourceNumber: r.SeatNumber,
 	}
 	if r.Choice != nil {
 		ticket.choice = &ticketChoice{scope: r.Choice, otherPoolIDs: r.OtherPools, nextContractStartMs: r.WakeMs}
@@ -325,7 +306,6 @@ func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
 	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
 		switch {
 		case !ticket.Offered:
-			// The ticket is waiting already.
 		case s.ticketExpired(ticket):
 			s.removeTicket(p, ticket, CauseRanOut)
 			countAndListID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
@@ -335,8 +315,7 @@ func (s *State) withdrawOffers(p *Pool, changed *fsmpb.PoolChanged) {
 	}
 }
 
-// withdrawDisallowedOffers withdraws the offers that their contracts would no longer grant. Another contract of the
-// pool may serve their tickets (rule U1).
+// withdrawDisallowedOffers withdraws what its contracts would no longer grant. Another may serve the ticket (rule U1).
 func (s *State) withdrawDisallowedOffers(p *Pool) {
 	if len(p.MoreContracts) == 0 || !s.HasRule(rules.SeatsMoveAsRequests) {
 		return
@@ -368,7 +347,6 @@ func (s *State) withdrawInvitation(p *Pool, ticket *Ticket) {
 	s.returnToQueues(p, ticket)
 }
 
-// withdrawOffer turns an offer back into a ticket that waits in the same pool, and returns that ticket.
 func (s *State) withdrawOffer(p *Pool, ticket *Ticket) *Ticket {
 	next := store.Edit(ticket)
 	next.Offered = false
@@ -435,7 +413,6 @@ func (t *Tables) ticketOfHolder(id uint64, holder []byte) (*Ticket, *Pool, *fsmp
 	return ticket, t.PoolByID(ticket.PoolID), nil
 }
 
-// ticketsOfUser yields a person's tickets in a pool, in queue order.
 func (t *Tables) ticketsOfUser(p *Pool, user string) iter.Seq[*Ticket] {
 	samePerson := func(x *Ticket) bool { return t.personIn(p, x.Ask.User) == t.personIn(p, user) }
 	return lists.Where(t.ticketsUnder(t.ticketUsers, p, loginHash(user)), samePerson)
@@ -464,8 +441,7 @@ func (t *Tables) Ticket(id uint64) (*fsmpb.TicketStatus, *fsmpb.Refusal) {
 	return t.TicketStatus(ticket), nil
 }
 
-// Tickets returns up to limit tickets of a pool in the order of their ids, starting after the given id. A
-// ticket that waits in several pools is shown as it stands in this one.
+// Tickets returns up to limit tickets after an id, in id order, each as it stands in this pool.
 func (t *Tables) Tickets(pool string, after uint64, limit int) []*fsmpb.TicketStatus {
 	p, ok := t.PoolTable.Get(pool)
 	if !ok {
@@ -479,22 +455,18 @@ func (t *Tables) Tickets(pool string, after uint64, limit int) []*fsmpb.TicketSt
 	})
 }
 
-// aheadIn returns how many tickets wait before this one in a pool. It returns 0 for an offer.
 func (t *Tables) aheadIn(p *Pool, ticket *Ticket) uint64 {
 	if ticket.Offered {
 		return 0
 	}
-	// The index is sorted by pool and then by turn, so a key without a turn marks the start of the pool's queue.
-	position := t.waitingRank(ticketKey{pool: p.ID, turn: ticket.turn()})
-	queueStart := t.waitingRank(ticketKey{pool: p.ID})
-	return uint64(position - queueStart) //nolint:gosec // G115: a count is not negative
-}
-
-func (t *Tables) waitingRank(k ticketKey) int {
-	return sort.Search(t.WaitingTickets.Keys.Len(), func(i int) bool {
-		at, _ := t.WaitingTickets.Keys.GetAt(i)
-		return !at.less(k)
-	})
+	rank := func(k ticketKey) int {
+		return sort.Search(t.WaitingTickets.Keys.Len(), func(i int) bool {
+			at, _ := t.WaitingTickets.Keys.GetAt(i)
+			return !at.less(k)
+		})
+	}
+	ahead := rank(ticketKey{pool: p.ID, turn: ticket.turn()}) - rank(ticketKey{pool: p.ID}) // the zero turn sorts first
+	return uint64(ahead)                                                                    //nolint:gosec // G115: a count is not negative
 }
 
 func publicTicket(ticket *Ticket) *fsmpb.TicketRecord {
@@ -509,7 +481,6 @@ func publicTicket(ticket *Ticket) *fsmpb.TicketRecord {
 	return record
 }
 
-// unitsOf returns the units that a ticket waits for or is offered, or 0 if its product isn't priced in units.
 func (t *Tables) unitsOf(p *Pool, ticket *Ticket) uint64 {
 	switch {
 	case p.Stock == nil:

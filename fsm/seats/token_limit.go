@@ -18,8 +18,7 @@ import (
 // to a list of pools. Each entry of that list is a pool's name, the wildcard "*" for all pools, or a wildcard such as
 // "acme:*" for all pools of one vendor. The cluster's first vendor has an empty id.
 
-// ClearAPITokens removes the API token ids from all leases and tickets. After restoring another
-// cluster's backup, those ids would name the wrong tokens.
+// ClearAPITokens clears the token ids of leases and tickets. In another cluster's backup, they name the wrong tokens.
 func (s *State) ClearAPITokens() {
 	for _, l := range s.LeaseTable.Rows.Values() {
 		if l.apiToken != 0 {
@@ -68,11 +67,10 @@ func (t *Tables) coversPool(pools []string, p *fsmpb.Pool) bool {
 		if !isVendorWildcard {
 			return entry == roles.AllPools || entry == p.GetName()
 		}
-		vendorID := vendor // a vendor's name is also its id, except for the first vendor
 		if found, known := t.FindVendor(vendor); known {
-			vendorID = found.ID
+			vendor = found.ID // a vendor's name is also its id, except for the first vendor
 		}
-		return contracts.VendorOf(p.GetContract()) == vendorID
+		return contracts.VendorOf(p.GetContract()) == vendor
 	})
 }
 

@@ -21,12 +21,10 @@ type Usage struct {
 	Pool string
 	// Product is empty in a row for the whole pool. Such rows track use only if the pool has several products.
 	Product string
-	// Hour is the number of hours since 1970-01-01 UTC.
-	Hour int64
+	Hour    int64 // hours since 1970-01-01 UTC
 	// HighWater is the peak number of seats in use. Open is the number in use before the hour's first change.
 	HighWater, Open uint64
-	// Denials counts the denied checkouts by refusal code.
-	Denials base.Quantities
+	Denials         base.Quantities // the denied checkouts by refusal code
 	store.Hashed
 }
 

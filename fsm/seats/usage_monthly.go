@@ -28,21 +28,16 @@ const afterAllMonths = 1 << 40
 // without a change have no row; their use equals Open in the next row.
 type Meter struct {
 	Contract, Product string
-	// Area is true if the row counts active accounts. Product then names their area.
-	Area bool
-	// Month is the number of months since January of year 0.
-	Month int64
+	Area              bool  // the row counts active accounts, and Product names their area
+	Month             int64 // months since January of year 0
 	// Peak is the most seats in use at once. Open is the number in use before the month's first
 	// change. Overdraft is the highest excess over what the contract granted at the time.
 	Peak, Open, Overdraft uint64
-	// SeatMs is the seats in use multiplied by their time in milliseconds, up to CountedMs.
-	SeatMs    uint64
-	CountedMs int64
-	// EarlyReturns counts the borrowed seats that came back before their tokens expired, and
-	// ReturnedSeconds is the time that they had left.
-	EarlyReturns, ReturnedSeconds uint64
-	// FreedSiteDown counts the seats that were freed because their site was marked as down (rule S5).
-	FreedSiteDown uint64
+	SeatMs                uint64 // the seats in use multiplied by their time, up to CountedMs
+	CountedMs             int64
+	EarlyReturns          uint64 // the borrowed seats that came back before their tokens expired
+	ReturnedSeconds       uint64 // the time that those had left
+	FreedSiteDown         uint64 // the seats that were freed because their site was marked as down (rule S5)
 	store.Hashed
 }
 
@@ -84,7 +79,6 @@ func MonthBegins(month int64) time.Time {
 	return time.Date(int(month/12), time.Month(month%12+1), 1, 0, 0, 0, 0, time.UTC)
 }
 
-// metersBefore returns a line's rows before a month, oldest first.
 func (t *Tables) metersBefore(line *Meter, month int64) []*Meter {
 	end := line.keyOf(month)
 	isEarlier := func(row *Meter) bool { return row.Key() < end }
@@ -261,7 +255,6 @@ func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 	return row
 }
 
-// editMeter brings this month's row of a product up to date, and changes it.
 func (s *State) editMeter(contract, product string, change func(*Meter)) {
 	line := &Meter{Contract: contract, Product: product}
 	row := store.Edit(s.updateMeter(line, s.meteredUse(line), s.meteredUse(line)))

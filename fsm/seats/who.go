@@ -187,12 +187,9 @@ func WhosOf(p *fsmpb.Pool) []Who {
 }
 
 type poolLookup struct {
-	// groups is sorted.
-	groups []string
-	// needsOrigin is true if the pool names a network, or a group, which may contain networks.
-	needsOrigin bool
-	// resources finds a resource pool's seats by their names, and outOfService lists those that can't be used.
-	resources    map[string]*fsmpb.OwnSeat
+	groups       []string                  // sorted
+	needsOrigin  bool                      // the pool names a network, or a group, which may contain some
+	resources    map[string]*fsmpb.OwnSeat // by name
 	outOfService []*fsmpb.OwnSeat
 }
 
@@ -229,10 +226,9 @@ type Requester struct {
 	User, machine string
 	claimedGroups []string
 	// ip and vouchedGroups were observed or verified by the receiving node. ip is empty if the address is unknown.
-	ip            string
-	vouchedGroups []string
-	// LoginsMatchEmails is true if a login can match an e-mail address.
-	LoginsMatchEmails bool
+	ip                string
+	vouchedGroups     []string
+	LoginsMatchEmails bool // a login can match an e-mail address
 }
 
 // RequesterOf returns who is behind a request.
@@ -286,7 +282,6 @@ func LoginOf(user string) string {
 // loginHash is the key by which indexes find a person's rows under both the login and the e-mail address.
 func loginHash(user string) uint64 { return store.Hash64(LoginOf(user)) }
 
-// domain returns the domain of the user's e-mail address, or "" if they have only a login.
 func (r *Requester) domain() string { return domainOf(r.emailAddress()) }
 
 // IsOneOf reports whether a list has the user. A login stands for its address at the pool's login
@@ -342,8 +337,7 @@ func (r *Requester) onMachine(machines []string) bool {
 	if matchDomain(machines, name) || sortedContains(machines, ShortHostName(name)) {
 		return true
 	}
-	// The host ws-17 matches ws-17.lab.example.
-	if !strings.Contains(name, ".") && anyHasPrefix(machines, name+".") {
+	if !strings.Contains(name, ".") && anyHasPrefix(machines, name+".") { // ws-17 matches ws-17.lab.example
 		return true
 	}
 	// Try each wildcard that would match. For the host lab, these are l*, la* and lab*.

@@ -288,8 +288,7 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 	}
 	// Take the first group whose name differs only in case.
 	lowerKey := groupKey(customer, plain.Lower(name))
-	first, _ := t.groupSpellings.FirstFrom(store.OwnedName{Owner: lowerKey})
-	if first.Owner == lowerKey {
+	if first, _ := t.groupSpellings.FirstFrom(store.OwnedName{Owner: lowerKey}); first.Owner == lowerKey {
 		g, _ = t.GroupTable.Get(groupKey(customer, first.Name))
 	}
 	return g
@@ -311,11 +310,9 @@ func (r *Requester) listsGroup(userGroups []string, nameInRule string) bool {
 	})
 }
 
-// equalFold compares names regardless of case. Unlike strings.EqualFold, it doesn't depend on Unicode tables, which can
-// differ between the nodes' builds.
+// equalFold doesn't depend on Unicode tables, which can differ between the nodes' builds, as strings.EqualFold does.
 func equalFold(a, b string) bool { return len(a) == len(b) && plain.Lower(a) == plain.Lower(b) }
 
-// poolsNamingAnyCase returns the pools whose rules have a group's name, ignoring case.
 func (t *Tables) poolsNamingAnyCase(name string) (pools []*Pool) {
 	name = plain.Lower(name)
 	sameName := func(k store.OwnedID) bool { return k.Owner == name }

@@ -29,8 +29,7 @@ import (
 // MaxLimits is the maximum number of limits in a pool.
 const MaxLimits = 1000
 
-// The values of a limit's Each, which says what the limit counts separately (rule W3). Without one, the limit
-// counts everybody whom it names together.
+// The values of a limit's Each, which says what it counts separately (rule W3). Without one, all count together.
 const (
 	EachPerson  = "person"
 	EachMachine = "machine"
@@ -66,13 +65,12 @@ func normaliseLimit(field string, limit *fsmpb.Limit, p *Pool) error {
 	if err != nil {
 		return err
 	}
-	namesOnlyGroups := len(who.Groups) > 0 && len(who.Groups) == who.Len()
 	switch {
 	case limit.Product != "" && p.Product(limit.Product) == nil:
 		return fmt.Errorf("%s.product: the pool has no product %.80q", field, limit.Product)
 	case !slices.Contains([]string{"", EachPerson, EachMachine, EachGroup}, limit.Each):
 		return fmt.Errorf("%s.each: %.80q is not person, machine or group", field, limit.Each)
-	case limit.Each == EachGroup && !namesOnlyGroups:
+	case limit.Each == EachGroup && (len(who.Groups) == 0 || len(who.Groups) != who.Len()):
 		return fmt.Errorf("%s: a limit with each: group must name groups, and nothing else", field)
 	case limit.Each == "" && who.Len() == 0:
 		return fmt.Errorf("%s: it applies to nobody; name the users who share the limit, or add each: person", field)
@@ -83,8 +81,7 @@ func normaliseLimit(field string, limit *fsmpb.Limit, p *Pool) error {
 // LimitCounter is one count of a limit: that of a user, a host or a group, or the only one.
 type LimitCounter struct {
 	*fsmpb.Limit
-	// subject is the user, host or group that is counted, or "" if the limit has only one counter.
-	subject string
+	subject string // the user, host or group that is counted, or "" if the limit has only one counter
 }
 
 // Key returns the counter's key in Tallies.
@@ -102,7 +99,6 @@ func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 	for _, limit := range r.Pool.Limits {
 		switch who := WhoOf(limit); {
 		case limit.Product != "" && limit.Product != product:
-			// The limit is for another product.
 		case limit.Each == EachGroup:
 			for _, name := range who.Groups {
 				if r.InGroup(name) {
@@ -110,7 +106,6 @@ func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
 				}
 			}
 		case who.Len() > 0 && !r.Matches(who):
-			// The limit is for other users.
 		case limit.Each == EachPerson:
 			add(limit, r.emailAddress())
 		case limit.Each == EachMachine:
@@ -180,7 +175,6 @@ func (t *Tables) weightOfFreeSeats(c *Claim, maxWeight uint64) uint64 {
 	return c.weight
 }
 
-// weightInQueue is weightOfFreeSeats for a ticket's request.
 func (t *Tables) weightInQueue(p *Pool, ask *fsmpb.Checkout, maxWeight uint64) uint64 {
 	if p.Stock == nil {
 		return ask.Count
@@ -205,7 +199,6 @@ func (r *Requester) roomFor(product string) uint64 {
 	return room
 }
 
-// fullCounter returns the first counter that has no room for weight, and its value. toJoin may be empty.
 func (t *Tables) fullCounter(
 	p *Pool, counters []LimitCounter, weight uint64, toJoin holdingRef,
 ) (_ LimitCounter, used uint64, full bool) {
@@ -244,8 +237,7 @@ func (c *Claim) limitRefusal(code refusals.Code, counter LimitCounter, used, wei
 	if c.pool.Stock.GetUnits() != "" && c.tables.HasRule(rules.AllCostsAreWeighed) {
 		cost = weight / c.Ask.Count
 	}
-	// The person and the machine are the request's own, so the denial need not name them.
-	whose := "all whom it names"
+	whose := "all whom it names" // a person or machine is the request's own, and needs no name
 	switch counter.Each {
 	case EachPerson, EachMachine:
 		whose = "this " + counter.Each
@@ -308,9 +300,7 @@ func (c LimitCounter) sessionCountKey(p *Pool, ref holdingRef) string {
 // needsNewSeat reports whether one more session of the holding adds a seat to a counter, given how many other sessions
 // of the holding are in that counter. With three sessions per seat, the first, fourth and seventh do.
 func (ref holdingRef) needsNewSeat(otherSessions uint64) bool {
-	sessionsPerSeat := uint64(ref.sessionsPerSeat) // 0 means any number
-	seatsAreFull := sessionsPerSeat != 0 && otherSessions%sessionsPerSeat == 0
-	return otherSessions == 0 || seatsAreFull
+	return otherSessions == 0 || ref.sessionsPerSeat != 0 && otherSessions%uint64(ref.sessionsPerSeat) == 0
 }
 
 // RecountLimits counts a pool's leases and offers afresh, after its limits or their groups have changed.
@@ -362,7 +352,6 @@ type keptRoom struct {
 	weight uint64
 }
 
-// roomLeft returns the most weight that the earlier tickets leave a request in its limits.
 func (l *limitQueue) roomLeft(ask *fsmpb.Checkout, askTurn turn) uint64 {
 	room := uint64(noLimit)
 	if len(l.pool.Limits) == 0 || !l.tables.HasRule(rules.TicketsKeepTheirRoom) {
@@ -474,8 +463,7 @@ const (
 	maxLeasesRead   = 1000
 )
 
-// HostsInLimit returns the first few hosts on which a user has seats that count towards a limit of a pool. It is only
-// for the text of a denial, so no outcome depends on it.
+// HostsInLimit returns the first few hosts on which a user's seats count towards a limit, only for a denial's text.
 func (t *Tables) HostsInLimit(pool, limit, user string) (hosts []string) {
 	p := t.PoolDefinition(pool)
 	if p == nil {
