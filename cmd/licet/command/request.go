@@ -145,20 +145,6 @@ func Change2[X, Y, T any](
 	})
 }
 
-// Read sends the request of QueryFunc.
-func Read[T any](
-	s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
-) (*client.Answer[T], error) {
-	return QueryFunc(s, read).Send()
-}
-
-// SendChange sends the request of ChangeFunc.
-func SendChange[T any](
-	s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error),
-) (*client.Answer[T], error) {
-	return ChangeFunc(s, send).Send()
-}
-
 // SendIfUnchanged sends a write that fails if its object no longer has the revision that the command has
 // read. --if-revision overrides that revision.
 func SendIfUnchanged[T any](

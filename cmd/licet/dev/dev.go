@@ -92,8 +92,8 @@ func Command() *cli.Command {
 				Name: "isolate", Aliases: []string{"cut"},
 				Usage: "isolate `SITE` of the running cluster, as a network partition would",
 			},
-			&cli.StringFlag{Name: "heal", Usage: "reconnect the isolated `SITE`"},
-			&cli.BoolFlag{Name: "kill-leader", Usage: "kill the leader of the running cluster, as a crash would"},
+			command.StringFlag("heal", "reconnect the isolated `SITE`"),
+			command.BoolFlag("kill-leader", "kill the leader of the running cluster, as a crash would"),
 		},
 		Run: runDev,
 	}.Command()

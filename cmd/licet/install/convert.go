@@ -22,14 +22,9 @@ func Convert() *cli.Command {
 		Args:  []string{"CA-KEY"},
 		Run:   runConvert,
 		Flags: []cli.Flag{
-			&cli.StringFlag{
-				Name:  "recovery-file",
-				Usage: "also write the recovery file, to `FILE`; do this on one of the nodes",
-			},
-			&cli.StringFlag{
-				Name:  "dir",
-				Usage: "`DIRECTORY` with the node's " + configFile + " (default: " + systemConfigDir + ")",
-			},
+			command.StringFlag("recovery-file", "also write the recovery file, to `FILE`; do this on one of the nodes"),
+			command.StringFlag("dir",
+				"`DIRECTORY` with the node's "+configFile+" (default: "+systemConfigDir+")"),
 			setFlag("backup.copy_dir=/mnt/share/licet"),
 		},
 		About: "Run it as root on each node, one at a time. CA-KEY is the ca-key.pem that make-secrets or\n" +

@@ -31,10 +31,8 @@ func Init() *cli.Command {
 		Name:  "init",
 		Usage: "create a cluster on this machine, and print the join command for the others",
 		Run:   runInit,
-		Flags: installFlags(machinesFlag(), &cli.StringFlag{
-			Name:  "recovery-file",
-			Usage: "use the keys and settings of a lost cluster from `FILE`; restore its backup afterwards",
-		}),
+		Flags: installFlags(machinesFlag(), command.StringFlag("recovery-file",
+			"use the keys and settings of a lost cluster from `FILE`; restore its backup afterwards")),
 		About: "The command creates the cluster's certificate authority (CA), its keys and the node's\n" +
 			"configuration. With the Linux package, it also starts the node. Every node gets the CA key, and\n" +
 			"uses it to renew its own certificate.\n" +

@@ -56,26 +56,19 @@ type installer struct {
 
 func installFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "name", Usage: "`ID` of the node (default: this machine's host name)"},
-		&cli.StringFlag{
-			Name: "host",
-			Usage: "`HOST` name or address at which other nodes and clients reach this machine (default: " +
-				"its fully qualified name, or else its IP address)",
-		},
-		&cli.StringFlag{
-			Name: "dir",
-			Usage: "`DIRECTORY` for the configuration, with the data below it " +
-				"(default: " + systemConfigDir + ", and " + systemDataDir + " for the data)",
-		},
+		command.StringFlag("name", "`ID` of the node (default: this machine's host name)"),
+		command.StringFlag("host",
+			"`HOST` name or address at which other nodes and clients reach this machine (default: "+
+				"its fully qualified name, or else its IP address)"),
+		command.StringFlag("dir", "`DIRECTORY` for the configuration, with the data below it "+
+			"(default: "+systemConfigDir+", and "+systemDataDir+" for the data)"),
 		setFlag("node.site=lyon"),
 	}, more...)
 }
 
 func setFlag(example string) cli.Flag {
-	return &cli.StringSliceFlag{
-		Name:  "set",
-		Usage: "a setting for the configuration: `KEY=VALUE`, such as " + example + "; you can repeat the flag",
-	}
+	return command.RepeatedFlag("set",
+		"a setting for the configuration: `KEY=VALUE`, such as "+example+"; you can repeat the flag")
 }
 
 // newInstaller chooses the settings for a new node, without changing anything. It fails if the machine already has a

@@ -167,7 +167,7 @@ const (
 )
 
 func machinesFlag() cli.Flag {
-	return &cli.StringFlag{Name: "machines", Usage: "let up to `N` machines use the join command, 1 to 100 (default 4)"}
+	return command.StringFlag("machines", "let up to `N` machines use the join command, 1 to 100 (default 4)")
 }
 
 func parseMachinesFlag(s *command.Session) (uint64, error) {
@@ -195,15 +195,10 @@ func Invite() *cli.Command {
 		Name: "invite", Usage: "print a join command for other machines", Run: runInvite,
 		Flags: []cli.Flag{
 			configFlag(),
-			&cli.StringFlag{
-				Name:  "ttl",
-				Usage: "`DURATION` for which the join command works, 1m to 24h (default 1h)",
-			},
+			command.StringFlag("ttl", "`DURATION` for which the join command works, 1m to 24h (default 1h)"),
 			machinesFlag(),
-			&cli.BoolFlag{
-				Name:  "withdraw",
-				Usage: "withdraw all join commands that were created on this machine, instead of creating one",
-			},
+			command.BoolFlag("withdraw",
+				"withdraw all join commands that were created on this machine, instead of creating one"),
 		},
 		About: "Run it as root on a node. Anybody who has the join command can fetch the cluster's keys from\n" +
 			"this node, until the command expires or is used up.\n" +

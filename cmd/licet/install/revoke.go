@@ -42,28 +42,16 @@ func RevokeNode() *cli.Command {
 		Run:   runRevokeNode,
 		Flags: []cli.Flag{
 			configFlag(),
-			&cli.BoolFlag{
-				Name:  "dry-run",
-				Usage: "show what would happen and what you must do afterwards, without changing anything",
-			},
-			&cli.BoolFlag{
-				Name:  "no-member",
-				Usage: "instead of NODE: the secrets leaked through an old disk, a recovery file or a join command",
-			},
-			&cli.BoolFlag{
-				Name:  "keep-files",
-				Usage: "don't replace the CA and the operator token, because you have replaced their files yourself",
-			},
-			&cli.BoolFlag{
-				Name: "finish",
-				Usage: "instead of NODE, a few days later: " +
-					"invalidate the old secrets that were kept so that programs could keep running",
-			},
-			&cli.BoolFlag{
-				Name: "force",
-				Usage: "with NODE: revoke a new machine that has the name of a revoked one; " +
-					"with --finish: continue even if programs would stop",
-			},
+			command.BoolFlag("dry-run",
+				"show what would happen and what you must do afterwards, without changing anything"),
+			command.BoolFlag("no-member",
+				"instead of NODE: the secrets leaked through an old disk, a recovery file or a join command"),
+			command.BoolFlag("keep-files",
+				"don't replace the CA and the operator token, because you have replaced their files yourself"),
+			command.BoolFlag("finish", "instead of NODE, a few days later: "+
+				"invalidate the old secrets that were kept so that programs could keep running"),
+			command.BoolFlag("force", "with NODE: revoke a new machine that has the name of a revoked one; "+
+				"with --finish: continue even if programs would stop"),
 		},
 		About: "Run it as root on another node, while all other members are running. No node stops, and programs\n" +
 			"keep their seats.\n" +

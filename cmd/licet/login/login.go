@@ -33,10 +33,7 @@ func Login() *cli.Command {
 		Run:          runLogin,
 		BriefInPipes: true,
 		Flags: []cli.Flag{
-			&cli.BoolFlag{
-				Name:  "device",
-				Usage: "sign in with a code on another device, instead of a browser on this one",
-			},
+			command.BoolFlag("device", "sign in with a code on another device, instead of a browser on this one"),
 		},
 		About: "Pass the URL of a node, a comma-separated list of URLs, or a connection file. Without an\n" +
 			"argument, you log in to the same cluster again. licet checks your credentials and saves them in\n" +

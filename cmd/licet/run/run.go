@@ -41,24 +41,15 @@ func Command() *cli.Command {
 		Args:  []string{"[POOL]", "PRODUCT", "PROGRAM..."},
 		Run:   runProgram,
 		Flags: append(seatrequest.Flags(),
-			&cli.StringSliceFlag{
-				Name: "also",
-				Usage: "also check out `SEATS` of another product: PRODUCT or POOL/PRODUCT, " +
-					"optionally followed by =COUNT or @SEAT; you can repeat the flag",
-			},
-			&cli.StringFlag{
-				Name:  "wait",
-				Usage: "give up after `DURATION`, such as 10m; 0 does not wait at all (default: wait as long as it takes)",
-			},
-			&cli.StringFlag{
-				Name:  "on-loss",
-				Usage: "`ACTION` when the seat is lost: \"terminate\" the program, or only \"warn\" (default terminate)",
-			},
-			&cli.StringFlag{
-				Name: "leftovers",
-				Usage: "`ACTION` for processes that outlive the program: \"wait\" for them, \"end\" them, " +
-					"or \"leave\" them running without a seat (default wait)",
-			},
+			command.RepeatedFlag("also", "also check out `SEATS` of another product: PRODUCT or POOL/PRODUCT, "+
+				"optionally followed by =COUNT or @SEAT; you can repeat the flag"),
+			command.StringFlag("wait",
+				"give up after `DURATION`, such as 10m; 0 does not wait at all (default: wait as long as it takes)"),
+			command.StringFlag("on-loss",
+				"`ACTION` when the seat is lost: \"terminate\" the program, or only \"warn\" (default terminate)"),
+			command.StringFlag("leftovers",
+				"`ACTION` for processes that outlive the program: \"wait\" for them, \"end\" them, "+
+					"or \"leave\" them running without a seat (default wait)"),
 		),
 		About: "licet waits for a seat, runs the program, and renews the lease while the program runs. Use it\n" +
 			"for CI jobs, and for tools that you can't modify. Without POOL, licet chooses among the pools\n" +

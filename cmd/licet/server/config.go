@@ -28,7 +28,7 @@ func Config() *cli.Command {
 	return command.Group("config", "check a node's configuration file, or print an example",
 		command.Verb{
 			Name: "check", Usage: "find every error in a configuration", Args: []string{"FILE"}, Run: runConfigCheck,
-			Flags: []cli.Flag{&cli.StringSliceFlag{Name: "set", Usage: "override a setting: `SECTION.KEY=VALUE`"}},
+			Flags: []cli.Flag{command.RepeatedFlag("set", "override a setting: `SECTION.KEY=VALUE`")},
 			About: "The command also checks the files that the configuration refers to, and whether other nodes\n" +
 				"will accept the certificates.\n" +
 				"Environment variables (LICET_<SECTION>_<KEY>) apply as they do for the server.",

@@ -489,14 +489,10 @@ func Command() *cli.Command {
 				Usage:    "`FILE` with the node's configuration (see `licet cluster config example`)",
 				Required: true,
 			},
-			&cli.StringSliceFlag{
-				Name: "set", Usage: "override a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag",
-			},
-			&cli.BoolFlag{
-				Name: "stay-down",
-				Usage: "if a restart would not help, wait for a signal instead of exiting; " +
-					"for Docker, which ignores exit codes",
-			},
+			command.RepeatedFlag("set",
+				"override a setting: `KEY=VALUE`, such as log.level=debug; you can repeat the flag"),
+			command.BoolFlag("stay-down", "if a restart would not help, wait for a signal instead of exiting; "+
+				"for Docker, which ignores exit codes"),
 		},
 		Run: func(s *command.Session) error {
 			err := loadConfigAndRun(s)

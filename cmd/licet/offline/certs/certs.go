@@ -51,11 +51,9 @@ func TLS() *cli.Command {
 			Name: "init", Usage: "create a certificate authority (CA), certificates and the gossip key", Run: runInit,
 			Flags: []cli.Flag{
 				dirFlag(), hostsFlag(), daysFlag(),
-				&cli.StringFlag{
-					Name:  "nodes",
-					Usage: "comma-separated `LIST` of node ids; ID@SITE makes a certificate valid only at that site",
-				},
-				&cli.StringFlag{Name: "clients", Usage: "comma-separated `LIST` of client names"},
+				command.StringFlag("nodes",
+					"comma-separated `LIST` of node ids; ID@SITE makes a certificate valid only at that site"),
+				command.StringFlag("clients", "comma-separated `LIST` of client names"),
 			},
 			About: "Creates ca.pem, ca-key.pem and gossip.key, plus ID.pem and ID-key.pem for each node, and\n" +
 				"client-NAME.pem and client-NAME-key.pem for each client. Existing files are never overwritten.\n" +
@@ -104,7 +102,7 @@ func TLS() *cli.Command {
 					Usage: "`FILE` with the CA certificates that the nodes trust, " +
 						"as in their tls.ca setting (default: ca.pem)", Value: caFile,
 				},
-				&cli.StringFlag{Name: "key", Usage: "`FILE` with the private key, to check that it matches"},
+				command.StringFlag("key", "`FILE` with the private key, to check that it matches"),
 			},
 			About: requirementsHelp + "\nExits with status 3 if nodes would reject the certificate.",
 		}.Command(),
@@ -112,27 +110,22 @@ func TLS() *cli.Command {
 }
 
 func dirFlag() cli.Flag {
-	return &cli.StringFlag{
-		Name: "dir", Usage: "`DIRECTORY` with the CA and the certificates (default: the current directory)",
-	}
+	return command.StringFlag("dir", "`DIRECTORY` with the CA and the certificates (default: the current directory)")
 }
 
 func hostsFlag() cli.Flag {
-	return &cli.StringFlag{
-		Name: "hosts",
-		Usage: "comma-separated `LIST` of host names and IP addresses to put in the certificates; " +
-			"API clients verify them, other nodes don't",
-	}
+	return command.StringFlag("hosts",
+		"comma-separated `LIST` of host names and IP addresses to put in the certificates; "+
+			"API clients verify them, other nodes don't")
 }
 
 func daysFlag() cli.Flag {
-	return &cli.StringFlag{
-		Name: "days", Usage: "`NUMBER` of days the certificates are valid (default 825; the CA is valid for 3650)",
-	}
+	return command.StringFlag("days",
+		"`NUMBER` of days the certificates are valid (default 825; the CA is valid for 3650)")
 }
 
 func clientFlag() cli.Flag {
-	return &cli.BoolFlag{Name: "client", Usage: "the certificate is for a client, not for a node"}
+	return command.BoolFlag("client", "the certificate is for a client, not for a node")
 }
 
 // parseIdentity reads ID or ID@SITE of a node, or the name of a client.

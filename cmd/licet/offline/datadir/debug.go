@@ -31,10 +31,8 @@ func Debug() *cli.Command {
 		command.Verb{
 			Name: "backup", Usage: "verify a backup and show what it contains", Args: []string{"FILE"},
 			Run: runDebugBackup,
-			Flags: []cli.Flag{&cli.StringFlag{
-				Name:  "public-key",
-				Usage: "verify that the backup was signed by a key in `FILE` (from `licet cluster keys --out FILE`)",
-			}},
+			Flags: []cli.Flag{command.StringFlag("public-key",
+				"verify that the backup was signed by a key in `FILE` (from `licet cluster keys --out FILE`)")},
 			About: "Exits with status 3 if the backup is damaged, comes from a newer version of licet, or was not\n" +
 				"signed by one of the keys in --public-key.",
 		}.Command(),
@@ -44,7 +42,7 @@ func Debug() *cli.Command {
 			Args:  []string{"DIRECTORY"},
 			Run:   runDebugData,
 			Flags: []cli.Flag{
-				&cli.StringFlag{Name: "last", Usage: "show the last `N` entries of the log, up to 1000 (default 10)"},
+				command.StringFlag("last", "show the last `N` entries of the log, up to 1000 (default 10)"),
 			},
 			About: "Shows the node's identity, the cluster's members, the snapshots, the state and the last log\n" +
 				"entries, which may not have been committed. The command changes nothing, and fails if a running\n" +

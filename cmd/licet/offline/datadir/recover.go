@@ -35,10 +35,8 @@ func Recover() *cli.Command {
 		Run: runRecover,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "config", Usage: "`FILE` with the node's configuration", Required: true},
-			&cli.BoolFlag{
-				Name:  "accept-loss",
-				Usage: "perform the recovery; without this flag, only show the node's state and what may be lost",
-			},
+			command.BoolFlag("accept-loss",
+				"perform the recovery; without this flag, only show the node's state and what may be lost"),
 		},
 		About: "Use this command when so many nodes are permanently lost that the rest can't form a quorum (a\n" +
 			"majority of the nodes). Run it on the node with the highest term; if several have the same\n" +

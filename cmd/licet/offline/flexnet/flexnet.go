@@ -28,20 +28,14 @@ func Import() *cli.Command {
 		Name: "from-flexnet", Usage: "convert a FlexNet options file to a pool file", Args: []string{"FILE"},
 		Run: runImport,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "name", Usage: "`NAME` of the pool"},
-			&cli.StringFlag{Name: "contract", Usage: "`CONTRACT` of the pool"},
-			&cli.StringFlag{Name: "size", Usage: "`N` seats of each feature, as in your FlexNet license file"},
-			&cli.StringSliceFlag{
-				Name: "product",
-				Usage: "`PRODUCT[=SEATS]` for a feature with a different seat count, " +
-					"or one that the options file doesn't mention; repeat the flag or separate products with commas",
-			},
-			&cli.StringFlag{
-				Name: "groups",
-				Usage: "write the groups to `FILE` for `licet group import`, " +
-					"and refer to them by name in the pool instead of listing their members",
-			},
-			&cli.StringFlag{Name: "domain", Usage: "turn login names into e-mail addresses: joe becomes joe@`DOMAIN`"},
+			command.StringFlag("name", "`NAME` of the pool"),
+			command.StringFlag("contract", "`CONTRACT` of the pool"),
+			command.StringFlag("size", "`N` seats of each feature, as in your FlexNet license file"),
+			command.RepeatedFlag("product", "`PRODUCT[=SEATS]` for a feature with a different seat count, "+
+				"or one that the options file doesn't mention; repeat the flag or separate products with commas"),
+			command.StringFlag("groups", "write the groups to `FILE` for `licet group import`, "+
+				"and refer to them by name in the pool instead of listing their members"),
+			command.StringFlag("domain", "turn login names into e-mail addresses: joe becomes joe@`DOMAIN`"),
 		},
 		About: "Prints a pool file for `licet pool apply`, and changes nothing in the cluster. Comments in the\n" +
 			"output show which line of the options file each setting comes from. If FILE is -, licet reads\n" +

@@ -33,23 +33,15 @@ func Command() *cli.Command {
 		Name: "logs", Usage: "show usage, denials and the seats to renew from a FlexNet or RLM log",
 		Args: []string{"FILE..."}, Run: run, BriefInPipes: true,
 		Flags: []cli.Flag{
-			&cli.StringFlag{Name: "html", Usage: "also save the report with its charts as `PAGE`, one HTML file"},
-			&cli.BoolFlag{Name: "details", Usage: "also show the checkouts, the denials and all reasons"},
-			&cli.StringFlag{
-				Name:  "status",
-				Usage: "take the numbers of seats from `FILE`, the output of lmstat -a or rlmstat -a",
-			},
-			&cli.StringSliceFlag{
-				Name:  "seats",
-				Usage: "the seats that you have, as `FEATURE=N`; you can repeat the flag",
-			},
+			command.StringFlag("html", "also save the report with its charts as `PAGE`, one HTML file"),
+			command.BoolFlag("details", "also show the checkouts, the denials and all reasons"),
+			command.StringFlag("status",
+				"take the numbers of seats from `FILE`, the output of lmstat -a or rlmstat -a"),
+			command.RepeatedFlag("seats", "the seats that you have, as `FEATURE=N`; you can repeat the flag"),
 			command.FeaturesFlag(),
-			&cli.StringFlag{Name: "from", Usage: "begin on `DATE`, such as 2026-01-01 (default: the first line)"},
-			&cli.StringFlag{Name: "to", Usage: "end with `DATE` (default: the last line)"},
-			&cli.StringFlag{
-				Name:  "zone",
-				Usage: "the server's time `ZONE`, such as Europe/Paris, to allow for summer time",
-			},
+			command.StringFlag("from", "begin on `DATE`, such as 2026-01-01 (default: the first line)"),
+			command.StringFlag("to", "end with `DATE` (default: the last line)"),
+			command.StringFlag("zone", "the server's time `ZONE`, such as Europe/Paris, to allow for summer time"),
 		},
 		About: "This command needs no cluster. Give it the vendor's license file and all of a server's debug logs\n" +
 			"or RLM report logs, in any order. They can be rotated, overlapping or compressed with gzip, and\n" +

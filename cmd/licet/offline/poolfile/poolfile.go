@@ -92,13 +92,8 @@ func Flags() []cli.Flag {
 		flags = append(flags, command.FieldFlag(f, topic)...)
 	}
 	return slices.Concat(flags, []cli.Flag{
-		&cli.StringSliceFlag{
-			Name:  "product",
-			Usage: "serve `PRODUCT[=CAP]`, with at most CAP seats; you can repeat the flag",
-		},
-		&cli.StringFlag{
-			Name: "limit-each", Usage: "limit each user to `N` seats (or units) at a time; 0 removes the limit",
-		},
+		command.RepeatedFlag("product", "serve `PRODUCT[=CAP]`, with at most CAP seats; you can repeat the flag"),
+		command.StringFlag("limit-each", "limit each user to `N` seats (or units) at a time; 0 removes the limit"),
 	}, ruleFlags())
 }
 
@@ -242,36 +237,26 @@ var GroupFormat = command.YAMLFormat[Groups]{
 // ruleFlags returns the flags that edit a pool's access rules, reservations, borrowing and standby seats.
 func ruleFlags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringSliceFlag{
-			Name: "reserve-user", Usage: "reserve N seats for a user, as `USER=N`; 0 removes the reservation",
-		},
-		&cli.StringSliceFlag{
-			Name:  "reserve-group",
-			Usage: "reserve N seats for a group, as `GROUP=N`; create the group with licet group create",
-		},
-		&cli.StringSliceFlag{
-			Name:  "allow-user",
-			Usage: "add `USER` to the allow list; if the list has any entries, everybody else is denied",
-		},
-		&cli.StringSliceFlag{Name: "allow-group", Usage: "add `GROUP` to the allow list"},
-		&cli.StringSliceFlag{Name: "allow-domain", Usage: "add the e-mail `DOMAIN` to the allow list"},
-		&cli.StringSliceFlag{Name: "deny-user", Usage: "exclude `USER`"},
-		&cli.StringSliceFlag{Name: "deny-group", Usage: "exclude `GROUP`"},
-		&cli.StringSliceFlag{Name: "deny-domain", Usage: "exclude the e-mail `DOMAIN`"},
-		&cli.StringSliceFlag{Name: "clear-user", Usage: "remove `USER` from the allow and deny lists"},
-		&cli.StringSliceFlag{Name: "clear-group", Usage: "remove `GROUP` from the allow and deny lists"},
-		&cli.StringSliceFlag{Name: "clear-domain", Usage: "remove `DOMAIN` from the allow and deny lists"},
-		&cli.StringFlag{Name: "borrow-days", Usage: "let users borrow a seat for up to `N` days; 0 turns that off"},
-		&cli.StringSliceFlag{
-			Name:  "standby",
-			Usage: "keep N seats that a site can grant while it is isolated, as `SITE=N`; 0 turns that off",
-		},
-		&cli.StringFlag{Name: "for-product", Usage: "apply the rules above to `PRODUCT` only"},
-		&cli.StringSliceFlag{
-			Name:  "guest",
-			Usage: "let a contractor or other guest use only one product, as `USER=PRODUCT`; nobody else is affected",
-		},
-		&cli.StringSliceFlag{Name: "clear-guest", Usage: "undo --guest: remove `USER` from all lists of the pool"},
+		command.RepeatedFlag("reserve-user", "reserve N seats for a user, as `USER=N`; 0 removes the reservation"),
+		command.RepeatedFlag("reserve-group",
+			"reserve N seats for a group, as `GROUP=N`; create the group with licet group create"),
+		command.RepeatedFlag("allow-user",
+			"add `USER` to the allow list; if the list has any entries, everybody else is denied"),
+		command.RepeatedFlag("allow-group", "add `GROUP` to the allow list"),
+		command.RepeatedFlag("allow-domain", "add the e-mail `DOMAIN` to the allow list"),
+		command.RepeatedFlag("deny-user", "exclude `USER`"),
+		command.RepeatedFlag("deny-group", "exclude `GROUP`"),
+		command.RepeatedFlag("deny-domain", "exclude the e-mail `DOMAIN`"),
+		command.RepeatedFlag("clear-user", "remove `USER` from the allow and deny lists"),
+		command.RepeatedFlag("clear-group", "remove `GROUP` from the allow and deny lists"),
+		command.RepeatedFlag("clear-domain", "remove `DOMAIN` from the allow and deny lists"),
+		command.StringFlag("borrow-days", "let users borrow a seat for up to `N` days; 0 turns that off"),
+		command.RepeatedFlag("standby",
+			"keep N seats that a site can grant while it is isolated, as `SITE=N`; 0 turns that off"),
+		command.StringFlag("for-product", "apply the rules above to `PRODUCT` only"),
+		command.RepeatedFlag("guest",
+			"let a contractor or other guest use only one product, as `USER=PRODUCT`; nobody else is affected"),
+		command.RepeatedFlag("clear-guest", "undo --guest: remove `USER` from all lists of the pool"),
 	}
 }
 

@@ -3,7 +3,6 @@
 package signing
 
 import (
-	"context"
 	"crypto/ed25519"
 	"crypto/rand"
 	"errors"
@@ -17,7 +16,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
@@ -32,15 +30,10 @@ func Vendor() *cli.Command {
 		command.Verb{
 			Name: "keygen", Usage: "generate a key pair for signing contracts", Run: runKeygen,
 			Flags: []cli.Flag{
-				&cli.StringFlag{
-					Name: "dir", Usage: "`DIRECTORY` for vendor.key and vendor.pub (default: the current directory)",
-				},
-				&cli.StringFlag{Name: "name", Usage: "also make your own cluster trust the key, as vendor `NAME`"},
-				&cli.BoolFlag{
-					Name: "password",
-					Usage: "encrypt vendor.key with a password, " +
-						"which licet prompts for or reads from " + command.PasswordVariable,
-				},
+				command.StringFlag("dir", "`DIRECTORY` for vendor.key and vendor.pub (default: the current directory)"),
+				command.StringFlag("name", "also make your own cluster trust the key, as vendor `NAME`"),
+				command.BoolFlag("password", "encrypt vendor.key with a password, "+
+					"which licet prompts for or reads from "+command.PasswordVariable),
 			},
 			About: "Keep vendor.key secret. Send vendor.pub to your customers, who add it to their cluster with\n" +
 				"`licet contract vendor add`. Existing keys are never overwritten.\n\n" +
@@ -50,7 +43,7 @@ func Vendor() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "sign", Usage: "sign a contract", Args: []string{"CONTRACT.yaml"}, Run: runSign,
-			Flags: SignerFlags(&cli.StringFlag{Name: "out", Usage: "write the signed contract to `FILE`"}),
+			Flags: SignerFlags(command.StringFlag("out", "write the signed contract to `FILE`")),
 			About: contractFileHelp + "\n\n" + signerHelp,
 		}.Command(),
 		command.Verb{
@@ -73,10 +66,8 @@ func Vendor() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "renew", Usage: "renew contracts in bulk", Args: []string{"LIST"}, Run: runRenew,
-			Flags: SignerFlags(&cli.StringFlag{
-				Name:  "dir",
-				Usage: "`DIRECTORY` with the contracts (default: the current directory)",
-			}),
+			Flags: SignerFlags(command.StringFlag("dir",
+				"`DIRECTORY` with the contracts (default: the current directory)")),
 			About: renewHelp + signerHelp,
 		}.Command(),
 		endorseVerb().Command(),
@@ -156,9 +147,7 @@ func (f *keyFiles) addVendor(s *command.Session, name string) error {
 	}
 	f.ID = signed.KeyID(key)
 	f.VendorKey = command.PEMBody(string(text))
-	_, err = command.SendChange(s, func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Vendor], error) {
-		return c.AdmitVendor(ctx, name, text)
-	})
+	_, err = command.Change2(s, (*client.Client).AdmitVendor, name, text).Send()
 	if e, ok := errors.AsType[*client.Error](err); ok {
 		e.RequestID = "" // this command has no --request-id, and is safe to repeat
 	}

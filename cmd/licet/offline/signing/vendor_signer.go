@@ -32,11 +32,9 @@ import (
 // SignerFlags returns the flags that select the vendor's signing key, followed by more.
 func SignerFlags(more ...cli.Flag) []cli.Flag {
 	return append([]cli.Flag{
-		&cli.StringFlag{Name: "key", Usage: "`FILE` with the vendor's private key; with --sign-with, the public key"},
-		&cli.StringFlag{
-			Name:  "sign-with",
-			Usage: "run `COMMAND` to sign, for a key in a hardware token or a key management service",
-		},
+		command.StringFlag("key", "`FILE` with the vendor's private key; with --sign-with, the public key"),
+		command.StringFlag("sign-with",
+			"run `COMMAND` to sign, for a key in a hardware token or a key management service"),
 	}, more...)
 }
 
@@ -247,19 +245,15 @@ func endorseVerb() command.Verb {
 		Name: "endorse", Usage: "sign a key rotation record that adds, revokes or replaces a vendor key",
 		Run: runEndorse,
 		Flags: SignerFlags(
-			&cli.StringFlag{Name: "adds", Usage: "`FILE` with the public key to add"},
-			&cli.StringFlag{Name: "name", Usage: "`NAME` of the added key"},
-			&cli.StringFlag{Name: "limits", Usage: "`FILE` that limits what the added key can sign"},
-			&cli.BoolFlag{
-				Name:  "older-programs",
-				Usage: "make programs built with the 0.2.0 client library accept the added key too",
-			},
-			&cli.StringFlag{Name: "revokes", Usage: "`ID` of the key to revoke; with --adds, the new key replaces it"},
-			&cli.StringFlag{
-				Name: "cluster", Usage: "`ID` of the only cluster that may accept the record (default: any)",
-			},
-			&cli.StringFlag{Name: "days", Usage: "number of `DAYS` the record is valid, 1 to 366 (default 30)"},
-			&cli.StringFlag{Name: "out", Usage: "write the record to `FILE`"},
+			command.StringFlag("adds", "`FILE` with the public key to add"),
+			command.StringFlag("name", "`NAME` of the added key"),
+			command.StringFlag("limits", "`FILE` that limits what the added key can sign"),
+			command.BoolFlag("older-programs",
+				"make programs built with the 0.2.0 client library accept the added key too"),
+			command.StringFlag("revokes", "`ID` of the key to revoke; with --adds, the new key replaces it"),
+			command.StringFlag("cluster", "`ID` of the only cluster that may accept the record (default: any)"),
+			command.StringFlag("days", "number of `DAYS` the record is valid, 1 to 366 (default 30)"),
+			command.StringFlag("out", "write the record to `FILE`"),
 		),
 		About: "A key can revoke itself and the keys listed after it in `licet contract vendor key list`. A new key\n" +
 			"goes to the end of that list, or takes the position of the key that it replaces.\n\n" +

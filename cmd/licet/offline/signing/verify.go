@@ -25,23 +25,14 @@ func Verify() *cli.Command {
 		Name: "verify", Usage: "verify a license key, a borrowed seat or a signed usage report offline",
 		Args: []string{"KEY"}, Run: runVerify,
 		Flags: []cli.Flag{
-			&cli.StringFlag{
-				Name: "public-key",
-				Usage: "`FILE` with the cluster's public keys (from `licet cluster keys --out FILE`), " +
-					"or with the vendor's public key if KEY includes a proof",
-			},
-			&cli.StringFlag{Name: "user", Usage: "`USER` who borrowed the seats; required for a borrowed seat"},
-			&cli.StringFlag{
-				Name: "client", Usage: "`HOST` or device that borrowed the seats; required for a borrowed seat",
-			},
-			&cli.StringFlag{
-				Name: "mark",
-				Usage: "record the latest time seen in `FILE`, " +
-					"to detect a clock that was turned back by more than five minutes",
-			},
-			&cli.StringFlag{
-				Name: "at", Usage: "verify as of `TIME` instead of now: 2026-12-31T18:00:00Z, or 2026-12-31",
-			},
+			command.StringFlag("public-key",
+				"`FILE` with the cluster's public keys (from `licet cluster keys --out FILE`), "+
+					"or with the vendor's public key if KEY includes a proof"),
+			command.StringFlag("user", "`USER` who borrowed the seats; required for a borrowed seat"),
+			command.StringFlag("client", "`HOST` or device that borrowed the seats; required for a borrowed seat"),
+			command.StringFlag("mark", "record the latest time seen in `FILE`, "+
+				"to detect a clock that was turned back by more than five minutes"),
+			command.StringFlag("at", "verify as of `TIME` instead of now: 2026-12-31T18:00:00Z, or 2026-12-31"),
 		},
 		About: "KEY is a license key, or a file with a license key, a borrowed seat's handle or a report (- reads\n" +
 			"standard input). For a contract, use `licet vendor verify`.\n" +
