@@ -157,7 +157,7 @@ func (inst *installer) chooseGossipAddresses(shared config.Shared) {
 	// Keep the advertised address of an existing configuration, unless it is the loopback default or --host overrides
 	// it.
 	advertise := config.HostPort(inst.settings.Get("gossip.advertise"))
-	if advertise == "" || isLoopback(advertise.Host()) || inst.overridesHost() {
+	if advertise == "" || isLoopback(advertise.Host()) || inst.replacesHost("gossip.advertise") {
 		ip := inst.advertisedIP()
 		if ip == "" {
 			return

@@ -46,6 +46,8 @@ type installer struct {
 	configDir string
 	// settings are specific to this node: its name, addresses and directories, and the values of --set.
 	settings config.Settings
+	// overrides are the values of --set, which no other flag or default replaces.
+	overrides config.Settings
 	// hasConfig is true if configDir already has a configuration, as when a node has lost its data.
 	hasConfig bool
 	// joinedButUnreached is true if the cluster has added the node, but the other nodes never reached it.
@@ -117,12 +119,27 @@ func loadInstaller(s *command.Session) (*installer, error) {
 			inst.settings["backup.dir"] = []string{systemBackupDir}
 		}
 	}
-	for _, override := range s.StringSlice("set") {
-		if err := inst.settings.Set(override); err != nil {
-			return nil, s.Usagef("--set: %v", err)
+	return inst, inst.applyOverrides()
+}
+
+func (inst *installer) applyOverrides() error {
+	inst.overrides = config.Settings{}
+	for _, override := range inst.StringSlice("set") {
+		if err := inst.overrides.Set(override); err != nil {
+			return inst.Usagef("--set: %v", err)
 		}
 	}
-	return inst, nil
+	// An advertised port follows the port on which the node listens, unless the two differed, as behind a proxy.
+	for _, section := range []string{"node", "http", "gossip"} {
+		_, oldPort, _ := net.SplitHostPort(inst.settings.Get(section + ".listen"))
+		_, port, err := net.SplitHostPort(inst.overrides.Get(section + ".listen"))
+		host, follows := strings.CutSuffix(inst.settings.Get(section+".advertise"), ":"+oldPort)
+		if follows && err == nil {
+			inst.settings[section+".advertise"] = []string{host + ":" + port}
+		}
+	}
+	maps.Copy(inst.settings, inst.overrides)
+	return nil
 }
 
 // keepFormerSettings lets a node that has lost its data come back with its name and addresses.
@@ -259,13 +276,15 @@ func (inst *installer) setAddresses(section, scheme, host, defaultPort string) {
 		port = defaultPort
 	}
 	advertiseKey := section + ".advertise"
-	if inst.settings.Get(advertiseKey) == "" || inst.overridesHost() {
+	if inst.settings.Get(advertiseKey) == "" || inst.replacesHost(advertiseKey) {
 		inst.settings[advertiseKey] = []string{scheme + net.JoinHostPort(host, port)}
 	}
 }
 
-// overridesHost reports whether --host replaces the host of an earlier configuration.
-func (inst *installer) overridesHost() bool { return inst.hasConfig && inst.IsSet("host") }
+// replacesHost reports whether --host replaces the address that an earlier configuration has under a key.
+func (inst *installer) replacesHost(key string) bool {
+	return inst.hasConfig && inst.IsSet("host") && inst.overrides.Get(key) == ""
+}
 
 // detectHost returns the machine's fully qualified name if that resolves to one of its addresses, because names
 // change less often. Otherwise it returns an address, preferably IPv4.

@@ -79,7 +79,7 @@ func runJoin(s *command.Session) error {
 
 // join installs the cluster's settings and secrets on this machine, and starts the node if it can.
 func (inst *installer) join(welcome server.Welcome, inviter string) error {
-	peers := slices.Concat(welcome.Peers, []string{inviter})
+	peers := slices.Concat(welcome.Peers, []string{inviter}, inst.overrides["cluster.peers"])
 	slices.Sort(peers)
 	inst.settings["cluster.peers"] = slices.Compact(peers)
 	// The node presents this second token when it starts and asks to become a member. welcome.Files is part of
