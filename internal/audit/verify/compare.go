@@ -26,8 +26,8 @@ func (s *Summary) recordFirstConflict(left, right *Report) error {
 	if low == 0 || low > high {
 		return nil
 	}
-	if left.FoldedEntries > 0 || right.FoldedEntries > 0 {
-		return s.recordFirstConflictInFolded(left, right, low, high)
+	if left.lacksHashes() || right.lacksHashes() {
+		return s.compareSideBySide(left, right, low, high)
 	}
 	differ, err := hashesDifferAt(left.Dir, right.Dir, high)
 	if err != nil || !differ {
@@ -54,9 +54,12 @@ func (s *Summary) addConflict(left, right *Report, seq uint64) {
 	s.Conflicts = append(s.Conflicts, Fault{Seq: seq, Text: text})
 }
 
-// recordFirstConflictInFolded is like recordFirstConflict, for directories with folded entries. Of a run of those, only
-// the last one's hash is left, which rules out a binary search, so the two directories are read side by side.
-func (s *Summary) recordFirstConflictInFolded(left, right *Report, low, high uint64) error {
+// lacksHashes reports whether some entries between the first and the last have no hash, which rules out a binary
+// search. Of a run of folded entries, only the last one's hash is left.
+func (r *Report) lacksHashes() bool { return r.FoldedEntries > 0 || len(r.Gaps) > 0 }
+
+// compareSideBySide is recordFirstConflict without a binary search.
+func (s *Summary) compareSideBySide(left, right *Report, low, high uint64) error {
 	var leftErr, rightErr error
 	nextLeft, stopLeft := iter.Pull(iterateEntries(left.Dir, low-1, &leftErr))
 	defer stopLeft()

@@ -179,3 +179,20 @@ func TestConflict(t *testing.T) {
 		t.Errorf("different trails: got %+v, %v; want one conflict at entry 12", s, err)
 	}
 }
+
+// One directory ends within a gap of the other, so their last common number has no two hashes to compare.
+func TestGapHidesNoConflict(t *testing.T) {
+	one, other := audittest.SmallFileOptions(t.TempDir()), audittest.SmallFileOptions(t.TempDir())
+	audittest.WriteView(t, one, audittest.NewHistory(t).AddDenials(17))
+	h := audittest.NewHistory(t)
+	h.AddDenials(10)
+	h.Apply(5, audittest.ExpireCommand())
+	audittest.WriteView(t, other, h.AddDenials(3))
+	h.AddDenials(10)
+	h.ForgetOldEntries()
+	audittest.WriteView(t, other, h.State.View())
+	s, err := verify.All([]string{one.Dir, other.Dir}, nil)
+	if err != nil || !s.Damaged() || len(s.Conflicts) != 1 || s.Conflicts[0].Seq != 12 {
+		t.Errorf("got %+v, %v; want one conflict at entry 12", s, err)
+	}
+}
