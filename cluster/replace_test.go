@@ -286,3 +286,24 @@ func TestNobodyComesBackDuringAnUpgrade(t *testing.T) {
 		}
 	})
 }
+
+// At its old address, a replica needs no permission. At a new one, the operator's must count.
+func TestReplicaIsReplacedAtANewAddress(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list, later := joiners(t, 1, 2)
+		replica := later[0]
+		replica.options.Nonvoter = true
+		replica.start()
+		replica.ready()
+		replica.stop()
+		replica.wipe()
+		replica.listen = freeAddress(t)
+		replica.options.Advertise = replica.listen
+		replica.start()
+		eventually(t, "it says what to do", replica.saysLost)
+		if err := list[0].node.ReplaceMember(t.Context(), replica.options.ID, byOperator); err != nil {
+			t.Fatal(err)
+		}
+		replica.ready()
+	})
+}

@@ -309,12 +309,10 @@ func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.
 			"Node %s is running with data that differs from the cluster's. "+
 				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
 	}
-	if !isMember || m.Suffrage == raft.Voter { // a non-voter may rejoin without permission
-		permit := rejoinPermit{actor: principal.Actor(), until: mgr.core.Clock.Steady().Add(replaceTimeout)}
-		mgr.permitsMu.Lock()
-		defer mgr.permitsMu.Unlock()
-		mgr.rejoinPermits[id] = permit
-	}
+	permit := rejoinPermit{actor: principal.Actor(), until: mgr.core.Clock.Steady().Add(replaceTimeout)}
+	mgr.permitsMu.Lock()
+	defer mgr.permitsMu.Unlock()
+	mgr.rejoinPermits[id] = permit
 	return nil
 }
 
