@@ -101,10 +101,9 @@ func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
 	}
 }
 
-// moveDateToZone makes a date in --from or --to mean midnight in the server's zone. A date without a time of day has
-// been parsed as midnight in UTC. Any other time stays unchanged.
-func moveDateToZone(at time.Time, zone *time.Location) time.Time {
-	if zone == nil || at.IsZero() || !humanize.IsMidnight(at.UTC()) {
+// moveDateToZone makes a date mean midnight in the server's zone, and not in UTC. at has been parsed from text.
+func moveDateToZone(text string, at time.Time, zone *time.Location) time.Time {
+	if zone == nil || len(text) != len(time.DateOnly) {
 		return at
 	}
 	return time.Date(at.Year(), at.Month(), at.Day(), 0, 0, 0, 0, zone)
@@ -128,8 +127,8 @@ func parseOptions(s *command.Session) (options logreport.Options, err error) {
 	if options.From, options.To, err = s.Period(); err != nil {
 		return options, err
 	}
-	options.From = moveDateToZone(options.From, options.Zone)
-	options.To = moveDateToZone(options.To, options.Zone)
+	options.From = moveDateToZone(s.String("from"), options.From, options.Zone)
+	options.To = moveDateToZone(s.String("to"), options.To, options.Zone)
 	options.Owned, err = readOwnedSeats(s)
 	return options, err
 }

@@ -60,6 +60,10 @@ func TestFigures(t *testing.T) {
 			[]string{`20:00 OUT: "a" ann@ws`, `21:00 IN: "a" ann@ws`},
 			"--from 2026-03-01 --to 2026-03-10 --zone America/Los_Angeles", "10,0,0,1,,,too little history",
 		},
+		"a time that is midnight in UTC": {
+			[]string{`20:00 OUT: "a" ann@ws`, `21:00 IN: "a" ann@ws`},
+			"--to 2026-03-10T17:00:00-07:00 --zone America/Los_Angeles", "9,0,0,1,,,too little history",
+		},
 		"check-ins are missing": {[]string{ann, ann, annIn}, "", "60,0,0,31,,,can't tell"},
 		"retries": {
 			[]string{ann, `9:10 DENIED: "a" bob@ws` + noSeat, `9:15 DENIED: "a" bob@ws` + noSeat, annIn},
