@@ -1,14 +1,14 @@
-// Package members changes who belongs to the cluster and who leads it. It adds members (join.go), moves and removes
-// them (change.go), and hands leadership over (handover.go).
+// Package members changes who belongs to the cluster and who leads it. It lists members (list.go), adds and replaces
+// them (join.go), and moves and removes them (change.go). It hands leadership over on request, or when the leader's
+// clock, state or disk is unfit (handover.go). Package pilot promotes members, and chooses the next leader.
 //
 // Any node takes an operator's request and passes it to the leader, which checks the principal's rights and logs who
-// asked. Errors are *failure.Error.
+// asked. A rejected request returns a *failure.Error.
 package members
 
 import (
 	"context"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -257,88 +257,6 @@ func (mgr *Manager) freeAddress(request *clusterpb.JoinRequest) *failure.Error {
 	// If this node already dials the previous owner at another address than Raft lists, keep doing so.
 	mgr.core.ChangeAddressOverride(previousOwner.ID, placeholder, previousOwner.Address)
 	return mgr.setAddress(m, placeholder)
-}
-
-// replaceTimeout is how long the leader waits for a replacement node to join. After that, the operator must ask again.
-const replaceTimeout = 30 * time.Second
-
-type rejoinPermit struct {
-	actor string
-	until time.Time
-}
-
-// ClearRejoinPermits drops the permissions to rejoin from earlier terms.
-func (mgr *Manager) ClearRejoinPermits() {
-	mgr.permitsMu.Lock()
-	defer mgr.permitsMu.Unlock()
-	clear(mgr.rejoinPermits)
-}
-
-// AllowReplacement lets an empty node join with the id of a current or former member, within replaceTimeout.
-func (mgr *Manager) AllowReplacement(ctx context.Context, id string, principal roles.Principal) error {
-	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeReplace(principal, id) },
-		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
-			request := &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(principal)}
-			reply, err := leader.Replace(ctx, request)
-			return reply.GetFault(), err
-		})
-}
-
-// ServeReplace is the leader's side of AllowReplacement.
-func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.Error {
-	if err := mgr.rights.CheckMayAdminister(principal); err != nil {
-		return err
-	}
-	if !mgr.core.IsServingLeader() {
-		return mgr.core.NotLeaderError()
-	}
-	m, isMember := mgr.core.FindMember(id)
-	switch {
-	case id == mgr.core.Options.ID:
-		return failure.Errorf(failure.MemberRefused,
-			"Node %s is the leader, so it still has its data and doesn't need replacing.", id)
-	case !isMember && !mgr.core.Identity.IsFormerMember(id):
-		return failure.Errorf(failure.MemberNotFound,
-			"No member has the id %q, and node %s knows of no former member with that id.", id, mgr.core.Options.ID)
-	}
-	if err := mgr.checkVotersSupportAdmissions(id); err != nil {
-		return err
-	}
-	if isMember && mgr.guard.MemberHasDiverged(mgr.core.ProbeAddress(string(m.Address))) {
-		return failure.Errorf(failure.MemberRefused,
-			"Node %s is running with data that differs from the cluster's. "+
-				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
-	}
-	permit := rejoinPermit{actor: principal.Actor(), until: mgr.core.Clock.Steady().Add(replaceTimeout)}
-	mgr.permitsMu.Lock()
-	defer mgr.permitsMu.Unlock()
-	mgr.rejoinPermits[id] = permit
-	return nil
-}
-
-// checkVotersSupportAdmissions refuses to reuse a node id while some voter can't tell the new node from the old one.
-func (mgr *Manager) checkVotersSupportAdmissions(id string) *failure.Error {
-	if outdated := mgr.upgrade.VotersWithoutAdmissions(id); len(outdated) > 0 {
-		return failure.Errorf(failure.MemberRefused,
-			"Node %s can't rejoin under the same id until all voting nodes can distinguish it from the old node. "+
-				"Nodes to upgrade: %s.", id, strings.Join(outdated, ", "))
-	}
-	return nil
-}
-
-// mayReuseID reports whether a node may rejoin with its old id, and who allowed it. It may if an operator allowed
-// it, if the policy allows rejoining without a token, or if it has a valid join token.
-func (mgr *Manager) mayReuseID(request *clusterpb.JoinRequest) (actor string, ok bool) {
-	mgr.permitsMu.Lock()
-	permit := mgr.rejoinPermits[request.Node]
-	mgr.permitsMu.Unlock()
-	if permit.actor != "" && mgr.core.Clock.Steady().Before(permit.until) {
-		return permit.actor, true
-	}
-	if p := mgr.core.Policy.Load(); p.Rejoin && !p.RequireJoinToken {
-		return NodeActor(request.Node), true
-	}
-	return NodeActor(request.Node), request.Token != "" && mgr.verifyJoinToken(request) == nil
 }
 
 // CreatePilot sets mgr.Pilot. Call it once Raft runs.

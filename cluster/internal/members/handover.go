@@ -143,6 +143,7 @@ func (mgr *Manager) VerifyClockOrStepDown(answers map[string]peers.ProbeResult) 
 	}
 	agreeCount := 1 + len(differences) - disagreeCount // includes this node
 	if mgr.core.Raft.State() == raft.Leader && disagreeCount > agreeCount {
+		// Raft chooses, because Pilot.Successor would prefer a node whose clock is as wrong as this one's.
 		if err := mgr.AwaitTransfer(mgr.core.Raft.LeadershipTransfer()); err != nil {
 			mgr.core.Log.Warn("failed to transfer leadership", "reason", err)
 		} else {

@@ -3,6 +3,7 @@ package members
 import (
 	"cmp"
 	"context"
+	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -10,16 +11,18 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A join takes two requests, so that the node gets an admission number:
+// An admission number distinguishes a node from earlier nodes with the same id. To get one, a join takes two requests:
 //
 //  1. The leader rejects the first with the fault AdmissionOffered, and an unused admission number.
 //  2. The node saves that number and repeats its request with it. The leader then adds the node, and sends it the
 //     cluster's keys.
 
-// ServeJoin adds a node as a non-voter. Autopilot promotes it once it has caught up. A voter that has lost its data
+// ServeJoin adds a node as a non-voter. The Pilot promotes it once it has caught up. A voter that has lost its data
 // is removed first, because no quorum may rely on it.
 func (mgr *Manager) ServeJoin(ctx context.Context, request *clusterpb.JoinRequest) (*clusterpb.JoinReply, error) {
 	refuse := func(e *failure.Error) (*clusterpb.JoinReply, error) {
@@ -221,4 +224,86 @@ func (mgr *Manager) verifyJoinToken(r *clusterpb.JoinRequest) *failure.Error {
 			r.Node, expiredFor.Round(time.Second))
 	}
 	return nil
+}
+
+// replaceTimeout is how long the leader waits for a replacement node to join. After that, the operator must ask again.
+const replaceTimeout = 30 * time.Second
+
+type rejoinPermit struct {
+	actor string
+	until time.Time
+}
+
+// ClearRejoinPermits drops the permissions to rejoin from earlier terms.
+func (mgr *Manager) ClearRejoinPermits() {
+	mgr.permitsMu.Lock()
+	defer mgr.permitsMu.Unlock()
+	clear(mgr.rejoinPermits)
+}
+
+// AllowReplacement lets an empty node join with the id of a current or former member, within replaceTimeout.
+func (mgr *Manager) AllowReplacement(ctx context.Context, id string, principal roles.Principal) error {
+	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeReplace(principal, id) },
+		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
+			request := &clusterpb.ReplaceRequest{Node: id, Principal: rights.PrincipalProto(principal)}
+			reply, err := leader.Replace(ctx, request)
+			return reply.GetFault(), err
+		})
+}
+
+// ServeReplace is the leader's side of AllowReplacement.
+func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.Error {
+	if err := mgr.rights.CheckMayAdminister(principal); err != nil {
+		return err
+	}
+	if !mgr.core.IsServingLeader() {
+		return mgr.core.NotLeaderError()
+	}
+	m, isMember := mgr.core.FindMember(id)
+	switch {
+	case id == mgr.core.Options.ID:
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s is the leader, so it still has its data and doesn't need replacing.", id)
+	case !isMember && !mgr.core.Identity.IsFormerMember(id):
+		return failure.Errorf(failure.MemberNotFound,
+			"No member has the id %q, and node %s knows of no former member with that id.", id, mgr.core.Options.ID)
+	}
+	if err := mgr.checkVotersSupportAdmissions(id); err != nil {
+		return err
+	}
+	if isMember && mgr.guard.MemberHasDiverged(mgr.core.ProbeAddress(string(m.Address))) {
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s is running with data that differs from the cluster's. "+
+				"Stop it, keep a copy of its data directory, wipe the directory, start the node and try again.", id)
+	}
+	permit := rejoinPermit{actor: principal.Actor(), until: mgr.core.Clock.Steady().Add(replaceTimeout)}
+	mgr.permitsMu.Lock()
+	defer mgr.permitsMu.Unlock()
+	mgr.rejoinPermits[id] = permit
+	return nil
+}
+
+// checkVotersSupportAdmissions refuses to reuse a node id while some voter can't tell the new node from the old one.
+func (mgr *Manager) checkVotersSupportAdmissions(id string) *failure.Error {
+	if outdated := mgr.upgrade.VotersWithoutAdmissions(id); len(outdated) > 0 {
+		return failure.Errorf(failure.MemberRefused,
+			"Node %s can't rejoin under the same id until all voting nodes can distinguish it from the old node. "+
+				"Nodes to upgrade: %s.", id, strings.Join(outdated, ", "))
+	}
+	return nil
+}
+
+// mayReuseID reports whether a node may rejoin with its old id, and who allowed it. It may if an operator allowed
+// it, if the policy allows rejoining without a token, or if it has a valid join token.
+func (mgr *Manager) mayReuseID(request *clusterpb.JoinRequest) (actor string, ok bool) {
+	mgr.permitsMu.Lock()
+	permit := mgr.rejoinPermits[request.Node]
+	mgr.permitsMu.Unlock()
+	if permit.actor != "" && mgr.core.Clock.Steady().Before(permit.until) {
+		return permit.actor, true
+	}
+	if p := mgr.core.Policy.Load(); p.Rejoin && !p.RequireJoinToken {
+		return NodeActor(request.Node), true
+	}
+	return NodeActor(request.Node), request.Token != "" && mgr.verifyJoinToken(request) == nil
 }

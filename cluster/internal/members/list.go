@@ -21,7 +21,7 @@ type Member struct {
 	// Replica is set if the member never votes (Options.Nonvoter).
 	Replica bool
 	Leader  bool
-	// Reachable is false if the member didn't answer. The fields below are then unset.
+	// Reachable is false if the member didn't answer. The fields below are then unset, up to Links.
 	Reachable bool
 	// HasDiverged is set if the member's data belongs to another cluster, or its state differs from this cluster's.
 	HasDiverged bool

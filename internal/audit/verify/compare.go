@@ -1,6 +1,6 @@
-// Package verify detects altered, missing and forged audit entries. It checks the hash chain and the signed checkpoints
-// of each directory or exported file (verifier.go), and compares several of them with each other (compare.go). Package
-// auditfile defines the terms.
+// Package verify detects altered, missing and forged audit entries. Start with [All] in compare.go, which checks each
+// directory or exported file, and compares them with each other. verifier.go checks the hash chain and the signed
+// checkpoints of one of them. Package auditfile defines the terms.
 package verify
 
 import (

@@ -20,7 +20,7 @@ import (
 )
 
 // Check verifies the hash chain of one audit directory or exported file. The node may be running. With keys, it also
-// verifies the signatures of packed files and of entries whose names were erased.
+// verifies the signatures of packed files and of entries whose names were erased. Only [All] checks the checkpoints.
 func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	list, damaged, err := auditdir.ListFiles(dir)
 	if err != nil {
@@ -356,8 +356,8 @@ func (r *Report) compareWithEntry(checkpoint *signed.Checkpoint, signatureVerifi
 	return nil
 }
 
-// packSummary describes a packed file that has been checked: its first and last entry, and the kept hash that the
-// verifier has computed at its end.
+// packSummary describes a packed file that has been checked: its first and last entry, and the hash of the entries
+// that packing kept (see auditfile.NextKeptHash).
 type packSummary struct {
 	firstSeq, lastSeq uint64
 	keptHash          auditfile.HexHash
@@ -496,7 +496,7 @@ type Report struct {
 	ErasedEntries uint64 `json:"erased,omitempty"`
 	// LastExpiredSeq is the last entry that was deleted at the end of its retention period, according to a checkpoint.
 	LastExpiredSeq uint64 `json:"cut,omitempty"`
-	// Faults is empty if every entry follows from the one before.
+	// Faults is empty if the hash chain, the headers and the checkpoints all agree.
 	Faults []Fault `json:"damage,omitempty"`
 	// OmittedFaults counts the faults beyond maxFaults.
 	OmittedFaults int `json:"more_damage,omitempty"`

@@ -18,7 +18,7 @@ func fileID(path string) string {
 }
 
 // FileNumber returns what distinguishes a file from its copies even after a restart, which may renumber the devices.
-// A rename alters only changed. Both are empty if the file is missing.
+// Renaming the file keeps number, but alters changed, its change time. Both are empty if the file is missing.
 func FileNumber(path string) (number, changed string) {
 	var info unix.Stat_t
 	if unix.Stat(path, &info) != nil {

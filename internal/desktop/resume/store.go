@@ -1,4 +1,5 @@
-// Package resume remembers the leases with which a user may start a program again at an isolated site (rule S7).
+// Package resume lets a user restart a program during a network partition, with the lease that the program had before
+// (rule S7). It keeps the lease's handle, which is the secret with which a holder renews or checks in a lease.
 //
 // An isolated node can't know whether the quorum has ended a lease at its holder's request, and granted the seat to
 // somebody else. So the holder's machine enforces this rule: a handle has one owner at a time, and once a request that
@@ -249,7 +250,8 @@ func (e Ending) Finish(mayHaveEnded bool) {
 	}
 }
 
-// IsRunning reports whether a program on this machine owns a lease of a product. Only leases with a home node count.
+// IsRunning reports whether a program on this machine owns a lease of a product. It knows only leases with a mark,
+// which are those that a node can extend during a partition.
 func (s Store) IsRunning(product string, lease uint64) bool {
 	return slices.ContainsFunc(s.listMarks(), func(m *Mark) bool {
 		return m.read() && m.Product == product && m.ID == lease && m.hasOwner()
@@ -455,7 +457,7 @@ func (search *Search) Next() *Mark {
 const closingPollInterval = 10 * time.Millisecond
 
 // NextOrWait is like Next. But if the only suitable leases are being checked in, it waits for the result until ctx is
-// done. A program that is restarted at once would otherwise take a standby seat beside its own lease.
+// done. A program that is restarted at once would otherwise take a second seat while it still has its first.
 func (search *Search) NextOrWait(ctx context.Context) *Mark {
 	closing := slices.DeleteFunc(search.store.listMarks(), func(m *Mark) bool {
 		return !m.read() || !m.Closing || !search.matches(m)

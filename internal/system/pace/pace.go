@@ -1,4 +1,5 @@
 // Package pace slows down background work, such as reports and snapshots, so that requests get the processors first.
+// It also has a sleep that ends with its context, and one that makes polling loops wake together.
 package pace
 
 import (
@@ -76,8 +77,8 @@ func (w pacedWriter) Write(b []byte) (int, error) {
 // their cost.
 const beatInterval = 100 * time.Millisecond
 
-// SleepUntilBeat sleeps for about interval, and wakes together with other polling loops. It returns false if ctx ends
-// first.
+// SleepUntilBeat sleeps for [UntilBeat] of interval, and so wakes together with other polling loops. It returns false
+// if ctx ends first.
 func SleepUntilBeat(ctx context.Context, interval time.Duration) bool {
 	return Sleep(ctx, UntilBeat(interval))
 }

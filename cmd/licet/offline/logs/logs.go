@@ -1,4 +1,5 @@
 // Package logs is `licet report logs`, which reports on the debug logs of a FlexNet or RLM server without a cluster.
+// Package serverlog parses the logs, and package logreport analyses them.
 package logs
 
 import (
@@ -46,7 +47,7 @@ func Command() *cli.Command {
 		About: "This command needs no cluster. Give it the vendor's license file and all of a server's debug logs\n" +
 			"or RLM report logs, in any order. They can be rotated, overlapping or compressed with gzip, and\n" +
 			"can have 20 million lines or 4 GiB together. Use - for standard input.\n\n" +
-			"NEEDED is the number of seats that the last 12 months called for, and takes three weeks of log.\n" +
+			"NEEDED is how many seats you needed in the last 12 months, if the logs cover at least three weeks.\n" +
 			"Without the license file, add --status or --seats to see how many to buy or drop. TRUE DENIALS\n" +
 			"(TRUE in CSV) counts the requests that got no seat within 10 minutes, however often they were\n" +
 			"repeated. See docs/server-logs.md for details.",
@@ -282,7 +283,6 @@ func readStatusFile(s *command.Session) (list []logreport.OwnedFeature, err erro
 	return list, nil
 }
 
-// printReport prints the order, followed by what applies to all features.
 func printReport(s *command.Session, result *logreport.Report) error {
 	err := s.PrintValue(result, func(p *command.Page) {
 		if p.Spreadsheet {
