@@ -228,6 +228,14 @@ func (inst *installer) renderFiles(shared config.Shared) (map[string][]byte, err
 			"%v", err)
 	}
 	maps.Copy(settings, inst.settings)
+	// A node that joins learns only from the cluster's settings whether its API uses TLS.
+	if address := settings.Get("http.advertise"); address != "" && !strings.Contains(address, "://") {
+		scheme := "https://"
+		if settings.Get("http.insecure") == "true" {
+			scheme = "http://"
+		}
+		settings["http.advertise"] = []string{scheme + address}
+	}
 	settings["cluster.expect"] = []string{"0"} // the service must never create a cluster when it starts
 	files[configFile] = fmt.Appendf(nil,
 		"# Written by `licet %s`. You can edit this file; `licet cluster config example` explains every key.\n%s",
@@ -255,19 +263,15 @@ func (inst *installer) chooseAddresses() (err error) {
 		return inst.Usagef("--host: %.80q is not a host name or an IP address; "+
 			"to change a port, use --set node.listen=:PORT or http.listen=:PORT", host)
 	}
-	scheme := "https://"
-	if inst.settings.Get("http.insecure") == "true" {
-		scheme = "http://"
-	}
-	inst.setAddresses("node", "", host, defaultNodeListenPort)
-	inst.setAddresses("http", scheme, host, defaultHTTPListenPort)
+	inst.setAddresses("node", host, defaultNodeListenPort)
+	inst.setAddresses("http", host, defaultHTTPListenPort)
 	return nil
 }
 
 // setAddresses completes the listen and advertise settings in one section of the configuration. For example, the listen
-// address ":7001" becomes "0.0.0.0:7001", and is advertised as "https://HOST:7001". An existing advertise address
-// normally stays.
-func (inst *installer) setAddresses(section, scheme, host, defaultPort string) {
+// address ":7001" becomes "0.0.0.0:7001", and is advertised as "HOST:7001". An existing advertise address normally
+// stays.
+func (inst *installer) setAddresses(section, host, defaultPort string) {
 	listenKey := section + ".listen"
 	listenHost, port, err := net.SplitHostPort(inst.settings.Get(listenKey))
 	if err == nil {
@@ -277,7 +281,7 @@ func (inst *installer) setAddresses(section, scheme, host, defaultPort string) {
 	}
 	advertiseKey := section + ".advertise"
 	if inst.settings.Get(advertiseKey) == "" || inst.replacesHost(advertiseKey) {
-		inst.settings[advertiseKey] = []string{scheme + net.JoinHostPort(host, port)}
+		inst.settings[advertiseKey] = []string{net.JoinHostPort(host, port)}
 	}
 }
 

@@ -33,10 +33,10 @@ cluster: {expect: 0, peers: ["paris.example:7101"]}
 	})
 	for flags, want := range map[string]string{
 		"":                        "old.example:7101 https://proxy.example",
-		"--host new.example":      "new.example:7101 https://new.example:7001",
+		"--host new.example":      "new.example:7101 new.example:7001",
 		"--set node.listen=:7102": "old.example:7102 https://proxy.example",
 		"--set http.listen=:7002": "old.example:7101 https://proxy.example",
-		"--host new.example --set node.advertise=nat.example:1": "nat.example:1 https://new.example:7001",
+		"--host new.example --set node.advertise=nat.example:1": "nat.example:1 new.example:7001",
 	} {
 		got := run(t, nil, append([]string{"show", "--dir", dir}, strings.Fields(flags)...)...)
 		if got.Out != want {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/connection"
 )
 
@@ -34,4 +35,17 @@ func TestPublicAddress(t *testing.T) {
 		t.Errorf("the client uses %q, want only %s", got, public)
 	}
 	lyon.says("partition between the sites bordeaux, lyon", "doctor")
+}
+
+// A node that joins inherits http.insecure, and so must not advertise HTTPS.
+func TestJoinWithPlainHTTP(t *testing.T) {
+	t.Parallel()
+	first := newSite(t, "bordeaux", new(clock))
+	lyon := newSite(t, "lyon", first.clock)
+	lyon.join(first.found("--set", "http.insecure=true"))
+	c, err := config.Load(lyon.config(), nil, nil)
+	check(t, err)
+	if want := fmt.Sprint("http://127.0.0.1:", lyon.ports[1]); c.HTTP.Advertise != want || !c.HTTP.Insecure {
+		t.Errorf("the API has the settings %+v, want plain HTTP at %s", c.HTTP, want)
+	}
 }
