@@ -160,8 +160,9 @@ func (w *Writer) startNextFile() error {
 	}
 	intact, damaged, excess, err := auditdir.ListExcess(w.Options)
 	if err == nil && excess > 0 && w.mayPack() {
-		// Pack first, so that routine renewals never displace more important entries. There is no time for pauses.
-		// The node must continue if this fails. The background Packer meets the same error, and reports it.
+		// Pack first, so that routine renewals never displace more important entries. All files are closed here, and
+		// there is no time for pauses. The node must continue if this fails. The background Packer meets the same
+		// error, and reports it.
 		_ = w.packer.packDueFiles(intact, func() error { return nil }, func(int) bool { return false })
 		intact, damaged, excess, err = auditdir.ListExcess(w.Options)
 	}

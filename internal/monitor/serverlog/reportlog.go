@@ -275,20 +275,20 @@ func (p *reportParser) advanceClock(fields []string) bool {
 	if p.lastLineTime.IsZero() && parsed.date.year == 0 {
 		return false // the year is unknown
 	}
-	p.lastLineTime = p.completeTime(parsed.date, clock)
+	p.lastLineTime = p.completeTime(parsed.date, dated, clock)
 	return true
 }
 
 // completeTime returns a line's time, and takes the missing parts of its date from p.lastLineTime. clock has the hours,
 // minutes and seconds.
-func (p *reportParser) completeTime(given date, clock [3]int) time.Time {
+func (p *reportParser) completeTime(given date, dated bool, clock [3]int) time.Time {
 	year, month, today := p.lastLineTime.Date()
 	year = cmp.Or(given.year, year)
 	month = cmp.Or(time.Month(given.month), month)
 	dayOfMonth := cmp.Or(given.day, today)
 	at := time.Date(year, month, dayOfMonth, clock[0], clock[1], clock[2], 0, time.UTC)
 	switch secondsBack := p.lastLineTime.Unix() - at.Unix(); {
-	case given.month == 0 && secondsBack > maxStepBack:
+	case !dated && secondsBack > maxStepBack:
 		at = at.AddDate(0, 0, 1) // midnight has passed
 	case given.year == 0:
 		// If the date seems to jump back by more than half a year, as from 12/31 to 01/01, it is in the next year. If
