@@ -41,8 +41,9 @@ var bodyFields = sync.OnceValue(func() map[protoreflect.FullName]protoreflect.Fi
 	return fields
 })
 
-// bodyOf wraps a command, such as a *fsmpb.PutPool, in a body. It uses reflection, so the frequent requests, which are
-// about seats, logins and activations, build their bodies themselves and call runCommand.
+// bodyOf wraps a command, such as a *fsmpb.PutPool, in a body, and panics on any other message. It uses reflection,
+// so the frequent requests, which are about seats, logins and activations, build their bodies themselves and call
+// runCommand.
 func bodyOf(command proto.Message) *fsmpb.Body {
 	body := new(fsmpb.Body)
 	message := command.ProtoReflect()

@@ -262,8 +262,9 @@ func (c *Claim) checkCount() *fsmpb.Refusal {
 func (c *Claim) checkLeaseLimits() *fsmpb.Refusal {
 	// A hosted customer has a quota for the leases that share one seat, because the pool's size doesn't limit them.
 	inSameHolding := func(l *Lease) bool { return l.HoldingKey() == c.holdingRef.key }
-	if c.joins != nil && c.joins.Connections >= contracts.MaxCustomerSessions &&
-		c.contract.Doc.Terms[c.Ask.Product].Sessions == 0 && !slices.ContainsFunc(c.replaced, inSameHolding) &&
+	atQuota := c.joins != nil && c.joins.Connections >= contracts.MaxCustomerSessions
+	if atQuota && c.contract.Doc.Terms[c.Ask.Product].Sessions == 0 &&
+		!slices.ContainsFunc(c.replaced, inSameHolding) &&
 		c.tables.QuotasApplyTo(c.contract.Customer(), roles.Scope{}) {
 		return refusals.New(refusals.CustomerLimitReached, "what", refusals.SessionsQuota,
 			"asked", c.joins.Connections+1, "max", uint64(contracts.MaxCustomerSessions))
@@ -366,8 +367,9 @@ func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 	if shortage.Code == refusals.QuantityReached && len(p.MoreContracts) > 0 && t.HasRule(rules.SeatsMoveAsRequests) {
 		lead := t.leadContract(p, d.Ask)
 		denies := func(key string) bool { return !t.WouldGrant(t.ContractNamed(key), lead, d.Ask) }
-		if keys := slices.DeleteFunc(p.Contracts(), denies); len(keys) > 0 && len(keys) <= len(p.MoreContracts) {
-			facts = append(facts, "only", strings.Join(keys, " and "))
+		suitable := slices.DeleteFunc(p.Contracts(), denies)
+		if len(suitable) > 0 && len(suitable) < 1+len(p.MoreContracts) { // some of the pool's contracts, but not all
+			facts = append(facts, "only", strings.Join(suitable, " and "))
 		}
 	}
 	if out := p.Size - t.sizeInService(p); out > 0 {

@@ -295,10 +295,12 @@ func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
 // none, or if the site needs no further standby seat.
 func (t *Tables) decideSpareSeat(site, pool, product string) *Decision {
 	p := t.PoolDefinition(pool)
+	if p == nil || p.RideOut == 0 {
+		return nil // an isolated node needs a partition grace period to keep the lease alive
+	}
 	endsSoon := func(c *contracts.Contract) bool { return !c.Ended && c.EndsMs() < t.Now.WallMs+standbyReleaseLeadMs }
-	// An isolated node needs a partition grace period to keep the lease alive, and leases that move need the seats.
-	if p == nil || p.RideOut == 0 || len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), endsSoon) {
-		return nil
+	if len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), endsSoon) {
+		return nil // the leases that will move to another contract need the seats
 	}
 	existing, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
 	if existing >= standbyFor(p.Product(product), site) {

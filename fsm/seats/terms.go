@@ -92,7 +92,8 @@ func (t *Tables) sharingOf(p *Pool, product string) sharing {
 	return allowed.stricter(configuredSharing(terms, p.Product(product)))
 }
 
-// idleAfter returns the seconds after which a seat counts as idle, or 0 if the pool takes none back (rule L1).
+// idleAfter returns the seconds after which a seat counts as idle, or 0 if the pool takes none back (rule L1). It is
+// never below the vendor's minimum.
 func (t *Tables) idleAfter(p *Pool, product string) uint32 {
 	configured := p.configuredIdle(product)
 	if configured == 0 {

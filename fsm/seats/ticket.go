@@ -242,7 +242,8 @@ func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	}
 }
 
-// ticketExpired reports whether a ticket has expired, even if no Expire command has removed it yet (rule Q3).
+// ticketExpired reports whether a ticket has expired, even if no Expire command has removed it yet (rule Q3). It then
+// gets no offer, and can't be kept alive.
 func (t *Tables) ticketExpired(x *Ticket) bool { return t.Now.LeaseMs() >= x.EndsMs }
 
 func (t *Tables) ticketAlive(x *Ticket) bool { return x != nil && !t.ticketExpired(x) }
@@ -465,8 +466,9 @@ func (t *Tables) aheadIn(p *Pool, ticket *Ticket) uint64 {
 			return !at.less(k)
 		})
 	}
-	ahead := rank(ticketKey{pool: p.ID, turn: ticket.turn()}) - rank(ticketKey{pool: p.ID}) // the zero turn sorts first
-	return uint64(ahead)                                                                    //nolint:gosec // G115: a count is not negative
+	// The zero turn sorts first.
+	ahead := rank(ticketKey{pool: p.ID, turn: ticket.turn()}) - rank(ticketKey{pool: p.ID})
+	return uint64(ahead) //nolint:gosec // G115: a count is not negative
 }
 
 func publicTicket(ticket *Ticket) *fsmpb.TicketRecord {

@@ -140,6 +140,7 @@ func (r *reportRun) answerWhatIf() error {
 	}); err != nil {
 		return err
 	}
+	// A change of 0 is always simulated, because it shows how accurate the simulation is.
 	for _, change := range sortedWithZero(demand.WithWholeSeats(r.question.SeatChanges)) {
 		scenario, err := demand.WhatIf(change, r.Until)
 		switch {

@@ -433,7 +433,8 @@ func (d *Demand) AsParallelJobs() *Demand {
 		case submitter == nil || len(parallel.Requests) > len(d.Requests)+maxParallelJobs:
 			parallel.Requests = append(parallel.Requests, request)
 		case submitter.served > 0 && submitter.denials > pollingDenials*submitter.served && !request.gaveUp():
-			// The jobs poll for a seat, so this one may have waited since the shortage began.
+			// So many denials for each grant mean that the jobs poll for a seat. This one may therefore have waited
+			// since the shortage began.
 			at := submitter.trackShortage(request)
 			if !request.wasRetried { // a chain of retries is one job, which its last request adds
 				addJob(request, at)

@@ -411,8 +411,8 @@ func labelsOf(record *fsmpb.PoolRecord, product string) []Label {
 // forgetDeleted forgets deleted pools and products once their last seat is free.
 func (a *Aggregator) forgetDeleted() {
 	isUnused := func(c *hourCounter) bool { return c.contributionCount == 0 }
-	hasDeleted := func(c *hourCounter) bool { return isUnused(c) || c.liveCount < c.contributionCount }
-	if !slices.ContainsFunc(a.orderedCounters, hasDeleted) {
+	needsCleanup := func(c *hourCounter) bool { return isUnused(c) || c.liveCount < c.contributionCount }
+	if !slices.ContainsFunc(a.orderedCounters, needsCleanup) {
 		return
 	}
 	for name, pool := range a.pools {

@@ -280,12 +280,13 @@ func readMember(archive *zip.ReadCloser, name string) ([]byte, error) {
 }
 
 // VisitHours decodes and visits the hours that begin at or after from and before to. The Hour is valid only during
-// the call, which must not change it.
+// the call.
 func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 	midnight := d.From.Truncate(core.Day).UnixMilli()
 	first := from.UnixMilli()
 	end := to.UnixMilli()
 	var hour storedHour
+	var visited Hour // a copy, because the next hour stores only what differs from this one
 	fields := hour.fields()
 	for _, series := range d.Series {
 		hour = storedHour{Hour: Hour{Label: series.Label}}
@@ -305,7 +306,8 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 				hour.From = core.TimeFromMs(fromMs)
 				hour.To = core.TimeFromMs(start + core.HourMs - int64(hour.earlyEndMs&core.Mask48))
 				hour.Deleted = hour.deleted != 0
-				visit(&hour.Hour)
+				visited = hour.Hour
+				visit(&visited)
 			}
 		}
 	}

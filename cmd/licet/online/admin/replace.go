@@ -189,7 +189,7 @@ func (r *replacement) awaitNewNode(ctx context.Context) (*apiv1.Member, error) {
 					"neither %s nor %s is a member", r.oldID, r.newID)
 			}
 			r.recordMembers(list)
-			if state, err = describeReplacementWait(old, successor, r.newID); state == "" {
+			if state, err = describeReplacementWait(old, successor, r.newID); err != nil || state == "" {
 				return old, err
 			}
 			r.reportProgress(state)
