@@ -108,10 +108,11 @@ func (rt route) local(ids ...any) *request {
 // write begins a request that has a request id and honours WithDryRun.
 func (rt route) write(ctx context.Context, ids ...any) *request {
 	r := rt.request(ids)
-	var given bool
-	if r.id, given = ctx.Value(requestIDKey{}).(string); !given {
-		r.id = newRequestID()
+	id, given := ctx.Value(requestIDKey{}).(string)
+	if !given {
+		id = newRequestID()
 	}
+	r.id = id
 	r.recordInvalid(CheckRequestID(r.id))
 	r.revision, _ = ctx.Value(revisionKey{}).(uint64)
 	r.mutates = !isDryRun(ctx)
