@@ -196,7 +196,7 @@ func parseSize(text string) (ByteSize, bool) {
 	}
 	n, ok := parseDecimal(text, 63)
 	overflows := n > uint64(math.MaxInt64/unit) //nolint:gosec // G115: unit is positive
-	return ByteSize(n) * unit, ok && !overflows
+	return ByteSize(n) * unit, ok && !overflows //nolint:gosec // G115: n has 63 bits
 }
 
 func size(field *ByteSize, minimum, maximum ByteSize) kind {

@@ -166,6 +166,8 @@ func (e *entryDecoder) UnmarshalVT(data []byte) error {
 }
 
 // readCommand decodes a Command. data and text must hold the same bytes.
+//
+//nolint:cyclop // one case for each field
 func readCommand(c *fsmpb.Command, data []byte, text string) {
 	for offset := 0; offset < len(data); {
 		number, varint, from, to := nextField(data, offset)

@@ -38,8 +38,8 @@ func (s *State) UpdateChangedGroups(expired *fsmpb.Expired) {
 		// Only a contract that has or had named users or instances needs a group. If it changes groups, both totals
 		// change.
 		if c := s.ContractNamed(key); c != nil && s.needsGroup(c) {
-			groups = append(groups, c.UserGrant.GetGroup())
-			groups = append(groups, s.moveIntoGroup(c))
+			former := c.UserGrant.GetGroup()
+			groups = append(groups, former, s.moveIntoGroup(c))
 		}
 	}
 	for _, name := range lists.SortedSet(groups) {

@@ -30,10 +30,7 @@ import (
 // extension, and will get none. It confirms withdrawn leases by their log index instead. A confirmation only removes
 // the home node from the lease, which then ends like any other (rules S1 to S4).
 
-const (
-	MaxPartitionGrace = 7 * 24 * 3600 // the longest partition grace period (ride_out) of a pool, in seconds
-	maxHomeNodes      = 5             // for one lease
-)
+const maxHomeNodes = 5 // for one lease
 
 // HomeNodeName names a home node in leases. The admission number keeps a node from confirming for its predecessor.
 func HomeNodeName(site, node string, admission uint64) string {

@@ -14,6 +14,7 @@ import (
 // Ender says who ends a lease, and so whether its program may still be running.
 type Ender int
 
+// The parties that can end a lease.
 const (
 	ByHolder Ender = iota // the program has given up the lease, or the lease's time is over
 	ByOthers              // anybody else, including the lease's user and the cluster itself

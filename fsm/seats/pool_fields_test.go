@@ -52,7 +52,7 @@ func TestPoolFieldsAreEnforced(t *testing.T) {
 func TestPoolFieldsMatchConstants(t *testing.T) {
 	t.Parallel()
 	constants := map[protoreflect.Name]uint64{
-		"linger": MaxLinger, "ride_out": MaxPartitionGrace, "queue_limit": MaxQueue,
+		"linger": MaxLinger, "ride_out": 7 * 24 * 3600, "queue_limit": MaxQueue,
 		"order": MaxOrder, "max_head_start": base.MaxTTL,
 	}
 	for _, f := range poolFields {

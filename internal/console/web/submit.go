@@ -264,7 +264,7 @@ func (req *Request) redirectToSignIn(reason, querySuffix string) (*ui.Page, erro
 	if len(saved.Typed) > 0 {
 		encoded, err := json.Marshal(saved)
 		if err != nil || len(encoded) > maxDraftBytes || req.setSealedCookie(draftCookie, saved, draftLifetime) != nil {
-			return longDraftPage(saved), nil
+			return longDraftPage(saved), nil //nolint:nilerr // the page keeps the input that no cookie can
 		}
 		reason = "Your session has ended. Your input has been kept. Sign in to continue."
 	}

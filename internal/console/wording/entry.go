@@ -51,7 +51,7 @@ func (e *Entry) Summary() (out ui.Phrase) {
 		}
 		out = append(out, e.describeSeat(seat)...)
 	}
-	if more := uint64(len(e.row.Seats)-len(seats)) + e.row.SeatsOmitted; more > 0 {
+	if more := uint64(len(e.row.Seats[len(seats):])) + e.row.SeatsOmitted; more > 0 {
 		out = out.Append(" And " + humanize.FormatUint(more) + " more.")
 	}
 	return out

@@ -118,7 +118,8 @@ func (c *Bars) Picture() Picture {
 		ticks = append(ticks, chartdraw.Tick{Value: float64(i) + 0.5, Label: fmt.Sprintf("%.24s", bar.Name)})
 		highest = max(highest, bar.Value)
 	}
-	picture.XAxis.Ticks = append(ticks, chartdraw.Tick{Value: float64(len(bars))})
+	ticks = append(ticks, chartdraw.Tick{Value: float64(len(bars))})
+	picture.XAxis.Ticks = ticks
 	const maxHorizontalLabels = 8
 	if len(bars) > maxHorizontalLabels {
 		picture.XAxis.TickStyle.TextRotationDegrees = 45
