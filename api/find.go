@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/audit/auditindex"
@@ -86,7 +87,7 @@ func (s *nameSearch) matchRequester(user, host, pool string) *apiv1.FoundPerson 
 		return nil
 	}
 	if hostMatches && !auditindex.IsErasedName(user) {
-		if users := s.hosts.findOrInsert(rank, names.LowerASCII(host)); users != nil {
+		if users := s.hosts.findOrInsert(rank, plain.Lower(host)); users != nil {
 			users.findOrInsert(0, names.Key(user)) // a host's users all have the same rank
 		}
 	}

@@ -22,6 +22,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/tokens"
@@ -153,7 +154,7 @@ func (f *personFile) writeStateRecord(record proto.Message) {
 }
 
 func (f *personFile) isPerson(name string) bool {
-	return slices.Contains(f.spellings, names.LowerASCII(name))
+	return slices.Contains(f.spellings, plain.Lower(name))
 }
 
 // writeHistory adds the audit entries about the person. It returns the ranges of entries that this node doesn't have.

@@ -221,7 +221,9 @@ func TestScimProfiles(t *testing.T) {
 	if got := said(into[apiv1.ScimUser](f.scim("PUT", "/Users/"+u.ID, fmt.Sprintf(oktaUser, "", "false")).want(200))); got != eve {
 		t.Errorf("profile after deactivation = %v, want %v", got, eve)
 	}
+	f.scim("PATCH", "/Users/"+u.ID, patched(`{"op":"Replace","path":"name.middleName","value":"M"}`)).want(200)
 	for filter, want := range map[string]string{
+		`name.middleName+eq+"m"`: "200, 1: eve@acme.example false",
 		`name.familyName+eq+"e"`: "200, 1: eve@acme.example false",
 		`emails+co+"EVE@"`:       "200, 1: eve@acme.example false", `emails.value+eq+"bob"`: "200, 0",
 		`displayName+sw+"eve"+and+name.givenName+pr`:             "200, 1: eve@acme.example false",

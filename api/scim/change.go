@@ -10,6 +10,7 @@ import (
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -93,7 +94,7 @@ func readPatch(body object, before *fsmpb.Profile) (*userChange, error) {
 // applyOperation applies one operation of a PATCH, whose keys are in lower case.
 func (c *userChange) applyOperation(operation object) error {
 	op, _ := operation["op"].(string)
-	op = names.LowerASCII(op)
+	op = plain.Lower(op)
 	if op != "add" && op != "replace" && op != "remove" {
 		return malformedError("invalidSyntax", "op: %.40q is not one of add, replace, remove", op)
 	}
@@ -106,7 +107,7 @@ func (c *userChange) applyOperation(operation object) error {
 		return malformedError("noTarget", "remove: path must say what to remove")
 	case op != "remove" && !hasValue:
 		return malformedError("invalidValue", "value: the value is missing")
-	case path != "" && names.LowerASCII(path) != names.LowerASCII(userSchema):
+	case path != "" && plain.Lower(path) != plain.Lower(userSchema):
 		return c.setAttribute(path, op, value, true)
 	}
 	// The path is empty or names the user's schema, so the operation applies to the whole user.

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/fsm/plain"
 )
 
 // This file serves the documents from which an identity provider learns what licet supports (RFC 7644, section 4).
@@ -61,7 +61,7 @@ func ListSchemas(r *Request) (*Response, error) {
 // GetSchema answers GET /Schemas/{schema}. There are two schemas. For an unknown one, the error suggests the schema of
 // users.
 func GetSchema(r *Request) (*Response, error) {
-	if names.LowerASCII(r.PathValue("schema")) == names.LowerASCII(loginSchema) {
+	if plain.Lower(r.PathValue("schema")) == plain.Lower(loginSchema) {
 		return r.staticResponse(schemaOfLogins(r.basePath()))
 	}
 	return r.staticResponseByID("schema", r.PathValue("schema"), schemaOfUsers(r.basePath()))
@@ -167,7 +167,7 @@ func (r *Request) staticResponseByID(kind, requestedID string, resource object) 
 		return nil, err
 	}
 	actualID := resource["id"].(string)
-	if names.LowerASCII(requestedID) != names.LowerASCII(actualID) {
+	if plain.Lower(requestedID) != plain.Lower(actualID) {
 		detail := fmt.Sprintf("There is no %s %.200q; try %s.", kind, requestedID, actualID)
 		return nil, &Error{Code: apiv1.CodeRouteNotFound, Detail: detail}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/system/lazy"
 )
@@ -194,7 +195,7 @@ func (p *filterParser) parseComparison() (filter, error) {
 	if p.accept("pr") { // the operator "present"
 		return presenceFilter(path, valueFilter), nil
 	}
-	operator := names.LowerASCII(p.peek())
+	operator := plain.Lower(p.peek())
 	if comparisons[operator] == nil {
 		// A path such as emails[type eq "work"] needs no operator.
 		endsTerm := operator == "" || slices.Contains([]string{"and", "or", ")", "]"}, operator)
@@ -243,7 +244,7 @@ func (p *filterParser) compare(name, operator string, value any) (filter, error)
 	}
 	if name == "username" && (operator == "eq" || operator == "ne") {
 		// The value is a whole user name, so bring it into the form in which names are stored.
-		want = names.LowerASCII(names.Person(want))
+		want = plain.Lower(names.Person(want))
 	}
 	f := filter{match: func(x candidate) bool {
 		return slices.ContainsFunc(attribute.values(x), func(got string) bool { return comparison(got, want) })
@@ -261,7 +262,7 @@ var bareWord = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._@+-]*$`)
 func (p *filterParser) parseValue() (any, error) {
 	text := p.peek()
 	if text != "" && text[0] != '"' {
-		text = names.LowerASCII(text)
+		text = plain.Lower(text)
 	}
 	var value any
 	if err := json.Unmarshal([]byte(text), &value); err != nil {
@@ -280,7 +281,7 @@ func (p *filterParser) normalise(kind valueType, operator string, value any) (wa
 	text, isText := value.(string)
 	switch kind {
 	case caseInsensitiveText:
-		return names.LowerASCII(text), isText, nil
+		return plain.Lower(text), isText, nil
 	case caseSensitiveText:
 		return text, isText, nil
 	case boolean:
@@ -329,7 +330,7 @@ func (p *filterParser) peek() string {
 
 // accept consumes the next token if it is this one, in upper or lower case.
 func (p *filterParser) accept(token string) bool {
-	if names.LowerASCII(p.peek()) != token {
+	if plain.Lower(p.peek()) != token {
 		return false
 	}
 	p.tokens = p.tokens[1:]

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -65,7 +66,7 @@ func FuzzFilter(f *testing.F) {
 			}
 			name, id := parsed.requiredValues["username"], parsed.requiredValues["id"]
 			if matches &&
-				(name != "" && names.LowerASCII(names.Person(name)) != names.LowerASCII(a.Name) ||
+				(name != "" && plain.Lower(names.Person(name)) != plain.Lower(a.Name) ||
 					id != "" && id != a.DirectoryID()) {
 				t.Errorf("%s matches, and only %s %s is looked at", a.Name, name, id)
 			}

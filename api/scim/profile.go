@@ -7,7 +7,7 @@ import (
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/fsm/plain"
 )
 
 // Further e-mail addresses and longer strings are ignored.
@@ -97,7 +97,7 @@ func newEmailMatching(valueFilter *filter) *fsmpb.Email {
 	email := new(fsmpb.Email)
 	if valueFilter != nil {
 		email.Type = valueFilter.requiredValues["emails.type"]
-		email.Primary = names.LowerASCII(valueFilter.requiredValues["emails.primary"]) == "true"
+		email.Primary = plain.Lower(valueFilter.requiredValues["emails.primary"]) == "true"
 	}
 	return email
 }
@@ -128,7 +128,7 @@ func setWholeEmail(email *fsmpb.Email, value any) {
 	}
 	for name, partValue := range parts {
 		if name != "" {
-			setEmail(email, names.LowerASCII(name), partValue)
+			setEmail(email, plain.Lower(name), partValue)
 		}
 	}
 }

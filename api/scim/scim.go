@@ -33,8 +33,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/internal/input/names"
 )
 
 const (
@@ -189,7 +189,7 @@ type object = map[string]any
 func lowerKeys(o object) (object, error) {
 	out := make(object, len(o))
 	for _, name := range slices.Sorted(maps.Keys(o)) {
-		low := names.LowerASCII(name)
+		low := plain.Lower(name)
 		if _, duplicate := out[low]; duplicate {
 			return nil, malformedError("invalidSyntax", "attribute %.80q appears twice", name)
 		}
@@ -223,7 +223,7 @@ func parseBool(value any) (result, ok bool) {
 	case bool:
 		return x, true
 	case string:
-		text := names.LowerASCII(x)
+		text := plain.Lower(x)
 		return text == "true", text == "true" || text == "false"
 	}
 	return false, false

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/system/lazy"
@@ -175,7 +176,7 @@ type attributeName struct {
 var attributeSyntax = lazy.Regexp(`^(?:(urn:[a-z0-9._:-]+):)?([a-z$][a-z0-9$_-]*(?:\.[a-z$][a-z0-9$_-]*)*)$`)
 
 func parseAttribute(text string) (attributeName, bool) {
-	m := attributeSyntax().FindStringSubmatch(names.LowerASCII(text))
+	m := attributeSyntax().FindStringSubmatch(plain.Lower(text))
 	if m == nil {
 		return attributeName{}, false
 	}
@@ -184,7 +185,7 @@ func parseAttribute(text string) (attributeName, bool) {
 
 // inUserSchema reports whether the attribute belongs to the core schema of users.
 func (x attributeName) inUserSchema() bool {
-	return x.schema == "" || x.schema == names.LowerASCII(userSchema)
+	return x.schema == "" || x.schema == plain.Lower(userSchema)
 }
 
 // valueType says how values of an attribute are written and compared.
@@ -205,11 +206,11 @@ var userAttributes = map[string]struct {
 }{
 	"id": {caseSensitiveText, func(x candidate) []string { return []string{x.DirectoryID()} }},
 	"username": {caseInsensitiveText, func(x candidate) []string {
-		return []string{names.LowerASCII(names.Person(x.Name))}
+		return []string{plain.Lower(names.Person(x.Name))}
 	}},
 	"active": {boolean, func(x candidate) []string { return []string{strconv.FormatBool(x.enabled)} }},
 	"schemas": {caseInsensitiveText, func(candidate) []string {
-		return []string{names.LowerASCII(userSchema)}
+		return []string{plain.Lower(userSchema)}
 	}},
 	"meta.resourcetype": {caseInsensitiveText, func(candidate) []string { return []string{"user"} }},
 	"meta.created": {dateTime, func(x candidate) []string {
@@ -219,15 +220,19 @@ var userAttributes = map[string]struct {
 		return []string{sortableTime(time.UnixMilli(x.ChangedMs))}
 	}},
 
-	"externalid":      {caseSensitiveText, profileTextReader("externalid")},
-	"displayname":     {caseInsensitiveText, profileTextReader("displayname")},
-	"name.formatted":  {caseInsensitiveText, profileTextReader("name.formatted")},
-	"name.familyname": {caseInsensitiveText, profileTextReader("name.familyname")},
-	"name.givenname":  {caseInsensitiveText, profileTextReader("name.givenname")},
-	"emails":          {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetValue)},
-	"emails.value":    {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetValue)},
-	"emails.type":     {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetType)},
-	"emails.primary":  {boolean, emailTextReader(func(e *fsmpb.Email) string { return strconv.FormatBool(e.Primary) })},
+	"name.middlename":      {caseInsensitiveText, profileTextReader("name.middlename")},
+	"name.honorificprefix": {caseInsensitiveText, profileTextReader("name.honorificprefix")},
+	"name.honorificsuffix": {caseInsensitiveText, profileTextReader("name.honorificsuffix")},
+	"emails.display":       {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetDisplay)},
+	"externalid":           {caseSensitiveText, profileTextReader("externalid")},
+	"displayname":          {caseInsensitiveText, profileTextReader("displayname")},
+	"name.formatted":       {caseInsensitiveText, profileTextReader("name.formatted")},
+	"name.familyname":      {caseInsensitiveText, profileTextReader("name.familyname")},
+	"name.givenname":       {caseInsensitiveText, profileTextReader("name.givenname")},
+	"emails":               {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetValue)},
+	"emails.value":         {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetValue)},
+	"emails.type":          {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetType)},
+	"emails.primary":       {boolean, emailTextReader(func(e *fsmpb.Email) string { return strconv.FormatBool(e.Primary) })},
 }
 
 // profileTextReader reads an attribute of a profile in the form that filters compare.
@@ -243,7 +248,7 @@ func profileTextReader(name string) func(candidate) []string {
 		case name == "externalid":
 			return []string{text}
 		}
-		return []string{names.LowerASCII(text)}
+		return []string{plain.Lower(text)}
 	}
 }
 
@@ -252,7 +257,7 @@ func emailTextReader(getText func(*fsmpb.Email) string) func(candidate) []string
 	return func(x candidate) (values []string) {
 		for _, e := range x.emails {
 			if text := getText(e); text != "" {
-				values = append(values, names.LowerASCII(text))
+				values = append(values, plain.Lower(text))
 			}
 		}
 		return values

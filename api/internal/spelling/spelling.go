@@ -119,7 +119,7 @@ func spellRename(v *fsm.View, cmd *fsmpb.RenameAccount) {
 	cmd.Name = names.Person(cmd.Name)
 	cmd.NewName = names.Person(cmd.NewName)
 	for _, a := range AccountsOf(v, cmd.Serial, cmd.Name) {
-		if names.LowerASCII(a.Name) != names.LowerASCII(cmd.NewName) {
+		if plain.Lower(a.Name) != plain.Lower(cmd.NewName) {
 			cmd.Name = a.Name
 			return
 		}
@@ -150,7 +150,7 @@ func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
 func normaliseCheckoutHost(v *fsm.View, checkout *fsmpb.Checkout) {
 	host := names.Machine(checkout.Client)
 	// Machine holds the normalised name. It stays empty if that is simply Client in lower case.
-	respelled := v.HasRule(rules.MachinesHaveOneSpelling) && host != names.LowerASCII(checkout.Client)
+	respelled := v.HasRule(rules.MachinesHaveOneSpelling) && host != plain.Lower(checkout.Client)
 	if respelled && plain.CheckLine("client", host) == nil {
 		checkout.Machine = host
 	}
@@ -171,7 +171,7 @@ func listedSpelling(v *fsm.View, checkout *fsmpb.Checkout, spellings []string) s
 		return v.ListedSpelling(checkout.Pool, checkout.Product, spellings)
 	}
 	for _, pool := range v.CandidatePoolNames(checkout) {
-		if found := v.ListedSpelling(pool, checkout.Product, spellings); found != names.LowerASCII(spellings[0]) {
+		if found := v.ListedSpelling(pool, checkout.Product, spellings); found != plain.Lower(spellings[0]) {
 			return found
 		}
 	}
@@ -201,7 +201,7 @@ func (n SentNames) BorrowToken(cluster string, lease *fsmpb.LeaseStatus) *signed
 	borrow := seats.BorrowToken(cluster, lease)
 	borrow.Client = n.HostName(borrow.Client)
 	if names.Key(borrow.User) == names.Key(n.user) && plain.CheckLine("user", n.user) == nil {
-		borrow.User = names.LowerASCII(n.user)
+		borrow.User = plain.Lower(n.user)
 	}
 	return borrow
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
@@ -86,12 +87,12 @@ func (s *Search) Run(dir string, spellings []string, keepGoing func() bool) erro
 
 // IsPerson reports whether a name is one of the person's current or former names.
 func (s *Search) IsPerson(name string) bool {
-	return slices.Contains(s.Spellings, names.LowerASCII(name))
+	return slices.Contains(s.Spellings, plain.Lower(name))
 }
 
 // addFormerName includes a former name in the search, unless an account has it now or the command has no room for it.
 func (s *Search) addFormerName(name string) {
-	name = names.LowerASCII(name)
+	name = plain.Lower(name)
 	switch {
 	case s.IsPerson(name), slices.Contains(s.SkippedNames, name), base.IsErased(name):
 		// The name is already known, or has been erased.
@@ -155,7 +156,7 @@ func (s *Search) examineEntry(entry *trail.Write) {
 			}
 		}
 		if checkout := seats.AskOf(decision.Body, decision.Outcome); checkout.GetClient() != "" {
-			s.countHostRequest(names.LowerASCII(checkout.Client), s.IsPerson(checkout.User))
+			s.countHostRequest(plain.Lower(checkout.Client), s.IsPerson(checkout.User))
 		}
 	}
 }
@@ -219,7 +220,7 @@ func (s *Search) TokenNames() (list []string) {
 	separators := strings.NewReplacer("_", "-", ".", "-")
 	usedByOthers := map[string]bool{}
 	for _, token := range s.View.TokensIncludingRevoked() {
-		name := names.LowerASCII(token.Name)
+		name := plain.Lower(token.Name)
 		isNamedAfter := func(person string) bool {
 			// Match whole words only: "ann" is in "ann_laptop", but not in "planning".
 			return strings.Contains("-"+separators.Replace(name)+"-", "-"+separators.Replace(person)+"-")

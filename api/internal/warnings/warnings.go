@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -255,7 +256,7 @@ func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
 		// The block has revoked the person's own tokens, so whatever one of those created is the person's work.
 		creator := v.TokenOfActor(token.CreatedBy)
 		createdByPerson := creator != nil && slices.Contains(revoked, creator.ID)
-		related := slices.Contains(namedAfterPerson, names.LowerASCII(token.Name)) || createdByPerson
+		related := slices.Contains(namedAfterPerson, plain.Lower(token.Name)) || createdByPerson
 		if related && !slices.Contains(revoked, token.ID) {
 			list = append(list, token.Name)
 		}

@@ -245,7 +245,7 @@ func (t *table) guestAddress(r row, name string) string {
 	if mail := r.cell(t.firstColumn(mailTitles)); isAddress(mail) && !isGuest(mail) {
 		return mail
 	}
-	encoded := name[:strings.Index(names.LowerASCII(name), guestMark)]
+	encoded := name[:strings.Index(plain.Lower(name), guestMark)]
 	if at := strings.LastIndex(encoded, "_"); at > 0 {
 		return encoded[:at] + "@" + encoded[at+1:]
 	}
@@ -253,7 +253,7 @@ func (t *table) guestAddress(r row, name string) string {
 }
 
 func isGuest(name string) bool {
-	return strings.Contains(name, "#") && strings.Contains(names.LowerASCII(name), guestMark)
+	return strings.Contains(name, "#") && strings.Contains(plain.Lower(name), guestMark)
 }
 
 var (

@@ -13,6 +13,8 @@ import (
 	"golang.org/x/text/cases"
 	"golang.org/x/text/language"
 	"golang.org/x/text/unicode/norm"
+
+	"github.com/licet/licet/fsm/plain"
 )
 
 // Person normalises a login or an e-mail address. It removes differences in case, in the composition of accents, in
@@ -29,14 +31,14 @@ func Person(typed string) string {
 	name = norm.NFC.String(trimTrailingDots(name))
 	lower := cases.Lower(language.Und).String(name)
 	folded := norm.NFC.String(normaliseSigmas(lower))
-	if LowerASCII(name) == folded {
+	if plain.Lower(name) == folded {
 		return name
 	}
 	return folded
 }
 
 // Key returns Person in lower case. Two names belong to the same person exactly if their keys are equal.
-func Key(typed string) string { return LowerASCII(Person(typed)) }
+func Key(typed string) string { return plain.Lower(Person(typed)) }
 
 // IsKey is a quick test of whether a name already equals its Key. It may return false for a name that does.
 func IsKey(name []byte) bool {
@@ -152,19 +154,6 @@ func isASCII(s string) bool {
 	return true
 }
 
-// LowerASCII converts only A to Z to lower case, as the state machine does.
-func LowerASCII(s string) string {
-	if isASCII(s) {
-		return strings.ToLower(s)
-	}
-	return strings.Map(func(r rune) rune {
-		if 'A' <= r && r <= 'Z' {
-			return r + 'a' - 'A'
-		}
-		return r
-	}, s)
-}
-
 // commonEndings tell a domain such as acme.com from a login such as ann.smith.
 var commonEndings = []string{
 	".com", ".org", ".net", ".edu", ".gov", ".io", ".eu", ".uk", ".fr", ".de", ".ch", ".nl", ".example", ".test",
@@ -253,14 +242,14 @@ const curlyApostrophe = '\u2019'
 // form.
 func Spellings(typed string) []string {
 	name := Key(typed)
-	list := []string{LowerASCII(typed), name}
+	list := []string{plain.Lower(typed), name}
 	if isASCII(name) && !strings.Contains(name, "'") {
 		return slices.Compact(list)
 	}
 	for _, spelling := range []string{name, strings.ToUpper(name), capitaliseWords(name)} {
 		for _, composed := range []string{norm.NFC.String(spelling), norm.NFD.String(spelling)} {
 			curly := strings.ReplaceAll(composed, "'", string(curlyApostrophe))
-			list = append(list, LowerASCII(composed), LowerASCII(curly))
+			list = append(list, plain.Lower(composed), plain.Lower(curly))
 		}
 	}
 	var unique []string

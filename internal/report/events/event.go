@@ -11,10 +11,10 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/internal/input/names"
 )
 
 // Event is something that happened in a pool, such as a checkout, a denial or a new definition. Its Kind decides
@@ -106,11 +106,11 @@ type Person struct{ User, Host string }
 // PersonOf returns who made a request. It ignores the host's domain, which a monitored server's status may have while
 // its log doesn't.
 func PersonOf(checkout *fsmpb.Checkout) Person {
-	return Person{names.LowerASCII(checkout.User), seats.ShortHostName(hostOf(checkout))}
+	return Person{plain.Lower(checkout.User), seats.ShortHostName(hostOf(checkout))}
 }
 
 func hostOf(checkout *fsmpb.Checkout) string {
-	return cmp.Or(checkout.Machine, names.LowerASCII(checkout.Client))
+	return cmp.Or(checkout.Machine, plain.Lower(checkout.Client))
 }
 
 // Payer is a person who has seats, with all else that decides who is charged for them.
@@ -123,7 +123,7 @@ type Payer struct {
 
 func payerOf(checkout *fsmpb.Checkout) Payer {
 	return Payer{
-		Person{names.LowerASCII(checkout.User), hostOf(checkout)}, // a group may list a host with its domain
+		Person{plain.Lower(checkout.User), hostOf(checkout)}, // a group may list a host with its domain
 		checkout.Ip, checkout.CostCentre,
 		JoinGroups(checkout.Groups), JoinGroups(checkout.VouchedGroups),
 	}
@@ -139,7 +139,7 @@ func JoinGroups(groups []string) string {
 func EssentialFields(full *fsmpb.Checkout) *fsmpb.Checkout {
 	checkout := &fsmpb.Checkout{
 		Product:       full.Product,
-		User:          names.LowerASCII(full.User),
+		User:          plain.Lower(full.User),
 		Client:        full.Client,
 		Machine:       full.Machine,
 		Count:         full.Count,

@@ -9,13 +9,13 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/fold"
-	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/report/core"
 )
 
@@ -144,7 +144,7 @@ func (l *Ledger) emitRequest(kind Kind, checkout *fsmpb.Checkout, event *Event) 
 	event.Host = checkout.Client
 	event.Checkout = checkout
 	event.At = cmp.Or(event.At, l.Now)
-	event.User = names.LowerASCII(checkout.User)
+	event.User = plain.Lower(checkout.User)
 	l.emit(event)
 }
 

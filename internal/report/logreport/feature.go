@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
@@ -268,7 +268,7 @@ func (f *loggedFeature) namesInLog(from time.Time) map[string]serverlog.Period {
 		if f.license.Named.ByHost {
 			name = f.log.Holders[entry.HolderIndex].Host
 		}
-		name = names.LowerASCII(name)
+		name = plain.Lower(name)
 		if name != "" && entry.At >= from.Unix() && entry.At < f.until.Unix() {
 			use := periods[name]
 			if !entry.Kind.IsDenial() {

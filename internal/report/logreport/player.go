@@ -6,7 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/monitoring"
-	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
@@ -118,7 +118,7 @@ func (p *logPlayer) checkoutFor(holder uint32, seats uint64, queue bool) *fsmpb.
 		who := p.log.Holders[holder]
 		p.checkoutCache[key] = &fsmpb.Checkout{
 			Product: p.Feature,
-			User:    names.LowerASCII(who.User),
+			User:    plain.Lower(who.User),
 			Client:  who.Host,
 			Count:   seats,
 			Queue:   queue || p.everybodyWaits,
