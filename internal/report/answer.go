@@ -10,7 +10,10 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
+	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditfile"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
@@ -62,8 +65,8 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	question.AllowedWait = cmp.Or(question.AllowedWait, replay.DefaultAllowedWait)
 	question.IdleAfter = cmp.Or(question.IdleAfter, DefaultIdle)
 	defaultsToYear := slices.Contains([]string{"verdict", "what-if", "forecast"}, question.Kind)
-	if end := cmp.Or(question.To, s.Now); defaultsToYear && question.From.IsZero() && !end.IsZero() {
-		question.From = core.YearBefore(end)
+	if defaultsToYear && question.From.IsZero() {
+		question.From = core.YearBefore(s.endOf(question))
 	}
 	run := &reportRun{
 		source:            s,
@@ -103,6 +106,19 @@ func (s Source) Answer(question Question) (*Answer, error) {
 		run.Rows = 0 // it counts the audit entries of all customers
 	}
 	return &run.Answer, cmp.Or(run.stopErr, err)
+}
+
+// endOf returns when a question's period ends. Without a node or an end of its own, it ends with the last entry.
+func (s Source) endOf(question Question) time.Time {
+	end := cmp.Or(question.To, s.Now)
+	if end.IsZero() {
+		// The report reads the same files, and says what is wrong with them.
+		_ = auditdir.Walk(s.Path, 0, func(entry *trail.Write, _ *auditfile.Hash) bool {
+			end = core.TimeFromMs(entry.WallMs)
+			return s.OnProgress(0) == nil
+		})
+	}
+	return end
 }
 
 func (s Source) nameAt(what, name string, at time.Time) string {

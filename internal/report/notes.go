@@ -178,8 +178,13 @@ func (r *reportRun) monitoredServers() map[string]time.Time {
 	return lastUpdates
 }
 
+// countsUnits reports whether the report counts a pool's units where a seat costs some.
+func (r *reportRun) countsUnits() bool {
+	return r.question.Kind != "denials" && r.question.Kind != "holders"
+}
+
 func (r *reportRun) noteUnits() {
-	if r.question.Kind == "denials" || r.question.Kind == "holders" {
+	if !r.countsUnits() {
 		return
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.unitPools)) {

@@ -194,7 +194,9 @@ func (r *reportRun) restrictToUnitPools() {
 		r.question.Product = ""
 		r.unitsProduct = units
 		r.restrictTo(func(p *fsmpb.Pool) bool { return pools[p.Name] })
-		r.notef("the numbers are units, not seats")
+		if r.countsUnits() {
+			r.notef("the numbers are units, not seats")
+		}
 	}
 }
 

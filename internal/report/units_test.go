@@ -95,6 +95,15 @@ func TestReportsOfUnits(t *testing.T) {
 	if len(a.Recommendations) != 1 || a.Recommendations[0].Product != "tokens" || a.Recommendations[0].SeatsToBuy != 5 {
 		t.Errorf("verdicts: %+v", a.Recommendations)
 	}
+	for kind, want := range map[string]bool{"usage": true, "holders": false} {
+		span := core.Span{Product: "tokens", From: reporttest.Epoch}
+		source := r.Source()
+		source.State = r.State.View()
+		notes := reporttest.MustAnswer(t, source, report.Question{Kind: kind, GroupBy: "all", Span: span}).Notes
+		if slices.Contains(notes, "the numbers are units, not seats") != want {
+			t.Errorf("notes of %s: %q", kind, notes)
+		}
+	}
 }
 
 // U2, R2: a renewal that moves a seat to another cost is no mere heartbeat, so reports follow it.

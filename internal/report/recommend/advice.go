@@ -86,7 +86,7 @@ func (b *builder) addPoolResults() {
 		b.Pools = append(b.Pools, pool.PoolResult)
 	}
 	b.Seats = min(b.Seats, cmp.Or(b.latestSize, b.Seats))
-	b.OwnedSeats = cmp.Or(b.boughtSeats, b.Seats) // boughtSeats is 0 if it is unknown
+	b.OwnedSeats = cmp.Or(b.boughtSeats, b.Seats+b.seatsInNoPool()) // boughtSeats is 0 if it is unknown
 	if b.Days >= stats.MinTrendDays && !b.PoolUsages[0].SizeUnknown {
 		// Days counts whole days, but a pool can also have been full on the partial first and last days. Avoid
 		// results such as "full on 31 of 30 days".

@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/reporttest"
 )
 
@@ -77,5 +78,41 @@ func TestRecommendationKnowsWhatIsOwned(t *testing.T) {
 				t.Errorf("%s instead of %s: %s %s", got, tt.want, v.Sentence, v.Why)
 			}
 		})
+	}
+}
+
+// The company has bought 20 seats, and its pool has 12. What it needs doesn't depend on whether the contracts are read.
+func TestSeatsInNoPoolAreOwned(t *testing.T) {
+	t.Parallel()
+	for _, users := range []int{10, 15} {
+		r := reporttest.NewCompany(t)
+		r.Purchase("acme", 20, 900)
+		r.AddSite("lyon", 12)
+		r.RunWorkdays(24, users, 0)
+		s := r.Source()
+		s.State, s.UnallocatedSeats = r.State.View(), func(string, string) uint64 { return 8 }
+		for _, to := range []time.Time{{}, r.Now.Add(-48 * time.Hour)} {
+			question := report.Question{Kind: "verdict", Span: core.Span{To: to}}
+			v := reporttest.MustAnswer(t, s, question).Recommendations[0]
+			if got, want := fmt.Sprint(v.OwnedSeats, v.SeatsNeeded()), fmt.Sprint(20, users); got != want {
+				t.Errorf("until %s: owned and needed are %s, want %s: %s", to, got, want, v.Sentence)
+			}
+		}
+	}
+}
+
+// Without a node, too, a recommendation covers the last twelve months.
+func TestFilesGiveTheLastYear(t *testing.T) {
+	t.Parallel()
+	r := reporttest.NewCompany(t)
+	r.Purchase("acme", 10, 900)
+	r.AddSite("lyon", 10)
+	r.RunWorkdays(1, 9, 0)
+	r.Wait(370 * 24 * time.Hour)
+	r.RunWorkdays(2, 4, 0)
+	s := r.Source()
+	s.LastSeq, s.Now = 0, time.Time{}
+	if v := reporttest.MustAnswer(t, s, report.Question{Kind: "verdict"}).Recommendations[0]; v.Peak != 4 {
+		t.Errorf("the peak is %d, want 4", v.Peak)
 	}
 }

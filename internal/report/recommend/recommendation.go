@@ -54,8 +54,8 @@ type Recommendation struct {
 	SeatsToBuy uint64       `json:"buy"`
 	Moves      []Transfer   `json:"moves"`
 	Pools      []PoolResult `json:"pools"`
-	// OwnedSeats is how many seats the contracts grant, or Seats if that is unknown. SeatsToDrop is how many can be
-	// given up after the moves. UnusedSeats counts the seats that no pool has used or needs.
+	// OwnedSeats is how many seats the contracts grant, or else Seats and the known unallocated ones. SeatsToDrop is
+	// how many can be given up after the moves. UnusedSeats counts the seats that no pool has used or needs.
 	OwnedSeats  uint64        `json:"owned"`
 	SeatsToDrop uint64        `json:"drop"`
 	UnusedSeats uint64        `json:"unused"`
@@ -198,6 +198,16 @@ func (b *builder) spareSources() (list []*spareSource) {
 		}
 	}
 	return list
+}
+
+// seatsInNoPool adds up the unallocated seats among spareSources.
+func (b *builder) seatsInNoPool() (n uint64) {
+	for _, source := range b.spareSources() {
+		if source.pool == "" {
+			n += source.seats
+		}
+	}
+	return n
 }
 
 // planOrder decides what to move, buy and drop, and computes what that costs and saves. Each step may overrule the one
