@@ -48,30 +48,35 @@ func merge(pieces [][]Entry, features []Feature) (entries []Entry, repeated int)
 
 // withoutStandbyStarts handles the logs of three redundant servers, of which only one grants seats at a time. A
 // DaemonStarted entry normally frees all seats, but the start of a standby server must not. So such an entry is
-// postponed until that server handles a request, and is dropped if it never does.
+// postponed until that server handles a request, and is dropped if it never does. A start also cancels the earlier
+// reservations, so those that the server has listed meanwhile are repeated after it.
 func withoutStandbyStarts(entries []Entry, features []Feature) []Entry {
 	type server struct {
 		daemon string
 		source uint16
 	}
 	lastRequest := map[string]Entry{} // by daemon
-	postponedStarts := map[server]Entry{}
-	list := entries[:0]
+	postponedStarts := map[server][]Entry{}
+	list := make([]Entry, 0, len(entries))
 	for _, e := range entries {
 		origin := server{features[e.FeatureIndex].Daemon, e.source}
 		last, served := lastRequest[origin.daemon]
 		isActiveServer := served && last.source == e.source
 		if e.Kind == DaemonStarted && !isActiveServer {
-			postponedStarts[origin] = e
+			postponedStarts[origin] = []Entry{e}
 			continue
+		}
+		if e.Kind == Reserved && postponedStarts[origin] != nil {
+			postponedStarts[origin] = append(postponedStarts[origin], e)
 		}
 		if e.Kind.isRequest() {
 			// A request shows that this server has taken over, unless the previous request was in the same second.
 			// In that case, the two sources are just copies of one server's log.
-			tookOver := last.At < e.At
-			if start, postponed := postponedStarts[origin]; postponed && tookOver {
-				start.At = e.At
-				list = append(list, start)
+			if last.At < e.At {
+				for _, postponed := range postponedStarts[origin] {
+					postponed.At = e.At
+					list = append(list, postponed)
+				}
 			}
 			delete(postponedStarts, origin)
 			lastRequest[origin.daemon] = e

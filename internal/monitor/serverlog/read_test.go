@@ -191,6 +191,23 @@ func TestTriad(t *testing.T) {
 	}
 }
 
+func TestOverlappingLogsKeepReservations(t *testing.T) {
+	text := flex("6:00:00 3/2/2026", "6:00:00 start") + "6:00:01 (loom) RESERVING 3 a licenses for GROUP board\n" +
+		flex("9:00:00 ann")
+	for _, files := range [][]string{{text}, {text, text}, {flex("6:00:00 3/2/2026", "7:00:00 start"), text}} {
+		log := mustRead(t, files...)
+		var indexes []uint32
+		for i, e := range log.Entries {
+			if e.Kind == Reserved || e.Kind == DaemonStarted {
+				indexes = append(indexes, uint32(i))
+			}
+		}
+		if got := log.ReservedSeats(indexes, written); got != 3 {
+			t.Errorf("%q: %d seats are reserved, want 3", files, got)
+		}
+	}
+}
+
 func TestLimits(t *testing.T) {
 	log, license := flex("9:00:00 a", "9:00:01 b")+`9:00:02 (loom) IN: "b" a@ws`, "FEATURE a loom 1 permanent 1\n"
 	for i, lower := range []func(*limits){
