@@ -53,6 +53,8 @@ type sentBatch struct {
 
 var _ Target = (*Syslog)(nil)
 
+var errPeerClosed = errors.New("the receiver has closed the connection")
+
 // Open implements Target. It always returns entry 0, because syslog can't tell which entries the receiver has.
 func (s *Syslog) Open(ctx context.Context) (uint64, error) {
 	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
@@ -88,7 +90,7 @@ func (s *Syslog) isStream() bool { return s.URL.Scheme == "tcp" || s.URL.Scheme 
 // Write implements Target.
 func (s *Syslog) Write(entries []Outgoing, timeout time.Duration) error {
 	if s.peerHasClosed() {
-		return errors.New("the receiver has closed the connection")
+		return errPeerClosed
 	}
 	if err := s.conn.SetWriteDeadline(time.Now().Add(timeout)); err != nil {
 		return err
@@ -142,6 +144,9 @@ func (s *Syslog) formatMessage(entry *trail.Write) ([]byte, error) {
 
 // Durable implements Target. It returns the last entry that is no longer in flight.
 func (s *Syslog) Durable() (uint64, error) {
+	if len(s.inFlight) > 0 && s.peerHasClosed() {
+		return s.lastDurableSeq, errPeerClosed // on a quiet cluster, no further Write would notice in time
+	}
 	for len(s.inFlight) > 0 && time.Since(s.inFlight[0].sentAt) >= inFlightFor {
 		s.lastDurableSeq = s.inFlight[0].lastSeq
 		s.inFlight = s.inFlight[1:]

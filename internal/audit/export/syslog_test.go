@@ -38,3 +38,17 @@ func TestOnlyAnOrderlyCloseConfirmsDelivery(t *testing.T) {
 		}
 	}
 }
+
+// On a quiet cluster, no further entry follows the one that met a broken connection.
+func TestBrokenConnectionDeliversNothing(t *testing.T) {
+	for broken, want := range map[bool]uint64{false: 7, true: 0} {
+		s := &Syslog{peerClosed: make(chan error, 1)}
+		s.inFlight = []sentBatch{{lastSeq: 7, sentAt: time.Now().Add(-time.Minute)}}
+		if broken {
+			s.peerClosed <- io.ErrUnexpectedEOF
+		}
+		if got, err := s.Durable(); got != want || (err != nil) != broken {
+			t.Errorf("broken %t: entries up to %d count as delivered, with error %v; want %d", broken, got, err, want)
+		}
+	}
+}
