@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -214,4 +215,15 @@ func TestRunningProgramExtendsItsSeat(t *testing.T) {
 			}
 		})
 	}
+}
+
+// C7: a borrow that a newer release of the application can't use doesn't count as that release's borrow.
+func TestBorrowMustCoverTheRelease(t *testing.T) {
+	s := openShop(t, "{days: 30}")
+	terms := "products:\n  cad: {model: floating, quantity: 1, borrow: {days: 30}}\nupdates: {cad: 2030-01-01}\n" +
+		regexp.MustCompile(`cluster_key: \S+`).FindString(s.fails(0, "keys")) // only a proof names the releases
+	s.fails(0, "contract", "apply", s.write("second.contract", s.sign(contractYAML("acme", 2, 1)+terms)))
+	s.pipe(s.online("ann"), "borrow days=9").hears("lease=1\t")
+	s.pipe(s.online("ann"), "borrow days=3 released=2029-01-01").hears("lease=1\t")
+	s.pipe(s.online("ann"), "borrow days=3 released=2031-01-01").hears("release_not_covered")
 }

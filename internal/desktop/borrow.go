@@ -168,15 +168,14 @@ func (s Store) largestRunningCount(r Request) (largest uint64) {
 	return largest
 }
 
-// isMetBy reports whether a borrow has enough seats and days for the request. A request for the longest period is never
-// met, because only the cluster knows that period.
-func (r Request) isMetBy(e Entry) bool {
+// isMetBy reports whether a borrow covers the request, and has enough days for it. A request for the longest period is
+// never met, because only the cluster knows that period.
+func (r Request) isMetBy(ctx context.Context, e Entry) bool {
 	b, err := r.verifier(e).VerifyBorrow(e.borrowText())
 	if err != nil || r.wantsOtherResource(e) {
 		return false
 	}
-	return b.Count >= r.Checkout.Count && r.Checkout.BorrowDays != client.Longest &&
-		r.IsLongEnough(time.Until(b.Expiry))
+	return r.Checkout.BorrowDays != client.Longest && r.IsLongEnough(time.Until(b.Expiry)) && r.isCoveredBy(ctx, e)
 }
 
 // IsLongEnough reports whether a time covers the days that were asked for, give or take an hour.

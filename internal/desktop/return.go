@@ -205,7 +205,7 @@ func (r Request) confirmBorrows(ctx context.Context, c *client.Client, borrows [
 	for i := range borrows {
 		e := &borrows[i]
 		e.stateInCluster = e.ConfirmWithCluster(ctx, c)
-		if slices.Contains(usable, e.stateInCluster) && r.isMetBy(*e) {
+		if slices.Contains(usable, e.stateInCluster) && r.isMetBy(ctx, *e) {
 			return &e.Lease
 		}
 	}
