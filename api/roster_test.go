@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -122,6 +123,21 @@ func TestCostOfALogin(t *testing.T) {
 			t.Errorf("a minute after the outage: %v", err)
 		}
 		p.costs("bob", nil, 0, 1)
+	})
+}
+
+// A caller who gives up doesn't make the roster take the cluster for unreachable.
+func TestCancelledRenewalIsNoOutage(t *testing.T) {
+	withPortal(t, func(_ *testing.T, p *portal) {
+		p.send("POST", "/v1/instances/1/accounts", apiv1.AccountCreation{Name: "cid", Area: "primary"}).want(201)
+		ctx, cancel := context.WithCancel(p.t.Context())
+		cancel()
+		p.silent.Store(true)
+		if err := p.Renew(ctx); err == nil {
+			p.t.Error("the cancelled renewal has succeeded")
+		}
+		p.silent.Store(false)
+		p.costs("cid", nil, roundTrip, 1)
 	})
 }
 

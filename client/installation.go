@@ -381,7 +381,11 @@ func (inst *Installation) syncWithCluster(ctx context.Context, forceReport bool)
 // fetchPermit gets a new permit and installs it together with the license key. It reports whether the
 // instance must activate with its current key.
 func (inst *Installation) fetchPermit(ctx context.Context, key string) (p *permit, mustActivate bool, err error) {
-	defer func() { inst.offline.Store(err != nil) }()
+	defer func() {
+		if !errors.Is(ctx.Err(), context.Canceled) { // a caller who gives up says nothing about the cluster
+			inst.offline.Store(err != nil)
+		}
+	}()
 	c := inst.client
 	if inst.isHeadcount() {
 		c = inst.instanceClient()

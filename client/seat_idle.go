@@ -298,14 +298,14 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	if renewal.CutOff != "" {
 		// The node is isolated by a network partition, and has only granted a short extension.
 		s.applyExtension(sent, renewal)
-		return
+	} else {
+		if !renewal.Warned {
+			// Without an idle warning, an early end means that the pool or the contract expires within the TTL.
+			s.limitDeadlineToExpiry(renewal.Ends, time.Time{}, seconds(renewal.TTL))
+		}
+		s.clearOutage()
+		s.idle.timeoutSeconds.Store(renewal.IdleAfter)
 	}
-	if !renewal.Warned {
-		// Without an idle warning, an early end means that the pool or the contract expires within the TTL.
-		s.limitDeadlineToExpiry(renewal.Ends, time.Time{}, seconds(renewal.TTL))
-	}
-	s.clearOutage()
-	s.idle.timeoutSeconds.Store(renewal.IdleAfter)
 	wasWarned := s.idle.warned
 	s.idle.warned = renewal.Warned
 	switch {

@@ -47,6 +47,27 @@ func mustHear(t *testing.T, s *client.Seat, kind client.SeatEventKind, within ti
 	}
 }
 
+// L2, S2: the warning is withdrawn even if the user returns while their site is isolated.
+func TestIdleWarningEndsDuringPartition(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(30 * time.Second)
+		o.takesIdleSeats()
+		c, _ := o.open(t)
+		s := o.hold(t, c)
+		s.Active()
+		mustHear(t, s, client.SeatWarned, 71*time.Second)
+		o.set(func() {
+			extension := created(apiv1.Renewed{Lease: o.lease, TTL: 30, CutOff: "lyon", RideFor: 3600})
+			o.weather = func(w http.ResponseWriter, r *http.Request) bool {
+				extension(w, r)
+				return true
+			}
+		})
+		s.Active()
+		mustHear(t, s, client.SeatKept, time.Millisecond)
+	})
+}
+
 // L2: the holder is warned, stops in time, and has a seat again when the person returns.
 func TestIdleSeatGoesAndComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
