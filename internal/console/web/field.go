@@ -93,14 +93,18 @@ func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]str
 				lines[i] = ""
 			}
 		}
-		pasted, notes, err := accountlist.PeopleFromText(strings.Join(lines, "\n"), req.peopleOptions())
-		if err != nil {
-			return ui.Sentence(err.Error())
-		}
+		// Always read the file, because a form has only one hidden copy, which all its lists would import.
 		imported, fileNotes, err := req.readPeopleFile(field.PeopleUpload)
 		if err != nil {
 			field.PeopleUpload.Error = humanize.JoinNonEmpty(" ", ui.ErrorMessage(err), "Then choose the file again.")
 			return "" // the error appears beside the file field instead
+		}
+		pasted, notes, err := accountlist.PeopleFromText(strings.Join(lines, "\n"), req.peopleOptions())
+		if err != nil {
+			if len(imported) > 0 {
+				field.PeopleUpload.Error = "Correct the list, and choose the file again."
+			}
+			return ui.Sentence(err.Error())
 		}
 		*into = slices.Concat(people, pasted, imported)
 		field.Notes = slices.Concat(notes, fileNotes)

@@ -1,6 +1,7 @@
 package web_test
 
 import (
+	"encoding/base64"
 	"io"
 	"net/http"
 	"net/url"
@@ -25,6 +26,18 @@ func TestFormsProposeNames(t *testing.T) {
 	x := f.AddList("others", "Products", new([]string)).SuggestNames()
 	if f.Parse(url.Values{"others": {"CAD\r\nRig 1, Rig 2"}}) || x.Value != "CAD\nrig-1\nrig-2" {
 		t.Errorf("the field is %+v, want it rejected with the suggestions CAD, rig-1 and rig-2", x)
+	}
+}
+
+// A form has one hidden copy of a file, which all its lists would import.
+func TestListsKeepNoFile(t *testing.T) {
+	send := consoletest.SignIn(t,
+		map[string]http.HandlerFunc{"/v1/pools/lab": consoletest.Respond(200, consoletest.LabPool)})
+	file := base64.RawURLEncoding.EncodeToString([]byte("ann@acme.example"))
+	w := send("POST", "/pools/lab/access/change", url.Values{"include_users": {"\x00"}, "_kept": {file}}.Encode())
+	consoletest.WantPage(t, w, 400, "choose the file again")
+	if strings.Contains(w.Body.String(), file) {
+		t.Errorf("the form keeps the file: %s", w.Body)
 	}
 }
 

@@ -102,6 +102,15 @@ func TestUnknownOutcomeKeepsTheRevision(t *testing.T) {
 		"they changed “a@acme.example” to “b@acme.example”. You chose “c@acme.example”")
 }
 
+// A saved address overrides that of the contract's later revisions.
+func TestUnchangedContactAddressIsNotSaved(t *testing.T) {
+	const path = "/contracts/may/responsible"
+	contact := &changing{shown: `{"contract":"may","address":"a@acme.example","revision":70}`}
+	send := consoletest.SignIn(t, map[string]http.HandlerFunc{"/v1" + path: contact.serve})
+	consoletest.WantPage(t, send("POST", path, consoletest.FilledIn(send("GET", path, ""))), http.StatusSeeOther)
+	contact.wantWrites(t)
+}
+
 func TestSavingAPoolFirstShowsOldAndNewValues(t *testing.T) {
 	const path = "/pools/lab/change"
 	lab := &changing{shown: consoletest.LabPool}

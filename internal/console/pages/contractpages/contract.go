@@ -234,12 +234,13 @@ func ContactAddressForm(req *web.Request) (*ui.Form, error) {
 	}
 	form := ui.NewForm("Contact address for "+contact.Contract, "Save", ui.Path("contracts", contact.Contract))
 	form.Revision = contact.Revision
+	initial := contact.Address
 	form.AddText("address", "E-mail address", &contact.Address).
 		SetHint("Leave empty to use the address in the contract.")
 	form.Apply = func(ctx context.Context) (confirmation string, err error) {
 		if contact.Address == "" {
 			_, err = req.Client.ResetResponsible(ctx, contact.Contract)
-		} else {
+		} else if contact.Address != initial { // a saved address would override that of a later revision
 			_, err = req.Client.SetResponsible(ctx, contact.Contract, contact.Address)
 		}
 		return "The address was saved.", err

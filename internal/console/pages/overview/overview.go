@@ -363,11 +363,16 @@ func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, 
 	}
 	// Concurrent requests with the same key share one computation.
 	result := req.ChartSingleflight.DoChan(key, func() (any, error) {
+		if entry, ok := req.ChartCache.Get(key); ok && req.Now.Before(entry.Expires) {
+			return entry, nil // another computation has just finished
+		}
 		ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), web.ReportTimeout)
 		defer cancel()
 		charts, err := tightestPools(ctx, req, pools)
-		// The longer the charts took to compute, the longer they are cached.
-		cacheTime := max(minChartCacheTime, web.CacheTimeFactor*time.Since(req.Now))
+		cacheTime := minChartCacheTime
+		if err == nil { // the longer the charts took to compute, the longer they are cached
+			cacheTime = max(cacheTime, web.CacheTimeFactor*time.Since(req.Now))
+		}
 		entry := web.PoolCharts{Charts: charts, Err: err, Expires: time.Now().Add(cacheTime)}
 		req.ChartCache.Add(key, entry)
 		return entry, nil

@@ -19,7 +19,9 @@ func TestPagesOfOwnSeats(t *testing.T) {
 		"/v1/leases": consoletest.Respond(
 			200,
 			`{"leases":[{"id":4,"pool":"lab","product":"rig","user":"ci","job":"nightly","seat_numbers":[1],`+
-				`"own_seats":[{"number":1,"name":"a"}]}]}`,
+				`"own_seats":[{"number":1,"name":"a"}]},`+
+				// Seat 2 was removed while this job was using it.
+				`{"id":5,"pool":"lab","product":"rig","user":"ci","seat_numbers":[2]}]}`,
 		),
 		"/v1/pools/lab": func(w http.ResponseWriter, r *http.Request) {
 			if r.Method == http.MethodPut {

@@ -280,6 +280,8 @@ func serviceForm(
 	if err != nil {
 		return nil, seat, err
 	}
+	// A removed seat is listed until its job has ended, but is no longer in the definition.
+	resources = slices.DeleteFunc(resources, func(x noun.Resource) bool { return x.Removed })
 	i := slices.IndexFunc(resources, func(x noun.Resource) bool { return x.HasNameOrNumber(req.Query.Get("seat")) })
 	if i < 0 || !noun.HasResources(*pool) {
 		return nil, seat, &client.Error{
@@ -289,10 +291,9 @@ func serviceForm(
 			Next:   "The pool's page shows its seats.",
 		}
 	}
-	// The form saves the whole definition. A pool may only have a size, so list its seats first. They are in the same
-	// order as resources.
+	// The form saves the whole definition. A pool may only have a size, so list its seats first.
 	definition.Seats = noun.DefinedResources(*definition)
-	definition.Seats[i].OutOfService = reason
+	definition.Seats[noun.FindResource(definition.Seats, req.Query.Get("seat"))].OutOfService = reason
 	form = ui.NewConfirmation(fmt.Sprintf(title, resources[i].Title()), verb, ui.Path("pools", definition.Name))
 	saveOnSubmit(req, form, pool, func() error { return nil }) // the definition already points to the reason
 	return form, resources[i], nil

@@ -274,7 +274,11 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 	addRecommendation(req, page, product)
 	noteUnits(page, product)
 	if use, _ := product.totalUsage(req); len(product.pools) > 0 {
-		waiting, err := poolpages.CountWaitingPeople(req, product.name, product.pools...)
+		awaited := product.name
+		if awaited == product.unitProduct {
+			awaited = "" // people wait for the products that cost these units
+		}
+		waiting, err := poolpages.CountWaitingPeople(req, awaited, product.pools...)
 		if err != nil {
 			return nil, err
 		}

@@ -77,6 +77,20 @@ func TestProductOfTwoVendors(t *testing.T) {
 	consoletest.WantPage(t, send("GET", "/products/paint", ""), 404, "has the product paint")
 }
 
+func TestUnitsCountThoseWhoWait(t *testing.T) {
+	api := reportsOfCad(t, `{"role":"operator"}`)
+	api["/v1/contracts"] = consoletest.Respond(200, `{"contracts":[{"id":"acme","vendor":"first",`+
+		`"ends":"2100-01-01T00:00:00Z","products":{"credits":{"quantity":20},"cad":{"terms":{"uses":"credits"}}}}]}`)
+	api["/v1/pools"] = consoletest.Respond(200, `{"pools":[{"state":"active","units":"credits","use":{"waiting":1},`+
+		`"definition":{"name":"a","contract":"acme","size":20,"products":{"cad":{}}}}]}`)
+	api["/v1/pools/a/tickets"] = consoletest.Respond(200,
+		`{"tickets":[{"id":1,"product":"cad","user":"ann","state":"waiting"}]}`)
+	for _, name := range []string{"verdict", "usage", "week", "denials", "seat-hours"} {
+		api["/v1/reports/"+name] = consoletest.ReportOf("")
+	}
+	consoletest.WantWords(t, consoletest.SignIn(t, api)("GET", "/products/credits", ""), "1 waiting now")
+}
+
 func TestProductOffersOnlyWhatTheRoleMay(t *testing.T) {
 	for role, want := range map[string]string{
 		`{"role":"auditor"}`:                          "You don&#39;t need more seats",
