@@ -111,7 +111,7 @@ func (s *service) limitToken(c *call) (any, error) {
 	if n := c.form.NumberOrNil("max_head_start", base.MaxTTL); n != nil {
 		command.MaxHeadStart = new(uint32(*n)) //nolint:gosec // G115: the form has checked its range
 	}
-	command.Pools = c.form.Texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry)
+	command.Pools = c.form.Texts("pools", plain.MaxTokenPools, roles.CheckPoolEntry)
 	if len(c.form.Faults) == 0 && c.form.Has("pools") && len(command.Pools) == 0 {
 		c.form.Rejectf("pools", "pools: name at least one, or leave the field out")
 	}
@@ -212,7 +212,7 @@ func readNewToken(form *request.Form) *fsmpb.CreateToken {
 		Scope: &fsmpb.TokenScope{
 			Site:     form.OptionalName("site"),
 			Instance: form.Number("instance", 1, request.MaxID),
-			Pools:    form.Texts("pools", roles.MaxTokenPools, roles.CheckPoolEntry),
+			Pools:    form.Texts("pools", plain.MaxTokenPools, roles.CheckPoolEntry),
 			User:     form.OptionalText("user", request.CheckPerson),
 			ReadOnly: form.Bool("read_only"),
 			Groups:   form.Texts("groups", roles.MaxRequestGroups, request.CheckGroup),

@@ -113,6 +113,9 @@ func Lower(s string) string {
 	return s
 }
 
+// MaxTokenPools is the maximum number of pools in a client token's scope.
+const MaxTokenPools = 64
+
 // MaxPoolsAtOnce is how many pools one request can create or change (rule P12).
 const MaxPoolsAtOnce = 200
 

@@ -391,9 +391,6 @@ func IssuedActor(id string) string {
 	return "oidc-" + string(shown) + "-" + hex.EncodeToString(sum[:hashBytes])
 }
 
-// MaxTokenPools is the maximum number of pools in a client token's scope.
-const MaxTokenPools = 64
-
 // MaxRequestGroups is the maximum number of groups in a request or in a token.
 const MaxRequestGroups = 64
 
@@ -521,7 +518,8 @@ func (s Scope) CheckTexts() error {
 		CheckSite(s.Site),
 		plain.CheckOptional(signed.CheckName, "vendor", s.Vendor),
 		plain.CheckOptional(plain.CheckLine, "customer", s.Customer),
-		plain.ErrorIf(len(s.Pools) > MaxTokenPools, "pools: %d exceed the limit of %d", len(s.Pools), MaxTokenPools),
+		plain.ErrorIf(len(s.Pools) > plain.MaxTokenPools,
+			"pools: %d exceed the limit of %d", len(s.Pools), plain.MaxTokenPools),
 	}
 	for i, name := range s.Pools {
 		repeated := i > 0 && s.Pools[i-1] == name

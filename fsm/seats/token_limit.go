@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
@@ -82,7 +83,7 @@ func (t *Tables) ExpandTokenPools(pools []string) []string {
 	coveredNames := func(yield func(string) bool) {
 		t.ascendPools("", func(p *Pool) bool { return !t.coversPool(pools, p.Pool) || yield(p.Name) })
 	}
-	return lists.UpTo(roles.MaxTokenPools, coveredNames)
+	return lists.UpTo(plain.MaxTokenPools, coveredNames)
 }
 
 // HasClientToken reports whether any unexpired client token may use a pool. The pool need not exist yet.

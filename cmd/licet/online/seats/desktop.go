@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/humanize"
@@ -469,6 +470,9 @@ func readAccessiblePools(
 			}
 			pools = append(pools, pool)
 		}
+	}
+	if len(principal.Pools) == plain.MaxTokenPools {
+		s.Note("This list shows at most %d pools, but you may have access to more.", plain.MaxTokenPools)
 	}
 	for _, name := range principal.Pools {
 		answer, err := c.Pool(s.Ctx(), name)
