@@ -17,11 +17,11 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -246,15 +246,20 @@ func (s *service) explainDenial(c *call, checkout *fsmpb.Checkout, err error) er
 	if !ok {
 		return err
 	}
-	pool := p.Facts["pool"].String()
-	// A denial normally advises the user to wait in the queue.
-	if refusals.Code(p.Code).Is(refusals.Queues) && !s.Node.View().QueueHasRoom(pool) {
-		p.Next = "Try again later, because the pool has no queue or its queue is full. " +
-			"An administrator can change that with `licet pool update " + pool + " --queue-limit N`."
-	}
 	s.addMovableHosts(c, checkout, p)
-	p.Detail += s.describeOwnHosts(c, checkout.User, p.Code, p.Facts)
+	s.completeDenial(c, checkout.User, p)
 	return err
+}
+
+// completeDenial is the part of explainDenial that also applies to the items of a bulk request.
+func (s *service) completeDenial(c *call, user string, p *problems.Problem) {
+	p.Detail += s.describeOwnHosts(c, user, p.Code, p.Facts)
+	// The first sentence of the next step normally says to wait in the queue. Any other advice still holds.
+	first, rest, _ := strings.Cut(p.Next, ". ")
+	if pool := p.Facts["pool"].String(); strings.Contains(first, "with --queue") && !s.Node.View().QueueHasRoom(pool) {
+		p.Next = humanize.JoinNonEmpty(" ", "Try again later, because the pool has no queue or its queue is full.",
+			"An administrator can change that with `licet pool update "+pool+" --queue-limit N`.", rest)
+	}
 }
 
 // describeOwnHosts returns a sentence that says where a user's other seats in a full limit are, or "" (rule W3). The
@@ -387,9 +392,9 @@ func (s *service) bulkResult(
 	c *call, clusterID string, batch *bulkItems, i int, outcome *fsmpb.Outcome,
 ) (result apiv1.BulkResult, err error) {
 	if outcome.Refusal != nil {
-		p := problems.FromRefusal(outcome.Refusal).Body(c.exchange.id)
-		p.Detail += s.describeOwnHosts(c, batch.checkouts[i].GetUser(), p.Code, p.Facts)
-		return apiv1.BulkResult{Problem: &p}, nil
+		p := problems.FromRefusal(outcome.Refusal)
+		s.completeDenial(c, batch.checkouts[i].GetUser(), p)
+		return apiv1.BulkResult{Problem: new(p.Body(c.exchange.id))}, nil
 	}
 	if batch.checkouts[i] != nil {
 		done, err := s.checkoutResult(c, clusterID, batch.sentNames[i], batch.handles[i], outcome)

@@ -257,12 +257,21 @@ func (s *service) withContractNames(c *call, body any) any {
 		return body
 	}
 	nameOf := v.ContractNames(c.principal)
-	editContract := func(x *apiv1.Contract) { x.ID = nameOf(x.ID) }
+	editKey := func(key *string) { *key = nameOf(*key) }
+	editContract := func(x *apiv1.Contract) {
+		x.ID = nameOf(x.ID)
+		editEach(x.AddsUpWith, editKey)
+		editEach(x.SeparateFrom, editKey)
+		editEach(x.CustomerDiffersFrom, editKey)
+	}
 	editInstance := func(x *apiv1.Instance) { x.Contract = nameOf(x.Contract) }
 	editRequest := func(x *apiv1.LicenseRequest) { x.Contract = nameOf(x.Contract) }
 	editPool := func(x *apiv1.Pool) {
 		x.Definition.Contract = nameOf(x.Definition.Contract)
-		editEach(x.Definition.MoreContracts, func(key *string) { *key = nameOf(*key) })
+		editEach(x.Definition.MoreContracts, editKey)
+		if x.Shrinks != nil {
+			editKey(&x.Shrinks.Contract) // Supply points to the same struct
+		}
 		if x.Supply != nil {
 			editEach(x.Supply.Contracts, func(y *apiv1.PoolContract) { y.Contract = nameOf(y.Contract) })
 		}

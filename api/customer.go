@@ -305,9 +305,10 @@ func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.C
 	const noLimit = math.MaxInt
 	convertContract := func(c accounts.ContractStatus) apiv1.Contract { return convert.ContractWithDocument(v, c) }
 	convertGroup := func(g *seats.Group) apiv1.Group { return convert.GroupWithMembers(v, g) }
+	convertAccount := func(a *accounts.Account) apiv1.Account { return s.accountWithLogin(v, a) }
 	convertInstance := func(i accounts.InstanceStatus) apiv1.ExportedInstance {
 		accounts, _ := v.Accounts(i.Serial, "", noLimit) // the view has the instance
-		return apiv1.ExportedInstance{Instance: convert.Instance(i), Accounts: convert.List(accounts, s.convertAccount)}
+		return apiv1.ExportedInstance{Instance: convert.Instance(i), Accounts: convert.List(accounts, convertAccount)}
 	}
 	return apiv1.CustomerExport{
 		Exported:  s.Node.Wall().UTC(),

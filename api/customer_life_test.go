@@ -225,9 +225,13 @@ func TestExport(t *testing.T) {
 	_, admin, desktops := hostedWithUsers(t)
 	admin.ask("PUT", "groups/staff", `{"users":["ann"]}`).want(200)
 	lease := leaseIn(desktops.seat("", "ann"))
+	admin.ask("POST", "instances/1/logins", `{"name":"ann"}`).want(200)
 	admin.f.node.setNow(epoch.Add(60e9))
 	a := admin.ask("GET", "customers/Bolt/export", "").want(200)
 	x := into[apiv1.CustomerExport](a)
+	if ann := x.Instances[0].Accounts[0]; ann.LastLogin == nil {
+		t.Errorf("the export has %+v, want her last login", ann)
+	}
 	got := fmt.Sprint(len(x.Contracts), len(x.Pools), len(x.Tokens), len(x.Leases), x.Groups[0].Members.Users,
 		x.Instances[0].Accounts[0].Name)
 	if got != "1 1 2 1 [ann]ann" || !strings.Contains(fmt.Sprint(x.Usage["points"]), "bolt") {

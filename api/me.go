@@ -95,13 +95,16 @@ func (s *service) usableProductsOfPool(c *call, v *fsm.View, pool apiv1.Pool) ap
 	return out
 }
 
+// unknownHost is the host of a simulated checkout. A denial may then say "this machine is unknown".
+const unknownHost = "unknown"
+
 // simulateOwnCheckout returns the code with which the caller would be denied a seat, or "" if they would get one.
 func (s *service) simulateOwnCheckout(c *call, v *fsm.View, pool, product string) apiv1.Code {
 	checkout := &fsmpb.Checkout{
 		Pool:    pool,
 		Product: product,
 		User:    c.personName(),
-		Client:  "any",
+		Client:  unknownHost,
 		Count:   1,
 		Holder:  make([]byte, seats.HandleHashSize),
 	}

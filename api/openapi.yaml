@@ -4286,6 +4286,7 @@ paths:
       operationId: listMyPools
       tags: [leases]
       summary: Lists the pools that you may use, and whether a seat is free for you.
+      description: The node doesn't know your host, so it leaves out a pool that only your host's name gives you access to.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]

@@ -232,7 +232,7 @@ func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition 
 	checkout.Queue = false
 	checkout.Holder = make([]byte, seats.HandleHashSize) // a placeholder for the handle's hash
 	checkout.User = s.Name
-	checkout.Client = cmp.Or(checkout.Client, "any")
+	checkout.Client = cmp.Or(checkout.Client, unknownHost)
 	spelling.NormaliseCheckout(s.view, checkout)
 	s.setPredictedOrigin(checkout, pool, past)
 	// For a product that the person has never requested, addPredictions makes up a request without a host. That request

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http/httptest"
 	"net/url"
+	"strings"
 	"testing"
 	"time"
 
@@ -334,9 +335,30 @@ func TestUsage(t *testing.T) {
 			t.Errorf("%s: %s instead of %s", query, got, want)
 		}
 	}
+	at(50)
+	if day := marks("p/usage?to=2026-06-03T00:00:00Z"); strings.Count(day, "map") != 24 {
+		t.Errorf("the day before a full hour is %s, want 24 hours", day)
+	}
 	f.get("/v1/pools/p/usage?product=cam").want(404).refused(apiv1.CodeProductNotInPool)
 	f.get("/v1/pools/p/usage?from=2026-06-02T00:00:00Z&to=2026-06-01T00:00:00Z").want(400).refused(apiv1.CodeBadRequest)
 	f.get("/v1/pools/p/usage?from=2025-06-02T00:00:00Z&to=2026-06-01T00:00:00Z").want(400).refused(apiv1.CodeBadRequest)
+}
+
+// Nobody is told to wait in a queue that doesn't exist, and the rest of the advice stays.
+func TestAdviceWithoutQueue(t *testing.T) {
+	f := newSeatsFixture(t)
+	f.pool(`{"name":"p","contract":"acme","size":3,"products":{"cad":{}},` +
+		`"limits":[{"name":"one","seats":1,"each":"person"}]}`)
+	single := f.take("p", "cad", "a", "").want(201)
+	const checkout = `{"checkout":{"pool":"p","product":"cad","user":%q,"client":"ws"}}`
+	body := `{"items":[` + fmt.Sprintf(checkout, leaseIn(single).User) + `]}`
+	bulk := f.do(request{method: "POST", path: "/v1/bulk", body: body}).want(200)
+	for _, a := range []*reply{f.take("p", "cad", "a", "").want(409), bulk} {
+		if got := string(a.body); strings.Contains(got, "with --queue") || !strings.Contains(got, "--queue-limit") ||
+			!strings.Contains(got, "shows the limits") {
+			t.Errorf("got %s, want advice on the queue's limit and on the pool's limits", got)
+		}
+	}
 }
 
 // P5, P6: the response to a pool change lists who is affected.

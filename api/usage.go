@@ -59,8 +59,7 @@ func (s *service) readHourRange(q *request.Query) (from, to int64) {
 	// Include an hour that began this very millisecond.
 	end := q.Time("to", s.Node.Wall().Add(time.Millisecond))
 	to = (end.UnixMilli() + hourMs - 1) / hourMs // rounded up
-	defaultStart := end.Add(-(defaultUsageHours - 1) * time.Hour)
-	from = q.Time("from", defaultStart).UnixMilli() / hourMs
+	from = q.Time("from", time.UnixMilli((to-defaultUsageHours)*hourMs)).UnixMilli() / hourMs
 	switch {
 	case from > to:
 		q.Reject("from", "from: it must not be later than to")

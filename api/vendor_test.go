@@ -102,6 +102,10 @@ func TestAmbiguousContract(t *testing.T) {
 	if x := into[apiv1.Instance](f.create("only", "oslo", 1).want(201)); x.Contract != "north:only" {
 		t.Errorf("instance = %+v, want contract north:only", x)
 	}
+	more := f.putContract("more", 1, map[string]uint64{"primary": 1})
+	if got := fmt.Sprint(append(more.AddsUpWith, more.SeparateFrom...)); got != "[first:acme]" {
+		t.Errorf("the related contracts are %s, want first:acme", got)
+	}
 }
 
 // V2: a vendor's token finds its own contract under the bare id, and nothing of another vendor.

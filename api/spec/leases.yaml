@@ -17,6 +17,7 @@ routes:
     operationId: listMyPools
     kinds: [read, personal]
     summary: Lists the pools that you may use, and whether a seat is free for you.
+    description: The node doesn't know your host, so it leaves out a pool that only your host's name gives you access to.
     parameters: [AfterPool, Limit]
     responses:
       200: {description: A page of pools., schema: MyPoolList}
