@@ -17,8 +17,13 @@ import (
 
 // APICertificateExpiry returns the earliest expiry of the certificates in http.cert. It returns zero if the setting is
 // empty or the files can't be read; opening the API's port reports that error.
-func APICertificateExpiry(c config.HTTP) (earliest time.Time) {
+func APICertificateExpiry(c config.HTTP) time.Time {
 	pair, _ := readKeyPair(c)
+	return chainExpiry(pair)
+}
+
+// chainExpiry returns when a certificate or one of its intermediates expires.
+func chainExpiry(pair tls.Certificate) (earliest time.Time) {
 	for _, der := range pair.Certificate {
 		if certificate, err := x509.ParseCertificate(der); err == nil {
 			earliest = earlierExpiry(earliest, certificate.NotAfter)

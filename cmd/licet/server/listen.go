@@ -125,7 +125,7 @@ func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 			return nil, time.Time{}, fmt.Errorf("http.cert, http.key: %w", err)
 		}
 		c.Certificates = []tls.Certificate{pair}
-		notAfter = pair.Leaf.NotAfter
+		notAfter = chainExpiry(pair)
 	} else {
 		// Besides the node's own certificate, the company may provide one for browsers.
 		console, err := readConsoleCertificate(s.settings)
@@ -133,7 +133,7 @@ func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 			return nil, time.Time{}, err
 		}
 		if console != nil {
-			notAfter = console.Leaf.NotAfter
+			notAfter = chainExpiry(*console)
 		}
 		c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
 			own := s.nodeCerts.APICertificate()

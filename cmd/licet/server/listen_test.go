@@ -22,13 +22,32 @@ import (
 	"github.com/licet/licet/transport"
 )
 
-// TestCertificateOfTheAPIReloads: connections in use go on with what they began with, new
-// ones get the new certificate, and a file that is broken changes nothing.
 // manyConnections is more than a test has.
 var manyConnections = api.Connections{
 	MaxTotal: 1000, MaxPerAddress: 1000, Meter: metrics.New(), Log: hclog.NewNullLogger(),
 }
 
+func TestCertificateOfTheAPIEndsWithItsChain(t *testing.T) {
+	t.Chdir(t.TempDir())
+	issue := func(lasts time.Duration) (certificate, key string) {
+		authority, err := transport.NewAuthority("test", transport.Validity{For: lasts})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return string(authority.Pair().Certificate), string(authority.Pair().Key)
+	}
+	leaf, key := issue(9 * time.Hour)
+	intermediate, _ := issue(time.Hour)
+	commandtest.WriteFile(t, "web.pem", leaf+intermediate)
+	commandtest.WriteFile(t, "web-key.pem", key)
+	_, notAfter, err := (&apiTLS{settings: config.HTTP{Cert: "web.pem", Key: "web-key.pem"}}).loadConfig()
+	if left := time.Until(notAfter); err != nil || left <= 0 || left > time.Hour {
+		t.Errorf("the certificate ends in %s, want at most an hour: %v", left, err)
+	}
+}
+
+// TestCertificateOfTheAPIReloads: connections in use go on with what they began with, new
+// ones get the new certificate, and a file that is broken changes nothing.
 func TestCertificateOfTheAPIReloads(t *testing.T) {
 	t.Chdir(t.TempDir())
 	authority, err := transport.NewAuthority("test", transport.Validity{For: 2 * time.Hour})

@@ -182,7 +182,7 @@ func (p Process) CreateCluster(
 		return "", err
 	}
 	defer func() { err = errors.Join(err, listener.Close()) }()
-	node, err := p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
+	node, err := p.startNode(ctx, func() *config.Config { return &c }, certificates, log, func(o *cluster.Options) {
 		o.ExpectedNodes = 1
 		o.Peers = nil
 		o.CreateAfter = discoveryTime

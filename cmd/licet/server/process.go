@@ -118,7 +118,9 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	allCertificates := []reloadable{{"certificate of the node", certificates}, {"certificate of the API", httpTLS}}
 	backups := newBackupScheduler(c, log.Named("backup"))
 	secrets := &secretFiles{config: c, certificates: certificates, log: log}
-	node, err = p.startNode(ctx, c, certificates, log, func(o *cluster.Options) {
+	reloader := &configReloader{readConfig: p.ReadConfig, loggers: loggers, copier: backups.copier, log: log}
+	reloader.current.Store(&c)
+	node, err = p.startNode(ctx, reloader.current.Load, certificates, log, func(o *cluster.Options) {
 		o.Metrics = meter
 		o.Tracer = tracer
 		o.Safeguards = backups.safeguards
@@ -152,10 +154,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	go warnOfUnknownVendorKeys(ctx, apiNode, c.Cluster.VendorKeys, log)
 	stopBackups := backups.start(ctx, node, cmp.Or(p.FirstBackupDelay, firstBackupDelay))
 	defer stopBackups()
-	reloader := &configReloader{
-		readConfig: p.ReadConfig, current: c, loggers: loggers,
-		node: node, handler: handler, copier: backups.copier, log: log,
-	}
+	reloader.node, reloader.handler = node, handler
 	watched := append([]reloadable{{"tokens", secrets}}, allCertificates...)
 	stopReloads := startReloading(log, watchedFiles(c), watched, reloadable{"configuration", reloader})
 	go watchExpiry(ctx, log, allCertificates...)
@@ -219,12 +218,13 @@ func acceptConnections(server *http.Server, listener net.Listener) error {
 	return err
 }
 
-// startNode opens the node port and starts the cluster member. customise sets the options that don't come from the
-// configuration.
+// startNode opens the node port and starts the cluster member. current returns the configuration as of the last
+// reload, and customise sets the options that don't come from it.
 func (p Process) startNode(
-	ctx context.Context, c config.Config, certificates *transport.Certificates,
+	ctx context.Context, current func() *config.Config, certificates *transport.Certificates,
 	log hclog.Logger, customise func(*cluster.Options),
 ) (*cluster.Node, error) {
+	c := *current()
 	options, err := nodeOptions(c, log)
 	if err != nil {
 		return nil, err
@@ -254,7 +254,7 @@ func (p Process) startNode(
 	port := transport.NewPort(listener, transport.Options{
 		Certificates: certificates,
 		OnRejected:   cluster.NewRefusals(log.Named("port")).LogIncoming,
-		Welcome:      newJoinHandler(c, &started),
+		Welcome:      newJoinHandler(current, &started),
 	})
 	options.Port = port
 	options.Certificates = certificates
@@ -385,7 +385,7 @@ type Welcome struct {
 
 // newJoinHandler returns the handler for machines that present an invitation at the node port. started is nil until
 // this node runs.
-func newJoinHandler(c config.Config, started *atomic.Pointer[cluster.Node]) transport.Welcome {
+func newJoinHandler(current func() *config.Config, started *atomic.Pointer[cluster.Node]) transport.Welcome {
 	var mu sync.Mutex
 	return func(ctx context.Context, invitation, name string) (json.RawMessage, error) {
 		node := started.Load()
@@ -398,6 +398,7 @@ func newJoinHandler(c config.Config, started *atomic.Pointer[cluster.Node]) tran
 		mu.Lock()
 		defer mu.Unlock()
 		var w Welcome
+		c := *current()
 		fill := func() error { return w.fill(ctx, c, node, name) }
 		if err := InvitationDirOf(c).redeem(invitation, name, fill); err != nil {
 			return nil, err

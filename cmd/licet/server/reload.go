@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -132,7 +133,7 @@ func (r reloadable) warnIfExpiring(log hclog.Logger, now time.Time) {
 type configReloader struct {
 	// readConfig reads the configuration from the same sources as at the start.
 	readConfig func() (config.Config, error)
-	current    config.Config
+	current    atomic.Pointer[config.Config]
 	loggers    *loggerSet
 	node       *cluster.Node
 	handler    *api.Handler
@@ -147,20 +148,21 @@ func (r *configReloader) Reload() error {
 	if err != nil {
 		return err
 	}
-	reloaded, needRestart := config.ChangedKeys(r.current, next)
+	reloaded, needRestart := config.ChangedKeys(*r.current.Load(), next)
 	if len(needRestart) > 0 {
 		r.log.Warn("configuration changes need a restart to take effect", "keys", strings.Join(needRestart, ", "))
 	}
 	if len(reloaded) == 0 {
 		return nil
 	}
+	next = r.current.Load().WithReloadable(next)
+	r.current.Store(&next)
 	r.loggers.setLevel(hclog.LevelFromString(next.Log.Level))
 	r.node.SetPolicy(policyOf(next))
 	r.node.SetMaxClockSkew(next.Limits.MaxClockSkew)
 	r.handler.SetMaxBody(int64(next.Limits.BodyBytes))
 	r.handler.SetRates(ratesOf(next.Limits))
 	r.copier.settings.Store(&next.Backup)
-	r.current = r.current.WithReloadable(next)
 	r.log.Info("configuration changed", "keys", strings.Join(reloaded, ", "))
 	return nil
 }
