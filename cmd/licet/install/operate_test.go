@@ -3,12 +3,15 @@ package install_test
 import (
 	"crypto/tls"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/licet/licet/cmd/licet/command"
@@ -106,8 +109,33 @@ func TestQuorumIsLostForGood(t *testing.T) {
 	}
 
 	first.stop()
+	preview := first.want(command.ExitRefused, "", "cluster", "recover", "--config", first.config())
+	if !regexp.MustCompile(`last entry +term [1-9]\d*, index [1-9]`).MatchString(preview) {
+		t.Errorf("the preview lacks the last entry: %s", preview)
+	}
 	first.want(0, "only member", "cluster", "recover", "--config", first.config(), "--accept-loss")
 	first.start()
 	first.want(0, "", "cluster", "replace", "lyon")
 	lyon.followsLeader()
+}
+
+// It runs alone, because the signal reaches all nodes of the process.
+func TestJoinGetsReloadedSettings(t *testing.T) {
+	first := threeSites(t)[0]
+	changed := strings.Replace(string(first.read("licet.yaml")), "stabilisation: 100ms", "stabilisation: 150ms", 1)
+	check(t, os.WriteFile(first.config(), []byte(changed), 0o600))
+	self, err := os.FindProcess(os.Getpid())
+	check(t, err)
+	check(t, self.Signal(syscall.SIGHUP))
+	eventually(t, "a new node gets the reloaded setting, and keeps its own peers", func() error {
+		nice := newSite(t, "nice", first.clock)
+		token := tokenIn(first.want(0, "", "invite", "--config", first.config()))
+		join := []string{"join", token, "--set", "cluster.peers=127.0.0.1:1"}
+		nice.want(0, "is ready to join", append(join, nice.flags()...)...)
+		got := string(nice.read("licet.yaml"))
+		if !strings.Contains(got, "stabilisation: 150ms") || !strings.Contains(got, "127.0.0.1:1") {
+			return errors.New(got)
+		}
+		return nil
+	})
 }

@@ -117,6 +117,7 @@ type dataSummary struct {
 	VotedFor  string            `json:"voted_for,omitempty"`
 	First     uint64            `json:"first_index"`
 	Last      uint64            `json:"last_index"`
+	LastTerm  uint64            `json:"last_term"`
 	Index     uint64            `json:"index"`
 	Digest    string            `json:"digest"`
 	Clock     time.Time         `json:"clock"`
@@ -128,6 +129,11 @@ type dataSummary struct {
 	Broken    []entrySummary    `json:"broken_entries,omitempty"`
 	// AtRisk is set only before a recovery.
 	AtRisk *apiv1.SeatsAtRisk `json:"at_risk,omitempty"`
+}
+
+// describeLastEntry says how new a node's data is. Term doesn't, because a node that lags can vote in a later election.
+func (d dataSummary) describeLastEntry() string {
+	return fmt.Sprintf("term %d, index %d", d.LastTerm, max(d.Last, d.Index))
 }
 
 type memberSummary struct {
@@ -202,6 +208,7 @@ func summariseData(dir string, info *cluster.Inspection) dataSummary {
 		VotedFor:  info.VotedFor,
 		First:     info.FirstIndex,
 		Last:      info.LastIndex,
+		LastTerm:  info.LogEnd.Term,
 		Index:     info.View.Index(),
 		Digest:    info.View.Digest().String(),
 		Clock:     info.View.Clock().Wall(),
@@ -254,6 +261,7 @@ func showData(p *command.Page, data dataSummary) {
 		"term", humanize.FormatUint(data.Term),
 		"voted", voted,
 		"log", fmt.Sprintf("entries %d to %d", data.First, data.Last),
+		"last entry", data.describeLastEntry(),
 		"state", fmt.Sprintf("at index %d", data.Index),
 		"digest", data.Digest,
 		"state's clock", humanize.FormatTime(data.Clock),

@@ -39,9 +39,9 @@ func Recover() *cli.Command {
 				"perform the recovery; without this flag, only show the node's state and what may be lost"),
 		},
 		About: "Use this command when so many nodes are permanently lost that the rest can't form a quorum (a\n" +
-			"majority of the nodes). Run it on the node with the highest term; if several have the same\n" +
-			"term, choose the one with the highest index. Writes that reached only the lost nodes are lost,\n" +
-			"even if they were acknowledged.\n\n" +
+			"majority of the nodes). Run it on the node whose last entry has the highest term, and then the\n" +
+			"highest index. Writes that reached only the lost nodes are lost, even if they were\n" +
+			"acknowledged.\n\n" +
 			"Without --accept-loss, the command changes nothing and exits with status 3.\n" +
 			"Keep the other nodes stopped during the recovery. Afterwards, for each of them, empty its data\n" +
 			"directory, start it and run `licet cluster replace` with its id.",
@@ -153,8 +153,7 @@ func showPossibleLoss(p *command.Page, d dataSummary) {
 	p.Fields(
 		"node", d.Node,
 		"cluster", d.Cluster,
-		"term", humanize.FormatUint(d.Term),
-		"log up to", humanize.FormatUint(d.Last),
+		"last entry", d.describeLastEntry(),
 		"state", fmt.Sprintf("index %d at %s", d.Index, humanize.FormatTime(d.Clock)),
 	)
 	p.Line("")
