@@ -21,7 +21,8 @@ func (c *Config) outputKeys() keyTable { //nolint:funlen // it is a table
 		{
 			name: "audit.copy_file", perNode: true,
 			doc: "File to which this node also writes each audit entry, as a line of JSON. " +
-				"If logrotate moves the file, the node starts a new one. Check it with `licet audit verify --file`.",
+				"If logrotate moves the file, the node starts a new one. Check it with `licet audit verify --file`. " +
+				"Unlike other file names, a relative one starts at the node's working directory.",
 			// The node writes this file. The kind notAFile turns off the checks that are meant for files that it reads.
 			kind: fileName(&c.Audit.CopyFile, notAFile),
 		},

@@ -347,6 +347,14 @@ func (p *Page) conjugate(verb string) string {
 	return strings.ToUpper(verb[:1]) + strings.TrimSuffix(verb[1:], "e") + "ed"
 }
 
+// OrWouldBe returns a form of "to be", or "would be" for a dry run.
+func (p *Page) OrWouldBe(verb string) string {
+	if p.DryRun {
+		return "would be"
+	}
+	return verb
+}
+
 // ConfirmUpdate confirms an update with the old and the new values.
 func (p *Page) ConfirmUpdate(subject string, changes []noun.Change) {
 	subject = Sanitise(subject)

@@ -232,7 +232,7 @@ func (s *Session) Save(name string, text []byte, mode fs.FileMode) error {
 }
 
 // CheckWritable fails if one of the files that the flags name can't be saved. A command calls it before it asks for a
-// seat. It doesn't open devices and pipes, whose readers would notice.
+// seat or a secret. It doesn't open devices and pipes, whose readers would notice.
 func (s *Session) CheckWritable(flags ...string) error {
 	for _, flag := range flags {
 		name := s.String(flag)
@@ -244,7 +244,7 @@ func (s *Session) CheckWritable(flags ...string) error {
 			err = atomicfile.Probe(path)
 		}
 		if err != nil {
-			return saveFailure("Nothing was checked out. Set --"+flag+" to a file that you can write to.", name, err)
+			return saveFailure("Nothing was changed. Set --"+flag+" to a file that you can write to.", name, err)
 		}
 	}
 	return nil

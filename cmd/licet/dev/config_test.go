@@ -42,3 +42,13 @@ func TestDevKeepsWhatPeopleChange(t *testing.T) {
 		t.Errorf("with a mistake: %v", err)
 	}
 }
+
+func TestDevInAnyEmptyDirectory(t *testing.T) {
+	for _, dir := range []string{".", "new/sub"} {
+		t.Chdir(t.TempDir())
+		err := (&localCluster{dir: dir, basePort: 7001, out: io.Discard}).prepareDirectory(t.Context())
+		if err != nil || !exists(filepath.Join(dir, "token")) {
+			t.Errorf("--dir %s has no token: %v", dir, err)
+		}
+	}
+}

@@ -183,8 +183,11 @@ func (d *localCluster) prepareDirectory(ctx context.Context) error {
 // createDirectory fills a directory under a temporary name and then renames it to dir, so that an interrupted start
 // leaves nothing half done.
 func (d *localCluster) createDirectory(ctx context.Context, dir string) error {
-	// An empty directory must make way for the rename below.
-	if err := os.Remove(dir); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if exists(dir) {
+		// It is empty, but can't be replaced, because it may be the working directory or a mount point.
+		return d.createSharedFiles(ctx, dir)
+	}
+	if err := os.MkdirAll(filepath.Dir(dir), 0o750); err != nil {
 		return err
 	}
 	stagingDir, err := os.MkdirTemp(filepath.Dir(dir), filepath.Base(dir)+".new-")

@@ -214,8 +214,9 @@ func Top() *cli.Command {
 		Name: "top", Usage: "watch pools, queues and nodes on one screen", Run: runTop,
 		About: "The fullest pools come first. PEAK and DENIED cover the last 24 hours. The screen refreshes\n" +
 			"every 2 seconds, until you press q or Ctrl-C. Rows that don't fit are left out.\n" +
-			"Without a terminal, or with -o json, the command prints everything once. It also works while the\n" +
-			"cluster has no leader, and then shows how old the data is.",
+			"Without a terminal, or with -o json, the command prints one screen of up to 50 rows;\n" +
+			"`licet pool list` has all pools. The command also works while the cluster has no leader, and\n" +
+			"then shows how old the data is.",
 	}.Command()
 }
 

@@ -191,9 +191,6 @@ func productNames(d *apiv1.PoolDefinition) string {
 	return humanize.AbbreviateList(slices.Sorted(maps.Keys(d.Products)))
 }
 
-// eachPerson names the limit that --limit-each sets.
-const eachPerson = "each-person"
-
 // applyLimitFlag sets or removes the limit per person. The limit goes to the end of the list, so that earlier limits
 // can be exceptions to it.
 func applyLimitFlag(s *command.Session, d *apiv1.PoolDefinition) error {
@@ -204,9 +201,11 @@ func applyLimitFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 	if err != nil {
 		return s.Usagef("--limit-each: %v", err)
 	}
-	d.Limits = slices.DeleteFunc(d.Limits, func(x apiv1.SeatLimit) bool { return x.Name == eachPerson })
+	product := s.String("for-product")
+	name := humanize.JoinNonEmpty("-", product, "each-person")
+	d.Limits = slices.DeleteFunc(d.Limits, func(x apiv1.SeatLimit) bool { return x.Name == name })
 	if seats > 0 {
-		d.Limits = append(d.Limits, apiv1.SeatLimit{Name: eachPerson, Seats: seats, Each: "person"})
+		d.Limits = append(d.Limits, apiv1.SeatLimit{Name: name, Seats: seats, Product: product, Each: "person"})
 	}
 	return nil
 }

@@ -338,6 +338,9 @@ func showContract(p *command.Page, c *signed.Contract, keyID, cluster string) {
 	if len(c.Users) > 0 {
 		showAreas(p, "MAX", c.Users)
 	}
+	if len(c.UserOverdraft) > 0 {
+		showAreas(p, "OVERDRAFT", c.UserOverdraft)
+	}
 	if len(c.Products) > 0 {
 		var rows [][]string
 		for _, name := range slices.Sorted(maps.Keys(c.Products)) {

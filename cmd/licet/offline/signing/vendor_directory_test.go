@@ -233,3 +233,13 @@ func TestFailedRenewalKeepsTheContractFile(t *testing.T) {
 		t.Errorf("want a.yaml unchanged after the failed renewal; got %v\n%s", err, got)
 	}
 }
+
+func TestVendorVerifyShowsOverdraftOfUsers(t *testing.T) {
+	t.Chdir(t.TempDir())
+	run.Want(t, command.ExitOK, "key id", "vendor", "keygen")
+	commandtest.WriteFile(t, "a.yaml", "id: a\nrevision: 1\ncustomer: ACME\nemail: it@acme.example\n"+
+		"start: 2026-01-01\nexpiry: never\nusers: {primary: 50}\nuser_overdraft: {primary: 7}\n")
+	run.Want(t, command.ExitOK, "", "vendor", "sign", "a.yaml", "--key", "vendor.key", "--out", "a.contract")
+	run.Want(t, command.ExitOK, "OVERDRAFT\nprimary  7\n",
+		"vendor", "verify", "a.contract", "--public-key", "vendor.pub")
+}

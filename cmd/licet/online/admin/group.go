@@ -168,7 +168,8 @@ func groupRemoveMembers(s *command.Session, members *apiv1.GroupMembers) error {
 func groupDelete(s *command.Session) error {
 	request := command.Change1(s, (*client.Client).DeleteGroup, s.Args[0])
 	return request.Print(func(p *command.Page, change apiv1.GroupChange) {
-		p.SafeLine("Group %s was deleted; it had %s.", change.Name, humanize.Plural(change.RemovedTotal, "member"))
+		p.SafeLine("Group %s %s deleted; it had %s.",
+			change.Name, p.OrWouldBe("was"), humanize.Plural(change.RemovedTotal, "member"))
 	})
 }
 

@@ -148,7 +148,7 @@ func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.TokenColumns.Deta
 
 func tokenRevoke(s *command.Session, id uint64) error {
 	return command.Change1(s, (*client.Client).RevokeToken, id).Print(func(p *command.Page, token apiv1.Token) {
-		p.SafeLine("Token %d (%s, %s) is revoked.", token.ID, token.Name, string(token.Role))
+		p.SafeLine("Token %d (%s, %s) %s revoked.", token.ID, token.Name, string(token.Role), p.OrWouldBe("is"))
 		showCreatedWithToken(s, p, token)
 		s.PrintWarnings(token.Warnings)
 	})

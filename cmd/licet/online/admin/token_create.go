@@ -64,7 +64,7 @@ func tokenCreate(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if err := checkConnectionFlags(s); err != nil {
+	if err := cmp.Or(checkConnectionFlags(s), s.CheckWritable("out")); err != nil {
 		return err
 	}
 	var file connectionFile
@@ -90,7 +90,7 @@ func tokenCreate(s *command.Session) error {
 }
 
 func tokenBootstrap(s *command.Session) error {
-	if err := s.CheckFlag("name", signed.CheckName); err != nil {
+	if err := cmp.Or(s.CheckFlag("name", signed.CheckName), s.CheckWritable("out")); err != nil {
 		return err
 	}
 	a, err := command.Change1(s, (*client.Client).BootstrapTokens, s.String("name")).Send()

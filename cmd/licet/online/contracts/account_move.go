@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
@@ -21,6 +22,8 @@ type accountMove struct {
 	client   *client.Client
 	from, to uint64
 	users    []apiv1.Account
+	// With --with-licenses, the source's allocation goes from before to lowered, and the target's to raised.
+	before, lowered, raised apiv1.Quantities
 }
 
 // moveAccounts moves users to the instance of --to, and to newArea unless that is empty.
@@ -38,7 +41,13 @@ func moveAccounts(s *command.Session, newArea string) error {
 	if err != nil {
 		return err
 	}
+	move := accountMove{ctx: s.Ctx(), client: c, from: from, to: to, users: users}
 	withLicenses := s.Bool("with-licenses")
+	if withLicenses {
+		if err := move.planLicenses(); err != nil {
+			return err
+		}
+	}
 	var list []accountlist.Account
 	for _, user := range users {
 		// A license isn't free for the target until its user has left the source.
@@ -52,10 +61,11 @@ func moveAccounts(s *command.Session, newArea string) error {
 		return err
 	}
 	if !created.DryRun {
-		if err := (accountMove{s.Ctx(), c, from, to, users}).finish(withLicenses); err != nil {
+		if err := move.finish(withLicenses); err != nil {
 			return err
 		}
 	}
+	move.noteLastingBlocks(s)
 	return command.PrintAnswer(s, created, func(p *command.Page, _ apiv1.Imported) {
 		p.Confirm("move", "%s from instance %s to %s", humanize.Plural(len(users), "user"), s.Args[0], s.String("to"))
 		if withLicenses && !created.DryRun {
@@ -79,28 +89,59 @@ func (m accountMove) finish(withLicenses bool) error {
 	return err
 }
 
-// moveLicenses moves one license for each active user. If the target can't have them, the source gets them back.
-func (m accountMove) moveLicenses() error {
+// noteLastingBlocks names the users whose block would have ended by itself. An import can only block for good.
+func (m accountMove) noteLastingBlocks(s *command.Session) {
+	for _, user := range m.users {
+		if user.Dormant || user.Reason == "limit" {
+			s.Note("%s was dormant or waiting for a license, and stays blocked until you run "+
+				"`licet account unblock %d NAME`", user.Name, m.to)
+		}
+	}
+}
+
+// planLicenses plans to move one license for each active user. It fails if the target can't have the licenses even
+// after the source has given them up, because an over-allocated contract would not give them back (rule I1).
+func (m *accountMove) planLicenses() error {
 	source, sourceErr := m.client.Instance(m.ctx, m.from)
 	target, targetErr := m.client.Instance(m.ctx, m.to)
 	if err := cmp.Or(sourceErr, targetErr); err != nil {
 		return err
 	}
-	before, lowered, raised := allocationOf(source.Value), allocationOf(source.Value), allocationOf(target.Value)
+	m.before, m.lowered, m.raised = allocationOf(source.Value), allocationOf(source.Value), allocationOf(target.Value)
 	for _, user := range m.users {
-		if user.State == apiv1.AccountStateActive && lowered[user.Area] > 0 {
-			lowered[user.Area]--
-			raised[user.Area]++
+		if user.State == apiv1.AccountStateActive && m.lowered[user.Area] > 0 {
+			m.lowered[user.Area]--
+			m.raised[user.Area]++
 		}
 	}
-	if _, err := m.client.ResizeInstance(m.ctx, m.from, lowered); err != nil {
+	_, err := m.client.ResizeInstance(client.WithDryRun(m.ctx), m.to, m.raised)
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		allocated, _ := e.Facts["allocated"].Int()
+		granted, _ := e.Facts["max"].Int()
+		if e.Code == apiv1.CodeContractExhausted && allocated <= granted ||
+			e.Code == apiv1.CodeShareExceeded && source.Value.Site == target.Value.Site {
+			return nil // the source may make room
+		}
+	}
+	return err
+}
+
+// moveLicenses changes both allocations. If the target can't have the licenses, the source gets them back.
+func (m accountMove) moveLicenses() error {
+	if _, err := m.client.ResizeInstance(m.ctx, m.from, m.lowered); err != nil {
 		return err
 	}
-	if _, err := m.client.ResizeInstance(m.ctx, m.to, raised); err != nil {
-		_, undoErr := m.client.ResizeInstance(m.ctx, m.from, before)
-		return errors.Join(err, undoErr)
+	_, err := m.client.ResizeInstance(m.ctx, m.to, m.raised)
+	if err == nil {
+		return nil
 	}
-	return nil
+	outcome := "has its licenses back"
+	if _, undoErr := m.client.ResizeInstance(m.ctx, m.from, m.before); undoErr != nil {
+		outcome = "has kept its users, but not their licenses"
+	}
+	failure, _ := command.AsFailure(err)
+	failure.Next += fmt.Sprintf(" Instance %d %s. `licet instance key %[1]d` prints its new license key.", m.from, outcome)
+	return failure
 }
 
 func (m accountMove) deleteFrom(serial uint64) error {
@@ -112,10 +153,10 @@ func (m accountMove) deleteFrom(serial uint64) error {
 
 func (m accountMove) activate() error {
 	change := apiv1.AccountChange{State: new(apiv1.AccountStateActive)}
-	return m.each("have moved, but are blocked", fmt.Sprint("unblock ", m.to), func(user apiv1.Account) (err error) {
-		if user.State == apiv1.AccountStateActive {
-			_, err = m.client.ChangeAccount(m.ctx, m.to, user.Name, change)
-		}
+	wasBlocked := func(user apiv1.Account) bool { return user.State != apiv1.AccountStateActive }
+	m.users = slices.DeleteFunc(slices.Clone(m.users), wasBlocked)
+	return m.each("have moved, but are blocked", fmt.Sprint("unblock ", m.to), func(user apiv1.Account) error {
+		_, err := m.client.ChangeAccount(m.ctx, m.to, user.Name, change)
 		return err
 	})
 }

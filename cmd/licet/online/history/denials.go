@@ -2,6 +2,7 @@ package history
 
 import (
 	"encoding/json"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -78,7 +79,13 @@ func listDenials(s *command.Session) error {
 			return !matchesUserFlag(s, x.User) || product != "" && x.Product != product
 		})
 		// The JSON output prints Raw. The API's totals are left out, because they would count the other denials too.
-		if answer.Raw, err = json.Marshal(map[string]any{"denials": answer.Value.Denials}); err != nil {
+		filtered := map[string]any{"denials": answer.Value.Denials}
+		if total := answer.Value.Total; total > maxDenials {
+			missing = fmt.Sprintf("Only the newest %d of %d entries were searched. Add --pool, or use --summary.",
+				maxDenials, total)
+			filtered["note"] = missing
+		}
+		if answer.Raw, err = json.Marshal(filtered); err != nil {
 			return err
 		}
 	}

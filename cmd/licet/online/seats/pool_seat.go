@@ -278,8 +278,8 @@ func noteOrRevokeLease(s *command.Session, reason string) error {
 		return nil
 	}
 	ctx, _ := s.WriteContext() // the pool's update has checked the flags
-	// That update was sent with the id from --request-id, and two different requests can't share an id.
-	ended, err := c.Revoke(client.WithRequestID(ctx, rand.Text()), lease.ID, reason)
+	// --request-id and --if-revision were meant for that update.
+	ended, err := c.Revoke(client.WithRevision(client.WithRequestID(ctx, rand.Text()), 0), lease.ID, reason)
 	if err == nil {
 		s.Note("%s", describeLeaseEnd(ended.Value, ended.DryRun))
 		s.NoteRisks(ended.Value.AtRisk)

@@ -1,0 +1,18 @@
+package history
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+)
+
+func TestDenialsSayWhatWasSearched(t *testing.T) {
+	f := commandtest.NewFake(t, 200, `{"denials":[],"total":4000}`)
+	for _, format := range []string{"table", "json"} {
+		got := run(t, commandtest.EnvironFor(f.Server), "denials", "--user", "ann", "-o", format)
+		if !strings.Contains(got.Out+got.Err, "Only the newest 1000 of 4000 entries were searched") {
+			t.Errorf("-o %s: %+v, want a note on the entries that were not searched", format, got)
+		}
+	}
+}
