@@ -83,6 +83,7 @@ func TestOvertakenRevisions(t *testing.T) {
 	}{
 		"a renewal overtakes the first revision": {[]Term{renewal, first}, []uint64{1, 2}},
 		"more seats overtake a renewal":          {[]Term{first, more, renewal}, []uint64{3, 2}},
+		"both overtake the first revision":       {[]Term{renewal, more, first}, []uint64{3, 2}},
 		"in reverse":                             {[]Term{more, renewal, first}, []uint64{3, 2}},
 		"a refund overtakes both":                {[]Term{refund, renewal, first}, []uint64{3}},
 	} {
