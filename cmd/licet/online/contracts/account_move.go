@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -93,8 +94,8 @@ func (m accountMove) finish(withLicenses bool) error {
 func (m accountMove) noteLastingBlocks(s *command.Session) {
 	for _, user := range m.users {
 		if user.Dormant || user.Reason == "limit" {
-			s.Note("%s was dormant or waiting for a license, and stays blocked until you run "+
-				"`licet account unblock %d NAME`", user.Name, m.to)
+			s.Note("%s is dormant or waiting for a license, and has to be unblocked after the move: "+
+				"`licet account unblock %d %[1]s`", user.Name, m.to)
 		}
 	}
 }
@@ -108,22 +109,35 @@ func (m *accountMove) planLicenses() error {
 		return err
 	}
 	m.before, m.lowered, m.raised = allocationOf(source.Value), allocationOf(source.Value), allocationOf(target.Value)
+	moved := map[string]int64{}
 	for _, user := range m.users {
 		if user.State == apiv1.AccountStateActive && m.lowered[user.Area] > 0 {
 			m.lowered[user.Area]--
 			m.raised[user.Area]++
+			moved[user.Area]++
 		}
 	}
-	_, err := m.client.ResizeInstance(client.WithDryRun(m.ctx), m.to, m.raised)
-	if e, ok := errors.AsType[*client.Error](err); ok {
-		allocated, _ := e.Facts["allocated"].Int()
-		granted, _ := e.Facts["max"].Int()
-		if e.Code == apiv1.CodeContractExhausted && allocated <= granted ||
-			e.Code == apiv1.CodeShareExceeded && source.Value.Site == target.Value.Site {
-			return nil // the source may make room
+	// Try each area by itself, because an error names only the first that lacks room.
+	for _, area := range slices.Sorted(maps.Keys(moved)) {
+		_, err := m.client.ResizeInstance(client.WithDryRun(m.ctx), m.to, apiv1.Quantities{area: m.raised[area]})
+		if err != nil && !sourceMayMakeRoom(err, moved[area], source.Value.Site == target.Value.Site) {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// sourceMayMakeRoom reports whether err says that a contract or the instances' common site is full, but not overfull.
+func sourceMayMakeRoom(err error, moved int64, sameSite bool) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		return false
+	}
+	allocated, _ := e.Facts["allocated"].Int()
+	asked, _ := e.Facts["asked"].Int()
+	limit, _ := e.Facts["max"].Int()
+	return e.Code == apiv1.CodeContractExhausted && allocated <= limit ||
+		e.Code == apiv1.CodeShareExceeded && sameSite && asked-moved <= limit
 }
 
 // moveLicenses changes both allocations. If the target can't have the licenses, the source gets them back.
@@ -139,9 +153,10 @@ func (m accountMove) moveLicenses() error {
 	if _, undoErr := m.client.ResizeInstance(m.ctx, m.from, m.before); undoErr != nil {
 		outcome = "has kept its users, but not their licenses"
 	}
-	failure, _ := command.AsFailure(err)
-	failure.Next += fmt.Sprintf(" Instance %d %s. `licet instance key %[1]d` prints its new license key.", m.from, outcome)
-	return failure
+	if e, ok := errors.AsType[*client.Error](err); ok {
+		e.Next += fmt.Sprintf(" Instance %d %s. `licet instance key %[1]d` prints its new key.", m.from, outcome)
+	}
+	return err
 }
 
 func (m accountMove) deleteFrom(serial uint64) error {
