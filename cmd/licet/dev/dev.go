@@ -170,38 +170,33 @@ func (d *localCluster) prepareDirectory(ctx context.Context) error {
 		d.printf("Resuming the cluster in %s (remove the directory to start over).\n", d.dir)
 		return d.writeConfigs(ctx, dir)
 	}
-	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 {
-		return command.AsUsageError(fmt.Errorf(
-			"%s already exists and contains other files; choose another directory with --dir", d.dir))
-	}
 	if err := d.createDirectory(ctx, dir); err != nil {
 		return err
 	}
 	return d.writeConfigs(ctx, dir)
 }
 
-// createDirectory fills a directory under a temporary name and then renames it to dir, so that an interrupted start
-// leaves nothing half done.
+// createDirectory fills an empty or missing directory. It empties it again after a failure or Ctrl-C, so that the next
+// start works. The directory itself stays, because it may be the working directory or a mount point.
 func (d *localCluster) createDirectory(ctx context.Context, dir string) error {
-	if exists(dir) {
-		// It is empty, but can't be replaced, because it may be the working directory or a mount point.
-		return d.createSharedFiles(ctx, dir)
-	}
-	if err := os.MkdirAll(filepath.Dir(dir), 0o750); err != nil {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	stagingDir, err := os.MkdirTemp(filepath.Dir(dir), filepath.Base(dir)+".new-")
+	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return err
 	}
-	err = d.createSharedFiles(ctx, stagingDir)
-	if err == nil {
-		err = os.Rename(stagingDir, dir)
+	if len(entries) > 0 {
+		return command.AsUsageError(fmt.Errorf(
+			"%s already exists and contains other files; choose another directory with --dir", d.dir))
 	}
-	if err != nil {
-		return errors.Join(err, os.RemoveAll(stagingDir))
+	if err = d.createSharedFiles(ctx, dir); err != nil {
+		entries, _ = os.ReadDir(dir) // if that fails too, the next start asks for another directory
+		for _, entry := range entries {
+			err = errors.Join(err, os.RemoveAll(filepath.Join(dir, entry.Name())))
+		}
 	}
-	return nil
+	return err
 }
 
 // createSharedFiles creates the certificates, keys, tokens and a sample contract, with the commands that an operator
