@@ -148,6 +148,7 @@ func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 			return err
 		}
 		delete(d.Products, name)
+		d.Limits = slices.DeleteFunc(d.Limits, func(x apiv1.SeatLimit) bool { return x.Product == name })
 	}
 	return nil
 }
