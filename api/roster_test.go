@@ -131,7 +131,7 @@ func TestCancelledRenewalIsNoOutage(t *testing.T) {
 	withPortal(t, func(_ *testing.T, p *portal) {
 		p.send("POST", "/v1/instances/1/accounts", apiv1.AccountCreation{Name: "cid", Area: "primary"}).want(201)
 		ctx, cancel := context.WithCancel(p.t.Context())
-		cancel()
+		time.AfterFunc(roundTrip, cancel)
 		p.silent.Store(true)
 		if err := p.Renew(ctx); err == nil {
 			p.t.Error("the cancelled renewal has succeeded")
