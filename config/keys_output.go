@@ -29,7 +29,8 @@ func (c *Config) outputKeys() keyTable { //nolint:funlen // it is a table
 		{
 			name: "audit.copy_syslog",
 			doc: "Syslog server to which this node sends audit entries (RFC 5424). Over tls and tcp, messages are " +
-				"framed by octet counting (RFC 6587). Over udp or a local socket, messages can be lost.",
+				"framed by octet counting (RFC 6587). Over udp or a local socket, messages can be lost. " +
+				"If the server closes a connection within 15 seconds of a message, the node sends it again.",
 			kind: scalar(&c.Audit.CopySyslog, orEmpty(parseSyslogURL),
 				"tls://host:port, tcp://host:port, udp://host:port or unix:///path/of/socket"),
 		},

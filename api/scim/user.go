@@ -232,7 +232,8 @@ var userAttributes = map[string]struct {
 	"emails":               {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetValue)},
 	"emails.value":         {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetValue)},
 	"emails.type":          {caseInsensitiveText, emailTextReader((*fsmpb.Email).GetType)},
-	"emails.primary":       {boolean, emailTextReader(func(e *fsmpb.Email) string { return strconv.FormatBool(e.Primary) })},
+
+	"emails.primary": {boolean, emailTextReader(func(e *fsmpb.Email) string { return strconv.FormatBool(e.Primary) })},
 }
 
 // profileTextReader reads an attribute of a profile in the form that filters compare.

@@ -81,7 +81,7 @@ func listDenials(s *command.Session) error {
 		// The JSON output prints Raw. The API's totals are left out, because they would count the other denials too.
 		filtered := map[string]any{"denials": answer.Value.Denials}
 		if total := answer.Value.Total; total > maxDenials {
-			missing = fmt.Sprintf("Only the newest %d of %d entries were searched. Add --pool, or use --summary.",
+			missing = fmt.Sprintf("Only the newest %d of %d entries were searched. --summary counts them all.",
 				maxDenials, total)
 			filtered["note"] = missing
 		}

@@ -298,7 +298,7 @@ var reportFaults = map[string]struct {
 }{
 	core.NoEntries:  {command.ExitNotFound, "Choose a later period, or other files."},
 	core.NoPool:     {command.ExitNotFound, "`licet pool list` shows the pools."},
-	core.TooLong:    {command.ExitUsage, "Choose a shorter period with --from and --to. --by day or --pool may help too."},
+	core.TooLong:    {command.ExitUsage, "Choose a shorter period with --from and --to, or try --by day or --pool."},
 	core.NoReplay:   {command.ExitRefused, "Choose a different number of seats, pool or period."},
 	core.Unreadable: {command.ExitInternal, "`licet audit verify` shows whether the audit trail is intact."},
 }
