@@ -101,7 +101,7 @@ func (m accountMove) noteLastingBlocks(s *command.Session) {
 }
 
 // planLicenses plans to move one license for each active user. It fails if the target can't have the licenses even
-// after the source has given them up, because an over-allocated contract would not give them back (rule I1).
+// after the source has given them up, because an overfull contract or site would not give them back (rule I1).
 func (m *accountMove) planLicenses() error {
 	source, sourceErr := m.client.Instance(m.ctx, m.from)
 	target, targetErr := m.client.Instance(m.ctx, m.to)
@@ -109,7 +109,7 @@ func (m *accountMove) planLicenses() error {
 		return err
 	}
 	m.before, m.lowered, m.raised = allocationOf(source.Value), allocationOf(source.Value), allocationOf(target.Value)
-	moved := map[string]int64{}
+	moved := apiv1.Quantities{}
 	for _, user := range m.users {
 		if user.State == apiv1.AccountStateActive && m.lowered[user.Area] > 0 {
 			m.lowered[user.Area]--
@@ -117,27 +117,57 @@ func (m *accountMove) planLicenses() error {
 			moved[user.Area]++
 		}
 	}
-	// Try each area by itself, because an error names only the first that lacks room.
+	// Try each area by itself, because an error names only the first obstacle.
 	for _, area := range slices.Sorted(maps.Keys(moved)) {
 		_, err := m.client.ResizeInstance(client.WithDryRun(m.ctx), m.to, apiv1.Quantities{area: m.raised[area]})
-		if err != nil && !sourceMayMakeRoom(err, moved[area], source.Value.Site == target.Value.Site) {
+		if isOnlyFull(err) { // the source may make room in the contract, but its users still count at their site
+			err = m.checkQuota(target.Value, area, moved[area])
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// sourceMayMakeRoom reports whether err says that a contract or the instances' common site is full, but not overfull.
-func sourceMayMakeRoom(err error, moved int64, sameSite bool) bool {
+// isOnlyFull reports whether err says that a contract is full, but not over-allocated.
+func isOnlyFull(err error) bool {
 	e, ok := errors.AsType[*client.Error](err)
-	if !ok {
+	if !ok || e.Code != apiv1.CodeContractExhausted {
 		return false
 	}
 	allocated, _ := e.Facts["allocated"].Int()
-	asked, _ := e.Facts["asked"].Int()
-	limit, _ := e.Facts["max"].Int()
-	return e.Code == apiv1.CodeContractExhausted && allocated <= limit ||
-		e.Code == apiv1.CodeShareExceeded && sameSite && asked-moved <= limit
+	granted, _ := e.Facts["max"].Int()
+	return allocated <= granted
+}
+
+// checkQuota fails if the target's site has no room for more licenses, in the quotas that the caller may read.
+func (m accountMove) checkQuota(target apiv1.Instance, area string, more uint64) error {
+	contracts := []string{target.Contract}
+	if contract, err := m.client.Contract(m.ctx, target.Contract); err == nil {
+		contracts = append(contracts, contract.Value.AddsUpWith...)
+	}
+	var lines []apiv1.ShareLine
+	for _, contract := range contracts {
+		if list, err := m.client.Shares(m.ctx, contract); err == nil {
+			i := slices.IndexFunc(list.Value.Shares, func(x apiv1.Share) bool { return x.Site == target.Site })
+			if i >= 0 {
+				lines = append(lines, list.Value.Shares[i].Lines...)
+			}
+		}
+	}
+	var taken, quota uint64
+	for _, line := range lines {
+		if line.Of == "area" && line.Name == area {
+			taken += line.Taken
+			quota += line.Share
+		}
+	}
+	if lines == nil || taken+more <= quota {
+		return nil
+	}
+	return command.Failf(command.ExitRefused, "Raise the quota with `licet contract quota set`, or move fewer users.",
+		"site %s would have %d licenses in area %s, but its quota is %d", target.Site, taken+more, area, quota)
 }
 
 // moveLicenses changes both allocations. If the target can't have the licenses, the source gets them back.
