@@ -21,7 +21,6 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -254,11 +253,13 @@ func (s *service) explainDenial(c *call, checkout *fsmpb.Checkout, err error) er
 // completeDenial is the part of explainDenial that also applies to the items of a bulk request.
 func (s *service) completeDenial(c *call, user string, p *problems.Problem) {
 	p.Detail += s.describeOwnHosts(c, user, p.Code, p.Facts)
-	// The first sentence of the next step normally says to wait in the queue. Any other advice still holds.
-	first, rest, _ := strings.Cut(p.Next, ". ")
-	if pool := p.Facts["pool"].String(); strings.Contains(first, "with --queue") && !s.Node.View().QueueHasRoom(pool) {
-		p.Next = humanize.JoinNonEmpty(" ", "Try again later, because the pool has no queue or its queue is full.",
-			"An administrator can change that with `licet pool update "+pool+" --queue-limit N`.", rest)
+	// One sentence of the next step normally says to wait in the queue. Any other advice still holds.
+	sentences := strings.Split(strings.TrimSuffix(p.Next, "."), ". ")
+	i := slices.IndexFunc(sentences, func(sentence string) bool { return strings.Contains(sentence, "with --queue") })
+	if pool := p.Facts["pool"].String(); i >= 0 && !s.Node.View().QueueHasRoom(pool) {
+		sentences[i] = "Try again later, because the pool has no queue or its queue is full. " +
+			"An administrator can change that with `licet pool update " + pool + " --queue-limit N`"
+		p.Next = strings.Join(sentences, ". ") + "."
 	}
 }
 

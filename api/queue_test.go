@@ -355,7 +355,7 @@ func TestAdviceWithoutQueue(t *testing.T) {
 	bulk := f.do(request{method: "POST", path: "/v1/bulk", body: body}).want(200)
 	for _, a := range []*reply{f.take("p", "cad", "a", "").want(409), bulk} {
 		if got := string(a.body); strings.Contains(got, "with --queue") || !strings.Contains(got, "--queue-limit") ||
-			!strings.Contains(got, "shows the limits") {
+			!strings.Contains(got, "Check in some seats") {
 			t.Errorf("got %s, want advice on the queue's limit and on the pool's limits", got)
 		}
 	}

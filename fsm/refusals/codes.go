@@ -299,7 +299,7 @@ var (
 	LimitReached = newDenial("limit_reached", 409, NotNow|Queues|CountsUnits|Bursts|SeeAccess,
 		"Pool {pool} allows at most {max} [cost?unit|seat]{max:s} for {whose} (limit \"{name}\"), "+
 			"with {used} already in use or offered."+youAsked,
-		"Check in some seats, or wait in the queue (`licet checkout` with --queue). "+
+		"Check in some seats. Otherwise, wait in the queue (`licet checkout` with --queue). "+
 			"`licet pool show {pool}` shows the limits.")
 	LimitTooSmall = newDenial("limit_too_small", 409, CountsUnits|Bursts,
 		"Pool {pool} allows at most {max} [cost?unit|seat]{max:s} for {whose} (limit \"{name}\")."+youAsked,

@@ -193,7 +193,7 @@ func definitionFor(r *fsmpb.Refusal) definition {
 			def.Next = "Make another pool of the contract smaller, or ask the vendor for more seats."
 		}
 	case code == QueueFull && factIsZero(r, "limit"):
-		def.Detail = "No seat is free for product {product} in pool {pool}, and the pool has no queue."
+		def.Detail = "You can't get a seat of {product} from pool {pool} now, and the pool has no queue."
 		def.Next = "Try again later. An operator can enable the queue with `licet pool update {pool} --queue-limit N`."
 	case carriesFact(r, "server"):
 		// The pool only monitors another license server.

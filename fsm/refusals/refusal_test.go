@@ -68,8 +68,9 @@ func TestRefusalText(t *testing.T) {
 		t.Errorf("Detail is %q instead of %q", got, want)
 	}
 	r = New(QueueFull, "pool", "design", "product", "cad", "ahead", uint64(0), "limit", uint64(0))
-	if got, want := Detail(r), "No seat is free for product cad in pool design, and the pool has no queue."; got != want {
-		t.Errorf("Detail is %q instead of %q", got, want)
+	const noQueue = "You can't get a seat of cad from pool design now, and the pool has no queue."
+	if got := Detail(r); got != noQueue {
+		t.Errorf("Detail is %q instead of %q", got, noQueue)
 	}
 	if got, want := Detail(&fsmpb.Refusal{Code: "from_the_future"}), "from_the_future."; got != want {
 		t.Errorf("a newer node's code reads %q instead of %q", got, want)
