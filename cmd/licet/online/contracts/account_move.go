@@ -119,6 +119,10 @@ func (m *accountMove) planLicenses() error {
 	}
 	// Try each area by itself, because an error names only the first obstacle.
 	for _, area := range slices.Sorted(maps.Keys(moved)) {
+		if excess := target.Value.Areas[area].MustRemove; excess > 0 {
+			return command.Failf(command.ExitRefused, "Block users there, or give the instance more licenses first.",
+				"instance %d has %s too many in area %s", m.to, humanize.Plural(excess, "user"), area)
+		}
 		_, err := m.client.ResizeInstance(client.WithDryRun(m.ctx), m.to, apiv1.Quantities{area: m.raised[area]})
 		if isOnlyFull(err) { // the source may make room in the contract, but its users still count at their site
 			err = m.checkQuota(target.Value, area, moved[area])
@@ -167,7 +171,8 @@ func (m accountMove) checkQuota(target apiv1.Instance, area string, more uint64)
 		return nil
 	}
 	return command.Failf(command.ExitRefused, "Raise the quota with `licet contract quota set`, or move fewer users.",
-		"site %s would have %d licenses in area %s, but its quota is %d", target.Site, taken+more, area, quota)
+		"site %s has %d licenses in area %s, and its quota of %d has no room for %d more",
+		target.Site, taken, area, quota, more)
 }
 
 // moveLicenses changes both allocations. If the target can't have the licenses, the source gets them back.
