@@ -150,7 +150,12 @@ func (c *Cluster) vitals() map[*Node]vitals {
 			}
 			return 0
 		}
-		all[n] = vitals{figure("go_goroutines"), figure("process_open_fds"), figure("process_resident_memory_bytes")}
+		// The resident memory would include the race detector's own, which grows with the heap and never shrinks.
+		memory := figure("go_memstats_sys_bytes") - figure("go_memstats_heap_released_bytes")
+		if memory <= 0 {
+			c.t.Fatalf("%s doesn't report its memory", n.id)
+		}
+		all[n] = vitals{figure("go_goroutines"), figure("process_open_fds"), memory}
 	}
 	return all
 }
