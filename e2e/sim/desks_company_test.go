@@ -116,7 +116,7 @@ func (c *company) hire(s *site, n int) (added []*desk) {
 	for range n {
 		user := fmt.Sprint(s.id, "-user", len(c.desks))
 		d := &desk{company: c, user: user, host: user + "-pc", profile: user, site: s}
-		c.desks = append(c.desks, d)
+		c.change(func() { c.desks = append(c.desks, d) })
 		added = append(added, d)
 	}
 	return added
