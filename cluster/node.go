@@ -273,7 +273,7 @@ func (n *Node) run() {
 	n.running.Go(n.keys.DeleteObsoleteKeysPeriodically)
 	n.running.Go(n.upgrade.WatchRollback)
 	n.running.Go(n.watchCounts)
-	n.running.Go(n.watch.WatchEndpoints)
+	n.running.Go(n.watch.ExpireEndpoints)
 	n.running.Go(n.watch.WatchLinks)
 	n.running.Go(func() {
 		n.joining.JoinOrCreate(n.core.Ctx)

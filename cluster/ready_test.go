@@ -1,6 +1,7 @@
 package cluster_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -41,5 +42,15 @@ func TestRestartedNodeIsReadyOnlyWithItsWholeLog(t *testing.T) {
 			}
 			return notReady
 		})
+	})
+}
+
+// E5: a desktop that misses the list at its checkout may never learn that one of its addresses was a member's.
+func TestReadyNodeListsItself(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		only := startAll(t, 1)[0]
+		if urls, _ := only.node.Endpoints(); !slices.Equal(urls, []string{"http://bordeaux"}) {
+			t.Errorf("the node is ready, and lists %q", urls)
+		}
 	})
 }

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -210,21 +211,26 @@ func TestAllMachinesAreReplaced(t *testing.T) {
 	}
 
 	seat := seatProgram(t)
-	wants := func(by, user string, code int, part, line string) string {
+	// A node's list of members can be a second old.
+	eventually(t, "the desktop uses only the new nodes", func() error {
+		code, out, errs := runBy(t, seat, x.desktop("ann"), "check")
+		isUsed := func(name string) bool { return strings.Contains(out, x.nodes[name].url()) }
+		if code != 0 || !isUsed("rennes") || slices.ContainsFunc(sites, isUsed) {
+			return errors.New(out + errs)
+		}
+		return nil
+	})
+	wants := func(by, user string, code int, part, line string) {
 		t.Helper()
 		got, out, errs := runBy(t, by, x.desktop(user), strings.Fields(line)...)
 		if got != code || !strings.Contains(out+errs, part) {
 			t.Errorf("%s: wanted status %d and %q, got %d:\n%s%s", line, code, part, got, out, errs)
 		}
-		return out
 	}
 	wants(seat, "ann", 0, "drawing", "run desk desk -- echo drawing")
 	wants(program, "ann", 0, "drawing", "run desk desk -- echo drawing")
 	for _, line := range []string{"cluster ready", "status"} {
 		wants(program, "ann", 0, x.root.url(), line)
-	}
-	if out := wants(seat, "ann", 0, x.root.url(), "check"); strings.Contains(out, x.nodes[sites[0]].url()) {
-		t.Errorf("the desktop still uses a removed node:\n%s", out)
 	}
 	// Bob has not been in touch with the cluster, so only a new connection file helps him.
 	wants(seat, "bob", 6, "No license server responded", "run desk desk --timeout 1s -- true")

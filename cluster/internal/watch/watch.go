@@ -227,29 +227,28 @@ func (w *Watcher) URL(id string) string { return w.core.Links.Rows()[id].GetHttp
 // Endpoints returns the members' sorted URLs, and a digest that changes with them. The list has "" if a
 // member's URL is not known. It is nil while this node may have missed a change of members.
 func (w *Watcher) Endpoints() (urls []string, digest string) {
-	list := w.endpoints.Load()
-	if list == nil {
+	if list := w.endpoints.Load(); list != nil {
+		return list.urls, list.digest
+	}
+	if _, isMember := w.core.FindMember(w.core.Options.ID); !isMember || w.core.Leader.ID() == "" {
 		return nil, ""
 	}
-	return list.urls, list.digest
+	for _, m := range w.core.Members() {
+		urls = append(urls, w.URL(string(m.ID)))
+	}
+	slices.Sort(urls)
+	urls = slices.Compact(urls)
+	const digestBytes = 8
+	sum := sha256.Sum256([]byte(strings.Join(urls, " ")))
+	digest = hex.EncodeToString(sum[:digestBytes])
+	w.endpoints.Store(&endpointList{urls, digest})
+	return urls, digest
 }
 
-// WatchEndpoints updates the result of Endpoints every second, until the node stops.
-func (w *Watcher) WatchEndpoints() {
+// ExpireEndpoints drops the cached result of Endpoints every second, until the node stops.
+func (w *Watcher) ExpireEndpoints() {
 	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
-		if _, isMember := w.core.FindMember(w.core.Options.ID); !isMember || w.core.Leader.ID() == "" {
-			w.endpoints.Store(nil)
-			continue
-		}
-		var urls []string
-		for _, m := range w.core.Members() {
-			urls = append(urls, w.URL(string(m.ID)))
-		}
-		slices.Sort(urls)
-		urls = slices.Compact(urls)
-		const digestBytes = 8
-		sum := sha256.Sum256([]byte(strings.Join(urls, " ")))
-		w.endpoints.Store(&endpointList{urls, hex.EncodeToString(sum[:digestBytes])})
+		w.endpoints.Store(nil)
 	}
 }
 
