@@ -221,7 +221,7 @@ func (i *Identity) BindToCluster(cluster, founder string, admission uint64, sign
 	return i.save()
 }
 
-// UnbindFromCluster undoes BindToCluster for a cluster that was never formed.
+// UnbindFromCluster undoes BindToCluster for a cluster that was never formed. The key stays for the next attempt.
 func (i *Identity) UnbindFromCluster(cluster string) error {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -230,7 +230,6 @@ func (i *Identity) UnbindFromCluster(cluster string) error {
 	}
 	i.doc.Cluster = ""
 	i.doc.Founder = ""
-	i.signingKeys = signingkey.Set{}
 	return i.save()
 }
 

@@ -2,6 +2,7 @@ package identity
 
 import (
 	"crypto/ed25519"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -92,4 +93,17 @@ func TestKeysBeforeTheCurrentOneAreForgotten(t *testing.T) {
 		t.Errorf("it forgot %q before the next one's rotation came to its end: %v", forgotten, err)
 	}
 	has("during a rotation", ids[2:]...)
+}
+
+// The key may be that of a lost cluster, which the founder's next attempt needs.
+func TestFailedCreationKeepsTheSigningKey(t *testing.T) {
+	keys, err := signingkey.New(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	i := &Identity{dir: t.TempDir()}
+	err = errors.Join(i.BindToCluster("new", "lyon", 0, keys), i.UnbindFromCluster("new"))
+	if got := i.SigningKeys().IDs(); err != nil || !slices.Equal(got, keys.IDs()) {
+		t.Errorf("the node has the keys %q, and the error %v", got, err)
+	}
 }
