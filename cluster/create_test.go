@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -73,6 +74,19 @@ func TestFoundersKnowEachOthersVersions(t *testing.T) {
 			return nil
 		})
 	})
+}
+
+// The configuration may have a node's host name, while gossip has its IP address.
+func TestPeerWithTwoAddressesCountsOnce(t *testing.T) {
+	t.Parallel()
+	list := sites(t, 3)
+	for _, s := range list {
+		for _, peer := range list {
+			s.options.Peers = append(slices.Clip(s.options.Peers), strings.Replace(peer.listen, "127.0.0.1", "localhost", 1))
+		}
+		s.start()
+	}
+	oneCluster(t, list)
 }
 
 func TestNodesFormByGossipAlone(t *testing.T) {

@@ -147,9 +147,11 @@ func (j *Joiner) classifyPeers(
 	for _, address := range slices.Sorted(maps.Keys(answers)) {
 		probe := answers[address]
 		reply := probe.Reply
+		isSame := func(r *clusterpb.ProbeReply) bool { return r.Node == reply.Node && r.Address == reply.Address }
 		switch {
-		case reply.Node == j.core.Options.ID && reply.Address == j.core.Options.Advertise:
-			// This is the node itself, reached through another name for its address.
+		case reply.Node == j.core.Options.ID && reply.Address == j.core.Options.Advertise,
+			!reply.HasClusterData() && slices.ContainsFunc(emptyNodes, isSame):
+			// This is the node itself, or one that is already counted, reached through another name for its address.
 		case reply.Node == j.core.Options.ID:
 			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; each node needs its own id",
 				reply.Node, address)
