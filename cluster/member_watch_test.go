@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/hashicorp/go-hclog"
+	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/fsm/refusals"
@@ -219,6 +220,51 @@ func TestMembersAreFollowedToOtherAddresses(t *testing.T) {
 		alone := startAll(t, 1)
 		alone[0].moveTo(freeAddress(t), alone[0])
 		alone[0].propose(putContract(t, 30))
+	})
+}
+
+// All nodes move at once. Later, one gets its first address back, as containers do.
+func TestMemberReturnsToItsFirstAddress(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		first := map[*site]string{}
+		var peers []string
+		for _, s := range list {
+			s.stop()
+			first[s], s.listen = s.listen, freeAddress(t)
+			peers = append(peers, s.listen)
+		}
+		for _, s := range list {
+			s.options.Advertise, s.options.Peers = s.listen, peers
+			s.start()
+		}
+		oneCluster(t, list)
+		order := followers(t, list)
+		order[0].moveTo(order[0].listen, order[2])
+		order[0].moveTo(first[order[0]], order[2])
+	})
+}
+
+// A new member's silence counts from its admission, however long the leader has led.
+func TestNewMemberGetsTimeToRespond(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		const removeAfter = 20 * time.Second
+		list := sites(t, 3)
+		for _, s := range list {
+			s.options.Policy.RemoveDeadAfter = removeAfter
+			s.start()
+		}
+		leader := leaderOf(t, list).node.Raft()
+		<-time.After(2 * removeAfter)
+		if err := leader.AddNonvoter("rennes", raft.ServerAddress(freeAddress(t)), 0, 0).Error(); err != nil {
+			t.Fatal(err)
+		}
+		for _, want := range []int{4, 3} {
+			<-time.After(removeAfter * 3 / 4)
+			if servers := leader.GetConfiguration().Configuration().Servers; len(servers) != want {
+				t.Errorf("the members are %v, want %d", servers, want)
+			}
+		}
 	})
 }
 

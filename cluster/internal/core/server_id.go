@@ -146,8 +146,11 @@ func (c *Core) ResolvePeer(address string) peers.Peer {
 	id := c.nodeAt(address)
 	c.overrides.mu.Lock()
 	defer c.overrides.mu.Unlock()
-	if override, ok := c.overrides.byID[id]; ok && override.from == address {
+	switch override := c.overrides.byID[id]; address {
+	case override.from:
 		address = override.to
+	case override.to:
+		delete(c.overrides.byID, id) // the configuration has caught up, and the member may move back later
 	}
 	return peers.Peer{Address: address, ID: id}
 }
@@ -192,13 +195,4 @@ func (c *Core) ChangeAddressOverride(id, from, to string) {
 func (c *Core) WithoutOwnAddress(addresses []string) []string {
 	slices.Sort(addresses)
 	return slices.DeleteFunc(slices.Compact(addresses), func(a string) bool { return a == c.Options.Advertise })
-}
-
-// MemberPeers returns the peer at which each member is reached.
-func (c *Core) MemberPeers() map[peers.Peer]bool {
-	peers := map[peers.Peer]bool{}
-	for _, m := range c.Members() {
-		peers[c.ResolvePeer(string(m.Address))] = true
-	}
-	return peers
 }

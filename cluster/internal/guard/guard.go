@@ -281,8 +281,7 @@ func (g *Guard) recordCaller(caller string, request *clusterpb.ProbeRequest) {
 
 // ProbeOutsiders probes the known addresses that belong to no member. Each reply is passed to HandleProbeReply.
 func (g *Guard) ProbeOutsiders() {
-	members := g.core.MemberPeers()
-	addresses := slices.DeleteFunc(g.KnownAddresses(), func(a string) bool { return members[g.core.ResolvePeer(a)] })
+	addresses := slices.DeleteFunc(g.KnownAddresses(), func(a string) bool { return g.core.ResolvePeer(a).ID != "" })
 	// A caller may use a member's address, so always call it back.
 	addresses = append(addresses, g.TakeCallerAddresses()...)
 	_ = maps.Collect(g.core.Peers.Replies(g.core.Ctx, peers.AnyNodeAt, addresses, g.core.NewProbeRequest()))

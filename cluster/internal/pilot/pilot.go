@@ -67,6 +67,7 @@ type Pilot struct {
 // New returns a Pilot that does nothing until Start.
 func New(c *core.Core, n Node) *Pilot {
 	p := &Pilot{ProbeRounds: make(chan map[string]peers.ProbeResult, 1), core: c, node: n}
+	p.lastReplies = map[raft.ServerID]peers.ProbeResult{}
 	p.autopilot = autopilot.New(guardedRaft{c.Raft, c.Log, n}, p,
 		autopilot.WithLogger(pilotLog{c.Log}),
 		autopilot.WithPromoter(&promoter{pilot: p}),
@@ -96,7 +97,9 @@ func (p *Pilot) LastReply(id raft.ServerID) (*clusterpb.ProbeReply, time.Duratio
 	defer p.mu.Unlock()
 	a, ok := p.lastReplies[id]
 	if !ok {
-		return nil, p.core.Clock.Since(p.leaderSince)
+		// Autopilot asks about each member every second, so the silence counts from the election or the admission.
+		a.RepliedAt = p.core.Clock.Steady()
+		p.lastReplies[id] = a
 	}
 	return a.Reply, p.core.Clock.Since(a.RepliedAt)
 }
