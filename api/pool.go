@@ -340,12 +340,12 @@ func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error
 		}
 		requested := checkout.Choice
 		checkout.Choice = nil
+		// In any pool, the vendor keys say which contracts can prove the seats to the program (rule C6). A call has
+		// only one list of trusted keys, so in a batch of several checkouts they only help to choose the pool.
+		if len(checkouts) == 1 {
+			c.trustedVendorKeys = requested.GetVendorKeys()
+		}
 		if checkout.Pool != "" {
-			// The vendor keys still say which contracts can prove the seats to the program (rule C6). A call has only
-			// one list of trusted keys, so they are ignored in a batch of several checkouts.
-			if len(checkouts) == 1 {
-				c.trustedVendorKeys = requested.GetVendorKeys()
-			}
 			continue
 		}
 		v, err := s.viewForPoolChoice(c, requested.GetVendor())

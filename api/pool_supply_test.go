@@ -32,6 +32,18 @@ func (f *fixture) buy(id string, seats uint64, days int, edition string) {
 	f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document}).want(200)
 }
 
+// C6, K8: a program that names its vendor's key gets seats with a proof, also if licet chooses the pool.
+func TestChosenPoolKeepsVendorKeys(t *testing.T) {
+	f := newSeatsFixture(t)
+	f.buy("any", 1, 30, "")
+	f.buy("may", 1, 300, "pro")
+	f.pool(`{"name":"lab","contract":"any","more_contracts":["may"],"size":2,"products":{"sim":{}}}`)
+	body := `{"product":"sim","user":"ann","client":"ws","vendor_keys":["` + signed.KeyID(public(vendorKey)) + `"]}`
+	if x := lease(f.do(request{method: "POST", path: "/v1/checkouts", body: body}).want(201)); x.Contracts != "may" {
+		t.Errorf("the seat is of %q, which has no proof", x.Contracts)
+	}
+}
+
 // U1, C6: a seat has the proof and the values of its own contract. Seats of several have the proof of
 // the one that ends first, the values on which they agree, and no proof unless all have one.
 func TestSeatsOfSeveralPurchases(t *testing.T) {

@@ -223,7 +223,7 @@ type call struct {
 	// status is that of a successful response with a body.
 	status   int
 	exchange *exchange
-	// trustedVendorKeys are the vendor keys that a checkout names beside its pool.
+	// trustedVendorKeys are the vendor keys that a checkout names.
 	trustedVendorKeys []string
 }
 
