@@ -325,7 +325,7 @@ func deniedText(n *notices.Notice) Wording {
 func requestOpenedText(n *notices.Notice) Wording {
 	requested := humanize.Plural(n.Size, "more seat") + " of " + n.Product
 	if n.Product == "" {
-		requested = humanize.Plural(n.Size, "more named user") + " in area " + n.Area
+		requested = humanize.Plural(n.Size, "named user") + " in area " + n.Area // new, or moved from another area
 	}
 	return Wording{
 		fmt.Sprintf("Customer %s asks for %s", n.Customer, requested),
