@@ -106,7 +106,8 @@ func (s *State) CarryOverKeyRevisions(present []InstanceStatus) {
 		}
 		next := store.Edit(i)
 		next.minKeyRevision = max(i.minKeyRevision, current.minKeyRevision)
-		if restored := i.keyRevision(s.ContractNamed(i.Contract)); restored < current.KeyRevision {
+		restored := i.keyRevision(s.ContractNamed(i.Contract))
+		if restored < current.KeyRevision || restored == current.KeyRevision && s.HasRule(rules.RestoresKeepInstances) {
 			next.KeyRevisionOffset += int64(current.KeyRevision - restored) //nolint:gosec // G115: far below 2^63
 			// The restored key now has the present key's revision. If their allocations differ, they are different
 			// keys, and must not share a revision.

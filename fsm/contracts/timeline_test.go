@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -101,6 +102,19 @@ func TestRestoreKeepsLaterInstance(t *testing.T) {
 			Equal(t, "the allocation of "+instance.Name, instance.Allocation.Sum(), want)
 		}
 	}
+}
+
+// M12, I4: the restore leaves an instance with 5 users. Its key for 3 users must not stay current.
+func TestRestoredAllocationGetsNewKeyRevision(t *testing.T) {
+	r := wikiReplica(t, wiki{"a", 10, 0, 300, "basic"})
+	r.Must(InstanceBody("a", "main", Primary(10)))
+	backup := SnapshotBytes(t, r.State.View())
+	r.Must(ResizeBody(1, Primary(3)))
+	r.Must(InstanceBody("a", "staging", Primary(5)))
+	key := r.LicenseKey(1)
+	r.RestoreBackup(backup)
+	r.MustFail(refusals.KeyStale, ActivateBody(key, false, nil))
+	r.Must(ActivateBody(r.LicenseKey(1), false, nil))
 }
 
 // M5: 2 of 5 seats were sold until day 30, and their pool is deleted. The customer then orders one more seat.
