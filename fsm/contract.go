@@ -62,7 +62,7 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		inForce := s.ContractNamed(next.Key())
 		// If next was overtaken, a higher revision may already have replaced it.
 		resultRevision = cmp.Or(inForce.RevisionWithDocument(next.Document), inForce)
-	case mayBePending && s.contracts().CanWaitForStart(present, next):
+	case mayBePending && s.CanWaitForStart(present, next, s.Now):
 		// Only old log entries get here. Their rules keep a single pending revision.
 		s.contracts().SetNextRevision(present, next)
 	default:
@@ -275,7 +275,7 @@ func (s *State) applyContractToPools(c *contracts.Contract) {
 func (s *State) scheduleRevision(
 	present, arrived *contracts.Contract, backlog *fsmpb.Backlog,
 ) (dropped []uint64, refusal *fsmpb.Refusal) {
-	head, presentStays := contracts.Schedule(present, arrived, s.Now)
+	head, presentStays := s.Schedule(present, arrived, s.Now)
 	if s.IsOvertaken(present, arrived) {
 		head, refusal = s.contracts().ReplayBacklog(present, arrived, backlog)
 		if refusal != nil {

@@ -230,7 +230,7 @@ func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contr
 		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
 		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
 		previous := s.revisionInForceAt(rebuilt, arrival.WallMs)
-		rebuilt, _ = Schedule(previous, arriving, arrival)
+		rebuilt, _ = s.Schedule(previous, arriving, arrival)
 		rebuilt.InheritTrial(previous, arrival.WallMs) // so that a revision can't restart a trial
 		lateWasInForce := previous != nil && previous.Document == late.Document && late.StartMs() <= arrival.WallMs
 		if lateWasInForce && rebuilt.ExpiresBeforeRenewal(previous, s.Now) {

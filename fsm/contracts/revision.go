@@ -166,9 +166,11 @@ func (c *Contract) RevisionAt(ms int64) *Contract {
 	return c
 }
 
-// CanWaitForStart reports whether next starts in the future, and present has not ended.
-func (s *State) CanWaitForStart(present, next *Contract) bool {
-	return !present.HasEnded(s.Now) && s.Now.WallMs < next.StartMs()
+// CanWaitForStart reports whether next starts in the future, and present or a pending revision applies before then.
+func (t *Tables) CanWaitForStart(present, next *Contract, now base.Clock) bool {
+	followsRenewal := present.Next != nil && present.Next.StartMs() < next.StartMs()
+	return now.WallMs < next.StartMs() &&
+		(!present.HasEnded(now) || followsRenewal && t.HasRule(rules.RenewalsSurviveGaps))
 }
 
 // RevisionWithDocument returns the last revision with the given signed document, among c and those that wait behind it,
@@ -189,11 +191,11 @@ func (c *Contract) ExpiresBeforeRenewal(renewal *Contract, now base.Clock) bool 
 
 // Schedule adds the revision next to present, which is nil for a new contract (rule C3). inForce is a copy of the
 // revision that is then in force, with the pending ones linked to it.
-func Schedule(present, next *Contract, now base.Clock) (inForce *Contract, nextWaits bool) {
+func (t *Tables) Schedule(present, next *Contract, now base.Clock) (inForce *Contract, nextWaits bool) {
 	if present == nil {
 		return store.Edit(next), false
 	}
-	nextWaits = !present.HasEnded(now) && now.WallMs < next.StartMs()
+	nextWaits = t.CanWaitForStart(present, next, now)
 	var earlier, later []*Contract // the revisions that stay before and after next; all others are dropped
 	if nextWaits {
 		earlier = append(earlier, present)

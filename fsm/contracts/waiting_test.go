@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -25,7 +26,8 @@ func (n *naiveTerms) load(x Term, day int) (dropped []uint64) {
 		}
 		ends = w.Expiry
 	}
-	waits, before := x.Start > day && day < ends, old[0]
+	followsRenewal := len(old) > 1 && old[1].Start < x.Start
+	waits, before := x.Start > day && (day < ends || followsRenewal), old[0]
 	kept := naiveTerms{x}
 	if waits {
 		kept = naiveTerms{old[0], x}
@@ -97,6 +99,21 @@ func TestWaitingRevisionsModel(t *testing.T) {
 			},
 		})
 	})
+}
+
+// C3: the contract has ended and its renewal has yet to start, when the customer buys the period after that.
+func TestRenewalSurvivesALaterOneInAGap(t *testing.T) {
+	for revision, dropped := range map[uint32][]uint64{rules.Revision7: {2}, rules.Newest: nil} {
+		r := NewReplica(t)
+		r.SetRules(revision)
+		r.Must(Term{Revision: 1, Start: 0, Expiry: 10}.Body(t))
+		r.Must(Term{Revision: 2, Start: 100, Expiry: 200}.Body(t))
+		goToDay(r, 90)
+		Equal(t, "dropped", r.Must(Term{Revision: 3, Start: 200, Expiry: 300}.Body(t)).GetContract().Dropped, dropped)
+		goToDay(r, 150)
+		c := CheckRestored(t, r.State).ContractNamed("acme")
+		Equal(t, "the paid period is in force", c.Doc.Revision == 2 && !c.Ended, dropped == nil)
+	}
 }
 
 func TestWaitingRevisionsAreBounded(t *testing.T) {

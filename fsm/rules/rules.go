@@ -350,4 +350,6 @@ const (
 	RestoresKeepInstances Change = Revision8
 	// BlocksHaveDates lets a person's block start in the future (R8).
 	BlocksHaveDates Change = Revision8
+	// RenewalsSurviveGaps keeps a pending renewal if a later one arrives after the contract has ended (C3).
+	RenewalsSurviveGaps Change = Revision8
 )
