@@ -29,7 +29,8 @@ type naiveRequest struct {
 func (n *naive) newRequest(ask *fsmpb.Checkout) *naiveRequest {
 	r := &naiveRequest{n: n, ask: ask, pool: n.pool(ask.Pool)}
 	for _, l := range n.leases {
-		if r.own == nil && l.Lingering && r.pool != nil && r.pool.Linger > 0 && r.model() == signed.Floating &&
+		isBetter := r.own == nil || r.own.Count < min(ask.Count, l.Count)
+		if isBetter && l.Lingering && r.pool != nil && r.model() == signed.Floating &&
 			l.Pool == ask.Pool && l.Product == ask.Product && r.pool.same(l.User, ask.User) && l.EndsMs > n.now() {
 			r.own = l
 		}

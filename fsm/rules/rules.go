@@ -352,4 +352,7 @@ const (
 	BlocksHaveDates Change = Revision8
 	// RenewalsSurviveGaps keeps a pending renewal if a later one arrives after the contract has ended (C3).
 	RenewalsSurviveGaps Change = Revision8
+	// OwnLeasesAreReused lets a checkout choose among its user's lingering leases, even if the pool no longer has a
+	// linger time (K3). Any lease that it replaces leaves room in its API token's limit (K9).
+	OwnLeasesAreReused Change = Revision8
 )

@@ -2,12 +2,14 @@ package seats_test
 
 import (
 	"crypto/ed25519"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -279,6 +281,43 @@ func TestTogetherLingerServesOwnTicket(t *testing.T) {
 	wantOffers(m, 2)
 	m.Must(CheckInBody(2, Holder(1)))
 	wantDenial(m, refusals.QueueAhead, "bob", nil)
+}
+
+// K3: a user's lingering seats serve their checkout, also behind a smaller lease, and after the pool stops lingering.
+func TestTogetherOwnLingeringSeatsAreFound(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 4})
+	m.Open(&fsmpb.Pool{Size: 4, Linger: 600}, "a")
+	m.WantLease("ann", nil)
+	m.WantLease("ann", &fsmpb.Checkout{Count: 3})
+	m.Must(CheckInBody(1, Holder(1)))
+	m.Must(CheckInBody(2, Holder(1)))
+	m.WantLease("ann", &fsmpb.Checkout{Count: 3})
+	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Linger = 0 }))
+	wantDenial(m, refusals.PoolFull, "bob", nil)
+	m.WantLease("ann", nil)
+	wantDenial(m, refusals.PoolFull, "ann", nil)
+}
+
+// K1, K9: a token at its limit of leases can replace one that shares a seat, but gets no second one.
+func TestTogetherReplacementWithinTokenLimit(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 2, Terms: signed.Terms{Seat: signed.SeatPerson}})
+	m.Open(&fsmpb.Pool{Size: 2}, "a")
+	token := TokenBody("job", roles.Client, &fsmpb.TokenScope{Pools: []string{"both"}})
+	token.GetCreateToken().MaxLeases = 1
+	m.Must(token)
+	for i, x := range []struct {
+		replaces *fsmpb.Replaced
+		want     refusals.Code
+	}{{}, {replaces: &fsmpb.Replaced{Lease: 1, Holder: Holder(1)}}, {want: refusals.ClientLimitReached}} {
+		c := MustCommand(t, fmt.Sprint("job", i), CheckoutBody(&fsmpb.Checkout{
+			Pool: "both", Product: "cad", User: "ann", Client: "ws", Holder: Holder(1), Replaces: x.replaces,
+		}))
+		c.Actor = "token-1"
+		outcomes, err := m.State.Apply(m.State.LastIndex+1, 1, MustEntry(t, 1, m.Now, c))
+		if err != nil || outcomes[0].Refusal.GetCode() != string(x.want) {
+			t.Errorf("checkout %d: got %v, %v; want the denial %q", i, outcomes, err, x.want)
+		}
+	}
 }
 
 // Q2: the new rules serve the tickets that the former ones left waiting.

@@ -273,8 +273,10 @@ func (c *Claim) checkLeaseLimits() *fsmpb.Refusal {
 		return nil
 	}
 	held, _ := c.tables.TokenLeases.Get(c.token.ID)
-	reused := c.reusedLease()
-	return c.token.CheckLimit("leases", held, reused != nil && reused.apiToken == c.token.ID, c.token.MaxLeases)
+	isOfToken := func(l *Lease) bool { return l != nil && l.apiToken == c.token.ID }
+	endsOne := isOfToken(c.reusedLease()) ||
+		c.tables.HasRule(rules.OwnLeasesAreReused) && slices.ContainsFunc(c.replaced, isOfToken)
+	return c.token.CheckLimit("leases", held, endsOne, c.token.MaxLeases)
 }
 
 // chooseSeats places a claim, without regard to the queue.

@@ -62,17 +62,23 @@ func (a lingerKey) less(b lingerKey) bool {
 }
 
 // lingeringLeaseFor returns a lingering lease of the request's user that the request can use, or nil. It skips expired
-// ones, because their seats belong to the queue.
-func (t *Tables) lingeringLeaseFor(p *Pool, ask *fsmpb.Checkout) *Lease {
+// ones, because their seats belong to the queue. It takes the oldest that has enough seats, or else the largest.
+func (t *Tables) lingeringLeaseFor(p *Pool, ask *fsmpb.Checkout) (best *Lease) {
 	from := lingerKey{p.ID, loginHash(ask.User), ask.Product, 0}
 	matchingID := func(k lingerKey) (id uint64, matches bool) {
 		return k.id, k.pool == from.pool && k.loginHash == from.loginHash && k.product == from.product
 	}
-	leases := store.RowsBy(t.LeaseTable, t.LingeringLeases, from, matchingID)
-	return lists.First(lists.Where(leases, func(l *Lease) bool {
+	for l := range store.RowsBy(t.LeaseTable, t.LingeringLeases, from, matchingID) {
 		// Different people can have the same hash, so compare the users too.
-		return t.Now.LeaseMs() < l.EndsMs && t.personIn(p, l.User) == t.personIn(p, ask.User) && p.canReuse(l, ask)
-	}))
+		if (best == nil || l.Count() > best.Count()) && t.Now.LeaseMs() < l.EndsMs &&
+			t.personIn(p, l.User) == t.personIn(p, ask.User) && p.canReuse(l, ask) {
+			best = l
+			if l.Count() >= ask.Count || !t.HasRule(rules.OwnLeasesAreReused) {
+				break
+			}
+		}
+	}
+	return best
 }
 
 // findLingeringLease lets a checkout give back its user's lingering lease. Only floating seats linger, so a lease that
@@ -83,7 +89,7 @@ func (c *Claim) findLingeringLease() {
 	case c.model != signed.Floating || c.replaced != nil:
 	case c.joins != nil:
 		c.givesBack = t.lingeringInHolding(c.holdingRef.key)
-	case c.pool.Linger > 0:
+	case c.pool.Linger > 0, t.LingeringLeases.Keys.Len() > 0 && t.HasRule(rules.OwnLeasesAreReused):
 		l := t.lingeringLeaseFor(c.pool, c.Ask)
 		// If the claim could share the lease's seat but has not joined it, its places are kept for tickets.
 		key := c.holdingRef.key
