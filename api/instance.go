@@ -62,7 +62,7 @@ func (s *service) getInstanceKey(c *call, v *fsm.View) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	proof, err := s.signProof(c, v, v.InstanceProofContract(instance.Contract), noRequestID, []byte(key))
+	proof, err := s.signProof(c, v, v.InstanceProofContract(instance.Contract), "", []byte(key))
 	if err != nil {
 		return nil, err
 	}

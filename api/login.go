@@ -168,6 +168,6 @@ func (s *service) signPermit(c *call, v *fsm.View, permit *signed.Permit) (*apiv
 		// Of the instance's contracts, use the longest-lasting one that is bound to this cluster (rule C6).
 		contract = v.InstanceProofContract(contract)
 	}
-	proof, err := s.signProof(c, v, contract, noRequestID, []byte(document))
+	proof, err := s.signProof(c, v, contract, "", []byte(document))
 	return &apiv1.SignedPermit{Document: document, Proof: proof, Successors: strings.Join(v.Successors(), " ")}, err
 }

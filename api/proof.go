@@ -125,10 +125,8 @@ func vendorValuesAfterMove(v *fsm.View, renewed *fsmpb.LeaseStatus) *map[string]
 	return &values
 }
 
-// noRequestID asks for the proof of a document, instead of the response to one request.
-const noRequestID = ""
-
 // signProof returns the chain of signed documents from the contract's vendor to content, or "" if there is none.
+// requestID is empty if content is a document, and not the response to one request.
 func (s *service) signProof(c *call, v *fsm.View, contract, requestID string, content []byte) (string, error) {
 	return s.signProofUntil(c, v, contract, requestID, content, 0)
 }
@@ -195,7 +193,7 @@ func (s *service) signBorrow(c *call, outcome *fsmpb.Outcome, borrow *signed.Bor
 		// store the borrow.
 		lease.SignedValidity = strings.TrimSpace(lease.SignedValidity + " " + document)
 	}
-	lease.Proof, err = s.signProofUntil(c, v, contract, noRequestID, []byte(lease.Token), borrow.Expiry.UnixMilli())
+	lease.Proof, err = s.signProofUntil(c, v, contract, "", []byte(lease.Token), borrow.Expiry.UnixMilli())
 	if err != nil || lease.Proof == "" || !c.acceptsProofVersion2() {
 		return err
 	}

@@ -166,7 +166,7 @@ func (s *service) getContractUsage(c *call) (any, error) {
 	// Document has only each product's peak and overdraft. FullDocument adds the details, if any were recorded.
 	out.Document, err = s.Node.Sign(v, report.Plain().Sign)
 	if err == nil {
-		out.Proof, err = s.signProof(c, v, contract.Key(), noRequestID, []byte(out.Document))
+		out.Proof, err = s.signProof(c, v, contract.Key(), "", []byte(out.Document))
 	}
 	if err == nil && report.DetailedFrom != nil {
 		out.FullDocument, err = s.Node.Sign(v, report.Sign)

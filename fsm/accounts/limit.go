@@ -237,20 +237,15 @@ func (s *State) EndSharedEpisodes() {
 		return
 	}
 	for _, before := range s.AccountCountsBefore {
-		s.endEpisodesOfGroup(before.Contract, before.Active)
-	}
-}
-
-// endEpisodesOfGroup ends the episodes in a contract's group that a change in its active users may have resolved.
-func (s *State) endEpisodesOfGroup(contract string, activeBefore base.Quantities) {
-	c := s.ContractNamed(contract)
-	freed := activeBefore.ExcessOver(s.ActiveAccounts(contract)) // by how much each area's count has fallen
-	for _, area := range areaNames(freed.Plus(base.QuantitiesOf(c.Doc.UserOverdraft))) {
-		// Normally only its own allocation limits an instance. Instances compete for licenses only if the contract
-		// itself is used up, or if it has an overdraft, which they share.
-		if activeBefore.Get(area) >= c.Users.Get(area) || c.Doc.UserOverdraft[area] > 0 {
-			for _, i := range s.InstancesOf(s.GroupOf(contract), math.MaxInt) {
-				s.EndEpisodeIfLicenseFree(i, area)
+		c := s.ContractNamed(before.Contract)
+		freed := before.Active.ExcessOver(s.ActiveAccounts(before.Contract)) // by how much each area's count has fallen
+		for _, area := range areaNames(freed.Plus(base.QuantitiesOf(c.Doc.UserOverdraft))) {
+			// Normally only its own allocation limits an instance. Instances compete for licenses only if the contract
+			// itself is used up, or if it has an overdraft, which they share.
+			if before.Active.Get(area) >= c.Users.Get(area) || c.Doc.UserOverdraft[area] > 0 {
+				for _, i := range s.InstancesOf(s.GroupOf(before.Contract), math.MaxInt) {
+					s.EndEpisodeIfLicenseFree(i, area)
+				}
 			}
 		}
 	}
