@@ -82,7 +82,8 @@ func TestPeerWithTwoAddressesCountsOnce(t *testing.T) {
 	list := sites(t, 3)
 	for _, s := range list {
 		for _, peer := range list {
-			s.options.Peers = append(slices.Clip(s.options.Peers), strings.Replace(peer.listen, "127.0.0.1", "localhost", 1))
+			byName := strings.Replace(peer.listen, "127.0.0.1", "localhost", 1)
+			s.options.Peers = append(slices.Clip(s.options.Peers), byName)
 		}
 		s.start()
 	}

@@ -245,7 +245,7 @@ func TestMemberReturnsToItsFirstAddress(t *testing.T) {
 	})
 }
 
-// A new member's silence counts from its admission, however long the leader has led.
+// A new member's silence counts from its admission, however long the leader has led, also if its id was used before.
 func TestNewMemberGetsTimeToRespond(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		const removeAfter = 20 * time.Second
@@ -256,13 +256,15 @@ func TestNewMemberGetsTimeToRespond(t *testing.T) {
 		}
 		leader := leaderOf(t, list).node.Raft()
 		<-time.After(2 * removeAfter)
-		if err := leader.AddNonvoter("rennes", raft.ServerAddress(freeAddress(t)), 0, 0).Error(); err != nil {
-			t.Fatal(err)
-		}
-		for _, want := range []int{4, 3} {
-			<-time.After(removeAfter * 3 / 4)
-			if servers := leader.GetConfiguration().Configuration().Servers; len(servers) != want {
-				t.Errorf("the members are %v, want %d", servers, want)
+		for range 2 {
+			if err := leader.AddNonvoter("rennes", raft.ServerAddress(freeAddress(t)), 0, 0).Error(); err != nil {
+				t.Fatal(err)
+			}
+			for _, want := range []int{4, 3} {
+				<-time.After(removeAfter * 3 / 4)
+				if servers := leader.GetConfiguration().Configuration().Servers; len(servers) != want {
+					t.Errorf("the members are %v, want %d", servers, want)
+				}
 			}
 		}
 	})

@@ -169,6 +169,8 @@ func (p *Pilot) FetchServerStats(
 	}
 	p.mu.Lock()
 	p.lastRound = nil
+	// Forget former members, because their ids may be used again.
+	maps.DeleteFunc(p.lastReplies, func(id raft.ServerID, _ peers.ProbeResult) bool { return servers[id] == nil })
 	for _, answer := range answers {
 		id := raft.ServerID(answer.Reply.Node)
 		p.lastRound = append(p.lastRound, id)
