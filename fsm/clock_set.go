@@ -305,7 +305,7 @@ func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) b
 }
 
 // undoEarlyRevision puts the former revision back in place of one that started too early. The early revision becomes
-// pending again, unless another one is already pending.
+// pending again.
 func (s *State) undoEarlyRevision(early, former *contracts.Contract) {
 	pending := &contracts.Contract{
 		Vendor:    early.Vendor,
@@ -319,6 +319,9 @@ func (s *State) undoEarlyRevision(early, former *contracts.Contract) {
 	}
 	s.resetTrialExpiry(pending)
 	former.Next = cmp.Or(early.Next, pending)
+	if s.HasRule(rules.RenewalsKeepTheirPlace) {
+		former.Next, pending.Next = pending, early.Next
+	}
 	s.replaceContract(early, former)
 }
 

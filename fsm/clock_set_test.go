@@ -95,6 +95,21 @@ func TestSetbackBringsBackTheFormerRevision(t *testing.T) {
 	Equal(t, "the revision at its start", revision(), 2)
 }
 
+// D5, C3: a renewal that started too early waits again, ahead of the later one.
+func TestSetbackKeepsAllRenewals(t *testing.T) {
+	r := NewReplica(t)
+	for i := range 3 {
+		r.Must(Term{Revision: uint64(i + 1), Start: i * 100, Expiry: (i + 1) * 100}.Body(t))
+	}
+	r.JumpClock(Epoch.AddDate(0, 0, 150))
+	r.SetClockBack(Epoch.Add(time.Hour))
+	r.State = CheckRestored(t, r.State)
+	for i := range 3 {
+		r.JumpClock(Epoch.AddDate(0, 0, i*100+50))
+		Equal(t, "the revision in force", r.State.ContractNamed("acme").Doc.Revision, uint64(i+1))
+	}
+}
+
 // D5: a trial that began at the wrong time restarts at the setback.
 func TestSetbackMovesATrial(t *testing.T) {
 	r := NewReplica(t)

@@ -201,6 +201,23 @@ func TestLimitedVendorKeys(t *testing.T) {
 	CheckRestored(t, r.State)
 }
 
+// The vendor adds a key, limits it, and lifts the limits, on three days. The cluster gets the records later.
+func TestKeyLimitsFollowTheDatesOfIssue(t *testing.T) {
+	r, reseller := NewReplica(t), NewKey(20)
+	r.Now = Epoch.AddDate(0, 0, 10)
+	limit := KeyRotation(Epoch.AddDate(0, 0, 1), reseller, nil)
+	limit.Limits = &signed.Limits{
+		Customers: []string{"ProMyze customer"}, Users: PrimaryUsers(5), Until: Epoch.AddDate(1, 0, 0),
+	}
+	sale := ContractBody(MustSign(t, NewContract("acme", 1, PrimaryUsers(6)), reseller))
+	r.Must(RotationBody(t, KeyRotation(Epoch, reseller, nil), VendorKey))
+	r.Must(RotationBody(t, limit, VendorKey))
+	r.MustFail(refusals.VendorKeyLimited, sale)
+	r.Must(RotationBody(t, KeyRotation(Epoch.AddDate(0, 0, 2), reseller, nil), VendorKey))
+	r.Must(RotationBody(t, limit, VendorKey))
+	r.Must(sale)
+}
+
 // A cluster founded by the first builds keeps their rules until it adopts newer ones, or accepts a
 // command that needs them.
 func TestRulesAreAdopted(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -152,12 +153,19 @@ const MaxEndorsements = 4
 
 // LimitsChangedBy reports whether a key rotation record changes the limits of a key that is already active. Only a
 // newer record does, so replaying an old one can't bring back wider limits.
-func (k VendorKey) LimitsChangedBy(s *signed.Statement) bool {
+func (k VendorKey) LimitsChangedBy(s *signed.Statement, revision uint32) bool {
 	if k.LimitsStatement != nil {
 		return k.LimitsStatement.Issued.Before(s.Issued)
 	}
 	// The key has no limits so far, so only a record that sets some is a change.
-	return s.Limits != nil && s.Issued.UnixMilli() > k.AddedMs
+	sinceMs := k.AddedMs
+	i := slices.IndexFunc(k.Endorsements, func(d string) bool { return signed.SignerOf(d) == k.AddedWithKeyID })
+	if i >= 0 && rules.KeyLimitsFollowIssueDates.In(revision) {
+		if adding, err := signed.ReadStatement(k.Endorsements[i]); err == nil {
+			sinceMs = min(sinceMs, adding.Issued.UnixMilli())
+		}
+	}
+	return s.Limits != nil && s.Issued.UnixMilli() > sinceMs
 }
 
 // outranksSigner reports whether keys[i] comes before the signer in the list. The signer may then neither limit nor
@@ -166,7 +174,9 @@ func (keys VendorKeys) outranksSigner(i int, signer string) bool { return i < ke
 
 // CheckAddition returns how many keys a key rotation record adds, 0 or 1. It returns a refusal if the key can't be
 // added, or if the signer may not change its limits.
-func (keys VendorKeys) CheckAddition(statement *signed.Statement, signer string) (int, *fsmpb.Refusal) {
+func (keys VendorKeys) CheckAddition(
+	statement *signed.Statement, signer string, revision uint32,
+) (int, *fsmpb.Refusal) {
 	key := statement.AddedKey()
 	if key == nil {
 		return 0, nil
@@ -179,7 +189,7 @@ func (keys VendorKeys) CheckAddition(statement *signed.Statement, signer string)
 		return 0, refusals.BadInput(fmt.Errorf("adds: another key already has the id %s", keys[i].ID()))
 	case keys[i].Revoked():
 		return 0, refusals.New(refusals.VendorKeyRevoked, "key", keys[i].ID())
-	case keys[i].LimitsChangedBy(statement) && keys.outranksSigner(i, signer):
+	case keys[i].LimitsChangedBy(statement, revision) && keys.outranksSigner(i, signer):
 		return 0, refusals.New(refusals.VendorKeyOutranked, "key", keys[i].ID(), "signer", signer)
 	}
 	return 0, nil

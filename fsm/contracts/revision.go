@@ -170,7 +170,7 @@ func (c *Contract) RevisionAt(ms int64) *Contract {
 func (t *Tables) CanWaitForStart(present, next *Contract, now base.Clock) bool {
 	followsRenewal := present.Next != nil && present.Next.StartMs() < next.StartMs()
 	return now.WallMs < next.StartMs() &&
-		(!present.HasEnded(now) || followsRenewal && t.HasRule(rules.RenewalsSurviveGaps))
+		(!present.HasEnded(now) || followsRenewal && t.HasRule(rules.RenewalsKeepTheirPlace))
 }
 
 // RevisionWithDocument returns the last revision with the given signed document, among c and those that wait behind it,

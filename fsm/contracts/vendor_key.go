@@ -143,7 +143,7 @@ func (s *State) applyKeyRotation(
 		case i < 0: // the key is new
 			i = rank
 			keys = slices.Insert(keys, i, added)
-		case keys[i].LimitsChangedBy(statement): // the record changes the limits of a known key
+		case keys[i].LimitsChangedBy(statement, s.Meta.Rules): // the record changes the limits of a known key
 			keys[i] = added
 		}
 		changed.Added = protoWithoutEndorsements(&keys[i])
@@ -181,7 +181,7 @@ func (s *State) rotationRefusal(vendor string, statement *signed.Statement, sign
 		return refusals.New(refusals.DocumentInvalid, "reason", "expired")
 	}
 	// addedCount and revokedCount are 0 or 1. A key that is already known, or already revoked, doesn't count.
-	addedCount, refusal := keys.CheckAddition(statement, signer)
+	addedCount, refusal := keys.CheckAddition(statement, signer, s.Meta.Rules)
 	if refusal != nil {
 		return refusal
 	}

@@ -350,8 +350,11 @@ const (
 	RestoresKeepInstances Change = Revision8
 	// BlocksHaveDates lets a person's block start in the future (R8).
 	BlocksHaveDates Change = Revision8
-	// RenewalsSurviveGaps keeps a pending renewal if a later one arrives after the contract has ended (C3).
-	RenewalsSurviveGaps Change = Revision8
+	// RenewalsKeepTheirPlace keeps a renewal that has a later one behind it, if that one arrives after the contract has
+	// ended (C3), or if the clock is set back (D5).
+	RenewalsKeepTheirPlace Change = Revision8
+	// KeyLimitsFollowIssueDates lets a record limit a vendor key that the cluster added after the record's issue.
+	KeyLimitsFollowIssueDates Change = Revision8
 	// OwnLeasesAreReused lets a checkout choose among its user's lingering leases, even if the pool no longer has a
 	// linger time (K3). Any lease that it replaces leaves room in its API token's limit (K9).
 	OwnLeasesAreReused Change = Revision8
