@@ -7,8 +7,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
-	"strings"
 
 	"github.com/hashicorp/raft"
 	"github.com/oklog/ulid/v2"
@@ -27,7 +25,6 @@ const initialAdmission = 0
 // createIfLowestID creates the cluster if this node has the lowest id among the nodes that take part. It returns a
 // status for the log, or "" if it has created the cluster.
 func (j *Joiner) createIfLowestID(ctx context.Context, emptyNodes []*clusterpb.ProbeReply) string {
-	slices.SortFunc(emptyNodes, func(a, b *clusterpb.ProbeReply) int { return strings.Compare(a.Node, b.Node) })
 	others := emptyNodes[:j.core.Options.ExpectedNodes-1] // the expected number of nodes includes this one
 	if len(others) > 0 && others[0].Node < j.core.Options.ID {
 		return "waiting for " + others[0].Node + " to create the cluster"

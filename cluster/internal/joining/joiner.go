@@ -139,19 +139,17 @@ func (j *Joiner) existingClusterMessage() string {
 		"restart this node", j.core.Options.ID, strings.Join(callers, ", "))
 }
 
-// classifyPeers splits probe replies into the empty nodes and one node that belongs to a cluster. conflict
-// describes a misconfiguration that prevents both joining and creating a cluster.
+// classifyPeers splits probe replies into the empty nodes, sorted by id, and one node that belongs to a cluster.
+// conflict describes a misconfiguration that prevents both joining and creating a cluster.
 func (j *Joiner) classifyPeers(
 	answers map[string]peers.ProbeResult,
 ) (emptyNodes []*clusterpb.ProbeReply, clusterNode *peers.ProbeResult, conflict string) {
 	for _, address := range slices.Sorted(maps.Keys(answers)) {
 		probe := answers[address]
 		reply := probe.Reply
-		isSame := func(r *clusterpb.ProbeReply) bool { return r.Node == reply.Node && r.Address == reply.Address }
 		switch {
-		case reply.Node == j.core.Options.ID && reply.Address == j.core.Options.Advertise,
-			!reply.HasClusterData() && slices.ContainsFunc(emptyNodes, isSame):
-			// This is the node itself, or one that is already counted, reached through another name for its address.
+		case reply.Node == j.core.Options.ID && reply.Address == j.core.Options.Advertise:
+			// This is the node itself, reached through another name for its address.
 		case reply.Node == j.core.Options.ID:
 			return nil, nil, fmt.Sprintf("node id %s is also used by the node at %s; each node needs its own id",
 				reply.Node, address)
@@ -174,6 +172,12 @@ func (j *Joiner) classifyPeers(
 	if clusterNode != nil {
 		conflict = "" // cluster.expect matters only for creating a cluster
 	}
+	// A node may have replied under several names for its address, and must count once.
+	byID := func(a, b *clusterpb.ProbeReply) int {
+		return strings.Compare(a.Node+" "+a.Address, b.Node+" "+b.Address)
+	}
+	slices.SortFunc(emptyNodes, byID)
+	emptyNodes = slices.CompactFunc(emptyNodes, func(a, b *clusterpb.ProbeReply) bool { return byID(a, b) == 0 })
 	return emptyNodes, clusterNode, conflict
 }
 
