@@ -361,8 +361,8 @@ func (s *callState) outcomeUnknownError() *Error {
 const staleIdleTime = 10 * time.Second
 
 // send sends one HTTP request. If its connection has gone silent, the next request gets a new one.
-// nothingSent is true if the transport asked for a connection but never got one. It is always false with a custom
-// transport that doesn't support httptrace.
+// nothingSent is true if the request never got a connection. A custom transport may not support httptrace, so it must
+// have asked for one. The built-in transport doesn't even ask if the context has just ended.
 func (c *Client) send(httpRequest *http.Request) (_ *http.Response, nothingSent bool, _ error) {
 	var connRequested atomic.Bool
 	var connInfo atomic.Pointer[httptrace.GotConnInfo]
@@ -380,7 +380,8 @@ func (c *Client) send(httpRequest *http.Request) (_ *http.Response, nothingSent 
 	}
 	info := connInfo.Load()
 	if info == nil {
-		return nil, connRequested.Load(), err
+		_, isBuiltIn := c.http.Transport.(*proxy.Transport)
+		return nil, isBuiltIn || connRequested.Load(), err
 	}
 	cause := context.Cause(ctx)
 	timedOut := errors.Is(cause, context.DeadlineExceeded) || errors.As(cause, new(unresponsiveError))

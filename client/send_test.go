@@ -77,3 +77,18 @@ func must[T any](value T, err error) T {
 	}
 	return value
 }
+
+// A call that ends just as an attempt begins has sent nothing, so its outcome is known.
+func TestWriteThatWasNeverSentIsNotInDoubt(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
+		t.Error("the node got a request")
+	}))
+	defer node.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	endCall := func() string { cancel(); return "token" }
+	c := must(client.New(client.Options{Endpoints: []string{node.URL}, CurrentToken: endCall}))
+	defer c.Close()
+	if _, err := c.ActivatePool(ctx, "desk"); client.CodeOf(err) != client.CodeUnreachable {
+		t.Errorf("got %v, want the code unreachable", err)
+	}
+}
