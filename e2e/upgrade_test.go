@@ -30,8 +30,8 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 	// Revision 5 of the rules came together with this command.
 	code, _, _ := runBy(t, *older, nil, "help", "customer")
 	lacksRevision5 := code != 0
-	// No release has a revision after 7.
-	const lacksNewest = rules.Newest > rules.Revision7
+	// No release has a revision after 8.
+	const lacksNewest = rules.Newest > rules.Revision8
 	closed := "You can't roll back to version " + before.version
 	// The certificates end soon. A reminder of that must not prevent the rollback.
 	c := seatsClusterOf(t, setup{edition: before, set: snapshots, tlsFlags: []string{"--days", "50"}})
