@@ -88,18 +88,16 @@ func (c *caller) exchange(method, path, id string, body []byte, readBody func([]
 func (c *caller) operation(spec loadSpec, pool string) (operation, error) {
 	switch spec.kind {
 	case checkout:
-		return func(_ context.Context, _, n int) error { return c.checkout(pool, n) }, nil
+		return func(_ context.Context, _, n int) error { return c.checkout(pool, plainProduct, n) }, nil
 	case provenCheckout:
 		c.wantsProof = true
-		return func(_ context.Context, _, n int) error { return c.checkout(pool, n) }, nil
+		return func(_ context.Context, _, n int) error { return c.checkout(pool, plainProduct, n) }, nil
 	case roundTrip:
 		return func(_ context.Context, _, n int) error { return c.checkoutAndReturn(pool, n) }, nil
 	case bulkRoundTrip:
 		return func(_ context.Context, _, n int) error { return c.bulkCheckoutAndReturn(pool, n) }, nil
 	case bulk, heapBulk:
 		return func(_ context.Context, _, n int) error { return c.bulkCheckout(pool, n) }, nil
-	case queuedCheckout:
-		return func(_ context.Context, _, n int) error { return c.queueAndReturn(pool, n) }, nil
 	case renewal:
 		return c.renewalOperation(pool, spec.callers)
 	case bulkRenewal:
@@ -119,27 +117,22 @@ func (c *caller) operation(spec loadSpec, pool string) (operation, error) {
 }
 
 // checkout checks a seat out and never returns it.
-func (c *caller) checkout(pool string, n int) error {
-	return c.exchange("POST", "/v1/checkouts", strconv.Itoa(n), appendCheckout(nil, pool, n, denyIfFull), nil)
+func (c *caller) checkout(pool, product string, n int) error {
+	return c.exchange("POST", "/v1/checkouts", strconv.Itoa(n), appendCheckout(nil, pool, product, n), nil)
 }
 
 // userCount is the number of distinct users, as in the largest company that licet is measured with.
 const userCount = 50_000
 
-// The values for the argument queue of a checkout.
-const denyIfFull, queueIfFull = false, true
-
 // appendCheckout appends the JSON body of a checkout to b.
-func appendCheckout(b []byte, pool string, n int, queue bool) []byte {
+func appendCheckout(b []byte, pool, product string, n int) []byte {
 	b = append(b, `{"pool":"`...)
 	b = append(b, pool...)
-	b = append(b, `","product":"cad","user":"user-`...)
+	b = append(b, `","product":"`...)
+	b = append(b, product...)
+	b = append(b, `","user":"user-`...)
 	b = strconv.AppendInt(b, int64(n%userCount), 10)
-	b = append(b, `","client":"workstation-17"`...)
-	if queue {
-		b = append(b, `,"queue":true`...)
-	}
-	return append(b, '}')
+	return append(b, `","client":"workstation-17"}`...)
 }
 
 // reference identifies a lease or a ticket in later requests.
@@ -152,10 +145,10 @@ type reference struct {
 // checkoutResult is the result of a checkout.
 type checkoutResult struct{ Lease, Ticket reference }
 
-// checkoutWithResult checks a seat out, and returns the lease or the ticket.
-func (c *caller) checkoutWithResult(pool string, n int, queue bool) (result checkoutResult, err error) {
+// checkoutWithResult checks a seat out, and returns the lease.
+func (c *caller) checkoutWithResult(pool string, n int) (result checkoutResult, err error) {
 	decode := func(body []byte) error { return json.Unmarshal(body, &result) }
-	err = c.exchange("POST", "/v1/checkouts", strconv.Itoa(n), appendCheckout(nil, pool, n, queue), decode)
+	err = c.exchange("POST", "/v1/checkouts", strconv.Itoa(n), appendCheckout(nil, pool, plainProduct, n), decode)
 	return result, err
 }
 
@@ -172,42 +165,11 @@ func (c *caller) renew(result checkoutResult, n int) error {
 
 // checkoutAndReturn takes a seat and returns it.
 func (c *caller) checkoutAndReturn(pool string, n int) error {
-	result, err := c.checkoutWithResult(pool, n, denyIfFull)
+	result, err := c.checkoutWithResult(pool, n)
 	if err != nil {
 		return err
 	}
 	return c.sendAction(result.Lease, "leases", "return", n, nil)
-}
-
-// queueAndReturn waits for a seat, claims it when it is offered, and returns it.
-func (c *caller) queueAndReturn(pool string, n int) error {
-	result, err := c.checkoutWithResult(pool, n, queueIfFull)
-	if err != nil {
-		return err
-	}
-	if result.Ticket.ID != 0 {
-		if err := c.awaitOffer(result.Ticket); err != nil {
-			return err
-		}
-		// Claiming the offer fills in result.Lease.
-		decode := func(body []byte) error { return json.Unmarshal(body, &result) }
-		if err := c.sendAction(result.Ticket, "tickets", "claim", n, decode); err != nil {
-			return err
-		}
-	}
-	return c.sendAction(result.Lease, "leases", "return", n, nil)
-}
-
-// awaitOffer polls a ticket, which is a place in the queue, until it is offered a seat.
-func (c *caller) awaitOffer(ticket reference) error {
-	updateTicket := func(body []byte) error { return json.Unmarshal(body, &ticket) }
-	for ticket.State != "offered" {
-		path := fmt.Sprintf("/v1/tickets/%d?wait=30&consistency=stale", ticket.ID)
-		if err := c.exchange("GET", path, "", nil, updateTicket); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // renewalOperation has every worker renew a lease of its own.
@@ -216,7 +178,7 @@ func (c *caller) renewalOperation(pool string, workers int) (operation, error) {
 	for i := range leases {
 		var err error
 		// Negative numbers keep these request ids apart from those of the measured operations.
-		if leases[i], err = c.checkoutWithResult(pool, -1-i, denyIfFull); err != nil {
+		if leases[i], err = c.checkoutWithResult(pool, -1-i); err != nil {
 			return nil, err
 		}
 	}
@@ -240,7 +202,7 @@ func bulkBody(pool string, n int) []byte {
 			b = append(b, ',')
 		}
 		b = append(b, `{"checkout":`...)
-		b = appendCheckout(b, pool, n*bulkItems+i, denyIfFull)
+		b = appendCheckout(b, pool, plainProduct, n*bulkItems+i)
 		b = append(b, '}')
 	}
 	return append(b, `]}`...)

@@ -123,7 +123,7 @@ const heldPool = "held"
 // desktops prepares desktops that use a client token, and verify the proof of each response.
 func (l *licet) desktops(ctx context.Context, count int, ttl uint32) (desktops, error) {
 	pool := apiv1.PoolDefinition{Name: heldPool, Size: uint64(count), TTLMin: ttl, TTLDefault: ttl}
-	if err := l.createActivePool(pool); err != nil {
+	if err := l.createPlainPool(pool); err != nil {
 		return nil, err
 	}
 	token, err := l.client.CreateToken(
@@ -153,7 +153,7 @@ func (h *licetDesktops) start(ctx context.Context, n int) (err error) {
 	}
 	request := apiv1.Checkout{
 		Pool:    heldPool,
-		Product: "cad",
+		Product: plainProduct,
 		User:    fmt.Sprint("user-", n),
 		Client:  fmt.Sprint("workstation-", n),
 	}

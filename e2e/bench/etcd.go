@@ -44,7 +44,7 @@ const (
 )
 
 // etcdKinds are the kinds of load that have an equivalent in etcd.
-var etcdKinds = []kind{checkout, read, staleRead, arrival, hold}
+var etcdKinds = []kind{checkout, read, staleRead, arrival, hold, handover, companyHandover}
 
 // The files with which a node serves its clients over TLS, if they are there.
 const etcdCert, etcdKey = "etcd.pem", "etcd-key.pem"
@@ -196,9 +196,8 @@ func (e *etcd) stop() {
 	killAll(e.nodes)
 }
 
-// operation returns etcd's equivalent of a load's operation: a checkout creates a key, and a read gets one.
-func (e *etcd) operation(spec loadSpec) (operation, error) {
-	endpoint := spec.target.choose(e.endpoints, e.leader, e.follower)
+// sharedClients opens the connections that a load's callers share.
+func (e *etcd) sharedClients(endpoint string) ([]*clientv3.Client, error) {
 	clients := make([]*clientv3.Client, etcdConnections)
 	for i := range clients {
 		c, err := e.client(endpoint)
@@ -207,6 +206,15 @@ func (e *etcd) operation(spec loadSpec) (operation, error) {
 		}
 		clients[i] = c
 		e.clients = append(e.clients, c)
+	}
+	return clients, nil
+}
+
+// operation returns etcd's equivalent of a load's operation: a checkout creates a key, and a read gets one.
+func (e *etcd) operation(spec loadSpec) (operation, error) {
+	clients, err := e.sharedClients(spec.target.choose(e.endpoints, e.leader, e.follower))
+	if err != nil {
+		return nil, err
 	}
 	prefix := spec.String() + "/"
 	switch spec.kind {

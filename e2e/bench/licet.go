@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -20,8 +21,9 @@ import (
 // every node. It doesn't use `licet dev`, whose nodes spend time on checking for simulated partitions.
 type licet struct {
 	*lines
-	nodes  []*process
-	client *client.Client
+	program string
+	nodes   []*process
+	client  *client.Client
 	// dir has the cluster's files, and options connect a client to it.
 	dir     string
 	options client.Options
@@ -33,33 +35,37 @@ type licet struct {
 	lastCaller *caller
 	// instance is the serial of the instance for directory syncs, or 0.
 	instance uint64
+	// waitingJobs is the length of the company's queue.
+	waitingJobs int
 }
 
 // licetPort is the HTTP port of the first node.
 const licetPort = 27001
 
 // licetConfig is the format of a node's configuration. Its arguments are the node's number (1), its HTTP, peer and
-// gossip ports (2 to 4), the peer and gossip addresses of all nodes (5 and 6), and its host (7).
+// gossip ports (2 to 4), the peer and gossip addresses of all nodes (5 and 6), and its host (7). It raises
+// the limits for one address, because all simulated desktops and jobs have the same.
 const licetConfig = `node: {id: node%[1]d, data_dir: node%[1]d, listen: "%[7]s:%[3]d"}
 gossip: {listen: "%[7]s:%[4]d", key_file: gossip.key}
 tls: {ca: ca.pem, cert: node%[1]d.pem, key: node%[1]d-key.pem}
 cluster: {expect: 3, peers: [%[5]s], gossip_seeds: [%[6]s], vendor_keys: [vendor.pub]}
 auth: {operator_token_file: token}
+limits: {connections_each: 8192, waits_each: 1000}
 http:
   listen: %[7]s:%[2]d
 `
 
-// licetTLS is appended to licetConfig to serve HTTPS. Its first two lines continue the section "http". It also raises
-// the limit on connections per address, because all simulated desktops connect from the same address.
+// licetTLS is appended to licetConfig to serve HTTPS. It continues the section "http".
 const licetTLS = `  cert: node%[1]d.pem
   key: node%[1]d-key.pem
-limits: {connections_each: 8192}
 `
 
-func startLicet(ctx context.Context, net *lines, program, dir string, overTLS bool) (system, error) {
+func (s settings) startLicet(ctx context.Context, program, dir string, overTLS bool) (system, error) {
 	l := &licet{dir: dir, pools: map[loadSpec]string{}, options: client.Options{Token: rand.Text() + rand.Text()}}
-	l.lines = net
-	hosts := []string{net.host(0), net.host(1), net.host(2)}
+	l.lines = s.lines
+	l.program = program
+	l.waitingJobs = s.jobs
+	hosts := []string{l.host(0), l.host(1), l.host(2)}
 	setupCommands := [][]string{
 		{"tls", "init", "--nodes", "node0,node1,node2", "--hosts", strings.Join(slices.Compact(hosts), ",")},
 		{"vendor", "keygen"},
@@ -69,7 +75,7 @@ func startLicet(ctx context.Context, net *lines, program, dir string, overTLS bo
 			return nil, fmt.Errorf("licet %s: %w\n%s", strings.Join(args, " "), err, out)
 		}
 	}
-	if err := l.startCluster(ctx, program, overTLS); err != nil {
+	if err := l.startCluster(ctx, overTLS); err != nil {
 		l.stop()
 		return nil, err
 	}
@@ -77,19 +83,19 @@ func startLicet(ctx context.Context, net *lines, program, dir string, overTLS bo
 }
 
 // startCluster writes the operator's token, starts all nodes, and prepares the cluster for the loads.
-func (l *licet) startCluster(ctx context.Context, program string, overTLS bool) error {
+func (l *licet) startCluster(ctx context.Context, overTLS bool) error {
 	if err := os.WriteFile(filepath.Join(l.dir, "token"), []byte(l.options.Token), 0o600); err != nil {
 		return err
 	}
 	for number := range nodes {
-		if err := l.startNode(program, number, overTLS); err != nil {
+		if err := l.startNode(number, overTLS); err != nil {
 			return err
 		}
 	}
-	return l.prepare(ctx, program)
+	return l.prepare(ctx)
 }
 
-func (l *licet) startNode(program string, number int, overTLS bool) error {
+func (l *licet) startNode(number int, overTLS bool) error {
 	const firstPeerPort, firstGossipPort = licetPort + 100, licetPort + 200
 	host := l.host
 	addresses := func(port int) string {
@@ -118,7 +124,7 @@ func (l *licet) startNode(program string, number int, overTLS bool) error {
 	if err := os.WriteFile(filepath.Join(l.dir, name+".yaml"), config, 0o600); err != nil {
 		return err
 	}
-	p, err := startProcess(l.dir, name, l.at(number, program, "server", "--config", name+".yaml")...)
+	p, err := startProcess(l.dir, name, l.at(number, l.program, "server", "--config", name+".yaml")...)
 	if err == nil {
 		l.nodes = append(l.nodes, p)
 	}
@@ -126,17 +132,21 @@ func (l *licet) startNode(program string, number int, overTLS bool) error {
 }
 
 // prepare waits until the nodes serve, and puts a contract.
-func (l *licet) prepare(ctx context.Context, program string) (err error) {
+func (l *licet) prepare(ctx context.Context) (err error) {
 	if l.options.CA, err = os.ReadFile(filepath.Join(l.dir, "ca.pem")); err != nil {
 		return err
 	}
-	if l.client, err = client.New(l.options); err != nil {
+	// Preparations and checks are not measured, and must also succeed on a busy machine.
+	patient := l.options
+	patient.Timeout = time.Minute
+	patient.Attempt = time.Minute
+	if l.client, err = client.New(patient); err != nil {
 		return err
 	}
 	if err := l.nodes[0].await(ctx, "licet's start", func() error { return l.findLeader(ctx) }); err != nil {
 		return err
 	}
-	return l.putContract(ctx, program)
+	return l.putContract(ctx, "bench", 2099, plainGrants)
 }
 
 // findLeader sets l.leader and l.follower. It fails until all nodes are ready and one of them leads.
@@ -168,34 +178,41 @@ func (l *licet) findLeader(ctx context.Context) error {
 	return nil
 }
 
-const benchContract = `id: bench
+// contractHead is the format of a contract without its grants.
+const contractHead = `id: %s
 revision: 1
 customer: ACME SARL
 email: licenses@acme.example
 start: 2026-01-01
-expiry: 2099-12-31
+expiry: %d-12-31
 grace_days: 14
-users:
+cluster_key: %s
+`
+
+const plainProduct = "cad"
+
+// plainGrants never run out.
+const plainGrants = `users:
   everybody: 1000000000
 products:
   cad: {model: floating, quantity: 1000000000}
 `
 
-// putContract puts a contract that never runs out.
-func (l *licet) putContract(ctx context.Context, program string) error {
-	file := filepath.Join(l.dir, "bench.yaml")
+// putContract signs and loads a contract.
+func (l *licet) putContract(ctx context.Context, id string, lastYear int, grants string) error {
+	file := filepath.Join(l.dir, id+".yaml")
 	keys, err := l.client.Keys(ctx)
 	if err != nil {
 		return err
 	}
 	// The contract names the cluster by its public key, which is the line after BEGIN in the PEM block.
 	pemLines := strings.Split(strings.TrimSpace(keys.Value.SigningKeys[0].Pem), "\n")
-	key := pemLines[1]
-	if err := os.WriteFile(file, []byte(benchContract+"cluster_key: "+key+"\n"), 0o600); err != nil {
+	text := fmt.Sprintf(contractHead, id, lastYear, pemLines[1]) + grants
+	if err := os.WriteFile(file, []byte(text), 0o600); err != nil {
 		return err
 	}
 	vendorKey := filepath.Join(l.dir, "vendor.key")
-	document, err := exec.CommandContext(ctx, program, "vendor", "sign", file, "--key", vendorKey).Output()
+	document, err := exec.CommandContext(ctx, l.program, "vendor", "sign", file, "--key", vendorKey).Output()
 	if err != nil {
 		return fmt.Errorf("licet vendor sign: %w", err)
 	}
@@ -223,24 +240,28 @@ func (l *licet) operation(spec loadSpec) (operation, error) {
 	if spec.kind == accountSync {
 		return l.syncOperation(node)
 	}
+	if spec.kind == companyCheckout {
+		return l.companyOperation(context.Background(), c)
+	}
 	pool := fmt.Sprintf("pool-%d", len(l.pools)+1)
 	l.pools[spec] = pool
-	d := apiv1.PoolDefinition{Name: pool, Size: 10_000_000, TTLDefault: 3600}
-	if spec.kind == queuedCheckout {
-		d.Size = queueSeats
-		d.QueueLimit = uint32(spec.callers)
-	}
-	if err := l.createActivePool(d); err != nil {
+	d := apiv1.PoolDefinition{Name: pool, Size: 10_000_000, TTLDefault: patience}
+	if err := l.createPlainPool(d); err != nil {
 		return nil, err
 	}
 	return c.operation(spec, pool)
 }
 
+// createPlainPool creates an active pool with one contract and one product.
+func (l *licet) createPlainPool(d apiv1.PoolDefinition) error {
+	d.Contract = "bench"
+	d.Products = map[string]apiv1.PoolProduct{plainProduct: {}}
+	return l.createActivePool(d)
+}
+
 // createActivePool creates a pool and activates it.
 func (l *licet) createActivePool(d apiv1.PoolDefinition) error {
 	ctx := context.Background()
-	d.Contract = "bench"
-	d.Products = map[string]apiv1.PoolProduct{"cad": {}}
 	_, err := l.client.CreatePool(ctx, d)
 	if err == nil {
 		_, err = l.client.ActivatePool(ctx, d.Name)
@@ -257,9 +278,18 @@ func (l *licet) count(ctx context.Context, spec loadSpec) (int, error) {
 		}
 		return int(response.Value.Areas[area].Active), nil
 	}
-	response, err := l.client.Pool(ctx, l.pools[spec])
-	if err != nil {
-		return 0, err
+	if spec.kind == companyCheckout {
+		return l.companyCount(ctx)
 	}
-	return int(response.Value.Use.Used), nil
+	used, _, err := l.poolUse(ctx, l.pools[spec])
+	return used, err
+}
+
+// poolUse returns a pool's seats in use, and its waiting tickets.
+func (l *licet) poolUse(ctx context.Context, pool string) (used, waiting int, _ error) {
+	response, err := l.client.Pool(ctx, pool)
+	if err != nil {
+		return 0, 0, err
+	}
+	return int(response.Value.Use.Used), int(response.Value.Use.Waiting), nil
 }

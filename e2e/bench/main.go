@@ -25,6 +25,8 @@ type settings struct {
 	duration time.Duration
 	// desktops is the number of simulated desktops, and leases the number of leases whose memory is measured.
 	desktops, leases int
+	// jobs is the number of jobs in the company's queue.
+	jobs int
 	// The filters select systems and loads by name. If they are nil, all systems run the loads that are compared.
 	systemFilter, loadFilter *regexp.Regexp
 	dir                      string
@@ -41,6 +43,7 @@ func (s *settings) useQuickMode() {
 	s.duration = 300 * time.Millisecond
 	s.desktops = 200 // fewer would need a shorter lease than licet grants
 	s.leases = 2000
+	s.jobs = min(s.jobs, 1000)
 	if s.loadFilter == nil {
 		s.loadFilter = regexp.MustCompile("") // matches every load
 	}
@@ -62,6 +65,7 @@ func (s *settings) defineFlags() {
 		5000,
 		"how many desktops there are; fewer renew more often, and are measured sooner",
 	)
+	flag.IntVar(&s.jobs, "jobs", 10_000, "how many jobs wait in the company's queue")
 	flag.Func(
 		"only",
 		"measure only systems whose names match this `expression`, of "+strings.Join(systems, "; "),

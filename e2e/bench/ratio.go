@@ -45,6 +45,13 @@ func compareWith(other, title string, load loadSpec, metric func(sample) float64
 var ratios = []ratio{
 	compareWith(etcdName, "checkouts of 256 callers, against etcd", checkouts, sample.rate, 1.1, noMaximum),
 	compareWith(etcdName, "their p99, against etcd's", checkouts, micros(p99), noMinimum, 1),
+	{
+		title:       "the company's checkouts, against the plain pool's",
+		numerator:   series{licetName, companyCheckouts, sample.rate},
+		denominator: series{licetName, checkouts, sample.rate},
+		atLeast:     0.8,
+	},
+	compareWith(etcdName, "the company's handovers, against etcd's mutex", companyHandovers, sample.rate, 1, noMaximum),
 	compareWith(etcdName, "stale reads, against etcd", staleReads, sample.rate, 1.2, noMaximum),
 	compareWith(earlierName, "processor time for a checkout and its return, against the earlier release",
 		roundTrips, perOperation(micros(processor)), noMinimum, 1),

@@ -65,9 +65,9 @@ func TestOnlyWhatIsComparedRunsUnasked(t *testing.T) {
 	}
 	s := settings{programs: map[string]string{earlierName: "licet"}}
 	for system, want := range map[string][]loadSpec{
-		licetName:   {checkouts, staleReads, heapLoad, roundTrips, bulkRoundTrips},
+		licetName:   {companyCheckouts, checkouts, companyHandovers, staleReads, heapLoad, roundTrips, bulkRoundTrips},
 		earlierName: {staleReads, roundTrips, bulkRoundTrips},
-		etcdName:    {checkouts, staleReads},
+		etcdName:    {checkouts, companyHandovers, staleReads},
 	} {
 		if got := s.selectLoads(system, all...); !slices.Equal(got, want) {
 			t.Errorf("%s runs %v, want %v", system, got, want)

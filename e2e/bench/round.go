@@ -13,19 +13,24 @@ import (
 
 // The loads that appear in the ratios. Each has a kind of operation, the node that gets it, and a number of callers.
 var (
-	checkouts      = loadSpec{checkout, leader, 256}
-	staleReads     = loadSpec{staleRead, follower, 64}
-	roundTrips     = loadSpec{roundTrip, leader, 256}
-	bulkRoundTrips = loadSpec{bulkRoundTrip, leader, 64}
-	heapLoad       = loadSpec{heapBulk, leader, 8}
-	desktopMorning = loadSpec{kind: arrival, target: everywhere}
-	desktopDay     = loadSpec{kind: hold, target: everywhere}
+	checkouts        = loadSpec{checkout, leader, 256}
+	companyCheckouts = loadSpec{companyCheckout, leader, 256}
+	companyHandovers = loadSpec{companyHandover, leader, simulatorSeats}
+	staleReads       = loadSpec{staleRead, follower, 64}
+	roundTrips       = loadSpec{roundTrip, leader, 256}
+	bulkRoundTrips   = loadSpec{bulkRoundTrip, leader, 64}
+	heapLoad         = loadSpec{heapBulk, leader, 8}
+	desktopMorning   = loadSpec{kind: arrival, target: everywhere}
+	desktopDay       = loadSpec{kind: hold, target: everywhere}
 )
 
 // groups lists all loads except the desktops'. Each group runs on new nodes of each system in turn, so that compared
 // samples start from the same state and are close in time.
 var groups = [][]loadSpec{
+	{companyCheckouts},
 	{checkouts},
+	{companyHandovers},
+	{{handover, leader, 10}},
 	{staleReads, heapLoad},
 	{roundTrips},
 	{bulkRoundTrips},
@@ -35,7 +40,6 @@ var groups = [][]loadSpec{
 		{read, follower, 64},
 		{staleRead, leader, 64},
 		{renewal, leader, 64},
-		{queuedCheckout, leader, 200},
 		{checkout, leader, 64},
 		{provenCheckout, leader, 64},
 		{checkout, follower, 256},
@@ -59,7 +63,7 @@ func (s settings) runRound(ctx context.Context, round int, into *results) error 
 			const withoutTLS = false
 			err := s.withSystem(ctx, name, withoutTLS, func(sys system) error {
 				for _, spec := range loads {
-					got, err := measure(ctx, sys, spec, s.loadFor(spec))
+					got, err := s.measure(ctx, sys, spec)
 					if err != nil {
 						return fmt.Errorf("%s: %w", spec, err)
 					}
@@ -75,6 +79,17 @@ func (s settings) runRound(ctx context.Context, round int, into *results) error 
 	return s.desktopsRound(ctx, round, into)
 }
 
+// measure takes one sample of a load.
+func (s settings) measure(ctx context.Context, sys system, spec loadSpec) (sample, error) {
+	switch spec.kind {
+	case companyHandover:
+		return measureHandovers(ctx, sys, spec, s.loadFor(spec), max(s.jobs, simulatorSeats+handoverJobs))
+	case handover:
+		return measureHandovers(ctx, sys, spec, s.loadFor(spec), handoverJobs)
+	}
+	return measure(ctx, sys, spec, s.loadFor(spec))
+}
+
 // withSystem starts a system in a directory of its own, calls do, and stops the system.
 func (s settings) withSystem(ctx context.Context, name string, overTLS bool, do func(system) error) error {
 	dir, err := os.MkdirTemp(s.dir, name)
@@ -85,7 +100,7 @@ func (s settings) withSystem(ctx context.Context, name string, overTLS bool, do 
 	if name == etcdName {
 		sys, err = startEtcd(ctx, s.lines, dir, overTLS)
 	} else {
-		sys, err = startLicet(ctx, s.lines, s.programs[name], dir, overTLS)
+		sys, err = s.startLicet(ctx, s.programs[name], dir, overTLS)
 	}
 	if err == nil {
 		err = do(sys)
@@ -121,7 +136,7 @@ func (s settings) selectLoads(system string, list ...loadSpec) []loadSpec {
 // loadFor returns the load generator for a spec.
 func (s settings) loadFor(spec loadSpec) load {
 	switch spec {
-	case checkouts:
+	case checkouts, companyCheckouts:
 		// A busy node postpones writing its audit trail. Run for long enough to include that work.
 		return load{Callers: spec.callers, Duration: 4 * s.duration}
 	case heapLoad:

@@ -51,7 +51,7 @@ func sampleWithDeferredWork(ctx context.Context, sys system, spec loadSpec, l lo
 // isSteady reports whether a load leaves the number of leases unchanged. Only such loads can be warmed up.
 func isSteady(spec loadSpec) bool {
 	return slices.Contains(
-		[]kind{read, staleRead, renewal, bulkRenewal, queuedCheckout, roundTrip, bulkRoundTrip},
+		[]kind{read, staleRead, renewal, bulkRenewal, roundTrip, bulkRoundTrip},
 		spec.kind,
 	)
 }
@@ -155,7 +155,7 @@ func verifyCount(ctx context.Context, sys system, spec loadSpec, done int) error
 	switch spec.kind {
 	case bulk, heapBulk:
 		want *= bulkItems
-	case queuedCheckout, roundTrip, bulkRoundTrip:
+	case roundTrip, bulkRoundTrip:
 		want = 0 // each seat was checked in again
 	case read, staleRead, renewal, bulkRenewal:
 		return nil

@@ -27,6 +27,8 @@ type system interface {
 	operation(spec loadSpec) (operation, error)
 	// desktops prepares count desktops, whose leases last for ttl seconds.
 	desktops(ctx context.Context, count int, ttl uint32) (desktops, error)
+	// queue prepares a seat for each of the load's callers, and a number of jobs that compete for them.
+	queue(ctx context.Context, spec loadSpec, jobs int) (queue, error)
 	// count returns how many objects the load has left in the system.
 	count(ctx context.Context, spec loadSpec) (int, error)
 	// pids are the processes whose processor time and writes count.
@@ -49,6 +51,8 @@ const (
 	hold kind = "day of desktops"
 	// checkout checks out a seat. In etcd, it creates a key.
 	checkout kind = "checkout"
+	// companyCheckout does so in the configured company, whose queue is full.
+	companyCheckout kind = "company's checkout"
 	// provenCheckout also asks for the proof that the seat comes from the vendor (rule C6).
 	provenCheckout kind = "checkout with its proof"
 	// bulk takes bulkItems seats with one request.
@@ -61,8 +65,10 @@ const (
 	// renewal renews one lease. bulkRenewal renews bulkItems leases with one request.
 	renewal     kind = "renewal"
 	bulkRenewal kind = "bulk of 100 renewals"
-	// queuedCheckout waits in a queue for one of queueSeats seats, takes it and returns it.
-	queuedCheckout kind = "turn in a queue for 10 seats"
+	// companyHandover passes one of the company's seats to a waiting job. handover does so among handoverJobs jobs in a
+	// plain pool. In etcd, both pass a mutex on.
+	companyHandover kind = "company's handover"
+	handover        kind = "handover"
 	// read is a linearizable read. staleRead reads the node's local state.
 	read      kind = "linearizable read"
 	staleRead kind = "stale read"
@@ -72,7 +78,7 @@ const (
 
 const (
 	bulkItems    = 100
-	queueSeats   = 10
+	handoverJobs = 200
 	syncAccounts = 50_000
 )
 
