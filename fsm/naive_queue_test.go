@@ -282,9 +282,17 @@ func (n *naive) statusIn(t *fsmpb.TicketRecord, p *naivePool) *fsmpb.TicketStatu
 	if !t.Offered && p.offers > 0 {
 		wait = int64(ahead+1) * max(p.mean, n.now()-p.since, 1)
 	}
-	return &fsmpb.TicketStatus{
-		Ticket: shownTicket(t), Ahead: ahead, EndsMs: min(t.EndsMs+n.pause, n.ends(n.pool(t.Ask.Pool))), WaitMs: wait,
+	home := n.pool(t.Ask.Pool)
+	status := &fsmpb.TicketStatus{
+		Ticket: shownTicket(t), Ahead: ahead, EndsMs: min(t.EndsMs+n.pause, n.ends(home)), WaitMs: wait,
+		TicketTtl: home.TicketTtl, TtlDefault: home.TtlDefault,
 	}
+	for _, other := range n.waiting(p.Name, t.Ask.Product) {
+		if !t.Offered && byTurn(other, t) <= 0 {
+			status.ProductPosition++
+		}
+	}
+	return status
 }
 
 func shownTicket(t *fsmpb.TicketRecord) *fsmpb.TicketRecord {

@@ -193,6 +193,12 @@ type TicketStatus struct {
 	WaitMs int64 `protobuf:"varint,5,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// The operator's reason, if the ticket waits for a seat that is out of service (rule V7).
 	OutOfService string `protobuf:"bytes,6,opt,name=out_of_service,json=outOfService,proto3" json:"out_of_service,omitempty"`
+	// The position among the pool's tickets for the same product, starting at 1, or 0 for an offer.
+	// This field and the next two are 0 before revision 9 of the rules.
+	ProductPosition uint64 `protobuf:"varint,7,opt,name=product_position,json=productPosition,proto3" json:"product_position,omitempty"`
+	// The pool's ticket_ttl and ttl_default, in seconds.
+	TicketTtl  uint32 `protobuf:"varint,8,opt,name=ticket_ttl,json=ticketTtl,proto3" json:"ticket_ttl,omitempty"`
+	TtlDefault uint32 `protobuf:"varint,9,opt,name=ttl_default,json=ttlDefault,proto3" json:"ttl_default,omitempty"`
 	// The units that the ticket waits for or is offered, or 0 if its product takes none (rule U2).
 	Units         uint64 `protobuf:"varint,50,opt,name=units,proto3" json:"units,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -269,6 +275,27 @@ func (x *TicketStatus) GetOutOfService() string {
 		return x.OutOfService
 	}
 	return ""
+}
+
+func (x *TicketStatus) GetProductPosition() uint64 {
+	if x != nil {
+		return x.ProductPosition
+	}
+	return 0
+}
+
+func (x *TicketStatus) GetTicketTtl() uint32 {
+	if x != nil {
+		return x.TicketTtl
+	}
+	return 0
+}
+
+func (x *TicketStatus) GetTtlDefault() uint32 {
+	if x != nil {
+		return x.TtlDefault
+	}
+	return 0
 }
 
 func (x *TicketStatus) GetUnits() uint64 {
@@ -532,14 +559,19 @@ const file_fsm_fsmpb_queue_proto_rawDesc = "" +
 	"\n" +
 	"LeaveQueue\x12\x16\n" +
 	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\x12\x16\n" +
-	"\x06holder\x18\x02 \x01(\fR\x06holder\"\xda\x01\n" +
+	"\x06holder\x18\x02 \x01(\fR\x06holder\"\xc5\x02\n" +
 	"\fTicketStatus\x122\n" +
 	"\x06ticket\x18\x01 \x01(\v2\x1a.licet.fsm.v1.TicketRecordR\x06ticket\x12\x14\n" +
 	"\x05ahead\x18\x02 \x01(\x04R\x05ahead\x12\x17\n" +
 	"\aends_ms\x18\x03 \x01(\x03R\x06endsMs\x12\x12\n" +
 	"\x04gone\x18\x04 \x01(\bR\x04gone\x12\x17\n" +
 	"\await_ms\x18\x05 \x01(\x03R\x06waitMs\x12$\n" +
-	"\x0eout_of_service\x18\x06 \x01(\tR\foutOfService\x12\x14\n" +
+	"\x0eout_of_service\x18\x06 \x01(\tR\foutOfService\x12)\n" +
+	"\x10product_position\x18\a \x01(\x04R\x0fproductPosition\x12\x1d\n" +
+	"\n" +
+	"ticket_ttl\x18\b \x01(\rR\tticketTtl\x12\x1f\n" +
+	"\vttl_default\x18\t \x01(\rR\n" +
+	"ttlDefault\x12\x14\n" +
 	"\x05units\x182 \x01(\x04R\x05units\"l\n" +
 	"\n" +
 	"PaceRecord\x12\x12\n" +

@@ -190,6 +190,21 @@ func (m *TicketStatus) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0x90
 	}
+	if m.TtlDefault != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TtlDefault))
+		i--
+		dAtA[i] = 0x48
+	}
+	if m.TicketTtl != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TicketTtl))
+		i--
+		dAtA[i] = 0x40
+	}
+	if m.ProductPosition != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ProductPosition))
+		i--
+		dAtA[i] = 0x38
+	}
 	if len(m.OutOfService) > 0 {
 		i -= len(m.OutOfService)
 		copy(dAtA[i:], m.OutOfService)
@@ -526,6 +541,15 @@ func (m *TicketStatus) SizeVT() (n int) {
 	l = len(m.OutOfService)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.ProductPosition != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.ProductPosition))
+	}
+	if m.TicketTtl != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.TicketTtl))
+	}
+	if m.TtlDefault != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.TtlDefault))
 	}
 	if m.Units != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.Units))
@@ -1105,6 +1129,63 @@ func (m *TicketStatus) UnmarshalVT(dAtA []byte) error {
 			}
 			m.OutOfService = string(dAtA[iNdEx:postIndex])
 			iNdEx = postIndex
+		case 7:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ProductPosition", wireType)
+			}
+			m.ProductPosition = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ProductPosition |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 8:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TicketTtl", wireType)
+			}
+			m.TicketTtl = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.TicketTtl |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 9:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TtlDefault", wireType)
+			}
+			m.TtlDefault = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.TtlDefault |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		case 50:
 			if wireType != 0 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Units", wireType)

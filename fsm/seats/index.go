@@ -82,8 +82,7 @@ func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticke
 	user := loginHash(ticket.Ask.User)
 	store.UpdateIndex(&t.TicketsByPool, d, PoolKey{Pool: pool, ID: ticket.ID})
 	store.UpdateIndex(&t.ticketUsers, d, ticketKey{pool, user, ticket.turn()})
-	nameHash := store.Hash64(cmp.Or(ticket.Ask.Project, machineOf(ticket.Ask)))
-	store.UpdateIndex(&t.ticketPlaces, d, ticketKey{pool, nameHash, ticket.turn()})
+	store.UpdateIndex(&t.ticketPlaces, d, ticketKey{pool, ticket.placeHash(), ticket.turn()})
 	t.updateLingerWaits(pool, user)
 }
 
@@ -115,6 +114,8 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
 	t.indexLane(d, p, ticket)
 	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: ticket.turn()})
+	store.UpdateIndex(&t.waitingAlike, d, ticketKey{p.ID, ticket.productHash(), ticket.turn()})
+	store.UpdateIndex(&t.waitingAlike, d, ticketKey{p.ID, ticket.requestHash(), ticket.turn()})
 }
 
 // PoolKey orders a pool's leases or tickets by id. Those with the same group, such as a user's hash, stay together.
@@ -156,7 +157,15 @@ type ticketKey struct {
 }
 
 func (a ticketKey) less(b ticketKey) bool {
-	return cmp.Or(cmp.Compare(a.pool, b.pool), cmp.Compare(a.nameHash, b.nameHash), a.compare(b.turn)) < 0
+	switch {
+	case a.pool != b.pool:
+		return a.pool < b.pool
+	case a.nameHash != b.nameHash:
+		return a.nameHash < b.nameHash
+	case a.ms != b.ms:
+		return a.ms < b.ms
+	}
+	return a.id < b.id
 }
 
 func (t *Tables) indexLane(d store.Direction, p *Pool, ticket *Ticket) {

@@ -79,6 +79,7 @@ type Tables struct {
 	TicketsByPool  store.Index[PoolKey]
 	ticketUsers    store.Index[ticketKey]     // tickets by user
 	ticketPlaces   store.Index[ticketKey]     // tickets by project or machine
+	waitingAlike   store.Index[ticketKey]     // waiting tickets, under both productHash and requestHash
 	choosers       store.Index[store.OwnedID] // the tickets that named no pool, by vendor and product
 	WaitingTickets store.Index[ticketKey]     // the tickets that have no offer yet
 	waiters        store.Index[waiterKey]     // the same, in lanes
@@ -152,6 +153,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("ticketPlaces", &t.ticketPlaces, ticketKey.less))
 	visit(store.DerivedIndex("ticketsByPool", &t.TicketsByPool, PoolKey.less))
 	visit(store.DerivedIndex("waitingTickets", &t.WaitingTickets, ticketKey.less))
+	visit(store.DerivedIndex("waitingAlike", &t.waitingAlike, ticketKey.less))
 	visit(store.DerivedIndex("ticketUsers", &t.ticketUsers, ticketKey.less))
 	visit(store.DerivedIndex("waiters", &t.waiters, waiterKey.less))
 	visit(store.DerivedIndex("waiterCounts", &t.WaiterCounts, waiterKey.less))

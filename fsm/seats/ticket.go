@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"iter"
 	"math"
-	"sort"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -384,6 +383,14 @@ func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *
 		}
 		status.OutOfService = t.awaitedRepair(queuePool, ticket).GetOutOfService()
 	}
+
+	if t.HasRule(rules.TicketsStandAlone) {
+		status.TicketTtl = p.TicketTtl
+		status.TtlDefault = p.TtlDefault
+		if !ticket.Offered {
+			status.ProductPosition = ticket.aheadUnder(t.waitingAlike, queuePool, ticket.productHash()) + 1
+		}
+	}
 	return status
 }
 
@@ -460,15 +467,69 @@ func (t *Tables) aheadIn(p *Pool, ticket *Ticket) uint64 {
 	if ticket.Offered {
 		return 0
 	}
-	rank := func(k ticketKey) int {
-		return sort.Search(t.WaitingTickets.Keys.Len(), func(i int) bool {
-			at, _ := t.WaitingTickets.Keys.GetAt(i)
-			return !at.less(k)
-		})
+	return ticket.aheadUnder(t.WaitingTickets, p, 0)
+}
+
+// aheadUnder counts a pool's earlier tickets under one hash of an index.
+func (t *Ticket) aheadUnder(index store.Index[ticketKey], p *Pool, hash uint64) uint64 {
+	return store.CountBetween(index, ticketKey{pool: p.ID, nameHash: hash}, ticketKey{p.ID, hash, t.turn()})
+}
+
+func (t *Ticket) productHash() uint64 { return store.Hash64(t.Ask.Product) }
+
+// requestHash is the same for a user's requests for as many seats of one product.
+func (t *Ticket) requestHash() uint64 {
+	return store.Hash64(t.Ask.Product+"\x00"+t.Ask.User) + t.Ask.Count
+}
+
+func (t *Ticket) placeHash() uint64 { return store.Hash64(cmp.Or(t.Ask.Project, machineOf(t.Ask))) }
+
+// Prospect says how soon a waiting ticket could get an offer, in any of its pools. No decision depends on it.
+type Prospect struct {
+	// Ahead counts the earlier tickets for the same product, and Rivals estimates how many of them it can't pass.
+	Ahead, Rivals uint64
+	// OfferTTL is the shortest time that its holder would have to claim the offer, in seconds.
+	OfferTTL uint32
+}
+
+// ProspectOf returns the prospect of a waiting ticket.
+func (t *Tables) ProspectOf(ticket *Ticket) Prospect {
+	best := Prospect{math.MaxUint64, math.MaxUint64, math.MaxUint32}
+	for _, id := range ticket.PoolIDs() {
+		p := t.PoolByID(id)
+		best.Ahead = min(best.Ahead, ticket.aheadUnder(t.waitingAlike, p, ticket.productHash()))
+		best.Rivals = min(best.Rivals, t.rivalsIn(p, ticket))
+		best.OfferTTL = min(best.OfferTTL, p.OfferTtl)
 	}
-	// The zero turn sorts first.
-	ahead := rank(ticketKey{pool: p.ID, turn: ticket.turn()}) - rank(ticketKey{pool: p.ID})
-	return uint64(ahead) //nolint:gosec // G115: a count is not negative
+	return best
+}
+
+// rivalsIn counts the earlier tickets in a ticket's lane. Where a ticket can pass those of other users or hosts, only
+// those of its own user or host count.
+func (t *Tables) rivalsIn(p *Pool, ticket *Ticket) uint64 {
+	own := t.waiterKeyOf(p, ticket)
+	first := own
+	first.turn = turn{}
+	inLane := store.CountBetween(t.waiters, first, own)
+	if len(p.Limits) == 0 && p.PassFor == 0 && p.Linger == 0 {
+		return inLane
+	}
+
+	ofUser := ticket.aheadUnder(t.waitingAlike, p, ticket.requestHash())
+	counters := t.RequesterOf(p, ticket.Ask).LimitCounters(ticket.Ask.Product)
+	if len(counters) == 0 {
+		return min(inLane, ofUser)
+	}
+
+	var atLimit uint64
+	for _, counter := range counters {
+		if counter.Each == EachMachine {
+			atLimit = max(atLimit, ticket.aheadUnder(t.ticketPlaces, p, ticket.placeHash()))
+		} else {
+			atLimit = max(atLimit, ofUser)
+		}
+	}
+	return min(inLane, atLimit)
 }
 
 func publicTicket(ticket *Ticket) *fsmpb.TicketRecord {

@@ -6,6 +6,7 @@ import (
 	"encoding/binary"
 	"iter"
 	"slices"
+	"sort"
 	"strings"
 
 	"github.com/tidwall/btree"
@@ -67,6 +68,26 @@ func (x Index[T]) FirstFrom(key T) (first T, ok bool) {
 		return false
 	})
 	return first, ok
+}
+
+// CountBetween returns the number of keys that are before to, but not before from, without visiting them.
+func CountBetween[T any](x Index[T], from, to T) uint64 {
+	rank := func(key T, limit int) int {
+		isPast := func(i int) bool {
+			at, _ := x.Keys.GetAt(i)
+			return !x.Less(at, key)
+		}
+		if limit == 0 || isPast(0) {
+			return 0
+		}
+		if !isPast(limit - 1) {
+			return limit
+		}
+		return sort.Search(limit, isPast) // the tree finds a key by its rank, but not the reverse
+	}
+
+	end := rank(to, x.Keys.Len())
+	return uint64(end - rank(from, end)) //nolint:gosec // G115: a count is not negative
 }
 
 // UpdateCount raises or lowers the count of a key, and returns the new count. It deletes the entry at zero.
