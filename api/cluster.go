@@ -412,3 +412,12 @@ func (s *service) retireSigningKey(c *call) (any, error) {
 	retired.Stops = convert.OptionalList(affectedContracts)
 	return retired, nil
 }
+
+func (s *service) getClusterLimits(_ *call, v *fsm.View) (any, error) {
+	var out apiv1.ClusterLimits
+	for _, x := range v.LimitUses() {
+		limit := apiv1.ClusterLimit{What: x.What, Fullest: x.Fullest, Used: x.Used, Max: x.Max, Next: x.Next}
+		out.Limits = append(out.Limits, limit)
+	}
+	return out, nil
+}

@@ -322,7 +322,7 @@ func (o *order) pools() []seats.PoolStatus {
 func (o *order) checkPoolOptions() error {
 	const sizeAdvice = "Leave out the size. You can change a pool afterwards with `licet pool update`."
 	products := pooling.Products(o.contract.Doc)
-	neededPools := pooling.GroupProducts(o.contract.Doc, products)
+	neededPools := pooling.GroupProducts(&o.initialState.Tables, o.contract.Doc, products)
 	granted := pooling.Peak(o.contract.Doc, products)
 	options := o.poolOptions
 	switch {

@@ -6828,6 +6828,41 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/cluster/limits:
+    get:
+      operationId: getClusterLimits
+      tags: [settings]
+      summary: Returns how close the cluster is to each limit on what it stores.
+      description: The node reads all pools and groups for this request.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The limits.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ClusterLimits"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/settings:
     get:
       operationId: getSettings
@@ -9529,7 +9564,7 @@ components:
       additionalProperties: false
       required: [document]
       properties:
-        document: {description: "The signed contract as `licet vendor sign` writes it, including its binding to this cluster if it has one.", type: string, minLength: 1, maxLength: 262144}
+        document: {description: "The signed contract as `licet vendor sign` writes it, including its binding to this cluster if it has one.", type: string, minLength: 1, maxLength: 2097152}
       example: {document: licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl}
     ContractArea:
       type: object
@@ -9799,7 +9834,7 @@ components:
       additionalProperties: false
       required: [document]
       properties:
-        document: {description: "The signed contract as `licet vendor sign` writes it, including its binding to this cluster if it has one.", type: string, minLength: 1, maxLength: 262144}
+        document: {description: "The signed contract as `licet vendor sign` writes it, including its binding to this cluster if it has one.", type: string, minLength: 1, maxLength: 2097152}
         existing: {type: boolean, description: "Set to true if the contract is an additional purchase by an existing customer with the same name. Otherwise, such a contract is rejected.", x-go-type-skip-optional-pointer: true}
         pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The pool that gets the seats, which licet creates if necessary. By default, a further order goes to the pool that the customer already has, and a new pool is named after the contract's id.", x-go-type-skip-optional-pointer: true}
         size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The size of the pool, or the seats that a further contract adds to it. Defaults to all seats that the contract grants.", x-go-type-skip-optional-pointer: true}
@@ -10113,14 +10148,14 @@ components:
     GroupEntries:
       description: A list of users or machines.
       type: array
-      maxItems: 10000
+      maxItems: 100000
       items: {$ref: "#/components/schemas/Line"}
       x-go-type: "[]string"
       x-go-type-skip-optional-pointer: true
     GroupMembers:
       type: object
       additionalProperties: false
-      description: The users, machines and networks in a group, up to 10,000 in total (rule W1).
+      description: The users, machines and networks in a group, up to 100,000 in total (rule W1).
       properties:
         users: {$ref: "#/components/schemas/GroupEntries"}
         machines: {$ref: "#/components/schemas/GroupEntries"}
@@ -11547,9 +11582,9 @@ components:
         contract: {$ref: "#/components/schemas/ContractName"}
         more_contracts:
           type: array
-          maxItems: 15
+          maxItems: 255
           items: {$ref: "#/components/schemas/ContractName"}
-          description: Up to 15 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
+          description: Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
           x-go-type-skip-optional-pointer: true
         size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2). With `follow`, you can leave it out."}
         shared: {type: boolean, default: false, description: "If true, no seats are allocated to this pool. It uses whatever seats of the contract are neither allocated to other pools nor in use. Defaults to false, which allocates the pool's seats to it, so that no other pool can use them (rule P1).", x-go-type-skip-optional-pointer: true}
@@ -11562,9 +11597,9 @@ components:
         products:
           type: object
           minProperties: 1
-          maxProperties: 256
+          maxProperties: 4000
           additionalProperties: {$ref: "#/components/schemas/PoolProduct"}
-          description: The products that the pool serves, as a map from product name to that product's settings. A pool has between 1 and 256 products.
+          description: The products that the pool serves, as a map from product name to that product's settings. A pool has between 1 and 4,000 products.
         seats:
           type: array
           maxItems: 1000
@@ -11612,9 +11647,9 @@ components:
         contract: {$ref: "#/components/schemas/ContractName"}
         more_contracts:
           type: array
-          maxItems: 15
+          maxItems: 255
           items: {$ref: "#/components/schemas/ContractName"}
-          description: Up to 15 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
+          description: Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
           x-go-type-skip-optional-pointer: true
         size: {type: integer, format: uint64, maximum: 1000000000, description: "The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2). With `follow`, you can leave it out.", minimum: 0, x-go-type-skip-optional-pointer: true}
         shared: {type: boolean, default: false, description: "If true, no seats are allocated to this pool. It uses whatever seats of the contract are neither allocated to other pools nor in use. Defaults to false, which allocates the pool's seats to it, so that no other pool can use them (rule P1).", x-go-type-skip-optional-pointer: true}
@@ -11627,9 +11662,9 @@ components:
         products:
           type: object
           minProperties: 1
-          maxProperties: 256
+          maxProperties: 4000
           additionalProperties: {$ref: "#/components/schemas/PoolProduct"}
-          description: The products that the pool serves, as a map from product name to that product's settings. A pool has between 1 and 256 products.
+          description: The products that the pool serves, as a map from product name to that product's settings. A pool has between 1 and 4,000 products.
         seats:
           type: array
           maxItems: 1000
@@ -12172,6 +12207,28 @@ components:
           type: array
           items: {$ref: "#/components/schemas/LicenseRequest"}
         next: {type: integer, format: uint64, minimum: 1, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
+    ClusterLimits:
+      type: object
+      additionalProperties: false
+      required: [limits]
+      properties:
+        limits:
+          type: array
+          items: {$ref: "#/components/schemas/ClusterLimit"}
+      example:
+        limits:
+          - {what: groups, used: 12, max: 5000, next: Delete the groups that you no longer need.}
+    ClusterLimit:
+      type: object
+      additionalProperties: false
+      required: [what, used, max, next]
+      properties:
+        what: {type: string, description: What the limit counts.}
+        fullest: {type: string, description: "If each pool or group has this limit, the one that is closest to it.", x-go-type-skip-optional-pointer: true}
+        used: {type: integer, minimum: 0}
+        max: {type: integer, minimum: 1}
+        next: {type: string, description: How to make room.}
+      example: {what: groups, used: 12, max: 5000, next: Delete the groups that you no longer need.}
     Price:
       type: object
       additionalProperties: false

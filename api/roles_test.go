@@ -62,6 +62,8 @@ var access = map[string]string{
 	"getProfile": "o", "removeMember": "o", "replaceMember": "o", "transferLeadership": "o", "setClock": "o",
 	"rotateGossipKey": "o", "createJoinToken": "o", "leaveCluster": "o", "restoreBackup": "o", "updateSettings": "o",
 	"listGroups": "oua", "getGroup": "oua", "putGroup": "ou", "editGroup": "ou", "deleteGroup": "ou",
+	"getClusterLimits": "oa",
+
 	"declareDark": "o", "getExposure": "oa", "listPrices": "oa", "putPrice": "o", "observeServer": "ow",
 	"getLogCursor": "ow",
 	"limitToken":   "ou", "listShares": "osua", "putShare": "o", "removeShare": "o", "showPerson": "oa",

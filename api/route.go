@@ -64,6 +64,8 @@ type route struct {
 	takesIfMatch bool
 	// proves means that the route accepts the Licet-Prove header, which asks for a signed response (rule C6).
 	proves bool
+	// large marks the routes that take a whole contract, pool or group, in a body of largeBodyFactor times the size.
+	large bool
 	// waits extends the route's timeout by request.MaxWait.
 	waits bool
 	// streams lets the request run for up to maxStreamDuration, as long as data keeps moving.
@@ -340,7 +342,7 @@ func (s *service) admitRequest(c *call, rt *route) (err error) {
 	if err := c.query.Err(); err != nil {
 		return err
 	}
-	return s.readRequestBody(c, rt.body)
+	return s.readRequestBody(c, rt)
 }
 
 // admitCaller finds out who the caller is, and checks their rate limit, quota of connections and rights.
@@ -372,7 +374,8 @@ func (s *service) admitCaller(c *call, rt *route) (err error) {
 	return s.authorise(c, rt)
 }
 
-func (s *service) readRequestBody(c *call, want bodyKind) error {
+func (s *service) readRequestBody(c *call, rt *route) error {
+	want := rt.body
 	present := c.ContentLength != 0 // -1, for an unknown length, counts as a body
 	switch {
 	case want == noBody && present:
@@ -384,7 +387,7 @@ func (s *service) readRequestBody(c *call, want bodyKind) error {
 		c.form = request.NewForm(nil)
 		return request.CheckMediaType(c.Request, backupMediaType)
 	}
-	body, err := s.readWholeBody(c, want)
+	body, err := s.readWholeBody(c, rt)
 	if err != nil {
 		return err
 	}
@@ -404,11 +407,13 @@ func (s *service) readRequestBody(c *call, want bodyKind) error {
 	return nil
 }
 
+const largeBodyFactor = 8
+
 // readWholeBody checks the body's media type and reads the body into memory. Its bytes count against the node's memory
 // budgets until admitAndHandle releases them.
-func (s *service) readWholeBody(c *call, want bodyKind) ([]byte, error) {
+func (s *service) readWholeBody(c *call, rt *route) ([]byte, error) {
 	mediaTypes := []string{"application/json"}
-	switch want {
+	switch rt.body {
 	case csvBody:
 		mediaTypes = []string{"text/csv"}
 	case scimBody:
@@ -417,9 +422,14 @@ func (s *service) readWholeBody(c *call, want bodyKind) ([]byte, error) {
 	if err := request.CheckMediaType(c.Request, mediaTypes...); err != nil {
 		return nil, err
 	}
+
+	limit := s.maxBody.Load()
+	if rt.large {
+		limit *= largeBodyFactor
+	}
 	reader, release := s.receiveBudget.Count(c.senderForLimits(), c.Body)
 	c.releaseReceiveBudget = release
-	body, err := request.ReadBody(c.exchange, reader, s.maxBody.Load())
+	body, err := request.ReadBody(c.exchange, reader, limit)
 	if err != nil {
 		return nil, err
 	}

@@ -51,6 +51,7 @@ var samples = map[string]request{
 	"leaveCluster":       {method: "POST", path: "/v1/cluster/leave"},
 	"getBackup":          {method: "GET", path: "/v1/backup?signing_key=false"},
 	"restoreBackup":      {method: "POST", path: "/v1/restore?into=new&from=old", body: "a backup"},
+	"getClusterLimits":   {method: "GET", path: "/v1/cluster/limits"},
 	"getSettings":        {method: "GET", path: "/v1/settings"},
 	"updateSettings": {
 		method: "PATCH", path: "/v1/settings",

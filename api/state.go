@@ -159,11 +159,15 @@ func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, err
 	if err != nil {
 		return nil, err
 	}
-	if len(command.Body) > fsm.MaxBody {
+	limit := fsm.MaxBody
+	if c.principal.Scope.Customer == "" { // a hosted customer must not hold up the log for the others (rule M6)
+		limit = s.Node.View().MaxBodyFor(body)
+	}
+	if len(command.Body) > limit {
 		return nil, problems.Newf(apiv1.CodeBodyTooLarge,
 			"The request is too large: it needs %d bytes in the cluster's log, and the maximum is %d.",
-			len(command.Body), fsm.MaxBody).
-			WithFact("limit", apiv1.Number(fsm.MaxBody))
+			len(command.Body), limit).
+			WithFact("limit", apiv1.Number(int64(limit)))
 	}
 	if err := s.authoriseLocally(c, body); err != nil {
 		return nil, err

@@ -50,6 +50,11 @@ func TestGroups(t *testing.T) {
 	}
 	machine := apiv1.GroupMembers{Machines: []string{"WS-1.local"}}
 	f.send("PUT", "/v1/groups/staff", apiv1.GroupMembers{Users: everybody, Machines: machine.Machines}).refused(apiv1.CodeGroupLimitReached)
+	tooMany := apiv1.GroupMembers{Users: append([]string{"ann"}, everybody...)}
+	problem := into[apiv1.Problem](f.send("PUT", "/v1/groups/staff", tooMany).want(400))
+	if problem.Detail != "The request exceeds a limit: users: 100001 members in a group exceed the limit of 100000." {
+		t.Errorf("the error is %q, want one that names the limit", problem.Detail)
+	}
 	f.send("PUT", "/v1/groups/staff", apiv1.GroupMembers{Users: everybody}).want(200)
 	f.send("PATCH", "/v1/groups/staff", apiv1.GroupEdit{Add: &machine}).refused(apiv1.CodeGroupLimitReached)
 	f.send("PUT", "/v1/groups/staff", apiv1.GroupMembers{Users: []string{"ZOË@acme.example"}, Networks: []string{"10.1.2.3/8"}}).want(200)

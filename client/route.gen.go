@@ -147,6 +147,7 @@ const (
 	routeGetRequest         route = "GET /v1/requests/{request}"
 	routeCloseRequest       route = "POST /v1/requests/{request}/close"
 	routeGetSettings        route = "GET /v1/settings"
+	routeGetClusterLimits   route = "GET /v1/cluster/limits"
 	routeUpdateSettings     route = "PATCH /v1/settings"
 	routeListPrices         route = "GET /v1/prices"
 	routePutPrice           route = "PUT /v1/prices/{product}"
@@ -750,6 +751,11 @@ func (c *Client) CloseRequest(ctx context.Context, id uint64, closing apiv1.Lice
 // Settings returns the cluster-wide settings.
 func (c *Client) Settings(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Settings], error) {
 	return call[apiv1.Settings](ctx, c, routeGetSettings.read(options))
+}
+
+// ClusterLimits returns how close the cluster is to each limit on what it stores.
+func (c *Client) ClusterLimits(ctx context.Context, options ...ReadOption) (*Answer[apiv1.ClusterLimits], error) {
+	return call[apiv1.ClusterLimits](ctx, c, routeGetClusterLimits.read(options))
 }
 
 // UpdateSettings changes one or more cluster-wide settings.

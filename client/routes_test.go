@@ -167,6 +167,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.ChangeVendorKeys(dry, "doc")),
 		second(c.Backup(ctx, io.Discard, client.WithSigningKey())), second(c.GossipKeys(ctx)), second(c.RotateGossipKey(ctx)),
 		second(c.Exposure(ctx)),
+		second(c.ClusterLimits(ctx)),
 		second(c.Prices(ctx)),
 		second(c.PutPrice(ctx, "cad", apiv1.PriceChange{Cents: 100})),
 		second(c.DeclareDark(ctx, "lyon")),

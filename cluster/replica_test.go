@@ -49,7 +49,7 @@ func TestCommandThatReplicasCouldNotReadIsNotWritten(t *testing.T) {
 			"empty":        nil,
 			"garbage":      {0xff, 0xff, 0xff},
 			"unknown kind": {0xf2, 0x7f, 0x00},
-			"too long":     make([]byte, fsm.MaxBody+1),
+			"too long":     make([]byte, fsm.MaxLargeBody+1),
 		} {
 			c.Body = body
 			for _, s := range list {

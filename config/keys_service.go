@@ -129,8 +129,8 @@ func (c *Config) serviceKeys() keyTable { //nolint:funlen // it is a table
 		},
 		{
 			name: "limits.body_bytes", defaultText: "1 MiB", reloadable: true,
-			doc: "Maximum size of a request body. It can't exceed limits.batch_bytes, because a request must fit " +
-				"into one Raft entry.",
+			doc: "Maximum size of a request body. It can't exceed limits.batch_bytes. A contract, a pool or a group " +
+				"may be eight times as large, and then gets a Raft entry of its own.",
 			kind: size(&c.Limits.BodyBytes, 1<<10, 4<<20),
 		},
 		{

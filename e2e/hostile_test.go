@@ -85,6 +85,7 @@ var routes = []route{
 	{"GET", "/v1/cluster/exposure", "", false},
 	{"GET", "/v1/prices", "", false},
 	{"PUT", "/v1/prices/nothing", `{"cents": 100}`, false},
+	{"GET", "/v1/cluster/limits", "", false},
 	{"GET", "/v1/settings", "", false},
 	{"PATCH", "/v1/settings", `{"request_limit": 250000}`, false},
 	{"GET", "/v1/keys", "", false},

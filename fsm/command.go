@@ -24,8 +24,23 @@ import (
 // entryFormat is the log entry format that this build writes, and the newest that it reads.
 const entryFormat = 1
 
-// MaxBody is the maximum size of a command body, in bytes.
-const MaxBody = 512 << 10
+// The maximum sizes of a command body, in bytes. MaxBodyFor says which one applies.
+const (
+	MaxBody      = 512 << 10
+	maxPoolBody  = 1 << 20
+	MaxLargeBody = 8 << 20
+)
+
+// MaxBodyFor returns the maximum size of a command's body. Only a whole contract, pool or group may exceed MaxBody.
+func (v *View) MaxBodyFor(body *fsmpb.Body) int {
+	switch body.Kind.(type) {
+	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools:
+		return v.RaisedLimit(MaxBody, maxPoolBody)
+	case *fsmpb.Body_PutContract, *fsmpb.Body_ChangeGroup:
+		return v.RaisedLimit(MaxBody, MaxLargeBody)
+	}
+	return MaxBody
+}
 
 // KnownCommandKinds returns the field numbers of fsmpb.Body, which are the kinds of command that this build can apply.
 func KnownCommandKinds() []int32 {
@@ -326,8 +341,8 @@ func (f *shapeField) contentFits(content []byte, depthLeft int) bool {
 }
 
 // maxMessages limits the nested messages in one snapshot record, and so the memory that decoding it takes. The limit is
-// the number of messages that fit into the longest command.
-const maxMessages = MaxBody / minMessageBytes
+// the number of messages that fit into the longest definition of a pool.
+const maxMessages = maxPoolBody / minMessageBytes
 
 // minMessageBytes is the size of an empty nested message: one byte each for its tag and its length.
 const minMessageBytes = 2

@@ -31,12 +31,7 @@ import (
 
 // putContract imports a contract or its next revision (rules C2, C3, C4). The result describes next as it was stored,
 // and the audit trail gets its difference from prior.
-func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
-	next, err := s.VerifyContract(cmd.Document, cmd.Binding)
-	if err != nil {
-		o.Refusal = contracts.RefuseDocument(refusals.DocumentInvalid, err)
-		return
-	}
+func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract, next *contracts.Contract) {
 	present, exists := s.ContractTable.Get(next.Key())
 	prior, refusal := s.checkNewRevision(present, next, cmd.ReplacesRevoked)
 	if refusal != nil {
@@ -100,6 +95,11 @@ func (s *State) checkNewRevision(
 	// A revision for another customer would hand them the contract's pools, people and history (rule M2).
 	if present != nil && s.tokens().SeparatesCustomers(present.Customer(), s.CustomerFor(next)) {
 		return nil, refusals.New(refusals.CustomerDiffers, "what", "Contract "+next.Key())
+	}
+	for _, p := range s.ContractPools(next.Key()) {
+		if err := s.CheckPoolLimits(p.Pool, next); err != nil && s.HasRule(rules.LimitsFitLargeCustomers) {
+			return nil, refusals.BadInput(err)
+		}
 	}
 	return prior, nil
 }
@@ -390,38 +390,43 @@ func rulesForPutContract(cmd *fsmpb.PutContract) uint32 {
 // putContractOrOrder loads a contract. For an order it also puts the seats into pools, and changes nothing if either
 // step fails (rule M11).
 func (s *State) putContractOrOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
+	if cmd.Order != nil {
+		if err := pooling.CheckOrder(cmd.Order); err != nil {
+			o.Refusal = refusals.BadInput(err)
+			return
+		}
+	}
+	next, err := s.VerifyContract(cmd.Document, cmd.Binding)
+	if err != nil {
+		o.Refusal = contracts.RefuseDocument(refusals.DocumentInvalid, err)
+		return
+	}
 	if cmd.Order == nil {
-		s.putContract(o, cmd)
+		s.putContract(o, cmd, next)
 		return
 	}
-	if err := pooling.CheckOrder(cmd.Order); err != nil {
-		o.Refusal = refusals.BadInput(err)
-		return
-	}
+
 	// Try the order on a copy first, because the requested pool can only be checked after the contract is loaded.
 	dryRun := s.View().Fork()
 	dryRun.Command = s.Command
-	o.Refusal = dryRun.placeOrder(new(fsmpb.Outcome), cmd)
+	o.Refusal = dryRun.placeOrder(new(fsmpb.Outcome), cmd, next)
 	if o.Refusal == nil {
-		o.Refusal = s.placeOrder(o, cmd)
+		o.Refusal = s.placeOrder(o, cmd, next)
 	}
 }
 
-// placeOrder loads an order's contract and updates the pools. It may have changed the state even if it fails.
-func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) *fsmpb.Refusal {
-	next, err := s.VerifyContract(cmd.Document, cmd.Binding)
-	if err != nil {
-		return contracts.RefuseDocument(refusals.DocumentInvalid, err)
-	}
+// placeOrder loads an order's contract and updates the pools. It may have changed the state even if it fails, but
+// leaves next as it is.
+func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract, next *contracts.Contract) *fsmpb.Refusal {
 	old := s.ContractNamed(next.Key()) // nil for a new contract
 	if old != nil && old.HasRevision(next.Doc.Revision) && old.UsedByPool {
 		// The shop has sent the order again. Leave the pools alone: administrators may have changed them since.
-		s.putContract(o, cmd)
+		s.putContract(o, cmd, store.Edit(next))
 		return o.Refusal
 	}
 	// A pool starts to follow only if it has all seats of its contracts, so decide that before the contracts change.
 	pooling.StartFollowing(s.seats(), s.CustomerFor(next))
-	s.putContract(o, cmd)
+	s.putContract(o, cmd, store.Edit(next))
 	if o.Refusal != nil {
 		return o.Refusal
 	}

@@ -17,7 +17,7 @@ const (
 	MaxRestorationParts = maxRestorationParts
 	RestorationTTL      = restorationTTLSeconds
 	ErasureBatch        = erasureBatch
-	MaxFrame            = maxFrameBytes
+	MaxFrame            = MaxRecordBytes
 	MaxIDsPerMs         = maxIDsPerMs
 	MaxNesting          = maxNesting
 	ScanBatch           = scanBatch

@@ -523,10 +523,10 @@ var bounds = []bound{
 		for _, name := range []string{"g", "m", "t"}[:min(n+2, 3)] {
 			p.Products = append(p.Products, &fsmpb.PoolProduct{Name: name})
 		}
-	}), refusedFor("put_pool", "number of products")},
+	}), refusedFor("put_pool", "products in a pool")},
 	{"MaxMoreContracts", putPool(func(p *fsmpb.Pool, _ int) {
 		p.MoreContracts = []string{"c1", "claro"}
-	}), refusedFor("put_pool", "number of more_contracts")},
+	}), refusedFor("put_pool", "contracts in a pool")},
 	{"MaxReservations", putPool(func(p *fsmpb.Pool, n int) {
 		for _, name := range numbered("r", min(n+1, 2)) {
 			p.Products[0].Reservations = append(p.Products[0].Reservations,

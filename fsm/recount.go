@@ -71,15 +71,17 @@ func (s *State) reloadAllRows(from *tables, yield func() error) error {
 	return s.finishLoading(digest[:])
 }
 
-// reload loads a row of another state, normally by encoding and decoding it as a snapshot would. There are two
+// reload loads a row of another state, normally by encoding and decoding it as a snapshot would. There are three
 // shortcuts. Leases and audit rows can run into millions, so both states share them. A contract is copied, so that its
-// signatures needn't be verified again.
+// signatures needn't be verified again. A pool shares its definition and its stock, which can be large.
 func (s *State) reload(r store.Row, encoder *store.Encoder) error {
 	switch row := r.(type) {
 	case *trail.Write:
 		s.trail().AddWrite(row)
 	case *contracts.Contract:
 		s.contracts().SetContract(store.Edit(row))
+	case *seats.Pool:
+		return s.seats().LoadPool(row.Proto())
 	case *seats.Lease:
 		p, err := s.seats().PoolOfRecord("lease", row.ID, row.Pool)
 		if err != nil {

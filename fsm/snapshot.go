@@ -34,8 +34,8 @@ const (
 	snapshotMagic = "LICETSNP"
 	// SnapshotVersion is the version that this build writes, and the newest that it reads.
 	SnapshotVersion = 1
-	// maxFrameBytes limits how much memory a corrupt length can make the reader allocate.
-	maxFrameBytes = 4 << 20
+	// MaxRecordBytes is more than any row takes. The largest is a contract with its pending revisions and its backlog.
+	MaxRecordBytes = 64 << 20
 	// snapshotBufferSize is the size of the read and write buffers.
 	snapshotBufferSize = 64 << 10
 )
@@ -299,12 +299,17 @@ func (f *frameReader) readPayload() error {
 	}
 	size := binary.BigEndian.Uint32(head[:4])
 	wantSum := binary.BigEndian.Uint32(head[4:])
-	if size > maxFrameBytes {
-		return fmt.Errorf("%w: a frame of %d bytes is longer than %d", store.ErrSnapshotDamaged, size, maxFrameBytes)
+	if size > MaxRecordBytes {
+		return fmt.Errorf("%w: a frame of %d bytes is longer than %d", store.ErrSnapshotDamaged, size, MaxRecordBytes)
 	}
-	f.payload = slices.Grow(f.payload[:0], int(size))[:size]
-	if _, err := io.ReadFull(f.r, f.payload); err != nil {
-		return readError(err)
+	// Read in steps, so that a corrupt length allocates little more than the input has.
+	for f.payload = f.payload[:0]; len(f.payload) < int(size); {
+		done := len(f.payload)
+		step := min(int(size)-done, max(done, snapshotBufferSize))
+		f.payload = slices.Grow(f.payload, step)[:done+step]
+		if _, err := io.ReadFull(f.r, f.payload[done:]); err != nil {
+			return readError(err)
+		}
 	}
 	if crc32.Checksum(f.payload, castagnoli) != wantSum {
 		return fmt.Errorf("%w: a checksum does not match", store.ErrSnapshotDamaged)

@@ -8,14 +8,13 @@ import (
 
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
 // An empty message takes 2 bytes in a backup, and over 100 in memory.
 func TestRecordOfEmptyMessages(t *testing.T) {
 	accounts := bytes.Repeat(protowire.AppendBytes(protowire.AppendTag(nil, 5, protowire.BytesType), nil),
-		fsm.MaxFrame/2-100)
+		2<<20-100)
 	record := protowire.AppendBytes(protowire.AppendTag(nil, 21, protowire.BytesType), accounts)
 	unknown := protowire.AppendVarint(protowire.AppendTag(nil, 9999, protowire.VarintType), 1)
 	for _, payload := range [][]byte{record, append(unknown, record...)} {

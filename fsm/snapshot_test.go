@@ -227,7 +227,7 @@ func TestSnapshotForged(t *testing.T) {
 	})
 }
 
-// A corrupt length can't make the reader allocate more than maxFrameBytes.
+// A corrupt length can't make the reader allocate much more than the input has.
 func TestSnapshotHugeLengths(t *testing.T) {
 	head := binary.BigEndian.AppendUint32([]byte(fsm.SnapshotMagic), fsm.SnapshotVersion)
 	records := slices.Concat(head, messageFrame(t, &fsmpb.SnapshotHeader{Records: math.MaxUint64}))
@@ -242,7 +242,7 @@ func TestSnapshotHugeLengths(t *testing.T) {
 		runtime.ReadMemStats(&before)
 		_ = restoreFails(t, b, "lengths")
 		runtime.ReadMemStats(&after)
-		if used := after.TotalAlloc - before.TotalAlloc; used > 3*fsm.MaxFrame {
+		if used := after.TotalAlloc - before.TotalAlloc; used > fsm.MaxFrame/4 {
 			t.Errorf("%x: %d bytes allocated", b, used)
 		}
 	}

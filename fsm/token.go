@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm/base"
@@ -57,8 +58,8 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 		MaxPriority: cmd.MaxHeadStart,
 	}
 	copy(token.Hash[:], cmd.Hash)
-	if s.Meta.Rules >= rules.Revision3 {
-		token.CreatedBy = s.Actor // older rules don't record who created a token
+	if s.Meta.Rules >= rules.Revision3 { // older rules don't record who created a token
+		token.CreatedBy = strings.Clone(s.Actor) // the original would keep its whole log entry in memory
 	}
 	s.tokens().SetToken(token)
 	s.contracts().EnsureCustomerRecord(scope.Customer)

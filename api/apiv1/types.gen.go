@@ -1752,6 +1752,25 @@ type ClockStatus struct {
 	WorstMs int64 `json:"worst_ms,omitempty"`
 }
 
+// ClusterLimit Example: {"max":5000,"next":"Delete the groups that you no longer need.","used":12,"what":"groups"}
+type ClusterLimit struct {
+	// Fullest If each pool or group has this limit, the one that is closest to it.
+	Fullest string `json:"fullest,omitempty"`
+	Max     int    `json:"max"`
+
+	// Next How to make room.
+	Next string `json:"next"`
+	Used int    `json:"used"`
+
+	// What What the limit counts.
+	What string `json:"what"`
+}
+
+// ClusterLimits Example: {"limits":[{"max":5000,"next":"Delete the groups that you no longer need.","used":12,"what":"groups"}]}
+type ClusterLimits struct {
+	Limits []ClusterLimit `json:"limits"`
+}
+
 // Code The error codes that this version knows. Codes are stable, but newer versions may add more.
 type Code string
 
@@ -2511,7 +2530,7 @@ type GossipKeyRotation struct {
 
 // Group Example: {"members":{"users":["ann@acme.example"]},"name":"managers","pools":["design"],"size":1}
 type Group struct {
-	// Members The users, machines and networks in a group, up to 10,000 in total (rule W1).
+	// Members The users, machines and networks in a group, up to 100,000 in total (rule W1).
 	//
 	// Example: {"users":["ann@acme.example","bob"]}
 	Members *GroupMembers `json:"members,omitempty"`
@@ -2533,7 +2552,7 @@ type Group struct {
 //
 // Example: {"added":{"users":["cid"]},"added_total":1,"name":"managers","removed_total":0,"size":2,"tickets":[],"tickets_total":0}
 type GroupChange struct {
-	// Added The users, machines and networks in a group, up to 10,000 in total (rule W1).
+	// Added The users, machines and networks in a group, up to 100,000 in total (rule W1).
 	//
 	// Example: {"users":["ann@acme.example","bob"]}
 	Added      *GroupMembers `json:"added,omitempty"`
@@ -2542,7 +2561,7 @@ type GroupChange struct {
 	// Name The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and must not start with a slash. Names that differ only in case mean the same group (rule W2).
 	Name NameOfGroup `json:"name"`
 
-	// Removed The users, machines and networks in a group, up to 10,000 in total (rule W1).
+	// Removed The users, machines and networks in a group, up to 100,000 in total (rule W1).
 	//
 	// Example: {"users":["ann@acme.example","bob"]}
 	Removed      *GroupMembers `json:"removed,omitempty"`
@@ -2561,12 +2580,12 @@ type GroupChange struct {
 
 // GroupEdit Example: {"add":{"users":["cid"]}}
 type GroupEdit struct {
-	// Add The users, machines and networks in a group, up to 10,000 in total (rule W1).
+	// Add The users, machines and networks in a group, up to 100,000 in total (rule W1).
 	//
 	// Example: {"users":["ann@acme.example","bob"]}
 	Add *GroupMembers `json:"add,omitempty"`
 
-	// Remove The users, machines and networks in a group, up to 10,000 in total (rule W1).
+	// Remove The users, machines and networks in a group, up to 100,000 in total (rule W1).
 	//
 	// Example: {"users":["ann@acme.example","bob"]}
 	Remove *GroupMembers `json:"remove,omitempty"`
@@ -2583,7 +2602,7 @@ type GroupList struct {
 	Next string `json:"next,omitempty"`
 }
 
-// GroupMembers The users, machines and networks in a group, up to 10,000 in total (rule W1).
+// GroupMembers The users, machines and networks in a group, up to 100,000 in total (rule W1).
 //
 // Example: {"users":["ann@acme.example","bob"]}
 type GroupMembers struct {
@@ -4144,7 +4163,7 @@ type PoolDefinition struct {
 	// MaxHeadStart The highest priority that any caller may request, in seconds. A request with a priority (`head_start`) is queued as if it had arrived that many seconds earlier. The default, 0, allows no priority. A client token can have a higher maximum of its own (rule Q8).
 	MaxHeadStart uint32 `json:"max_head_start,omitempty"`
 
-	// MoreContracts Up to 15 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
+	// MoreContracts Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
 	MoreContracts []ContractName `json:"more_contracts,omitempty"`
 
 	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
@@ -4162,7 +4181,7 @@ type PoolDefinition struct {
 	// PassFor How long smaller requests may overtake a queued request that needs more seats than are free, in seconds. Once a request has waited this long, nobody overtakes it. The default, 0, serves the queue strictly in order (rule Q6).
 	PassFor uint32 `json:"pass_for,omitempty"`
 
-	// Products The products that the pool serves, as a map from product name to that product's settings. A pool has between 1 and 256 products.
+	// Products The products that the pool serves, as a map from product name to that product's settings. A pool has between 1 and 4,000 products.
 	Products map[string]PoolProduct `json:"products"`
 
 	// QueueLimit The maximum number of requests that can wait in the pool's queue. 0 turns the queue off. The default is 1,000 for a pool file, `licet pool create` and the console, and 0 in the HTTP API.
@@ -6741,6 +6760,18 @@ type CreateJoinTokenParams struct {
 
 // LeaveClusterParams defines parameters for LeaveCluster.
 type LeaveClusterParams struct {
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// GetClusterLimitsParams defines parameters for GetClusterLimits.
+type GetClusterLimitsParams struct {
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }

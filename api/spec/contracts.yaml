@@ -16,7 +16,7 @@ routes:
 
   - route: POST /v1/contracts
     operationId: putContract
-    kinds: [write, MayLoadContracts]
+    kinds: [write, large, MayLoadContracts]
     summary: Imports a signed contract, or a new revision of one.
     description: >-
       A higher revision replaces a lower one. If its start date is in the future, it stays pending until then (rule C3).
@@ -154,7 +154,7 @@ schemas:
           The signed contract as `licet vendor sign` writes it, including its binding to this cluster if it has one.
         type: string
         minLength: 1
-        maxLength: 262144
+        maxLength: 2097152
     example: {document: "licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl"}
 
   ContractArea:

@@ -24,7 +24,7 @@ routes:
 
   - route: POST /v1/customers
     operationId: addCustomer
-    kinds: [write, MaySell]
+    kinds: [write, large, MaySell]
     summary: Sets up a hosted customer from a signed contract, or adds a further order.
     description: >-
       This imports the contract, and creates a pool, a sign-in for the customer's administrator and a token for

@@ -22,7 +22,7 @@ routes:
 
   - route: PUT /v1/groups/{group}
     operationId: putGroup
-    kinds: [replace, MayManageGroups]
+    kinds: [replace, large, MayManageGroups]
     summary: Creates a group, or replaces its members (rule W2).
     description: Existing leases continue. Queued tickets that can no longer be served are dropped.
     parameters: [GroupName, OfCustomer]
@@ -34,7 +34,7 @@ routes:
 
   - route: PATCH /v1/groups/{group}
     operationId: editGroup
-    kinds: [replace, MayManageGroups]
+    kinds: [replace, large, MayManageGroups]
     summary: Removes members from a group, and then adds others.
     parameters: [GroupName, OfCustomer]
     body: {schema: GroupEdit}
@@ -88,14 +88,14 @@ schemas:
   GroupEntries:
     description: A list of users or machines.
     type: array
-    maxItems: 10000
+    maxItems: 100000
     items: Line
     x-go-type: "[]string"
     x-go-type-skip-optional-pointer: true
 
   GroupMembers:
     noun: true
-    description: The users, machines and networks in a group, up to 10,000 in total (rule W1).
+    description: The users, machines and networks in a group, up to 100,000 in total (rule W1).
     properties:
       users: {is: GroupEntries, label: Users, hint: "Login names or e-mail addresses, one per line."}
       machines: {is: GroupEntries, label: Machines, hint: "For example ws-17, lab-* or *.lab.example."}

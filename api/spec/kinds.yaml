@@ -46,6 +46,7 @@ kinds:
   scoped: {serve: ["scopeParam: FIRST"]}
   personal: {serve: ["personal: true"]}
   held: {serve: ["held: true"]}
+  large: {serve: ["large: true"]}
   waits: {serve: ["waits: true"]}
   streams: {serve: ["streams: true"]}
   whileDraining: {serve: ["whileDraining: true"]}

@@ -16,7 +16,7 @@ routes:
 
   - route: POST /v1/pools
     operationId: createPool
-    kinds: [write, MayManagePools]
+    kinds: [write, large, MayManagePools]
     summary: Creates a pool.
     description: >-
       Omitted fields get their default values. A new pool is inactive until you activate it (rules P1 to P7). To create
@@ -47,7 +47,7 @@ routes:
 
   - route: PUT /v1/pools/{pool}
     operationId: replacePool
-    kinds: [write, MayManagePools, scoped]
+    kinds: [write, large, MayManagePools, scoped]
     summary: Replaces the definition of a pool.
     description: >-
       Omitted fields are reset to their default values, except `seats`, `fixed` and `trust_caller_groups`. The pool
@@ -104,7 +104,7 @@ routes:
 
   - route: POST /v1/pool-changes
     operationId: applyPools
-    kinds: [write, MayManagePools]
+    kinds: [write, large, MayManagePools]
     summary: Creates or replaces several pools in one step.
     description: >-
       Either all pools change or none does (rule P12). Their order doesn't matter, and one pool can take the seats that
@@ -525,10 +525,10 @@ schemas:
         flag: "`CONTRACT` that the seats are charged to"
       more_contracts:
         type: array
-        maxItems: 15
+        maxItems: 255
         items: ContractName
         description: >-
-          Up to 15 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By
+          Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By
           default, there are none (rule U1).
       size:
         type: integer
@@ -636,11 +636,11 @@ schemas:
       products:
         type: object
         minProperties: 1
-        maxProperties: 256
+        maxProperties: 4000
         additionalProperties: PoolProduct
         description: >-
           The products that the pool serves, as a map from product name to that product's settings. A pool has between 1
-          and 256 products.
+          and 4,000 products.
       seats:
         type: array
         maxItems: 1000

@@ -8,6 +8,15 @@ routes:
       200: {description: The settings., schema: Settings, headers: [ETag]}
     client: Settings()
 
+  - route: GET /v1/cluster/limits
+    operationId: getClusterLimits
+    kinds: [read, MayRead]
+    summary: Returns how close the cluster is to each limit on what it stores.
+    description: The node reads all pools and groups for this request.
+    responses:
+      200: {description: The limits., schema: ClusterLimits}
+    client: ClusterLimits()
+
   - route: PATCH /v1/settings
     operationId: updateSettings
     kinds: [replace, MayAdminister]
@@ -43,6 +52,22 @@ routes:
     client: PutPrice(product string, change apiv1.PriceChange)
 
 schemas:
+  ClusterLimits:
+    required: [limits]
+    properties:
+      limits: {type: array, items: ClusterLimit}
+    example: {limits: [{what: groups, used: 12, max: 5000, next: Delete the groups that you no longer need.}]}
+
+  ClusterLimit:
+    required: [what, used, max, next]
+    properties:
+      what: {type: string, description: What the limit counts.}
+      fullest: {type: string, description: "If each pool or group has this limit, the one that is closest to it."}
+      used: {type: integer, minimum: 0}
+      max: {type: integer, minimum: 1}
+      next: {type: string, description: How to make room.}
+    example: {what: groups, used: 12, max: 5000, next: Delete the groups that you no longer need.}
+
   Price:
     required: [product, vendor, cents, currency]
     properties:

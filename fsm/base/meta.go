@@ -124,6 +124,26 @@ func (t *Tables) Rules() uint32 { return t.Meta.Rules }
 // HasRule reports whether the cluster has adopted the revision of the rules that introduced a change.
 func (t *Tables) HasRule(change rules.Change) bool { return change.In(t.Meta.Rules) }
 
+// RaisedLimit returns a limit that rules.LimitsFitLargeCustomers has raised, or its earlier value until then.
+func (t *Tables) RaisedLimit(earlier, raised int) int {
+	if t.HasRule(rules.LimitsFitLargeCustomers) {
+		return raised
+	}
+	return min(earlier, raised) // tests lower the raised limits
+}
+
+// CheckRaisedLimit returns an error if n is above RaisedLimit. what is the plural of what n counts.
+func (t *Tables) CheckRaisedLimit(what string, n, earlier, raised int) error {
+	switch limit := t.RaisedLimit(earlier, raised); {
+	case n <= limit:
+		return nil
+	case n <= raised:
+		return fmt.Errorf("%d %s exceed the limit of %d, which rises to %d when the upgrade is finalised",
+			n, what, limit, raised)
+	}
+	return fmt.Errorf("%d %s exceed the limit of %d", n, what, raised)
+}
+
 // RecordDataRollback records a client's report that the cluster continued from an older copy of its data.
 // Seats that the cluster does not know about may then be in use. cmd.Seen is the highest log index that the client
 // had seen, and cmd.Met is the lower index that the cluster gave it afterwards.

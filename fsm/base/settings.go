@@ -195,8 +195,8 @@ func (s *State) PutSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusa
 // Revision returns a checksum that changes whenever a setting changes (rule E4).
 func (x Settings) Revision() uint64 { return store.RevisionOf(x.Proto()) }
 
-// maxPrices is the maximum number of products with a price.
-const maxPrices = 1000
+// MaxPrices is the maximum number of products with a price.
+const MaxPrices = 1000
 
 // MaxPrice is the highest price, in cents.
 const MaxPrice = 100_000_000_000
@@ -211,8 +211,8 @@ func (t *Tables) pricesWith(changes []*fsmpb.Quantity) (Quantities, error) {
 		product, cents := change.GetName(), change.GetN()
 		prices = prices.With(Quantities{{product, cents}})
 		prices = slices.DeleteFunc(prices, func(q Quantity) bool { return q.N == 0 })
-		if len(prices) > maxPrices {
-			return nil, fmt.Errorf("prices: the limit of %d products with a price has been reached", maxPrices)
+		if len(prices) > MaxPrices {
+			return nil, fmt.Errorf("prices: the limit of %d products with a price has been reached", MaxPrices)
 		}
 		// A product's key has the same form as a contract's name: NAME or VENDOR:NAME.
 		err := cmp.Or(signed.CheckContractName("product", product), plain.CheckRange("cents", cents, 0, MaxPrice))

@@ -6,7 +6,6 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -34,8 +33,8 @@ import (
 
 // maxBacklog is the maximum number of revisions above a backlog's floor. maxBacklogBytes limits their total size.
 const (
-	maxBacklog      = 16
-	maxBacklogBytes = 4 * signed.MaxDocument
+	maxBacklog                              = 16
+	maxBacklogBytes, earlierMaxBacklogBytes = 2 * signed.MaxLargeDocument, 4 * signed.MaxDocument
 )
 
 // MissingRevisionCount returns how many revisions were skipped and can still be loaded.
@@ -137,8 +136,11 @@ func highestMissingRevision(b *fsmpb.Backlog) uint64 {
 // SetBacklog stores a contract's backlog, which may be nil. It drops the documents once no revision is missing, or
 // if there are too many.
 func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
-	size := lists.Sum(b.GetLoaded(), func(x *fsmpb.LoadedRevision) uint64 { return uint64(len(x.Document)) })
-	tooLarge := len(b.GetLoaded()) > maxBacklog || size > maxBacklogBytes
+	size := 0
+	for _, x := range b.GetLoaded() {
+		size += len(x.Document)
+	}
+	tooLarge := len(b.GetLoaded()) > maxBacklog || size > s.RaisedLimit(earlierMaxBacklogBytes, maxBacklogBytes)
 	switch highestMissing := highestMissingRevision(b); {
 	case highestMissing == 0:
 		b = nil

@@ -312,10 +312,19 @@ func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 	}
 	vendor, _ := t.VendorOfDocument(document)
 	keys := t.VendorKeysOf(vendor).PublicKeys()
+	err := t.CheckRaisedLimit("bytes in a contract", len(document), signed.MaxDocument, signed.MaxLargeDocument)
+	if err != nil {
+		return nil, err
+	}
 	doc, signer, err := verify(document, keys)
 	if err != nil {
 		return nil, err
 	}
+	err = t.CheckRaisedLimit("products in a contract", len(doc.Products), signed.MaxProducts, signed.MaxLargeProducts)
+	if err != nil {
+		return nil, err
+	}
+
 	c := &Contract{
 		Doc:      doc,
 		Vendor:   vendor,

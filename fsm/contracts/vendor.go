@@ -217,6 +217,14 @@ func checkNewVendorName(name string) error {
 	return signed.CheckName("name", name)
 }
 
+// AddedVendorCount returns the number of vendors besides the first, including removed ones.
+func (t *Tables) AddedVendorCount() int {
+	if _, ok := t.VendorTable.Get(idOfFirstVendor); ok {
+		return t.VendorTable.Len() - 1
+	}
+	return t.VendorTable.Len()
+}
+
 // newVendorRefusal refuses a new vendor whose name or keys are taken, or for which there is no room.
 func (t *Tables) newVendorRefusal(vendor *VendorRow) *fsmpb.Refusal {
 	if refusal := t.VendorNameRefusal(vendor.Name, nil); refusal != nil {
@@ -227,11 +235,7 @@ func (t *Tables) newVendorRefusal(vendor *VendorRow) *fsmpb.Refusal {
 			return refusal
 		}
 	}
-	added := t.VendorTable.Len()
-	if _, ok := t.VendorTable.Get(idOfFirstVendor); ok {
-		added-- // the first vendor doesn't count
-	}
-	if added >= MaxVendors {
+	if t.AddedVendorCount() >= MaxVendors {
 		return refusals.New(refusals.VendorLimitReached, "max", uint64(MaxVendors))
 	}
 	return nil

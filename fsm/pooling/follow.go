@@ -173,14 +173,15 @@ func (u *poolUpdate) pruneContracts(next *seats.Pool) {
 // poolNeedsContract reports whether a contract must stay in a pool: it supplies one of the pool's products, has a
 // pending revision, or has seats in use there.
 func (u *poolUpdate) poolNeedsContract(p *seats.Pool, c *contracts.Contract) bool {
+	if c.Next != nil || c.HasEnded(u.Now) {
+		return c.Next != nil || u.UsesContract(p, c.Key())
+	}
+	takes := func(x *fsmpb.PoolProduct) bool { return u.TakesProductFrom(p, c, x.Name) }
 	// A new revision may count a product's seats in a way that this pool can't serve. The contract then stays in this
 	// pool until the product has another pool.
-	withoutPool := UnpooledProducts(u.Tables, c)
-	belongsHere := func(product string) bool {
-		return u.TakesProductFrom(p, c, product) || slices.Contains(withoutPool, product)
-	}
-	supplies := !c.HasEnded(u.Now) && slices.ContainsFunc(productNames(p), belongsHere)
-	return supplies || c.Next != nil || u.UsesContract(p, c.Key())
+	listed := func(product string) bool { return p.Product(product) != nil }
+	return slices.ContainsFunc(p.Products, takes) || slices.ContainsFunc(UnpooledProducts(u.Tables, c), listed) ||
+		u.UsesContract(p, c.Key())
 }
 
 // If an administrator has given a pool all the seats that were bought, licet assumes that the pool should get later

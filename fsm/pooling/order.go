@@ -77,7 +77,7 @@ func (pl *placement) applyOrderToCurrentPools(endsTrial bool) *fsmpb.Refusal {
 			pl.liftSizeAndExpiry(p, next)
 		}
 		applyOrder(next, pl.order)
-		if _, err := seats.NormalisePool(next.Pool); err != nil {
+		if _, err := pl.ValidPool(next.Pool); err != nil {
 			return refusals.BadInput(err)
 		}
 		pl.replacePool(p, next)
@@ -88,9 +88,10 @@ func (pl *placement) applyOrderToCurrentPools(endsTrial bool) *fsmpb.Refusal {
 // currentPools returns, for each product of the contract, one of the pools that already take it from the contract: the
 // pool that the order names, or else the first in the ranking of candidatePools.
 func (pl *placement) currentPools() (own []*seats.Pool) {
+	all := pl.CustomerPools(pl.contract.Customer())
 	for _, product := range Products(pl.contract.Doc) {
 		lacksContract := func(p *seats.Pool) bool { return !pl.TakesProductFrom(p, pl.contract, product) }
-		pools := slices.DeleteFunc(pl.candidatePools(product), lacksContract)
+		pools := slices.DeleteFunc(pl.candidatesAmong(all, product), lacksContract)
 		if len(pools) > 0 {
 			named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == pl.order.Pool })
 			lists.AddOnce(&own, pools[max(named, 0)])
@@ -170,14 +171,14 @@ func (pl *placement) joinNamedPool(products []string) *fsmpb.Refusal {
 	if !exists || p.Deleting || pl.CustomerOf(p.Contract) != pl.contract.Customer() {
 		// Each group has products that can share a pool. The first group gets the named pool, and the caller creates
 		// pools for the others. If the name is taken, createPool returns the refusal for that.
-		return pl.createPool(pl.order.Pool, GroupProducts(pl.contract.Doc, products)[0])
+		return pl.createPool(pl.order.Pool, GroupProducts(pl.Tables, pl.contract.Doc, products)[0])
 	}
 	if contracts.VendorOf(p.Contract) != pl.contract.Vendor {
 		return refusals.New(refusals.VendorDiffers, "pool", p.Name, "contract", pl.contract.Key())
 	}
 	var lastRefusal *fsmpb.Refusal
-	for _, product := range products {
-		next, refusal := pl.poolWithContract(p, product)
+	for _, group := range pl.groupAlike(products) {
+		next, refusal := pl.poolWithContract(p, group...)
 		lastRefusal = refusal
 		if refusal == nil {
 			pl.replacePool(p, next)
@@ -215,9 +216,7 @@ func MarkRevision(s *seats.State, old, next *contracts.Contract) {
 	}
 	// If the previous revision had ended, all products count as added.
 	if old != nil && !old.HasEnded(s.Now) {
-		oldProducts := Products(old.Doc)
-		isOld := func(name string) bool { return slices.Contains(oldProducts, name) }
-		mark.AddedProducts = slices.DeleteFunc(mark.AddedProducts, isOld)
+		mark.AddedProducts = lists.Difference(mark.AddedProducts, Products(old.Doc))
 	}
 	s.SchedulePoolUpdate(mark)
 }
@@ -281,7 +280,7 @@ func (pl *placement) createPools(products []string) *fsmpb.Refusal {
 	}
 	for _, template := range slices.Sorted(maps.Keys(byTemplate)) {
 		// Split the products further if they are too many for one pool, or are paid for with different units.
-		for _, group := range GroupProducts(pl.contract.Doc, byTemplate[template]) {
+		for _, group := range GroupProducts(pl.Tables, pl.contract.Doc, byTemplate[template]) {
 			if refusal := pl.createNumberedPool(group); refusal != nil {
 				return refusal
 			}
@@ -335,10 +334,10 @@ func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
 // reservations, because their users would then have reserved seats in both pools.
 func poolFromTemplate(template *seats.Pool, products []string) *seats.Pool {
 	p := editableCopy(template)
-	isUnwanted := func(product string) bool { return !slices.Contains(products, product) }
-	p.Products = slices.DeleteFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return isUnwanted(x.Name) })
+	wanted := lists.Set(products)
+	p.Products = slices.DeleteFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return !wanted[x.Name] })
 	p.Limits = slices.DeleteFunc(p.Limits, func(l *fsmpb.Limit) bool {
-		return l.Product != "" && isUnwanted(l.Product)
+		return l.Product != "" && !wanted[l.Product]
 	})
 	// Clear what describes or divides the template's own seats. Also clear the settings for sharing seats and for
 	// reclaiming idle ones, because the new contract may have stricter terms.
@@ -359,7 +358,7 @@ func poolFromTemplate(template *seats.Pool, products []string) *seats.Pool {
 	}
 	// Add the products that the template lacks, with the longest possible borrowing period.
 	for _, name := range products {
-		addProduct(p, name, seats.MaxCheckoutDays)
+		p.AddProduct(&fsmpb.PoolProduct{Name: name, MaxCheckoutDays: seats.MaxCheckoutDays})
 	}
 	return p
 }

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -55,7 +57,7 @@ func (u *poolUpdate) placeContracts(customer string, added map[string][]string) 
 		return
 	}
 	for _, c := range u.CustomerContracts(customer) {
-		if !u.needsPools(c) || u.hasLostSale(c) {
+		if !u.needsPools(c) || u.hasLostSale(c) || len(UnpooledProducts(u.Tables, c)) == 0 {
 			continue
 		}
 		pl := u.newPlacement(c)
@@ -86,8 +88,9 @@ func customerIsRemoved(t *seats.Tables, c *contracts.Contract) bool {
 //	an administrator has removed solver from its pool                     no
 func (pl *placement) productsNeedingPool(added []string) []string {
 	pools := pl.ContractPools(pl.contract.Key())
+	isAdded := lists.Set(added)
 	return slices.DeleteFunc(UnpooledProducts(pl.Tables, pl.contract), func(product string) bool {
-		return !slices.Contains(added, product) && len(poolsWithProduct(pools, product)) == 0
+		return !isAdded[product] && len(poolsWithProduct(pools, product)) == 0
 	})
 }
 
@@ -103,22 +106,51 @@ func poolsWithProduct(pools []*seats.Pool, product string) []*seats.Pool {
 // pool already lists, such as cad. The second pass places those that none lists, such as a new add-on. By then cad's
 // pool has the contract, so the add-on prefers that pool.
 func (pl *placement) joinPools() {
-	for _, product := range UnpooledProducts(pl.Tables, pl.contract) {
-		if pools := pl.candidatePools(product); len(poolsWithProduct(pools, product)) > 0 {
-			pl.joinBestPool(pools, product)
+	for _, listed := range []bool{true, false} {
+		for _, products := range pl.groupAlike(UnpooledProducts(pl.Tables, pl.contract)) {
+			if pools := pl.candidatePools(products[0]); listed == (len(poolsWithProduct(pools, products[0])) > 0) {
+				pl.joinBestPool(pools, products)
+			}
 		}
 	}
-	for _, product := range UnpooledProducts(pl.Tables, pl.contract) {
-		if pools := pl.candidatePools(product); len(poolsWithProduct(pools, product)) == 0 {
-			pl.joinBestPool(pools, product)
-		}
+}
+
+// groupAlike groups the products that fit into the same pools, so that a thousand new ones change their pool only once.
+// They cost the same units, are listed by the same pools, and conflict with the same contracts.
+func (pl *placement) groupAlike(products []string) (groups [][]string) {
+	if len(products) < 2 || !pl.HasRule(rules.LimitsFitLargeCustomers) {
+		return slices.Collect(slices.Chunk(products, 1))
 	}
+
+	pools, others := pl.CustomerPools(pl.contract.Customer()), pl.CustomerContracts(pl.contract.Customer())
+	positions := map[string]int{}
+	for _, product := range products {
+		traits := lists.Map(poolsWithProduct(pools, product), (*seats.Pool).GetName)
+		traits = append(traits, "/"+pl.contract.Doc.Terms[product].Uses)
+		for _, c := range others {
+			_, granted := c.Doc.Products[product]
+			if c.HasSaleOf(product) || granted && !contracts.SameSeatDefinition(c, pl.contract, product) {
+				traits = append(traits, c.Key())
+			}
+		}
+		key := strings.Join(traits, " ")
+		if _, known := positions[key]; !known {
+			positions[key] = len(groups)
+			groups = append(groups, nil)
+		}
+		groups[positions[key]] = append(groups[positions[key]], product)
+	}
+	return groups
 }
 
 // candidatePools returns the customer's pools of the contract's vendor, the best one for a product first. If any
 // have the product, it returns only those, because the others may have other access rules.
 func (pl *placement) candidatePools(product string) []*seats.Pool {
-	pools := slices.DeleteFunc(pl.CustomerPools(pl.contract.Customer()), func(p *seats.Pool) bool {
+	return pl.candidatesAmong(pl.CustomerPools(pl.contract.Customer()), product)
+}
+
+func (pl *placement) candidatesAmong(customerPools []*seats.Pool, product string) []*seats.Pool {
+	pools := slices.DeleteFunc(slices.Clone(customerPools), func(p *seats.Pool) bool {
 		return p.Deleting || contracts.VendorOf(p.Contract) != pl.contract.Vendor
 	})
 	if withProduct := poolsWithProduct(pools, product); len(withProduct) > 0 {
@@ -149,16 +181,20 @@ func (pl *placement) compareCandidates(a, b *seats.Pool) int {
 	)
 }
 
-// isPooled reports whether any pool takes seats of a product from contract c, or a sale keeps them from all.
-func isPooled(t *seats.Tables, c *contracts.Contract, product string) bool {
-	takesIt := func(p *seats.Pool) bool { return t.TakesProductFrom(p, c, product) }
-	return c.HasSaleOf(product) || slices.ContainsFunc(t.ContractPools(c.Key()), takesIt)
+// pooledFrom returns a test of whether any pool takes seats of a product from c, or a sale keeps them from all.
+func pooledFrom(t *seats.Tables, c *contracts.Contract) func(product string) bool {
+	pools := t.ContractPools(c.Key())
+	return func(product string) bool {
+		return c.HasSaleOf(product) ||
+			slices.ContainsFunc(pools, func(p *seats.Pool) bool { return t.TakesProductFrom(p, c, product) })
+	}
 }
 
 // joinBestPool adds the contract to the first pool that can take the product. It also adds the contract to that pool's
 // siblings, which take the product from the same contracts and would otherwise end with them.
-func (pl *placement) joinBestPool(pools []*seats.Pool, product string) {
-	if isPooled(pl.Tables, pl.contract, product) {
+func (pl *placement) joinBestPool(pools []*seats.Pool, products []string) {
+	product := products[0] // the others are alike
+	if pooledFrom(pl.Tables, pl.contract)(product) {
 		return // placing an earlier product has given this one a pool too
 	}
 	// Store the edited pools only at the end, so that each pool is judged against the unchanged others.
@@ -167,7 +203,7 @@ func (pl *placement) joinBestPool(pools []*seats.Pool, product string) {
 		if len(chosen) > 0 && !pl.joinsAsSibling(p, chosen[0], product) || !pl.mayJoin(p, product) {
 			continue
 		}
-		next, refusal := pl.poolWithContract(p, product)
+		next, refusal := pl.poolWithContract(p, products...)
 		if refusal == nil && !pl.overlapsOtherPools(p, next) {
 			chosen = append(chosen, p)
 			edited = append(edited, next)
@@ -232,10 +268,13 @@ func (pl *placement) mayJoinAsSuccessor(p *seats.Pool) bool {
 	return keepsSizeAndExpiry && !pl.isSizedByVendor(p) && !slices.ContainsFunc(purchases, overlaps)
 }
 
-// poolWithContract returns a copy of p to which the contract and a product are added, or a refusal if they don't fit.
-func (pl *placement) poolWithContract(p *seats.Pool, product string) (*seats.Pool, *fsmpb.Refusal) {
+// poolWithContract returns a copy of p to which the contract and products are added, or a refusal if they don't fit.
+func (pl *placement) poolWithContract(p *seats.Pool, products ...string) (*seats.Pool, *fsmpb.Refusal) {
 	next := editableCopy(p)
-	addProduct(next, product, pl.borrowingDays(p))
+	days := pl.borrowingDays(p)
+	for _, product := range products {
+		next.AddProduct(&fsmpb.PoolProduct{Name: product, MaxCheckoutDays: days})
+	}
 	if !p.DrawsOn(pl.contract.Key()) {
 		next.MoreContracts = append(next.MoreContracts, pl.contract.Key())
 		pl.applyOrderToJoinedPool(p, next)
@@ -245,10 +284,10 @@ func (pl *placement) poolWithContract(p *seats.Pool, product string) (*seats.Poo
 		return nil, refusal
 	}
 	pl.pruneContracts(next)
-	if _, err := seats.NormalisePool(next.Pool); err != nil {
+	if _, err := pl.ValidPool(next.Pool); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	if !pl.TakesProductFrom(next, pl.contract, product) {
+	if product := products[0]; !pl.TakesProductFrom(next, pl.contract, product) {
 		return nil, refusals.BadInput(fmt.Errorf("pool: %s counts the seats of %s differently", p.Name, product))
 	}
 	return next, nil
@@ -263,26 +302,18 @@ func (pl *placement) borrowingDays(p *seats.Pool) uint32 {
 	return slices.Min(lists.Map(p.Products, (*fsmpb.PoolProduct).GetMaxCheckoutDays))
 }
 
-// addProduct gives an edited pool a product that it lacks.
-func addProduct(p *seats.Pool, name string, borrowingDays uint32) {
-	if i, found := slices.BinarySearch(productNames(p), name); !found {
-		product := &fsmpb.PoolProduct{Name: name, MaxCheckoutDays: borrowingDays}
-		p.Products = slices.Insert(p.Products, i, product)
-	}
-}
-
 // overlapsOtherPools reports whether next would gain seats that another pool has. A pool draws all its products from
 // all its contracts, so it would bypass the other pool's size or access rules.
 func (pl *placement) overlapsOtherPools(old, next *seats.Pool) bool {
-	for _, c := range pl.ContractsOfPool(next) {
-		for _, product := range productNames(next) {
-			gained := !old.DrawsOn(c.Key()) || old.Product(product) == nil
-			if gained && !c.HasEnded(pl.Now) && isPooled(pl.Tables, c, product) {
-				return true
-			}
+	all := productNames(next)
+	added := slices.DeleteFunc(slices.Clone(all), func(product string) bool { return old.Product(product) != nil })
+	return slices.ContainsFunc(pl.ContractsOfPool(next), func(c *contracts.Contract) bool {
+		gained := all
+		if old.DrawsOn(c.Key()) {
+			gained = added
 		}
-	}
-	return false
+		return !c.HasEnded(pl.Now) && slices.ContainsFunc(gained, pooledFrom(pl.Tables, c))
+	})
 }
 
 // Obstacle is the most likely reason why a customer can't use all the seats that they have bought (see Shortfall).
@@ -379,24 +410,19 @@ func Products(doc *signed.Contract) []string {
 
 // UnpooledProducts returns the products of a contract that no pool takes from it, and that no sale limits.
 func UnpooledProducts(t *seats.Tables, c *contracts.Contract) []string {
-	pools := t.ContractPools(c.Key())
-	hasPool := func(product string) bool {
-		return c.HasSaleOf(product) ||
-			slices.ContainsFunc(pools, func(p *seats.Pool) bool { return t.TakesProductFrom(p, c, product) })
-	}
-	return slices.DeleteFunc(Products(c.Doc), hasPool)
+	return slices.DeleteFunc(Products(c.Doc), pooledFrom(t, c))
 }
 
 // GroupProducts divides products of a contract into groups that fit into one pool each. The products of a pool must
 // all be paid for with the same currency, or with none (rule U2).
-func GroupProducts(doc *signed.Contract, products []string) (groups [][]string) {
+func GroupProducts(t *seats.Tables, doc *signed.Contract, products []string) (groups [][]string) {
 	byCurrency := map[string][]string{}
 	for _, name := range products {
 		currency := doc.Terms[name].Uses
 		byCurrency[currency] = append(byCurrency[currency], name)
 	}
 	for _, currency := range slices.Sorted(maps.Keys(byCurrency)) {
-		groups = slices.AppendSeq(groups, slices.Chunk(byCurrency[currency], seats.MaxPoolProducts))
+		groups = slices.AppendSeq(groups, slices.Chunk(byCurrency[currency], t.PoolProductLimit()))
 	}
 	return groups
 }

@@ -363,3 +363,10 @@ const (
 	// TicketsStandAlone adds to a ticket's status its position for its product, and its pool's TTLs (Q3).
 	TicketsStandAlone Change = Revision9
 )
+
+// The changes of Revision9.
+const (
+	// LimitsFitLargeCustomers raises the limits on a pool's contracts and products, a contract's products and size, the
+	// members of groups, and the tokens of hosted customers (C1, M6, U1, W2).
+	LimitsFitLargeCustomers Change = Revision9
+)

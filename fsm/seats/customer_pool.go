@@ -299,18 +299,20 @@ func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
 // what their lines grant. The pool's size must include both. For example, if product A has expired with 3 seats in use,
 // those seats must not take the room of product B, which is paid for.
 func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
-	var current, upcoming base.Quantities // by line
+	started, later := map[string]uint64{}, map[string]uint64{} // by line
 	for _, lineDemand := range t.demands(next) {
 		lineDemand.wanted = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
 		for _, c := range lineDemand.contracts {
 			n := t.availableFor(old, next, c, lineDemand)
 			if key := lineKey(c.Key(), lineDemand.line); t.Now.WallMs < c.StartMs() {
-				upcoming = plus(upcoming, key, n)
+				later[key] += n
 			} else {
-				current = plus(current, key, n)
+				started[key] += n
 			}
 		}
 	}
+	current, upcoming := base.QuantitiesOf(started), base.QuantitiesOf(later)
+
 	// If no contract gives seats today, use those that start later. A pool's size is at least 1.
 	granted = min(cmp.Or(current.Sum(), upcoming.Sum(), 1), signed.MaxQuantity)
 	if current.Sum() == 0 && t.HasRule(rules.UpcomingSeatsCoverUse) {
@@ -370,11 +372,13 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 		next.Contract = old.Contract
 		next.MoreContracts = slices.Concat(old.MoreContracts, added)
 		next.Size = old.Size
+		sortProducts(next.Pool)
 		for _, product := range old.Products {
-			if next.Product(product.Name) == nil {
-				next.Products = append(next.Products, product)
-			}
+			next.AddProduct(product)
 		}
+	}
+	if t.CheckPoolLimits(next.Pool, nil) != nil {
+		return next.Pool // it will be refused, and could take long to size
 	}
 	granted, _ := t.FollowedSize(old, next)
 	next.Size = max(next.Size, granted)

@@ -23,7 +23,7 @@ import (
 
 // Limits and defaults for a pool. Times are in seconds.
 const (
-	MaxPoolProducts  = 256
+	MaxPoolProducts  = signed.MaxLargeProducts
 	MaxReservations  = 64
 	MaxCheckoutDays  = 3650
 	MaxQueue         = 10_000
@@ -45,7 +45,7 @@ func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 // definePool stores a pool's definition (rules P1 to P7), or changes nothing and returns nil. The returned function
 // adjusts the queues and completes the outcome, which a batch postpones until it has defined all its pools.
 func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues func()) {
-	spec, err := NormalisePool(s.withFollowedSize(cmd.Pool))
+	spec, err := s.ValidPool(s.withFollowedSize(cmd.Pool))
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
 		return nil
@@ -207,8 +207,9 @@ type Pool struct {
 	Monitoring *fsmpb.Watch // nil unless the pool mirrors another server (rule O1)
 	Oversized  bool         // it follows its contracts and should shrink, but the seats are still in use
 	// privateGroups lists, sorted, the definition's groups that can only mean the customer's own (rule M3).
-	privateGroups []string
-	lookup        poolLookup // SetPool derives it from the definition
+	privateGroups  []string
+	lookup         poolLookup // SetPool derives it from the definition
+	allotmentIndex allotmentIndex
 	store.Hashed
 }
 
@@ -226,14 +227,28 @@ func (p *Pool) Proto() *fsmpb.PoolRecord {
 	}
 }
 
-// Product returns the pool's product with this name, or nil.
+// Product returns the pool's product with this name, or nil. The products must be sorted.
 func (p *Pool) Product(name string) *fsmpb.PoolProduct {
-	for _, product := range p.Products {
-		if product.Name == name {
-			return product
-		}
+	if i, found := p.findProduct(name); found {
+		return p.Products[i]
 	}
 	return nil
+}
+
+// AddProduct gives an edited pool a product, unless it has one of that name.
+func (p *Pool) AddProduct(product *fsmpb.PoolProduct) {
+	if i, found := p.findProduct(product.Name); !found {
+		p.Products = slices.Insert(p.Products, i, product)
+	}
+}
+
+func (p *Pool) findProduct(name string) (int, bool) {
+	byName := func(x *fsmpb.PoolProduct, name string) int { return cmp.Compare(x.Name, name) }
+	return slices.BinarySearchFunc(p.Products, name, byName)
+}
+
+func sortProducts(p *fsmpb.Pool) {
+	slices.SortFunc(p.Products, func(a, b *fsmpb.PoolProduct) int { return cmp.Compare(a.Name, b.Name) })
 }
 
 func (p *Pool) capOf(x *fsmpb.PoolProduct) uint64 { return min(p.Size, cmp.Or(x.Cap, p.Size)) }
@@ -355,6 +370,7 @@ func (s *State) ReplacePool(old, next *Pool) {
 func (s *State) SetPool(p *Pool) {
 	p.lookup = newPoolLookup(p.Pool)
 	s.MarkContractsChanged(p.Contracts()...)
+	p.indexAllotments()
 	s.PoolTable.Set(&s.Checksum, p.Name, p)
 	use := new(PoolUse)
 	if old := s.UseOf(p); old != nil {
@@ -428,6 +444,9 @@ func namesOfPools(list []*Pool) []string {
 func (t *Tables) countPool(d store.Direction, p *Pool) {
 	sign := int64(d)
 	for _, product := range p.Products {
+		if len(product.Reservations) == 0 && p.Monitoring == nil {
+			continue
+		}
 		poolUse, productUse := t.UseOf(p).edit(product.Name)
 		unused := p.freeReservedSeats(product, productUse.reservedInUse)
 		productUse.freeReserved = 0

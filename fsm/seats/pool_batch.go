@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -19,8 +20,8 @@ import (
 // replaced by a stand-in that has only the seats that it keeps: 10 for A, and 5 for B. Then the new definitions are
 // stored one by one, each with an outcome of its own for the audit trail, and at the end the queues are served.
 
-// maxBatchBytes limits the old and new definitions in a PutPools, whose audit entry must fit into a snapshot.
-const maxBatchBytes = 512 << 10
+// maxBatchBytes limits the old and new definitions in one command, whose audit entry must fit into a snapshot.
+const maxBatchBytes, earlierMaxBatchBytes = 8 << 20, 512 << 10
 
 // PutPools defines all the pools of a command, or none (rule P12). A refusal's fact "definition" names the pool.
 func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
@@ -39,7 +40,7 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 	// The most flexible pools come last, because they can make do with the seats that the others leave.
 	flexibility := func(p *fsmpb.Pool) int {
 		if takesTheRest(p) {
-			return MaxMoreContracts + 1
+			return s.RaisedLimit(earlierMaxContracts, MaxMoreContracts+1)
 		}
 		return len(p.MoreContracts)
 	}
@@ -91,14 +92,22 @@ func (s *State) storeUsingStandIns(batch *poolBatch, puts []*fsmpb.PutPool) *fsm
 		}
 		next, _ := s.PoolTable.Get(put.Pool.Name)
 		batchBytes += next.Proto().SizeVT()
-		if batchBytes > maxBatchBytes {
-			refusal := refusals.New(refusals.Invalid, "limit", uint64(maxBatchBytes))
-			refusal.Hint = fmt.Sprintf("pools: the old and new definitions exceed %d bytes, "+
-				"so change fewer pools at a time", maxBatchBytes)
+		if refusal := s.batchSizeRefusal(batchBytes); refusal != nil {
 			return refusal
 		}
 	}
 	return nil
+}
+
+func (t *Tables) batchSizeRefusal(size int) *fsmpb.Refusal {
+	limit := t.RaisedLimit(earlierMaxBatchBytes, maxBatchBytes)
+	if size <= limit {
+		return nil
+	}
+	refusal := refusals.New(refusals.Invalid, "limit", int64(limit))
+	refusal.Hint = fmt.Sprintf("pools: the old and new definitions exceed the limit of %d bytes, "+
+		"so change fewer pools at a time", limit)
+	return refusal
 }
 
 // storeBatchPool is definePool for any kind of pool. The returned function also activates a new pool.
@@ -156,7 +165,7 @@ func (b *poolBatch) add(
 // C4). If B's stand-in had only 3 seats, A could take 17, and B would still keep 5: 22 seats out of 20.
 func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 	old, exists := t.PoolTable.Get(put.Pool.Name)
-	definition, err := NormalisePool(t.withFollowedSize(put.Pool))
+	definition, err := t.ValidPool(t.withFollowedSize(put.Pool))
 	if !exists || err != nil || contracts.IsResourceContract(old.Contract) {
 		return old // the pool has no seats to exchange, or the definition will be refused
 	}
@@ -181,9 +190,10 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 // that shrinks to 12 keeps 10 + 2. Otherwise either contract may be needed in full, and the pool keeps 10 + 10.
 func (t *Tables) keptStock(old, next *Pool, fillsInSameOrder bool) *fsmpb.Stock {
 	stock := new(fsmpb.Stock)
+	maxDemand := t.maxDemands(next)
 	fromEarlierContracts := map[string]uint64{} // seats by line
 	for key, allotted := range old.allotments { // an iterator, in the order of the stock
-		stillNeeded := contracts.Excess(t.maxDemandOn(next, key), fromEarlierContracts[key.line])
+		stillNeeded := contracts.Excess(maxDemand(key), fromEarlierContracts[key.line])
 		kept := &fsmpb.Allotment{Contract: key.contract, Line: key.line, N: min(allotted, stillNeeded)}
 		stock.Allotments = append(stock.Allotments, kept)
 		// Don't rely on a contract that has ended or is overbooked. The later contracts may have to replace its seats.
@@ -196,20 +206,26 @@ func (t *Tables) keptStock(old, next *Pool, fillsInSameOrder bool) *fsmpb.Stock 
 	return stock
 }
 
-func (t *Tables) maxDemandOn(p *Pool, key contractLine) (n uint64) {
-	if !p.DrawsOn(key.contract) {
-		return 0
+// maxDemands returns the most that a pool may want of each line that its contracts could allot to it.
+func (t *Tables) maxDemands(p *Pool) func(contractLine) uint64 {
+	units := map[contractLine]bool{}
+	for _, c := range t.ContractsOfPool(p) {
+		for _, product := range p.Products {
+			if c != nil && c.Doc.Terms[product.Name].Uses != "" {
+				units[contractLine{c.Key(), c.Doc.Terms[product.Name].Uses}] = true
+			}
+		}
 	}
-	for _, product := range p.Products {
+	return func(key contractLine) uint64 {
 		// If one product of a pool costs units, all do (rule U2), so the whole pool can draw on their line.
-		if t.ContractNamed(key.contract).Doc.Terms[product.Name].Uses == key.line {
+		if units[key] {
 			return p.MaxInUse()
 		}
-		if product.Name == key.line {
-			n = p.capOf(product)
+		if product := p.Product(key.line); product != nil && p.DrawsOn(key.contract) {
+			return p.capOf(product)
 		}
+		return 0
 	}
-	return n
 }
 
 // MaxMoves is the maximum number of moves in one MoveSeats.
@@ -231,7 +247,12 @@ func (s *State) MoveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, refusal
 	}
 	var shrinking, growing []*fsmpb.PutPool
+	batchBytes := 0
 	for _, shift := range shifts {
+		batchBytes += shift.Proto().SizeVT() + 2*shift.Pool.SizeVT() // the outcome has the pool and its difference
+		if refusal := s.batchSizeRefusal(batchBytes); refusal != nil && s.HasRule(rules.LimitsFitLargeCustomers) {
+			return nil, refusal
+		}
 		current, refusal := shift.amountBeforeMove(cmd.Product)
 		if refusal != nil {
 			return nil, refusal

@@ -174,7 +174,7 @@ func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
 		plain.CheckRange("ttl_max", uint64(p.TtlMax), uint64(p.TtlMin), base.MaxTTL),
 		plain.CheckRange("ttl_default", uint64(p.TtlDefault), uint64(p.TtlMin), uint64(p.TtlMax)),
 		checkPoolFields(p),
-		plain.CheckRange("number of products", uint64(len(p.Products)), 1, MaxPoolProducts),
+		plain.ErrorIf(len(p.Products) == 0, "products: a pool needs at least one"),
 		plain.CheckNote("note", p.Note),
 		checkMoreContracts(p),
 		checkSeatTerms(p),
@@ -223,7 +223,7 @@ func checkPoolFields(p *fsmpb.Pool) (err error) {
 }
 
 func normaliseProducts(p *fsmpb.Pool) error {
-	slices.SortFunc(p.Products, func(a, b *fsmpb.PoolProduct) int { return strings.Compare(a.Name, b.Name) })
+	sortProducts(p)
 	reserved := uint64(0)
 	for i, product := range p.Products {
 		if i > 0 && p.Products[i-1].Name == product.Name {
@@ -355,7 +355,7 @@ func (t *Tables) usedOfQuotaByPool(quota *contracts.SiteQuota, p *Pool) (total b
 	}
 	t.UseOf(stored).eachUsedLine(func(contract, line string, used uint64) {
 		// If p has no stock, and switches the stored pool to the quota's contract, all seats in use would switch too.
-		if contract == quota.Contract || p.Stock == nil {
+		if (contract == quota.Contract || p.Stock == nil) && used > total.Get(line) {
 			total = total.Plus(base.Quantities{{Name: line, N: used}}.ExcessOver(total))
 		}
 	})

@@ -31,7 +31,7 @@ func TestRefusedPools(t *testing.T) {
 		"queue_limit: 10001 is not between 0 and 10000":  func(p *fsmpb.Pool) { p.QueueLimit = MaxQueue + 1 },
 		"offer_ttl: 2592001 is not between 1 and":        func(p *fsmpb.Pool) { p.OfferTtl = base.MaxTTL + 1 },
 		"ticket_ttl: 9 is not between 10 and":            func(p *fsmpb.Pool) { p.TicketTtl = 9 },
-		"number of products: 0 is not between 1 and":     func(p *fsmpb.Pool) { p.Products = nil },
+		"products: a pool needs at least one":            func(p *fsmpb.Pool) { p.Products = nil },
 		"products: a appears twice": func(p *fsmpb.Pool) {
 			p.Products = append(p.Products, &fsmpb.PoolProduct{Name: "a"})
 		},

@@ -3,6 +3,7 @@ package seats
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -10,7 +11,6 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
@@ -24,7 +24,7 @@ import (
 // which runs when the stock is due.
 
 // MaxMoreContracts is how many contracts a pool can have beside its first (rule U1).
-const MaxMoreContracts = 15
+const MaxMoreContracts = 255
 
 // Contracts returns the keys of the pool's contracts, in the order in which it draws on them.
 func (p *Pool) Contracts() []string { return append([]string{p.Contract}, p.MoreContracts...) }
@@ -69,7 +69,31 @@ func (p *Pool) allotments(yield func(contractLine, uint64) bool) {
 
 type contractLine struct{ contract, line string }
 
+// allotmentIndex finds the allotments of a large stock.
+type allotmentIndex struct {
+	stock  *fsmpb.Stock
+	byLine map[contractLine]uint64
+}
+
+func (p *Pool) indexAllotments() {
+	const few = 8
+	if len(p.Stock.GetAllotments()) <= few {
+		p.allotmentIndex = allotmentIndex{}
+	} else if p.allotmentIndex.stock != p.Stock {
+		p.allotmentIndex = allotmentIndex{p.Stock, maps.Collect(p.allotments)}
+	}
+}
+
 func (p *Pool) allotted(contract, line string) uint64 {
+	switch p.Stock {
+	case nil:
+		if product := p.Product(line); product != nil && contract == p.Contract {
+			return p.capOf(product)
+		}
+		return 0
+	case p.allotmentIndex.stock: // an edited copy of a pool may have another
+		return p.allotmentIndex.byLine[contractLine{contract, line}]
+	}
 	for key, n := range p.allotments {
 		if key == (contractLine{contract, line}) {
 			return n
@@ -116,8 +140,9 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	for _, d := range demands {
 		t.allotDemand(stock, old, next, d)
 	}
-	for _, product := range next.Products {
-		if terms := t.definingContract(next, product.Name).Doc.Terms[product.Name]; terms.Uses != "" {
+	for i, supply := range t.productSupplies(next) {
+		product := next.Products[i]
+		if terms := supply.defining.Doc.Terms[product.Name]; terms.Uses != "" {
 			stock.Units = terms.Uses
 			stock.Costs = append(stock.Costs, &fsmpb.Quantity{Name: product.Name, N: terms.Cost})
 		}
@@ -143,28 +168,59 @@ type demand struct {
 	covered       uint64                // what they can really give
 	allotted      uint64                // covered, plus earlier promises that they no longer cover
 	exceededQuota *contracts.SiteQuota  // the site's quota if that was too small, or nil
+	// quotaRoom caches what the site's quota of each contract allows the pool. All demands of the pool share it.
+	quotaRoom map[string]base.Quantities
 }
 
 // demands returns what a pool wants of each line, in the order of its products. Products with the same units share one.
 func (t *Tables) demands(p *Pool) (list []*demand) {
-	for _, product := range p.Products {
-		defining := t.definingContract(p, product.Name)
+	supplies := t.productSupplies(p)
+	byLine := map[string]*demand{}
+	quotaRoom := map[string]base.Quantities{}
+	for i, product := range p.Products {
+		defining := supplies[i].defining
 		line := cmp.Or(defining.Doc.Terms[product.Name].Uses, product.Name)
-		i := slices.IndexFunc(list, func(d *demand) bool { return d.line == line })
-		if i < 0 {
-			i = len(list)
-			list = append(list, &demand{line: line})
+		d := byLine[line]
+		if d == nil {
+			d = &demand{line: line, quotaRoom: quotaRoom}
+			byLine[line] = d
+			list = append(list, d)
 		}
-		d := list[i]
 		d.wanted = min(p.Size, d.wanted+cmp.Or(product.Cap, p.Size))
+
 		ask := &fsmpb.Checkout{Product: product.Name}
 		for _, required := range []contracts.Fitness{contracts.ServesRequest, contracts.HasNotBegun} {
-			for _, c := range t.ContractsOfPool(p) {
+			for _, c := range supplies[i].listing {
 				if t.Fitness(c, ask) == required && contracts.SameSeatDefinition(c, defining, product.Name) {
 					lists.AddOnce(&d.contracts, c)
 				}
 			}
 		}
+	}
+	return list
+}
+
+// productSupply has the contracts of a pool that list one of its products, and the product's definingContract.
+type productSupply struct {
+	listing  []*contracts.Contract
+	defining *contracts.Contract
+}
+
+// productSupplies returns the supply of each of a pool's products, in their order. It looks each contract up once.
+func (t *Tables) productSupplies(p *Pool) []productSupply {
+	list := make([]productSupply, len(p.Products))
+	for _, c := range t.ContractsOfPool(p) {
+		for i, product := range p.Products {
+			if _, granted := c.Doc.Products[product.Name]; granted {
+				list[i].listing = append(list[i].listing, c)
+			}
+		}
+	}
+
+	last := t.LastContract(p)
+	for i, product := range p.Products {
+		ask := &fsmpb.Checkout{Product: product.Name}
+		list[i].defining = cmp.Or(t.fittest(slices.Values(list[i].listing), ask), last)
 	}
 	return list
 }
@@ -214,10 +270,13 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand)
 	if !limited {
 		return available
 	}
-	_, taken := t.UsedOfQuota(quota)
-	unused := contracts.Excess(quota.Products.Get(d.line), taken.Get(d.line))
-	ownPart := t.usedOfQuotaByPool(quota, old).Get(d.line) // the pool can have again what it has now
-	if allowed := ownPart + unused; allowed < available {
+	room, cached := d.quotaRoom[c.Key()]
+	if !cached {
+		_, taken := t.UsedOfQuota(quota)
+		room = quota.Products.ExcessOver(taken).Plus(t.usedOfQuotaByPool(quota, old)) // it can keep what it has
+		d.quotaRoom[c.Key()] = room
+	}
+	if allowed := room.Get(d.line); allowed < available {
 		d.exceededQuota = quota
 		return allowed
 	}
@@ -309,12 +368,14 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 	stock, demands := s.allot(old, next)
 	// If a contract has shrunk, the pool may keep what it promised, but may not grow. It loses that right if it
 	// replaces all its contracts, or switches Shared on or off.
-	var oldDemands []*demand
+	oldDemands := map[string]*demand{}
 	if keepsAnyContract(old, next) && old.Shared == next.Shared {
-		oldDemands = s.demands(old)
+		for _, d := range s.demands(old) {
+			oldDemands[d.line] = d
+		}
 	}
 	for _, newDemand := range demands {
-		if refusal := s.demandRefusal(old, next, newDemand, oldDemands); refusal != nil {
+		if refusal := s.demandRefusal(old, next, newDemand, oldDemands[newDemand.line]); refusal != nil {
 			return refusal
 		}
 	}
@@ -351,10 +412,6 @@ func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
 }
 
 func checkMoreContracts(p *fsmpb.Pool) error {
-	err := plain.CheckRange("number of more_contracts", uint64(len(p.MoreContracts)), 0, MaxMoreContracts)
-	if err != nil {
-		return fmt.Errorf("%w; remove the expired contracts", err)
-	}
 	for i, key := range p.MoreContracts {
 		switch err := signed.CheckContractName("more_contracts", key); {
 		case err != nil:
@@ -375,12 +432,14 @@ func checkMoreContracts(p *fsmpb.Pool) error {
 func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	var units []string // for each product, the units in which its seats are paid, or ""
 	gainsProduct := old == nil
-	for _, product := range next.Products {
-		hadProduct := keepsAnyContract(old, next) && old.Product(product.Name) != nil
-		if refusal := s.productCountingRefusal(old, next, product.Name, hadProduct); refusal != nil {
+	keepsContract := keepsAnyContract(old, next)
+	supplies := s.productSupplies(next)
+	for i, product := range next.Products {
+		hadProduct := keepsContract && old.Product(product.Name) != nil
+		if refusal := s.productCountingRefusal(old, next, supplies[i], product.Name, hadProduct); refusal != nil {
 			return refusal
 		}
-		units = append(units, s.definingContract(next, product.Name).Doc.Terms[product.Name].Uses)
+		units = append(units, supplies[i].defining.Doc.Terms[product.Name].Uses)
 		gainsProduct = gainsProduct || !hadProduct
 	}
 	if first := slices.IndexFunc(units, func(name string) bool { return name != "" }); first >= 0 && gainsProduct {
@@ -400,15 +459,19 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-func (s *State) productCountingRefusal(old, next *Pool, product string, hadProduct bool) *fsmpb.Refusal {
-	lead := s.definingContract(next, product)
+func (s *State) productCountingRefusal(
+	old, next *Pool, supply productSupply, product string, hadProduct bool,
+) *fsmpb.Refusal {
+	lead := supply.defining
 	if _, granted := lead.Doc.Products[product]; !granted && !hadProduct {
 		return refusals.New(refusals.ProductNotGranted, "contract", strings.Join(next.Contracts(), " or "),
 			"product", product)
 	}
-	for _, c := range s.ContractsOfPool(next) {
-		alreadyCombined := hadProduct && old.DrawsOn(c.Key()) && old.DrawsOn(lead.Key())
-		if !alreadyCombined && s.countsDifferently(next, c, product) {
+	for _, c := range supply.listing {
+		if c.HasEnded(s.Now) || contracts.SameSeatDefinition(c, lead, product) {
+			continue
+		}
+		if alreadyCombined := hadProduct && old.DrawsOn(c.Key()) && old.DrawsOn(lead.Key()); !alreadyCombined {
 			return badInput("more_contracts: product %s has a different model, seat, sessions or units "+
 				"in %s and %s; give each contract its own pool", product, lead.Key(), c.Key())
 		}
@@ -418,15 +481,15 @@ func (s *State) productCountingRefusal(old, next *Pool, product string, hadProdu
 
 // demandRefusal refuses a pool that wants more of a line than its contracts or its site's quota have, or that gives up
 // a contract without which it can't keep its promise. A reduction always passes.
-func (s *State) demandRefusal(old, next *Pool, d *demand, oldDemands []*demand) *fsmpb.Refusal {
+func (s *State) demandRefusal(old, next *Pool, d, oldDemand *demand) *fsmpb.Refusal {
 	if next.GetFollow() {
 		return nil // its size follows its contracts, so it can't want too much
 	}
 	var oldWanted, oldPromise uint64
-	if i := slices.IndexFunc(oldDemands, func(x *demand) bool { return x.line == d.line }); i >= 0 {
-		oldWanted = oldDemands[i].wanted
+	if oldDemand != nil {
+		oldWanted = oldDemand.wanted
 		promiseIn := func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), d.line) }
-		oldPromise = lists.Sum(oldDemands[i].contracts, promiseIn)
+		oldPromise = lists.Sum(oldDemand.contracts, promiseIn)
 	}
 	keepsPromise := d.allotted >= min(d.wanted, oldPromise)
 	if d.covered >= d.wanted || (keepsPromise && d.wanted <= oldWanted) {

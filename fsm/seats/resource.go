@@ -196,7 +196,7 @@ func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	if stored, exists := s.PoolTable.Get(cmd.Pool.Name); exists && stored.Monitoring != nil && !cmd.Create {
 		monitored = stored
 	}
-	spec, err := NormalisePool(cmd.Pool)
+	spec, err := s.ValidPool(cmd.Pool)
 	if err == nil {
 		err = checkResourcePool(spec, monitored)
 	}

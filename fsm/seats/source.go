@@ -2,6 +2,7 @@ package seats
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 
@@ -96,22 +97,36 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 //	C  per person  up to 2025  the lead contract
 //	D  per person  up to 2025  may serve too, because it is as good as the lead
 func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract {
-	lead := t.LastContract(p)
 	if len(p.MoreContracts) == 0 {
-		return lead
+		return t.LastContract(p)
 	}
 	var defining *contracts.Contract
 	if (ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof) && t.HasRule(rules.SessionsFitTheirSeats) {
 		defining = t.definingContract(p, ask.Product)
 	}
-	best := contracts.LacksProduct
-	for _, c := range t.ContractsOfPool(p) {
-		if defining != nil && !contracts.SameSeatDefinition(c, defining, ask.Product) {
-			continue
+
+	candidates := func(yield func(*contracts.Contract) bool) {
+		stops := func(key string) bool {
+			c := t.ContractNamed(key)
+			return (defining == nil || contracts.SameSeatDefinition(c, defining, ask.Product)) && !yield(c)
 		}
+		_ = stops(p.Contract) || slices.ContainsFunc(p.MoreContracts, stops)
+	}
+	if lead := t.fittest(candidates, ask); lead != nil {
+		return lead
+	}
+	return t.LastContract(p)
+}
+
+// fittest returns the first contract that serves a request, or else the closest. It is nil if none has the product.
+func (t *Tables) fittest(candidates iter.Seq[*contracts.Contract], ask *fsmpb.Checkout) (lead *contracts.Contract) {
+	best := contracts.LacksProduct
+	for c := range candidates {
 		if f := t.Fitness(c, ask); f > best || f == best && f.IsCloser(c, lead, ask.Product) {
-			lead = c
-			best = f
+			lead, best = c, f
+		}
+		if best == contracts.ServesRequest {
+			break
 		}
 	}
 	return lead

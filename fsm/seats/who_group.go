@@ -25,8 +25,8 @@ import (
 const (
 	MaxGroups = 5000
 	// MaxMembers bounds one group, and maxAllMembers all groups together.
-	MaxMembers    = 10_000
-	maxAllMembers = 500_000
+	MaxMembers, earlierMaxMembers       = 100_000, 10_000
+	maxAllMembers, earlierMaxAllMembers = 2_000_000, 500_000
 )
 
 // Group is a list of users, hosts and networks that pools can name (rule W2). It is immutable.
@@ -70,9 +70,9 @@ func (c *groupCount) add(d store.Direction, group *Group) {
 	}
 }
 
-func (t *Tables) groupTotals(customer string) (count *groupCount, limit groupCount) {
-	if customer == "" {
-		return &t.clusterGroups, groupCount{MaxGroups, maxAllMembers}
+func (t *Tables) groupTotals(ofCustomers bool) (count *groupCount, limit groupCount) {
+	if !ofCustomers {
+		return &t.clusterGroups, groupCount{MaxGroups, t.RaisedLimit(earlierMaxAllMembers, maxAllMembers)}
 	}
 	return &t.customerGroups, groupCount{
 		groups:  contracts.MaxCustomers * contracts.MaxCustomerGroups,
@@ -94,16 +94,14 @@ func (w Who) Members(limit int) *fsmpb.Members {
 	return &fsmpb.Members{Users: first(w.Users), Machines: first(w.Machines), Networks: first(w.networks)}
 }
 
-// Without returns the members that are not among the others.
-func (w Who) Without(others Who) Who {
-	subtract := func(list, other []string) []string {
-		return slices.DeleteFunc(slices.Clone(list), func(entry string) bool { return sortedContains(other, entry) })
-	}
-	return Who{
-		Users:    subtract(w.Users, others.Users),
-		Machines: subtract(w.Machines, others.Machines),
-		networks: subtract(w.networks, others.networks),
-	}
+// Without returns the members that are not among the others. All lists must be sorted.
+func (w Who) Without(others Who) Who { return w.combine(others, lists.Difference) }
+
+// With returns the members of both. All lists must be sorted.
+func (w Who) With(others Who) Who { return w.combine(others, lists.Union) }
+
+func (w Who) combine(x Who, op func(a, b []string) []string) Who {
+	return Who{Users: op(w.Users, x.Users), Machines: op(w.Machines, x.Machines), networks: op(w.networks, x.networks)}
 }
 
 // Group looks up a group of t.OnlyCustomer, or of the cluster if that is empty.
@@ -144,24 +142,31 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	if old != nil {
 		name = old.Name // the command may spell the name in a different case
 	}
-	kept := old.Who()
-	if cmd.Replace || cmd.Delete {
-		kept = Who{}
-	}
-	toRemove, removeErr := mergeMembers(cmd.Remove, Who{})
-	next, addErr := mergeMembers(cmd.Add, kept.Without(toRemove))
+	toRemove, removeErr := normalMembers(cmd.Remove)
+	toAdd, addErr := normalMembers(cmd.Add)
 	if err := cmp.Or(plain.CheckGroup("group", cmd.Group), removeErr, addErr); err != nil {
 		return nil, refusals.BadInput(err)
 	}
+
+	// Start from the command's lists, which are usually far shorter than the group's.
+	removed := toRemove.Without(toRemove.Without(old.Who()))
+	if cmd.Delete {
+		removed, toAdd = old.Who(), Who{}
+	} else if cmd.Replace {
+		removed = old.Who()
+	}
+	removed = removed.Without(toAdd)
+	added := toAdd.Without(old.Who())
+	next := old.Who().Without(removed).With(added)
 	if refusal := s.groupRefusal(cmd, old, next); refusal != nil {
 		return nil, refusal
 	}
+
 	changed := new(fsmpb.PoolChanged)
 	if cmd.Delete {
-		next = Who{}
 		s.GroupTable.Delete(&s.Checksum, groupKey(old.Customer, name))
 		store.UpdateIndex(&s.groupSpellings, store.Remove, old.spellingKey())
-		count, _ := s.groupTotals(old.Customer)
+		count, _ := s.groupTotals(old.Customer != "")
 		count.add(store.Remove, old)
 		s.CountCustomerRef(store.Remove, roles.Scope{Customer: old.Customer})
 		if s.FindGroup(old.Customer, name) != nil { // the name now stands for a group that differs only in case
@@ -171,8 +176,7 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 		s.SetGroup(&fsmpb.GroupRecord{Name: name, Customer: cmd.Customer, Members: next.Members(MaxMembers)})
 		s.contracts().EnsureCustomerRecord(cmd.Customer)
 	}
-	added := next.Without(old.Who())
-	removed := old.Who().Without(next)
+
 	// A customer's new group affects pools even if it is empty, because it hides the cluster's group of that name.
 	affectsPools := added.Len()+removed.Len() > 0 || old == nil && cmd.Customer != ""
 	if g, stored := s.GroupTable.Get(groupKey(cmd.Customer, name)); stored && affectsPools {
@@ -186,16 +190,16 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	}}, nil
 }
 
-func mergeMembers(m *fsmpb.Members, existing Who) (Who, error) {
+func normalMembers(m *fsmpb.Members) (Who, error) {
 	err := cmp.Or(
 		plain.CheckEach("users", m.GetUsers(), plain.CheckLine),
 		plain.CheckEach("machines", m.GetMachines(), CheckMachine),
 		plain.CheckEach("networks", m.GetNetworks(), CheckNetwork),
 	)
 	return Who{
-		Users:    NormaliseList(slices.Concat(m.GetUsers(), existing.Users)),
-		Machines: NormaliseList(slices.Concat(m.GetMachines(), existing.Machines)),
-		networks: normalNetworks(slices.Concat(m.GetNetworks(), existing.networks)),
+		Users:    NormaliseList(m.GetUsers()),
+		Machines: NormaliseList(m.GetMachines()),
+		networks: normalNetworks(m.GetNetworks()),
 	}, err
 }
 
@@ -218,13 +222,13 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 	if old == nil {
 		growth.groups = 1
 	}
-	all, maximum := s.groupTotals(cmd.Customer)
+	all, maximum := s.groupTotals(cmd.Customer != "")
 	for _, bound := range []struct {
 		what         string
 		asked, limit int
 	}{
 		{"groups", all.groups + growth.groups, maximum.groups},
-		{"members of one group", next.Len(), MaxMembers},
+		{"members of one group", next.Len(), s.RaisedLimit(earlierMaxMembers, MaxMembers)},
 		{"networks of one group", len(next.networks), plain.MaxEntries},
 		{"members of all groups", all.members + growth.members, maximum.members},
 	} {
@@ -248,7 +252,7 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 // SetGroup stores and indexes a group. It doesn't update the pools that name it.
 func (s *State) SetGroup(r *fsmpb.GroupRecord) {
 	g := &Group{GroupRecord: r}
-	count, _ := s.groupTotals(r.Customer)
+	count, _ := s.groupTotals(r.Customer != "")
 	old := s.GroupTable.Set(&s.Checksum, groupKey(r.Customer, r.Name), g)
 	count.add(store.Remove, old)
 	if old == nil {

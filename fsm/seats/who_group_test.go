@@ -30,7 +30,12 @@ func manyNames(format string, n int) (list []string) {
 // W2: each bound of groups is reached, and one more is refused.
 func TestGroupsAreBounded(t *testing.T) {
 	t.Parallel()
-	s := stateForGroups(0)
+	checkGroupBounds(t, rules.Revision8, 10_000, 500_000)
+	checkGroupBounds(t, rules.Revision9, 100_000, 2_000_000)
+}
+
+func checkGroupBounds(t *testing.T, revision uint32, members, allMembers int) {
+	s := stateForGroups(revision)
 	change := func(cmd *fsmpb.ChangeGroup, refused string) {
 		t.Helper()
 		_, refusal := s.ChangeGroup(cmd)
@@ -42,14 +47,14 @@ func TestGroupsAreBounded(t *testing.T) {
 	set := func(name string, m *fsmpb.Members) *fsmpb.ChangeGroup {
 		return &fsmpb.ChangeGroup{Group: name, Add: m, Replace: true}
 	}
-	full, one := &fsmpb.Members{Users: manyNames("u%d.%d", MaxMembers)}, &fsmpb.Members{Machines: []string{"h"}}
+	full, one := &fsmpb.Members{Users: manyNames("u%03d.%03d", members)}, &fsmpb.Members{Machines: []string{"h"}}
 	change(set("g0", &fsmpb.Members{Networks: manyNames("10.%d.%d.0/24", plain.MaxEntries+1)}),
 		"1001 networks of one group")
-	for i := range maxAllMembers / MaxMembers {
+	for i := range allMembers / members {
 		change(set(fmt.Sprint("g", i), full), "")
 	}
-	change(&fsmpb.ChangeGroup{Group: "g0", Add: one}, "10001 members of one group")
-	change(set("more", one), "500001 members of all groups")
+	change(&fsmpb.ChangeGroup{Group: "g0", Add: one}, fmt.Sprint(members+1, " members of one group"))
+	change(set("more", one), fmt.Sprint(allMembers+1, " members of all groups"))
 	change(&fsmpb.ChangeGroup{Group: "g0", Delete: true}, "")
 	for s.GroupTable.Len() < MaxGroups {
 		change(set(fmt.Sprint("h", s.GroupTable.Len()), one), "")

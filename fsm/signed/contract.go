@@ -17,7 +17,7 @@ import (
 // Upper limits on the contents of a contract.
 const (
 	MaxAreas     = 64
-	MaxProducts  = 1000
+	MaxProducts  = 1000 // for releases up to 0.7.0; see MaxLargeProducts
 	MaxQuantity  = 1_000_000_000
 	MaxGraceDays = 3650
 	MaxAnswers   = 100
@@ -454,7 +454,9 @@ func (c *Contract) Validate() error {
 		checkTime("expiry", c.Expiry),
 		checkMax("grace_days", uint64(c.GraceDays), MaxGraceDays),
 		checkMax("number of areas in users", uint64(len(c.Users)), MaxAreas),
-		checkMax("number of products", uint64(len(c.Products)), MaxProducts),
+		errorIf(len(c.Products) > MaxLargeProducts,
+			"products: %d products in a contract exceed the limit of %d; put the others into a second contract",
+			len(c.Products), MaxLargeProducts),
 		errorIf(c.Revision == 0, "revision: it must be at least 1"),
 		errorIf(expiresTooEarly, "expiry: %s is not after start %s",
 			c.Expiry.Format(time.RFC3339), c.Start.Format(time.RFC3339)),

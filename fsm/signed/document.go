@@ -31,11 +31,27 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
-// MaxDocument is the maximum length of a document, in bytes.
+// MaxDocument is the maximum length of a document in bytes, unless MaxLargeDocument applies.
 const MaxDocument = 256 << 10
+
+// Contracts and usage reports can list MaxLargeProducts products in MaxLargeDocument bytes. Releases up to 0.7.0 read
+// them only within MaxProducts and MaxDocument. A proof contains neither, so it works with every release.
+const (
+	MaxLargeProducts = 4000
+	MaxLargeDocument = 2 << 20
+)
+
+// MaxLength returns the maximum length of a kind of document, in bytes.
+func MaxLength(kind string) int {
+	if kind == UsageKind || kind == FullUsageKind || slices.Contains(ContractKinds(), kind) {
+		return MaxLargeDocument
+	}
+	return MaxDocument
+}
 
 // The errors of the Verify functions. They are returned wrapped, with details.
 var (
@@ -97,8 +113,8 @@ func sign(kind string, key crypto.Signer, content payload) (string, error) {
 	}
 	signedPart := kind + "." + KeyID(public) + "." + encoding.EncodeToString(text)
 	const signatureRoom = 2 * ed25519.SignatureSize // enough for a dot and the encoded signature
-	if len(signedPart) > MaxDocument-signatureRoom {
-		return "", fmt.Errorf("the document would be longer than %d bytes", MaxDocument)
+	if size := len(signedPart) + signatureRoom; size > MaxLength(kind) {
+		return "", fmt.Errorf("the document would have %d bytes, but the limit is %d; split it", size, MaxLength(kind))
 	}
 	signature, err := key.Sign(nil, []byte(signedPart), crypto.Hash(0)) // Ed25519 takes the message unhashed
 	if err != nil {
@@ -110,8 +126,8 @@ func sign(kind string, key crypto.Signer, content payload) (string, error) {
 // verify checks that a document has the given kind and is signed with one of keys, and decodes its payload. It checks
 // the signature first, so that only signed bytes reach the JSON decoder.
 func verify(kind, document string, keys []ed25519.PublicKey, into payload) (keyID string, err error) {
-	if len(document) > MaxDocument {
-		return "", fmt.Errorf("%w: longer than %d bytes", ErrMalformed, MaxDocument)
+	if len(document) > MaxLength(kind) {
+		return "", fmt.Errorf("%w: longer than %d bytes", ErrMalformed, MaxLength(kind))
 	}
 	document = strings.TrimSpace(document)
 	if strings.ContainsAny(document, "\r\n") {
@@ -194,8 +210,8 @@ func findKey(keys []ed25519.PublicKey, id string) (ed25519.PublicKey, error) {
 // noSignature is the error text for a document whose last part is not a well-formed signature.
 const noSignature = "the last part is not an Ed25519 signature"
 
-// Explain turns the error text for a truncated document into a message for the person who sent the
-// document. It recognises two errors of verify by their wording, and returns any other text unchanged.
+// Explain turns the error text for a truncated or oversized document into a message for the person who sent the
+// document. It recognises these errors of verify by their wording, and returns any other text unchanged.
 func Explain(reason string) string {
 	why, malformed := strings.CutPrefix(reason, ErrMalformed.Error()+": ")
 	switch {
@@ -203,6 +219,8 @@ func Explain(reason string) string {
 		return "its end is missing, or it is not a signed document"
 	case malformed && why == noSignature:
 		return "its end is missing or has been altered"
+	case strings.Contains(why, " exceed the limit of "):
+		return why
 	}
 	return reason
 }

@@ -162,8 +162,8 @@ func cutDocument(kind, text string) (document, description string, err error) {
 	if raw, err := hex.DecodeString(keyID); err != nil || len(raw) != keyIDBytes {
 		return "", "", errors.New("its second part is not a key id")
 	}
-	if len(payload) > MaxDocument {
-		return "", "", fmt.Errorf("it is longer than %d bytes", MaxDocument)
+	if len(payload) > MaxLength(kind) {
+		return "", "", fmt.Errorf("it is longer than %d bytes", MaxLength(kind))
 	}
 	content, err := encoding.DecodeString(payload)
 	if err != nil {

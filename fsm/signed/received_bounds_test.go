@@ -7,11 +7,11 @@ import (
 
 // Received decodes unverified input, so it must check the length first.
 func TestReceivedRefusesLongContent(t *testing.T) {
-	content := encoding.EncodeToString([]byte(`{"id":"` + strings.Repeat("a", MaxDocument) + `"}`))
+	content := encoding.EncodeToString([]byte(`{"id":"` + strings.Repeat("a", MaxLargeDocument) + `"}`))
 	mail := "Here it is:\n" + strings.Join([]string{
 		ContractKind, strings.Repeat("ab", keyIDBytes), content, strings.Repeat("A", encodedSignatureLen),
 	}, ".")
-	if _, err := Received(mail, ContractKind); err == nil || !strings.Contains(err.Error(), "longer than 262144 bytes") {
+	if _, err := Received(mail, ContractKind); err == nil || !strings.Contains(err.Error(), "longer than 2097152 bytes") {
 		t.Errorf("got %.200v, want an error about the length", err)
 	}
 }

@@ -171,8 +171,8 @@ func TestRefusedDocuments(t *testing.T) {
 		"JSON null":            {seal(ContractKind, vendor, "null"), ErrMalformed},
 		"JSON array":           {seal(ContractKind, vendor, "[]"), ErrMalformed},
 		"two contracts":        {seal(ContractKind, vendor, payloadText(t, contract)+payloadText(t, contract)), ErrMalformed},
-		"oversized":            {contract + strings.Repeat(" ", MaxDocument), ErrMalformed},
-		"oversized and signed": {seal(ContractKind, vendor, strings.Repeat("x", MaxDocument)), ErrMalformed},
+		"oversized":            {contract + strings.Repeat(" ", MaxLargeDocument), ErrMalformed},
+		"oversized and signed": {seal(ContractKind, vendor, strings.Repeat("x", MaxLargeDocument)), ErrMalformed},
 	} {
 		t.Run(name, func(t *testing.T) {
 			got, _, err := VerifyContract(c.document, publicKeys(vendor))

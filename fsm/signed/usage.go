@@ -120,7 +120,7 @@ func (u *Usage) Validate() error {
 		CheckName("contract", u.Contract),
 		checkTime("from", u.From),
 		checkTime("until", u.Until),
-		checkMax("number of products", uint64(len(u.Products)), MaxProducts),
+		checkMax("number of products", uint64(len(u.Products)), MaxLargeProducts),
 		checkMax("number of areas", uint64(len(u.Areas)), MaxAreas),
 		errorIf(!u.From.Before(u.Until), "until: %s is not after from %s",
 			u.Until.Format(time.RFC3339), u.From.Format(time.RFC3339)),

@@ -49,7 +49,7 @@ func TestContractValidate(t *testing.T) {
 		"area malformed":       {func(c *Contract) { c.Users = map[string]uint64{"a b": 1} }, "users: "},
 		"area too large":       {func(c *Contract) { c.Users = map[string]uint64{"primary": 1_000_000_001} }, "users.primary: "},
 		"too many areas":       {func(c *Contract) { c.Users = many[uint64](65) }, "number of areas in users: 65"},
-		"too many products":    {func(c *Contract) { c.Products = many[Product](1001) }, "number of products: 1001"},
+		"too many products":    {func(c *Contract) { c.Products = many[Product](4001) }, "products: 4001 products"},
 		"product missing":      {product("", Product{Model: Mono}), "products: the value is missing"},
 		"product malformed":    {product("a:b", Product{Model: Mono}), "products: "},
 		"model missing":        {product("p", Product{Quantity: 1}), "products.p.model: "},
@@ -131,12 +131,12 @@ func TestContractBoundsAreAccepted(t *testing.T) {
 	}
 }
 
-// The largest valid contract either fits into MaxDocument or fails when it is signed.
+// The largest valid contract either fits into MaxLargeDocument or fails when it is signed.
 func TestLargestContract(t *testing.T) {
 	c := testContract()
 	c.Customer = strings.Repeat("<", 200)
 	c.Users, c.Products = map[string]uint64{}, map[string]Product{}
-	for i := range MaxProducts {
+	for i := range MaxLargeProducts {
 		name := fmt.Sprintf("p%063d", i)
 		c.Products[name] = Product{Model: Floating, Quantity: MaxQuantity, Overdraft: MaxQuantity}
 		if i < MaxAreas {
@@ -150,7 +150,7 @@ func TestLargestContract(t *testing.T) {
 	if _, _, err := VerifyContract(document, publicKeys(vendor)); err != nil {
 		t.Error(err)
 	}
-	t.Logf("%d of %d bytes", len(document), MaxDocument)
+	t.Logf("%d of %d bytes", len(document), MaxLargeDocument)
 }
 
 func TestLicenseKeyValidate(t *testing.T) {

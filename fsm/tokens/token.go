@@ -24,6 +24,8 @@ import (
 const (
 	// MaxTokens is the maximum number of API tokens, besides those of customers.
 	MaxTokens = 10_000
+	// MaxHostedTokens is the maximum for all customers together. A buyer usually has two, one of them a license key.
+	MaxHostedTokens, earlierMaxHostedTokens = 500_000, 100_000
 	// tokenUsesAtOnce is the maximum number of tokens in one NoteTokenUses command.
 	tokenUsesAtOnce = 1000
 	// TokenUseIntervalMs is the minimum time between two recorded uses of a token, in milliseconds.
@@ -275,17 +277,26 @@ func (t *Tables) CopyTokensTo(backup *State, otherCluster bool) bool {
 	return true
 }
 
+// OwnTokenCount returns the number of the cluster's own tokens, and their limit.
+func (t *Tables) OwnTokenCount() (count, limit int) {
+	if !t.HasRule(rules.CustomersAreApart) {
+		return t.TokenTable.Len(), MaxTokens
+	}
+	return t.TokenTable.Len() - t.tokensOf.Keys.Len(), MaxTokens
+}
+
+// HostedTokenCount is OwnTokenCount for the tokens of all customers. They share a separate limit, so that they can't
+// crowd out the vendor's (rule M6).
+func (t *Tables) HostedTokenCount() (count, limit int) {
+	return t.tokensOf.Keys.Len(), t.RaisedLimit(earlierMaxHostedTokens, MaxHostedTokens)
+}
+
 // CheckTokenQuota refuses a new token if the cluster or the customer has too many. customer is empty for a token of
 // the vendor.
 func (s *State) CheckTokenQuota(customer string) *fsmpb.Refusal {
-	count, limit := s.TokenTable.Len(), MaxTokens
-	if s.HasRule(rules.CustomersAreApart) {
-		// The tokens of all customers share a separate limit, so that they can't crowd out the vendor's (rule M6).
-		if customer == "" {
-			count -= s.tokensOf.Keys.Len()
-		} else {
-			count, limit = s.tokensOf.Keys.Len(), contracts.MaxCustomers*contracts.MaxCustomerTokens
-		}
+	count, limit := s.OwnTokenCount()
+	if customer != "" && s.HasRule(rules.CustomersAreApart) {
+		count, limit = s.HostedTokenCount()
 	}
 	if count >= limit {
 		return refusals.New(refusals.TokenLimitReached, "max", int64(limit))

@@ -138,7 +138,7 @@ func (s SeatSnapshot) Read(visit func(*fsmpb.Outcome) error) error {
 	in := bufio.NewReader(decompressor)
 	for {
 		outcome := new(fsmpb.Outcome)
-		err := protodelim.UnmarshalFrom(in, outcome)
+		err := protodelim.UnmarshalOptions{MaxSize: fsm.MaxRecordBytes}.UnmarshalFrom(in, outcome)
 		if errors.Is(err, io.EOF) {
 			return nil
 		}

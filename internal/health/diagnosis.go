@@ -214,6 +214,7 @@ func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot
 	}
 	r.checkContracts(ctx, c)
 	r.checkTokens(ctx, c)
+	r.checkLimits(ctx, c)
 	r.checkRollback(s)
 	r.checkRevocation(ctx, c)
 	r.checkPartitions(s, s.QueryExposure(ctx, c))

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -176,6 +177,22 @@ func (r *Report) checkTokens(ctx context.Context, c *client.Client) {
 		if warns && time.Now().UnixMilli() >= warnFromMs && time.Until(*token.Expires) < tokenWarningPeriod {
 			r.Warn("tokens", "Create a new token with `licet token create`, distribute it, and revoke this one.",
 				"token %d (%s) expires at %s", token.ID, token.Name, humanize.FormatTime(*token.Expires))
+		}
+	}
+}
+
+// checkLimits warns of each limit that the cluster has nearly reached.
+func (r *Report) checkLimits(ctx context.Context, c *client.Client) {
+	const warnPercent = 80
+	answer, err := c.ClusterLimits(ctx)
+	if err != nil {
+		return // the token may not read them, or the node runs an earlier release
+	}
+
+	for _, x := range answer.Value.Limits {
+		if percent := 100 * x.Used / max(x.Max, 1); percent >= warnPercent {
+			r.Warn("limits", x.Next, "%s has reached %d %% of the limit on %s (%d of %d)",
+				cmp.Or(x.Fullest, "the cluster"), percent, x.What, x.Used, x.Max)
 		}
 	}
 }

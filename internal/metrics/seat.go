@@ -5,7 +5,6 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -252,7 +251,7 @@ func (e emitter) emitPoolQueue(v *fsm.View, p seats.PoolStatus) {
 
 // nextTokenEnd returns the earliest expiry among the API tokens that are due for a warning, or 0.
 func nextTokenEnd(v *fsm.View, nowMs int64) (endMs int64) {
-	const allTokens = tokens.MaxTokens + contracts.MaxCustomers*contracts.MaxCustomerTokens
+	const allTokens = tokens.MaxTokens + tokens.MaxHostedTokens
 	for _, token := range v.Tokens(0, allTokens) {
 		warnFromMs, warns := token.ExpiryWarningsFromMs()
 		if !warns || nowMs < warnFromMs || token.Expired(nowMs) {

@@ -221,13 +221,7 @@ func (b *dayBuilder) changeGroup(change *fsmpb.GroupChanged, at time.Time) {
 			b.groups[change.Customer] = map[string]seats.Who{}
 		}
 		groups := b.groups[change.Customer]
-		kept := groups[change.Group].Without(removed).Members(seats.MaxMembers)
-		merge := func(a, b []string) []string { return slices.Sorted(slices.Values(slices.Concat(a, b))) }
-		groups[change.Group] = whoOf(&fsmpb.Members{
-			Users:    merge(kept.Users, added.Users),
-			Machines: merge(kept.Machines, added.Machines),
-			Networks: merge(kept.Networks, change.Added.GetNetworks()),
-		})
+		groups[change.Group] = groups[change.Group].Without(removed).With(added)
 		if change.Size == 0 {
 			delete(groups, change.Group)
 		} else if affectsAll && b.source.State != nil {

@@ -272,7 +272,8 @@ func UsageReport(v *fsm.View, contract *contracts.Contract, from, until time.Tim
 	// Lines are ranked by their overdraft, and then by their peak.
 	productUse := func(x signed.ProductUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} }
 	areaUse := func(x signed.AreaUsage) []uint64 { return []uint64{x.Overdraft, x.Peak} }
-	keepMostUsed(report.Products, signed.MaxProducts, productUse)
+	// Only a vendor who has signed a larger contract is sure to read a larger report.
+	keepMostUsed(report.Products, max(signed.MaxProducts, len(contract.Doc.Products)), productUse)
 	keepMostUsed(report.Areas, signed.MaxAreas, areaUse)
 	// The report has details only for the part of the month in which the cluster recorded them.
 	since, ok := v.DetailedSince()

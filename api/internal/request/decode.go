@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/input/names"
@@ -133,13 +134,13 @@ func decodeValue(d *bodyDecoder, depth int) (any, error) {
 	}
 	d.values++
 	if d.values > maxValues {
-		return nil, fmt.Errorf("the body has more than %d values", maxValues)
+		return nil, fmt.Errorf("the body exceeds the limit of %d values", maxValues)
 	}
 	switch kind := token.Kind(); kind {
 	case '{', '[':
 		d.containers++
 		if d.containers > maxContainers {
-			return nil, fmt.Errorf("the body has more than %d objects and arrays", maxContainers)
+			return nil, fmt.Errorf("the body exceeds the limit of %d objects and arrays", maxContainers)
 		}
 		if depth > maxDepth {
 			return nil, fmt.Errorf("the body nests deeper than %d levels", maxDepth)
@@ -343,7 +344,12 @@ func Malformed(faults []Fault) error {
 	if len(field) > signed.MaxName {
 		field = strings.ToValidUTF8(field[:signed.MaxName], "")
 	}
-	p := problems.Newf(apiv1.CodeBadRequest, "The request is malformed: %s.", strings.Join(texts, "; "))
+
+	reason := strings.Join(texts, "; ")
+	p := problems.Newf(apiv1.CodeBadRequest, "The request is malformed: %s.", reason)
+	if next := refusals.NextAtLimit(texts[0]); next != "" {
+		p = problems.Newf(apiv1.CodeBadRequest, "%s: %s.", refusals.ExceedsLimit, reason).WithNext(next)
+	}
 	return p.WithFact("field", apiv1.Text(field))
 }
 

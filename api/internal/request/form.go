@@ -15,6 +15,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/input/text"
@@ -81,7 +82,7 @@ func (f *Form) TextUpTo(name string, maximum int) string {
 // Document reads a signed document of one of the given kinds. It tolerates the reformatting that e-mail adds.
 func (f *Form) Document(name string, kinds ...string) string {
 	earlierFaults := len(f.Faults)
-	given := f.TextUpTo(name, signed.MaxDocument)
+	given := f.TextUpTo(name, signed.MaxLength(kinds[0]))
 	if len(f.Faults) > earlierFaults {
 		return ""
 	}
@@ -425,7 +426,7 @@ func (f *Form) readObjectMap(name string, maximum int, read func(key string, inn
 	case len(entries) == 0:
 		f.Rejectf(name, "%s: it is empty", name)
 	case len(entries) > maximum:
-		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(entries), maximum)
+		f.rejectCount(name, len(entries), maximum)
 		return
 	}
 	for _, key := range slices.Sorted(maps.Keys(entries)) {
@@ -437,6 +438,20 @@ func (f *Form) readObjectMap(name string, maximum int, read func(key string, inn
 	}
 }
 
+// rejectCount records that a list or a map is too long. It names a limit as the state machine does.
+func (f *Form) rejectCount(name string, n, maximum int) {
+	what := "entries"
+	switch {
+	case name == "more_contracts":
+		what, n, maximum = "contracts in a pool", n+1, maximum+1
+	case name == "products":
+		what = "products in a pool"
+	case maximum == seats.MaxMembers:
+		what = "members in a group"
+	}
+	f.Rejectf(name, "%s: %d %s exceed the limit of %d", name, n, what, maximum)
+}
+
 // Array reads an optional array with up to maximum elements, and calls read for each.
 func (f *Form) Array(name string, maximum int, read func(path string, value any)) {
 	value, ok := f.Value(name)
@@ -446,7 +461,7 @@ func (f *Form) Array(name string, maximum int, read func(path string, value any)
 	case !isArray:
 		f.Rejectf(name, "%s: it is %s instead of an array", name, TypeName(value))
 	case len(list) > maximum:
-		f.Rejectf(name, "%s: %d entries exceed the limit of %d", name, len(list), maximum)
+		f.rejectCount(name, len(list), maximum)
 	default:
 		for i, item := range list {
 			read(name+"["+strconv.Itoa(i)+"]", item)

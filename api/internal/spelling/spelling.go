@@ -6,6 +6,7 @@ package spelling
 import (
 	"slices"
 	"strings"
+	"sync"
 
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -235,23 +236,30 @@ func ExpandPastedRecipients(v *fsm.View, body *fsmpb.Body) error {
 
 // rewritePeopleLists changes one pool or group in place. before is the stored one, or nil for a new one.
 func rewritePeopleLists(given, before proto.Message) []request.Fault {
-	known := map[string]bool{}
-	eachPeopleList(before, func(_ string, list protoreflect.List) {
-		for i := range list.Len() {
-			known[names.Key(list.Get(i).String())] = true
-		}
+	// Few entries need this, and the stored group may be large.
+	known := sync.OnceValue(func() map[string]bool {
+		keys := map[string]bool{}
+		eachPeopleList(before, func(_ string, list protoreflect.List) {
+			for i := range list.Len() {
+				keys[names.Key(list.Get(i).String())] = true
+			}
+		})
+		return keys
 	})
+
 	var faults []request.Fault
 	eachPeopleList(given, func(field string, list protoreflect.List) {
 		for i := range list.Len() {
-			if entry := list.Get(i).String(); !known[names.Key(entry)] {
-				people, err := accountlist.ParseEntry(entry)
-				faults = append(faults, request.FaultsOf(field, err)...)
-				// One entry may name several people. The first replaces the entry, and the others are appended.
-				list.Set(i, protoreflect.ValueOfString(people[0]))
-				for _, name := range people[1:] {
-					list.Append(protoreflect.ValueOfString(name))
-				}
+			entry := list.Get(i).String()
+			people, err := accountlist.ParseEntry(entry)
+			if err == nil && slices.Equal(people, []string{entry}) || known()[names.Key(entry)] {
+				continue
+			}
+			faults = append(faults, request.FaultsOf(field, err)...)
+			// One entry may name several people. The first replaces the entry, and the others are appended.
+			list.Set(i, protoreflect.ValueOfString(people[0]))
+			for _, name := range people[1:] {
+				list.Append(protoreflect.ValueOfString(name))
 			}
 		}
 	})

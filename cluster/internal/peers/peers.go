@@ -33,6 +33,9 @@ import (
 // MaxMessageBytes is the maximum size of a message between nodes, in bytes.
 const MaxMessageBytes = 16 << 20
 
+// maxReplyBytes is higher, because each short command of a forwarded batch can have a whole pool as its outcome.
+const maxReplyBytes = 256 << 20
+
 // ClusterHeader carries the caller's cluster id in each call, so that other clusters can refuse the call.
 const ClusterHeader = "licet-cluster"
 
@@ -121,7 +124,7 @@ func (p *Pool) newConn(peer Peer) (*grpc.ClientConn, error) {
 		grpc.WithStaticConnWindowSize(MaxMessageBytes),
 		grpc.WithStaticStreamWindowSize(MaxMessageBytes),
 		grpc.WithDefaultCallOptions(
-			grpc.MaxCallRecvMsgSize(MaxMessageBytes),
+			grpc.MaxCallRecvMsgSize(maxReplyBytes),
 			grpc.MaxCallSendMsgSize(MaxMessageBytes),
 		),
 	}

@@ -153,9 +153,9 @@ func (w *Writer) sendToLeader(ctx context.Context, p *proposal) answer {
 
 // decodeCommand returns a command's body, or an error if the command must not enter the log.
 func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
-	if len(c.GetBody()) > fsm.MaxBody {
+	if len(c.GetBody()) > fsm.MaxLargeBody {
 		return nil, failure.Errorf(failure.Unsupported, "The command is %d bytes long, and the limit is %d.",
-			len(c.GetBody()), fsm.MaxBody)
+			len(c.GetBody()), fsm.MaxLargeBody)
 	}
 	// Unknown fields in a forwarded command would end up in the log entry, and every replica would stop there.
 	if unknown := c.ProtoReflect().GetUnknown(); len(unknown) > 0 {

@@ -15,7 +15,7 @@ import (
 )
 
 // MaxInputSize bounds the files that commands read. No valid file comes near it.
-const MaxInputSize = 1 << 20
+const MaxInputSize = 4 << 20
 
 // OpenInput opens a file that the user named. "-" means standard input. label names the flag or argument in error
 // messages, here and in the functions below.

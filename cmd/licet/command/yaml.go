@@ -19,8 +19,8 @@ import (
 	"github.com/licet/licet/internal/input/yamlfile"
 )
 
-// MaxYAMLSize is the size limit of a pool file or a contract file. It is twice the size of the largest Raft command.
-const MaxYAMLSize = 1 << 20
+// MaxYAMLSize is the size limit of a file with a pool, a contract or groups. The largest Raft command has that size.
+const MaxYAMLSize = 8 << 20
 
 // YAMLFormat describes a kind of YAML file that users edit, such as a pool file, and maps it to the struct T.
 type YAMLFormat[T any] struct {

@@ -45,6 +45,52 @@ func SortedSet[T cmp.Ordered](list []T) []T {
 	return slices.Compact(list)
 }
 
+// Set returns a map in which the items are true.
+func Set[T comparable](items []T) map[T]bool {
+	set := make(map[T]bool, len(items))
+	for _, x := range items {
+		set[x] = true
+	}
+	return set
+}
+
+// Union merges two sorted sets. It compares few items if more is short, and may return set itself.
+func Union(set, more []string) []string {
+	if len(more) == 0 {
+		return set
+	}
+	union := make([]string, 0, len(set)+len(more))
+	for _, x := range more {
+		i, found := slices.BinarySearch(set, x)
+		union, set = append(union, set[:i]...), set[i:]
+		if !found {
+			union = append(union, x)
+		}
+	}
+	return append(union, set...)
+}
+
+// Difference subtracts one sorted set from another. It compares few items if either is short, and may return set.
+func Difference(set, less []string) []string {
+	if len(less) == 0 {
+		return set
+	}
+	kept := make([]string, 0, len(set))
+	for len(set) > 0 && len(less) > 0 {
+		switch cmp.Compare(set[0], less[0]) {
+		case 0:
+			set, less = set[1:], less[1:]
+		case -1:
+			i, _ := slices.BinarySearch(set, less[0])
+			kept, set = append(kept, set[:i]...), set[i:]
+		default:
+			i, _ := slices.BinarySearch(less, set[0])
+			less = less[i:]
+		}
+	}
+	return append(kept, set...)
+}
+
 // First returns the first item, or the zero value if there is none.
 func First[T any](items iter.Seq[T]) T {
 	for x := range items {

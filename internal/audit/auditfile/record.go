@@ -436,8 +436,8 @@ func OutcomeCode(entry *trail.Write) string {
 }
 
 const (
-	// MaxLineBytes is more than any line takes, because a Raft entry has at most 4 MiB.
-	MaxLineBytes = 16 << 20
+	// MaxLineBytes is more than any line takes, because an outcome has less than 16 MiB.
+	MaxLineBytes = 32 << 20
 	// BufferBytes is how much is read or written at once. A binary search for an entry stops at this size.
 	BufferBytes = 64 << 10
 )

@@ -16,6 +16,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/oidc"
@@ -27,7 +28,7 @@ const (
 	// between the dry run and the real request.
 	MaxFileSize = 4 << 20
 	// MaxTextSize is the longest text that a field takes: twice the longest signed document.
-	MaxTextSize = 512 << 10
+	MaxTextSize = 4 << 20
 	// UploadTimeout is how long a file may take to arrive and to be used.
 	UploadTimeout = 5 * time.Minute
 )
@@ -172,7 +173,7 @@ func (f *Form) Parse(values url.Values) bool {
 			field.Error = "This field is required."
 		case len(field.Value) > MaxTextSize:
 			field.Value = ""
-			field.Error = fmt.Sprintf("This text is longer than the limit of %d KB.", MaxTextSize>>10)
+			field.Error = fmt.Sprintf("This text is longer than the limit of %d MB.", MaxTextSize>>20)
 		default:
 			field.Error = field.Parse(field.Value)
 		}
@@ -493,7 +494,8 @@ func AsAPIError(err error) *client.Error {
 func ErrorMessage(err error) string {
 	apiErr := AsAPIError(err)
 	if apiErr.Code == apiv1.CodeBadRequest || apiErr.Code == apiv1.CodeInvalid {
-		return Sentence(strings.TrimPrefix(apiErr.Detail, "The request is malformed: "))
+		reason := strings.TrimPrefix(apiErr.Detail, "The request is malformed: ")
+		return Sentence(strings.TrimPrefix(reason, refusals.ExceedsLimit+": "))
 	}
 	detail := apiErr.Detail
 	switch apiErr.Code {

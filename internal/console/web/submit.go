@@ -279,7 +279,7 @@ func (req *Request) submittedValues() url.Values {
 	if req.HTTP.Method != http.MethodPost {
 		return nil
 	}
-	const maxBodyBytes = 2 * ui.MaxTextSize
+	const maxBodyBytes = 1 << 20
 	var release func()
 	// All users who are not signed in share one budget for the memory that their uploads take.
 	req.HTTP.Body, release = req.uploadBudget.Count("", http.MaxBytesReader(req.Writer, req.HTTP.Body, maxBodyBytes))

@@ -80,7 +80,7 @@ func TestLongForms(t *testing.T) {
 	send := consoletest.SignIn(t,
 		map[string]http.HandlerFunc{"/v1/instances/1": consoletest.Respond(200, `{"serial":1}`)})
 	for body, says := range map[string]string{
-		"name=" + strings.Repeat("<", ui.MaxTextSize+1): "longer than the limit of 512 KB",
+		"name=" + strings.Repeat("<", ui.MaxTextSize+1): "longer than the limit of 4 MB",
 		strings.Repeat("a&", 1<<20):                     "received completely",
 	} {
 		w := send("POST", "/instances/1/add", body)

@@ -6,8 +6,8 @@ import "github.com/licet/licet/api/apiv1"
 
 // GroupMembersFields are the fields of [apiv1.GroupMembers].
 var GroupMembersFields = Fields{
-	{Name: "users", Kind: KindList, Min: 0, Max: 10000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Users", Hint: "Login names or e-mail addresses, one per line."},
-	{Name: "machines", Kind: KindList, Min: 0, Max: 10000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Machines", Hint: "For example ws-17, lab-* or *.lab.example."},
+	{Name: "users", Kind: KindList, Min: 0, Max: 100000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Users", Hint: "Login names or e-mail addresses, one per line."},
+	{Name: "machines", Kind: KindList, Min: 0, Max: 100000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Machines", Hint: "For example ws-17, lab-* or *.lab.example."},
 	{Name: "networks", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Networks", Hint: "For example 192.0.2.0/24."},
 }
 
@@ -99,7 +99,7 @@ var OwnSeatFields = Fields{
 var PoolDefinitionFields = Fields{
 	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true, Flag: "`NAME` of the pool, for compatibility with earlier releases; pool create then creates an inactive pool without a queue"},
 	{Name: "contract", Kind: KindContract, Min: 1, Max: 64, Required: true, Flag: "`CONTRACT` that the seats are charged to"},
-	{Name: "more_contracts", Kind: KindList, Min: 0, Max: 15, Of: &Field{Required: true, Kind: KindContract, Min: 1, Max: 64}},
+	{Name: "more_contracts", Kind: KindList, Min: 0, Max: 255, Of: &Field{Required: true, Kind: KindContract, Min: 1, Max: 64}},
 	{Name: "size", Kind: KindNumber, Min: 1, Max: 1000000000, Required: true, Flag: "allow `N` seats to be in use at once", Label: "Seats", Hint: "How many seats can be in use at once, across all products. If the products cost units, enter units.", About: []apiv1.Code{"contract_exhausted", "quantity_reached"}},
 	{Name: "shared", Kind: KindBool, Flag: "allocate no seats to this pool; use the seats that the contract's other pools leave free", Label: "Use only seats that other pools leave free"},
 	{Name: "valid_until", Kind: KindTime, Min: 20, Max: 35, Flag: "`TIME` when the pool expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day", Label: "Valid until", Hint: "Optional. The pool expires with its contract at the latest."},
@@ -108,7 +108,7 @@ var PoolDefinitionFields = Fields{
 	{Name: "site", Kind: KindName, Min: 1, Max: 64, Flag: "`SITE` whose site operators may manage it; an empty SITE removes the site", Label: "Site", Hint: "Optional. The operators of this site can then manage it."},
 	{Name: "note", Kind: KindNote, Min: 1, Max: 500, Flag: "a one-line note with this `TEXT`; an empty TEXT removes the note", Label: "Note"},
 	{Name: "order", Kind: KindNumber, Min: 0, Max: 1000000, Flag: "position `N` in the search order for requests that name no pool; 1 is tried first, 0 last", Label: "Position in the pool search order", Hint: "For programs that don't name a pool. Position 1 is tried first. Leave empty to try this pool last."},
-	{Name: "products", Kind: KindMap, Min: 1, Max: 256, Of: &Field{Kind: KindObject, Fields: PoolProductFields}, Required: true},
+	{Name: "products", Kind: KindMap, Min: 1, Max: 4000, Of: &Field{Kind: KindObject, Fields: PoolProductFields}, Required: true},
 	{Name: "seats", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindObject, Fields: OwnSeatFields}},
 	{Name: "restriction", Kind: KindObject, Fields: RestrictionFields},
 	{Name: "limits", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindObject, Fields: SeatLimitFields}},

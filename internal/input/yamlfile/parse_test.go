@@ -9,7 +9,7 @@ func TestBounds(t *testing.T) {
 	for want, file := range map[string]func(beyond int) string{
 		"nested more than 32 deep; check": func(n int) string { return strings.Repeat("[", maxDepth+n) + strings.Repeat("]", maxDepth+n) },
 		"nested more than 32":             func(n int) string { return strings.Repeat("- ", maxDepth+n) + "a" },
-		"more than 2000 keys":             func(n int) string { return strings.Repeat("a:\n  - b: 1\n", maxKeys+n) },
+		"more than 5000 keys":             func(n int) string { return strings.Repeat("a:\n  - b: 1\n", maxKeys+n) },
 		"longer than 1024 bytes":          func(n int) string { return strings.Repeat("a", maxKeyBytes+n) + ": 1" },
 		"more than 2000 documents":        func(n int) string { return strings.Repeat("---\n", maxDocuments+n) },
 	} {

@@ -99,10 +99,10 @@ func syntaxFault(err error, lines [][]byte) *Fault {
 }
 
 // These limit the structure of a YAML file, because the parser's time grows with the square of each quantity. No valid
-// file comes near them: the longest mapping is that of a contract's 1,000 products. Long lists cost little time.
+// file reaches them: the longest mapping is that of a contract's 4,000 products. Long lists cost little time.
 const (
 	maxDepth     = 32
-	maxKeys      = 2000
+	maxKeys      = 5000
 	maxKeyBytes  = 1024
 	maxDocuments = 2000
 )

@@ -87,9 +87,7 @@ func (l *Ledger) applyContractDrivenPools(outcome *fsmpb.Outcome) {
 			next.Pool.Contract = record.Pool.Contract
 			next.Pool.MoreContracts = record.Pool.MoreContracts
 			for _, product := range record.Pool.Products {
-				if (&seats.Pool{Pool: next.Pool}).Product(product.Name) == nil {
-					next.Pool.Products = append(next.Pool.Products, product)
-				}
+				(&seats.Pool{Pool: next.Pool}).AddProduct(product)
 			}
 			l.definePool(next, false)
 		}

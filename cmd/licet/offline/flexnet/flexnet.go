@@ -54,7 +54,7 @@ func runImport(s *command.Session) error {
 	if err := checkFlags(s, base); err != nil {
 		return err
 	}
-	text, err := s.ReadFile("FILE", s.Args[0], command.MaxInputSize)
+	text, err := s.ReadFile("FILE", s.Args[0], maxFileBytes)
 	if err != nil {
 		return err
 	}
@@ -121,7 +121,7 @@ func (c *converter) buildPoolFile(name string, base *apiv1.PoolDefinition) ([]by
 	}
 	c.noteDifferences(base, definition)
 	text := c.formatPoolFile(name, definition)
-	if len(text) > command.MaxYAMLSize {
+	if len(text) > maxFileBytes {
 		return nil, c.tooLongError()
 	}
 	parsed, err := poolfile.Format.Read("the pool's file", text)
@@ -179,7 +179,7 @@ func (c *converter) tooLongError() error {
 		advice = "split the options file"
 	}
 	return fmt.Errorf("the pool file would be longer than the %d bytes that licet allows; %s",
-		command.MaxYAMLSize, advice)
+		maxFileBytes, advice)
 }
 
 func tooManyProducts(n int) error {
@@ -189,6 +189,9 @@ func tooManyProducts(n int) error {
 
 // maxListEntries is how many entries a restriction or reservation may list.
 const maxListEntries = 1000
+
+// maxFileBytes limits an options file and the converted pool, which must fit into one command.
+const maxFileBytes = 1 << 20
 
 // checkLengths fails if the pool exceeds one of the cluster's size limits.
 func (c *converter) checkLengths(d *apiv1.PoolDefinition) error {

@@ -458,7 +458,7 @@ func TestFlexnetCostGrowsWithTheFile(t *testing.T) {
 		refusal string
 	}{
 		"too many features": {
-			everybody + each(2000, "INCLUDE f%d GROUP all"), false, "2000 products, but a pool can have at most 256",
+			everybody + each(4001, "INCLUDE f%d GROUP all"), false, "4001 products, but a pool can have at most 4000",
 		},
 		"a group in each feature": {everybody + each(256, "INCLUDE f%d GROUP all"), false, "--groups FILE"},
 		"a group that is kept":    {everybody + each(256, "INCLUDE f%d GROUP all"), true, ""},
@@ -482,7 +482,7 @@ func TestFlexnetCostGrowsWithTheFile(t *testing.T) {
 		if (err == nil) != (tt.refusal == "") || err != nil && !strings.Contains(err.Error(), tt.refusal) {
 			t.Errorf("%s: %v, want %q", name, err, tt.refusal)
 		}
-		allocated, most := after.TotalAlloc-before.TotalAlloc, uint64(150*len(tt.text)+50*command.MaxYAMLSize)
+		allocated, most := after.TotalAlloc-before.TotalAlloc, uint64(150*len(tt.text)+50*maxFileBytes)
 		t.Logf("%s: %d KB allocate %d MB", name, len(tt.text)>>10, allocated>>20)
 		if allocated > most {
 			t.Errorf("%s: that is more than %d MB", name, most>>20)

@@ -10,7 +10,6 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
@@ -125,7 +124,7 @@ func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefin
 		products:           newProductNames(base),
 		qualifiers:         map[string]map[string]bool{},
 		userSpellings:      map[string]string{},
-		outputBytesLeft:    command.MaxYAMLSize,
+		outputBytesLeft:    maxFileBytes,
 		commonMemberCache:  map[[2]*entrySet]string{},
 		lineByLimitName:    map[string]int{},
 	}

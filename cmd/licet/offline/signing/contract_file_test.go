@@ -98,7 +98,7 @@ func TestContractFaults(t *testing.T) {
 		{"a merge", "{primary: 30}", "{<<: {primary: 30}}", "merging (<<) is not supported"},
 		{"a tag", "revision: 2", "revision: !!str 2", "c.yaml:2: revision: expected a whole number, but found an anchor, alias or tag"},
 		{"many brackets", commandtest.ContractYAML, strings.Repeat("[", 3000), "nested more than 32 deep"},
-		{"many keys", commandtest.ContractYAML, strings.Repeat("a:\n", 7000), "c.yaml:2001: a mapping has more than 2000 keys"},
+		{"many keys", commandtest.ContractYAML, strings.Repeat("a:\n", 7000), "c.yaml:5001: a mapping has more than 5000 keys"},
 		{"many lists", commandtest.ContractYAML, strings.Repeat("- ", 3000), "nested more than 32 deep"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
@@ -150,12 +150,12 @@ func TestLargestContract(t *testing.T) {
 		fmt.Fprintf(&text, "  area-%058d: 1000000000\n", i)
 	}
 	text.WriteString("products:\n")
-	for i := range signed.MaxProducts {
+	for i := range signed.MaxLargeProducts {
 		fmt.Fprintf(&text, "  product-%055d: {model: floating, quantity: 10, overdraft: 1}\n", i)
 	}
 	c, _, err := parseContract("c.yaml", []byte(text.String()))
 	if err != nil || text.Len() > command.MaxYAMLSize ||
-		len(c.Products) != signed.MaxProducts || len(c.Users) != signed.MaxAreas {
+		len(c.Products) != signed.MaxLargeProducts || len(c.Users) != signed.MaxAreas {
 		t.Errorf("%d bytes: %v", text.Len(), err)
 	}
 }
@@ -201,11 +201,11 @@ func TestContractAsPeopleTypeIt(t *testing.T) {
 		text.WriteString(strings.NewReplacer("2026-12-31", expiry, "grace_days: 14", "grace_days:\nanswers:").
 			Replace(strings.Split(commandtest.ContractYAML, "users:")[0]))
 		text.WriteString("users:\nproducts:\n")
-		for i := range signed.MaxProducts {
+		for i := range signed.MaxLargeProducts {
 			fmt.Fprintf(&text, "  product-%055d:\n    model: floating  # note: [a] - b\n    quantity: 10\n    overdraft: 1\n", i)
 		}
 		c, _, err := parseContract("c.yaml", []byte(text.String()+"updates:\n  product-"+strings.Repeat("0", 55)+": 9999-12-31\n"))
-		if err != nil || !c.Expiry.Equal(signed.Never) || len(c.Products) != signed.MaxProducts {
+		if err != nil || !c.Expiry.Equal(signed.Never) || len(c.Products) != signed.MaxLargeProducts {
 			t.Errorf("expiry %s: want a perpetual contract with the maximum of products; got error %v", expiry, err)
 		}
 	}

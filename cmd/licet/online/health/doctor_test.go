@@ -181,3 +181,21 @@ func TestDoctorDuringAPartition(t *testing.T) {
 		}
 	}
 }
+
+func TestDoctorWarnsNearLimits(t *testing.T) {
+	f := commandtest.NewFake(t, 200, "")
+	f.Config.Handler = commandtest.JSONHandler(map[string]string{
+		"/v1/status":          encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")),
+		"/v1/cluster/members": `{"leader":"lyon","members":[{"id":"lyon","voter":true,"healthy":true}]}`,
+		"/v1/cluster/limits": encoded(t, apiv1.ClusterLimits{Limits: []apiv1.ClusterLimit{
+			{What: "groups", Used: 4000, Max: 5000, Next: "Delete some."},
+			{What: "vendors", Used: 159, Max: 200},
+		}}),
+	})
+
+	got := run(t, commandtest.EnvironFor(f.Server), "doctor").Out
+	const want = "the cluster has reached 80 % of the limit on groups (4000 of 5000)"
+	if !strings.Contains(got, want) || !strings.Contains(got, "Delete some.") || strings.Contains(got, "vendors") {
+		t.Errorf("want only %q in\n%s", want, got)
+	}
+}

@@ -1,0 +1,39 @@
+package refusals
+
+import "strings"
+
+// A request that is only too large has the same code as a malformed one, because scripts and old logs depend on the
+// codes. Its reason says "limit of N" or "limit is N", and gives it other texts.
+
+// ExceedsLimit is the message of such an error, before its reason.
+const ExceedsLimit = "The request exceeds a limit"
+
+// The next steps at the limits of a pool and of a group.
+const (
+	FewerContracts = "Remove expired contracts with `licet pool remove-contract`, or create another pool."
+	FewerProducts  = "Put some of the products into another pool."
+	FewerMembers   = "Split the group, or use a domain or a network in the pool's rules instead."
+)
+
+// limitAdvice has the next steps by a part of the reason. The first match counts.
+var limitAdvice = []struct{ part, next string }{
+	{"upgrade is finalised", "Upgrade all nodes, and finalise the upgrade as docs/upgrade.md describes."},
+	{"in a contract", "Ask the vendor to split the contract."},
+	{"contract lines", FewerContracts},
+	{"contracts in a pool", FewerContracts},
+	{"products in a pool", FewerProducts},
+	{"members in a group", FewerMembers},
+	{"", "Send fewer or shorter values. docs/reference/limits.md says what to do at each limit."},
+}
+
+// NextAtLimit returns the next step if the reason why a request is invalid names a limit, and otherwise "".
+func NextAtLimit(reason string) string {
+	if strings.Contains(reason, " limit of ") || strings.Contains(reason, "the limit is ") {
+		for _, advice := range limitAdvice {
+			if strings.Contains(reason, advice.part) {
+				return advice.next
+			}
+		}
+	}
+	return ""
+}
