@@ -309,6 +309,10 @@ func extractAddress(entry string) string {
 // Recipients splits a line into the people that it names: logins, addresses, or recipients that were pasted from a
 // mail. It refuses a line in which somebody has only a full name, since leaving that person out would go unnoticed.
 func Recipients(line string) (people []string, err error) {
+	if isOrdinary(line) {
+		return []string{line}, nil
+	}
+
 	line = recipientLabel().ReplaceAllString(line, "")
 	// Spaces separate people only in a line that has nothing but addresses.
 	if words := strings.Fields(line); !strings.ContainsAny(line, "<,;") && allAddresses(words) {
@@ -333,6 +337,17 @@ func Recipients(line string) (people []string, err error) {
 		people = append(people, name)
 	}
 	return people, nil
+}
+
+// isOrdinary recognises a plain login or address without the patterns, which would take seconds for a large group.
+func isOrdinary(name string) bool {
+	for i, c := range []byte(name) {
+		alphanumeric := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
+		if !alphanumeric && (i == 0 || i == len(name)-1 || strings.IndexByte("._-@", c) < 0) {
+			return false
+		}
+	}
+	return name != "" && len(name) <= plain.MaxLine && strings.Count(name, "@") <= 1
 }
 
 // checkMisleadingCommas rejects a line in which a comma would split one person in two, as in "ann@acme,example" or
@@ -396,6 +411,10 @@ func ParseEntry(entry string) ([]string, error) {
 // checkPerson rejects a name that can't be a login or an address. In an exclusion, such a name would silently exclude
 // nobody.
 func checkPerson(name string) error {
+	if isOrdinary(name) {
+		return nil
+	}
+
 	hasSeparator := strings.ContainsAny(name, ",;") && !surnameFirst().MatchString(name)
 	isAddressWithSpace := isAddress(name) && strings.Contains(name, " ")
 	switch {
