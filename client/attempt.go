@@ -59,8 +59,9 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 		return c.tryStream(ctx, endpoint, r)
 	}
 	limit := c.attemptTimeout
-	if r.noRetryInDoubt {
-		limit = c.timeout // an attempt that times out can't be retried, so it gets the time of the whole call
+	const largeBodyBytes = 1 << 20
+	if r.noRetryInDoubt || len(r.body) > largeBodyBytes {
+		limit = c.timeout // a second attempt is either impossible, or would be as slow
 	}
 	ctx, cancel := context.WithTimeout(ctx, limit+r.longPollTime)
 	defer cancel()
