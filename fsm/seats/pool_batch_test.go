@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -117,21 +118,35 @@ func TestPutPoolsServesQueuesLast(t *testing.T) {
 }
 
 func TestPutPoolsBoundsItsOutcome(t *testing.T) {
+	checkBatchBound(t, rules.Revision8, 10, 8)
+	checkBatchBound(t, rules.Revision9, 145, 135)
+}
+
+func checkBatchBound(t *testing.T, revision uint32, tooMany, allowed int) {
 	r := NewReplica(t)
-	grantTwoProducts(r, "one", 1, 10)
+	r.SetRules(revision)
+	grantTwoProducts(r, "one", 1, 200)
 	crowd := new(fsmpb.Restriction)
 	for i := range 1000 {
 		crowd.IncludeUsers = append(crowd.IncludeUsers, fmt.Sprint(strings.Repeat("u", 55), i))
 	}
 	var emptied []*fsmpb.PutPool
-	for i := range 10 {
+	for i := range tooMany {
 		p := cappedPool(fmt.Sprint("p", i), 1, 1, "one")
 		emptied = append(emptied, &fsmpb.PutPool{Pool: store.Clone(p)})
 		p.Restriction = crowd
 		r.Must(PoolBody(p, true))
 	}
 	r.MustFail(refusals.Invalid, PoolsBody(emptied...))
-	r.Must(PoolsBody(emptied[:8]...))
+	if revision >= rules.Revision9 {
+		cmd := &fsmpb.MoveSeats{Product: emptied[0].Pool.Products[0].Name}
+		for _, put := range emptied[:50] {
+			cmd.Moves = append(cmd.Moves, &fsmpb.SeatMove{To: put.Pool.Name, Seats: 1})
+		}
+		refusal := r.MustFail(refusals.Invalid, &fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: cmd}})
+		Equal(t, "the limit", refusals.Fact(refusal, "limit").GetNumber(), 8<<20)
+	}
+	r.Must(PoolsBody(emptied[:allowed]...))
 }
 
 // P10, P11
