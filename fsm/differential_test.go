@@ -17,7 +17,6 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
@@ -27,7 +26,7 @@ var replayProgram = flag.String("replay", "", "testdata/replay, built in a copy 
 // D1: at each released revision of the rules, random histories have the same outcomes and digests as in the latest
 // release.
 func TestSameAsLatestRelease(t *testing.T) {
-	for revision := range uint32(rules.Revision8 + 1) {
+	for revision := range releases[len(releases)-1].rules + 1 {
 		t.Run(fmt.Sprint("revision ", revision), func(t *testing.T) {
 			t.Parallel()
 			release := startReplay(t)

@@ -24,6 +24,7 @@ var releases = []struct {
 	{"a773668", 5, 47, 109},
 	{"bebea40", 6, 68, 256},
 	{"07c36b9", 7, 88, 612},
+	{"c219c35", 8, 159, 422},
 }
 
 // The golden log leaves many fields of records empty. These snapshots, taken in each release's tests, have them.
@@ -59,7 +60,8 @@ func TestSnapshotsOfReleases(t *testing.T) {
 // Those of bebea40 also come from its rule scripts, its API tests and running clusters. They have hosted customers'
 // orders, trials, renewals and reductions, for pools and for named users, including the ones that it got wrong.
 // Those of 07c36b9 come from its rule scripts, and from the tests of its state machine and its API. They have every
-// kind of command that revision 7 added.
+// kind of command that revision 7 added. Those of c219c35 come from its rule scripts and the tests of its state
+// machine, and have every stored field that revision 8 added.
 func TestHistoriesOfReleases(t *testing.T) {
 	t.Parallel()
 	for _, release := range releases {
