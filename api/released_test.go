@@ -27,3 +27,23 @@ func TestSignInHandlesOfReleases(t *testing.T) {
 		f.holds("expired.id.token", "leases/%d/renew", 1, handle).want(200)
 	}
 }
+
+// S7: a resumed program renews after an upgrade, and the program before it can't. The file has the handle, and the
+// hash that the release has stored for the lease.
+func TestResumedHandleOfReleases(t *testing.T) {
+	text, err := os.ReadFile("testdata/released/c219c35/resumed-handle.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var handle string
+	checkout := &fsmpb.Checkout{Pool: "one", Product: "cad", User: "bob", Client: "ws", Count: 1}
+	if _, err := fmt.Sscanf(string(text), "%s %x", &handle, &checkout.Holder); err != nil {
+		t.Fatal(err)
+	}
+
+	f := newHolderFixture(t)
+	f.node.propose(t, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
+	f.holds(token, "leases/%d/renew", 1, handle).want(200)
+	first := strings.TrimPrefix(handle, "resumed_1798927963691_")
+	f.holds(token, "leases/%d/renew", 1, first).refused("lease_ended")
+}

@@ -48,6 +48,11 @@ func TestTrailsOfReleases(t *testing.T) {
 			Node: "lyon", StoredEntries: 38,
 			LastHashHex: "9b6eee6af1d757e538fa8e9f5f9e26789d82a0d69b3c4ca2aedd28cfd5036ac6",
 		},
+		// It has a scheduled block, a sale with a short license key, and a lease that was resumed in a partition.
+		"c219c35": {
+			Node: "lyon", StoredEntries: 40,
+			LastHashHex: "4463a66441a374f3de1c51ace48e41f41edbca37fb88dea9e6050e8e0c8d2ab0",
+		},
 	} {
 		original, o := filepath.Join("testdata", "released", release), audittest.PackOptions(t, 1<<20)
 		o.MaxTotalBytes = 1 // everything is due

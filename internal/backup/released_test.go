@@ -27,6 +27,10 @@ func TestBackupsOfReleases(t *testing.T) {
 			"8a78317cb672d69182b05083957fe5b3c26d33f3a3c4c99f438af02563659d60",
 			"5e6800067910b7b99fb6dff0bdef436e71d44010c33fe55d07ea8918f57a24e9",
 		},
+		"c219c35": {
+			"3ba2277009e28919857aaf6a647d4a63fe1b87276ede76ff35e40f5d47eda89c",
+			"1a0ff5186b0c00b7a2cb689d7fc0206262ce4c01a01f71ee48f1b9feeed2e854",
+		},
 	} {
 		t.Run(release, func(t *testing.T) {
 			list, err := List(filepath.Join("testdata", "released", release))

@@ -57,3 +57,25 @@ func TestMembersOfReleases(t *testing.T) {
 		t.Errorf("%s has %+v", path, got)
 	}
 }
+
+func TestProxyOfReleases(t *testing.T) {
+	if f, err := Read("testdata/released/c219c35/desk.licet"); err != nil || f.Proxy != "http://proxy.example:3128" {
+		t.Errorf("read %+v with error %v, want the released file's proxy", f, err)
+	}
+}
+
+// Buyers keep their license keys, and shipped applications must read new ones. The file has a key and its token.
+func TestLicenseKeyOfReleases(t *testing.T) {
+	text, err := os.ReadFile("testdata/released/c219c35/license-key.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	key, token, _ := strings.Cut(strings.TrimSpace(string(text)), " ")
+
+	if got, err := ParseLicenseKey(key); err != nil || got != token {
+		t.Errorf("got the token %q, %v; want %s", got, err, token)
+	}
+	if got := LicenseKey(token); got != key {
+		t.Errorf("got the key %s, want %s", got, key)
+	}
+}

@@ -179,3 +179,31 @@ func TestAbandonedLeaseOfReleases(t *testing.T) {
 		}
 	})
 }
+
+// A seat was borrowed with one token, and then used with another. After an upgrade, both connections recognise it
+// without a network.
+func TestClusterOfReleases(t *testing.T) {
+	atTime(t, time.Date(2027, 1, 3, 0, 0, 0, 0, time.UTC), func(t *testing.T) {
+		store := releasedStore(t, "c219c35")
+		seats := store.All()
+		if len(seats) != 1 || seats[0].ClusterID != "01MBC777SFG1AD5D42DWMNG975" || seats[0].Original != "10395716" {
+			t.Fatalf("the seats are %+v", seats)
+		}
+		connect := func(token string) *client.Client {
+			c, err := client.New(client.Options{Endpoints: seats[0].Endpoints, Token: token})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return c
+		}
+
+		first := connect("licet_4_a2762e8aef151e22600b76dc1c7056e13f0eb2bbfce2b242a9fceaea72b93631458ddadc")
+		if got := first.ConnectionDigest(); got != seats[0].Connection {
+			t.Errorf("the connection's digest is %s, want %s", got, seats[0].Connection)
+		}
+		second := connect("licet_5_3e1ed5d00bcf2fb83d39256529614553f90ece88c7e44e818b039ca1a7a81f280e279709")
+		if keys := store.Cluster(second).savedKeys(); keys == nil || !seats[0].isSignedBy(joinPEM(keys.SigningKeys)) {
+			t.Errorf("the saved keys are %+v, want the one that signed the borrow", keys)
+		}
+	})
+}

@@ -261,3 +261,43 @@ pool design, page 1, products "  cad reven sim ", denied true
   0s defined size=3 site=lyon
   0s used ms=10800000 product=cad user=ann@acme.example groups=[] centre=4711
 `
+
+// Ann, of the group "wings", had both seats of its reservation in Lyon from 1:00 to 1:15. Bob had three seats in Paris
+// from 1:30 to 1:45. Only the order of that hour's changes shows that the peak of both pools is 3.
+func TestGroupsAndStepsOfReleases(t *testing.T) {
+	t.Parallel()
+	span := core.Span{From: releasedDay, To: releasedDay.Add(day)}
+	s := report.Source{Path: t.TempDir(), LastSeq: 13, Now: releasedDay.Add(49 * time.Hour)}
+	s.OnProgress = func(int) error { return nil }
+	if err := os.CopyFS(s.Path, os.DirFS("testdata/released/c219c35")); err != nil {
+		t.Fatal(err)
+	}
+
+	for by, want := range map[string]string{"group": "=0.75 wings=0.5", "reservation": "wings=0.5"} {
+		if got, a := charged(t, s, by, span); got != want || a.Rows != 0 {
+			t.Errorf("seat hours by %s: %s, want %s from the day record alone; %+v", by, got, want, a)
+		}
+	}
+	// A part of a day is counted from a seat snapshot, which has the group.
+	morning := core.Span{From: releasedDay.Add(time.Hour), To: releasedDay.Add(75 * time.Minute)}
+	if got, _ := charged(t, s, "group", morning); got != "wings=0.5" {
+		t.Errorf("seat hours by group in the morning: %s", got)
+	}
+
+	for _, level := range []stats.Level{stats.PerPool, stats.PerPoolProduct} {
+		var peak uint64
+		sums := stats.Sums{
+			LabelOf: func(*stats.Hour) stats.Label { return stats.Label{Level: stats.PerProduct} },
+			Visit:   func(sum *stats.Hour) { peak = max(peak, sum.Peak) },
+		}
+		stored, err := stats.ReadLevel(s.Path, releasedDay, level, true)
+		if err != nil {
+			t.Fatal(err)
+		}
+		stored.VisitHours(span.From, span.To, sums.Add)
+		sums.Flush()
+		if peak != 3 {
+			t.Errorf("level %d: got a peak of %d, want 3", level, peak)
+		}
+	}
+}

@@ -3,6 +3,7 @@ package feature
 import (
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -27,6 +28,7 @@ func TestAnnouncementsOfReleases(t *testing.T) {
 		"a773668": {kinds: 71, features: 471},
 		"bebea40": {kinds: 72, features: 503},
 		"07c36b9": {kinds: 78, features: 552},
+		"c219c35": {kinds: 78, features: 571},
 	} {
 		t.Run(release, func(t *testing.T) {
 			dir := t.TempDir()
@@ -42,7 +44,7 @@ func TestAnnouncementsOfReleases(t *testing.T) {
 				t.Errorf("-want +got:\n%s", diff)
 			}
 			then, now := m.Announcement("lyon"), m.Announcement("paris")
-			if then.Version != release || len(then.CommandKinds) != want.kinds ||
+			if !strings.Contains(then.Version, release) || len(then.CommandKinds) != want.kinds ||
 				len(then.FeatureHashes) != want.features {
 				t.Fatalf("the release announced %+v", then)
 			}

@@ -1,6 +1,7 @@
 package homenode
 
 import (
+	"encoding/base64"
 	"reflect"
 	"testing"
 	"time"
@@ -25,5 +26,17 @@ func TestPromisesOfReleases(t *testing.T) {
 	}
 	if !reflect.DeepEqual(w.current, want) {
 		t.Errorf("the node has promised %+v", w.current)
+	}
+}
+
+// S7: an upgraded node still knows which program has a resumed lease.
+func TestResumptionsOfReleases(t *testing.T) {
+	w := &world{t: t, dir: "testdata/released/c219c35"}
+	w.restart()
+
+	holder, err := base64.StdEncoding.DecodeString("pshy04I7hlXhUYk9DqkWkw==")
+	w.check(err)
+	if w.latestResumption(2, holder) != 1798927963691 {
+		t.Errorf("the resumptions are %+v", w.current.Resumptions)
 	}
 }

@@ -21,3 +21,14 @@ func TestUnusedSeatsOfReleases(t *testing.T) {
 		t.Errorf("got the hashes %s, want %s", got, want)
 	}
 }
+
+// S10: after an upgrade, a node reports who got a standby seat while it was isolated.
+func TestGrantsOfReleases(t *testing.T) {
+	k := &Keeper{core: new(core.Core)}
+	k.core.Options.DataDir = "testdata/released/c219c35"
+	k.loadGrants()
+
+	if len(k.unreported) != 1 || k.unreported[0].Lease != 1 || k.unreported[0].Ask.User != "carol" {
+		t.Errorf("got the grants %v, want lease 1 for carol", k.unreported)
+	}
+}

@@ -40,3 +40,15 @@ func TestLoginOfReleases(t *testing.T) {
 		t.Errorf("%v, -want +got:\n%s", err, diff)
 	}
 }
+
+func TestProxyInLoginOfReleases(t *testing.T) {
+	home := t.TempDir()
+	s := &command.Session{Streams: command.Streams{Environ: []string{"HOME=" + home, "APPDATA=" + home}}}
+	if err := os.CopyFS(connection.UserDirectory(s.Getenv), os.DirFS("testdata/released/c219c35")); err != nil {
+		t.Fatal(err)
+	}
+
+	if got, err := loadLogin(s); err != nil || got.Proxy != "direct" {
+		t.Errorf("got %+v, %v; want the proxy direct", got, err)
+	}
+}

@@ -74,3 +74,26 @@ func passOffAsOriginal(t *testing.T, m *Mark) {
 		t.Fatal(err)
 	}
 }
+
+// S7: Bob has resumed his lease and closed his program again. His next program offers the resumed handle.
+func TestResumedMarkOfReleases(t *testing.T) {
+	s, _ := newStore(t)
+	s.BootID = "745cc111-fe8a-42aa-942b-f9153b59fd23\n"
+	if err := os.CopyFS(s.Dir, os.DirFS("testdata/released/c219c35")); err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range s.listMarks() {
+		passOffAsOriginal(t, m)
+	}
+
+	checkout := apiv1.Checkout{Pool: "office", Product: "cad", User: "bob", Client: "ws-1"}
+	search, err := s.Search(checkout, []string{"http://127.0.0.1:17102"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer search.Close()
+	const want = "resumed_1798927963691_FLCC-iDQZgQI07U9a7x5NNE3NQvi_U5U"
+	if m := search.Next(); m == nil || m.Handle != want || m.dir != s.markOf(want).dir {
+		t.Errorf("got the mark %+v, want the handle %s, where a check-in looks for it", m, want)
+	}
+}
