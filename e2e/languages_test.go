@@ -42,8 +42,8 @@ type trial struct {
 	olderChild bool
 	// ownChild: it is only for applications with the licet-seat of their package.
 	ownChild bool
-	// current: it needs today's application and today's licet-seat.
-	current bool
+	// since070: it needs an application and a licet-seat of 0.7.0 or later.
+	since070 bool
 	// only names the languages that it is for, if not all.
 	only string
 	run  func(a *application)
@@ -52,7 +52,7 @@ type trial struct {
 // suits says whether an application goes through the trial. Those with a ttl take long, and
 // today's libraries go through them with today's applications.
 func (tr trial) suits(l *language) bool {
-	if tr.ownChild && l.olderChild != "" || tr.current && l.name != l.kind {
+	if tr.ownChild && l.olderChild != "" || tr.since070 && (l.before060 || strings.Contains(l.name, "07c36b9")) {
 		return false
 	}
 	hasOlderChild := l.olderChild != "" && l.before060
@@ -159,7 +159,7 @@ var trials = []trial{
 		a.key = "YOUR-KEY"
 		a.do("take", "error bad_request")
 	}},
-	{name: "license-key", current: true, run: func(a *application) {
+	{name: "license-key", since070: true, run: func(a *application) {
 		a.do("typo")
 		a.do("take", "error key_mistyped")
 	}},
