@@ -52,7 +52,7 @@ SUITE_TAGS := faults,runbook,ldap,oidc,slurm,haproxy,squid,upgrade,browser,docke
 SUITE       = '$(BIN)/e2e.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
 
 .DEFAULT_GOAL := build
-.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy squid browser languages console-picture upgrade \
+.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions growth hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy squid browser languages console-picture upgrade \
          image docker-up docker-down docker-test manifests generated-client dist dist-test release package package-test reproducible vagrant-up ci ahead-test suites clean
 
 help: ## list the targets
@@ -159,6 +159,12 @@ microbench: ## measure parts: the state machine, snapshots, failover; BENCH='Sna
 # Callgrind needs the symbols that `go test` would strip.
 instructions: ## count what frequent requests cost a node, and compare that with e2e/cost/testdata/costs.txt; TESTFLAGS=-update records it; needs valgrind
 	go test -ldflags='-w -s=false' -count 1 -timeout $(TIMEOUT) -run TestCosts -v ./e2e/cost -instructions $(TESTFLAGS)
+
+# Optimising would take longer than the test, and doesn't change the steps.
+growth: ## count the steps of requests in a company at two sizes, and compare their growth with e2e/cost/testdata/growth.txt
+	go run ./e2e/cost/steps/overlay '$(BIN)/steps'
+	go test -overlay '$(BIN)/steps/overlay.json' -gcflags='github.com/licet/licet/...=-dwarf=false -N -l' \
+		-count 1 -timeout $(TIMEOUT) -run '^TestGrowth$$' -v ./e2e/cost -growth $(TESTFLAGS)
 
 hostile: ## measure a well-behaved client beside hostile ones; for a machine that does nothing else
 	go test -run '^TestHostileClients$$' -count=1 -v ./e2e -timed

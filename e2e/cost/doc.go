@@ -1,5 +1,6 @@
-// Package cost counts what frequent requests cost a whole node, in instructions and in allocated bytes. Unlike time,
-// those are the same on a busy machine.
+// Package cost counts what requests cost a whole node. Unlike times, counts are the same on a busy machine.
 //
-// All of it is in tests. `make instructions` compares the counts with testdata/costs.txt.
+// All of it is in tests. `make instructions` compares the instructions and allocated bytes of frequent requests with
+// testdata/costs.txt. `make growth` counts the steps of requests in a small and a large company, and compares their
+// growth with what testdata/growth.txt declares.
 package cost

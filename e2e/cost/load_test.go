@@ -1,7 +1,6 @@
 package cost_test
 
 import (
-	"context"
 	"fmt"
 	"runtime"
 	"testing"
@@ -25,9 +24,7 @@ const (
 func TestLoads(t *testing.T) {
 	onlyIfCounting(t)
 	synctest.Test(t, func(t *testing.T) {
-		// Time stops with the test, so what ends at a timeout gets its time here, after all other cleanups.
-		t.Cleanup(func() { pace.Sleep(context.Background(), time.Minute) })
-		n := startNode(t)
+		n := startNode(t, storeSlowly, nil)
 		desktop := n.servePool()
 		checkout := func(i int) *apiv1.Checkout {
 			return &apiv1.Checkout{Pool: "pool", Product: "cad", User: fmt.Sprint("user-", i), Client: "workstation-17"}

@@ -24,6 +24,7 @@ import (
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/e2e/sim/network"
+	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
@@ -33,17 +34,27 @@ const operator = "the-token-of-the-operator"
 
 var vendorKey = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 
-// slowDisk takes virtual time to store entries. Writes gather meanwhile, so the batches are the same in every run.
-type slowDisk struct{ *raftboltdb.BoltStore }
+// disk calls a function before it stores entries.
+type disk struct {
+	*raftboltdb.BoltStore
+	onStore func([]*raft.Log)
+}
 
-func (d slowDisk) StoreLogs(logs []*raft.Log) error {
-	pace.Sleep(context.Background(), time.Millisecond)
+// storeSlowly takes virtual time. Writes gather meanwhile, so the batches are the same in every run.
+func storeSlowly([]*raft.Log) { pace.Sleep(context.Background(), time.Millisecond) }
+
+func (d disk) StoreLogs(logs []*raft.Log) error {
+	d.onStore(logs)
 	return d.BoltStore.StoreLogs(logs)
 }
 
+// courier delivers a notification. A node without one doesn't look for notifications.
+type courier = func(context.Context, *notices.Letter, ed25519.PrivateKey) notices.Attempt
+
 // node is a cluster of one under virtual time, with real files.
 type node struct {
-	t *testing.T
+	t    *testing.T
+	stop func()
 	// next hands a request to a caller. underway counts those that have no answer yet.
 	next     chan exchange
 	underway sync.WaitGroup
@@ -51,8 +62,10 @@ type node struct {
 	atRest uint64
 }
 
-func startNode(t *testing.T) *node {
+func startNode(t *testing.T, onStore func([]*raft.Log), deliver courier) *node {
 	t.Helper()
+	// Time stops with the test, so what ends at a timeout gets its time here, after all other cleanups.
+	t.Cleanup(func() { pace.Sleep(context.Background(), time.Minute) })
 	const address = "127.0.0.1:7101"
 	dir, d, measured := t.TempDir(), config.Defaults(), metrics.New()
 	check(t, measured.InstallGlobalSink())
@@ -70,7 +83,7 @@ func startNode(t *testing.T) *node {
 	check(t, err)
 	running, err := cluster.Start(cluster.Options{
 		ID: "lyon", DataDir: filepath.Join(dir, "lyon"), Advertise: address, Peers: []string{address}, ExpectedNodes: 1,
-		Certificates: certificates,
+		Certificates: certificates, Version: "test", DeliverNotification: deliver,
 		Port: transport.NewPort(network.New(rand.New(rand.NewPCG(0, 0))).Listen(address),
 			transport.Options{Certificates: certificates}),
 		VendorKeys:       []ed25519.PublicKey{vendorKey.Public().(ed25519.PublicKey)},
@@ -81,11 +94,13 @@ func startNode(t *testing.T) *node {
 		RequestTimeout: d.Limits.RequestTimeout, MaxClockSkew: d.Limits.MaxClockSkew, Metrics: measured, Log: hclog.NewNullLogger(),
 		OpenStore: func() (cluster.Store, error) {
 			store, err := raftboltdb.New(raftboltdb.Options{Path: filepath.Join(dir, "raft.db"), NoSync: true})
-			return slowDisk{store}, err
+			return disk{store, onStore}, err
 		},
 	})
 	check(t, err)
-	t.Cleanup(func() { check(t, running.Stop(context.Background())) })
+	stop := sync.OnceFunc(func() { check(t, running.Stop(context.Background())) })
+	t.Cleanup(stop)
+	measured.RegisterNode(server.Node{Node: running}.Sample)
 	// The budgets are looked at, but never used up.
 	ample := api.Rate{PerSecond: 1_000_000, Burst: 1_000_000}
 	handler, err := api.New(api.Options{
@@ -98,7 +113,7 @@ func startNode(t *testing.T) *node {
 			t.Fatalf("the node is not ready after a minute: %v", running.Ready())
 		}
 	}
-	n := &node{t: t, next: make(chan exchange)}
+	n := &node{t: t, stop: stop, next: make(chan exchange)}
 	t.Cleanup(func() { close(n.next) })
 	for range callers {
 		go n.call(handler)

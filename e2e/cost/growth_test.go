@@ -1,0 +1,194 @@
+package cost_test
+
+import (
+	"cmp"
+	"flag"
+	"fmt"
+	"maps"
+	"net/http"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/getkin/kin-openapi/openapi3"
+
+	"github.com/licet/licet/api"
+	"github.com/licet/licet/fsm/fsmpb"
+)
+
+var growing = flag.Bool("growth", false, "compare steps at two sizes; needs the build of `make growth`")
+
+const (
+	declared = "testdata/growth.txt"
+	// largeScale is how many times larger the second company is.
+	largeScale = 10
+	// spareSteps are always allowed, because a deeper B-tree can double the cost of a very cheap request.
+	spareSteps = 50
+)
+
+// mayGrow has the factor by which the steps may rise in the large company. Both leave room for a logarithm.
+var mayGrow = map[string]float64{"constant": 1.5, "linear": 1.5 * largeScale}
+
+var bodyKind = new(fsmpb.Body).ProtoReflect().Descriptor().Oneofs().ByName("kind")
+
+// declaration says how the cost of some routes and kinds of command may grow.
+type declaration struct {
+	names  []string
+	growth string
+	// actions measure it. There are none if it is only declared.
+	actions []action
+}
+
+// action is an indented line of the file.
+type action struct {
+	line int
+	text string
+}
+
+// usage is what an action has cost, and the route and the kinds of command that it has used.
+type usage struct {
+	steps map[string]int64
+	names []string
+}
+
+func (u usage) total() (sum int64) {
+	for _, n := range u.steps {
+		sum += n
+	}
+	return sum
+}
+
+func readDeclarations(t *testing.T) (all []declaration) {
+	t.Helper()
+	file, err := os.ReadFile(declared)
+	check(t, err)
+
+	heading := regexp.MustCompile(`^(\w[\w ]*): (?:(constant)|(linear), because .+)$`)
+	for i, line := range strings.Split(string(file), "\n") {
+		text := strings.TrimSpace(line)
+		switch m := heading.FindStringSubmatch(line); {
+		case text == "" || text[0] == '#':
+		case m != nil:
+			all = append(all, declaration{names: strings.Fields(m[1]), growth: m[2] + m[3]})
+		case line[0] == '\t' && all != nil:
+			last := &all[len(all)-1]
+			last.actions = append(last.actions, action{i + 1, text})
+		default:
+			t.Fatalf("%s:%d: want `NAMES: constant` or `NAMES: linear, because REASON`", declared, i+1)
+		}
+	}
+	return all
+}
+
+// routeNames returns each route's operationId, by its pattern for http.ServeMux.
+func routeNames(t *testing.T) map[string]string {
+	t.Helper()
+	spec, err := openapi3.NewLoader().LoadFromData(api.OpenAPI)
+	check(t, err)
+
+	names := map[string]string{}
+	for path, item := range spec.Paths.Map() {
+		for method, operation := range item.Operations() {
+			names[method+" "+path] = operation.OperationID
+		}
+	}
+	return names
+}
+
+func TestEveryCostIsDeclared(t *testing.T) {
+	existing := slices.AppendSeq([]string{background}, maps.Values(routeNames(t)))
+	for i := range bodyKind.Fields().Len() {
+		existing = append(existing, string(bodyKind.Fields().Get(i).Message().Name()))
+	}
+
+	var names []string
+	for _, d := range readDeclarations(t) {
+		names = append(names, d.names...)
+	}
+	for _, name := range without(existing, names) {
+		t.Errorf("e2e/cost/%s must declare how the cost of %s may grow", declared, name)
+	}
+	for _, name := range without(names, existing) {
+		t.Errorf("e2e/cost/%s declares %s, which is neither a route nor a kind of command", declared, name)
+	}
+}
+
+func TestGrowth(t *testing.T) {
+	if !*growing {
+		t.Skip("`make growth` runs it")
+	}
+	declarations := readDeclarations(t)
+	var small, large map[action]usage
+	// Both nodes need the same bubble, because the process's compressor has a channel.
+	synctest.Test(t, func(t *testing.T) {
+		nextDay := time.After(24 * time.Hour)
+		small = measure(t, declarations, 1)
+		<-nextDay
+		large = measure(t, declarations, largeScale)
+	})
+
+	for _, d := range declarations {
+		var used []string
+		for _, a := range d.actions {
+			from, to := small[a], large[a]
+			used = append(used, to.names...)
+			row := fmt.Sprintf("%-8s %8d %9d  line %d: %.90s", d.growth, from.total(), to.total(), a.line, a.text)
+			switch {
+			case from.total() == 0:
+				t.Fatalf("%s\nnothing was counted; run `make growth`", row)
+			case float64(to.total()) > mayGrow[d.growth]*float64(from.total())+spareSteps:
+				t.Errorf("GROWS %s%s", row, steepestLines(from, to, mayGrow[d.growth]))
+			default:
+				t.Logf("ok    %s", row)
+			}
+		}
+		if unused := without(d.names, used); d.actions != nil && len(unused) > 0 {
+			t.Errorf("%s:%d: these actions don't measure %v, but %v", declared, d.actions[0].line, unused, used)
+		}
+	}
+}
+
+// measure carries out all actions in a new company.
+func measure(t *testing.T, declarations []declaration, scale int) map[action]usage {
+	routes, mux := routeNames(t), http.NewServeMux()
+	for pattern := range routes {
+		mux.Handle(pattern, http.NotFoundHandler())
+	}
+
+	c := newCompany(t, scale)
+	defer c.stop()
+	c.routeOf = func(r *http.Request) string {
+		_, pattern := mux.Handler(r)
+		return routes[pattern]
+	}
+
+	usages := map[action]usage{}
+	for _, d := range declarations {
+		for _, a := range d.actions {
+			usages[a] = c.measure(a.text)
+		}
+	}
+	return usages
+}
+
+// steepestLines lists the lines of code that are furthest above the allowed growth.
+func steepestLines(from, to usage, factor float64) (text string) {
+	excess := func(line string) float64 { return float64(to.steps[line]) - factor*float64(from.steps[line]) }
+	lines := slices.SortedFunc(maps.Keys(to.steps), func(a, b string) int {
+		return cmp.Or(cmp.Compare(excess(b), excess(a)), cmp.Compare(a, b))
+	})
+	for _, line := range lines[:min(len(lines), 8)] {
+		if excess(line) > 0 {
+			text += fmt.Sprintf("\n%8d %9d  %s", from.steps[line], to.steps[line], line)
+		}
+	}
+	return text
+}
+
+func without(list, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(name string) bool { return slices.Contains(others, name) })
+}
