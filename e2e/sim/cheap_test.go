@@ -132,7 +132,7 @@ func TestWhileRenewalsWait(t *testing.T) {
 				}
 			})
 		}
-		w.wait(300 * time.Millisecond)
+		w.wait(100 * time.Millisecond)
 		w.leader().node().HandOver()
 		all.Wait()
 		o, _, err := patiently(t, w.leader(), itself, time.Second, renewal)

@@ -40,8 +40,8 @@ type Batcher[T any] struct {
 	// maxItems and maxBytes limit the size of a batch. A single item over the limit is flushed alone.
 	maxItems, maxBytes int
 	sizeOf             func(T) int
-	// linger is how long the first item of a batch waits for others. A signal on batchFull ends that wait.
-	linger    time.Duration
+	// linger, if set, returns how long the first item of a batch waits for others. A signal on batchFull ends the wait.
+	linger    func() time.Duration
 	batchFull chan struct{}
 	// flush handles a batch. Its slot is freed when flush returns.
 	flush func([]T)
@@ -63,7 +63,7 @@ func New[T any](
 // NewLingering starts a Batcher that flushes a batch when it is full, or its first item has waited
 // for linger. A batch in flight doesn't hold back the next one.
 func NewLingering[T any](
-	queueSize int, linger time.Duration, maxItems, maxBytes int, size func(T) int, flush func([]T),
+	queueSize int, linger func() time.Duration, maxItems, maxBytes int, size func(T) int, flush func([]T),
 ) *Batcher[T] {
 	b := &Batcher[T]{linger: linger, maxItems: maxItems, maxBytes: maxBytes, sizeOf: size, flush: flush}
 	return start(b, queueSize, maxBatchesInFlight)
@@ -86,7 +86,7 @@ func (b *Batcher[T]) TryEnqueue(item T) bool {
 	default:
 		return false
 	}
-	if b.linger > 0 && b.hasFullBatch() {
+	if b.linger != nil && b.hasFullBatch() {
 		select {
 		case b.batchFull <- struct{}{}:
 		default: // a signal is pending
@@ -142,10 +142,10 @@ func (b *Batcher[T]) awaitFirstItem() (item T, ok bool) {
 	case <-b.stop:
 		return item, false
 	}
-	if b.linger <= 0 {
+	if b.linger == nil {
 		return item, true
 	}
-	timer := time.NewTimer(b.linger)
+	timer := time.NewTimer(b.linger())
 	defer timer.Stop()
 	for !b.hasFullBatch() {
 		select {
@@ -163,7 +163,7 @@ func (b *Batcher[T]) awaitFirstItem() (item T, ok bool) {
 func (b *Batcher[T]) flushBatch(batch []T) {
 	began := time.Now()
 	releaseSlot := sync.OnceFunc(func() { <-b.softSlots })
-	if b.linger == 0 && b.isFar() {
+	if b.linger == nil && b.isFar() {
 		hold := max(minHold, time.Duration(b.lastDuration.Load())/maxBatchesInFlight)
 		earlyRelease := time.AfterFunc(hold, releaseSlot)
 		defer earlyRelease.Stop()

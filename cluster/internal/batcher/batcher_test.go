@@ -138,7 +138,7 @@ func TestBatchesAreSpreadOverTheRoundTrip(t *testing.T) {
 func TestLingering(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCollector()
-		b := NewLingering(10, time.Second, 3, 100, func(int) int { return 1 }, c.flush)
+		b := NewLingering(10, func() time.Duration { return time.Second }, 3, 100, func(int) int { return 1 }, c.flush)
 		defer b.Close()
 		defer close(c.goOn)
 		for _, step := range []struct {

@@ -119,6 +119,9 @@ func (w *Writer) sendOnce(
 		return answer{err: err}
 	}
 	if w.core.Raft.State() == raft.Leader {
+		if p.mayWait && w.ownRenewalQueue.TryEnqueue(p) {
+			return w.awaitAnswer(ctx, p)
+		}
 		if err := w.enqueue(p); err != nil {
 			return answer{err: err}
 		}
@@ -288,7 +291,8 @@ func (w *Writer) acceptForwarded(p *proposal) *failure.Error {
 		return err
 	}
 	p.body = body
-	p.mayWait = p.mayWait && w.isDelayableRenewal(body, p.deadline)
+	// The renewal has already done most of its waiting, so its request needs less time.
+	p.mayWait = p.mayWait && w.isDelayableRenewal(body, p.deadline.Add(renewalPeriod))
 	return w.enqueue(p)
 }
 

@@ -40,8 +40,9 @@ type Writer struct {
 	// The leader uses commitQueue, and a follower uses forwardQueue.
 	commitQueue  *batcher.Batcher[*proposal]
 	forwardQueue *batcher.Batcher[*proposal]
-	// Lease renewals that may wait a little have their own queues, so that more of them share an entry.
-	renewalCommitQueue, renewalForwardQueue *batcher.Batcher[*proposal]
+	// Lease renewals that may wait a little have their own queues, so that more of them share an entry. They wait
+	// in the leader's ownRenewalQueue or a follower's renewalForwardQueue, and then in renewalCommitQueue.
+	ownRenewalQueue, renewalForwardQueue, renewalCommitQueue *batcher.Batcher[*proposal]
 	// stampMu is held while the leader stamps an entry and hands it to Raft.
 	stampMu core.ChanMutex
 	// dryRunTerms maps a kind of command to the last term in which its dry run succeeded.
@@ -78,16 +79,21 @@ func (w *Writer) Start() {
 		o.QueueLimit, maxEntriesInFlight, far, o.BatchCommands, o.BatchBytes, size, w.proposeBatch)
 	w.forwardQueue = batcher.New(
 		o.QueueLimit, maxForwardsInFlight, far, o.BatchCommands, o.BatchBytes, size, w.forwardBatch)
-	maxRenewals := min(o.BatchCommands, maxRenewalsPerBatch)
-	w.renewalCommitQueue = batcher.NewLingering(
-		o.QueueLimit, renewalDelayAtLeader, maxRenewals, o.BatchBytes, size, w.proposeRenewals)
-	w.renewalForwardQueue = batcher.NewLingering(
-		o.QueueLimit, renewalDelayAtFollower, min(maxRenewals, o.QueueLimit), o.BatchBytes, size, w.forwardBatch)
+
+	maxRenewals := min(o.BatchCommands, maxRenewalsPerBatch, o.QueueLimit)
+	lingering := func(linger func() time.Duration, flush func([]*proposal)) *batcher.Batcher[*proposal] {
+		return batcher.NewLingering(o.QueueLimit, linger, maxRenewals, o.BatchBytes, size, flush)
+	}
+	w.renewalCommitQueue = lingering(func() time.Duration { return renewalDelayAtLeader }, w.proposeRenewals)
+	w.ownRenewalQueue = lingering(untilRenewalPeriodEnds, func(batch []*proposal) { rejectIf(batch, w.enqueue) })
+	w.renewalForwardQueue = lingering(untilRenewalPeriodEnds, w.forwardBatch)
 }
 
 // Stop closes the queues, if they were opened.
 func (w *Writer) Stop() {
-	queues := []*batcher.Batcher[*proposal]{w.renewalForwardQueue, w.renewalCommitQueue, w.forwardQueue, w.commitQueue}
+	queues := []*batcher.Batcher[*proposal]{
+		w.ownRenewalQueue, w.renewalForwardQueue, w.renewalCommitQueue, w.forwardQueue, w.commitQueue,
+	}
 	for _, b := range queues {
 		if b != nil {
 			b.Close()
@@ -362,17 +368,22 @@ func (w *Writer) awaitAnswer(ctx context.Context, p *proposal) answer {
 }
 
 // Renewals are nearly all of a cluster's writes, and each Raft log entry costs every disk two syncs. So renewals
-// that may wait are gathered for up to a second (rule K2). The leader does most of the waiting, because only there
-// can the renewals of all nodes share one entry.
+// that may wait are gathered for up to a second (rule K2). Every node passes its renewals on when a period of the wall
+// clock ends, and the leader then waits briefly for those from far sites. A period thus costs one entry, and one call
+// from each follower. Clocks that disagree cause more entries, but no longer waits.
 const (
-	renewalDelayAtFollower = 250 * time.Millisecond
-	renewalDelayAtLeader   = 750 * time.Millisecond
+	renewalPeriod        = 800 * time.Millisecond
+	renewalDelayAtLeader = 200 * time.Millisecond
 	// maxRenewalsPerBatch keeps the entry small, so that a checkout behind it is not held up.
 	maxRenewalsPerBatch = 256
 	// A renewal waits only if its request and its lease have this much time left.
 	minRequestTimeLeft = roundtrip.Commit
 	minLeaseTimeLeft   = 5 * time.Second
 )
+
+func untilRenewalPeriodEnds() time.Duration {
+	return renewalPeriod - time.Duration(time.Now().UnixNano())%renewalPeriod
+}
 
 // isDelayableRenewal reports whether a command is a renewal with time to spare.
 func (w *Writer) isDelayableRenewal(body *fsmpb.Body, deadline time.Time) bool {
