@@ -105,6 +105,7 @@ type Options struct {
 type service struct {
 	Options      // read-only after New
 	stateWaiters waiters.Set
+	pollSchedule waiters.Schedule
 	// longRequests enforces MaxWaits and MaxWaitsPerCaller.
 	longRequests limits.WaitCounter
 	rateLimiter  atomic.Pointer[limits.RateLimiter]
@@ -185,6 +186,7 @@ func New(o Options) (*Handler, error) {
 		profileSlots: make(chan struct{}, 1),
 	}
 	s.stateWaiters.ReadView = s.viewAt
+	s.stateWaiters.Topics = visitTopics
 	s.maxBody.Store(o.MaxBody)
 	s.configuredTokens.Store(&o.Tokens)
 	s.rateLimiter.Store(limits.NewRateLimiter(o.Rates))

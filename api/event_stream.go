@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"net/http"
 	"strings"
 	"time"
@@ -54,13 +55,70 @@ func (f *eventFilter) matchesReference(ref subject.Reference) bool {
 	if f.ticket != 0 && ref.Ticket != f.ticket {
 		return false
 	}
-	if ref.Pool == "" && ref.Changed && hasSeatID(ref) {
+	if isOwnerUnknown(ref) {
 		return true
 	}
 	return (f.pool == "" || ref.Pool == f.pool) && (f.user == "" || names.Key(ref.User) == f.user)
 }
 
 func hasSeatID(ref subject.Reference) bool { return ref.Lease != 0 || ref.Ticket != 0 }
+
+func isOwnerUnknown(ref subject.Reference) bool {
+	return ref.Pool == "" && ref.Changed && hasSeatID(ref)
+}
+
+// topics returns topics of which every entry that passes the filter has at least one.
+func (f *eventFilter) topics() []waiters.Topic {
+	switch {
+	case f.ticket != 0:
+		return []waiters.Topic{{Ticket: f.ticket}}
+	case f.user != "":
+		return []waiters.Topic{{Field: "user", Value: f.user}, {Field: "unknown owner"}}
+	case f.pool != "":
+		return []waiters.Topic{{Field: "pool", Value: f.pool}, {Field: "unknown owner"}}
+	case f.actor != "":
+		return []waiters.Topic{{Field: "actor", Value: names.Key(f.actor)}}
+	case f.kind != "":
+		return []waiters.Topic{{Field: "kind", Value: f.kind}}
+	case f.outcome != "":
+		return []waiters.Topic{{Field: "outcome", Value: f.outcome}}
+	}
+	return []waiters.Topic{{Field: "any"}}
+}
+
+// visitTopics visits the topics of the audit entries between two views. It returns false if an entry is unreadable, or
+// no longer in the later view.
+func visitTopics(before, after *fsm.View, visit func(waiters.Topic)) bool {
+	field := func(name, value string) { visit(waiters.Topic{Field: name, Value: value}) }
+	field("any", "")
+
+	owners := seatOwners{viewBeforeBatch: before, viewAfterBatch: after}
+	for _, entry := range after.WritesAfter(newestAuditSeq(before), math.MaxInt) {
+		decisions, err := subject.Decisions(entry)
+		if err != nil {
+			return false
+		}
+		outcome := decisions[0].Outcome
+		field("actor", names.Key(entry.Actor()))
+		field("actor", names.Key(outcome.ActorName))
+		field("kind", entry.KindName())
+		field("outcome", convert.OutcomeName(outcome.Refusal.GetCode()))
+		if outcome.Refusal != nil {
+			field("outcome", "refused")
+		}
+
+		for _, ref := range subject.SeatReferences(decisions) {
+			ref = owners.addOwner(ref)
+			visit(waiters.Topic{Ticket: ref.Ticket})
+			field("user", names.Key(ref.User))
+			field("pool", ref.Pool)
+			if isOwnerUnknown(ref) {
+				field("unknown owner", "")
+			}
+		}
+	}
+	return after.OldestWrite() <= newestAuditSeq(before)+1
+}
 
 // maxRememberedSeats limits how many leases and tickets a stream remembers while it catches up with the state.
 const maxRememberedSeats = 10_000
@@ -122,6 +180,8 @@ const (
 	eventWriteTimeout = 10 * time.Second
 	heartbeatInterval = 15 * time.Second
 	reconnectDelay    = time.Second
+	// flushInterval lets a burst of entries go out in one flush.
+	flushInterval = 20 * time.Millisecond
 )
 
 // errStreamEnded ends a stream cleanly. The client can resume on any node with the last event id.
@@ -214,7 +274,8 @@ func (e *eventStream) run(w io.Writer) error {
 		return err
 	}
 	for {
-		more, err := e.sendBatch(w, e.Node.View())
+		v := e.Node.View()
+		more, err := e.sendBatch(w, v)
 		if err == nil && time.Since(e.lastHeartbeat) >= heartbeatInterval {
 			err = e.sendHeartbeat(w)
 		}
@@ -227,7 +288,7 @@ func (e *eventStream) run(w io.Writer) error {
 		if err := http.NewResponseController(e.call.exchange).Flush(); err != nil {
 			return err
 		}
-		if err := e.waitForEntries(); err != nil {
+		if err := e.waitForEntries(v); err != nil {
 			return err
 		}
 	}
@@ -324,29 +385,32 @@ func (e *eventStream) mustEnd() bool {
 	return e.call.ctx.Err() != nil || e.isDraining()
 }
 
-func (e *eventStream) waitForEntries() error {
+// waitForEntries waits for a heartbeat, or for an entry after the view that may pass the filter. It skips the others.
+func (e *eventStream) waitForEntries(v *fsm.View) error {
 	// In HTTP/2, the write deadline also ends an idle stream.
 	if err := e.call.extendWriteDeadline(heartbeatInterval + eventWriteTimeout); err != nil {
 		return err
 	}
-	// Pause briefly, so that a burst of entries goes out in one flush.
-	pace.Sleep(e.call.ctx, waiters.CheckInterval)
-	hasNewEntries := func(v *fsm.View) bool { return newestAuditSeq(v) > e.lastExaminedSeq }
-	changed, unsubscribe := e.stateWaiters.Subscribe(hasNewEntries)
-	defer unsubscribe()
-	if !hasNewEntries(e.Node.View()) {
-		var tokenExpires <-chan time.Time
-		if ms := e.call.principal.ExpiryMs; ms != 0 {
-			tokenExpires = time.After(time.UnixMilli(ms).Sub(e.Node.Wall()))
-		}
-		select {
-		case <-changed:
-		case <-time.After(time.Until(e.lastHeartbeat.Add(heartbeatInterval))):
-		case <-e.call.ctx.Done():
-		case <-e.drainStarted:
-		case <-tokenExpires:
-		}
+	var tokenExpires <-chan time.Time
+	if ms := e.call.principal.ExpiryMs; ms != 0 {
+		tokenExpires = time.After(time.UnixMilli(ms).Sub(e.Node.Wall()))
 	}
+
+	nextFlush := time.Now().Add(flushInterval)
+	changed, unsubscribe := e.stateWaiters.Subscribe(v, e.filter.topics()...)
+	select {
+	case <-changed:
+	case <-time.After(time.Until(e.lastHeartbeat.Add(heartbeatInterval))):
+	case <-e.call.ctx.Done():
+	case <-e.drainStarted:
+	case <-tokenExpires:
+	}
+	if quiet := unsubscribe(); newestAuditSeq(quiet) > e.lastExaminedSeq {
+		e.lastExaminedSeq = newestAuditSeq(quiet)
+		e.rememberView(quiet)
+	}
+
+	pace.Sleep(e.call.ctx, time.Until(nextFlush))
 	if e.mustEnd() {
 		return errStreamEnded
 	}

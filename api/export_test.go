@@ -15,7 +15,6 @@ import (
 	"github.com/licet/licet/api/internal/limits"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/internal/system/intake"
@@ -32,8 +31,7 @@ func FillWaiters(h http.Handler, n int, who func(i int) (actor, remote string)) 
 		if err != nil {
 			panic(err)
 		}
-		_, unsubscribe := s.stateWaiters.Subscribe(func(*fsm.View) bool { return false })
-		all = append(all, unsubscribe, release)
+		all = append(all, release)
 	}
 	return func() {
 		for _, out := range all {

@@ -6418,7 +6418,7 @@ paths:
       operationId: getTicket
       tags: [queue]
       summary: Returns a ticket, or waits until it changes (rule Q3).
-      description: With `wait`, the request is a long poll. The node responds as soon as seats are offered, when the number of tickets ahead changes (after at least one second), or when the wait time is over. By default, a node allows 1,000 waiting requests, of which 250 can come from one token or address. Further requests fail with `overloaded`. Polling doesn't keep the ticket alive, so you must also call `keepTicket`.
+      description: With `wait`, the request is a long poll. The node responds as soon as seats are offered, when the number of tickets ahead has changed, or when the wait time is over. It checks that number every second at the front of the queue, and every ten seconds far back. By default, a node allows 1,000 waiting requests, of which 250 can come from one token or address. Further requests fail with `overloaded`, unless they have `Licet-May-Defer`. Polling doesn't keep the ticket alive, so you must also call `keepTicket`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6431,6 +6431,10 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/TicketID"}
         - {$ref: "#/components/parameters/Wait"}
+        - name: Licet-May-Defer
+          in: header
+          description: Set to `true` to let the node respond at once with `poll_after_ms`, instead of keeping the request open. The node does so if the ticket is far from an offer, or if too many requests are waiting.
+          schema: {type: boolean, default: false}
         - name: Licet-Handle
           in: header
           description: The ticket's secret handle. A client token that isn't limited to one user needs it to see who the ticket belongs to.
@@ -12127,6 +12131,10 @@ components:
           description: "`waiting`: the request is in the queue. `offered`: seats are held for it until `ends`."
         position: {type: integer, format: uint64, minimum: 0, description: "The position in the pool's queue, starting at 1. It is 0 once seats are offered."}
         ahead: {type: integer, format: uint64, minimum: 0, description: The number of tickets ahead of this one.}
+        product_position: {type: integer, format: uint64, minimum: 1, description: "The position among the pool's tickets for the same product, starting at 1. Omitted once seats are offered, and until an upgrade from 0.7.0 or earlier is finalised.", x-go-type-skip-optional-pointer: true}
+        ticket_ttl: {type: integer, format: uint32, minimum: 1, description: "The pool's `ticket_ttl`, in seconds. Keep the ticket alive after each third of this time. Omitted until an upgrade from 0.7.0 or earlier is finalised.", x-go-type-skip-optional-pointer: true}
+        ttl_default: {type: integer, format: uint32, minimum: 1, description: "The pool's default lease time, in seconds. Omitted whenever `ticket_ttl` is.", x-go-type-skip-optional-pointer: true}
+        poll_after_ms: {type: integer, format: uint32, minimum: 1, description: "Set if the node has deferred a poll with `Licet-May-Defer`. Poll again after this many milliseconds, which leaves enough time to claim an offer.", x-go-type-skip-optional-pointer: true}
         estimated_wait: {type: integer, format: uint64, minimum: 1, description: "The estimated wait in seconds. It is the position multiplied by the average time between the pool's recent offers, or by the time since the last offer if that is longer. Omitted if seats are offered, or if the pool hasn't made an offer yet (rule Q3).", x-go-type-skip-optional-pointer: true}
         since: {type: string, format: date-time, description: When the request was queued.}
         ends: {type: string, format: date-time, description: "When the ticket is dropped unless you keep it alive, or when its offer expires."}

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -38,6 +39,10 @@ func (s *service) getTicket(c *call) (any, error) {
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
+	mayDefer, err := request.BoolHeader(c.Header, "Licet-May-Defer")
+	if err != nil {
+		return nil, err
+	}
 	id, err := parsePathID(c, "ticket")
 	if err != nil {
 		return nil, err
@@ -46,9 +51,11 @@ func (s *service) getTicket(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	var pause time.Duration
 	status, refusal := v.Ticket(id)
 	if refusal == nil && wait > 0 && !status.Ticket.Offered {
-		if v, err = s.waitForTicket(c, status, wait); err != nil {
+		if v, pause, err = s.waitOrDefer(c, v, status, wait, mayDefer); err != nil {
 			return nil, err
 		}
 		c.setViewHeaders(v)
@@ -57,7 +64,9 @@ func (s *service) getTicket(c *call) (any, error) {
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}
+
 	ticket := convert.Ticket(status)
+	ticket.PollAfterMs = uint32(pause.Milliseconds()) //nolint:gosec // G115: it is less than a minute
 	if !c.maySeeOwner(v.HandleHash(noLeaseID, id)) {
 		// Older clients poll without the handle, so hide the owner but still return the position.
 		ticket.User = "withheld"
@@ -68,52 +77,66 @@ func (s *service) getTicket(c *call) (any, error) {
 	return ticket, nil
 }
 
-// minPositionWait is the minimum wait before a request returns only because its ticket moved up. Each offer moves every
-// ticket behind it. With hundreds waiting, answering them all at once would cost more than granting the seats.
-const minPositionWait = time.Second
+// waitOrDefer waits for a ticket to change, or returns the pause after which its holder should poll again. The further
+// a ticket is from an offer, the more of the limits on waiting requests it leaves to others.
+func (s *service) waitOrDefer(
+	c *call, v *fsm.View, status *fsmpb.TicketStatus, wait time.Duration, mayDefer bool,
+) (_ *fsm.View, pause time.Duration, err error) {
+	var release func()
+	if mayDefer {
+		ticket, _ := v.FindTicket(status.Ticket.Id)
+		prospect := v.ProspectOf(ticket)
+		release, _ = s.acquireWait(c, waiters.Distance(prospect))
+		if release == nil {
+			return v, s.pollSchedule.Pause(prospect, time.Duration(status.WaitMs)*time.Millisecond), nil
+		}
+	} else if release, err = s.beginLongRequest(c); err != nil {
+		return nil, 0, err
+	}
+	defer release()
 
-// waitForTicket waits until the ticket gets an offer, disappears or moves up, and then returns the node's view. A move
-// only counts after minPositionWait. It also returns when the time is up or the node is draining.
+	v, err = s.waitForTicket(c, status, wait)
+	return v, 0, err
+}
+
+// positionInterval returns how often a waiting request checks whether its ticket has moved. Each offer moves every
+// ticket behind it, and answering them all would cost more than granting the seats.
+func positionInterval(ahead uint64) time.Duration {
+	return time.Duration(min(1+ahead/5, 10)) * time.Second
+}
+
+// waitForTicket waits until the ticket gets an offer, disappears or is found to have moved, and then returns the node's
+// view. It also returns when the time is up or the node is draining.
 func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.Duration) (*fsm.View, error) {
 	ctx, cancel := context.WithTimeout(c.ctx, request.ShortenToDeadline(c.ctx, wait))
 	defer cancel()
 	if err := c.extendWriteDeadline(request.MaxWait + s.RequestTimeout); err != nil {
 		return nil, err
 	}
-	movesCountFrom := time.Now().Add(minPositionWait)
-	hasChanged := func(v *fsm.View) bool {
-		current, refusal := v.Ticket(ticket.Ticket.Id)
-		if refusal != nil {
-			return true // the ticket is gone
-		}
-		movedUp := current.Ahead != ticket.Ahead && !time.Now().Before(movesCountFrom)
-		return current.Ticket.Offered || movedUp
-	}
-	release, err := s.beginLongRequest(c)
-	if err != nil {
-		return nil, err
-	}
-	defer release()
-	changed, unsubscribe := s.stateWaiters.Subscribe(hasChanged)
-	defer unsubscribe()
-	recheck := time.NewTimer(minPositionWait)
-	defer recheck.Stop()
+
+	ticks := time.NewTicker(positionInterval(ticket.Ahead))
+	defer ticks.Stop()
+	movesCount := false
 	for {
-		// The reads use the request's own context, so that they still work after the wait has ended.
+		// The read uses the request's own context, so that it still works after the wait has ended.
 		v, err := s.viewAt(c.ctx, c.consistency.MinIndex)
-		if err != nil || hasChanged(v) {
+		if err != nil || ctx.Err() != nil || s.isDraining() {
 			return v, err
 		}
+		current, gone := v.Ticket(ticket.Ticket.Id)
+		if gone != nil || current.Ticket.Offered || movesCount && current.Ahead != ticket.Ahead {
+			return v, nil
+		}
+
+		changed, unsubscribe := s.stateWaiters.Subscribe(v, waiters.Topic{Ticket: ticket.Ticket.Id})
 		select {
-		case <-recheck.C:
-			// Only this case repeats the loop, and only once. hasChanged has ignored any move during minPositionWait,
-			// and no further signal would come for that move.
-			continue
+		case <-ticks.C:
+			movesCount = true
 		case <-changed:
 		case <-ctx.Done():
 		case <-s.drainStarted:
 		}
-		return s.viewAt(c.ctx, c.consistency.MinIndex)
+		unsubscribe()
 	}
 }
 

@@ -190,8 +190,7 @@ func (h *Handler) SetRates(r Rates) {
 
 // beginLongRequest counts a long-running request until release is called. It fails if too many are waiting.
 func (s *service) beginLongRequest(c *call) (release func(), err error) {
-	isCustomer := c.quotaCustomer != ""
-	release, tooMany := s.longRequests.Acquire(c.senderForLimits(), isCustomer, limits.ClientPrefix(c.RemoteAddr))
+	release, tooMany := s.acquireWait(c, 0)
 	if release == nil {
 		s.Meter.Refused(limits.KindWaits)
 		return nil, problems.Newf(apiv1.CodeOverloaded,
@@ -199,6 +198,10 @@ func (s *service) beginLongRequest(c *call) (release func(), err error) {
 			WithNext("Use another node, or send the request without waiting.")
 	}
 	return release, nil
+}
+
+func (s *service) acquireWait(c *call, spare int) (release func(), tooMany string) {
+	return s.longRequests.Acquire(c.senderForLimits(), c.quotaCustomer != "", limits.ClientPrefix(c.RemoteAddr), spare)
 }
 
 // A decoded body takes up to 40 times its size, so a node processes only a few large ones at a time. A

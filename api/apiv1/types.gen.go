@@ -5501,6 +5501,9 @@ type Ticket struct {
 	// OutOfService If the request is waiting for a resource that is out of service, the reason that the operator gave (rule V7).
 	OutOfService string `json:"out_of_service,omitempty"`
 
+	// PollAfterMs Set if the node has deferred a poll with `Licet-May-Defer`. Poll again after this many milliseconds, which leaves enough time to claim an offer.
+	PollAfterMs uint32 `json:"poll_after_ms,omitempty"`
+
 	// Pool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Pool Name `json:"pool"`
 
@@ -5508,8 +5511,11 @@ type Ticket struct {
 	Position uint64 `json:"position"`
 
 	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
-	Product Name   `json:"product"`
-	Project string `json:"project,omitempty"`
+	Product Name `json:"product"`
+
+	// ProductPosition The position among the pool's tickets for the same product, starting at 1. Omitted once seats are offered, and until an upgrade from 0.7.0 or earlier is finalised.
+	ProductPosition uint64 `json:"product_position,omitempty"`
+	Project         string `json:"project,omitempty"`
 
 	// Seat The specific resource that the checkout asked for.
 	Seat string `json:"seat,omitempty"`
@@ -5519,6 +5525,12 @@ type Ticket struct {
 
 	// State `waiting`: the request is in the queue. `offered`: seats are held for it until `ends`.
 	State TicketState `json:"state"`
+
+	// TicketTTL The pool's `ticket_ttl`, in seconds. Keep the ticket alive after each third of this time. Omitted until an upgrade from 0.7.0 or earlier is finalised.
+	TicketTTL uint32 `json:"ticket_ttl,omitempty"`
+
+	// TTLDefault The pool's default lease time, in seconds. Omitted whenever `ticket_ttl` is.
+	TTLDefault uint32 `json:"ttl_default,omitempty"`
 
 	// Units The number of units that the seats cost, if the product costs units (rule U2).
 	Units uint64 `json:"units,omitempty"`
@@ -8436,6 +8448,9 @@ type GetTicketParams struct {
 
 	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetMayDefer Set to `true` to let the node respond at once with `poll_after_ms`, instead of keeping the request open. The node does so if the ticket is far from an offer, or if too many requests are waiting.
+	LicetMayDefer *bool `json:"Licet-May-Defer,omitempty"`
 
 	// LicetHandle The ticket's secret handle. A client token that isn't limited to one user needs it to see who the ticket belongs to.
 	LicetHandle *string `json:"Licet-Handle,omitempty"`

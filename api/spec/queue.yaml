@@ -32,12 +32,19 @@ routes:
     summary: Returns a ticket, or waits until it changes (rule Q3).
     description: >-
       With `wait`, the request is a long poll. The node responds as soon as seats are offered, when the number of
-      tickets ahead changes (after at least one second), or when the wait time is over. By default, a node allows 1,000
-      waiting requests, of which 250 can come from one token or address. Further requests fail with `overloaded`.
+      tickets ahead has changed, or when the wait time is over. It checks that number every second at the front of the
+      queue, and every ten seconds far back. By default, a node allows 1,000 waiting requests, of which 250 can come
+      from one token or address. Further requests fail with `overloaded`, unless they have `Licet-May-Defer`.
       Polling doesn't keep the ticket alive, so you must also call `keepTicket`.
     parameters:
       - TicketID
       - Wait
+      - name: Licet-May-Defer
+        in: header
+        description: >-
+          Set to `true` to let the node respond at once with `poll_after_ms`, instead of keeping the request open. The
+          node does so if the ticket is far from an offer, or if too many requests are waiting.
+        schema: {type: boolean, default: false}
       - name: Licet-Handle
         in: header
         description: >-
@@ -147,6 +154,29 @@ schemas:
       position: {type: integer, format: uint64, minimum: 0,
         description: "The position in the pool's queue, starting at 1. It is 0 once seats are offered."}
       ahead: {type: integer, format: uint64, minimum: 0, description: The number of tickets ahead of this one.}
+      product_position:
+        type: integer
+        format: uint64
+        minimum: 1
+        description: >-
+          The position among the pool's tickets for the same product, starting at 1. Omitted once seats are offered, and
+          until an upgrade from 0.7.0 or earlier is finalised.
+      ticket_ttl:
+        type: integer
+        format: uint32
+        minimum: 1
+        description: >-
+          The pool's `ticket_ttl`, in seconds. Keep the ticket alive after each third of this time. Omitted until an
+          upgrade from 0.7.0 or earlier is finalised.
+      ttl_default: {type: integer, format: uint32, minimum: 1,
+        description: "The pool's default lease time, in seconds. Omitted whenever `ticket_ttl` is."}
+      poll_after_ms:
+        type: integer
+        format: uint32
+        minimum: 1
+        description: >-
+          Set if the node has deferred a poll with `Licet-May-Defer`. Poll again after this many milliseconds, which
+          leaves enough time to claim an offer.
       estimated_wait:
         type: integer
         format: uint64

@@ -328,6 +328,10 @@ func Ticket(status *fsmpb.TicketStatus) apiv1.Ticket {
 		AnyPool:      ticket.GetChoice() != nil,
 		Since:        Time(ticket.GetSinceMs()),
 		Ends:         Time(status.GetEndsMs()),
+
+		ProductPosition: status.GetProductPosition(),
+		TicketTTL:       status.GetTicketTtl(),
+		TTLDefault:      status.GetTtlDefault(),
 	}
 	if ms := uint64(status.GetWaitMs()); ms > 0 { //nolint:gosec // G115: a wait is not negative
 		out.EstimatedWait = (ms + 999) / 1000 // in seconds, rounded up

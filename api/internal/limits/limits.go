@@ -377,8 +377,11 @@ type WaitCounter struct {
 }
 
 // Acquire counts a long-running request until release is called. sender names the principal, or the hosted customer if
-// isCustomer is set. If there are too many, release is nil, and tooMany says which requests are waiting.
-func (w *WaitCounter) Acquire(sender string, isCustomer bool, address netip.Prefix) (release func(), tooMany string) {
+// isCustomer is set. The request must leave room for spare more urgent ones. If there are too many, release is nil, and
+// tooMany says which requests are waiting.
+func (w *WaitCounter) Acquire(
+	sender string, isCustomer bool, address netip.Prefix, spare int,
+) (release func(), tooMany string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	senderLimit := w.MaxPerCaller
@@ -387,11 +390,11 @@ func (w *WaitCounter) Acquire(sender string, isCustomer bool, address netip.Pref
 		senderLimit = contracts.ScaledQuota(senderLimit, w.MaxTotal, w.total-w.bySender[sender])
 	}
 	switch {
-	case w.total >= w.MaxTotal:
+	case w.total+spare >= w.MaxTotal:
 		return nil, fmt.Sprintf("%d requests", w.MaxTotal)
-	case w.bySender[sender] >= senderLimit:
+	case w.bySender[sender]+spare >= senderLimit:
 		return nil, fmt.Sprintf("%d requests from %s", w.bySender[sender], sender)
-	case w.byAddress[address] >= w.MaxPerCaller:
+	case w.byAddress[address]+spare >= w.MaxPerCaller:
 		return nil, fmt.Sprintf("%d requests from address %s", w.MaxPerCaller, address)
 	}
 	if w.bySender == nil {
