@@ -171,6 +171,9 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 	if r.mayBatch {
 		httpRequest.Header.Set("Licet-May-Wait", "true")
 	}
+	if r.mayDefer {
+		httpRequest.Header.Set("Licet-May-Defer", "true")
+	}
 	isLocalRead := r.nodeLocal && !r.mutates
 	if deadline, ok := ctx.Deadline(); ok && !isLocalRead {
 		// The node should time out slightly before the client does, because the node's error is more informative.
@@ -330,9 +333,14 @@ func connectionFailure(endpoint string, r *request, err error, nothingSent bool)
 	return f
 }
 
+func isTimeout(err error) bool {
+	netErr, ok := errors.AsType[net.Error](err)
+	return ok && netErr.Timeout() || errors.Is(err, context.DeadlineExceeded)
+}
+
 // describeNetworkError returns a short text for a network error, without the method, address and system call.
 func describeNetworkError(err error) string {
-	if netErr, ok := errors.AsType[net.Error](err); ok && netErr.Timeout() || errors.Is(err, context.DeadlineExceeded) {
+	if isTimeout(err) {
 		return "timed out"
 	}
 	if request, ok := errors.AsType[*url.Error](err); ok {

@@ -364,11 +364,13 @@ const staleIdleTime = 10 * time.Second
 // nothingSent is true if the request never got a connection. A custom transport may not support httptrace, so it must
 // have asked for one. The built-in transport doesn't even ask if the context has just ended.
 func (c *Client) send(httpRequest *http.Request) (_ *http.Response, nothingSent bool, _ error) {
-	var connRequested atomic.Bool
+	var connRequested, accepted atomic.Bool
 	var connInfo atomic.Pointer[httptrace.GotConnInfo]
 	ctx := httptrace.WithClientTrace(httpRequest.Context(), &httptrace.ClientTrace{
 		GetConn: func(string) { connRequested.Store(true) },
 		GotConn: func(info httptrace.GotConnInfo) { connInfo.Store(&info) },
+
+		TLSHandshakeStart: func() { accepted.Store(true) },
 	})
 	start := time.Now()
 	response, err := c.http.Do(httpRequest.WithContext(ctx))
@@ -378,6 +380,10 @@ func (c *Client) send(httpRequest *http.Request) (_ *http.Response, nothingSent 
 		}
 		return response, false, nil
 	}
+	if accepted.Load() && isTimeout(err) {
+		c.anyNodeWasSlow.Store(true)
+	}
+
 	info := connInfo.Load()
 	if info == nil {
 		_, isBuiltIn := c.http.Transport.(*proxy.Transport)

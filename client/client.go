@@ -137,7 +137,9 @@ type Client struct {
 	onRollback      func(seen, met uint64) // Options.SetBack
 	// anyNodeResponded is true once any node has answered, which shows that the configured endpoints are correct.
 	anyNodeResponded *atomic.Bool
-	vendorKeys       []ed25519.PublicKey
+	// anyNodeWasSlow is true once an endpoint has accepted a connection for TLS, but has not responded in time.
+	anyNodeWasSlow *atomic.Bool
+	vendorKeys     []ed25519.PublicKey
 	// lastUnprovenTicket is the highest id of a ticket that came without a proof. Ids only grow, so all later tickets
 	// were proven.
 	lastUnprovenTicket   *atomic.Uint64
@@ -208,6 +210,7 @@ func New(options Options) (*Client, error) {
 		onRollback:           options.SetBack,
 		lastUnprovenTicket:   new(atomic.Uint64),
 		currentToken:         currentToken,
+		anyNodeWasSlow:       new(atomic.Bool),
 		anyNodeResponded:     new(atomic.Bool),
 		preferredEndpoint:    new(atomic.Pointer[string]),
 		discovery:            memberDiscovery,

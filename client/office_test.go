@@ -33,6 +33,7 @@ type office struct {
 	// it is gone.
 	ticket    uint64
 	ticketTTL uint32
+	shownTTL  uint32 // in the ticket itself
 	ahead     int
 	offer     bool
 	kept      []time.Time
@@ -153,7 +154,7 @@ func (o *office) poll(r *http.Request) step {
 func (o *office) shown(handle string) *apiv1.Ticket {
 	t := &apiv1.Ticket{
 		ID: o.ticket, Pool: "design", Product: "cad", User: "ann", Client: "ws", Handle: handle,
-		State: apiv1.TicketStateWaiting,
+		State: apiv1.TicketStateWaiting, TicketTTL: o.shownTTL,
 	}
 	t.Ahead, t.Position, t.EstimatedWait = uint64(max(o.ahead, 0)), uint64(max(o.ahead, 0)+1), uint64(40*max(o.ahead, 0))
 	if o.offer {

@@ -42,13 +42,13 @@ func withOutageLog(ctx context.Context) context.Context {
 // RetryInOutage calls try until it succeeds, fails for another reason than an outage, or ctx is
 // done, and returns its last error. try must be safe to repeat, like a read.
 //
-// If no node has ever responded to this client, the endpoints may be wrong, so RetryInOutage doesn't
+// If this client has never reached a node, the endpoints may be wrong, so RetryInOutage doesn't
 // retry. Unless ctx comes from WithOutageHandler, the reason for the wait goes to the standard logger.
 func (c *Client) RetryInOutage(ctx context.Context, try func() error) error {
 	onOutage := outageHandler(withOutageLog(ctx))
 	for failures := 0; ; failures++ {
 		err := try()
-		if !isTemporary(err) || !c.anyNodeResponded.Load() || ctx.Err() != nil {
+		if !isTemporary(err) || !c.hasReachedNode() || ctx.Err() != nil {
 			return err
 		}
 		if !onOutage(err) || !sleep(ctx, backOff(failures)) {
@@ -56,6 +56,10 @@ func (c *Client) RetryInOutage(ctx context.Context, try func() error) error {
 		}
 	}
 }
+
+// hasReachedNode reports whether the endpoints seem to be right. When a farm starts thousands of jobs at once, a node
+// may be too busy to answer a job's first request.
+func (c *Client) hasReachedNode() bool { return c.anyNodeResponded.Load() || c.anyNodeWasSlow.Load() }
 
 // checkOutThroughOutage is like checkOutOnce, but a request that may queue waits for an outage to end. The second
 // result is the time, on the client's clock, at which the successful request was first sent.

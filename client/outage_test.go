@@ -2,6 +2,7 @@ package client_test
 
 import (
 	"context"
+	"net"
 	"net/http"
 	"strings"
 	"sync/atomic"
@@ -113,6 +114,40 @@ func TestQueuedRequestHearsOfAPartition(t *testing.T) {
 			}), ask)
 			if heard > 16*time.Second {
 				t.Errorf("ticket TTL %d: %v; want the handler to be called after one poll", ticketTTL, err)
+			}
+		})
+	}
+}
+
+// A job waits for a node that is too busy for its first handshake, but not for an address that accepts no connection.
+func TestHoldWaitsForABusyNode(t *testing.T) {
+	for _, accepts := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			dial := func(context.Context, string, string) (net.Conn, error) {
+				if !accepts {
+					return nil, context.DeadlineExceeded
+				}
+				conn, silent := net.Pipe()
+				t.Cleanup(func() { _ = silent.Close() })
+				return conn, nil
+			}
+			c, err := client.New(client.Options{
+				Endpoints:  []string{"https://a.test:7400"},
+				HTTPClient: &http.Client{Transport: &http.Transport{DialContext: dial}},
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+
+			wouldWait := false
+			ask := askAnn
+			ask.Queue = true
+			_, err = c.Hold(client.WithOutageHandler(t.Context(), func(error) bool {
+				wouldWait = true
+				return false
+			}), ask)
+			if wouldWait != accepts {
+				t.Errorf("would wait = %t after %v, want %t", wouldWait, err, accepts)
 			}
 		})
 	}

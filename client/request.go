@@ -41,6 +41,8 @@ type request struct {
 	failIfIsolated bool
 	// mayBatch is true if the node may delay a renewal's first attempt by up to renewalBatchDelay.
 	mayBatch bool
+	// mayDefer is true if the node may answer a long poll at once, with the time of the next one.
+	mayDefer bool
 	// longPollTime is how long the node may hold the request. It is added to the timeouts.
 	longPollTime time.Duration
 	// checkResponse is nil unless the request acquires or renews seats.

@@ -265,8 +265,8 @@ func (c *Client) checkOutOrWait(
 ) (*Answer[apiv1.CheckoutDone], time.Duration, error) {
 	callerGaveUp := c.newCallerGaveUpCheck(ctx)
 	answer, sent, err := c.checkOutThroughOutage(ctx, checkout)
-	// A request that may queue has already been retried through any outage, provided that a node has ever responded.
-	alreadyRetried := checkout.Queue && c.anyNodeResponded.Load()
+	// A request that may queue has already been retried through any outage, provided that a node was ever reached.
+	alreadyRetried := checkout.Queue && c.hasReachedNode()
 	if err != nil && (callerGaveUp() || alreadyRetried) {
 		// Nobody will retry this checkout. If its outcome is unknown, release any seats that it got.
 		c.undoCheckout(ctx, checkout, err)
@@ -305,8 +305,8 @@ func withoutRequestID(ctx context.Context) context.Context {
 // caller's goroutine: at the start, after each change, and at least three times per ticket TTL.
 //
 // A request that may queue keeps waiting through a network partition or another outage, even if it
-// starts during one, and queues again if its ticket was dropped in the meantime. It fails only if no
-// node has ever responded to the client; see RetryInOutage.
+// starts during one, and queues again if its ticket was dropped in the meantime. It fails only if the
+// client has never reached a node; see RetryInOutage.
 //
 // At an isolated site, Hold gets the lease of the user's last program on this machine, if that has
 // crashed or was closed during the partition (rule S7). A shared resource is passed on only after Close.

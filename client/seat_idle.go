@@ -199,7 +199,8 @@ func (s *Seat) regainAfterIdle() {
 func (s *Seat) waitForSeat(wantsSeat func() bool) {
 	var last apiv1.Ticket
 	reportPosition := func(t apiv1.Ticket) {
-		changed := t.Position != last.Position || t.OutOfService != last.OutOfService
+		changed := t.Position != last.Position || t.ProductPosition != last.ProductPosition ||
+			t.OutOfService != last.OutOfService
 		if t.State == apiv1.TicketStateWaiting && changed {
 			last = t
 			s.emit(SeatEvent{Kind: SeatWaiting, Ticket: &t})

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,9 @@ const longestPoll = 15 * time.Second
 // shortestTicketTTL is the lowest ticket TTL that a pool can have.
 const shortestTicketTTL = 10 * time.Second
 
+// keepAlivesPerTTL lets a late keep-alive still arrive in time.
+const keepAlivesPerTTL = 3
+
 // Await waits until a ticket gets an offer, and claims it (rules Q2, Q3). While it waits, it keeps
 // the ticket alive, passes the ticket's current state to each onTicket function, and retries through
 // outages. If ctx is done first, the ticket stays in the queue until it expires. Most programs
@@ -39,9 +43,13 @@ type ticketWaiter struct {
 	ticket   apiv1.Ticket
 	spec     seatSpec
 	onTicket []func(apiv1.Ticket)
-	// keepAliveInterval is 0 until readPoolTimes has read the pool's ticket TTL.
+	// keepAliveInterval is 0 until the pool's ticket TTL is known.
 	keepAliveInterval time.Duration
 	keepAliveSentAt   time.Duration
+	// pollAt is the earliest time of the next poll, if the node has deferred the last one.
+	pollAt time.Duration
+	// readPoolAt is the earliest time at which readPoolTimes tries again.
+	readPoolAt time.Duration
 	// leaseTime is the pool's default lease time.
 	leaseTime time.Duration
 	// claimRequestID identifies the pending claim, and claimSentAt is when it was first sent.
@@ -63,6 +71,7 @@ func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], e
 		}
 	}
 	w.keepAliveSentAt = w.client.clock()
+	w.updateTicket(w.ticket)
 	w.reportTicket()
 	onOutage := outageHandler(ctx)
 	failures := 0
@@ -97,24 +106,38 @@ func (w *ticketWaiter) reportTicket() {
 
 // step makes the next request for the ticket.
 func (w *ticketWaiter) step(ctx context.Context) error {
-	if w.keepAliveInterval == 0 {
-		return w.readPoolTimes(ctx)
-	}
 	if w.ticket.State == apiv1.TicketStateOffered {
 		return w.claimOffer(ctx)
 	}
-	pollTime := min(w.keepAliveSentAt+w.keepAliveInterval-w.client.clock(), longestPoll)
+	if w.keepAliveInterval == 0 {
+		w.readPoolTimes(ctx)
+	}
+
+	interval := cmp.Or(w.keepAliveInterval, shortestTicketTTL/keepAlivesPerTTL)
+	keepAliveAt := w.keepAliveSentAt + interval
+	sleep(ctx, min(w.pollAt, keepAliveAt)-w.client.clock()) // if ctx ends, the request reports that
+	pollTime := min(keepAliveAt-w.client.clock(), longestPoll)
 	if pollTime < time.Second { // the keep-alive is due, or nearly so
 		return w.sendKeepAlive(ctx)
 	}
+
 	// Time out early, so that a hung node can't make us miss the keep-alive.
-	ctx, cancel := context.WithTimeout(ctx, pollTime+w.keepAliveInterval/2)
+	ctx, cancel := context.WithTimeout(ctx, pollTime+interval/2)
 	defer cancel()
-	answer, err := w.client.WaitTicket(ctx, w.ticket.ID, pollTime, WithHandle(w.ticket.Handle), FailIfIsolated())
+	poll := ticketPoll(w.ticket.ID, pollTime, WithHandle(w.ticket.Handle), FailIfIsolated())
+	poll.mayDefer = true
+	answer, err := call[apiv1.Ticket](ctx, w.client, poll)
 	if err != nil {
 		return err
 	}
+
+	if answer.Value.TicketTTL > w.ticket.TicketTTL {
+		// A longer TTL applies only from the next keep-alive, so make that one due now.
+		w.keepAliveSentAt -= seconds(answer.Value.TicketTTL)
+	}
 	w.updateTicket(answer.Value)
+	pause := time.Duration(answer.Value.PollAfterMs) * time.Millisecond
+	w.pollAt = w.client.clock() + pause - jitter(pause/8)
 	return nil
 }
 
@@ -131,35 +154,37 @@ func (w *ticketWaiter) sendKeepAlive(ctx context.Context) error {
 	return nil
 }
 
-// readPoolTimes reads the pool's ticket TTL and lease time, and adapts the waiter's timing to them. It plans three
-// keep-alives in each TTL, so that a late one still arrives in time.
-func (w *ticketWaiter) readPoolTimes(ctx context.Context) error {
+// readPoolTimes gets the times that a ticket from release 0.7.0 or earlier lacks. The pool may be slow to read, or the
+// user's sign-in may have ended. Waiting needs only the handle (rule K6), so it continues after a failure.
+func (w *ticketWaiter) readPoolTimes(ctx context.Context) {
+	if w.client.clock() < w.readPoolAt {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, shortestTicketTTL/keepAlivesPerTTL)
+	defer cancel()
 	pool, err := w.client.Pool(ctx, w.ticket.Pool)
-	if CodeOf(err) == apiv1.CodeUnauthorized {
-		// The user's sign-in may have ended, but waiting needs only the handle (rule K6). If the handle is not enough,
-		// the next step fails.
-		w.keepAliveInterval = shortestTicketTTL / 3
-		return nil
-	}
-	if e, ok := errors.AsType[*Error](err); ok && e.Meta.Endpoint != "" && isTemporary(err) {
-		// A node has responded, but the identity provider may be down. Reading the pool needs a sign-in, but a
-		// keep-alive needs only the handle (rule K6). Send one, so that the ticket doesn't expire during the retries.
-		_, _ = w.client.KeepTicket(ctx, w.ticket.ID, w.ticket.Handle)
-	}
 	if err != nil {
-		return err
+		w.readPoolAt = w.client.clock() + time.Minute
+		return
 	}
-	w.keepAliveInterval = max(seconds(pool.Value.Definition.TicketTTL)/3, time.Second)
-	w.leaseTime = seconds(pool.Value.Definition.TTLDefault)
+	w.setTimes(pool.Value.Definition.TicketTTL, pool.Value.Definition.TTLDefault)
+}
+
+func (w *ticketWaiter) setTimes(ticketTTL, leaseTTL uint32) {
+	w.keepAliveInterval = max(seconds(ticketTTL)/keepAlivesPerTTL, time.Second)
+	w.leaseTime = seconds(leaseTTL)
+
 	// Give up on a hung node in time to send the keep-alive to another. The client is shared, so change a copy.
 	w.client = new(*w.client)
 	w.client.attemptTimeout = min(w.client.attemptTimeout, w.keepAliveInterval/2)
-	return nil
 }
 
 // updateTicket stores the ticket from a response, but keeps the secret handle.
 func (w *ticketWaiter) updateTicket(latest apiv1.Ticket) {
-	if latest.Pool != w.ticket.Pool && latest.State == apiv1.TicketStateWaiting {
+	if latest.TicketTTL != 0 {
+		w.setTimes(latest.TicketTTL, latest.TTLDefault)
+	} else if latest.Pool != w.ticket.Pool && latest.State == apiv1.TicketStateWaiting {
 		// The ticket has moved to a pool that may have another ticket TTL (rule Q7). Make the next step read it.
 		w.keepAliveInterval = 0
 	}
@@ -245,10 +270,14 @@ const MaxWait = 60 * time.Second
 func (c *Client) WaitTicket(
 	ctx context.Context, id uint64, wait time.Duration, options ...ReadOption,
 ) (*Answer[apiv1.Ticket], error) {
+	return call[apiv1.Ticket](ctx, c, ticketPoll(id, wait, options...))
+}
+
+func ticketPoll(id uint64, wait time.Duration, options ...ReadOption) *request {
 	r := routeGetTicket.read(options, id)
 	r.longPollTime = min(max(wait, 0), MaxWait).Truncate(time.Second)
 	r.query.Set("wait", strconv.Itoa(int(r.longPollTime/time.Second)))
-	return call[apiv1.Ticket](ctx, c, r)
+	return r
 }
 
 // ClaimOffer turns a ticket's offer into a lease. The lease has the same handle as the ticket (rule

@@ -287,3 +287,68 @@ func TestAwaitNeedsTheHandle(t *testing.T) {
 		}
 	})
 }
+
+// Q3: a job far back needs only its ticket. It polls when it is told to, keeps the ticket alive, and gets its offer.
+func TestHoldPausesBetweenDeferredPolls(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(30 * time.Second)
+		o.shownTTL = 45
+		polls := 0
+		o.weather = func(w http.ResponseWriter, r *http.Request) bool {
+			if strings.HasPrefix(r.URL.Path, "/v1/pools/") {
+				t.Error("the pool was read")
+			}
+			if r.Header.Get("Licet-May-Defer") != "true" {
+				return false
+			}
+			var x *apiv1.Ticket
+			o.set(func() { x, polls = o.shown(""), polls+1 })
+			x.PollAfterMs = 20_000
+			created(x)(w, r)
+			return true
+		}
+		c, _ := o.open(t)
+		q := o.queue(t, c)
+		pass(200 * time.Second)
+		o.set(func() {
+			if polls < 10 || polls > 12 || len(o.kept) < 13 || len(o.kept) > 14 {
+				t.Errorf("%d polls and %d keep-alives in 200 s, want one each 20 s and 15 s", polls, len(o.kept))
+			}
+			o.offer = true
+		})
+		q.had(t)
+	})
+}
+
+// Q3: a raised ticket TTL doesn't put off the keep-alive that the ticket's present end needs.
+func TestHoldOutlivesARaisedTicketTTL(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(30 * time.Second)
+		o.shownTTL = 30
+		c, _ := o.open(t)
+		o.queue(t, c)
+		pass(time.Second)
+		o.set(func() { o.shownTTL = 3600 })
+		pass(25 * time.Second)
+		o.set(func() {
+			if len(o.kept) != 1 {
+				t.Errorf("%d keep-alives, want 1", len(o.kept))
+			}
+		})
+	})
+}
+
+// The tickets of earlier releases have no TTL. Their offers are claimed even if the pool can't be read.
+func TestHoldClaimsWithoutThePool(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(30 * time.Second)
+		o.weather = func(w http.ResponseWriter, r *http.Request) bool {
+			return strings.HasPrefix(r.URL.Path, "/v1/pools/") && hanging(w, r)
+		}
+		c, _ := o.open(t)
+		q := o.queue(t, c)
+		pass(time.Second)
+		o.set(func() { o.offer = true })
+		q.had(t)
+	})
+}
