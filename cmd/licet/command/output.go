@@ -10,6 +10,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"text/tabwriter"
 	"time"
 	"unicode"
@@ -122,9 +123,14 @@ func (s *Session) PrintValue(value any, render func(*Page)) error {
 	return s.Write(p.Bytes())
 }
 
+// noteMu lets the goroutines of a job print notes at the same time.
+var noteMu sync.Mutex
+
 // Note prints a remark on standard error, unless the output format is JSON.
 func (s *Session) Note(format string, args ...any) {
 	if !s.JSON() {
+		noteMu.Lock()
+		defer noteMu.Unlock()
 		fmt.Fprintln(s.Err, "note: "+Sanitise(fmt.Sprintf(format, args...)))
 	}
 }

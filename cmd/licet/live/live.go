@@ -457,7 +457,7 @@ func (o *overview) showTickets(p *command.Page) {
 			ticket.Pool,
 			ticket.Product,
 			humanize.FormatUint(noun.SeatCount(ticket.Count)),
-			cmp.Or(noun.QueuePosition(ticket).Code, string(ticket.State)),
+			cmp.Or(noun.FormatPosition(ticket, p.Short || p.Wide), string(ticket.State)),
 			noun.FormatEstimatedWait(ticket),
 			humanize.FormatTime(ticket.Since),
 		})

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -22,6 +23,35 @@ func TestEachPlaceInTheQueueIsSaidOnce(t *testing.T) {
 	got := run(t, commandtest.EnvironFor(f.Server), strings.Fields("run design cad --wait 1s -- true")...)
 	if got.Code != command.ExitRefused || strings.Count(got.Err, "position 2") != 1 {
 		t.Errorf("run --wait 1s: got %+v, want exit 3 and the queue position once", got)
+	}
+}
+
+// A job says its position for its product, and polls its ticket while the query for the cause is still unanswered.
+func TestSlowQueriesDontHoldUpTheWait(t *testing.T) {
+	asked := make(chan context.Context, 1)
+	f := commandtest.NewFake(t, 200, "")
+	f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		_, _ = io.Copy(io.Discard, r.Body)
+		switch path := r.URL.Path; {
+		case path == "/v1/checkouts":
+			w.Header().Set("Content-Type", "application/json")
+			_, _ = io.WriteString(w, `{"ticket":{"id":7,"pool":"design","product":"cad","state":"waiting","position":901,"product_position":1,"ticket_ttl":120,"handle":"h"}}`)
+			return
+		case strings.Contains(path, "expla"):
+			select {
+			case asked <- r.Context():
+			default:
+			}
+			<-r.Context().Done()
+		case path == "/v1/tickets/7" && (<-asked).Err() != nil:
+			t.Error("the job polled only after it had given up its query")
+		}
+		w.WriteHeader(http.StatusForbidden)
+	})
+
+	got := run(t, commandtest.EnvironFor(f.Server), strings.Fields("run design cad -- true")...)
+	if want := "position 1 for cad (position 901 in the whole queue)"; !strings.Contains(got.Err, want) {
+		t.Errorf("got %+v, want %q", got, want)
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -67,6 +68,9 @@ type requestRunner struct {
 	request *productRequest
 	stopped <-chan struct{}
 	waitLog
+	// cancelQueries ends the goroutine of noteCause, and queries waits for it.
+	cancelQueries context.CancelFunc
+	queries       sync.WaitGroup
 }
 
 func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
@@ -84,6 +88,7 @@ func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 	})
 	go func() {
 		defer close(done)
+		defer r.stopQueries()
 		if err := r.acquireAndKeepSeat(ctx, checkout); err != nil {
 			r.send(seatUpdate{err: err})
 		}
@@ -237,6 +242,7 @@ func (r *requestRunner) acquireSeat(ctx context.Context, checkout apiv1.Checkout
 	if r.set.session.String("on-loss") == lossWarn {
 		ctx = resume.WithDelay(ctx, resume.Never)
 	}
+	defer r.stopQueries()
 	var deadlock error
 	onTicket := func(t apiv1.Ticket) {
 		r.request.queuedPool.Store(&t.Pool)
@@ -303,8 +309,8 @@ func (r *requestRunner) holdSeat(
 	holdsProduct := func(o outerSeat) bool { return o.product == checkout.Product && processExists(o.pid) }
 	if !slices.ContainsFunc(parseOuterSeats(s), holdsProduct) {
 		request.OnBorrowBusy = func() {
-			if r.printedPosition == 0 { // a borrowed seat has no queue, so say this only once
-				r.printedPosition = 1
+			if r.printedPosition == "" { // a borrowed seat has no queue, so say this only once
+				r.printedPosition = "borrowed"
 				s.Note("waiting for your borrowed seat of %s, which another job is using", checkout.Product)
 			}
 			r.send(seatUpdate{ticket: new(apiv1.Ticket)}) // an empty ticket just means "waiting"
@@ -331,10 +337,12 @@ func (set *seatSet) leases() (list []apiv1.Lease) {
 }
 
 const (
-	// queryTimeout limits the queries for a note. They must be short, because nothing renews the ticket while they run.
+	// queryTimeout limits the queries about a wait. Nothing keeps the ticket alive during the check for a deadlock.
 	queryTimeout = 5 * time.Second
-	// holdersInterval is the minimum time between two queries for who holds the seats.
+	// holdersInterval is the minimum time between two queries for who holds the seats. Each ticket ahead adds
+	// holdersDelay, so that a long queue sends hardly more queries than a short one.
 	holdersInterval = 30 * time.Second
+	holdersDelay    = 3 * time.Second
 	maxHoldersRead  = 100
 	maxHoldersShown = 5
 )
@@ -342,7 +350,7 @@ const (
 // waitLog is what the user was told about the wait for one product: the queue position, the cause, and who holds the
 // seats.
 type waitLog struct {
-	printedPosition uint64
+	printedPosition string
 	printedCause    string
 	printedLeaseIDs []uint64
 	lastQueryAt     time.Time
@@ -368,19 +376,39 @@ func (r *requestRunner) describeWanted(seat string) string {
 // noteTicket reports a ticket's position, why it has to wait and who holds the seats. It prints only what has changed,
 // because the client also passes on unchanged tickets.
 func (r *requestRunner) noteTicket(ctx context.Context, t apiv1.Ticket) {
-	if t.Position != r.printedPosition {
-		r.printedPosition = t.Position
-		estimate := seatrequest.CommaClause(noun.FormatEstimatedWait(t))
-		r.set.session.Note("waiting for %s: position %d in the queue%s", r.describeWanted(t.Seat), t.Position, estimate)
+	position := fmt.Sprintf("position %d in the queue", t.Position)
+	if own := noun.ProductPosition(t); own != "" {
+		position = fmt.Sprintf("position %s for %s (position %d in the whole queue)", own, t.Product, t.Position)
 	}
-	upToDate := time.Since(r.lastQueryAt) < holdersInterval && t.OutOfService == r.outOfServiceReason
+	if position != r.printedPosition {
+		r.printedPosition = position
+		estimate := seatrequest.CommaClause(noun.FormatEstimatedWait(t))
+		r.set.session.Note("waiting for %s: %s%s", r.describeWanted(t.Seat), position, estimate)
+	}
+
+	interval := holdersInterval + time.Duration(t.Ahead)*holdersDelay //nolint:gosec // G115: a queue is short enough
+	upToDate := time.Since(r.lastQueryAt) < interval && t.OutOfService == r.outOfServiceReason
 	if upToDate || r.positionOnly || r.set.session.JSON() {
 		return
 	}
 	r.lastQueryAt = time.Now()
 	r.outOfServiceReason = t.OutOfService
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
-	defer cancel()
+
+	// The queries run beside the wait, so that a slow one doesn't delay the claim of an offer.
+	r.stopQueries()
+	ctx, r.cancelQueries = context.WithTimeout(ctx, queryTimeout)
+	r.queries.Go(func() { r.noteCause(ctx, t) })
+}
+
+func (r *requestRunner) stopQueries() {
+	if r.cancelQueries != nil {
+		r.cancelQueries()
+		r.queries.Wait()
+	}
+}
+
+// noteCause reports why a ticket has to wait, and who holds the seats.
+func (r *requestRunner) noteCause(ctx context.Context, t apiv1.Ticket) {
 	// Ask about the pool and the seat that the ticket waits for, which the original request may have left open.
 	checkout := r.request.checkout
 	checkout.Pool = t.Pool
@@ -478,6 +506,7 @@ func (r *requestRunner) handleEvent(ctx context.Context, e client.SeatEvent) {
 	switch {
 	case e.Kind == client.SeatLapsed, e.Kind == client.SeatReleased:
 		// A new wait begins, so forget what was printed during the last one.
+		r.stopQueries()
 		r.waitLog = waitLog{}
 	case e.Kind != client.SeatWaiting:
 		// The event is not about a wait.

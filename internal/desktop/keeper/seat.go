@@ -322,6 +322,9 @@ func (k *keeper) reportTicket(t apiv1.Ticket) {
 		return
 	}
 	l := line{"waiting", "position", humanize.FormatUint(t.Position), "ahead", humanize.FormatUint(t.Ahead)}
+	if t.ProductPosition != 0 && t.ProductPosition != t.Position {
+		l = append(l, "product_position", humanize.FormatUint(t.ProductPosition))
+	}
 	if t.EstimatedWait != 0 {
 		l = append(l, "estimate", humanize.FormatUint(t.EstimatedWait))
 	}

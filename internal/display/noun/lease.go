@@ -221,6 +221,7 @@ var TicketColumns = Table[ticket]{
 	{"ticket", inBoth, "", func(x ticket) any { return x.ID }},
 	{"state", inDetails, "", func(x ticket) any { return x.State }},
 	{"position", inBoth, "Position", func(x ticket) any { return QueuePosition(x) }},
+	{"|for product", inDetails | notInPlainList, "", func(x ticket) any { return ProductPosition(x) }},
 	{"", inConsole, "User", func(x ticket) any { return Person(x.User) }},
 	{"head start|priority", inDetails, "", ticketPriority},
 	{"ahead|requests ahead", inDetails, "", func(x ticket) any { return x.Ahead }},
@@ -275,7 +276,37 @@ func QueuePosition(x ticket) Code {
 	if x.Position == 0 {
 		return Code{"", "next"}
 	}
-	return Code{humanize.FormatUint(x.Position), humanize.FormatUint(x.Position)}
+
+	position := humanize.FormatUint(x.Position)
+	if own := ProductPosition(x); own != "" {
+		return Code{position, own + " for " + x.Product + " (" + position + " in the pool)"}
+	}
+	return Code{position, position}
+}
+
+// FormatPosition returns QueuePosition for a table on the command line. A script gets only the number.
+func FormatPosition(x ticket, forPeople bool) string {
+	if forPeople && x.Position != 0 {
+		return QueuePosition(x).Words
+	}
+	return QueuePosition(x).Code
+}
+
+// ProductPosition returns a ticket's position among those for its product, or "" unless others are ahead of it too.
+func ProductPosition(x ticket) string {
+	if x.ProductPosition == 0 || x.ProductPosition == x.Position {
+		return ""
+	}
+	return humanize.FormatUint(x.ProductPosition)
+}
+
+// DescribeAhead says how many tickets are ahead of one, as in "900 ahead of it (2 for cad)".
+func DescribeAhead(x ticket) string {
+	text := humanize.FormatUint(x.Ahead) + " ahead of it"
+	if ProductPosition(x) != "" {
+		text += " (" + humanize.FormatUint(x.ProductPosition-1) + " for " + x.Product + ")"
+	}
+	return text
 }
 
 // FormatEstimatedWait formats a ticket's estimated remaining wait. It returns "" if there is no estimate.

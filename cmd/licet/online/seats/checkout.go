@@ -261,7 +261,7 @@ func checkGranted(s *command.Session, answer *client.Answer[apiv1.CheckoutDone],
 			"and claim the seats with `licet queue claim %d --handle-file %s`.",
 			ticket.ID, ticket.ID, cmp.Or(command.Sanitise(file), "FILE"))
 		return command.Failf(command.ExitQueued, next,
-			"no seats yet: ticket %d is waiting in the queue with %d ahead of it%s", ticket.ID, ticket.Ahead,
+			"no seats yet: ticket %d is waiting in the queue with %s%s", ticket.ID, noun.DescribeAhead(*ticket),
 			seatrequest.CommaClause(noun.FormatEstimatedWait(*ticket)))
 	}
 	return nil

@@ -78,7 +78,8 @@ func mineList(s *command.Session) error {
 		for _, x := range own.Tickets {
 			rows = append(rows, []string{
 				"", humanize.FormatUint(x.ID), x.Pool, x.Product, x.Client,
-				string(x.State), noun.QueuePosition(x).Code, humanize.FormatTime(x.Since), x.Seat, x.Job,
+				string(x.State), noun.FormatPosition(x, p.Short || p.Wide),
+				humanize.FormatTime(x.Since), x.Seat, x.Job,
 			})
 		}
 		header := []string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT|HOST", "STATE", "POSITION", "SINCE"}

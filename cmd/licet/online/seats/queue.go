@@ -107,8 +107,8 @@ func queueKeep(s *command.Session, handle savedHandle) error {
 	keep := command.Change2(s, (*client.Client).KeepTicket, handle.id, handle.secret)
 	return keep.Print(func(p *command.Page, ticket apiv1.Ticket) {
 		if p.Brief {
-			p.Confirm("renew", "ticket %d until %s; it is %s, with %d ahead of it", ticket.ID,
-				humanize.FormatTime(ticket.Ends), ticket.State, ticket.Ahead)
+			p.Confirm("renew", "ticket %d until %s; it is %s, with %s", ticket.ID,
+				humanize.FormatTime(ticket.Ends), ticket.State, noun.DescribeAhead(ticket))
 		} else {
 			showTicket(p, ticket)
 		}

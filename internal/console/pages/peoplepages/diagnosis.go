@@ -93,9 +93,10 @@ func (v *personView) describeWaiting(ticket apiv1.Ticket) *ui.Callout {
 			Text:  "The program on " + ticket.Client + " can claim it until " + v.FormatTime(ticket.Ends) + ".",
 		}
 	}
-	position := "number " + humanize.FormatUint(ticket.Position)
-	if words := []string{"next", "first", "second", "third"}; ticket.Position < uint64(len(words)) {
-		position = words[ticket.Position]
+	place := cmp.Or(ticket.ProductPosition, ticket.Position)
+	position := "number " + humanize.FormatUint(place)
+	if words := []string{"next", "first", "second", "third"}; place < uint64(len(words)) {
+		position = words[place]
 	}
 	title := v.address("You are", v.Name+" is") + " waiting for " + ticket.Product + ", " + position + " in the queue."
 	callout := &ui.Callout{Level: "warn", Title: title}
