@@ -474,7 +474,15 @@ func (s *State) accountResult(i *Instance, a *Account) *fsmpb.Outcome_Account {
 
 // NewAccount stores a new account. The caller has already validated it.
 func (s *State) NewAccount(i *Instance, name, area string, blocked fsmpb.BlockReason) *Account {
-	a := &Account{Serial: i.Serial, Name: name, Area: area, CreatedMs: s.Now.WallMs, ChangedMs: s.Now.WallMs}
+	return s.newListedAccount(i, &fsmpb.ListedAccount{Name: name, Area: area}, blocked)
+}
+
+func (s *State) newListedAccount(i *Instance, entry *fsmpb.ListedAccount, blocked fsmpb.BlockReason) *Account {
+	nowMs := s.Now.WallMs
+	a := &Account{Serial: i.Serial, Name: entry.Name, Area: entry.Area, CreatedMs: nowMs, ChangedMs: nowMs}
+	if entry.ExternalId != "" {
+		a.Profile = &fsmpb.Profile{ExternalId: entry.ExternalId}
+	}
 	for s.directoryIDTaken(a) {
 		// The directory id (for SCIM) depends on the name and the time of creation. It is taken if another account was
 		// created under this name in the same millisecond, and then renamed.

@@ -27,6 +27,9 @@ func (a *Account) DirectoryID() string {
 
 // directoryIDTaken reports whether a renamed account already has a's directory id.
 func (t *Tables) directoryIDTaken(a *Account) bool {
+	if t.fixedIDs.Len() == 0 {
+		return false // saves a hash for each account of a first sync
+	}
 	_, taken := t.fixedIDs.Get(InstanceKey(a.Serial, a.DirectoryID()))
 	return taken
 }

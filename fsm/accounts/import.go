@@ -43,13 +43,12 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 		if entry.Blocked {
 			reason = BlockedByAdmin
 		}
-		if created := s.NewAccount(i, entry.Name, entry.Area, reason); created.Active() {
+		if created := s.newListedAccount(i, entry, reason); created.Active() {
 			summary.Active++
 		} else {
 			summary.Blocked++
 		}
 	}
-	s.storeExternalIDs(i, list)
 	s.dropAppliedStaging(i.Serial, cmd.Staged)
 	return result, nil
 }

@@ -278,6 +278,6 @@ func (r *syncRun) createAccount(index int) {
 		result = syncCreatedBlocked
 		lists.AddOnce(&r.fullAreas, entry.Area)
 	}
-	r.NewAccount(r.instance, entry.Name, entry.Area, reason)
+	r.newListedAccount(r.instance, entry, reason)
 	r.setResult(index, result)
 }
