@@ -262,11 +262,11 @@ func (t *Tables) CallerQuotaCustomer(scope roles.Scope) string {
 	return customer
 }
 
-// TokensForCustomer reads all tokens, and returns a customer's, and those that give access only to what is theirs.
+// TokensForCustomer returns a customer's tokens, and those that give access only to what is theirs.
 func (t *Tables) TokensForCustomer(customer string) []*tokens.Token {
-	return slices.Collect(store.RowsWhere(t.TokenTable, func(x *tokens.Token) bool {
-		return cmp.Or(x.Scope.Customer, t.CustomerOfScope(x.Scope)) == customer
-	}))
+	return slices.DeleteFunc(t.TokensOpenTo(customer), func(x *tokens.Token) bool {
+		return cmp.Or(x.Scope.Customer, t.CustomerOfScope(x.Scope)) != customer
+	})
 }
 
 // CustomerOfScope returns the single owner of a scope's instance or of all its existing pools, or "".

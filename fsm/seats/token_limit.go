@@ -88,12 +88,9 @@ func (t *Tables) ExpandTokenPools(pools []string) []string {
 
 // HasClientToken reports whether any unexpired client token may use a pool. The pool need not exist yet.
 func (t *Tables) HasClientToken(p *fsmpb.Pool) bool {
-	customer := t.CustomerOf(p.GetContract())
-	mayUse := func(token *tokens.Token) bool {
-		customerFits := token.Scope.Customer == "" || token.Scope.Customer == customer
-		return customerFits && !token.Expired(t.Now.WallMs) && t.coversPool(token.Scope.Pools, p)
-	}
-	return lists.First(store.RowsWhere(t.TokenTable, mayUse)) != nil
+	return slices.ContainsFunc(t.TokensOpenTo(t.CustomerOf(p.GetContract())), func(token *tokens.Token) bool {
+		return !token.Expired(t.Now.WallMs) && t.coversPool(token.Scope.Pools, p)
+	})
 }
 
 // ResolveTokenPools returns the list of pools that a token stores, and refuses pools and vendors that don't exist.

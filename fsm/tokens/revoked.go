@@ -123,6 +123,8 @@ type Tables struct {
 
 	// tokensOf and revokedOf list each customer's rows in TokenTable and in RevokedTokenTable.
 	tokensOf, revokedOf store.Index[store.OwnedID]
+	// clusterTokens lists the rows in TokenTable that have no customer, under the owner "".
+	clusterTokens store.Index[store.OwnedID]
 	// ListedPools finds, by a pool's name, the tokens whose scope lists that pool. It omits the tokens of customers.
 	ListedPools store.Index[store.OwnedID]
 	// operators holds the ids of the operator tokens that never expire.
@@ -138,6 +140,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.PrimaryTable("revokedTokenTable", &t.RevokedTokenTable))
 	visit(store.DerivedIndex("tokensOf", &t.tokensOf, store.OwnedID.Less))
 	visit(store.DerivedIndex("revokedOf", &t.revokedOf, store.OwnedID.Less))
+	visit(store.DerivedIndex("clusterTokens", &t.clusterTokens, store.OwnedID.Less))
 	visit(store.DerivedIndex("listedPools", &t.ListedPools, store.OwnedID.Less))
 	visit(store.DerivedMap("operators", &t.operators))
 	visit(store.DerivedMap("personTokens", &t.PersonTokens))

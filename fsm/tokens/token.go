@@ -200,6 +200,12 @@ func (s *State) removeToken(id uint64) {
 	s.TokenTable.Delete(&s.Checksum, id)
 }
 
+// TokensOpenTo returns a customer's tokens, and then those that are not limited to any customer.
+func (t *Tables) TokensOpenTo(customer string) []*Token {
+	return append(store.RowsOwned(t.TokenTable, t.tokensOf, []string{customer}, 0, math.MaxInt),
+		store.RowsOwned(t.TokenTable, t.clusterTokens, []string{""}, 0, math.MaxInt)...)
+}
+
 // indexToken adds a token, which may be nil, to the indexes or removes it.
 func (t *Tables) indexToken(d store.Direction, token *Token) {
 	if token == nil {
@@ -209,6 +215,7 @@ func (t *Tables) indexToken(d store.Direction, token *Token) {
 		store.UpdateIndex(&t.tokensOf, d, store.OwnedID{Owner: token.Scope.Customer, ID: token.ID})
 		t.CountCustomerRef(d, token.Scope)
 	} else {
+		store.UpdateIndex(&t.clusterTokens, d, store.OwnedID{ID: token.ID})
 		for _, pool := range token.Scope.Pools {
 			store.UpdateIndex(&t.ListedPools, d, store.OwnedID{Owner: pool, ID: token.ID})
 		}
