@@ -6,6 +6,8 @@ import (
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
+	"maps"
+	"slices"
 )
 
 // expire handles an Expire command, which the leader proposes when a deadline has passed. It goes by the state's clocks
@@ -194,10 +196,24 @@ func (v *View) PreviewLosses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []
 		before.fastForward(min(startMs, oldContract.EndsMs()) - 1)
 		after.fastForward(startMs)
 	}
+
+	lines := map[string]bool{}
+	for _, name := range slices.Sorted(maps.Keys(redefined)) {
+		for _, line := range append(before.linesOfPool(name), after.linesOfPool(name)...) {
+			lines[line] = true
+		}
+	}
+	competes := func(name string) bool {
+		return slices.ContainsFunc(before.linesOfPool(name), func(line string) bool { return lines[line] })
+	}
+
 	var losses []pooling.Loss
 	for _, name := range after.seats().PoolsOfContracts(contractKeys) {
 		// A new pool has nothing to lose. A pool that the command leaves alone counts only if it is in service.
 		old, p := before.PoolDefinition(name), after.PoolDefinition(name)
+		if old == p && oldContract == nil && !competes(name) {
+			continue
+		}
 		if old != nil && (redefined[name] || p.Active && !p.Ended) {
 			losses = append(losses, pooling.LossesOf(before.PoolStatus(old), after.PoolStatus(p), redefined[name])...)
 		}
@@ -206,6 +222,21 @@ func (v *View) PreviewLosses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []
 		losses[i].AtMs = startMs
 	}
 	return losses
+}
+
+// linesOfPool returns the products of a pool, if it exists, and the units in which they are priced.
+func (t *tables) linesOfPool(name string) (lines []string) {
+	p := t.PoolDefinition(name)
+	if p == nil {
+		return nil
+	}
+	for _, product := range p.Products {
+		lines = append(lines, product.Name)
+	}
+	for _, allotment := range p.Stock.GetAllotments() {
+		lines = append(lines, allotment.Line)
+	}
+	return lines
 }
 
 // copyForForecast returns a fork at wall time nowMs, in which the standby seats that licet can recall are free.

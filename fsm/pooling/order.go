@@ -383,15 +383,21 @@ func Shortfalls(t *seats.Tables, customer string) []Shortfall {
 // that the contracts have today, but uses the quantities that they will have then.
 func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall) {
 	// purchases lists the contracts by "VENDOR PRODUCT". The company's shared resources are not purchases.
-	purchases := map[string][]*contracts.Contract{}
+	purchases := map[string][]purchase{}
 	for _, c := range t.CustomerContracts(customer) {
 		if c.SharedResources != nil || customerIsRemoved(t, c) || c.HasEnded(t.Now) {
 			continue
 		}
+		poolsWith := map[string][]*seats.Pool{}
+		for _, p := range t.ContractPools(c.Key()) {
+			for _, product := range p.Products {
+				poolsWith[product.Name] = append(poolsWith[product.Name], p)
+			}
+		}
 		for _, product := range Products(c.Doc) {
 			if boughtAt(c, product, ms) > 0 && !c.HasSaleOf(product) {
 				key := c.Vendor + " " + product
-				purchases[key] = append(purchases[key], c)
+				purchases[key] = append(purchases[key], purchase{c, poolsWith[product]})
 			}
 		}
 	}
@@ -402,6 +408,12 @@ func ShortfallsAt(t *seats.Tables, customer string, ms int64) (list []Shortfall)
 		}
 	}
 	return list
+}
+
+// purchase is a contract, with at least those of its pools that have some product.
+type purchase struct {
+	*contracts.Contract
+	pools []*seats.Pool
 }
 
 func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
@@ -416,18 +428,18 @@ func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
 //   - By pool: each pool grants at most what its contracts supply.
 //
 // For example, two contracts for 10 seats each supply one pool of 15. The bounds are 10 + 10 and 15, so 15 are usable.
-func shortfallOf(t *seats.Tables, purchases []*contracts.Contract, product string, ms int64) Shortfall {
+func shortfallOf(t *seats.Tables, purchases []purchase, product string, ms int64) Shortfall {
 	shortfall := Shortfall{Product: product}
 	isOpen := func(p *seats.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }
 	capacityIn := func(p *seats.Pool) uint64 { return capacityOf(p, product, ms > t.Now.WallMs) }
 	var usableByContract uint64
 	supply := map[*seats.Pool]uint64{} // the bought seats of all contracts of each open pool
 	for _, c := range purchases {
-		bought := boughtAt(c, product, ms)
+		bought := boughtAt(c.Contract, product, ms)
 		shortfall.Bought += bought
 		shortfall.Contracts = append(shortfall.Contracts, c.Key())
-		unrelated := func(p *seats.Pool) bool { return !t.TakesProductFrom(p, c, product) }
-		pools := slices.DeleteFunc(t.ContractPools(c.Key()), unrelated)
+		unrelated := func(p *seats.Pool) bool { return !t.TakesProductFrom(p, c.Contract, product) }
+		pools := slices.DeleteFunc(c.pools, unrelated)
 		if len(pools) == 0 {
 			shortfall.Unpooled = append(shortfall.Unpooled, c.Key())
 		}

@@ -345,7 +345,8 @@ var causesByLikelihood = []string{
 func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 	var candidates, certain []Obstacle
 	for _, key := range shortfall.Contracts {
-		alone := shortfallOf(t, []*contracts.Contract{t.ContractNamed(key)}, shortfall.Product, t.Now.WallMs)
+		only := []purchase{{t.ContractNamed(key), t.ContractPools(key)}}
+		alone := shortfallOf(t, only, shortfall.Product, t.Now.WallMs)
 		if len(alone.Pools) == 0 {
 			return Obstacle{Cause: "no_pool", Contract: key}
 		}
