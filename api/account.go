@@ -68,9 +68,10 @@ func (s *service) listAccounts(c *call) (any, error) {
 	wanted := func(x *accounts.Account) bool {
 		return matches(x.Name) && (dormantDays == 0 || x.IdleFor(dormantDays, now))
 	}
-	found := fetchMatching(after, limit, fetch, func(x *accounts.Account) string { return x.Name }, wanted)
-	page.Accounts, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Account) string { return x.Name })
-	return page, nil
+	found := fetchMatching(c.ctx, after, limit, fetch, func(x *accounts.Account) string { return x.Name }, wanted)
+	page.Accounts, page.Next, err = buildPage(c.ctx, found, limit, toAPI,
+		func(x apiv1.Account) string { return x.Name })
+	return page, err
 }
 
 func (s *service) getAccount(c *call, v *fsm.View) (any, error) {

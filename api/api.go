@@ -111,6 +111,8 @@ type service struct {
 	rateLimiter  atomic.Pointer[limits.RateLimiter]
 	tokenUses    tokenUses
 	poolCache    poolCache
+	renewalsMu   sync.Mutex
+	renewals     fsm.RenewalList
 	backupSlots  chan struct{}
 	// trailScans limits concurrent reports and searches for a person, and customerRequests limits the running
 	// requests of hosted customers.

@@ -37,7 +37,7 @@ func (s *service) listContracts(c *call) (any, error) {
 		return v.MayRead(c.principal, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: x.Key()})
 	}
 	keyOf := func(x accounts.ContractStatus) string { return x.Key() }
-	found := fetchMatching(after, limit, v.Contracts, keyOf, readable)
+	found := fetchMatching(c.ctx, after, limit, v.Contracts, keyOf, readable)
 	shortfalls := shortfallsOf(v, c.principal, found)
 	toAPI := func(x accounts.ContractStatus) apiv1.Contract {
 		out := convert.Contract(v, x)
@@ -48,8 +48,9 @@ func (s *service) listContracts(c *call) (any, error) {
 		return out
 	}
 	var page apiv1.ContractList
-	page.Contracts, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Contract) string { return x.ID })
-	return page, nil
+	page.Contracts, page.Next, err = buildPage(c.ctx, found, limit, toAPI,
+		func(x apiv1.Contract) string { return x.ID })
+	return page, err
 }
 
 func (s *service) getContract(c *call, v *fsm.View) (any, error) {
@@ -224,7 +225,7 @@ func (s *service) resolvePoolContracts(c *call, command *fsmpb.PutPool) (err err
 		return nil
 	}
 	currentContract := ""
-	if current, refusal := v.Pool(pool.Name); refusal == nil && !command.Create {
+	if current, refusal := v.FindPool(pool.Name); refusal == nil && !command.Create {
 		currentContract = current.Contract
 	}
 	if pool.Contract, err = s.contractKeyOfSameVendor(c, currentContract, pool.Contract); err != nil {

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -173,27 +171,32 @@ func (s *service) listCustomers(c *call) (any, error) {
 	matches := readSearchMatcher(c.query)
 	includeRemoved := c.query.Bool("removed")
 	only := c.query.Text("only", request.OneOf([]string{"renewals", "trials", "requests", "suspended"}))
-	v, err := s.readView(c)
+	_, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	// The cursor begins with a renewal date. A name would not do, because the customer may have renewed since.
-	byCursor := map[string]*contracts.Customer{}
-	for _, renewal := range v.Renewals() {
-		customer := v.HostedCustomer(renewal.Contract.Customer())
-		cursor := fmt.Sprintf("%015d-%s", renewal.Rank(), renewal.Contract.Key())
+
+	// Take the node's latest view under the lock, so that the list never has to go back to an earlier one.
+	s.renewalsMu.Lock()
+	defer s.renewalsMu.Unlock()
+	v := s.Node.View()
+	c.setViewHeaders(v)
+	s.renewals.Update(v)
+
+	customerOf := func(x fsm.Renewal) *contracts.Customer { return v.HostedCustomer(x.Contract.Customer()) }
+	wanted := func(x fsm.Renewal) bool {
+		customer := customerOf(x)
 		nameMatches := matches(customer.Name) || matches(customer.Customer)
 		stateMatches := includeRemoved || customer.State != contracts.Removed
-		if cursor > after && nameMatches && stateMatches && passesCustomerFilter(only, v, customer, renewal) {
-			byCursor[cursor] = customer
-		}
+		return nameMatches && stateMatches && passesCustomerFilter(only, v, customer, x)
 	}
-	cursors := slices.Sorted(maps.Keys(byCursor))
-	toAPI := func(cursor string) apiv1.Customer { return s.convertCustomer(v, byCursor[cursor]) }
+	found := fetchMatching(c.ctx, after, limit, s.renewals.After, fsm.Renewal.Cursor, wanted)
+
 	var page apiv1.CustomerList
-	lastCursor := func(apiv1.Customer) string { return cursors[limit-1] }
-	page.Customers, page.Next = buildPage(cursors, limit, toAPI, lastCursor)
-	return page, nil
+	toAPI := func(x fsm.Renewal) apiv1.Customer { return s.convertCustomer(v, customerOf(x)) }
+	lastCursor := func(apiv1.Customer) string { return found[limit-1].Cursor() }
+	page.Customers, page.Next, err = buildPage(c.ctx, found, limit, toAPI, lastCursor)
+	return page, err
 }
 
 func passesCustomerFilter(only string, v *fsm.View, customer *contracts.Customer, renewal fsm.Renewal) bool {
@@ -273,7 +276,7 @@ func addSeatTotals(v *fsm.View, out *apiv1.Customer) {
 
 func countRecentDenials(v *fsm.View, hour int64) (count uint64) {
 	const recentHours = 30 * 24
-	for _, pool := range v.Pools("", "", math.MaxInt) {
+	for _, pool := range v.PoolDefinitions() {
 		for _, product := range v.ProductsWithUsage(pool.Name) {
 			from := max(hour+1-recentHours, pool.CreatedMs/hourMs)
 			for _, usage := range v.Usage(pool.Name, product, from, hour+1, recentHours) {
@@ -314,7 +317,7 @@ func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.C
 		Exported:  s.Node.Wall().UTC(),
 		Customer:  s.convertCustomer(v, customer),
 		Contracts: convert.List(v.Contracts("", noLimit), convertContract),
-		Pools:     convert.List(v.Pools("", "", noLimit), convert.PoolStatus),
+		Pools:     convert.List(v.PoolTables().PoolDefinitions(), convert.PoolsIn(v.PoolTables())),
 		Groups:    convert.List(v.Groups("", noLimit), convertGroup),
 		Instances: convert.List(v.Instances("", 0, noLimit), convertInstance),
 		Tokens:    convert.List(v.Tokens(0, noLimit), s.convertToken),

@@ -315,9 +315,7 @@ func (o *order) nameTakenProblem() error {
 		o.contract.Doc.Customer).WithFact("customer", apiv1.Text(o.customer))
 }
 
-func (o *order) pools() []seats.PoolStatus {
-	return o.plannedState.Pools(o.contract.Key(), "", math.MaxInt)
-}
+func (o *order) pools() []*seats.Pool { return o.plannedState.ContractPools(o.contract.Key()) }
 
 func (o *order) checkPoolOptions() error {
 	const sizeAdvice = "Leave out the size. You can change a pool afterwards with `licet pool update`."
@@ -372,7 +370,7 @@ func (o *order) buildResponse() (_ any, err error) {
 	if record.GetState() == contracts.Removed {
 		return out, nil
 	}
-	for _, p := range o.pools() {
+	for _, p := range o.plannedState.Pools(o.contract.Key(), "", math.MaxInt) {
 		if !hasRight(o.call.principal, roles.MayReadPool) {
 			p = withoutAccessRules(p)
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -222,8 +223,29 @@ func TestBoughtTrialIsNotDue(t *testing.T) {
 	f := newFixture(t)
 	f.onboard(shopOrder{Document: purchase(t, "trial", 1, "Alder", 1, func(c *signed.Contract) { c.TrialDays = 9 })})
 	f.onboard(shopOrder{Document: purchase(t, "bought", 1, "Alder", 5), Existing: true})
-	if list := f.node.view().Renewals(); len(list) != 1 || list[0].Contract.Key() != "bought" {
+	var renewals fsm.RenewalList
+	renewals.Update(f.node.view())
+	if list := renewals.After("", 2); len(list) != 1 || list[0].Contract.Key() != "bought" {
 		t.Errorf("renewals = %+v, want only the contract \"bought\"", list)
+	}
+}
+
+// M1: an operator can list one customer's contracts and pools, and a customer nobody else's.
+func TestListsOfOneCustomer(t *testing.T) {
+	f := newFixture(t)
+	alder := f.onboard(shopOrder{Document: purchase(t, "alder", 1, "Alder", 5)})
+	f.onboard(shopOrder{Document: purchase(t, "birch", 1, "Birch", 5)})
+
+	for _, path := range []string{"/v1/contracts?customer=Birch", "/v1/pools?customer=Birch"} {
+		if body := string(f.get(path).body); !strings.Contains(body, `"birch"`) || strings.Contains(body, "alder") {
+			t.Errorf("%s lists %s, want only birch", path, body)
+		}
+		if got := f.do(request{method: "GET", path: path, usual: alder.Administrator.Token}); got.status != 403 {
+			t.Errorf("%s answers another customer with status %d, want 403", path, got.status)
+		}
+	}
+	if body := string(f.get("/v1/pools?customer=Birch&contract=alder").body); strings.Contains(body, "alder") {
+		t.Errorf("Birch's pools of Alder's contract are %s, want none", body)
 	}
 }
 

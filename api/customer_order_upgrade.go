@@ -122,7 +122,7 @@ func (o *order) activatePools() error {
 		if err := o.addStep(o.stepID("start", pool.Name), activate); err != nil {
 			return err
 		}
-		withoutNote := proto.CloneOf(pool.Pool.Pool)
+		withoutNote := proto.CloneOf(pool.Pool)
 		withoutNote.Note = ""
 		if err := o.putPool(o.stepID("finish", pool.Name), &fsmpb.PutPool{Pool: withoutNote}); err != nil {
 			return err

@@ -66,7 +66,7 @@ func (o *order) revisionWarnings() (list []string) {
 func (o *order) poolWarnings() (list []string) {
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	pools := o.pools()
-	isNamed := func(p seats.PoolStatus) bool { return p.Name == o.poolOptions.Pool }
+	isNamed := func(p *seats.Pool) bool { return p.Name == o.poolOptions.Pool }
 	if o.poolOptions.Pool != "" && len(pools) > 0 && !slices.ContainsFunc(pools, isNamed) {
 		warn("The seats are not in pool %s, because the contract already has pool %s.",
 			o.poolOptions.Pool, pools[0].Name)
@@ -80,7 +80,7 @@ func (o *order) poolWarnings() (list []string) {
 			warn("Pool %s expires on %s, before the contract does.",
 				p.Name, humanize.LastDay(time.UnixMilli(p.ValidUntilMs)))
 		}
-		if other := o.olderPoolWithSameProduct(p.Pool); other != nil && o.poolOptions.Pool == "" {
+		if other := o.olderPoolWithSameProduct(p); other != nil && o.poolOptions.Pool == "" {
 			warn("The seats don't fit into pool %s, so they are in the new pool %s. "+
 				"Its access rules are a copy, so make later changes in both pools.", other.Name, p.Name)
 		}

@@ -2,6 +2,7 @@ package api
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"errors"
 	"io"
@@ -17,7 +18,6 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/scim"
@@ -253,25 +253,35 @@ func (h *headerWriter) Set(name, value string) {
 func (h *headerWriter) Del(name string) { delete(h.headers, name) }
 
 // buildPage converts up to limit rows. Callers fetch one more, and if that exists, next is the key of the last row.
+// It fails if ctx has ended.
 func buildPage[T, Row any, K comparable](
-	found []T, limit int, toAPI func(T) Row, key func(Row) K,
-) (rows []Row, next K) {
-	rows = convert.List(found[:min(limit, len(found))], toAPI)
+	ctx context.Context, found []T, limit int, toAPI func(T) Row, key func(Row) K,
+) (rows []Row, next K, err error) {
+	rows = make([]Row, min(limit, len(found)))
+	for i := range rows {
+		if err := ctx.Err(); err != nil {
+			return nil, next, err
+		}
+		rows[i] = toAPI(found[i])
+	}
 	if len(found) > limit {
 		next = key(rows[limit-1])
 	}
-	return rows, next
+	return rows, next, ctx.Err()
 }
 
-// fetchMatching reads page after page until it has limit+1 rows that the caller may see, or the rows run out.
+// fetchMatching reads page after page until it has limit+1 rows that the caller may see, or the rows run out. It gives
+// up when ctx ends, which buildPage then reports.
 func fetchMatching[K, T any](
-	after K, limit int, fetchPage func(after K, n int) []T, key func(T) K, matches func(T) bool,
+	ctx context.Context, after K, limit int, fetchPage func(after K, n int) []T, key func(T) K, matches func(T) bool,
 ) []T {
 	var list []T
 	for {
 		rows := fetchPage(after, limit+1)
 		for _, row := range rows {
-			after = key(row)
+			if ctx.Err() != nil {
+				return nil
+			}
 			if matches(row) {
 				list = append(list, row)
 			}
@@ -282,6 +292,7 @@ func fetchMatching[K, T any](
 		if len(rows) <= limit {
 			return list
 		}
+		after = key(rows[len(rows)-1])
 	}
 }
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"net/http/httptest"
@@ -30,5 +31,27 @@ func TestPanicUnderWayCutsTheAnswer(t *testing.T) {
 			}()
 			s.withObservability(h).ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", "/", nil))
 		})
+	}
+}
+
+func TestListStopsWhenItsCallerHasGone(t *testing.T) {
+	for _, leavesAfter := range []int{2, 7} { // while the five rows are matched, and while they are converted
+		ctx, cancel := context.WithCancel(t.Context())
+		steps := 0
+		step := func(int) bool {
+			steps++
+			if steps == leavesAfter {
+				cancel()
+			}
+			return true
+		}
+
+		fetch := func(int, int) []int { return []int{1, 2, 3, 4, 5} }
+		found := fetchMatching(ctx, 0, 10, fetch, func(n int) int { return n }, step)
+		_, _, err := buildPage(ctx, found, 10, step, func(bool) int { return 0 })
+		if steps != leavesAfter || !errors.Is(err, context.Canceled) {
+			t.Errorf("%d steps and the error %v, want %d and a cancellation", steps, err, leavesAfter)
+		}
+		cancel()
 	}
 }

@@ -37,16 +37,16 @@ func (s *service) find(c *call) (any, error) {
 		return nil, err
 	}
 	search := &nameSearch{visibility: s.visibilityOf(c, v), pattern: names.PatternOf(text)}
-	search.searchSeats()
-	search.searchHistory()
-	search.searchAccounts()
-	if search.hasRight(roles.MayReadGroups) {
-		for _, g := range v.Groups("", seats.MaxGroups) {
-			search.matchListedUsers(g.Members.GetUsers())
+	for _, step := range []func(){
+		search.searchSeats, search.searchHistory, search.searchAccounts,
+		search.searchGroups, search.searchPools, search.searchContracts,
+	} {
+		if err := c.ctx.Err(); err != nil {
+			return nil, err
 		}
+		step()
 	}
-	search.searchPools()
-	search.searchContracts()
+
 	found := apiv1.Found{
 		People:   []apiv1.FoundPerson{},
 		Machines: []apiv1.FoundMachine{},
@@ -176,6 +176,14 @@ func (s *nameSearch) searchAccounts() {
 func fullName(a *accounts.Account) string {
 	p := a.Profile
 	return cmp.Or(p.GetDisplayName(), p.GetFormattedName(), strings.TrimSpace(p.GetGivenName()+" "+p.GetFamilyName()))
+}
+
+func (s *nameSearch) searchGroups() {
+	if s.hasRight(roles.MayReadGroups) {
+		for _, g := range s.view.Groups("", seats.MaxGroups) {
+			s.matchListedUsers(g.Members.GetUsers())
+		}
+	}
 }
 
 func (s *nameSearch) matchListedUsers(users []string) {

@@ -25,8 +25,8 @@ func (s *service) listGroups(c *call) (any, error) {
 	var page apiv1.GroupList
 	toAPI := func(group *seats.Group) apiv1.Group { return convert.Group(v, group) }
 	cursorOf := func(group apiv1.Group) string { return group.Name }
-	page.Groups, page.Next = buildPage(v.Groups(after, limit+1), limit, toAPI, cursorOf)
-	return page, nil
+	page.Groups, page.Next, err = buildPage(c.ctx, v.Groups(after, limit+1), limit, toAPI, cursorOf)
+	return page, err
 }
 
 func (s *service) getGroup(c *call, v *fsm.View) (any, error) {

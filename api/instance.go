@@ -30,11 +30,13 @@ func (s *service) listInstances(c *call) (any, error) {
 	}
 	fetch := func(after uint64, n int) []accounts.InstanceStatus { return v.InstancesInGroupOf(contract, after, n) }
 	inScope := func(x accounts.InstanceStatus) bool { return v.Covers(c.principal, x.Site, x.Contract) }
-	found := fetchMatching(after, limit, fetch, func(x accounts.InstanceStatus) uint64 { return x.Serial }, inScope)
+	found := fetchMatching(c.ctx, after, limit, fetch,
+		func(x accounts.InstanceStatus) uint64 { return x.Serial }, inScope)
 	toAPI := func(x accounts.InstanceStatus) apiv1.Instance { return convert.InstanceWithShortages(v, x) }
 	var page apiv1.InstanceList
-	page.Instances, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Instance) uint64 { return x.Serial })
-	return page, nil
+	page.Instances, page.Next, err = buildPage(c.ctx, found, limit, toAPI,
+		func(x apiv1.Instance) uint64 { return x.Serial })
+	return page, err
 }
 
 func (s *service) getInstance(c *call, v *fsm.View) (any, error) {

@@ -42,8 +42,8 @@ func (s *service) listLeases(c *call) (any, error) {
 	}
 	var page apiv1.LeaseList
 	cursorOf := func(lease apiv1.Lease) uint64 { return lease.ID }
-	page.Leases, page.Next = buildPage(v.Leases(filter), limit, convert.Lease, cursorOf)
-	return page, nil
+	page.Leases, page.Next, err = buildPage(c.ctx, v.Leases(filter), limit, convert.Lease, cursorOf)
+	return page, err
 }
 
 func (s *service) getLease(c *call) (any, error) {

@@ -41,11 +41,11 @@ func (s *service) listRequests(c *call) (any, error) {
 	fetch := func(after uint64, n int) []*accounts.LicenseRequest { return v.LicenseRequests(contract, after, n) }
 	readable := func(x *accounts.LicenseRequest) bool { return c.checkMayReadRequests(v, x.Contract) == nil }
 	idOf := func(x *accounts.LicenseRequest) uint64 { return x.ID }
-	found := fetchMatching(after, limit, fetch, idOf, readable)
+	found := fetchMatching(c.ctx, after, limit, fetch, idOf, readable)
 	cursorOf := func(x apiv1.LicenseRequest) uint64 { return x.ID }
 	var page apiv1.LicenseRequestList
-	page.Requests, page.Next = buildPage(found, limit, convert.LicenseRequest, cursorOf)
-	return page, nil
+	page.Requests, page.Next, err = buildPage(c.ctx, found, limit, convert.LicenseRequest, cursorOf)
+	return page, err
 }
 
 // checkMayReadRequests lets an instance read only the license requests of its own contract.

@@ -66,25 +66,28 @@ func (s *service) listMyPools(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	toAPI := func(x seats.PoolStatus) apiv1.MyPool { return s.usableProductsOfPool(c, v, convert.PoolStatus(x)) }
-	fetch := func(after string, n int) []apiv1.MyPool { return convert.List(v.Pools("", after, n), toAPI) }
+	toAPI := func(p *seats.Pool) apiv1.MyPool { return s.usableProductsOfPool(c, v, p) }
+	fetch := func(after string, n int) []apiv1.MyPool {
+		return convert.List(v.PoolTables().PoolDefinitionsAfter("", after, n), toAPI)
+	}
 	nameOf := func(x apiv1.MyPool) string { return x.Name }
 	isUsable := func(pool apiv1.MyPool) bool { return len(pool.Products) > 0 }
-	found := fetchMatching(after, limit, fetch, nameOf, isUsable)
+	found := fetchMatching(c.ctx, after, limit, fetch, nameOf, isUsable)
 	var page apiv1.MyPoolList
 	alreadyConverted := func(pool apiv1.MyPool) apiv1.MyPool { return pool }
-	page.Pools, page.Next = buildPage(found, limit, alreadyConverted, nameOf)
-	return page, nil
+	page.Pools, page.Next, err = buildPage(c.ctx, found, limit, alreadyConverted, nameOf)
+	return page, err
 }
 
-func (s *service) usableProductsOfPool(c *call, v *fsm.View, pool apiv1.Pool) apiv1.MyPool {
-	definition := pool.Definition
-	out := apiv1.MyPool{Name: definition.Name}
-	if pool.State != apiv1.PoolStateActive || !c.mayManageOwnSeatsIn(v, definition.Name) {
+func (s *service) usableProductsOfPool(c *call, v *fsm.View, p *seats.Pool) apiv1.MyPool {
+	out := apiv1.MyPool{Name: p.Name}
+	if !p.Active || v.PoolHasEnded(p) || !c.mayManageOwnSeatsIn(v, p.Name) || c.ctx.Err() != nil {
 		return out
 	}
-	for _, product := range slices.Sorted(maps.Keys(definition.Products)) {
-		denial := s.simulateOwnCheckout(c, v, definition.Name, product)
+
+	pool := convert.Pool(&fsmpb.PoolRecord{Pool: p.Pool, Watch: p.Monitoring}, v.PoolTables().CountsOf(p))
+	for _, product := range slices.Sorted(maps.Keys(pool.Definition.Products)) {
+		denial := s.simulateOwnCheckout(c, v, p.Name, product)
 		if denial == apiv1.CodeUserBarred {
 			continue // the access rules exclude the caller from this product
 		}

@@ -54,7 +54,7 @@ func (m *fakeMeter) last() string {
 	return m.refused[len(m.refused)-1]
 }
 
-func (m *fakeMeter) Text() ([]byte, error) {
+func (m *fakeMeter) Text(context.Context) ([]byte, error) {
 	if m.hold != nil {
 		m.entered <- struct{}{}
 		<-m.hold

@@ -29,8 +29,9 @@ func (s *service) listNotices(c *call) (any, error) {
 	}
 	var page apiv1.NoticeList
 	found := v.Notices(after, limit+1)
-	page.Notices, page.Next = buildPage(found, limit, convert.Notification, func(x apiv1.Notice) uint64 { return x.ID })
-	return page, nil
+	page.Notices, page.Next, err = buildPage(c.ctx, found, limit, convert.Notification,
+		func(x apiv1.Notice) uint64 { return x.ID })
+	return page, err
 }
 
 // EncodeNotification encodes a notice in the API's JSON format, for receivers such as webhooks.
@@ -117,8 +118,9 @@ func (s *service) listDeliveries(c *call) (any, error) {
 	var list apiv1.DeliveryList
 	found := v.Deliveries(page, limit+1)
 	toAPI := func(x *notices.Delivery) apiv1.Delivery { return convert.Delivery(x, v) }
-	list.Deliveries, list.Next = buildPage(found, limit, toAPI, func(x apiv1.Delivery) uint64 { return x.ID })
-	return list, nil
+	list.Deliveries, list.Next, err = buildPage(c.ctx, found, limit, toAPI,
+		func(x apiv1.Delivery) uint64 { return x.ID })
+	return list, err
 }
 
 func (s *service) resendDelivery(c *call) (any, error) {

@@ -2293,6 +2293,7 @@ paths:
         "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
         "504": [index_timeout, timeout]
       parameters:
+        - {$ref: "#/components/parameters/CustomerFilter"}
         - {$ref: "#/components/parameters/AfterContract"}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Consistency"}
@@ -5772,6 +5773,7 @@ paths:
         "504": [index_timeout, timeout]
       parameters:
         - {$ref: "#/components/parameters/PoolContractFilter"}
+        - {$ref: "#/components/parameters/CustomerFilter"}
         - {$ref: "#/components/parameters/Search"}
         - {$ref: "#/components/parameters/OnlyFull"}
         - {$ref: "#/components/parameters/AfterPool"}
@@ -7944,6 +7946,11 @@ components:
       description: The group's name.
       schema: {$ref: "#/components/schemas/NameOfGroup"}
       example: managers
+    CustomerFilter:
+      name: customer
+      in: query
+      description: Lists only what belongs to the hosted customer with this name or id.
+      schema: {$ref: "#/components/schemas/Line"}
     OfCustomer:
       name: customer
       in: query

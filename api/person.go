@@ -310,8 +310,8 @@ func (s *service) listBlocks(c *call) (any, error) {
 	// The API's type lacks the hash, so the cursor comes from the stored block that is last on the page.
 	lastKey := func(apiv1.Block) string { return accounts.BlockKey(found[limit-1].Customer, found[limit-1].Hash) }
 	var page apiv1.BlockList
-	page.Blocks, page.Next = buildPage(found, limit, toAPI, lastKey)
-	return page, nil
+	page.Blocks, page.Next, err = buildPage(c.ctx, found, limit, toAPI, lastKey)
+	return page, err
 }
 
 // ownerHistory collects from the audit trail which customer owned each present or deleted pool and instance (rule R4).

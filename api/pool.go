@@ -34,25 +34,30 @@ func (s *service) listPools(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	fetch := func(after string, n int) []seats.PoolStatus { return v.Pools(contract, after, n) }
-	wanted := func(x seats.PoolStatus) bool {
-		return v.Covers(c.principal, x.Site, x.Contract) && matches(x.Name) && (!onlyFull || x.UnderPressure())
+
+	t := v.PoolTables()
+	fetch := func(after string, n int) []*seats.Pool { return t.PoolDefinitionsAfter(contract, after, n) }
+	wanted := func(p *seats.Pool) bool {
+		ofCustomer := c.customer == "" || v.CustomerOf(p.Contract) == c.customer
+		return ofCustomer && v.Covers(c.principal, p.Site, p.Contract) && matches(p.Name) &&
+			(!onlyFull || t.PoolStatus(p).UnderPressure())
 	}
-	found := fetchMatching(after, limit, fetch, func(x seats.PoolStatus) string { return x.Name }, wanted)
+	found := fetchMatching(c.ctx, after, limit, fetch, (*seats.Pool).GetName, wanted)
+
 	var page apiv1.PoolList
 	cursorOf := func(x apiv1.Pool) string { return x.Definition.Name }
-	page.Pools, page.Next = buildPage(found, limit, convert.PoolStatus, cursorOf)
-	return page, nil
+	page.Pools, page.Next, err = buildPage(c.ctx, found, limit, convert.PoolsIn(t), cursorOf)
+	return page, err
 }
 
-func (s *service) lookUpPool(c *call) (*fsm.View, seats.PoolStatus, error) {
+func (s *service) lookUpPool(c *call) (*fsm.View, *seats.Pool, error) {
 	v, err := s.readView(c)
 	if err != nil {
-		return nil, seats.PoolStatus{}, err
+		return nil, nil, err
 	}
-	pool, refusal := v.Pool(c.PathValue("pool"))
+	pool, refusal := v.FindPool(c.PathValue("pool"))
 	if refusal != nil {
-		return nil, seats.PoolStatus{}, problems.FromRefusal(refusal)
+		return nil, nil, problems.FromRefusal(refusal)
 	}
 	return v, pool, nil
 }
@@ -144,7 +149,7 @@ func (s *service) replacePool(c *call) (any, error) {
 	if len(c.form.Faults) == 0 && command.Pool.Name != name {
 		c.form.Rejectf("name", "name: %s doesn't match the pool %s in the path", command.Pool.Name, name)
 	}
-	if current, refusal := s.Node.View().Pool(name); refusal == nil && current.Contract != command.Pool.Contract {
+	if current, _ := s.Node.View().FindPool(name); current != nil && current.Contract != command.Pool.Contract {
 		// The state machine's first rules can't move a pool to another contract, so the command asks for later ones.
 		command.Rules = rules.Revision1
 	}

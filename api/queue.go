@@ -25,11 +25,12 @@ func (s *service) listTickets(c *call) (any, error) {
 	}
 	var page apiv1.TicketList
 	found := v.Tickets(pool.Name, after, limit+1)
-	page.Tickets, page.Next = buildPage(found, limit, convert.Ticket, func(x apiv1.Ticket) uint64 { return x.ID })
+	page.Tickets, page.Next, err = buildPage(c.ctx, found, limit, convert.Ticket,
+		func(x apiv1.Ticket) uint64 { return x.ID })
 	// A ticket with a priority (HeadStart) counts as if it had been queued that many seconds earlier.
 	queuedAt := func(x apiv1.Ticket) time.Time { return x.Since.Add(-time.Duration(x.HeadStart) * time.Second) }
 	slices.SortStableFunc(page.Tickets, func(a, b apiv1.Ticket) int { return queuedAt(a).Compare(queuedAt(b)) })
-	return page, nil
+	return page, err
 }
 
 // getTicket returns a ticket, or waits until it changes (rule Q3).

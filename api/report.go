@@ -6,7 +6,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"time"
 
@@ -148,7 +147,7 @@ func (c *call) readReportQuestion() report.Question {
 // pool must be in the principal's scope now, and must have been then. Earlier pools with the same name don't count.
 func poolHistoryFilter(v *fsm.View, p roles.Principal) func(*fsmpb.Pool, time.Time) bool {
 	created := map[string]int64{}
-	for _, pool := range v.Pools("", "", math.MaxInt) {
+	for _, pool := range v.PoolDefinitions() {
 		if v.Covers(p, pool.Site, pool.Contract) {
 			created[pool.Name] = pool.CreatedMs
 		}

@@ -39,8 +39,8 @@ func (s *service) listTokens(c *call) (any, error) {
 	var page apiv1.TokenList
 	found := fetch(v, after, limit+1)
 	toAPI := func(x *tokens.Token) apiv1.Token { return s.tokenWithCounts(v, x) }
-	page.Tokens, page.Next = buildPage(found, limit, toAPI, func(x apiv1.Token) uint64 { return x.ID })
-	return page, nil
+	page.Tokens, page.Next, err = buildPage(c.ctx, found, limit, toAPI, func(x apiv1.Token) uint64 { return x.ID })
+	return page, err
 }
 
 func (s *service) getToken(c *call, v *fsm.View) (any, error) {

@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+	"context"
 	"fmt"
 	"math"
 	"slices"
@@ -71,7 +72,8 @@ func (s *service) readHourRange(q *request.Query) (from, to int64) {
 }
 
 // hourlyUsage returns the peak use (HighWater) and the denials for each hour, of the whole pool if product is "".
-func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to int64) []apiv1.UsageHour {
+func hourlyUsage(v *fsm.View, pool *seats.Pool, product string, from, to int64) []apiv1.UsageHour {
+	use := v.PoolTables().CountsOf(pool)
 	hours := make([]apiv1.UsageHour, max(0, to-from))
 	for i := range hours {
 		hours[i] = apiv1.UsageHour{Hour: convert.Time((from + int64(i)) * hourMs), Denials: map[string]uint64{}}
@@ -80,7 +82,7 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 	if product == "" {
 		// The pool's totals are recorded only while it has several products, so read the products' rows too.
 		products = v.ProductsWithUsage(pool.Name) // includes poolTotalsName if it has rows
-		for _, x := range pool.Use.Products {
+		for _, x := range use.Products {
 			products = append(products, x.Name)
 		}
 		products = convert.SortedSet(products)
@@ -90,7 +92,7 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 		// Only the hours in which something happened have a row. So the use at the start of an hour is that at the
 		// start of the next row (Open), which may lie beyond the range, or else the current one.
 		remainingRows := v.Usage(pool.Name, name, from, farFutureHour, maxUsageHours+1)
-		currentUse := usedNow(pool, name)
+		currentUse := usedNow(use, name)
 		for i := range hours {
 			atStart := currentUse
 			if len(remainingRows) > 0 {
@@ -115,8 +117,8 @@ func hourlyUsage(v *fsm.View, pool seats.PoolStatus, product string, from, to in
 	return hours
 }
 
-func usedNow(pool seats.PoolStatus, product string) uint64 {
-	for _, x := range pool.Use.Products {
+func usedNow(use *fsmpb.PoolUse, product string) uint64 {
+	for _, x := range use.Products {
 		if x.Name == product {
 			return x.Used
 		}
@@ -250,18 +252,18 @@ type Meter interface {
 	// Refused counts a request, wait or connection that exceeded a limit. kind names the limit.
 	Refused(kind string)
 	// Text returns all metrics in the Prometheus text format (version 0.0.4).
-	Text() ([]byte, error)
+	Text(context.Context) ([]byte, error)
 }
 
 type noopMeter struct{}
 
-func (noopMeter) Began()                            {}
-func (noopMeter) Served(string, int, time.Duration) {}
-func (noopMeter) Refused(string)                    {}
-func (noopMeter) Text() ([]byte, error)             { return nil, nil }
+func (noopMeter) Began()                               {}
+func (noopMeter) Served(string, int, time.Duration)    {}
+func (noopMeter) Refused(string)                       {}
+func (noopMeter) Text(context.Context) ([]byte, error) { return nil, nil }
 
 // getMetrics serves a scrape. Only a few may run at once, because each one reads all pools.
-func (s *service) getMetrics(*call) (any, error) {
+func (s *service) getMetrics(c *call) (any, error) {
 	select {
 	case s.scrapeSlots <- struct{}{}:
 		defer func() { <-s.scrapeSlots }()
@@ -270,7 +272,7 @@ func (s *service) getMetrics(*call) (any, error) {
 			"The node is already serving %d scrapes, which is the maximum.", maxScrapes).
 			WithNext("Use at most two scrapers for this node, each with an interval of at least 5 seconds.")
 	}
-	text, err := s.Meter.Text()
+	text, err := s.Meter.Text(c.ctx)
 	return encodedBody{"text/plain; version=0.0.4; charset=utf-8", text}, err
 }
 
@@ -355,7 +357,7 @@ func productKeys(v *fsm.View, product string) (keys []string) {
 			}
 		}
 	}
-	for _, pool := range v.Pools("", "", math.MaxInt) {
+	for _, pool := range v.PoolDefinitions() {
 		for _, pooled := range pool.Pool.Products {
 			// In a pool of units, the price belongs to the product that grants the units.
 			if cmp.Or(pool.Stock.GetUnits(), pooled.Name) == product {

@@ -196,6 +196,11 @@ func Search(text string) ReadOption {
 // requests.
 func OnlyFull() ReadOption { return func(q url.Values) { q.Set("full", "true") } }
 
+// OfCustomer makes Contracts and Pools list only what belongs to a hosted customer.
+func OfCustomer(customer string) ReadOption {
+	return func(q url.Values) { q.Set("customer", customer) }
+}
+
 // WithCustomer returns a context in which an operator's calls for groups, token lists and people
 // apply to a hosted customer (rule M1). Other calls ignore it. A client that uses the customer's
 // own token doesn't need it.

@@ -79,7 +79,7 @@ func (s *State) redateTables() {
 	redate(s, s.EpisodeTable, nil, func(x *accounts.Episode) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.NoticeTable, nil, func(x *notices.Notice) []*int64 { return []*int64{&x.WallMs, &x.SinceMs} })
 	redate(s, s.WebhookTable, nil, func(x *notices.Webhook) []*int64 { return []*int64{&x.ChangedMs, &x.DisabledMs} })
-	redate(s, s.DeliveryTable, nil, func(x *notices.Delivery) []*int64 {
+	redate(s, s.DeliveryTable, s.notices().SetDelivery, func(x *notices.Delivery) []*int64 {
 		return []*int64{&x.SinceMs, &x.NextAttemptMs, &x.DoneMs}
 	})
 	tokenDates := func(x *tokens.Token) []*int64 { return []*int64{&x.CreatedMs, &x.LastUsedMs, &x.RevokedMs} }
@@ -307,16 +307,7 @@ func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) b
 // undoEarlyRevision puts the former revision back in place of one that started too early. The early revision becomes
 // pending again.
 func (s *State) undoEarlyRevision(early, former *contracts.Contract) {
-	pending := &contracts.Contract{
-		Vendor:    early.Vendor,
-		CachedKey: early.CachedKey,
-		Doc:       early.Doc,
-		Document:  early.Document,
-		Users:     early.Users,
-		Signer:    early.Signer,
-		Binding:   early.Binding,
-		BoundKey:  early.BoundKey,
-	}
+	pending := early.AsSigned()
 	s.resetTrialExpiry(pending)
 	former.Next = cmp.Or(early.Next, pending)
 	if s.HasRule(rules.RenewalsKeepTheirPlace) {

@@ -3,6 +3,7 @@ package fsm
 import (
 	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 	"time"
@@ -175,20 +176,61 @@ func (r Renewal) Rank() int64 {
 	return r.Due.UnixMilli()
 }
 
-// Renewals returns the next renewal of each hosted customer, by id. It reads neither leases nor usage.
-func (v *View) Renewals() (list []Renewal) {
-	// The index has a key for each contract, sorted by customer.
-	key, ok := v.ContractsByCustomer.Keys.Min()
-	for ok {
-		customer := key.Owner
-		// OwnVendor is no real customer. It owns the company's shared resources, such as test rigs.
-		if customer != contracts.OwnVendor && v.IsHosted(customer) {
-			list = append(list, v.RenewalOf(customer))
-		}
-		afterCustomer := store.OwnedName{Owner: customer + "\x00"} // sorts directly after all of the customer's keys
-		key, ok = v.ContractsByCustomer.FirstFrom(afterCustomer)
+// Cursor returns the renewal's place in a RenewalList. A name would not do, because the customer may renew meanwhile.
+func (r Renewal) Cursor() string { return fmt.Sprintf("%015d-%s", r.Rank(), r.Contract.Key()) }
+
+// RenewalList keeps the next renewal of each hosted customer, most urgent first. The zero value is ready to use. It is
+// not safe for concurrent use.
+type RenewalList struct {
+	nowMs    int64
+	rules    uint32
+	follower contractFollower
+	due      agenda[string]
+	byCursor store.Ordered[string, Renewal]
+	cursorOf map[string]string
+}
+
+// Update brings the list up to date with a view. It reads only the customers that have changed, or have reached a date.
+func (l *RenewalList) Update(v *View) {
+	nowMs := v.Now.WallMs
+	if l.byCursor == nil || nowMs < l.nowMs || v.Meta.Rules != l.rules || !v.HasRule(rules.CustomersHaveRecords) {
+		*l = RenewalList{byCursor: store.NewOrdered[string, Renewal](), cursorOf: map[string]string{}}
 	}
-	return list
+	l.nowMs, l.rules = nowMs, v.Meta.Rules
+
+	changed := l.follower.changes(&v.tables)
+	ids := slices.Concat(changed.customers, lists.Map(changed.users, v.CustomerOf), l.due.takeDue(nowMs, math.MaxInt))
+	ids = lists.SortedSet(ids)
+	for _, id := range ids { // first, because a contract may have passed from one customer to another
+		l.byCursor.Delete(l.cursorOf[id])
+		delete(l.cursorOf, id)
+	}
+	for _, id := range ids {
+		// OwnVendor is no real customer. It owns the company's shared resources, such as test rigs.
+		if id != contracts.OwnVendor && v.IsHosted(id) {
+			l.add(v, id)
+		}
+	}
+}
+
+func (l *RenewalList) add(v *View, customer string) {
+	if r := v.RenewalOf(customer); r.Contract != nil {
+		l.cursorOf[customer] = r.Cursor()
+		l.byCursor.Set(l.cursorOf[customer], r)
+	}
+
+	dates := contracts.Dates(v.CustomerContracts(customer)...)
+	for _, p := range v.CustomerPools(customer) {
+		dates = append(dates, p.ValidUntilMs, p.ValidUntilMs+overduePeriodMs)
+	}
+	l.due.add(customer, firstAfter(l.nowMs, dates...))
+}
+
+// After returns up to limit renewals that follow a cursor.
+func (l *RenewalList) After(cursor string, limit int) []Renewal {
+	return lists.UpTo(limit, func(yield func(Renewal) bool) {
+		l.byCursor.Ascend(cursor+"\x00", func(_ string, r Renewal) bool { return yield(r) })
+	})
 }
 
 // RenewalOf returns a customer's next renewal. Its Contract is nil if the customer has no contract.

@@ -42,6 +42,7 @@ type transition struct {
 }
 
 func (m *modelRun) checkInvariants(was, now *fsm.View, ops []op, outcomes []*fsmpb.Outcome) {
+	m.followers.Check(m.tb, now, now.Now.WallMs)
 	x := &transition{
 		was:      was,
 		now:      now,

@@ -68,7 +68,8 @@ func TestModel(t *testing.T) {
 // modelRun holds the state of one random history.
 type modelRun struct {
 	*workload
-	tb TB
+	tb        TB
+	followers Followers
 	// twin is a second replica, which never restarts.
 	s, twin    *fsm.State
 	n          *naive

@@ -6,7 +6,6 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/pooling"
@@ -18,7 +17,8 @@ import (
 
 // Each check in this file decides whether one subject, such as a contract or a pool, needs a notification ("notice" in
 // names). It compares the subject with the record of the previous notification (sentNotice), and changes nothing. The
-// leader runs the checks to find work, and postNotices runs them again and acts on them.
+// leader runs the checks to find work, and postNotices runs them again and acts on them. NoticeScan must know of
+// each table and each date on which a check depends.
 //
 // All nodes must reach the same result, even during an upgrade. So a notification that a later revision of the rules
 // has added is sent only once the cluster has adopted that revision.
@@ -203,13 +203,13 @@ func (t *tables) checkPoolExpiry(name string) noticeCheck {
 }
 
 // checkPoolShrinking checks for a reminder that an active pool loses seats.
-func (t *tables) checkPoolShrinking(name string) noticeCheck {
+func (t *tables) checkPoolShrinking(name string, outlook pooling.Outlook) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolShrinks, Name: name}
 	p, ok := t.PoolTable.Get(name)
 	if !ok || !p.Active {
 		return t.nothingDue(subject)
 	}
-	shrinking := cmp.Or(pooling.ShrinkingToAnnounce(&t.Tables, p), new(seats.Shrinking))
+	shrinking := cmp.Or(outlook.ShrinkingToAnnounce(p), new(seats.Shrinking))
 	return t.checkDrop(subject, shrinking.AtMs, notices.Notice{
 		Contract:   shrinking.Contract,
 		Pool:       name,
@@ -243,7 +243,7 @@ func (t *tables) checkDrop(subject *sentNotice, atMs int64, notice notices.Notic
 	sent := check.previous
 	otherDateStands := sent.EndMs != atMs && t.Now.WallMs < sent.EndMs && t.HasRule(rules.EndsFollowTheTimeline)
 	if otherDateStands && (check.notice == nil || t.Now.WallMs < sent.SentMs+usageWarningIntervalMs) {
-		return noticeCheck{}
+		return noticeCheck{previous: sent}
 	}
 	if check.notice != nil {
 		check.notice.Address = t.ContractContact(notice.Contract)
@@ -311,7 +311,8 @@ func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notic
 }
 
 // checkPoolUsage checks a pool's use. It takes the hour's high-water mark, so that it sees a peak between two scans.
-func (t *tables) checkPoolUsage(name string) noticeCheck {
+// sizeOf is usableSize, or a cache of it.
+func (t *tables) checkPoolUsage(name string, sizeOf func(*seats.Pool) uint64) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolFilling, Name: name}
 	p, ok := t.PoolTable.Get(name)
 	if !ok || t.PoolHasEnded(p) {
@@ -326,18 +327,20 @@ func (t *tables) checkPoolUsage(name string) noticeCheck {
 	if row, ok := t.UsageTable.Get(seats.UsageKey(name, product, t.Now.WallMs/base.HourMs)); ok {
 		used = max(used, row.HighWater)
 	}
-	size := p.MaxInUse()
-	if len(p.MoreContracts) > 0 {
-		// Some of the pool's contracts may not be in force now.
-		size = min(size, t.CurrentSupply(p))
-	}
-	return t.checkUsage(subject, used, size, notices.Notice{
+	return t.checkUsage(subject, used, sizeOf(p), notices.Notice{
 		Kind:     notices.PoolFilling,
 		Contract: p.Contract,
 		Address:  t.ContractContact(p.Contract),
 		Pool:     name,
 		Product:  p.Stock.GetUnits(), // empty unless the pool counts units rather than seats
 	})
+}
+
+func (t *tables) usableSize(p *seats.Pool) uint64 {
+	if len(p.MoreContracts) == 0 {
+		return p.MaxInUse()
+	}
+	return min(p.MaxInUse(), t.CurrentSupply(p)) // some of the contracts may not be in force now
 }
 
 // checkAreaUsage checks how much of an area's allocation its active accounts use.
@@ -362,13 +365,6 @@ func (t *tables) checkAreaUsage(serial uint64, area string) noticeCheck {
 // outageNoticeIntervalMs is the least time between two notifications about a server that keeps going down.
 const outageNoticeIntervalMs = base.HourMs
 
-// collectServer adds a monitored server to found if one of its checks has work to do.
-func (t *tables) collectServer(found *fsmpb.PostNotices, server string) {
-	if slices.ContainsFunc(t.checkServer(server), noticeCheck.hasWork) {
-		found.Servers = append(found.Servers, server)
-	}
-}
-
 func (t *tables) checkServer(server string) []noticeCheck {
 	if !t.HasRule(rules.ObservationsSayMore) {
 		return nil
@@ -391,7 +387,7 @@ func (t *tables) serverNotice(kind notices.NoticeKind, pools []*seats.Pool) noti
 func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck {
 	sent, wasSent := t.previousNotice(&sentNotice{Kind: notices.ServerDown, Name: server})
 	if wasSent && t.Now.WallMs-sent.SentMs < outageNoticeIntervalMs {
-		return noticeCheck{}
+		return noticeCheck{previous: sent}
 	}
 	hasRecentStatus := func(p *seats.Pool) bool { return !p.Monitoring.Stale }
 	if len(pools) == 0 || slices.ContainsFunc(pools, hasRecentStatus) {

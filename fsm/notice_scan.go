@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
+	"math"
+	"slices"
 
-	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -17,62 +20,166 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// scanBatch is the number of rows that one step of the scan reads from each table.
+// scanBatch is how many subjects of each kind one step of the scan checks.
 const scanBatch = 1000
 
-// NoticeScan searches the state for subjects, such as contracts and pools, that need a notification. It reads the
-// tables in batches and then starts again, so writes pay nothing for it and a large state delays nobody.
+// NoticeScan finds the subjects, such as contracts and pools, that need a notification. It checks each subject once,
+// and again only after a change that concerns it, or when one of its dates comes. It works in batches, so that a large
+// state delays nobody.
 //
 // The zero value is ready to use. It is not safe for concurrent use.
 type NoticeScan struct {
-	// Each field is the key at which the last batch of a table ended.
-	lastContract, lastPool, lastShortage, lastSentNotice string
-	lastInstance, lastToken                              uint64
+	// t has the view and the time of the latest step.
+	t *tables
+
+	contractChanges contractFollower
+	useChanges      store.Follower[uint64, *seats.PoolUse]
+	ticketChanges   store.Follower[uint64, *seats.Ticket]
+	shortageChanges store.Follower[string, *seats.ProductShortage]
+	tokenChanges    store.Follower[uint64, *tokens.Token]
+	sentChanges     store.Follower[string, *sentNotice]
+
+	contracts, poolDates, poolUses, shortages, servers agenda[string]
+	instances, tickets, tokens                         agenda[uint64]
+	// sizes caches the usable size of each pool, which its use doesn't change.
+	sizes map[string]cachedSize
 }
 
-// Next scans the next batch of rows at wall time nowMs. It returns a command with the subjects that
-// it found, or nil if there are none.
+type cachedSize struct {
+	n       uint64
+	untilMs int64
+}
+
+// Next checks the subjects that are due at wall time nowMs. It returns a command with those that need a notification,
+// or nil if there are none. It returns a subject again until a command has dealt with it.
 func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 	t := v.tablesAtTime(nowMs)
-	found := new(fsmpb.PostNotices)
-	scan.lastContract = walkBatch(t.ContractTable, scan.lastContract, func(id string, _ *contracts.Contract) {
-		if t.checkContractExpiry(id).hasWork() || t.checkContractGrace(id, notices.GraceBegun).hasWork() ||
-			t.checkContractGrace(id, notices.ContractOver).hasWork() {
-			found.Contracts = append(found.Contracts, id)
-		}
-	})
-	var servers []string
-	scan.lastPool = walkBatch(t.PoolTable, scan.lastPool, func(_ string, p *seats.Pool) {
-		if p.Monitoring != nil { // the pool monitors another license server
-			servers = append(servers, p.Monitoring.Server)
-		}
-		t.collectPool(found, p)
-	})
-	scan.lastShortage = walkBatch(t.ShortageTable, scan.lastShortage, func(_ string, s *seats.ProductShortage) {
-		if t.PoolDefinition(s.Pool) == nil || s.IsDue(t.Now.WallMs) || s.IsOver(t.Now.WallMs) {
-			lists.AddOnce(&found.Pools, s.Pool)
-		}
-	})
-	for _, server := range lists.SortedSet(servers) {
-		t.collectServer(found, server)
+	nowMs = t.Now.WallMs
+	if last := scan.t; last == nil || nowMs < last.Now.WallMs || t.Meta.Rules != last.Meta.Rules ||
+		t.Meta.Settings != last.Meta.Settings {
+		*scan = NoticeScan{sizes: map[string]cachedSize{}} // any check may have another result
 	}
-	scan.lastInstance = walkBatch(t.InstanceTable, scan.lastInstance, func(_ uint64, i *accounts.Instance) {
-		t.collectAreas(found, i)
-	})
-	scan.lastToken = walkBatch(t.TokenTable, scan.lastToken, func(id uint64, _ *tokens.Token) {
-		if t.checkTokenExpiry(id).hasWork() {
-			found.Tokens = append(found.Tokens, id)
-		}
-	})
-	scan.lastSentNotice = walkBatch(t.sentNotices, scan.lastSentNotice, func(_ string, sent *sentNotice) {
-		t.collectDeletedSubject(found, sent)
-	})
+	scan.t = &t
+	scan.followContracts()
+	scan.followUse()
+	scan.followSentNotices()
+
+	outlook := pooling.NewOutlook(&t.Tables)
+	found := &fsmpb.PostNotices{
+		Contracts: checkDue(&scan.contracts, nowMs, t.contractDueMs),
+		Tickets:   checkDue(&scan.tickets, nowMs, func(id uint64) int64 { return t.dueMs(nil, t.checkOffer(id)) }),
+		Tokens:    checkDue(&scan.tokens, nowMs, t.tokenDueMs),
+		Servers:   checkDue(&scan.servers, nowMs, t.serverDueMs),
+		Pools: lists.SortedSet(slices.Concat(
+			checkDue(&scan.poolDates, nowMs, func(name string) int64 { return t.poolDatesDueMs(name, outlook) }),
+			checkDue(&scan.poolUses, nowMs, scan.poolUseDueMs),
+			checkDue(&scan.shortages, nowMs, t.shortagesDueMs),
+		)),
+	}
+	checkDue(&scan.instances, nowMs, func(serial uint64) int64 { return t.collectAreas(found, serial) })
 	// Unnotified has the license requests whose answer still needs a notification.
 	t.Unnotified.Scan(func(id uint64, _ struct{}) bool {
 		found.Requests = append(found.Requests, id)
 		return len(found.Requests) < scanBatch
 	})
 	return limitSubjects(found)
+}
+
+// checkDue asks a batch of an agenda's subjects when they are next due, and returns those that have work now.
+func checkDue[K cmp.Ordered](a *agenda[K], nowMs int64, dueMs func(K) int64) (found []K) {
+	for _, key := range a.takeDue(nowMs, scanBatch) {
+		ms := max(dueMs(key), nowMs)
+		a.add(key, ms)
+		if ms == nowMs {
+			found = append(found, key)
+		}
+	}
+	return lists.SortedSet(found)
+}
+
+func (scan *NoticeScan) followContracts() {
+	t, nowMs := scan.t, scan.t.Now.WallMs
+	changed := scan.contractChanges.changes(t)
+	pools := t.PoolsOfContracts(changed.terms)
+	for _, p := range changed.pools {
+		pools = append(pools, p.Name)
+		scan.shortages.add(p.Name, nowMs)
+		if p.Monitoring != nil {
+			scan.servers.add(p.Monitoring.Server, nowMs)
+		}
+		if p.MailOffers {
+			for _, ticket := range t.PoolTickets(p, math.MaxInt) {
+				scan.addOffer(ticket)
+			}
+		}
+	}
+	for _, name := range pools {
+		delete(scan.sizes, name)
+		scan.poolDates.add(name, nowMs)
+		scan.poolUses.add(name, nowMs)
+	}
+
+	for _, key := range changed.users {
+		scan.contracts.add(key, nowMs)
+	}
+	for _, serial := range changed.instances {
+		scan.instances.add(serial, nowMs)
+	}
+	for _, i := range store.RowsOwned(t.InstanceTable, t.InstancesByContract, changed.users, 0, math.MaxInt) {
+		scan.instances.add(i.Serial, nowMs)
+	}
+}
+
+func (scan *NoticeScan) followUse() {
+	t, nowMs := scan.t, scan.t.Now.WallMs
+	for _, use := range scan.useChanges.Changes(t.PoolUses) {
+		p := use.Pool
+		scan.poolUses.add(p.Name, nowMs)
+		// The use decides whether a later loss of seats matters. That check reads each product in each contract, and
+		// its reminder isn't urgent, so a large pool waits for up to a minute.
+		const linesPerSecond = 100
+		seconds := min(len(p.Products)*(1+len(p.MoreContracts))/linesPerSecond, 60)
+		scan.poolDates.add(p.Name, nowMs+1000*int64(seconds))
+	}
+	for _, ticket := range scan.ticketChanges.Changes(t.TicketTable.Rows) {
+		scan.addOffer(ticket)
+	}
+	for _, shortage := range scan.shortageChanges.Changes(t.ShortageTable.Rows) {
+		scan.shortages.add(shortage.Pool, nowMs)
+	}
+	for id := range scan.tokenChanges.Changes(t.TokenTable.Rows) {
+		scan.tokens.add(id, nowMs)
+	}
+}
+
+// addOffer keeps the many tickets that need nothing off the agenda, where they would delay the offers.
+func (scan *NoticeScan) addOffer(ticket *seats.Ticket) {
+	if scan.t.checkOffer(ticket.ID).hasWork() {
+		scan.tickets.add(ticket.ID, scan.t.Now.WallMs)
+	}
+}
+
+// followSentNotices also finds the records whose subjects were deleted before the scan began.
+func (scan *NoticeScan) followSentNotices() {
+	nowMs := scan.t.Now.WallMs
+	for _, sent := range scan.sentChanges.Changes(scan.t.sentNotices.Rows) {
+		switch sent.Kind {
+		case notices.ContractExpires, notices.GraceBegun, notices.ContractOver:
+			scan.contracts.add(sent.Name, nowMs)
+		case notices.PoolExpires, notices.PoolShrinks:
+			scan.poolDates.add(sent.Name, nowMs)
+		case notices.PoolFilling:
+			scan.poolUses.add(sent.Name, nowMs)
+		case notices.ServerDown, notices.LicensesExpire:
+			scan.servers.add(sent.Name, nowMs)
+		case notices.TokenExpires:
+			scan.tokens.add(sent.Serial, nowMs)
+		case notices.SeatsOffered:
+			scan.tickets.add(sent.Serial, nowMs)
+		case notices.AreaFilling, notices.AreaOver, notices.AreaShrinks:
+			scan.instances.add(sent.Serial, nowMs)
+		}
+	}
 }
 
 // tablesAtTime returns a shallow, read-only copy of the view's tables, with the clock advanced to wall time nowMs.
@@ -82,57 +189,122 @@ func (v *View) tablesAtTime(nowMs int64) tables {
 	return t
 }
 
-// collectPool adds a pool to found if one of its checks has work, and does the same for its tickets.
-func (t *tables) collectPool(found *fsmpb.PostNotices, p *seats.Pool) {
-	name := p.Name
-	if t.checkPoolExpiry(name).hasWork() || t.checkPoolUsage(name).hasWork() || t.checkPoolShrinking(name).hasWork() {
-		found.Pools = append(found.Pools, name)
-	}
-	if !p.MailOffers {
-		return
-	}
-	t.TicketsByPool.Keys.Ascend(seats.PoolKey{Pool: p.ID}, func(k seats.PoolKey) bool {
-		if k.Pool == p.ID && t.checkOffer(k.ID).hasWork() {
-			found.Tickets = append(found.Tickets, k.ID)
+// dueMs returns the present time if one of a subject's checks has work. Otherwise it returns when time alone may change
+// that: at one of the subject's dates, at a reminder of one, or when an earlier notification has become old enough.
+func (t *tables) dueMs(dates []int64, checks ...noticeCheck) int64 {
+	nowMs := t.Now.WallMs
+	next := firstAfter(nowMs, dates...)
+	for _, check := range checks {
+		if check.hasWork() {
+			return nowMs
 		}
-		return k.Pool == p.ID && len(found.Tickets) < scanBatch
+		if sent := check.previous; sent != nil {
+			next = firstAfter(nowMs, next, sent.EndMs,
+				sent.SentMs+usageWarningIntervalMs, sent.SentMs+outageNoticeIntervalMs)
+		}
+	}
+	for _, ms := range dates {
+		for _, days := range reminderDays {
+			next = firstAfter(nowMs, next, ms-int64(days)*base.DayMs) //nolint:gosec // G115: a small constant
+		}
+	}
+	return next
+}
+
+func (t *tables) contractDueMs(id string) int64 {
+	if t.ContractNamed(id) == nil {
+		return neverMs // its records stay, in case its vendor comes back
+	}
+	return t.dueMs(contracts.Dates(t.GroupOf(id)...), t.checkContractExpiry(id),
+		t.checkContractGrace(id, notices.GraceBegun), t.checkContractGrace(id, notices.ContractOver))
+}
+
+// datesOfPool returns the dates of a pool and of its contracts. p may be nil.
+func (t *tables) datesOfPool(p *seats.Pool) []int64 {
+	if p == nil {
+		return nil
+	}
+	return append(contracts.Dates(t.ContractsOfPool(p)...), p.ValidUntilMs)
+}
+
+func (t *tables) poolDatesDueMs(name string, outlook pooling.Outlook) int64 {
+	dates := t.datesOfPool(t.PoolDefinition(name))
+	_, wasSent := t.previousNotice(&sentNotice{Kind: notices.PoolShrinks, Name: name})
+	if !wasSent && reminderStep(t.Now.WallMs, firstAfter(t.Now.WallMs, dates...)) == 0 {
+		return t.dueMs(dates, t.checkPoolExpiry(name)) // any loss of seats is too far away
+	}
+	return t.dueMs(dates, t.checkPoolExpiry(name), t.checkPoolShrinking(name, outlook))
+}
+
+func (scan *NoticeScan) poolUseDueMs(name string) int64 {
+	t, nowMs := scan.t, scan.t.Now.WallMs
+	nextMs := firstAfter(nowMs, t.datesOfPool(t.PoolDefinition(name))...)
+	check := t.checkPoolUsage(name, func(p *seats.Pool) uint64 {
+		if scan.sizes[name].untilMs <= nowMs {
+			scan.sizes[name] = cachedSize{t.usableSize(p), nextMs}
+		}
+		return scan.sizes[name].n
 	})
+	if check.previous.SentMs != 0 {
+		nextMs = min(nextMs, (nowMs/base.HourMs+1)*base.HourMs) // the next hour has a new high-water mark
+	}
+	return min(nextMs, t.dueMs(nil, check))
 }
 
-// collectAreas adds to found each area of an instance for which a check has work.
-func (t *tables) collectAreas(found *fsmpb.PostNotices, i *accounts.Instance) {
-	for _, area := range i.Allocation {
-		if t.checkAreaUsage(i.Serial, area.Name).hasWork() || t.checkAreaExcess(i.Serial, area.Name).hasWork() ||
-			t.checkAreaShrinking(i.Serial, area.Name).hasWork() {
-			found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: i.Serial, Area: area.Name})
+func (t *tables) shortagesDueMs(pool string) int64 {
+	next := int64(neverMs)
+	for shortage := range store.RowsWithPrefix(t.ShortageTable, store.NameKey(pool, "")) {
+		if t.PoolDefinition(pool) == nil {
+			return t.Now.WallMs
 		}
+		next = min(next, shortage.DueMs())
 	}
+	return next
 }
 
-// collectDeletedSubject adds the subject of a sent notification to found if it is gone, so that the record is deleted.
-func (t *tables) collectDeletedSubject(found *fsmpb.PostNotices, sent *sentNotice) {
-	switch sent.Kind {
-	case notices.PoolExpires, notices.PoolFilling, notices.PoolShrinks:
-		if _, ok := t.PoolTable.Get(sent.Name); !ok {
-			found.Pools = append(found.Pools, sent.Name)
-		}
-	case notices.ServerDown, notices.LicensesExpire:
-		if lists.First(t.PoolsOfServer(sent.Name)) == nil {
-			t.collectServer(found, sent.Name)
-		}
-	case notices.TokenExpires:
-		if _, ok := t.TokenTable.Get(sent.Serial); !ok {
-			found.Tokens = append(found.Tokens, sent.Serial)
-		}
-	case notices.SeatsOffered:
-		if _, ok := t.TicketTable.Get(sent.Serial); !ok {
-			found.Tickets = append(found.Tickets, sent.Serial)
-		}
-	case notices.AreaFilling, notices.AreaOver, notices.AreaShrinks:
-		if i, ok := t.InstanceTable.Get(sent.Serial); !ok || !i.Allocation.Has(sent.Area) {
-			found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: sent.Serial, Area: sent.Area})
+func (t *tables) tokenDueMs(id uint64) int64 {
+	var dates []int64
+	if token, ok := t.TokenTable.Get(id); ok {
+		fromMs, _ := token.ExpiryWarningsFromMs()
+		dates = []int64{fromMs, token.ExpiryMs}
+	}
+	return t.dueMs(dates, t.checkTokenExpiry(id))
+}
+
+func (t *tables) serverDueMs(server string) int64 {
+	var dates []int64
+	for p := range t.PoolsOfServer(server) {
+		dates = append(dates, p.ValidUntilMs)
+		for _, expiry := range p.Monitoring.Expiries {
+			dates = append(dates, expiry.EndsMs)
 		}
 	}
+	return t.dueMs(dates, t.checkServer(server)...)
+}
+
+// collectAreas adds to found each area of an instance for which a check has work, and returns when the instance is next
+// due. An area that is gone may still have a record to delete.
+func (t *tables) collectAreas(found *fsmpb.PostNotices, serial uint64) int64 {
+	var areas []string
+	var dates []int64
+	if i, ok := t.InstanceTable.Get(serial); ok {
+		areas = lists.Map(i.Allocation, func(area base.Quantity) string { return area.Name })
+		dates = contracts.Dates(t.GroupOf(i.Contract)...)
+	}
+	for _, kind := range []notices.NoticeKind{notices.AreaFilling, notices.AreaOver, notices.AreaShrinks} {
+		areas = append(areas, store.KeysAfter(t.sentNotices.Rows, (&sentNotice{Kind: kind, Serial: serial}).key())...)
+	}
+
+	next := int64(neverMs)
+	for _, area := range lists.SortedSet(areas) {
+		ms := t.dueMs(dates,
+			t.checkAreaUsage(serial, area), t.checkAreaExcess(serial, area), t.checkAreaShrinking(serial, area))
+		if ms == t.Now.WallMs {
+			found.Areas = append(found.Areas, &fsmpb.AreaSubject{Serial: serial, Area: area})
+		}
+		next = min(next, ms)
+	}
+	return next
 }
 
 // limitSubjects cuts found down to maxSubjects, and returns nil if it is empty. The next round finds the rest.
@@ -156,27 +328,6 @@ func takeUpTo[T any](list []T, left *int) []T {
 	list = list[:min(len(list), *left)]
 	*left -= len(list)
 	return list
-}
-
-// walkBatch visits the next batch of rows after a key, and returns the last key. At the end of the
-// table it returns the zero key, which restarts the walk.
-func walkBatch[K cmp.Ordered, R store.Row](t store.Table[K, R], after K, visit func(K, R)) K {
-	var zero K
-	last := after
-	visited := 0
-	t.Rows.Ascend(after, func(k K, r R) bool {
-		if k == after && after != zero {
-			return true // the previous batch has visited this row
-		}
-		visit(k, r)
-		last = k
-		visited++
-		return visited < scanBatch
-	})
-	if visited < scanBatch {
-		return zero
-	}
-	return last
 }
 
 // NotifiedNodes returns the sorted names of the nodes about which a notification of this kind still applies.
@@ -225,10 +376,11 @@ func (s *State) createDueNotices(cmd *fsmpb.PostNotices) {
 		s.applyNoticeCheck(s.checkContractGrace(id, notices.GraceBegun))
 		s.applyNoticeCheck(s.checkContractGrace(id, notices.ContractOver))
 	}
+	outlook := pooling.NewOutlook(&s.Tables)
 	for _, name := range cmd.Pools {
 		s.applyNoticeCheck(s.checkPoolExpiry(name))
-		s.applyNoticeCheck(s.checkPoolUsage(name))
-		s.applyNoticeCheck(s.checkPoolShrinking(name))
+		s.applyNoticeCheck(s.checkPoolUsage(name, s.usableSize))
+		s.applyNoticeCheck(s.checkPoolShrinking(name, outlook))
 		s.seats().ReportShortages(name)
 	}
 	for _, x := range cmd.Areas {

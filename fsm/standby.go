@@ -117,6 +117,9 @@ func (v *View) Pools(contract, after string, limit int) []seats.PoolStatus {
 	return v.withStandbyFree().Pools(contract, after, limit)
 }
 
+// PoolTables returns the tables from which Pool and Pools read, for a caller that needs only a part of a status.
+func (v *View) PoolTables() *seats.Tables { return &v.withStandbyFree().Tables }
+
 // PlanStandby returns the standby leases that a node should keep at wall time nowMs, and the seats that it should take.
 func (v *View) PlanStandby(node string, nowMs int64) (keep []*seats.Lease, take []*fsmpb.StandbySeat) {
 	return v.At(nowMs).Fork().seats().PlanStandby(node)

@@ -60,6 +60,7 @@ func (s *State) seats() *seats.State { return &s.seatState }
 
 // View returns an immutable view of the current state, in constant time.
 func (s *State) View() *View {
+	s.trackChanges()
 	v := &View{tables: s.tables}
 	v.Detach(v.Each) // makes each table independent of later changes to s
 	return v

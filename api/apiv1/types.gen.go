@@ -6036,6 +6036,9 @@ type ContractFilter = ContractName
 // ContractID A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 type ContractID = ContractName
 
+// CustomerFilter One line of text without control characters, up to 254 bytes of UTF-8.
+type CustomerFilter = Line
+
 // CustomerName One line of text without control characters, up to 254 bytes of UTF-8.
 type CustomerName = Line
 
@@ -6838,6 +6841,9 @@ type TransferLeadershipParams struct {
 
 // ListContractsParams defines parameters for ListContracts.
 type ListContractsParams struct {
+	// Customer Lists only what belongs to the hosted customer with this name or id.
+	Customer *CustomerFilter `form:"customer,omitempty" json:"customer,omitempty"`
+
 	// After Starts the page after the contract with this id. Use `next` from the previous page.
 	After *AfterContract `form:"after,omitempty" json:"after,omitempty"`
 
@@ -8031,6 +8037,9 @@ type ApplyPoolsParams struct {
 type ListPoolsParams struct {
 	// Contract Lists only the pools of this contract.
 	Contract *PoolContractFilter `form:"contract,omitempty" json:"contract,omitempty"`
+
+	// Customer Lists only what belongs to the hosted customer with this name or id.
+	Customer *CustomerFilter `form:"customer,omitempty" json:"customer,omitempty"`
 
 	// Search Lists only items whose name contains this text, ignoring case. For leases, the search covers the user and the host.
 	Search *Search `form:"search,omitempty" json:"search,omitempty"`

@@ -4,7 +4,7 @@ routes:
     kinds: [read, MayReadContracts]
     summary: Lists contracts, sorted by id.
     description: The list doesn't include the signed documents.
-    parameters: [AfterContract, Limit]
+    parameters: [CustomerFilter, AfterContract, Limit]
     responses:
       200: {description: A page of contracts., schema: ContractList}
     client: |

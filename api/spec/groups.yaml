@@ -61,6 +61,11 @@ parameters:
     description: The group's name.
     schema: NameOfGroup
     example: managers
+  CustomerFilter:
+    name: customer
+    in: query
+    description: Lists only what belongs to the hosted customer with this name or id.
+    schema: Line
   OfCustomer:
     name: customer
     in: query

@@ -3,7 +3,7 @@ routes:
     operationId: listPools
     kinds: [read, MayList]
     summary: Lists pools, sorted by name.
-    parameters: [PoolContractFilter, Search, OnlyFull, AfterPool, Limit]
+    parameters: [PoolContractFilter, CustomerFilter, Search, OnlyFull, AfterPool, Limit]
     responses:
       200: {description: A page of pools., schema: PoolList}
     problems: [contract_ambiguous]

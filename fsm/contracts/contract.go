@@ -32,6 +32,8 @@ type Contract struct {
 	// SharedResources describes the company's shared resources, such as test rigs. Their contract has no signed
 	// Document (rule V4). It is nil in a vendor's contract.
 	SharedResources *fsmpb.OwnSeats
+	// productNames has the keys of Doc.Products, sorted.
+	productNames []string
 	// Users is Doc.Users as a sorted list: the number of named users in each area.
 	Users base.Quantities
 	// ChosenGroup links a hosted customer's contracts that name no application. The named users of contracts with the
@@ -141,7 +143,7 @@ func (c *Contract) HasEnded(now base.Clock) bool { return c.Ended || now.WallMs 
 // Version returns the terms that the audit trail compares when a revision replaces another.
 func (c *Contract) Version() *fsmpb.Version {
 	var products base.Quantities
-	for _, name := range c.productNames() {
+	for _, name := range c.productNames {
 		products = append(products, base.Quantity{Name: name, N: c.Doc.Products[name].Quantity})
 	}
 	terms := &fsmpb.ContractTerms{
@@ -159,8 +161,6 @@ func (c *Contract) Version() *fsmpb.Version {
 func (c *Contract) HasRevision(number uint64) bool {
 	return c != nil && (c.Doc.Revision == number || c.Next.HasRevision(number))
 }
-
-func (c *Contract) productNames() []string { return slices.Sorted(maps.Keys(c.Doc.Products)) }
 
 // ContractNamed returns the contract with a key, or nil.
 func (t *Tables) ContractNamed(key string) *Contract {
@@ -274,7 +274,10 @@ func NewResourceContract(own *fsmpb.OwnSeats) *Contract {
 		Expiry:   signed.Never,
 		Products: map[string]signed.Product{own.Product: {Model: signed.Floating, Quantity: own.Seats}},
 	}
-	return &Contract{Vendor: OwnVendor, CachedKey: ResourceContractKey(own.Pool), SharedResources: own, Doc: doc}
+	return &Contract{
+		Vendor: OwnVendor, CachedKey: ResourceContractKey(own.Pool), SharedResources: own, Doc: doc,
+		productNames: []string{own.Product},
+	}
 }
 
 // CheckVendorContract validates the key of a contract that must come from a vendor.
@@ -333,6 +336,7 @@ func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 		Users:    base.QuantitiesOf(doc.Users),
 		Binding:  strings.TrimSpace(binding),
 	}
+	c.productNames = slices.Sorted(maps.Keys(doc.Products))
 	if vendor != "" { // the cluster's first vendor has no id
 		c.CachedKey = base.ContractKey(vendor, doc.ID)
 	}
@@ -350,6 +354,14 @@ func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 	}
 	c.BoundKey = bound.PublicKey()
 	return c, nil
+}
+
+// AsSigned returns a copy of a revision with only the fields that VerifyContract sets.
+func (c *Contract) AsSigned() *Contract {
+	return &Contract{
+		Doc: c.Doc, Document: c.Document, Vendor: c.Vendor, CachedKey: c.CachedKey, Users: c.Users,
+		productNames: c.productNames, Signer: c.Signer, Binding: c.Binding, BoundKey: c.BoundKey,
+	}
 }
 
 // PreviewContract verifies a document and its binding, and returns the contract that an import at wall time

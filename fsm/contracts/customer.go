@@ -239,7 +239,7 @@ func (s *State) QuotaContracts(contract string) []string {
 func (t *Tables) PurchasedQuantity(customer string) (total uint64) {
 	for _, c := range t.CustomerContracts(customer) {
 		total += c.Users.Sum()
-		for _, name := range c.productNames() {
+		for _, name := range c.productNames {
 			total += c.Doc.Products[name].Quantity
 		}
 	}

@@ -71,7 +71,7 @@ func (s *State) NoteReductions(old, next *Contract) {
 		return
 	}
 	next.ReducedAfterLease = nil
-	for _, name := range next.productNames() {
+	for _, name := range next.productNames {
 		oldLine, _ := old.ProductLine(name)
 		newLine, _ := next.ProductLine(name)
 		lastLeaseID := old.ReducedAfterLease.Get(name)

@@ -65,6 +65,20 @@ func (c *Contract) periods(yield func(Period) bool) {
 	}
 }
 
+// Dates returns the wall times at which any period of some contracts starts, expires or ends, in no order. Between two
+// of them, their timelines stay the same.
+func Dates(list ...*Contract) (times []int64) {
+	for _, c := range list {
+		for p := range c.periods {
+			times = append(times, p.FromMs, p.Expiry().UnixMilli(), p.UntilMs)
+			for _, x := range p.Revision.Doc.Extra {
+				times = append(times, x.Start.UnixMilli(), x.Expiry.UnixMilli())
+			}
+		}
+	}
+	return times
+}
+
 // TermWhile returns the last period that a contract reaches without a gap, through pending revisions that pass a test.
 func (c *Contract) TermWhile(renews func(revision *Contract) bool) (last Period) {
 	for p := range c.periods {
@@ -98,7 +112,7 @@ func (c *Contract) IsRefunded() bool { return c.Term().Revision.IsEmpty() && !c.
 
 // IsEmpty reports whether a revision grants neither seats nor named users, like a refund or an upgrade.
 func (c *Contract) IsEmpty() bool {
-	return !c.hasUsers() && !slices.ContainsFunc(c.productNames(), c.Grants)
+	return !c.hasUsers() && !slices.ContainsFunc(c.productNames, c.Grants)
 }
 
 // Grants reports whether a revision has any seats of a product.
@@ -116,7 +130,8 @@ func SeatTimeline(product string, list ...*Contract) (timeline Timeline) {
 	for _, c := range list {
 		for p := range c.periods {
 			doc, line := p.Revision.Doc, p.Revision.lineOf(product)
-			p.N, p.Overdraft = doc.Products[line].Quantity, doc.Products[line].Overdraft
+			granted := doc.Products[line]
+			p.N, p.Overdraft = granted.Quantity, granted.Overdraft
 			timeline = timeline.with(p)
 			for _, x := range doc.Extra {
 				if x.Product == line {
@@ -186,8 +201,12 @@ func (t Timeline) At(ms int64) (n, overdraft uint64) {
 }
 
 // BoughtAt returns the quantity that is paid for at a time, which leaves out trials and grace periods.
-func (t Timeline) BoughtAt(ms int64) uint64 {
-	n, _ := t.Without(func(p Period) bool { return p.IsTrial() || p.Expiry().UnixMilli() <= ms }).At(ms)
+func (t Timeline) BoughtAt(ms int64) (n uint64) {
+	for _, p := range t {
+		if p.Covers(ms) && !p.IsTrial() && ms < p.Expiry().UnixMilli() {
+			n += p.N
+		}
+	}
 	return n
 }
 

@@ -59,7 +59,7 @@ func grantsOverlap(a, b *Contract) bool {
 		_, granted := b.Doc.Products[product]
 		return granted
 	}
-	sameProduct := slices.ContainsFunc(a.productNames(), inB)
+	sameProduct := slices.ContainsFunc(a.productNames, inB)
 	sameUsers := len(a.Users) > 0 && len(b.Users) > 0 && a.UserGrant.GetGroup() == b.UserGrant.GetGroup()
 	return a.Vendor == b.Vendor && (sameProduct || sameUsers)
 }

@@ -130,26 +130,21 @@ func (l *Letter) quotaCustomer() string {
 
 // DueLetters returns the letters to send at wall time nowMs. inFlight lists the letters that are already being sent,
 // which count towards limit. Each receiver without a letter in flight gets its oldest waiting delivery, unless that
-// delivery is waiting for a retry.
+// delivery is waiting for a retry. Those that have been due for longest come first.
 func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Letter {
 	// letters holds those in flight, followed by the new ones. Only the new ones are returned.
 	letters := slices.Clip(inFlight) // so that append doesn't write to the caller's array
-	var cursor store.OwnedID
-	for len(letters) < limit {
-		row, ok := t.Outbox.FirstFrom(cursor)
-		if !ok {
+	for attempt := range t.nextAttempts.Keys.Scan {
+		if attempt.Ms > nowMs || len(letters) >= limit {
 			break
 		}
-		if first, _ := t.DeliveryTable.Get(row.ID); first.NextAttemptMs <= nowMs {
-			notice, _ := t.NoticeTable.Get(first.Notice)
-			webhook, _ := t.WebhookTable.Get(first.Webhook)
-			letter := &Letter{Delivery: first, Cluster: t.Meta.ClusterID, Notice: notice, To: webhook}
-			if letter.canSendWith(letters, limit) {
-				letters = append(letters, letter)
-			}
+		first, _ := t.DeliveryTable.Get(attempt.ID)
+		notice, _ := t.NoticeTable.Get(first.Notice)
+		webhook, _ := t.WebhookTable.Get(first.Webhook)
+		letter := &Letter{Delivery: first, Cluster: t.Meta.ClusterID, Notice: notice, To: webhook}
+		if letter.canSendWith(letters, limit) {
+			letters = append(letters, letter)
 		}
-		// Skip to the next receiver. A name with a NUL appended sorts directly after the name itself.
-		cursor = store.OwnedID{Owner: row.Owner + "\x00"}
 	}
 	return letters[len(inFlight):]
 }

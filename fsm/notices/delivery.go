@@ -167,7 +167,7 @@ func (s *State) PostNotice(n *Notice) {
 // addDelivery creates a delivery that is due at once. Either address or webhook is empty.
 func (s *State) addDelivery(n *Notice, address, webhook string) {
 	s.Counters.LastDelivery++
-	s.setDelivery(&Delivery{
+	s.SetDelivery(&Delivery{
 		ID:            s.Counters.LastDelivery,
 		Notice:        n.ID,
 		Address:       address,
@@ -206,7 +206,7 @@ func (s *State) NoteDelivery(o *fsmpb.Outcome, cmd *fsmpb.NoteDelivery) {
 		// A receiver may ask for a longer pause, but not beyond the end of RetryPeriodMs.
 		d.NextAttemptMs = s.Now.WallMs + max(pauseAfter(d.Attempts), min(cmd.PauseMs, remainingMs))
 	}
-	s.setDelivery(d)
+	s.SetDelivery(d)
 }
 
 // pauseAfter returns the pause after the given number of failed attempts, in milliseconds.
@@ -232,7 +232,7 @@ func (s *State) ResendDelivery(o *fsmpb.Outcome, cmd *fsmpb.ResendDelivery) {
 	d.NextAttemptMs = s.Now.WallMs
 	d.DoneMs = 0
 	d.Reason = ""
-	s.setDelivery(d)
+	s.SetDelivery(d)
 	o.Result = &fsmpb.Outcome_Delivery{Delivery: d.Proto()}
 }
 
@@ -247,12 +247,13 @@ func (s *State) GiveUpOldDeliveries() {
 		d.State = DeliveryDead
 		d.DoneMs = s.Now.WallMs
 		d.Reason = "it waited in a backup that was restored later"
-		s.setDelivery(d)
+		s.SetDelivery(d)
 	}
 }
 
-// setDelivery stores a delivery, and updates Outbox and DeadDeliveries.
-func (s *State) setDelivery(d *Delivery) {
+// SetDelivery stores a delivery, and updates the indexes and DeadDeliveries.
+func (s *State) SetDelivery(d *Delivery) {
+	s.indexNextAttempt(store.Remove, d.Receiver())
 	if old := s.DeliveryTable.Set(&s.Checksum, d.ID, d); old != nil && old.countsAsDead() {
 		s.DeadDeliveries--
 	}
@@ -260,16 +261,26 @@ func (s *State) setDelivery(d *Delivery) {
 		s.DeadDeliveries++
 	}
 	store.UpdateIndex(&s.Outbox, store.AddIf(d.State == DeliveryWaiting), store.OwnedID{Owner: d.Receiver(), ID: d.ID})
+	s.indexNextAttempt(store.Add, d.Receiver())
+}
+
+func (t *Tables) indexNextAttempt(direction store.Direction, receiver string) {
+	if row, ok := t.Outbox.FirstFrom(store.OwnedID{Owner: receiver}); ok && row.Owner == receiver {
+		d, _ := t.DeliveryTable.Get(row.ID)
+		store.UpdateIndex(&t.nextAttempts, direction, base.Deadline{Ms: d.NextAttemptMs, Name: receiver, ID: d.ID})
+	}
 }
 
 // countsAsDead reports whether the delivery counts in DeadDeliveries. Tests don't count, because their sender has
 // already seen the failure.
 func (d *Delivery) countsAsDead() bool { return d.State == DeliveryDead && !d.IsTest }
 
-// DropDelivery deletes a delivery, and updates Outbox and DeadDeliveries.
+// DropDelivery deletes a delivery, and updates the indexes and DeadDeliveries.
 func (s *State) DropDelivery(d *Delivery) {
+	s.indexNextAttempt(store.Remove, d.Receiver())
 	s.DeliveryTable.Delete(&s.Checksum, d.ID)
 	s.Outbox.Keys.Delete(store.OwnedID{Owner: d.Receiver(), ID: d.ID})
+	s.indexNextAttempt(store.Add, d.Receiver())
 	if d.countsAsDead() {
 		s.DeadDeliveries--
 	}
@@ -316,7 +327,7 @@ func (s *State) LoadDelivery(r *fsmpb.DeliveryRecord) error {
 		return store.Damaged(fmt.Errorf("delivery %d (notification %d exists: %t): %w", d.ID, d.Notice, known, err))
 	}
 	d.IsTest = n.Kind == NoticeTest
-	s.setDelivery(d)
+	s.SetDelivery(d)
 	return nil
 }
 

@@ -340,6 +340,8 @@ type Tables struct {
 	noticesOf store.Index[store.OwnedID]
 	// Outbox lists the waiting deliveries by receiver.
 	Outbox store.Index[store.OwnedID]
+	// nextAttempts has each receiver's oldest waiting delivery, by the time of its next attempt.
+	nextAttempts store.Index[base.Deadline]
 	// DeadDeliveries counts the deliveries that have failed and are no longer retried. Test notifications don't count.
 	DeadDeliveries int
 }
@@ -352,6 +354,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.PrimaryTable("webhookTable", &t.WebhookTable))
 	visit(store.PrimaryTable("deliveryTable", &t.DeliveryTable))
 	visit(store.DerivedIndex("noticesOf", &t.noticesOf, store.OwnedID.Less))
+	visit(store.DerivedIndex("nextAttempts", &t.nextAttempts, base.Deadline.Less))
 	visit(store.DerivedIndex("outbox", &t.Outbox, store.OwnedID.Less))
 	visit(store.DerivedValue("deadDeliveries", &t.DeadDeliveries))
 }

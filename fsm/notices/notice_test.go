@@ -40,7 +40,7 @@ func TestDeliveriesAreInOrderForEachReceiver(t *testing.T) {
 	r.Must(notices.Attempt{Reason: "busy"}.Command(1))
 	WantNotices(t, "due in a pause", dueDeliveries(r), "4 webhook all", "6 webhook lost")
 	r.Now = r.Now.Add(time.Second)
-	WantNotices(t, "due after the pause", dueDeliveries(r), "1 mail a@example.com", "4 webhook all", "6 webhook lost")
+	WantNotices(t, "due after the pause", dueDeliveries(r), "4 webhook all", "6 webhook lost", "1 mail a@example.com")
 	r.Must(notices.Attempt{Delivered: true}.Command(1))
 	r.Must(notices.Attempt{Delivered: true}.Command(4))
 	WantNotices(t, "due next", dueDeliveries(r), "3 mail a@example.com", "5 webhook all", "6 webhook lost")

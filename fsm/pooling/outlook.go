@@ -2,6 +2,7 @@ package pooling
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 
@@ -24,45 +25,54 @@ func IsReplaced(t *seats.Tables, c *contracts.Contract) bool {
 		return true
 	}
 	term := c.Term()
-	anyContinues, allContinue := false, true
-	for _, timeline := range timelinesAround(t, t.ContractNamed(c.Key()), term.Revision) {
+	if term.IsTrial() && !t.IsHosted(t.CustomerOf(c.Key())) {
+		return false
+	}
+
+	replaced := false
+	for timeline := range timelinesAround(t, t.ContractNamed(c.Key()), term.Revision) {
 		bought := timeline.Without(func(p contracts.Period) bool { return p.IsTrial() || p.Extra })
 		after, _ := bought.At(max(term.UntilMs, t.Now.WallMs))
-		anyContinues = anyContinues || after > 0
-		allContinue = allContinue && after >= max(bought.BoughtAt(term.Expiry().UnixMilli()-1), 1)
+		if !term.IsTrial() && after < max(bought.BoughtAt(term.Expiry().UnixMilli()-1), 1) {
+			return false
+		}
+		replaced = replaced || after > 0
 	}
-	if term.IsTrial() {
-		return anyContinues && t.IsHosted(t.CustomerOf(c.Key()))
-	}
-	return anyContinues && allContinue
+	return replaced
 }
 
-// timelinesAround returns a timeline for each product and area of a revision of c, from all contracts that count
-// together with c. Unless the customer is hosted, the seats of others reach c's users only through c's own pools.
-func timelinesAround(t *seats.Tables, c, revision *contracts.Contract) (list []contracts.Timeline) {
-	for _, area := range revision.Users {
-		if area.N > 0 {
-			list = append(list, t.GroupOf(c.Key()).Timeline(area.Name))
+// timelinesAround yields a timeline for each product and area of a revision of c, from all contracts that count
+// together with c.
+func timelinesAround(t *seats.Tables, c, revision *contracts.Contract) iter.Seq[contracts.Timeline] {
+	return func(yield func(contracts.Timeline) bool) {
+		for _, area := range revision.Users {
+			if area.N > 0 && !yield(t.GroupOf(c.Key()).Timeline(area.Name)) {
+				return
+			}
+		}
+		around := contractsAround(t, c, revision)
+		for _, product := range Products(revision.Doc) {
+			if revision.Grants(product) && !yield(contracts.SeatTimeline(product, around...)) {
+				return
+			}
 		}
 	}
+}
+
+// contractsAround returns the contracts whose seats count together with c's. Unless the customer is hosted, the seats
+// of others reach c's users only through c's own pools.
+func contractsAround(t *seats.Tables, c, revision *contracts.Contract) (candidates []*contracts.Contract) {
 	pools := t.ContractPools(c.Key())
-	var candidates []*contracts.Contract
 	if t.IsHosted(c.Customer()) || len(pools) == 0 && c.UsedByPool {
 		candidates, pools = t.CustomerContracts(c.Customer()), nil
 	} else if len(pools) > 0 {
 		candidates = t.ContractsOfPool(pools[0])
 	}
-	candidates = slices.DeleteFunc(candidates, func(other *contracts.Contract) bool {
+	return slices.DeleteFunc(candidates, func(other *contracts.Contract) bool {
 		lacksIt := func(p *seats.Pool) bool { return !p.DrawsOn(other.Key()) }
-		unusable := other != c && !isTrial(revision) && !isUsableAfter(t, other, c)
-		return other.Vendor != c.Vendor || unusable || slices.ContainsFunc(pools, lacksIt)
+		return other.Vendor != c.Vendor || slices.ContainsFunc(pools, lacksIt) ||
+			other != c && !isTrial(revision) && !isUsableAfter(t, other, c)
 	})
-	for _, product := range Products(revision.Doc) {
-		if revision.Grants(product) {
-			list = append(list, contracts.SeatTimeline(product, candidates...))
-		}
-	}
-	return list
 }
 
 // isUsableAfter reports whether a contract's seats are in a pool, and no sale limits them unless it limits c's too.
@@ -73,45 +83,64 @@ func isUsableAfter(t *seats.Tables, other, c *contracts.Contract) bool {
 	})
 }
 
+// Outlook finds the losses of seats that lie ahead. It remembers which contracts are replaced, because many pools and
+// products may ask that of one contract. So contracts and pools must not change while it is in use. It is not safe for
+// concurrent use.
+type Outlook struct {
+	t        *seats.Tables
+	replaced map[*contracts.Contract]bool
+}
+
+// NewOutlook returns the outlook from a state.
+func NewOutlook(t *seats.Tables) Outlook { return Outlook{t, map[*contracts.Contract]bool{}} }
+
 // NextShrinking returns a pool's next loss of seats, or nil. That is any drop below the present use, and the end of any
 // contract that needs a renewal. The end of the whole pool has reminders of its own.
-func NextShrinking(t *seats.Tables, p *seats.Pool) (first *seats.Shrinking) {
-	if c := t.ContractNamed(p.Contract); len(p.MoreContracts) == 0 && c.Next == nil && len(c.Doc.Extra) == 0 &&
-		!t.IsHosted(c.Customer()) {
+func (o Outlook) NextShrinking(p *seats.Pool) (first *seats.Shrinking) {
+	if c := o.t.ContractNamed(p.Contract); len(p.MoreContracts) == 0 && c.Next == nil && len(c.Doc.Extra) == 0 &&
+		!o.t.IsHosted(c.Customer()) {
 		return nil // the usual pool, which only ends
 	}
-	beforeMs := min(cmp.Or(p.ValidUntilMs, math.MaxInt64), t.PoolTerm(p).UntilMs+1)
+
+	termEndsMs := o.t.PoolTerm(p).UntilMs
+	beforeMs := min(cmp.Or(p.ValidUntilMs, math.MaxInt64), termEndsMs+1)
 	for _, product := range p.Products {
-		if x := shrinkingOf(t, p, product); x != nil && x.AtMs < beforeMs {
-			first, beforeMs = x, x.AtMs
+		room := capacityOf(p, product.Name, true)
+		timeline, used := o.t.PoolTimeline(p, product.Name)
+		for drop := range timeline.Drops(o.t.Now.WallMs) {
+			if drop.UntilMs >= beforeMs {
+				break
+			}
+			if from := min(drop.From, room); drop.To < from && o.matters(drop, used, termEndsMs) {
+				beforeMs = drop.UntilMs
+				first = &seats.Shrinking{
+					Contract: drop.Revision.Key(), Line: cmp.Or(p.Stock.GetUnits(), product.Name),
+					AtMs: drop.UntilMs, From: from, To: drop.To,
+				}
+			}
 		}
 	}
 	return first
 }
 
-func shrinkingOf(t *seats.Tables, p *seats.Pool, product *fsmpb.PoolProduct) *seats.Shrinking {
-	room := capacityOf(p, product.Name, true)
-	timeline, used := t.PoolTimeline(p, product.Name)
-	for drop := range timeline.Drops(t.Now.WallMs) {
-		c := t.ContractNamed(drop.Revision.Key())
-		matters := drop.Limit < used
-		if drop.UntilMs == c.Term().UntilMs && !IsReplaced(t, c) {
-			matters = drop.UntilMs < t.PoolTerm(p).UntilMs
-		}
-		if from := min(drop.From, room); matters && drop.To < from {
-			line := cmp.Or(p.Stock.GetUnits(), product.Name)
-			return &seats.Shrinking{Contract: c.Key(), Line: line, AtMs: drop.UntilMs, From: from, To: drop.To}
-		}
+func (o Outlook) matters(drop contracts.Drop, used uint64, termEndsMs int64) bool {
+	c := o.t.ContractNamed(drop.Revision.Key())
+	if _, known := o.replaced[c]; !known {
+		o.replaced[c] = IsReplaced(o.t, c)
 	}
-	return nil
+
+	if drop.UntilMs == c.Term().UntilMs && !o.replaced[c] {
+		return drop.UntilMs < termEndsMs
+	}
+	return drop.Limit < used
 }
 
 // ShrinkingToAnnounce is NextShrinking for commands, whose results depend on the rules.
-func ShrinkingToAnnounce(t *seats.Tables, p *seats.Pool) *seats.Shrinking {
-	if !t.HasRule(rules.EndsFollowTheTimeline) {
-		return t.EarlierShrinking(p)
+func (o Outlook) ShrinkingToAnnounce(p *seats.Pool) *seats.Shrinking {
+	if !o.t.HasRule(rules.EndsFollowTheTimeline) {
+		return o.t.EarlierShrinking(p)
 	}
-	return NextShrinking(t, p)
+	return o.NextShrinking(p)
 }
 
 // Loss says that a change leaves a pool with less of a product, or with none to give.

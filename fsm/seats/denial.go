@@ -257,13 +257,19 @@ func (x *ProductShortage) Message(*store.Encoder) (store.RecordKind, store.Messa
 	return store.KindShortage, x.ShortageRecord
 }
 
-// IsDue reports whether the shortage needs a notification at wall time nowMs.
-func (x *ProductShortage) IsDue(nowMs int64) bool {
+// DueMs returns the wall time at which the shortage needs a notification, or is over.
+func (x *ProductShortage) DueMs() int64 {
+	overMs := x.LastMs + shortageQuietMs
+	if x.People == 0 {
+		return overMs
+	}
 	pauseMs := shortagePausesMs[min(int(x.Notices), len(shortagePausesMs)-1)]
-	dueMs := max(x.SinceMs+notificationDelayMs, x.NotifiedMs+pauseMs)
 	// A shortage that is over is about to be deleted, so its last notification can't wait.
-	return x.People > 0 && (nowMs >= dueMs || x.IsOver(nowMs))
+	return min(overMs, max(x.SinceMs+notificationDelayMs, x.NotifiedMs+pauseMs))
 }
+
+// IsDue reports whether the shortage needs a notification at wall time nowMs.
+func (x *ProductShortage) IsDue(nowMs int64) bool { return x.People > 0 && nowMs >= x.DueMs() }
 
 // IsOver reports whether the denials have stopped at wall time nowMs.
 func (x *ProductShortage) IsOver(nowMs int64) bool { return nowMs-x.LastMs >= shortageQuietMs }

@@ -89,9 +89,9 @@ func (t *Tables) overuseAllowance(p *Pool, products []Capacity) uint64 {
 }
 
 // PoolsOfContracts returns the names of the pools that draw on any of the contracts, sorted.
-func (s *State) PoolsOfContracts(keys []string) (names []string) {
+func (t *Tables) PoolsOfContracts(keys []string) (names []string) {
 	for _, key := range keys {
-		names = append(names, store.NamesOwnedBy(s.poolsOf, key)...)
+		names = append(names, store.NamesOwnedBy(t.poolsOf, key)...)
 	}
 	return lists.SortedSet(names)
 }

@@ -87,7 +87,7 @@ func (t *Tables) uncountedEvictionsEnd() int64 {
 	return 0
 }
 
-// EarlierShrinking is pooling.NextShrinking before rules.EndsFollowTheTimeline. It sees only the ends of contracts.
+// EarlierShrinking is Outlook.NextShrinking before rules.EndsFollowTheTimeline. It sees only the ends of contracts.
 func (t *Tables) EarlierShrinking(p *Pool) (first *Shrinking) {
 	if len(p.MoreContracts) == 0 {
 		return nil

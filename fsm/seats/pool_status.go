@@ -132,14 +132,25 @@ func (t *Tables) QueueHasRoom(name string) bool {
 
 // Pools returns up to limit pools of a contract, or of all for "", in name order after the given name.
 func (t *Tables) Pools(contract, after string, limit int) []PoolStatus {
+	return lists.Map(t.PoolDefinitionsAfter(contract, after, limit), t.PoolStatus)
+}
+
+// PoolDefinitionsAfter is like Pools, without working out their use.
+func (t *Tables) PoolDefinitionsAfter(contract, after string, limit int) []*Pool {
 	all := func(yield func(*Pool) bool) { t.ascendPools(after, yield) }
 	if contract != "" {
 		start := store.OwnedName{Owner: contract, Name: after + "\x00"} // the lowest name greater than after
 		poolName := func(k store.OwnedName) (name string, ofContract bool) { return k.Name, k.Owner == contract }
 		all = store.RowsBy(t.PoolTable, t.poolsOf, start, poolName)
 	}
-	return lists.Map(lists.UpTo(limit, all), t.PoolStatus)
+	return lists.UpTo(limit, all)
 }
+
+// CountsOf returns the Use of a pool's status, without working out its free seats.
+func (t *Tables) CountsOf(p *Pool) *fsmpb.PoolUse { return t.poolUseProto(p) }
+
+// FindPool is like Pool, without working out the pool's use.
+func (t *Tables) FindPool(name string) (*Pool, *fsmpb.Refusal) { return t.findPool(name) }
 
 // PoolDefinition returns a pool without working out its use, or nil.
 func (t *Tables) PoolDefinition(name string) *Pool {

@@ -38,7 +38,7 @@ func TestShrinkingWithSeveralPendingRenewals(t *testing.T) {
 		}, true))
 
 		pool, _ := r.State.PoolTable.Get("design")
-		got := pooling.ShrinkingToAnnounce(&r.State.Tables, pool)
+		got := pooling.NewOutlook(&r.State.Tables).ShrinkingToAnnounce(pool)
 		if got == nil || got.Contract != "extra" || got.From != want[0] || got.To != want[1] {
 			t.Errorf("rules %d: shrinking = %+v, want from %d to %d when extra ends", revision, got, want[0], want[1])
 		}

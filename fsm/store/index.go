@@ -162,7 +162,7 @@ func Hash64(text string) uint64 {
 	return binary.LittleEndian.Uint64(hash[:])
 }
 
-// Ordered is a map that is sorted by key. Its only implementation is *btree.Map, so the type assertions below are safe.
+// Ordered is a map that is sorted by key. A state has a *btree.Map, which Track may have wrapped.
 //
 // The interface exists to keep builds fast. With the concrete type, each importing package would compile the generic
 // tree again for every key and value type. A wrapper struct would make the compiler generate thousands of methods.
@@ -208,6 +208,9 @@ func NewOrdered[K cmp.Ordered, V any]() Ordered[K, V] { return btree.NewMap[K, V
 
 // copyOrdered returns a copy-on-write copy of x, in constant time.
 func copyOrdered[K cmp.Ordered, V any](x Ordered[K, V]) Ordered[K, V] {
+	if t, ok := x.(*tracked[K, V]); ok {
+		return &tracked[K, V]{copyOrdered(t.Ordered), t.latest, t.length}
+	}
 	return x.(*btree.Map[K, V]).Copy()
 }
 

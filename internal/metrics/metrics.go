@@ -8,10 +8,14 @@ package metrics
 
 import (
 	"bytes"
+	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"sort"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	hashicorp "github.com/hashicorp/go-metrics"
@@ -26,6 +30,7 @@ type Metrics struct {
 	// Sink receives the metrics of Raft, its log store and memberlist, once it is installed as the global sink.
 	Sink     *Sink
 	registry *prometheus.Registry
+	node     atomic.Pointer[nodeCollector]
 }
 
 // New creates a separate registry with the metrics of the Go runtime, the process and licet.
@@ -45,12 +50,27 @@ func (m *Metrics) InstallGlobalSink() error {
 	return err
 }
 
-// Gatherer returns the registry, for tests.
-func (m *Metrics) Gatherer() prometheus.Gatherer { return m.registry }
+// Gatherer returns all metrics, for tests.
+func (m *Metrics) Gatherer() prometheus.Gatherer {
+	return prometheus.Gatherers{m.registry, m.nodeRegistry(context.Background())}
+}
 
-// Text returns the current values of all metrics in Prometheus' text format.
-func (m *Metrics) Text() ([]byte, error) {
+// nodeRegistry returns a registry for one scrape, because a collector has no other way to learn of the scrape's end.
+func (m *Metrics) nodeRegistry(ctx context.Context) *prometheus.Registry {
+	registry := prometheus.NewRegistry()
+	if c := m.node.Load(); c != nil {
+		registry.MustRegister(&nodeCollector{descs: c.descs, read: c.read, cancelled: ctx.Err})
+	}
+	return registry
+}
+
+// Text returns the current values of all metrics in Prometheus' text format. It gives up when ctx ends.
+func (m *Metrics) Text(ctx context.Context) ([]byte, error) {
 	all, err := m.registry.Gather()
+	ofNode, nodeErr := m.nodeRegistry(ctx).Gather()
+	all = append(all, ofNode...)
+	sort.Slice(all, func(i, j int) bool { return all[i].GetName() < all[j].GetName() })
+	err = errors.Join(err, nodeErr, ctx.Err())
 	if err != nil {
 		return nil, fmt.Errorf("metrics: %w", err)
 	}

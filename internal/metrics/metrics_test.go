@@ -103,7 +103,7 @@ func TestServed(t *testing.T) {
 
 func textOf(t testing.TB, m *Metrics) string {
 	t.Helper()
-	text, err := m.Text()
+	text, err := m.Text(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

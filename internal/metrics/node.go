@@ -81,6 +81,8 @@ type Store struct {
 type nodeCollector struct {
 	descs map[string]*prometheus.Desc
 	read  func() Sample
+	// cancelled returns an error once the scraper has gone.
+	cancelled func() error
 }
 
 // RegisterNode registers the function that each scrape calls to read the node's state. Call it only once.
@@ -89,7 +91,7 @@ func (m *Metrics) RegisterNode(read func() Sample) {
 	for _, f := range slices.Concat(nodeFamilies, seatFamilies) {
 		descs[f.Name] = prometheus.NewDesc(f.Name, f.Help, f.Labels, nil)
 	}
-	m.registry.MustRegister(&nodeCollector{descs: descs, read: read})
+	m.node.Store(&nodeCollector{descs: descs, read: read})
 }
 
 // Describe implements prometheus.Collector.
@@ -110,7 +112,7 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 	e.emitStorage(&sample)
 	if sample.View != nil {
 		e.emitAuditProgress(&sample)
-		e.emitSeats(sample.View)
+		e.emitSeats(sample.View, c.cancelled)
 	}
 }
 

@@ -1,10 +1,10 @@
 package metrics
 
 import (
+	"math"
 	"time"
 
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -76,8 +76,6 @@ const (
 	// maxCustomerProducts is how much of maxPoolProducts one customer may use, if a vendor hosts several customers on
 	// the cluster (rule M6).
 	maxCustomerProducts = 500
-	// pageSize is how many rows of a view are read at a time.
-	pageSize = 256
 	// maxTicketsScanned limits the search for the first queued request that has no offer.
 	maxTicketsScanned = 8
 )
@@ -99,9 +97,15 @@ func (p *productSeats) add(x productSeats) {
 }
 
 // emitSeats emits all seatFamilies. It reads the counters of each pool, and never individual leases.
-func (e emitter) emitSeats(v *fsm.View) {
-	readPage := func(after string) []seats.PoolStatus { return v.Pools("", after, pageSize) }
-	pools := readAllPages(readPage, func(p seats.PoolStatus) string { return p.Name })
+func (e emitter) emitSeats(v *fsm.View, cancelled func() error) {
+	var pools []seats.PoolStatus
+	for _, p := range v.PoolTables().PoolDefinitions() {
+		if cancelled() != nil {
+			return
+		}
+		pools = append(pools, v.PoolTables().PoolStatus(p))
+	}
+
 	e.emitContracts(v)
 	e.emitPoolsWithinLimits(v, pools)
 	e.gauge("licet_token_end_timestamp_seconds", float64(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
@@ -144,22 +148,8 @@ func (e emitter) emitPoolsWithinLimits(v *fsm.View, pools []seats.PoolStatus) {
 	}
 }
 
-// readAllPages collects a paginated list. Each page starts after the name of the previous page's last row.
-func readAllPages[R any](readPage func(after string) []R, name func(R) string) (rows []R) {
-	after := ""
-	for {
-		list := readPage(after)
-		rows = append(rows, list...)
-		if len(list) < pageSize {
-			return rows
-		}
-		after = name(list[len(list)-1])
-	}
-}
-
 func (e emitter) emitContracts(v *fsm.View) {
-	readPage := func(after string) []accounts.ContractStatus { return v.Contracts(after, pageSize) }
-	list := readAllPages(readPage, func(c accounts.ContractStatus) string { return c.Key() })
+	list := v.Contracts("", math.MaxInt)
 	revoked := 0
 	for i, c := range list {
 		if c.KeyRevoked && !c.Ended {

@@ -291,7 +291,7 @@ func BenchmarkScrape(b *testing.B) {
 	x.RegisterNode(func() Sample { return Sample{View: m.state.View()} })
 	b.ReportAllocs()
 	for b.Loop() {
-		if _, err := x.Text(); err != nil {
+		if _, err := x.Text(b.Context()); err != nil {
 			b.Fatal(err)
 		}
 	}

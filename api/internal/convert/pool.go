@@ -20,6 +20,16 @@ import (
 
 // PoolStatus is like Pool, and adds what a stored record lacks: the pool's end, capacity and free seats.
 func PoolStatus(status seats.PoolStatus) apiv1.Pool {
+	return poolWithOutlook(status, pooling.NewOutlook(status.Tables))
+}
+
+// PoolsIn returns a function that works out and converts the status of each pool of a list, which share some work.
+func PoolsIn(t *seats.Tables) func(*seats.Pool) apiv1.Pool {
+	outlook := pooling.NewOutlook(t)
+	return func(p *seats.Pool) apiv1.Pool { return poolWithOutlook(t.PoolStatus(p), outlook) }
+}
+
+func poolWithOutlook(status seats.PoolStatus, outlook pooling.Outlook) apiv1.Pool {
 	record := &fsmpb.PoolRecord{
 		Pool:      status.Pool.Pool,
 		Active:    status.Active,
@@ -36,7 +46,7 @@ func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 	}
 	out.Ends = &status.Ends
 	out.Expiry = &status.Expiry
-	if reduction := pooling.NextShrinking(status.Tables, status.Pool); reduction != nil {
+	if reduction := outlook.NextShrinking(status.Pool); reduction != nil {
 		out.Shrinks = &apiv1.PoolShrinking{
 			Contract: reduction.Contract,
 			Product:  reduction.Line,

@@ -214,8 +214,8 @@ func ExpandPastedRecipients(v *fsm.View, body *fsmpb.Body) error {
 	var faults []request.Fault
 	for _, put := range request.PutPoolCommands(body) {
 		var before proto.Message
-		if old, refusal := v.Pool(put.Pool.GetName()); refusal == nil {
-			before = old.Pool.Pool
+		if old, refusal := v.FindPool(put.Pool.GetName()); refusal == nil {
+			before = old.Pool
 		}
 		faults = append(faults, rewritePeopleLists(put.Pool, before)...)
 	}

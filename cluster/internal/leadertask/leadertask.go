@@ -170,7 +170,7 @@ func confirmEndedLeases(ctx context.Context, leader Leader, request *fsmpb.Confi
 const (
 	// deliveryInterval is how often the leader checks for new notifications and due deliveries.
 	deliveryInterval = 200 * time.Millisecond
-	// scanInterval is how often the leader scans the next part of the state for conditions that need a notification.
+	// scanInterval is how often the leader looks for changes and dates that need a notification.
 	scanInterval = time.Second
 	// notificationRetryDelay is the pause after notifications couldn't be proposed, for example because a voter
 	// doesn't support them yet.
@@ -183,7 +183,7 @@ const (
 // attempts that the state has not recorded.
 type dispatcher struct {
 	Leader
-	// scan remembers which part of the state to scan next.
+	// scan remembers what has been checked, and what is due when.
 	scan     fsm.NoticeScan
 	lastScan time.Time
 

@@ -103,23 +103,25 @@ func (req *Request) ContractsAfter(after string, limit int) (apiv1.ContractList,
 }
 
 // AllContracts returns the contracts that the user may read.
-func (req *Request) AllContracts() (all []apiv1.Contract, err error) {
+func (req *Request) AllContracts(filters ...client.ReadOption) (all []apiv1.Contract, err error) {
 	if !req.HasRight(roles.MayReadContracts) {
 		return nil, nil
 	}
 	return ReadAll(func(after string, limit int) ([]apiv1.Contract, string, error) {
-		list, err := req.ContractsAfter(after, limit)
+		page := client.ContractPage{After: after, Limit: limit}
+		list, err := Value(req.Client.Contracts(req.Ctx, page, append(filters, LocalRead)...))
 		return list.Contracts, list.Next, err
 	})
 }
 
 // AllPools returns the pools that the user may list.
-func (req *Request) AllPools() (all []apiv1.Pool, err error) {
+func (req *Request) AllPools(filters ...client.ReadOption) (all []apiv1.Pool, err error) {
 	if !req.HasRight(roles.MayList) {
 		return nil, nil
 	}
 	return ReadAll(func(after string, limit int) ([]apiv1.Pool, string, error) {
-		list, err := Read(req, req.Client.Pools, client.PoolPage{After: after, Limit: limit})
+		page := client.PoolPage{After: after, Limit: limit}
+		list, err := Value(req.Client.Pools(req.Ctx, page, append(filters, LocalRead)...))
 		return list.Pools, list.Next, err
 	})
 }

@@ -45,6 +45,7 @@ func ResendBody(delivery uint64) *fsmpb.Body {
 // propose the same command for ever (rule D4).
 func (r *Replica) PostNotices() (descriptions []string) {
 	r.T.Helper()
+	r.followers.Check(r.T, r.State.View(), r.Now.UnixMilli())
 	last := r.State.Counters.LastNotice
 	scan := func() *fsmpb.PostNotices { return new(fsm.NoticeScan).Next(r.State.View(), r.Now.UnixMilli()) }
 	if found := scan(); found != nil || r.State.View().HasUnpostedNotices() {

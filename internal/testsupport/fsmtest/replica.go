@@ -38,8 +38,9 @@ type Replica struct {
 	// Now is the wall time of the next entry.
 	Now time.Time
 	// Requests counts the request ids that have been used.
-	Requests int
-	logBytes int
+	Requests  int
+	logBytes  int
+	followers Followers
 }
 
 // NewReplica returns a replica of an initialised cluster without any contracts.
@@ -70,6 +71,7 @@ func (r *Replica) Send(id string, body *fsmpb.Body) *fsmpb.Outcome {
 	CheckRefusalText(r.T, outcomes[0].Refusal)
 	if r.isCheckDue() {
 		CheckDerived(r.T, r.State)
+		r.followers.Check(r.T, r.State.View(), r.Now.UnixMilli())
 	}
 	return outcomes[0]
 }

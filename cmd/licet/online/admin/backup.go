@@ -422,4 +422,4 @@ func (f backupFilter) chooseBackup(s *command.Session, list []backup.Stored) (be
 	return best, reasons
 }
 
-func isEmpty(v *fsm.View) bool { return len(v.Contracts("", 1)) == 0 && len(v.Pools("", "", 1)) == 0 }
+func isEmpty(v *fsm.View) bool { return len(v.Contracts("", 1)) == 0 && len(v.PoolDefinitions()) == 0 }

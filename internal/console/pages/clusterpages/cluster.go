@@ -346,7 +346,7 @@ func describeBackup(req *web.Request, file []byte, clusterID string) ([]string, 
 			req.FormatTime(contents.Created), contents.Node),
 		fmt.Sprintf("The backup contains %s and %s.",
 			humanize.Plural(len(state.Instances("", 0, math.MaxInt)), "instance"),
-			humanize.Plural(len(state.Pools("", "", math.MaxInt)), "pool")),
+			humanize.Plural(len(state.PoolDefinitions()), "pool")),
 		"All later changes will be lost. The audit trail is kept.",
 	}, nil
 }

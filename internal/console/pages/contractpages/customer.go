@@ -158,12 +158,12 @@ func customerActions(req *web.Request, customer apiv1.Customer) []ui.Link {
 
 // addCustomerTables lists a customer's contracts with their pools, and its open requests.
 func addCustomerTables(req *web.Request, page *ui.Page, customer apiv1.Customer) error {
-	pools, poolsErr := req.AllPools()
-	contracts, err := req.AllContracts()
+	pools, poolsErr := req.AllPools(client.OfCustomer(customer.ID))
+	contracts, err := req.AllContracts(client.OfCustomer(customer.ID))
 	if err := cmp.Or(poolsErr, err); err != nil {
 		return err
 	}
-	contracts = ui.Filter(contracts, func(x apiv1.Contract) bool { return x.CustomerID == customer.ID })
+
 	table := page.AddTable("Contracts", "The customer has no contract.", "Contract", "Valid until", "Pools")
 	for _, contract := range contracts {
 		name := ui.NameCell("contracts", contract.ID)
