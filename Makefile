@@ -146,7 +146,7 @@ fuzz: ## run every fuzz target for FUZZTIME (5s)
 fuzz-long: ## run every fuzz target for ten minutes
 	.ci/fuzz 10m
 
-bench: ## compare licet with etcd for seven minutes, on a machine that does nothing else; BENCHFLAGS='-beside COMMIT' adds an earlier release, -far has long lines, -help lists flags
+bench: ## compare licet with etcd for nine minutes, on a machine that does nothing else; BENCHFLAGS='-beside COMMIT' adds an earlier release, -far has long lines, -help lists flags
 	cd e2e/bench && go run . $(BENCHFLAGS)
 
 bench-quick: ## run the loads of bench for a moment each, and check that every acknowledged checkout is there; ignore its rates

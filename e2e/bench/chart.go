@@ -7,10 +7,12 @@ import (
 	"github.com/go-analyze/charts"
 )
 
-// chartLoads are the loads in the chart. Both licet and etcd can run them.
+// chartLoads are the loads in the chart.
 var chartLoads = []loadSpec{
 	{kind: checkout, target: leader, callers: 64},
 	checkouts,
+	companyCheckouts,
+	companyHandovers,
 	{kind: read, target: follower, callers: 64},
 	staleReads,
 }

@@ -72,7 +72,7 @@ func (s *settings) defineFlags() {
 		regexpFlag(&s.systemFilter),
 	)
 	flag.Func("load",
-		"measure the loads whose names match this `expression`; a dot is all (default: those that are compared)",
+		"measure the loads whose names match this `expression`; repeat it for more; a dot is all (default: those that are compared)",
 		regexpFlag(&s.loadFilter))
 	flag.StringVar(
 		&s.dir,
@@ -118,8 +118,12 @@ func main() {
 	}
 }
 
+// regexpFlag parses a flag that may be repeated, into an expression that matches any of its values.
 func regexpFlag(into **regexp.Regexp) func(string) error {
 	return func(text string) (err error) {
+		if *into != nil {
+			text = (*into).String() + "|" + text
+		}
 		*into, err = regexp.Compile(text)
 		return err
 	}
