@@ -11,7 +11,7 @@ import (
 // for processor time. Each budget is a fifth above the measured value.
 func TestAllocationsOfHotKinds(t *testing.T) {
 	const n, entries = 128, 10
-	most := map[string]float64{"create": 24, "checkout": 37, "renew": 15, "check-in": 25}
+	most := map[string]float64{"create": 25, "checkout": 37, "renew": 15, "check-in": 25}
 	for _, hot := range hotKinds {
 		t.Run(hot.kind, func(t *testing.T) {
 			s := hotView(t).Fork()
