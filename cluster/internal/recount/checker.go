@@ -25,6 +25,8 @@ const (
 	minPause    = 10 * time.Second
 	maxPause    = time.Hour
 	pauseFactor = 1000
+	// timePerRow is roughly what a check takes. It lengthens the pause if the state has grown since the last check.
+	timePerRow = 5 * time.Microsecond
 	// maxSnapshotDelay is how long wrong counts hold snapshots back. The log grows meanwhile.
 	maxSnapshotDelay = time.Hour
 )
@@ -38,6 +40,7 @@ type Checker struct {
 
 	mu          sync.Mutex
 	lastResult  checkResult
+	lastCheckAt time.Time
 	nextCheckAt time.Time
 	// snapshotsPausedSince is since when CheckBeforeSnapshot has been rejecting snapshots, or zero if it allowed the
 	// last one.
@@ -64,7 +67,8 @@ func (c *Checker) Watch(ctx context.Context, current func() *fsm.View) {
 // CheckIfDue checks a view, unless it is no newer than the last one or the pause has not ended.
 func (c *Checker) CheckIfDue(ctx context.Context, v *fsm.View) {
 	c.mu.Lock()
-	due := v.Index() > c.lastResult.index && !time.Now().Before(c.nextCheckAt)
+	due := v.Index() > c.lastResult.index && !time.Now().Before(c.nextCheckAt) &&
+		time.Since(c.lastCheckAt) >= pauseFor(expectedDuration(v))
 	c.mu.Unlock()
 	if !due {
 		return
@@ -73,6 +77,17 @@ func (c *Checker) CheckIfDue(ctx context.Context, v *fsm.View) {
 		c.Log.Error("failed to check this node's counts; this is a bug, please report it",
 			"index", v.Index(), "reason", err)
 	}
+}
+
+func pauseFor(check time.Duration) time.Duration {
+	return min(max(pauseFactor*check, minPause), maxPause)
+}
+
+func expectedDuration(v *fsm.View) (sum time.Duration) {
+	for _, rows := range v.Counts() {
+		sum += time.Duration(rows.N) * timePerRow
+	}
+	return sum
 }
 
 // checkAndRecord returns the names of a view's wrong counts. It records the result, and reports new findings.
@@ -108,7 +123,8 @@ func findWrongCounts(v *fsm.View, yield func() error) (wrongCounts []string, err
 func (c *Checker) recordResult(result checkResult, duration time.Duration) (isNew bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.nextCheckAt = time.Now().Add(min(max(pauseFactor*duration, minPause), maxPause))
+	c.lastCheckAt = time.Now()
+	c.nextCheckAt = c.lastCheckAt.Add(pauseFor(duration))
 	if result.index < c.lastResult.index {
 		return false
 	}

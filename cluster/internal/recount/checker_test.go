@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // goldenViews replays the golden log of fsm. It returns the state before revision 4 miscounts a limit,
@@ -103,6 +104,27 @@ func TestPauseGrowsWithTheCheck(t *testing.T) {
 			c.recordResult(checkResult{}, took)
 			if time.Until(c.nextCheckAt) != want {
 				t.Errorf("after a check of %s it pauses for %s", took, time.Until(c.nextCheckAt))
+			}
+		}
+	})
+}
+
+func TestPauseGrowsWithTheState(t *testing.T) {
+	r := fsmtest.ClaroReplica(t)
+	small := r.State.View()
+	for i := range 4 {
+		r.Must(fsmtest.SyncBody(1, fsmtest.ManyListed("primary", strings.Repeat("u", i+1), 1000)))
+	}
+	large := r.State.View()
+
+	synctest.Test(t, func(t *testing.T) {
+		var c Checker
+		c.CheckIfDue(t.Context(), small)
+		for i, want := range []*fsm.View{small, small, large} {
+			<-time.After(minPause)
+			c.CheckIfDue(t.Context(), large)
+			if c.lastResult.index != want.Index() {
+				t.Errorf("after %d pauses it has checked index %d, want %d", i+1, c.lastResult.index, want.Index())
 			}
 		}
 	})
