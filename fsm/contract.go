@@ -254,11 +254,7 @@ func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
 // applyContractToPools marks a changed contract's ended pools, drops impossible tickets, and offers any new seats.
 func (s *State) applyContractToPools(c *contracts.Contract) {
 	for _, p := range s.ContractPools(c.Key()) {
-		p = s.seats().Restock(p) // divides the pool's seats among its contracts again
-		s.UpdateEndingPools(p)
-		if s.HasTickets(p) {
-			s.seats().DropImpossibleTickets(p, new(fsmpb.PoolChanged))
-		}
+		s.restock(p, true)
 	}
 	// Today, the mark has the queues served at the end of the command. WakeContracts serves them at once, but only when
 	// old log entries are replayed.
@@ -501,6 +497,7 @@ func (s *State) dropContract(c *contracts.Contract) {
 		s.sentNotices.Delete(&s.Checksum, sent.key())
 	}
 	s.IndexContract(store.Remove, c)
+	s.CountSeatDefinitions(store.Remove, c)
 	s.ContractTable.Delete(&s.Checksum, c.Key())
 }
 

@@ -3,7 +3,9 @@ package fsm
 import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"maps"
@@ -49,14 +51,50 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 // applyDueDeadlines applies the wall clock deadlines that have passed. Like the next two functions, it stops after
 // base.ExpireLimit items, or when the command's audit entry is nearly full. The next Expire command does the rest.
 func (s *State) applyDueDeadlines(result *fsmpb.Expired) {
+	defer s.restockPostponed()
 	for n := 0; n < base.ExpireLimit && !s.seats().Recorder.NearlyFull(); n++ {
 		next, ok := s.Deadlines.Keys.Min()
 		if !ok || next.Ms > s.Now.WallMs {
 			break
 		}
 		s.Deadlines.Keys.PopMin()
+		after, more := s.Deadlines.Keys.Min()
+		s.postponesRestocks = s.HasRule(rules.PoolsChangeOnce)
 		s.applyDeadline(next, result)
+		if !more || after.Ms != next.Ms || after.Kind != next.Kind {
+			s.restockPostponed()
+		}
 	}
+}
+
+// restock divides a pool's size among its contracts again, after one has ended or was revised. Hundreds of contracts
+// can share a deadline, so a pool that has several waits for the last of them.
+func (s *State) restock(p *seats.Pool, revised bool) {
+	if s.postponesRestocks && len(p.MoreContracts) > 0 {
+		lists.AddOnce(&s.postponedRestocks, postponedRestock{p.Name, revised})
+		return
+	}
+
+	p = s.seats().Restock(p)
+	s.UpdateEndingPools(p) // if no contract remains, drainEndedPools will empty the pool
+	if revised && s.HasTickets(p) {
+		s.seats().DropImpossibleTickets(p, new(fsmpb.PoolChanged))
+	}
+}
+
+type postponedRestock struct {
+	pool    string
+	revised bool
+}
+
+func (s *State) restockPostponed() {
+	s.postponesRestocks = false
+	for _, x := range s.postponedRestocks {
+		if p, ok := s.PoolTable.Get(x.pool); ok {
+			s.restock(p, x.revised)
+		}
+	}
+	s.postponedRestocks = nil
 }
 
 func (s *State) drainEndedPools(result *fsmpb.Expired) {
@@ -136,8 +174,7 @@ func (s *State) applyContractEnd(key string) {
 	c.Ended = true
 	s.contracts().SetContract(c)
 	for _, p := range s.ContractPools(key) {
-		p = s.seats().Restock(p) // divides the pool's size among its remaining contracts
-		s.UpdateEndingPools(p)   // if none remains, drainEndedPools will empty the pool
+		s.restock(p, false)
 	}
 	// Pools whose size follows their contracts are resized at the end of the command.
 	s.seats().SchedulePoolUpdate(seats.FollowMark{Contract: key})

@@ -2,6 +2,7 @@ package fsm_test
 
 import (
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -162,4 +163,36 @@ func TestTokensOfManyBuyers(t *testing.T) {
 
 	r.SetRules(rules.Revision8)
 	Equal(t, "the earlier refusal", s.CheckTokenQuota("next").GetCode(), string(refusals.TokenLimitReached))
+}
+
+// U1: contracts that renew at the same moment restock their pool once, and so cost no more than their lines.
+func TestContractsRenewTogether(t *testing.T) {
+	allocations := func(orders int) uint64 {
+		r := NewReplica(t)
+		nextYear := Epoch.AddDate(1, 0, 0)
+		for i := range orders {
+			body := featureOrder(t, i, 1, 0, 20)
+			r.Must(body)
+			c, _ := signed.ReadContract(featureOrder(t, i, 2, 0, 20).GetPutContract().Document)
+			c.Start, c.Expiry = nextYear, nextYear.AddDate(1, 0, 0)
+			body.GetPutContract().Document = MustSign(t, c, VendorKey)
+			r.Must(body)
+		}
+		p := featurePool(orders, 20)
+		p.Shared, p.Size = true, 1000
+		r.Must(PoolBody(p, true))
+
+		var before, after runtime.MemStats
+		r.Now = nextYear
+		runtime.ReadMemStats(&before)
+		r.Must(ExpireBody())
+		runtime.ReadMemStats(&after)
+		for _, x := range r.State.PoolDefinition("tools").Stock.Allotments {
+			Equal(t, "the allotment", x.N, 12)
+		}
+		return after.Mallocs - before.Mallocs
+	}
+	if few, many := allocations(6), allocations(60); many > 12*few {
+		t.Errorf("6 contracts took %d allocations, and 60 took %d", few, many)
+	}
 }

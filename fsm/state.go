@@ -29,6 +29,9 @@ type State struct {
 	seatState seats.State
 	// unreadableBackupErr is set by a command that this build can't apply but a newer build may.
 	unreadableBackupErr error
+	// While postponesRestocks is set, restock collects its pools in postponedRestocks.
+	postponesRestocks bool
+	postponedRestocks []postponedRestock
 }
 
 // New returns the empty state that every log starts from.

@@ -198,8 +198,13 @@ func (c *Contract) EndedRefusal() *fsmpb.Refusal {
 // SetContract stores a contract and updates the indexes. It also lists the contract in ChangedContracts, so that the
 // current command goes on to update the contract's instances.
 func (s *State) SetContract(c *Contract) {
-	if old := s.ContractTable.Set(&s.Checksum, c.Key(), c); old != nil {
+	old := s.ContractTable.Set(&s.Checksum, c.Key(), c)
+	if old != nil {
 		s.IndexContract(store.Remove, old)
+	}
+	if old == nil || old.Doc != c.Doc {
+		s.CountSeatDefinitions(store.Remove, old)
+		s.CountSeatDefinitions(store.Add, c)
 	}
 	s.IndexContract(store.Add, c)
 	s.ChangedContracts = append(s.ChangedContracts, c.Key())

@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"fmt"
 	"maps"
 	"math"
 	"slices"
@@ -10,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
 )
 
 // Fitness says how well a contract's terms suit a request, however many seats are free (rule U1). Higher is better.
@@ -88,9 +90,34 @@ func (f Fitness) IsCloser(a, b *Contract, product string) bool {
 
 // SameSeatDefinition reports whether a seat of a product means the same in two contracts. Only such seats add up.
 func SameSeatDefinition(a, b *Contract, product string) bool {
-	x, y := a.Doc.Terms[product], b.Doc.Terms[product]
-	return a.Doc.Products[product].Model == b.Doc.Products[product].Model &&
-		x.Seat == y.Seat && x.Sessions == y.Sessions && x.Uses == y.Uses
+	return a == b || a.seatDefinition(product) == b.seatDefinition(product)
+}
+
+type seatDefinition struct {
+	model    signed.Model
+	seat     signed.SeatKind
+	units    string
+	sessions uint32
+}
+
+func (c *Contract) seatDefinition(product string) seatDefinition {
+	terms := c.Doc.Terms[product]
+	return seatDefinition{c.Doc.Products[product].Model, terms.Seat, terms.Uses, terms.Sessions}
+}
+
+// CountSeatDefinitions adds a contract to the counts that AllDefineAlike reads, or removes it. c may be nil.
+func (t *Tables) CountSeatDefinitions(d store.Direction, c *Contract) {
+	if c == nil || c.SharedResources != nil {
+		return
+	}
+	for _, product := range slices.Sorted(maps.Keys(c.Doc.Products)) {
+		store.UpdateCount(t.seatDefinitions, d, store.NameKey(product, fmt.Sprint(c.seatDefinition(product))), 1)
+	}
+}
+
+// AllDefineAlike reports whether SameSeatDefinition holds for all contracts that have a product, as it usually does.
+func (t *Tables) AllDefineAlike(product string) bool {
+	return len(store.KeysAfter(t.seatDefinitions, store.NameKey(product, ""))) <= 1
 }
 
 // WouldGrant reports whether contract c would grant a request, given the request's lead contract in the pool. This is

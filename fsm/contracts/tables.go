@@ -32,6 +32,8 @@ type Tables struct {
 	ContractsByCustomer store.Index[store.OwnedName]
 	// contractsByGroup holds the keys of the contracts of each Group.
 	contractsByGroup store.Ordered[string, groupKeys]
+	// seatDefinitions counts the vendors' contracts by product, and by what they mean by a seat of it.
+	seatDefinitions store.Ordered[string, uint64]
 	// Trials holds the keys of the trial contracts.
 	Trials store.Ordered[string, struct{}]
 	// customerNames finds a hosted customer by name. In each entry, Owner is the customer's name and Name is their id.
@@ -55,6 +57,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedMap("keyOwners", &t.KeyOwners))
 	visit(store.DerivedIndex("contractsByCustomer", &t.ContractsByCustomer, store.OwnedName.Less))
 	visit(store.DerivedMap("contractsByGroup", &t.contractsByGroup))
+	visit(store.DerivedMap("seatDefinitions", &t.seatDefinitions))
 	visit(store.DerivedMap("trials", &t.Trials))
 	visit(store.DerivedIndex("customerNames", &t.customerNames, store.OwnedName.Less))
 	visit(store.DerivedMap("customerRefs", &t.CustomerRefs))

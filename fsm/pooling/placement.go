@@ -118,7 +118,7 @@ func (pl *placement) joinPools() {
 // groupAlike groups the products that fit into the same pools, so that a thousand new ones change their pool only once.
 // They cost the same units, are listed by the same pools, and conflict with the same contracts.
 func (pl *placement) groupAlike(products []string) (groups [][]string) {
-	if len(products) < 2 || !pl.HasRule(rules.LimitsFitLargeCustomers) {
+	if len(products) < 2 || !pl.HasRule(rules.PoolsChangeOnce) {
 		return slices.Collect(slices.Chunk(products, 1))
 	}
 
@@ -344,6 +344,7 @@ var causesByLikelihood = []string{
 // their contracts together.
 func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 	var candidates, certain []Obstacle
+	bought := map[*seats.Pool]uint64{}
 	for _, key := range shortfall.Contracts {
 		only := []purchase{{t.ContractNamed(key), t.ContractPools(key)}}
 		alone := shortfallOf(t, only, shortfall.Product, t.Now.WallMs)
@@ -356,8 +357,10 @@ func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 			found := Obstacle{Cause: causeIn(t, p, shortfall.Product, fixed), Contract: key, Pool: p}
 			candidates = append(candidates, found)
 			// A pool of 10 is big enough for either of two contracts of 10 seats, but not for both.
-			tooSmallForAll := len(p.MoreContracts) > 0 &&
-				capacityOf(p, shortfall.Product, false) < boughtFor(t, p, shortfall.Product)
+			if _, known := bought[p]; !known && len(p.MoreContracts) > 0 {
+				bought[p] = boughtFor(t, p, shortfall.Product)
+			}
+			tooSmallForAll := capacityOf(p, shortfall.Product, false) < bought[p]
 			if tooSmallForAll || alone.Usable < alone.Bought {
 				certain = append(certain, found)
 			}

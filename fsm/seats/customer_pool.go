@@ -299,27 +299,38 @@ func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
 // what their lines grant. The pool's size must include both. For example, if product A has expired with 3 seats in use,
 // those seats must not take the room of product B, which is paid for.
 func (t *Tables) FollowedSize(old, next *Pool) (granted, excess uint64) {
-	started, later := map[string]uint64{}, map[string]uint64{} // by line
+	var used base.Quantities
+	if old != nil {
+		used = t.UseOf(old).usedByLine()
+	}
+
+	type seats struct {
+		sum        uint64
+		byUsedLine map[string]uint64
+	}
+	current, upcoming := &seats{0, map[string]uint64{}}, &seats{0, map[string]uint64{}}
 	for _, lineDemand := range t.demands(next) {
 		lineDemand.wanted = signed.MaxQuantity // ask for all that the contracts have, whatever the pool's size
 		for _, c := range lineDemand.contracts {
 			n := t.availableFor(old, next, c, lineDemand)
-			if key := lineKey(c.Key(), lineDemand.line); t.Now.WallMs < c.StartMs() {
-				later[key] += n
-			} else {
-				started[key] += n
+			into := current
+			if t.Now.WallMs < c.StartMs() {
+				into = upcoming
+			}
+			into.sum += n
+			if key := lineKey(c.Key(), lineDemand.line); used.Has(key) {
+				into.byUsedLine[key] = n
 			}
 		}
 	}
-	current, upcoming := base.QuantitiesOf(started), base.QuantitiesOf(later)
 
 	// If no contract gives seats today, use those that start later. A pool's size is at least 1.
-	granted = min(cmp.Or(current.Sum(), upcoming.Sum(), 1), signed.MaxQuantity)
-	if current.Sum() == 0 && t.HasRule(rules.UpcomingSeatsCoverUse) {
+	granted = min(cmp.Or(current.sum, upcoming.sum, 1), signed.MaxQuantity)
+	if current.sum == 0 && t.HasRule(rules.UpcomingSeatsCoverUse) {
 		current = upcoming
 	}
 	if old != nil {
-		excess = t.UseOf(old).usedByLine().ExcessOver(current.Plus(t.UseOf(old).inSuccessors)).Sum()
+		excess = used.ExcessOver(base.QuantitiesOf(current.byUsedLine).Plus(t.UseOf(old).inSuccessors)).Sum()
 	}
 	return granted, excess
 }

@@ -274,15 +274,19 @@ func (t *Tables) supplies(p *Pool) (list []Supply) {
 
 func (p *Pool) allottedByLine(contract string) (allotted base.Quantities) {
 	for key, n := range p.allotments {
-		if key.contract == contract {
-			allotted = plus(allotted, key.line, n)
+		if key.contract == contract && n > 0 {
+			allotted = append(allotted, base.Quantity{Name: key.line, N: n})
 		}
 	}
+	slices.SortFunc(allotted, func(a, b base.Quantity) int { return cmp.Compare(a.Name, b.Name) })
 	return allotted
 }
 
 // countsDifferently reports whether c grants a product, but defines a seat unlike the pool's defining contract.
 func (t *Tables) countsDifferently(p *Pool, c *contracts.Contract, product string) bool {
 	_, granted := c.Doc.Products[product]
-	return granted && !c.HasEnded(t.Now) && !contracts.SameSeatDefinition(c, t.definingContract(p, product), product)
+	if !granted || c.HasEnded(t.Now) || len(p.MoreContracts) > 0 && t.AllDefineAlike(product) {
+		return false // this saves searching the pool's contracts
+	}
+	return !contracts.SameSeatDefinition(c, t.definingContract(p, product), product)
 }

@@ -80,7 +80,8 @@ func (p *Pool) indexAllotments() {
 	if len(p.Stock.GetAllotments()) <= few {
 		p.allotmentIndex = allotmentIndex{}
 	} else if p.allotmentIndex.stock != p.Stock {
-		p.allotmentIndex = allotmentIndex{p.Stock, maps.Collect(p.allotments)}
+		p.allotmentIndex = allotmentIndex{p.Stock, make(map[contractLine]uint64, len(p.Stock.Allotments))}
+		maps.Insert(p.allotmentIndex.byLine, p.allotments)
 	}
 }
 
@@ -136,11 +137,12 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 // allot returns the stock for next, and the demands, which show whether it is enough. old's promises count as free.
 func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	stock := new(fsmpb.Stock)
-	demands := t.demands(next)
+	supplies := t.productSupplies(next)
+	demands := t.demandsOn(supplies, next)
 	for _, d := range demands {
 		t.allotDemand(stock, old, next, d)
 	}
-	for i, supply := range t.productSupplies(next) {
+	for i, supply := range supplies {
 		product := next.Products[i]
 		if terms := supply.defining.Doc.Terms[product.Name]; terms.Uses != "" {
 			stock.Units = terms.Uses
@@ -173,8 +175,9 @@ type demand struct {
 }
 
 // demands returns what a pool wants of each line, in the order of its products. Products with the same units share one.
-func (t *Tables) demands(p *Pool) (list []*demand) {
-	supplies := t.productSupplies(p)
+func (t *Tables) demands(p *Pool) []*demand { return t.demandsOn(t.productSupplies(p), p) }
+
+func (t *Tables) demandsOn(supplies []productSupply, p *Pool) (list []*demand) {
 	byLine := map[string]*demand{}
 	quotaRoom := map[string]base.Quantities{}
 	for i, product := range p.Products {

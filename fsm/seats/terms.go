@@ -110,7 +110,6 @@ func (p *Pool) configuredIdle(product string) uint32 {
 // differ from old, which is nil for a new pool. So a pool can still be edited after the vendor has tightened the terms.
 func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, product := range next.Products {
-		terms := t.terms(next, product.Name)
 		idle := next.configuredIdle(product.Name)
 		var oldProduct *fsmpb.PoolProduct
 		var oldIdle uint32
@@ -118,13 +117,18 @@ func (t *Tables) termsRefusal(old, next *Pool) *fsmpb.Refusal {
 			oldProduct = old.Product(product.Name)
 			oldIdle = old.configuredIdle(product.Name)
 		}
+		sharingChanged := product.Seat != oldProduct.GetSeat() || product.Sessions != oldProduct.GetSessions()
+		if !sharingChanged && idle == oldIdle {
+			continue
+		}
+
+		terms := t.terms(next, product.Name)
 		refusal := func(field, asked, allowed string) *fsmpb.Refusal {
 			return refusals.New(refusals.TermsExceeded,
 				"contract", next.Contract, "product", product.Name, "field", field, "asked", asked, "allowed", allowed)
 		}
 		configured := configuredSharing(terms, product)
 		allowed := sharing{terms.Seat, terms.Sessions}
-		sharingChanged := product.Seat != oldProduct.GetSeat() || product.Sessions != oldProduct.GetSessions()
 		if sharingChanged && allowed.stricter(configured) != configured {
 			return refusal("seat and sessions", configured.String(), allowed.String())
 		}
