@@ -24,7 +24,7 @@ func TestBodyTakesLittleMemory(t *testing.T) {
 		_, err := api.DecodeBody(body)
 		runtime.ReadMemStats(&after)
 		took := (after.TotalAlloc - before.TotalAlloc) >> 20
-		if err == nil || !strings.Contains(err.Error(), "has more than") || took > 50 {
+		if err == nil || !strings.Contains(err.Error(), "exceeds the limit of") || took > 50 {
 			t.Errorf("a list of %s took %d MiB: %v", item, took, err)
 		}
 	}

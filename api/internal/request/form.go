@@ -89,6 +89,8 @@ func (f *Form) Document(name string, kinds ...string) string {
 	document, err := signed.Received(given, kinds...)
 	if err != nil {
 		f.Rejectf(name, "%s: %s", name, err)
+	} else if limit := signed.MaxLength(signed.Kind(document)); len(document) > limit {
+		f.Rejectf(name, "%s: %d bytes exceed the limit of %d", name, len(document), limit)
 	}
 	return document
 }
