@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"net/http"
 	"net/netip"
+	"strings"
 	"testing"
 
 	"github.com/licet/licet/api"
@@ -50,8 +51,9 @@ func TestGroups(t *testing.T) {
 	}
 	machine := apiv1.GroupMembers{Machines: []string{"WS-1.local"}}
 	f.send("PUT", "/v1/groups/staff", apiv1.GroupMembers{Users: everybody, Machines: machine.Machines}).refused(apiv1.CodeGroupLimitReached)
-	tooMany := apiv1.GroupMembers{Users: append([]string{"ann"}, everybody...)}
-	problem := into[apiv1.Problem](f.send("PUT", "/v1/groups/staff", tooMany).want(400))
+	tooMany := `{"users":["ann","` + strings.Join(everybody, `","`) + `"]}`
+	put := request{method: "PUT", path: "/v1/groups/staff", body: tooMany}
+	problem := into[apiv1.Problem](f.do(put.bad()).want(400))
 	if problem.Detail != "The request exceeds a limit: users: 100001 members in a group exceed the limit of 100000." {
 		t.Errorf("the error is %q, want one that names the limit", problem.Detail)
 	}
