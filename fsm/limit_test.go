@@ -46,7 +46,8 @@ func featurePool(orders, features int) *fsmpb.Pool {
 func wantLimitError(t *testing.T, refusal *fsmpb.Refusal, detail, next string) {
 	t.Helper()
 	got := refusals.Detail(refusal) + " " + refusals.Next(refusal)
-	if !strings.HasPrefix(got, refusals.ExceedsLimit) || !strings.Contains(got, detail) || !strings.Contains(got, next) {
+	if !strings.HasPrefix(got, refusals.ExceedsLimit) || !strings.Contains(got, detail) ||
+		!strings.Contains(got, next) {
 		t.Errorf("the error is %q, want a limit with %q and %q", got, detail, next)
 	}
 }

@@ -110,7 +110,7 @@ func (t *Tables) CountSeatDefinitions(d store.Direction, c *Contract) {
 	if c == nil || c.SharedResources != nil {
 		return
 	}
-	for _, product := range slices.Sorted(maps.Keys(c.Doc.Products)) {
+	for _, product := range c.productNames {
 		store.UpdateCount(t.seatDefinitions, d, store.NameKey(product, fmt.Sprint(c.seatDefinition(product))), 1)
 	}
 }

@@ -25,6 +25,9 @@ func (c *Contract) ProductLine(product string) (signed.Product, bool) {
 	return line, ok
 }
 
+// ProductNames returns the names of all the contract's lines, sorted. The caller must not change them.
+func (c *Contract) ProductNames() []string { return c.productNames }
+
 // ApplyExtraSeats sets the extra seats to those in force at wall time ms.
 func (c *Contract) ApplyExtraSeats(ms int64) {
 	c.ExtrasAppliedMs = ms

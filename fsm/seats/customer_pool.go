@@ -371,6 +371,7 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 		return given
 	}
 	next := &Pool{Pool: store.Clone(given)}
+	sortProducts(next.Pool)
 	old, exists := t.PoolTable.Get(given.Name)
 	next.Size = 1 // the smallest valid size
 	if slices.Contains(t.ContractsOfPool(next), nil) {
@@ -383,7 +384,6 @@ func (t *Tables) withFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 		next.Contract = old.Contract
 		next.MoreContracts = slices.Concat(old.MoreContracts, added)
 		next.Size = old.Size
-		sortProducts(next.Pool)
 		for _, product := range old.Products {
 			next.AddProduct(product)
 		}

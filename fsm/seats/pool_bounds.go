@@ -2,6 +2,7 @@ package seats
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -44,14 +45,13 @@ func (t *Tables) CheckPoolLimits(p *fsmpb.Pool, arriving *contracts.Contract) er
 
 // countLines counts each contract with its largest revision, because nothing can refuse the start of a pending one.
 func (t *Tables) countLines(p *fsmpb.Pool, arriving *contracts.Contract) (total int) {
+	pool := &Pool{Pool: &fsmpb.Pool{Products: slices.Clone(p.Products)}}
+	sortProducts(pool.Pool) // p may not be normalised yet
+
 	linesOf := func(c *contracts.Contract) (most int) {
 		for ; c != nil; c = c.Next {
 			n := 0
-			for _, product := range p.Products {
-				if _, granted := c.Doc.Products[product.GetName()]; granted {
-					n++
-				}
-			}
+			pool.eachProductOf(c, func(int) { n++ })
 			most = max(most, n)
 		}
 		return most

@@ -30,8 +30,7 @@ type Capacity struct {
 // solver is limited to 4 seats at 3 credits each, their capacities are 12 and 30, but the pool's is 30, not 42.
 func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 	t, p, free := x.Tables, x.Pool, x.Free
-	var wanted base.Quantities // by line, like supplied
-	supplied := map[string]uint64{}
+	wanted, supplied := map[string]uint64{}, map[string]uint64{} // by line
 	hasCurrentProducts := slices.ContainsFunc(free, func(x Free) bool { return !x.Dropped })
 	for i, product := range p.Products {
 		// A dropped product has 0 (rule P11), but explains a low total only if all products were dropped.
@@ -52,14 +51,14 @@ func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 			if size := t.sizeInService(p); size < capacity.N {
 				capacity = Capacity{N: size, LimitedBy: refusals.NoneInService}
 			}
-			wanted = plus(wanted, supply.line, capacity.N)
+			wanted[supply.line] += capacity.N
 			supplied[supply.line] = max(supplied[supply.line], supply.currentLineCapacity)
 		}
 		products = append(products, capacity)
 		total.LimitedBy = cmp.Or(total.LimitedBy, capacity.LimitedBy)
 	}
 	total.N = t.overuseAllowance(p, products)
-	for _, line := range wanted {
+	for _, line := range base.QuantitiesOf(wanted) {
 		total.N += min(line.N, supplied[line.Name])
 	}
 	if total.N >= p.Size {

@@ -213,11 +213,7 @@ type productSupply struct {
 func (t *Tables) productSupplies(p *Pool) []productSupply {
 	list := make([]productSupply, len(p.Products))
 	for _, c := range t.ContractsOfPool(p) {
-		for i, product := range p.Products {
-			if _, granted := c.Doc.Products[product.Name]; granted {
-				list[i].listing = append(list[i].listing, c)
-			}
-		}
+		p.eachProductOf(c, func(i int) { list[i].listing = append(list[i].listing, c) })
 	}
 
 	last := t.LastContract(p)
@@ -226,6 +222,23 @@ func (t *Tables) productSupplies(p *Pool) []productSupply {
 		list[i].defining = cmp.Or(t.fittest(slices.Values(list[i].listing), ask), last)
 	}
 	return list
+}
+
+// eachProductOf visits the positions of the pool's products that a contract lists. It walks the shorter list.
+func (p *Pool) eachProductOf(c *contracts.Contract, visit func(i int)) {
+	if len(c.Doc.Products) < len(p.Products) {
+		for _, name := range c.ProductNames() {
+			if i, found := p.findProduct(name); found {
+				visit(i)
+			}
+		}
+		return
+	}
+	for i, product := range p.Products {
+		if _, granted := c.Doc.Products[product.Name]; granted {
+			visit(i)
+		}
+	}
 }
 
 func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *demand) {
