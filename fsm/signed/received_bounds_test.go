@@ -11,7 +11,8 @@ func TestReceivedRefusesLongContent(t *testing.T) {
 	mail := "Here it is:\n" + strings.Join([]string{
 		ContractKind, strings.Repeat("ab", keyIDBytes), content, strings.Repeat("A", encodedSignatureLen),
 	}, ".")
-	if _, err := Received(mail, ContractKind); err == nil || !strings.Contains(err.Error(), "longer than 2097152 bytes") {
+	_, err := Received(mail, ContractKind)
+	if err == nil || !strings.Contains(err.Error(), "longer than 2097152 bytes") {
 		t.Errorf("got %.200v, want an error about the length", err)
 	}
 }

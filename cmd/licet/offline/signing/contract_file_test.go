@@ -98,7 +98,10 @@ func TestContractFaults(t *testing.T) {
 		{"a merge", "{primary: 30}", "{<<: {primary: 30}}", "merging (<<) is not supported"},
 		{"a tag", "revision: 2", "revision: !!str 2", "c.yaml:2: revision: expected a whole number, but found an anchor, alias or tag"},
 		{"many brackets", commandtest.ContractYAML, strings.Repeat("[", 3000), "nested more than 32 deep"},
-		{"many keys", commandtest.ContractYAML, strings.Repeat("a:\n", 7000), "c.yaml:5001: a mapping has more than 5000 keys"},
+		{
+			"many keys", commandtest.ContractYAML, strings.Repeat("a:\n", 7000),
+			"c.yaml:5001: a mapping has more than 5000 keys",
+		},
 		{"many lists", commandtest.ContractYAML, strings.Repeat("- ", 3000), "nested more than 32 deep"},
 	} {
 		t.Run(tt.name, func(t *testing.T) {
