@@ -44,13 +44,15 @@ const licetPort = 27001
 
 // licetConfig is the format of a node's configuration. Its arguments are the node's number (1), its HTTP, peer and
 // gossip ports (2 to 4), the peer and gossip addresses of all nodes (5 and 6), and its host (7). It raises
-// the limits for one address, because all simulated desktops and jobs have the same.
+// the limits for one address, because all simulated desktops and jobs have the same. It turns off the daily backup,
+// which a new node writes after a minute, in the middle of a load.
 const licetConfig = `node: {id: node%[1]d, data_dir: node%[1]d, listen: "%[7]s:%[3]d"}
 gossip: {listen: "%[7]s:%[4]d", key_file: gossip.key}
 tls: {ca: ca.pem, cert: node%[1]d.pem, key: node%[1]d-key.pem}
 cluster: {expect: 3, peers: [%[5]s], gossip_seeds: [%[6]s], vendor_keys: [vendor.pub]}
 auth: {operator_token_file: token}
 limits: {connections_each: 8192, waits_each: 1000}
+backup: {every: 0s}
 http:
   listen: %[7]s:%[2]d
 `
