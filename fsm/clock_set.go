@@ -57,7 +57,7 @@ func (s *State) redateTables() {
 	})
 	redate(s, s.PoolTable, s.seats().SetPool, func(x *seats.Pool) []*int64 { return []*int64{&x.CreatedMs} })
 	redate(s, s.HoldingTable, nil, func(x *seats.Holding) []*int64 { return []*int64{&x.SinceMs} })
-	redate(s, s.TicketTable, nil, func(x *seats.Ticket) []*int64 { return []*int64{&x.SinceMs} })
+	redate(s, s.TicketTable, s.seats().RedateTicket, func(x *seats.Ticket) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.LeaseTable, nil, func(x *seats.Lease) []*int64 {
 		if x.Borrow {
 			return nil // a borrow's start is part of its signed token
@@ -376,7 +376,7 @@ func (s *State) reopenPools() {
 		s.Deadlines.Keys.Set(seats.PoolDeadline(p))
 		s.UpdateEndingPools(p)
 		// Add the waiting requests that accept any pool to this pool's queue, and then offer them its free seats.
-		s.seats().WidenQueues(p.Contract)
+		s.seats().WidenQueues(p.Contract, map[uint64]bool{})
 		s.seats().WakePool(p)
 	}
 }

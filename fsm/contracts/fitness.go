@@ -123,7 +123,15 @@ func (t *Tables) AllDefineAlike(product string) bool {
 // WouldGrant reports whether contract c would grant a request, given the request's lead contract in the pool. This is
 // the one rule for charging: it holds at a checkout, when seats move, and when a session joins them.
 func (t *Tables) WouldGrant(c, lead *Contract, ask *fsmpb.Checkout) bool {
-	return t.Fitness(c, ask) >= max(t.Fitness(lead, ask), lacksProof) && SameSeatDefinition(c, lead, ask.Product)
+	return len(t.Granting([]*Contract{c}, lead, ask)) > 0
+}
+
+// Granting deletes the contracts from a list for which WouldGrant is false.
+func (t *Tables) Granting(list []*Contract, lead *Contract, ask *fsmpb.Checkout) []*Contract {
+	required, seat := max(t.Fitness(lead, ask), lacksProof), lead.seatDefinition(ask.Product)
+	return slices.DeleteFunc(list, func(c *Contract) bool {
+		return t.Fitness(c, ask) < required || c.seatDefinition(ask.Product) != seat
+	})
 }
 
 // CanTakeOver reports whether seats can move from the contract from to the contract c. Both must price the product in

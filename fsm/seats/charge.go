@@ -294,6 +294,7 @@ func (s *State) tryRecharge(p *Pool, occ occupant, newSeats SeatCount) bool {
 		s.setHeld(occ, newSeats)
 	} else {
 		s.setHeldAtNewCost(occ, newSeats, costChange)
+		s.MarkPoolChanged(p)
 	}
 	return true
 }

@@ -324,6 +324,9 @@ func (t *Ticket) AskIn(p *Pool) *fsmpb.Checkout {
 
 func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
 	c := ticket.choice
+	if c == nil {
+		return
+	}
 	owner := store.NameKey(c.scope.GetVendor(), ticket.Ask.Product)
 	store.UpdateIndex(&t.choosers, d, store.OwnedID{Owner: owner, ID: ticket.ID})
 	if ms := c.nextContractStartMs; ms != 0 {
@@ -345,7 +348,7 @@ func (s *State) inviteArrivedTickets() {
 		s.arrivedTickets = s.arrivedTickets[1:]
 		if ticket, _ := s.TicketTable.Get(k.ID); ticket.IsWaiting() && ticket.isQueuedIn(k.Pool) {
 			p := s.PoolByID(k.Pool)
-			s.inviteTo(p, ticket.AskIn(p))
+			s.updateInvitations(p, holdingMark{ask: ticket.AskIn(p)})
 		}
 	}
 }
@@ -427,18 +430,28 @@ func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, nextSt
 	for _, id := range pools {
 		if !slices.Contains(oldQueues, id) {
 			s.arrivedTickets = append(s.arrivedTickets, PoolKey{Pool: id, ID: old.ID})
-			lists.AddOnce(&s.changedPools, id)
-			if p := s.PoolByID(id); s.UseOf(p).Waiting == 0 {
+			p := s.PoolByID(id)
+			s.markQueue(p, old.Ask.Product)
+			if s.UseOf(p).Waiting == 0 {
 				s.startTimingQueue(p)
 			}
 		}
 	}
+	if slices.Equal(oldQueues, next.PoolIDs()) {
+		s.indexChoice(store.Remove, old)
+		s.TicketTable.Set(&s.Checksum, next.ID, next)
+		s.indexChoice(store.Add, next)
+		return next
+	}
+
+	s.markTicket(old)
+	s.markTicket(next)
 	s.reindexTicket(oldHome, old, nil)
 	s.addUse(oldHome, old.Ask.Product, useDelta{waiting: -1})
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(newHome, nil, next)
 	s.addUse(newHome, next.Ask.Product, useDelta{waiting: 1})
-	s.markLeftQueues(slices.DeleteFunc(oldQueues, next.isQueuedIn))
+	s.markLeftQueues(old, slices.DeleteFunc(oldQueues, next.isQueuedIn))
 	if newHome != oldHome {
 		if o := s.Recorder.Outcome; o.GetTicket() != nil && s.HasRule(rules.QueuesAreServedLast) {
 			// If the ticket began in this command, its abbreviated change must still name the old pool.
@@ -449,9 +462,9 @@ func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, nextSt
 	return next
 }
 
-func (s *State) markLeftQueues(pools []uint64) {
+func (s *State) markLeftQueues(ticket *Ticket, pools []uint64) {
 	for _, id := range pools {
-		lists.AddOnce(&s.changedPools, id) // the ticket may have held others back there
+		s.markQueue(s.PoolByID(id), ticket.Ask.Product) // the ticket may have held others back there
 		s.recheckEndingPool(s.PoolByID(id))
 	}
 }
@@ -476,12 +489,16 @@ func (s *State) rejectTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) (en
 }
 
 // WidenQueues adds the tickets that named no pool to each pool of a contract that can now serve them, without offers.
-func (s *State) WidenQueues(contract string) {
+// It skips the pools whose ids are in done, and adds the others.
+func (s *State) WidenQueues(contract string, done map[uint64]bool) {
 	if s.choosers.Keys.Len() == 0 {
 		return
 	}
 	for _, p := range s.ContractPools(contract) {
-		s.widenQueue(p)
+		if !done[p.ID] {
+			done[p.ID] = true
+			s.widenQueue(p)
+		}
 	}
 }
 

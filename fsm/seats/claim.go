@@ -22,6 +22,7 @@ type Request struct {
 	explains           bool          // asks for all obstacles instead of the first
 	wantsFurtherBorrow bool          // leaves the borrow alone that the machine already has
 	lostBorrow         *lostBorrow   // for forLostBorrow
+	sharedScan         *queueScan    // has the tickets that could hold the request back, or is nil
 	converts           *Lease        // the project's connection, for forConversion
 }
 
@@ -209,5 +210,6 @@ func (t *Tables) withScratchCounts() *Tables {
 	scratch.PoolUses = store.Overlay(t.PoolUses)
 	scratch.Draws = store.Overlay(t.Draws)
 	scratch.Tallies = store.Overlay(t.Tallies)
+	scratch.limitLists.Keys = nil // they must not follow these tallies
 	return &scratch
 }

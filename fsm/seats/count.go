@@ -55,12 +55,12 @@ type productUse struct {
 type PoolUse struct {
 	Pool *Pool
 	use
-	Products      []*productUse   // those with a non-zero count, even if they were removed from the pool
+	Products      []*productUse   // by name, those with a non-zero count, even if they were removed from the pool
 	chargedByLine base.Quantities // the seats and units that have a charge, by lineKey
 	inSuccessors  base.Quantities // the part of those that counts borrows in their successors
 }
 
-// Equal ignores the order of the products, which is that of their first use.
+// Equal compares the counts, and not their caches.
 func (u *PoolUse) Equal(other *PoolUse) bool {
 	differs := func(counts *productUse) bool {
 		theirs := other.ofProduct(counts.Product)
@@ -75,12 +75,18 @@ func (u *PoolUse) Equal(other *PoolUse) bool {
 var noUse = new(productUse)
 
 func (u *PoolUse) ofProduct(product string) *productUse {
-	for _, counts := range u.Products {
-		if counts.Product == product {
-			return counts
-		}
+	if i, found := u.findProduct(product); found {
+		return u.Products[i]
 	}
 	return noUse
+}
+
+func (u *PoolUse) findProduct(product string) (int, bool) {
+	if len(u.Products) > 0 && u.Products[0].Product == product {
+		return 0, true // the usual pool has no other
+	}
+	byName := func(x *productUse, name string) int { return strings.Compare(x.Product, name) }
+	return slices.BinarySearchFunc(u.Products, product, byName)
 }
 
 func (u *PoolUse) countsOf(product string) *use {
@@ -105,10 +111,10 @@ func (u *PoolUse) edit(product string) (*PoolUse, *productUse) {
 		return &block.pool, &block.product
 	}
 	next := store.Edit(u)
-	i := slices.IndexFunc(u.Products, func(x *productUse) bool { return x.Product == product })
-	if i < 0 {
+	i, found := u.findProduct(product)
+	if !found {
 		own := &productUse{Product: product}
-		next.Products = append(slices.Clip(u.Products), own)
+		next.Products = slices.Concat(u.Products[:i], []*productUse{own}, u.Products[i:])
 		return next, own
 	}
 	next.Products = slices.Clone(u.Products)
@@ -122,18 +128,17 @@ func (u *PoolUse) usedOfLine(contract, line string) (n uint64) {
 	if len(u.chargedByLine) > 0 {
 		n = u.chargedByLine.Get(lineKey(contract, line))
 	}
-	if counts := u.ofProduct(line); contract == u.Pool.Contract {
+	if contract == u.Pool.Contract {
+		counts := u.ofProduct(line)
 		n += counts.Used - counts.usedWithCharge
 	}
 	return n
 }
 
 func (u *PoolUse) usedByLine() base.Quantities {
-	all := u.chargedByLine
-	for _, x := range u.Products {
-		all = plus(all, lineKey(u.Pool.Contract, x.Product), x.Used-x.usedWithCharge)
-	}
-	return all
+	return u.chargedByLine.Plus(lists.Map(u.Products, func(x *productUse) base.Quantity {
+		return base.Quantity{Name: lineKey(u.Pool.Contract, x.Product), N: x.Used - x.usedWithCharge}
+	}))
 }
 
 func (u *PoolUse) eachUsedLine(visit func(contract, line string, used uint64)) {
@@ -342,13 +347,27 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 	poolUse.add(delta)
 	t.setUse(poolUse, counts)
 	if delta.waiting != 0 {
-		t.indexQueueByContract(p, poolUse.Waiting > 0)
 		t.countSharedQueue(p, product, delta.waiting)
+		if counts.Waiting <= 1 { // tickets come and go one at a time
+			store.UpdateIndex(&t.productQueues, store.AddIf(counts.Waiting > 0), productQueueKey(poolUse.Pool, product))
+		}
+		if poolUse.Waiting <= 1 {
+			t.indexQueue(store.AddIf(poolUse.Waiting > 0), poolUse.Pool)
+		}
 	}
 }
 
+// plus returns q with n more of one name, modulo 2^64. It drops that name at zero.
 func plus(q base.Quantities, name string, n uint64) base.Quantities {
-	return q.Plus(base.Quantities{{Name: name, N: n}})
+	i, found := slices.BinarySearchFunc(q, name, func(x base.Quantity, y string) int { return strings.Compare(x.Name, y) })
+	before, after := q[:i], q[i:]
+	if found {
+		n, after = n+q[i].N, after[1:]
+	}
+	if n == 0 {
+		return slices.Concat(before, after)
+	}
+	return slices.Concat(before, base.Quantities{{Name: name, N: n}}, after)
 }
 
 // addContractUse counts delta.used seats or units in the contracts to which they are charged, and in
@@ -402,16 +421,9 @@ func (p *Pool) freeReservedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) ui
 
 // changeUse is addUse for a command. It also marks the affected queues, and records the usage.
 func (s *State) changeUse(p *Pool, product string, delta useDelta) {
-	if delta.offered > 0 && s.needsMarks() {
-		lists.AddOnce(&s.changedPools, p.ID) // an offer brings nobody below a limit, so no invitation can follow
-	} else {
-		s.MarkPoolChanged(p)
-	}
-	if delta.used < 0 {
-		s.markFreedContracts(p, product)
-		if p.Oversized {
-			s.SchedulePoolUpdate(FollowMark{Pool: p.Name}) // its size includes seats that are no longer granted
-		}
+	s.markUse(p, product, delta)
+	if delta.used < 0 && p.Oversized {
+		s.SchedulePoolUpdate(FollowMark{Pool: p.Name}) // its size includes seats that are no longer granted
 	}
 	if delta.used == 0 || delta.isStandby {
 		s.addUse(p, product, delta)

@@ -29,6 +29,7 @@
 //	invitation   an offer without seats, to join a holding
 //	turn         a ticket's place in the queue
 //	lane         the tickets of a pool that compete for the same seats
+//	place        the hash under which a holding and the tickets that might join it are indexed
 //	withdrawn    a lease that has ended for its holder, but keeps its seats while a program may be using them
 //	lease clock  the clock by which leases and tickets expire; it stands still while the cluster has no leader
 //

@@ -284,7 +284,9 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 	if !s.needsDraining(p) {
 		s.EndingPools.Delete(p.Name)
 		if p.Deleting && !s.hasLeases(p) {
-			s.MarkContractsChanged(p.Contracts()...)
+			if !p.Shared || !s.countsSeats(p) { // a shared pool has no promise to give back
+				s.MarkContractsChanged(p.Contracts()...)
+			}
 			s.indexPool(store.Remove, p)
 			s.markPoolsForResize(p)
 			s.retirePool(p)

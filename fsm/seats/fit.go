@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -19,9 +20,10 @@ import (
 type Decision struct {
 	*Claim
 	placement
-	obstacles    []obstacle
-	shortage     *Shortage // set if the condition "seats" has failed for lack of free ones
-	ownSeatsFree *Tables   // caches withoutOwnSeats
+	obstacles     []obstacle
+	shortage      *Shortage // set if the condition "seats" has failed for lack of free ones
+	wouldOvertake bool      // an earlier ticket waits for the seats, and not only for room in a limit
+	ownSeatsFree  *Tables   // caches withoutOwnSeats
 }
 
 // placement says which seats a claim gets. It is empty for a claim that joins a holding or has an offer.
@@ -367,9 +369,7 @@ func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 		"used", shortage.used, "limit", shortage.limit, "offered", total.Offered, "ahead", total.Waiting,
 	}
 	if shortage.Code == refusals.QuantityReached && len(p.MoreContracts) > 0 && t.HasRule(rules.SeatsMoveAsRequests) {
-		lead := t.leadContract(p, d.Ask)
-		denies := func(key string) bool { return !t.WouldGrant(t.ContractNamed(key), lead, d.Ask) }
-		suitable := slices.DeleteFunc(p.Contracts(), denies)
+		suitable := lists.Map(t.Granting(t.ContractsOfPool(p), d.contract, d.Ask), (*contracts.Contract).Key)
 		if len(suitable) > 0 && len(suitable) < 1+len(p.MoreContracts) { // some of the pool's contracts, but not all
 			facts = append(facts, "only", strings.Join(suitable, " and "))
 		}
@@ -393,10 +393,10 @@ func (d *Decision) yieldToQueue() *fsmpb.Refusal {
 	case waiting == 0 && !t.poolsCompete(d.pool, d.Ask.Product):
 		return nil
 	}
-	scan := d.scanTicketsAhead()
+	scan, offerIsDue := d.scanTicketsAhead()
 	limits := &limitQueue{tables: t, pool: d.pool}
 	ahead := waiting + scan.countAheadInOtherPools(d.Claim)
-	mustWait := scan.offerIsDue || scan.holdsBack(d.Claim)
+	mustWait := offerIsDue || scan.holdsBack(d.Claim)
 	if maxWeight := limits.maxWeight(d.Ask, d.turn()); len(scan.earmarks) > 0 || d.seats.Count > maxWeight {
 		hadSeats := d.seats.Count > 0 // only an explanation gets here without
 		if shortage := d.place(scan.earmarks, maxWeight); shortage != nil {
@@ -406,6 +406,7 @@ func (d *Decision) yieldToQueue() *fsmpb.Refusal {
 	}
 	switch {
 	case mustWait:
+		d.wouldOvertake = true
 		return d.queueAheadRefusal(&t.UseOf(d.pool).use, ahead)
 	case limits.blocks(d.Ask, d.turn()):
 		return d.queueAheadRefusal(&t.UseOf(d.pool).use, waiting)

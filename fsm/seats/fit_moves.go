@@ -2,9 +2,10 @@ package seats
 
 import (
 	"cmp"
-	"fmt"
 	"iter"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -69,7 +70,7 @@ type roomSearch struct {
 
 func (t *Tables) mayMakeRoomFor(c *Claim) bool {
 	return t.links.Len() > 0 && len(c.sources) > 0 && c.purpose != forStandby && t.HasRule(rules.LeasesMakeRoom) &&
-		len(t.withLinked([]string{c.pool.Contract})) > 1 &&
+		(len(c.pool.MoreContracts) > 0 || len(t.withLinked([]string{c.pool.Contract})) > 1) &&
 		t.amountAboutToMove(c.pool, cmp.Or(c.sources[0].unitLine, c.Ask.Product)) == 0
 }
 
@@ -88,7 +89,17 @@ func (t *Tables) withLinked(keys []string) []string {
 
 func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) *plan {
 	weight := group.amountNeeded(c.Ask)
-	var unused uint64 // in the running contracts that moves can reach
+	if t.unusedWithinReach(c, group, tier) < weight {
+		return nil
+	}
+	if plan, free := t.searchRoom(c, group, weight, tier, earmarks); free >= weight {
+		return plan
+	}
+	return nil
+}
+
+// unusedWithinReach returns how much of a group's line is unused in the running contracts that moves can reach.
+func (t *Tables) unusedWithinReach(c *Claim, group sources, tier int) (unused uint64) {
 	lineName := cmp.Or(group[0].unitLine, c.Ask.Product)
 	for _, key := range t.withLinked(c.pool.Contracts()) {
 		contract := t.ContractNamed(key)
@@ -96,17 +107,11 @@ func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) 
 		if tier == overdraftTier {
 			line.Quantity += line.Overdraft
 		}
-		if !contract.HasEnded(t.Now) {
+		if line.Quantity > 0 && !contract.HasEnded(t.Now) {
 			unused += contracts.Excess(line.Quantity, t.UseOfLine(key, lineName).Used)
 		}
 	}
-	if unused < weight {
-		return nil
-	}
-	if plan, free := t.searchRoom(c, group, weight, tier, earmarks); free >= weight {
-		return plan
-	}
-	return nil
+	return unused
 }
 
 // searchRoom moves leases until a group has a weight free, or no further move helps. It also returns what is then free.
@@ -253,13 +258,12 @@ func (m *roomSearch) classesOn(now *plan, c *contracts.Contract) iter.Seq[leaseC
 		return slices.Contains(now.contractsOfCharge(now.PoolByID(l.PoolID), m.plannedSeats(now, l).held.Charge), c)
 	}
 	return func(yield func(leaseClass) bool) {
-		for _, p := range now.ContractPools(c.Key()) {
-			for key := range firstOfEachGroup(now.leaseClasses, p) {
-				members := m.unmovedMembers(now, key)
-				first := lists.First(members)
-				if m.steps > MaxMoveSteps || first != nil && isOnContract(first) && !yield(leaseClass{first, members}) {
-					return
-				}
+		index, keys := m.classKeysOn(c.Key())
+		for _, key := range keys {
+			members := m.unmovedMembers(now, index, key)
+			first := lists.First(members)
+			if m.steps > MaxMoveSteps || first != nil && isOnContract(first) && !yield(leaseClass{first, members}) {
+				return
 			}
 		}
 		// A lease that the plan has moved is in a class of its own.
@@ -271,10 +275,27 @@ func (m *roomSearch) classesOn(now *plan, c *contracts.Contract) iter.Seq[leaseC
 	}
 }
 
-func (m *roomSearch) unmovedMembers(now *plan, first PoolKey) iter.Seq[*Lease] {
+// classKeysOn returns an index, and in it the first key of each class that has seats of the claim's line in a contract.
+func (m *roomSearch) classKeysOn(contract string) (_ store.Index[PoolKey], keys []PoolKey) {
+	t, product := m.claim.tables, m.claim.Ask.Product
+	if !t.HasRule(rules.CommandsReachFewTickets) {
+		return t.leaseClasses, t.earlierClassesOn(contract)
+	}
+	for _, line := range slices.Compact([]string{product, cmp.Or(m.group[0].unitLine, product)}) {
+		keys = slices.AppendSeq(keys, firstOfEachGroup(t.lineClasses, store.Hash64(lineKey(contract, line))))
+	}
+	slices.SortStableFunc(keys, func(a, b PoolKey) int {
+		x, _ := t.LeaseTable.Get(a.ID)
+		y, _ := t.LeaseTable.Get(b.ID)
+		return cmp.Compare(x.Pool, y.Pool)
+	})
+	return t.lineClasses, keys
+}
+
+func (m *roomSearch) unmovedMembers(now *plan, index store.Index[PoolKey], first PoolKey) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		from, allMoved := PoolKey{first.Pool, first.group, m.firstUnmoved[first]}, true
-		for l := range now.leasesInGroup(now.leaseClasses, from) {
+		for l := range now.leasesInGroup(index, from) {
 			_, moved := m.moved[moverKeyOf(l)]
 			allMoved = allMoved && moved
 			if allMoved {
@@ -310,7 +331,8 @@ func (t *Tables) movableSeatsOf(l *Lease) occupant {
 
 // indexClass adds a lease to its class, or removes it. Only pools with several contracts have classes.
 func (t *Tables) indexClass(d store.Direction, l *Lease) {
-	if u, ok := t.PoolUses.Get(l.PoolID); !ok || len(u.Pool.MoreContracts) == 0 {
+	u, ok := t.PoolUses.Get(l.PoolID)
+	if !ok || len(u.Pool.MoreContracts) == 0 {
 		return
 	}
 	occ := t.movableSeatsOf(l)
@@ -319,7 +341,14 @@ func (t *Tables) indexClass(d store.Direction, l *Lease) {
 	}
 	names := lists.Map(occ.held.Charge.GetContracts(), (*fsmpb.Quantity).GetName)
 	needs := l.details()
-	class := fmt.Sprintln(occ.product, names, occ.held.Charge.GetCost(),
-		needs.releasedMs, needs.needsProof, needs.trustedKeys)
-	store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, store.Hash64(class), l.ID})
+	// The hash orders the moves, so this text must never change.
+	class := store.Hash64(occ.product + " [" + strings.Join(names, " ") + "] " +
+		strconv.FormatUint(occ.held.Charge.GetCost(), 10) + " " + strconv.FormatInt(needs.releasedMs, 10) + " " +
+		strconv.FormatBool(needs.needsProof) + " [" + strings.Join(needs.trustedKeys, " ") + "]\n")
+
+	store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, class, l.ID})
+	for _, part := range u.Pool.ChargedTo(occ.held.Charge, 0) {
+		line := store.Hash64(lineKey(part.Name, cmp.Or(occ.held.Charge.GetUnits(), occ.product)))
+		store.UpdateIndex(&t.lineClasses, d, PoolKey{line, class + l.PoolID, l.ID}) // each pool has its own classes
+	}
 }

@@ -58,8 +58,10 @@ func (t *Tables) findSeats(c *Claim, earmarks earmarks, maxWeight uint64) (place
 // need, or tierCount if there are none. The shortage is then that of the first group.
 func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_ SeatCount, tier int, _ *Shortage) {
 	all := c.sources
-	if t != c.tables || len(earmarks) > 0 {
+	if t != c.tables {
 		all = c.usableSources(t)
+	} else if len(earmarks) > 0 {
+		all = slices.Clone(all)
 	}
 	aheadInOtherPools, heldBack := earmarks.deductFrom(t, c, all)
 	comparesCosts := t.HasRule(rules.AllCostsAreWeighed)
@@ -103,7 +105,7 @@ func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_
 // no group could, it returns all, so that a denial can say what the first one lacks.
 func (c *Claim) usableSources(t *Tables) sources {
 	all := t.sourcesUnder(c.pool, c.contract, c.Ask)
-	if len(all) < 2 || !t.HasRule(rules.AllCostsAreWeighed) || c.product == nil {
+	if len(lists.First(all.groups)) == len(all) || !t.HasRule(rules.AllCostsAreWeighed) || c.product == nil {
 		return all
 	}
 	poolLimit := t.poolLimitFor(c)
@@ -307,10 +309,8 @@ func (t *Tables) poolLimitFor(c *Claim) uint64 {
 	}
 	reservedForOthers := ReservedSeats(product, c.reservation)
 	limit = contracts.Excess(limit, reservedForOthers)
-	for _, other := range p.Products {
-		if !perProduct && other != product {
-			limit = contracts.Excess(limit, ReservedSeats(other, ""))
-		}
+	if !perProduct {
+		limit = contracts.Excess(limit, p.lookup.reserved-ReservedSeats(product, ""))
 	}
 	if product.Cap != 0 {
 		limit = min(limit, contracts.Excess(product.Cap, reservedForOthers+reservedByServer))

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -66,7 +67,7 @@ func projectKey(pool, project string) string { return pool + "\x00" + project }
 
 // seatKey is the key of a person's or machine's holdings. Only sessions that ask for the same count share seats.
 func seatKey(pool, product, user, machine string, count uint64) string {
-	return fmt.Sprintf("%s\x01%s\x00%s\x00%s\x00%d\x00", pool, product, user, machine, count)
+	return pool + "\x01" + product + "\x00" + user + "\x00" + machine + "\x00" + strconv.FormatUint(count, 10) + "\x00"
 }
 
 // Key returns the key that the holding shares with its leases (see HoldingKey).
@@ -124,6 +125,9 @@ func (s *State) setHolding(holding *Holding) {
 	for _, l := range reclassified {
 		s.indexClass(store.Add, l)
 	}
+	if old == nil {
+		s.indexHolding(store.Add, holding)
+	}
 	if old == nil && holding.Project != "" {
 		s.OpenProjects++
 	}
@@ -171,7 +175,8 @@ func (s *State) addSession(d *Decision) *Lease {
 	// no seat can move its holding into or out of one of the pool's limits (rule W3).
 	affectsTickets := d.joins == nil || ref.sessionsPerSeat != 0 || len(d.pool.Limits) > 0
 	if affectsTickets && s.HasRule(rules.TicketsJoinSharedSeats) {
-		s.markInvitationsStale(d.pool, d.Ask)
+		onlyAdds := d.joins != nil && s.HasRule(rules.CommandsReachFewTickets)
+		s.markHolding(d.pool, holdingMark{pool: d.pool.ID, ask: d.Ask, onlyAdds: onlyAdds && ref.sessionsPerSeat == 0})
 		s.WakePool(d.pool)
 	}
 	return l
@@ -187,6 +192,7 @@ func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
 		return 0
 	}
 	s.HoldingTable.Delete(&s.Checksum, holding.rowKey())
+	s.indexHolding(store.Remove, holding)
 	if holding.Borrow != 0 {
 		s.sharedBorrows.Delete(holding.Borrow)
 		return 0
@@ -343,5 +349,6 @@ func (s *State) setSeatsOfHolding(p *Pool, holding *Holding, held SeatCount) {
 	change := held.takenDelta().plus(holding.Held.freedDelta()) // one of the two is empty
 	s.changeUse(p, holding.Product, change)
 	s.setHeldAtNewCost(holdingOccupant(holding), held, change.used)
+	s.MarkPoolChanged(p)
 	s.markInvitationsStale(p, nil)
 }

@@ -2,13 +2,11 @@ package seats
 
 import (
 	"cmp"
-	"iter"
 	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -38,7 +36,7 @@ func (c *Claim) findHolding() *fsmpb.Refusal {
 		return nil
 	}
 	room := t.roomIn(c.pool, open, c.holdingRef) // the earlier tickets that are invited to it come first
-	if room == unlimitedRoom || room > 0 && room > t.invitationsBefore(c.pool, c.holdingRef, c.ticketID()) {
+	if room == unlimitedRoom || room > 0 && room > t.invitationsBefore(c.pool, c.holdingRef, c.Ticket) {
 		c.joins = open
 		if c.givesBack != nil && c.givesBack.HoldingKey() == c.holdingRef.key {
 			c.givesBack = nil // replacing a session of the same holding frees no seats
@@ -100,12 +98,13 @@ type holdingRef struct {
 	key string
 	sharing
 	user, machine string
+	place         uint64
 }
 
 // holdingRefOf finds the key of the holding that a request would open or join (rules T1, H1).
 func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 	if ask.Project != "" {
-		return holdingRef{key: projectKey(p.Name, ask.Project)}
+		return holdingRef{key: projectKey(p.Name, ask.Project), place: placeOf(ask.Project, "", "", 0)}
 	}
 	ref := holdingRef{sharing: t.sharingOf(p, ask.Product)}
 	// With SeatSession, each session takes its own seat. So does a borrow, because it outlasts all sessions, and nobody
@@ -123,6 +122,7 @@ func (t *Tables) holdingRefOf(p *Pool, ask *fsmpb.Checkout) holdingRef {
 		return holdingRef{} // many different machines have this name, and they must not share a seat
 	}
 	ref.key = seatKey(p.Name, ask.Product, ref.user, ref.machine, ask.Count)
+	ref.place = placeOf(ask.Product, ref.user, ref.machine, ask.Count)
 	return ref
 }
 
@@ -176,135 +176,4 @@ func (s *State) placeSession(c *Claim, newSeats SeatCount) *Claim {
 		placed.holdingRef = holdingRef{} // the holdings of a key must be interchangeable
 	}
 	return placed
-}
-
-// If Ann has two tickets and the first gets a seat, the second can join her holding. It gets an invitation, for as long
-// as the holding has room (rule H3). Suppose that a seat allows 2 sessions, Ann runs one, and her tickets A and B wait:
-//
-//	event                                    invited  waiting
-//	the holding has room for 1 session       A        B
-//	her ticket P arrives, with priority      P        A, B
-//	her session ends, and so does the seat   nobody   P, A, B
-
-// IsInvited reports whether the ticket has an invitation.
-func (t *Ticket) IsInvited() bool { return t.Offered && t.Held.Count == 0 }
-
-// holdingTickets yields in queue order the tickets that wait for a holding or are invited to it. project may be empty.
-func (t *Tables) holdingTickets(p *Pool, ref holdingRef, project string) iter.Seq[*Ticket] {
-	index := t.ticketPlaces // it narrows the search to the tickets of the holding's project, host or user
-	name := cmp.Or(project, ref.machine)
-	if ref.user != "" {
-		index = t.ticketUsers
-		name = LoginOf(ref.user)
-	}
-	return lists.Where(t.ticketsUnder(index, p, store.Hash64(name)), func(ticket *Ticket) bool {
-		stillWaits := ticket.IsWaiting() && !t.ticketExpired(ticket)
-		return (ticket.IsInvited() || stillWaits) && t.holdingRefOf(p, ticket.Ask).key == ref.key
-	})
-}
-
-// invitationsBefore counts the invitations to a person's or host's holding that are ahead of the given ticket in the
-// queue. Like any offer, an expired invitation counts until it is dropped.
-func (t *Tables) invitationsBefore(p *Pool, ref holdingRef, ticketID uint64) (n uint64) {
-	for ticket := range t.holdingTickets(p, ref, "") {
-		if ticket.ID == ticketID || !ticket.IsInvited() && !t.HasRule(rules.QueuesAreServedLast) {
-			break
-		}
-		if ticket.IsInvited() {
-			n++
-		}
-	}
-	return n
-}
-
-// updateInvitations invites as many tickets as a request's holding has room for, and withdraws the other invitations.
-// Unless readAll is set, it stops after the invited tickets, which normally come first.
-func (s *State) updateInvitations(p *Pool, ask *fsmpb.Checkout, readAll bool) {
-	if !s.HasRule(rules.TicketsJoinSharedSeats) || !s.HasTickets(p) || !p.Active || s.PoolHasEnded(p) {
-		return
-	}
-	ref := s.holdingRefOf(p, ask)
-	if ref.key == "" {
-		return
-	}
-	// A ticket may be excluded while a later one is invited: by a limit, by the terms of one of several contracts, or
-	// because a project's tickets ask for different products.
-	readAll = readAll || ask.Project != "" ||
-		s.HasRule(rules.QueuesAreServedLast) && (len(p.Limits) > 0 || len(p.MoreContracts) > 0)
-	for _, ticket := range s.invitationsToChange(p, ref, ask.Project, readAll) {
-		if ticket.IsInvited() {
-			s.withdrawInvitation(p, ticket)
-		} else {
-			s.makeOffer(p, ticket, placement{})
-		}
-	}
-}
-
-// withoutLingeringSession leaves a holding's lingering lease out of the limits, because the next session replaces it.
-func (t *Tables) withoutLingeringSession(p *Pool, ref holdingRef) *Tables {
-	l := t.lingeringInHolding(ref.key)
-	if l == nil || len(p.Limits) == 0 || !t.HasRule(rules.QueuesAreServedLast) {
-		return t
-	}
-	scratch := t.withScratchCounts()
-	scratch.tallyLease(store.Remove, l)
-	return scratch
-}
-
-// invitationsToChange gives a holding's room to the first tickets that can join it, and returns those that change.
-func (t *Tables) invitationsToChange(p *Pool, ref holdingRef, project string, readAll bool) (list []*Ticket) {
-	holding := t.Holding(ref.key)
-	room := t.roomIn(p, holding, ref)
-	limits := t.withoutLingeringSession(p, ref)
-	for ticket := range t.holdingTickets(p, ref, project) {
-		// Limits can prevent a new invitation, but don't withdraw an existing one.
-		invites := room > 0 && ticket.Ask.Product == holding.Product && !t.contractsKeepOut(p, holding, ticket.Ask) &&
-			(ticket.IsInvited() || !limits.ticketExceedsLimit(p, ticket, ref))
-		if invites {
-			room--
-		}
-		if invites != ticket.IsInvited() && !t.ticketExpired(ticket) {
-			list = append(list, ticket)
-		}
-		// Once the room is used up, only invitations to withdraw are left to find. They come first in the queue, apart
-		// from a ticket that has just displaced them.
-		displaces := invites && t.HasRule(rules.OvertakenInvitationsEnd)
-		if room == 0 && !readAll && !ticket.IsInvited() && !displaces {
-			break
-		}
-	}
-	return list
-}
-
-func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
-	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
-	if l.Project == "" {
-		ask.Machine = l.session.machine
-		ask.Count = l.session.sharedSeats // only sessions that ask for the same number of seats share them
-	}
-	// Invitations change if the holding is gone, or if the session has made room for another. Room doesn't matter to a
-	// holding that takes any number of sessions, as a project's does.
-	holdingEnded := freed > 0 || s.Holding(l.HoldingKey()) == nil // a holding on a borrow frees no seats
-	if holdingEnded || l.Project == "" && s.sharingOf(p, l.Product).sessionsPerSeat != 0 {
-		s.markInvitationsStale(p, ask)
-	}
-}
-
-func (s *State) updatePoolInvitations(p *Pool) {
-	if !s.HasRule(rules.TicketsJoinSharedSeats) || s.HoldingTable.Len() == 0 {
-		return
-	}
-	// If the terms have changed who shares a seat, an invited ticket can be anywhere in the queue.
-	readAll := s.HasRule(rules.NewTermsCheckAllInvitations)
-	updatedHoldings := map[string]bool{}
-	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
-		key := s.holdingRefOf(p, ticket.Ask).key
-		switch {
-		case key == "" && ticket.IsInvited() && !s.ticketExpired(ticket):
-			s.withdrawInvitation(p, ticket) // the request no longer shares a seat, so it has to wait for its own
-		case !updatedHoldings[key]:
-			updatedHoldings[key] = true
-			s.updateInvitations(p, ticket.Ask, readAll)
-		}
-	}
 }

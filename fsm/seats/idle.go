@@ -58,10 +58,7 @@ func (t *Tables) otherSessionsAreIdle(l *Lease) bool {
 	if slices.ContainsFunc(t.sessionsOf(key, 2), inUse) {
 		return false
 	}
-	holding := t.Holding(key)
-	ref := holdingRef{key: key, user: holding.User, machine: holding.Machine}
-	tickets := t.holdingTickets(t.PoolByID(l.PoolID), ref, holding.Project)
-	return lists.First(lists.Where(tickets, (*Ticket).IsInvited)) == nil
+	return lists.First(t.invitedTo(t.PoolByID(l.PoolID), holdingRef{key: key, place: t.Holding(key).place()})) == nil
 }
 
 // setIdleness changes a lease that is not stored yet.
@@ -96,7 +93,7 @@ func (t *Tables) indexSession(d store.Direction, l *Lease) {
 // Ending l may help only together with other idle leases, for example if a ticket asks for two seats. So the other idle
 // leases end one by one in both copies. l is needed if the copy without it gets ahead at any point.
 func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
-	if !s.ticketsAwaitSeatsOf(p) {
+	if !s.ticketsAwaitSeatsOf(p, l.Product) {
 		return false
 	}
 	warned, unwarned := s.otherIdleLeases(p, l)
@@ -112,7 +109,7 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 	withoutLease := &idleSimulation{State: withLease.fork(), leaseBudget: maxIdleExamined}
 	withoutLease.endSessions(l)
 	for _, other := range unwarned {
-		if withoutLease.served > withLease.served || !withLease.ticketsAwaitSeatsOf(p) {
+		if withoutLease.served > withLease.served || !withLease.ticketsAwaitSeatsOf(p, l.Product) {
 			break
 		}
 		withLease.endSessions(other)
@@ -123,9 +120,10 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 
 // ticketsAwaitSeatsOf reports whether any ticket waits for seats that a pool has. A ticket counts even if its user has
 // reached a limit on their seats, because reclaiming an idle seat may bring them below the limit.
-func (t *Tables) ticketsAwaitSeatsOf(p *Pool) bool {
-	hasWaitingTickets := func(queue *scannedQueue) bool { return t.UseOf(queue.pool).Waiting > 0 }
-	return slices.ContainsFunc(t.scanQueues(p).queues, hasWaitingTickets)
+func (t *Tables) ticketsAwaitSeatsOf(p *Pool, product string) bool {
+	waits := func(pool *Pool) bool { return t.UseOf(pool).Waiting > 0 && t.servesQueue(pool) }
+	return len(p.Limits) > 0 && waits(p) ||
+		slices.ContainsFunc(t.scanQueues(p, product).queues, func(q *scannedQueue) bool { return waits(q.pool) })
 }
 
 // otherIdleLeases returns competing pools' idle leases that don't share l's seat, up to maxIdleExamined unwarned.

@@ -73,16 +73,13 @@ func (t *Tables) indexTicket(d store.Direction, ticket *Ticket) {
 	if ticket.apiToken != 0 {
 		store.UpdateCount(t.tokenTickets, d, ticket.apiToken, 1)
 	}
-	if ticket.choice != nil {
-		t.indexChoice(d, ticket)
-	}
+	t.indexChoice(d, ticket)
 }
 
 func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticket) {
 	user := loginHash(ticket.Ask.User)
 	store.UpdateIndex(&t.TicketsByPool, d, PoolKey{Pool: pool, ID: ticket.ID})
 	store.UpdateIndex(&t.ticketUsers, d, ticketKey{pool, user, ticket.turn()})
-	store.UpdateIndex(&t.ticketPlaces, d, ticketKey{pool, ticket.placeHash(), ticket.turn()})
 	t.updateLingerWaits(pool, user)
 }
 
@@ -109,10 +106,15 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 	if old.IsWaiting() != next.IsWaiting() { // both have the same request and turn, and so the same keys
 		t.indexWaiting(store.AddIf(next.IsWaiting()), p, cmp.Or(next, old))
 	}
+	if old.IsInvited() != next.IsInvited() {
+		t.indexInvitation(store.AddIf(next.IsInvited()), cmp.Or(next, old))
+	}
 }
 
 func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
 	t.indexLane(d, p, ticket)
+	t.indexPlaces(d, p.ID, ticket)
+	store.UpdateIndex(&t.ticketSizes, d, PoolKey{p.ID, ^ticket.Ask.Count, ticket.ID})
 	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: ticket.turn()})
 	store.UpdateIndex(&t.waitingAlike, d, ticketKey{p.ID, ticket.productHash(), ticket.turn()})
 	store.UpdateIndex(&t.waitingAlike, d, ticketKey{p.ID, ticket.requestHash(), ticket.turn()})
@@ -141,11 +143,11 @@ func (t *Tables) leasesInGroup(index store.Index[PoolKey], from PoolKey) iter.Se
 	})
 }
 
-func firstOfEachGroup(index store.Index[PoolKey], p *Pool) iter.Seq[PoolKey] {
+func firstOfEachGroup(index store.Index[PoolKey], pool uint64) iter.Seq[PoolKey] {
 	return func(yield func(PoolKey) bool) {
-		key, ok := index.FirstFrom(PoolKey{Pool: p.ID})
-		for ok && key.Pool == p.ID && yield(key) {
-			key, ok = index.FirstFrom(PoolKey{p.ID, key.group, math.MaxUint64})
+		key, ok := index.FirstFrom(PoolKey{Pool: pool})
+		for ok && key.Pool == pool && yield(key) {
+			key, ok = index.FirstFrom(PoolKey{pool, key.group, math.MaxUint64})
 		}
 	}
 }
@@ -171,6 +173,11 @@ func (a ticketKey) less(b ticketKey) bool {
 func (t *Tables) indexLane(d store.Direction, p *Pool, ticket *Ticket) {
 	w := t.waiterKeyOf(p, ticket)
 	store.UpdateIndex(&t.waiters, d, w)
+	if d == store.Add {
+		t.setWaiter(w, t.newWaiter(p, ticket, w))
+	} else {
+		t.setWaiter(w, nil)
+	}
 	if p.PassFor > 0 {
 		// If the first ticket wants 8 seats and 2 are free, this pool lets smaller requests pass it (rule Q6).
 		w.count = ticket.Ask.Count
@@ -187,6 +194,11 @@ type waiterKey struct {
 	// count sorts the tickets within a lane. It is the number of requested seats in WaiterCounts, and 0 in waiters.
 	count uint64
 	turn
+}
+
+func (a waiterKey) at(x turn) waiterKey {
+	a.turn = x
+	return a
 }
 
 func (a waiterKey) less(b waiterKey) bool {
@@ -250,7 +262,7 @@ func (t *Tables) waiterKeyOf(p *Pool, ticket *Ticket) waiterKey {
 	return w
 }
 
-// reassignLanes reassigns a pool's waiting tickets to lanes after its reservations have changed.
+// reassignLanes reassigns a pool's waiting tickets to lanes and counters after its access rules have changed.
 func (t *Tables) reassignLanes(p *Pool) {
 	inPool := func(w waiterKey) bool { return w.pool == p.ID }
 	for _, w := range slices.Collect(store.KeysWhile(t.waiters, waiterKey{pool: p.ID}, inPool)) {

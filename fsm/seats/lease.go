@@ -86,7 +86,7 @@ func (s *State) storeLease(p *Pool, l *Lease) {
 	s.markDenialsServed(p, l.Product, l, l.SinceMs)
 	s.LeaseTable.Set(&s.Checksum, l.ID, l)
 	s.indexLease(store.Add, l)
-	s.MarkPoolChanged(p)
+	s.markLease(p, l)
 	if l.Held.Count > 0 {
 		s.changeUse(p, l.Product, l.useDelta())
 	}

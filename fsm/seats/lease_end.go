@@ -90,7 +90,7 @@ func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
 	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), true) // a seat of an ended contract is freed first
 	s.LeaseTable.Delete(&s.Checksum, l.ID)
 	s.indexLease(store.Remove, l)
-	s.MarkPoolChanged(p)
+	s.markLease(p, l)
 	if l.Held.Count == 0 {
 		freed := s.leaveHolding(p, l.HoldingKey())
 		s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), false) // it may have stayed open with that seat

@@ -2,6 +2,8 @@ package seats
 
 import (
 	"cmp"
+	"math"
+	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -42,7 +44,7 @@ func (s *State) linger(p *Pool, l *Lease) {
 	next.EndsMs = s.Now.LeaseMs() + int64(p.Linger)*1000
 	s.setLastHeard(next)
 	s.ReplaceLease(l, next)
-	s.MarkPoolChanged(p)
+	s.markLease(p, l)
 	s.recordLease(LeaseLingers, CauseReturned, next, 0)
 	if l.Held.Count == 0 { // it was the last session of a holding
 		s.markInvitationsOfLease(p, l, 0) // a ticket may now be able to join the seat
@@ -109,34 +111,113 @@ func (d *Decision) reusesOwnSeats() bool {
 	if d.replaced != nil || !t.HasRule(rules.QueuesAreServedLast) {
 		return true
 	}
-	for ticket := range t.ticketsOfUser(p, d.Ask.User) {
-		if ticket.turn().compare(d.turn()) >= 0 {
-			break
+	examined := 0
+	for ticket := range t.ticketsUnder(t.ticketPlaces, p, lingerPlace(d.Ask.Product, d.Ask.User)) {
+		if ticket.turn().compare(d.turn()) >= 0 || examined == MaxPassing && t.HasRule(rules.CommandsReachFewTickets) {
+			break // offerLingering doesn't look any further either
 		}
-		waits := !ticket.Offered && !t.ticketExpired(ticket) && ticket.Ask.Product == d.Ask.Product
-		if waits && !t.MayBePassed(p, ticket) && !d.counts().ticketExceedsLimit(p, ticket, holdingRef{}) &&
-			p.canReuse(reused, ticket.Ask) && t.awaitedRepair(p, ticket) == nil {
+		if t.personIn(p, ticket.Ask.User) != t.personIn(p, d.Ask.User) || t.ticketExpired(ticket) ||
+			ticket.Ask.Product != d.Ask.Product || !p.canReuse(reused, ticket.Ask) {
+			continue
+		}
+		examined++
+		if !t.MayBePassed(p, ticket) && !d.counts().ticketExceedsLimit(p, ticket, holdingRef{}) &&
+			t.awaitedRepair(p, ticket) == nil {
 			return false
 		}
 	}
 	return true
 }
 
-// offerLingering offers the seats of one lingering lease to a ticket of the same user, and reports whether it could. It
-// tries up to MaxPassing tickets of each person in lingerWaits, where a key's group is the hash of their login.
-func (s *State) offerLingering(p *Pool) bool {
-	suited := func(ticket *Ticket) bool {
-		return ticket.IsWaiting() && !s.ticketExpired(ticket) && s.lingeringLeaseFor(p, ticket.Ask) != nil
+// lingerPlace is the place of a user's tickets for any number of seats of a product.
+func lingerPlace(product, user string) uint64 { return placeOf(product, user, "", 0) }
+
+// maxLingerBystanders is for how many users a scan tries their lingering seats without a particular reason (rule Q10).
+const maxLingerBystanders = 4
+
+// offerLingering offers the seats of one lingering lease to a ticket of the same user, and reports whether it could.
+// It tries the users whose leases or tickets have changed, those who are first in a lane, and a few others.
+func (s *State) offerLingering(scan *queueScan, queue *scannedQueue) bool {
+	p, limit := queue.pool, math.MaxInt
+	var shared *queueScan
+	if s.HasRule(rules.CommandsReachFewTickets) {
+		limit, shared = maxLingerBystanders, scan
 	}
-	for key := range firstOfEachGroup(s.lingerWaits, p) {
-		tickets := lists.Where(s.ticketsUnder(s.ticketUsers, p, key.group), suited)
-		for _, ticket := range lists.UpTo(MaxPassing, tickets) {
-			d := s.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket})
-			if d.Refusal() == nil && d.reusedLease() != nil && d.joins == nil {
-				s.EndLease(d.givesBack, causeLingerEnded, ByHolder)
-				s.makeOffer(p, ticket, d.placement)
-				return true
-			}
+	users := lists.UpTo(limit, firstOfEachGroup(s.lingerWaits, p.ID))
+	if len(users) == limit {
+		users = append(users, s.changedUsers...)
+		for _, head := range scan.heads {
+			ticket, _ := s.TicketTable.Get(head.id)
+			users = append(users, PoolKey{Pool: head.pool, group: loginHash(ticket.Ask.User)})
+		}
+		users = slices.DeleteFunc(users, func(k PoolKey) bool { return k.Pool != p.ID })
+		slices.SortFunc(users, func(a, b PoolKey) int { return cmp.Compare(a.group, b.group) })
+	}
+
+	for _, user := range slices.Compact(users) {
+		if s.offerLingeringTo(p, s.ticketsBesideLingering(queue, user.group), shared) {
+			return true
+		}
+	}
+	return false
+}
+
+// ticketsBesideLingering returns the first MaxPassing tickets of a login for which a lease lingers.
+func (t *Tables) ticketsBesideLingering(queue *scannedQueue, login uint64) (list []*Ticket) {
+	p := queue.pool
+	var last *fsmpb.Checkout // a user's tickets are mostly alike
+	var lingers bool
+	suited := func(ticket *Ticket) bool {
+		if ask := ticket.Ask; last == nil || ask.User != last.User || ask.Seat != last.Seat {
+			last, lingers = ask, t.lingeringLeaseFor(p, ask) != nil
+		}
+		return lingers && t.ticketAlive(ticket)
+	}
+
+	key, _ := t.LingeringLeases.FirstFrom(lingerKey{pool: p.ID, loginHash: login})
+	for key.pool == p.ID && key.loginHash == login {
+		if l, _ := t.LeaseTable.Get(key.id); queue.products[key.product] {
+			last = nil
+			tickets := t.ticketsUnder(t.ticketPlaces, p, lingerPlace(key.product, l.User))
+			list = append(list, lists.UpTo(MaxPassing, lists.Where(tickets, suited))...)
+		}
+		key.id = math.MaxUint64
+		key, _ = t.LingeringLeases.FirstFrom(key)
+	}
+	slices.SortFunc(list, inTurn)
+	return list[:min(len(list), MaxPassing)]
+}
+
+// offerLingeringTo makes an offer to the first ticket that can take its user's lingering lease over.
+func (s *State) offerLingeringTo(p *Pool, tickets []*Ticket, scan *queueScan) bool {
+	// A ticket that has to wait speaks for the later ones like it. Their cohort matters only if it waits for a limit.
+	type likeness struct {
+		lane          waiterKey
+		user          string
+		count, cohort uint64
+	}
+	var waiting []likeness
+	for _, ticket := range tickets {
+		forSeats := likeness{lane: s.waiterKeyOf(p, ticket).at(turn{}), user: ticket.Ask.User, count: ticket.Ask.Count}
+		forLimit := forSeats
+		if w := s.waiterAt(p.ID, ticket.turn()); w != nil {
+			forLimit.cohort = w.sets[cohortLevel]
+		}
+		if slices.Contains(waiting, forSeats) || slices.Contains(waiting, forLimit) {
+			continue
+		}
+
+		switch d := s.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, sharedScan: scan}); {
+		case d.reusedLease() == nil, d.joins != nil:
+		case d.Refusal() == nil:
+			s.EndLease(d.givesBack, causeLingerEnded, ByHolder)
+			s.makeOffer(p, ticket, d.placement)
+			return true
+		case !LacksSeats(d.Refusal()), !s.HasRule(rules.CommandsReachFewTickets):
+		case (d.shortage != nil || d.wouldOvertake) && !s.costsMayDiffer(p):
+			waiting = append(waiting, forSeats)
+		default:
+			waiting = append(waiting, forLimit)
 		}
 	}
 	return false

@@ -159,7 +159,8 @@ func (s *State) ActivatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refu
 	if p.Active != cmd.Active {
 		p = store.Edit(p)
 		p.Active = cmd.Active
-		s.SetPool(p)
+		s.storePool(p)
+		s.markRedefined(p, p)
 		if !p.Active {
 			s.withdrawOffers(p, changed)
 		}
@@ -169,14 +170,23 @@ func (s *State) ActivatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refu
 	return s.poolResult(p, changed), nil
 }
 
-// competingPoolsWithQueue returns the other pools of the same contracts that have waiting tickets, and can use seats
-// that nobody promises: the shared pools and, by assumption, those with a stock.
+// competingPoolsWithQueue returns the other pools whose tickets a changed pool may leave without any chance. They can
+// use seats that nobody promises: the shared pools and, by assumption, those with a stock.
 func (t *Tables) competingPoolsWithQueue(changed *Pool) (list []*Pool) {
-	unaffected := func(p *Pool) bool { return p.ID == changed.ID || (!p.Shared && p.Stock == nil) }
-	for _, key := range changed.Contracts() {
-		list = append(list, slices.DeleteFunc(t.poolsWithQueue(key), unaffected)...)
+	switch {
+	case !t.HasRule(rules.CommandsReachFewTickets):
+		for _, key := range changed.Contracts() {
+			list = append(list, t.poolsWithQueue(key)...)
+		}
+	case t.countsSeats(changed):
+		for _, product := range changed.Products {
+			list = append(list, t.rivalsFor(changed, product.Name)...)
+		}
+		list = lists.Distinct(list)
+	default:
+		list = t.poolsWithQueue(changed.Contracts()...)
 	}
-	return list
+	return slices.DeleteFunc(list, func(p *Pool) bool { return p.ID == changed.ID || (!p.Shared && p.Stock == nil) })
 }
 
 // DropImpossibleTickets drops the tickets that the changed pool could never serve.
@@ -345,19 +355,24 @@ func countAndListID[T any](list *[]T, total *uint64, id T) {
 // ReplacePool stores next in place of old, which may be nil, and updates what is derived from the definition.
 func (s *State) ReplacePool(old, next *Pool) {
 	if old == nil {
-		s.SetPool(next)
+		s.storePool(next)
 		s.indexPool(store.Add, next)
+		s.markRedefined(next, next) // it frees nothing for other pools
 		return
 	}
-	s.MarkContractsChanged(old.Contracts()...)
+
+	s.markRedefined(old, next)
 	firstContractChanged := old.Contract != next.Contract
 	hasStock := old.Stock != nil || next.Stock != nil
 	s.indexPool(store.Remove, old)
 	if firstContractChanged && hasStock {
 		s.chargeAllToFirstContract(old)
 	}
-	s.SetPool(next)
+	s.storePool(next)
 	s.indexPool(store.Add, next)
+	if old.Pool != next.Pool {
+		s.reassignLanes(next)
+	}
 	if firstContractChanged && !hasStock {
 		s.moveUseToNewContract(old.Contract, next)
 	}
@@ -368,26 +383,39 @@ func (s *State) ReplacePool(old, next *Pool) {
 
 // SetPool stores a pool without reindexing it. Use ReplacePool if the definition has changed.
 func (s *State) SetPool(p *Pool) {
-	p.lookup = newPoolLookup(p.Pool)
 	s.MarkContractsChanged(p.Contracts()...)
+	s.storePool(p)
+}
+
+func (s *State) storePool(p *Pool) {
+	p.lookup = newPoolLookup(p.Pool)
 	p.indexAllotments()
 	s.PoolTable.Set(&s.Checksum, p.Name, p)
 	use := new(PoolUse)
 	if old := s.UseOf(p); old != nil {
 		use = store.Edit(old)
 	}
-	hadClasses := use.Pool != nil && len(use.Pool.MoreContracts) > 0
+
+	var reclassified []*Lease
+	if old := use.Pool; old != nil && firstOfSeveral(old) != firstOfSeveral(p) {
+		reclassified = s.PoolLeases(p, math.MaxInt)
+	}
+	for _, l := range reclassified {
+		s.indexClass(store.Remove, l)
+	}
 	use.Pool = p
 	s.PoolUses.Set(p.ID, use)
-	if hadClasses != (len(p.MoreContracts) > 0) {
-		inPool := func(k PoolKey) bool { return k.Pool == p.ID }
-		for _, key := range slices.Collect(store.KeysWhile(s.leaseClasses, PoolKey{Pool: p.ID}, inPool)) {
-			s.leaseClasses.Keys.Delete(key)
-		}
-		for _, l := range s.PoolLeases(p, math.MaxInt) {
-			s.indexClass(store.Add, l)
-		}
+	for _, l := range reclassified {
+		s.indexClass(store.Add, l)
 	}
+}
+
+// firstOfSeveral returns the first contract of a pool that has several, on which the classes of its leases depend.
+func firstOfSeveral(p *Pool) string {
+	if len(p.MoreContracts) == 0 {
+		return ""
+	}
+	return p.Contract
 }
 
 func (t *Tables) indexPool(d store.Direction, p *Pool) {
@@ -416,16 +444,22 @@ func (t *Tables) indexPool(d store.Direction, p *Pool) {
 		t.EndingPools.Delete(p.Name)
 		return
 	}
-	t.reassignLanes(p)
 	t.UpdateEndingPools(p)
 }
 
 // ContractPools returns the pools of a contract, sorted by name.
 func (t *Tables) ContractPools(contract string) []*Pool { return t.poolsIn(t.poolsOf, contract) }
 
-func (t *Tables) poolsIn(index store.Index[store.OwnedName], owner string) []*Pool {
-	owned := func(k store.OwnedName) (pool string, sameOwner bool) { return k.Name, k.Owner == owner }
-	return slices.Collect(store.RowsBy(t.PoolTable, index, store.OwnedName{Owner: owner}, owned))
+// poolsIn returns the pools that an index lists under some owners, each of them once.
+func (t *Tables) poolsIn(index store.Index[store.OwnedName], owners ...string) []*Pool {
+	var names []string
+	for _, owner := range owners {
+		names = append(names, store.NamesOwnedBy(index, owner)...)
+	}
+	if len(owners) > 1 {
+		names = lists.Distinct(names)
+	}
+	return lists.Map(names, t.PoolDefinition)
 }
 
 func namesOfPools(list []*Pool) []string {
@@ -475,8 +509,13 @@ func (t *Tables) countPool(d store.Direction, p *Pool) {
 	// The contracts know of the pool's tickets, so that a seat that another pool frees can be offered to them.
 	for _, productUse := range t.UseOf(p).Products {
 		t.countSharedQueue(p, productUse.Product, sign*int64(productUse.Waiting))
+		if productUse.Waiting > 0 {
+			store.UpdateIndex(&t.productQueues, d, productQueueKey(p, productUse.Product))
+		}
 	}
-	t.indexQueueByContract(p, d == store.Add && t.UseOf(p).Waiting > 0)
+	if t.UseOf(p).Waiting > 0 {
+		t.indexQueue(d, p)
+	}
 	if dueMs := p.Stock.GetDueMs(); dueMs != 0 {
 		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: dueMs, Kind: base.StockChanges, Name: p.Name})
 	}

@@ -150,8 +150,11 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 
 // usedOfLine returns a pool's use of a product, and of the others that share the supply of its units.
 func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
+	if line == product {
+		return t.UseOf(p).ofProduct(product).Used
+	}
 	for _, other := range t.UseOf(p).Products {
-		if other.Product == product || line != product && t.lineOf(p, other.Product) == line {
+		if other.Product == product || t.lineOf(p, other.Product) == line {
 			used += other.Used
 		}
 	}
@@ -250,17 +253,19 @@ func (t *Tables) CurrentSupply(p *Pool) uint64 {
 }
 
 func (t *Tables) supplies(p *Pool) (list []Supply) {
+	used := map[string]base.Quantities{}
+	t.UseOf(p).eachUsedLine(func(contract, line string, taken uint64) {
+		taken -= t.UseOf(p).inSuccessors.Get(lineKey(contract, line)) + t.standbyChargedTo(p, contract, line)
+		if taken > 0 {
+			used[contract] = append(used[contract], base.Quantity{Name: line, N: taken})
+		}
+	})
+
 	for _, c := range t.ContractsOfPool(p) {
 		supply := Supply{
 			Contract: c.Key(), StartMs: c.StartMs(), EndsMs: c.Term().UntilMs, Expiry: c.Term().Expiry(),
-			Proven: t.ProofChain(c) != nil, Allotted: p.allottedByLine(c.Key()),
+			Proven: t.ProofChain(c) != nil, Allotted: p.allottedByLine(c.Key()), Used: used[c.Key()],
 		}
-		t.UseOf(p).eachUsedLine(func(contract, line string, taken uint64) {
-			taken -= t.UseOf(p).inSuccessors.Get(lineKey(contract, line))
-			if inUse := taken - t.standbyChargedTo(p, contract, line); contract == c.Key() && inUse > 0 {
-				supply.Used = append(supply.Used, base.Quantity{Name: line, N: inUse})
-			}
-		})
 		for _, product := range p.Products {
 			if t.countsDifferently(p, c, product.Name) {
 				supply.IncompatibleProducts = append(supply.IncompatibleProducts, product.Name)

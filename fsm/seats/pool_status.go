@@ -37,8 +37,10 @@ func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 		Pool: p, Tables: t, Use: t.poolUseProto(p), Expiry: last.Expiry(), HasEnded: t.PoolHasEnded(p),
 		Ends: time.UnixMilli(min(cmp.Or(p.ValidUntilMs, last.UntilMs), last.UntilMs)).UTC(),
 	}
+
+	shared := t.scanForAllProducts(p)
 	for _, product := range p.Products {
-		free := t.countFree(p, product.Name)
+		free := t.countFree(p, product.Name, shared)
 		free.Reserved = t.UseOf(p).ofProduct(product.Name).freeReserved
 		grants := func(c *contracts.Contract) bool {
 			line, _ := c.ProductLine(cmp.Or(c.Doc.Terms[product.Name].Uses, product.Name))
@@ -203,11 +205,14 @@ var closedPoolReasons = map[refusals.Code]refusals.NoneFree{
 	refusals.CustomerRemoved:   refusals.NoneEnded,
 }
 
-// countFree finds the largest request that Decide would grant.
-func (t *Tables) countFree(p *Pool, product string) Free {
+// countFree finds the largest request that Decide would grant. scan is from scanForAllProducts.
+func (t *Tables) countFree(p *Pool, product string, scan *queueScan) Free {
+	if scan == nil {
+		scan = t.scanQueues(p, product)
+	}
 	decide := func(count uint64) *Decision {
 		ask := &fsmpb.Checkout{Pool: p.Name, Product: product, Count: count}
-		return t.Decide(Request{Ask: ask, purpose: forCounting})
+		return t.Decide(Request{Ask: ask, purpose: forCounting, sharedScan: scan})
 	}
 	one := decide(1)
 	switch code := refusals.Code(one.Refusal().GetCode()); {
@@ -223,11 +228,17 @@ func (t *Tables) countFree(p *Pool, product string) Free {
 	maximum := one.maxSeats()
 	fits := func(count uint64) bool { return count <= maximum && decide(count).Refusal() == nil }
 	// The likely answer saves the binary search, each step of which may have to plan hundreds of moves.
-	likely := contracts.Excess(maximum, t.UseOf(p).Used/one.weight)
-	if t.mayMakeRoomFor(one.Claim) {
-		_, free := t.searchRoom(one.Claim, lists.First(one.sources.groups), likely*one.weight, overdraftTier, nil)
-		likely = min(likely, free/one.weight)
+	group := lists.First(one.sources.groups)
+	//nolint:gosec // G115: a quantity is far below 2^31
+	likely := uint64(sort.Search(int(maximum), func(n int) bool {
+		return t.poolShortage(p, one.product, "", uint64(n+1)*one.weight) != nil
+	}))
+	free := group.free(overdraftTier)
+	if free < likely*one.weight && t.mayMakeRoomFor(one.Claim) {
+		weight := min(likely*one.weight, t.unusedWithinReach(one.Claim, group, overdraftTier))
+		_, free = t.searchRoom(one.Claim, group, weight, overdraftTier, nil)
 	}
+	likely = min(likely, free/one.weight)
 	if likely > 0 && fits(likely) && !fits(likely+1) {
 		return Free{Seats: likely}
 	}

@@ -36,7 +36,11 @@ func (p *Pool) DrawsOn(contract string) bool {
 
 // ContractsOfPool returns the pool's contracts, in the order in which it draws on them.
 func (t *Tables) ContractsOfPool(p *Pool) []*contracts.Contract {
-	return lists.Map(p.Contracts(), t.ContractNamed)
+	list := append(make([]*contracts.Contract, 0, 1+len(p.MoreContracts)), t.ContractNamed(p.Contract))
+	for _, key := range p.MoreContracts {
+		list = append(list, t.ContractNamed(key))
+	}
+	return list
 }
 
 // LastContract returns the pool's contract that ends last.
@@ -109,12 +113,6 @@ func (p *Pool) PromiseIn(contract, line string) uint64 {
 		return 0
 	}
 	return p.allotted(contract, line)
-}
-
-func (t *Tables) indexQueueByContract(p *Pool, hasQueue bool) {
-	for _, key := range p.Contracts() {
-		store.UpdateIndex(&t.queues, store.AddIf(hasQueue), store.OwnedName{Owner: key, Name: p.Name})
-	}
 }
 
 // NeedsStock reports whether a pool needs a stock, as it does with several contracts or with units. old may be nil.

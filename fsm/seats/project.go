@@ -94,8 +94,8 @@ func (c *Claim) conversionQueueRefusal() *fsmpb.Refusal {
 	counts := t.UseOf(c.pool).countsOf(c.product.Name)
 	ahead := counts.Waiting
 	if c.model == signed.Team && t.HasRule(rules.TicketsJoinSharedSeats) {
-		for ticket := range t.holdingTickets(c.pool, t.holdingRefOf(c.pool, c.Ask), c.Ask.Project) {
-			if ticket.IsWaiting() && ticket.Ask.Product == c.product.Name {
+		for ticket := range t.waitingFor(c.pool, t.holdingRefOf(c.pool, c.Ask)) {
+			if ticket.Ask.Product == c.product.Name {
 				ahead--
 			}
 		}
@@ -132,6 +132,7 @@ func (s *State) convertToken(d *Decision, project *Holding) *Holding {
 		s.LeaseTable.Set(&s.Checksum, old.ID, moved)
 		s.tallyLease(store.Add, moved)
 	}
+	s.MarkPoolChanged(d.pool) // the token counts towards other limits now
 	s.markInvitationsStale(d.pool, d.Ask)
 	s.WakePool(d.pool)
 	return next

@@ -5,7 +5,6 @@ import (
 	"math"
 	"slices"
 
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
@@ -28,12 +27,14 @@ import (
 type queueScan struct {
 	tables *Tables
 	heads  []laneHead
-	// queues is sorted by pool id. contracts lists the contracts whose queues are all there.
+	// queues is sorted by pool id. contracts has the contracts whose queues are all there.
 	queues    []*scannedQueue
-	contracts []string
+	contracts map[string]bool
 	earmarks  earmarks
 	scarcity
-	offerIsDue bool // a request must wait because an earlier ticket is about to get seats
+	// walkedTo and offer are the argument and the result of the last call of nextOffer.
+	walkedTo turn
+	offer    possibleOffer
 }
 
 type laneHead struct {
@@ -41,15 +42,22 @@ type laneHead struct {
 	queue *scannedQueue
 }
 
-// scannedQueue says which later requests the skipped tickets of one pool hold back.
 type scannedQueue struct {
-	pool                *Pool
+	pool     *Pool
+	limits   limitQueue
+	products map[string]bool // those whose lanes are in the scan
+	// hasAllProducts is set once all waiting products are in the scan, and hasAllPools once all competing queues are.
+	hasAllProducts, hasAllPools bool
+	blocks
+}
+
+// blocks says which later requests the skipped tickets of one pool hold back.
+type blocks struct {
 	poolFull            bool
 	blockedLanes        []productLane
 	reservationsCompete bool // a ticket waits for a seat that several reservations compete for
 	// reservationsNeedingRoom has those of the tickets that wait for a named resource, and for room in the pool.
 	reservationsNeedingRoom []string
-	limits                  limitQueue
 }
 
 type productLane struct{ product, reservation string }
@@ -61,13 +69,29 @@ type possibleOffer struct {
 	placement
 }
 
-// nextOffer finds the first ticket that can get seats now, and records what the tickets before it hold back.
-func (q *queueScan) nextOffer() possibleOffer {
+// nextOffer finds the first ticket before a turn that can get seats now, and records what the tickets before it hold
+// back. Several requests can share a scan, for as long as the tables don't change.
+func (q *queueScan) nextOffer(before turn) possibleOffer {
+	if q.walkedTo != before {
+		q.walkedTo, q.earmarks, q.scarcity = before, nil, nil
+		for _, queue := range q.queues {
+			queue.blocks = blocks{}
+		}
+		q.offer = q.walk()
+	}
+	return q.offer
+}
+
+func (q *queueScan) walk() possibleOffer {
 	t := q.tables
 	for _, head := range q.heads {
+		if head.compare(q.walkedTo) >= 0 {
+			break
+		}
 		queue := head.queue
-		if queue.pool.Product(head.product) == nil {
-			continue
+		if queue.pool.Product(head.product) == nil ||
+			queue.poolFull && head.reservation == "" && head.kind.resourceName == "" {
+			continue // the ticket gets nothing, and holds back nothing more
 		}
 		ticket, _ := t.TicketTable.Get(head.id)
 		c := t.claimInQueue(queue.pool, ticket.Ask, head.reservation)
@@ -140,87 +164,21 @@ func (q *queueScan) holdsBack(c *Claim) bool {
 	return blocked || q.tables.takesRoomOf(queue.reservationsNeedingRoom, c) || q.countAheadInOtherPools(c) > 0
 }
 
-func (c *Claim) scanTicketsAhead() *queueScan {
-	scan := c.tables.scanQueues(c.pool)
-	if c.Ticket != nil || c.Ask.HeadStart > 0 {
-		ownTurn := c.turn()
-		scan.heads = slices.DeleteFunc(scan.heads, func(x laneHead) bool { return x.compare(ownTurn) >= 0 })
+// scanTicketsAhead also reports whether the claim must wait because an earlier ticket is about to get seats.
+func (c *Claim) scanTicketsAhead() (scan *queueScan, offerIsDue bool) {
+	scan = c.sharedScan
+	if scan == nil {
+		scan = c.tables.scanQueues(c.pool, c.Ask.Product)
 	}
+	before := lastTurn
+	if c.Ticket != nil || c.Ask.HeadStart > 0 {
+		before = c.turn()
+	}
+
 	// A new request normally finds no ticket that could be served, because every command ends by serving the queues.
 	// The exception is a contract that has just begun, which no command has applied to the pool yet.
-	if offer := scan.nextOffer(); offer.ticket != nil {
-		scan.offerIsDue = c.Ticket != nil || offer.pool.ID == c.pool.ID && c.tables.stockIsDue(c.pool)
-	}
-	return scan
-}
-
-// scanQueues starts a scan of some pools' queues, and of all queues of their contracts if they compete for a product.
-func (t *Tables) scanQueues(pools ...*Pool) *queueScan {
-	scan := &queueScan{tables: t}
-	for _, p := range pools {
-		scan.addPool(p)
-		if t.competesForAny(p) {
-			scan.addContracts(p.Contracts(), p)
-		}
-	}
-	scan.sortHeads()
-	return scan
-}
-
-func (t *Tables) competesForAny(p *Pool) bool {
-	return slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return t.poolsCompete(p, x.Name) })
-}
-
-// addContracts includes the queues of some contracts of the pool rival, and those of their pools' other contracts.
-func (q *queueScan) addContracts(contracts []string, rival *Pool) {
-	if q.tables.TicketTable.Len() == 0 || !slices.ContainsFunc(contracts, q.omits) {
-		return
-	}
-	for _, key := range q.tables.withLinked(contracts) {
-		if !q.omits(key) {
-			continue
-		}
-		q.contracts = append(q.contracts, key)
-		for _, p := range q.tables.poolsWithQueue(key) {
-			if !q.tables.earlierScansOmit(p, rival) {
-				q.addPool(p)
-				q.addContracts(p.Contracts(), rival)
-			}
-		}
-	}
-}
-
-func (q *queueScan) omits(contract string) bool { return !slices.Contains(q.contracts, contract) }
-
-func (t *Tables) poolsWithQueue(contract string) []*Pool { return t.poolsIn(t.queues, contract) }
-
-func (q *queueScan) addPool(p *Pool) {
-	t := q.tables
-	at, found := q.findPool(p.ID)
-	if found || !p.Active || t.PoolHasEnded(p) {
-		return
-	}
-	queue := &scannedQueue{pool: p, limits: limitQueue{tables: t, pool: p}}
-	q.queues = slices.Insert(q.queues, at, queue)
-	// maxUnseen is an upper bound for the tickets in the remaining lanes. At 0, it saves the search for another lane.
-	maxUnseen := t.UseOf(p).Waiting
-	for from := (waiterKey{pool: p.ID}); maxUnseen > 0; from.turn = lastTurn {
-		from = queue.limits.nextWaiter(t.waiters, from)
-		if from.pool != p.ID {
-			return
-		}
-		q.heads = append(q.heads, laneHead{from, queue})
-		q.addPassingTickets(laneHead{from, queue})
-		if p.hasSingleLane(from.product) {
-			maxUnseen -= t.UseOf(p).ofProduct(from.product).Waiting
-		}
-	}
-}
-
-func (p *Pool) hasSingleLane(productName string) bool {
-	product := p.Product(productName)
-	return product != nil && len(product.Reservations) == 0 && len(p.MoreContracts) == 0 &&
-		!contracts.IsResourceContract(p.Contract)
+	offer := scan.nextOffer(before)
+	return scan, offer.ticket != nil && (c.Ticket != nil || offer.pool.ID == c.pool.ID && c.tables.stockIsDue(c.pool))
 }
 
 func (q *queueScan) sortHeads() {
@@ -258,12 +216,14 @@ func (q *queueScan) addPassingTickets(head laneHead) {
 	if !t.MayBePassed(head.queue.pool, first) {
 		return
 	}
-	lane := waiterKey{pool: head.pool, product: head.product, reservation: head.reservation, kind: head.kind}
-	cursor := lane
+	inLane := func(k waiterKey) bool {
+		k.count = 0
+		return k.at(head.turn) == head.waiterKey
+	}
+	cursor := head.at(turn{})
 	for range MaxPassing {
-		cursor = head.queue.limits.nextWaiter(t.WaiterCounts, cursor)
-		lane.count, lane.turn = cursor.count, cursor.turn
-		if cursor != lane {
+		cursor = head.queue.nextWaiter(t.WaiterCounts, cursor, inLane)
+		if cursor.pool == 0 {
 			return
 		}
 		switch ticket, _ := t.TicketTable.Get(cursor.id); {
@@ -293,6 +253,8 @@ var lastTurn = turn{math.MaxInt64, math.MaxUint64}
 func (a turn) compare(b turn) int { return cmp.Or(cmp.Compare(a.ms, b.ms), cmp.Compare(a.id, b.id)) }
 
 func (t *Ticket) turn() turn { return turn{t.TurnMs, t.ID} }
+
+func inTurn(a, b *Ticket) int { return a.turn().compare(b.turn()) }
 
 func (t *Tables) turnMsOf(ask *fsmpb.Checkout) int64 {
 	if !t.HasRule(rules.TicketsHavePriorities) {
@@ -368,8 +330,16 @@ func (list earmarks) without(ticket *Ticket) earmarks {
 func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadInOtherPools uint64, heldBack bool) {
 	var lastCounted earmark
 	boughtSeatWithheld := false
+	i := -1
 	for _, mark := range list {
-		i := slices.IndexFunc(available, func(src source) bool { return mark.covers(src, c.Ask.Product) })
+		if len(available) == 0 || mark.line != c.Ask.Product && mark.line != available[0].unitLine {
+			continue
+		}
+		// A ticket's earmarks mostly have the order of the sources.
+		i++
+		if i == len(available) || available[i].Key() != mark.contract {
+			i = slices.IndexFunc(available, func(src source) bool { return src.Key() == mark.contract })
+		}
 		samePool := mark.pool == c.pool.ID
 		if i < 0 || samePool && mark.reservation != c.reservation && c.fitsReservation(t) {
 			continue
@@ -396,10 +366,6 @@ func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadIn
 		withholdOverdraft(available)
 	}
 	return aheadInOtherPools, heldBack
-}
-
-func (mark earmark) covers(src source, product string) bool {
-	return src.Key() == mark.contract && (mark.line == src.unitLine || mark.line == product)
 }
 
 func withholdOverdraft(list sources) {

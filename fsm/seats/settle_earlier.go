@@ -6,13 +6,14 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
 )
 
 // Before rules.QueuesAreServedLast, each command served ("woke") some queues in the middle of its work. Today the Wake
 // functions do nothing, and new code needn't call them.
 //
 // Each pass collects some queues in a queueScan, and lets offerFirst make offers until it makes none. Beside the pools
-// in changedPools, WakePool takes one pool and its competitors, wakeAll all pools of a contract, and WakeChangedPools
+// in changedQueues, WakePool takes one pool and its competitors, wakeAll all pools of a contract, and WakeChangedPools
 // no others. The passes overlap. Don't merge or reorder them, because that could change the order of the offers.
 
 // EndAndWake is EndLease for a holder, followed by WakePool.
@@ -28,7 +29,7 @@ func (s *State) WakePool(p *Pool) {
 		return
 	}
 	if len(p.Limits) > 0 {
-		s.updatePoolInvitations(p) // a freed seat may have made room under a limit
+		s.updatePoolInvitations(p, false) // a freed seat may have made room under a limit
 	}
 	s.inviteArrivedTickets()
 	if p.Stock == nil && slices.Contains(s.FreedContracts, p.Contract) {
@@ -36,10 +37,10 @@ func (s *State) WakePool(p *Pool) {
 		s.wakeAll(p.Contract)
 		return
 	}
-	if len(s.changedPools) == 0 && s.UseOf(p).Waiting == 0 && !s.competesForAny(p) {
+	if len(s.changedQueues) == 0 && s.UseOf(p).Waiting == 0 && !s.competesForAny(p) {
 		return
 	}
-	for s.offerFirst(s.scanQueues(p)) { // each call makes one offer
+	for s.offerFirst(s.scanQueues(p, "")) { // each call makes one offer
 	}
 }
 
@@ -49,7 +50,7 @@ func (s *State) WakeContracts(contracts ...string) {
 		return
 	}
 	for _, key := range contracts {
-		s.WidenQueues(key) // tickets that named no pool may now wait in this contract's pools too
+		s.WidenQueues(key, map[uint64]bool{}) // tickets that named no pool may now wait in this contract's pools too
 		s.wakeAll(key)
 	}
 }
@@ -66,13 +67,13 @@ func (s *State) wakeAll(contract string) {
 	}
 }
 
-// WakeChangedPools is like WakePool for the pools in changedPools.
+// WakeChangedPools is like WakePool for the pools in changedQueues.
 func (s *State) WakeChangedPools() {
 	if s.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
 	s.inviteArrivedTickets()
-	for len(s.changedPools) > 0 && s.offerFirst(&queueScan{tables: s.Tables}) { // each call makes one offer
+	for len(s.changedQueues) > 0 && s.offerFirst(&queueScan{tables: s.Tables}) { // each call makes one offer
 	}
 }
 
@@ -100,38 +101,38 @@ func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 	// Even limits in another pool cause the result to be refreshed.
 	if ticket.IsWaiting() && body.GetCheckout() != nil && s.LimitCount > 0 {
 		if p := s.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
-			s.inviteTo(p, ticket.Ask)
+			s.updateInvitations(p, holdingMark{ask: ticket.Ask})
 		}
 		// Serve the queues now, so that the result shows any offer or invitation. ticketResult reads the ticket again.
 		s.WakeChangedPools()
 		o.Result = s.ticketResult(ticket)
 	}
-	if len(s.changedPools) > 0 {
+	if len(s.changedQueues) > 0 {
 		s.WakeChangedPools()
 	}
 }
 
-// offerFirst makes an offer to the oldest ticket that can get seats, in scan or in changedPools, and reports whether
-// there is one. It removes the pools that can make no offer from changedPools.
+// offerFirst makes an offer to the oldest ticket that can get seats, in scan or in changedQueues, and reports whether
+// there is one. It removes the pools that can make no offer from changedQueues.
 func (s *State) offerFirst(scan *queueScan) bool {
-	first := scan.nextOffer()
-	poolsWithOffers := s.changedPools[:0]
-	for _, id := range s.changedPools {
-		use, exists := s.PoolUses.Get(id)
+	first := scan.nextOffer(lastTurn)
+	poolsWithOffers := s.changedQueues[:0]
+	for _, mark := range s.changedQueues {
+		use, exists := s.PoolUses.Get(mark.pool)
 		if !exists {
 			continue
 		}
-		candidate := s.scanQueues(use.Pool).nextOffer()
+		candidate := s.scanQueues(use.Pool, "").nextOffer(lastTurn)
 		if candidate.ticket == nil {
 			continue
 		}
-		poolsWithOffers = append(poolsWithOffers, id)
+		poolsWithOffers = append(poolsWithOffers, mark)
 		if first.ticket == nil ||
 			cmp.Or(cmp.Compare(candidate.ticket.ID, first.ticket.ID), s.comparePools(candidate.pool, first.pool)) < 0 {
 			first = candidate
 		}
 	}
-	s.changedPools = poolsWithOffers
+	s.changedQueues = poolsWithOffers
 	if first.ticket == nil {
 		return false
 	}
@@ -216,4 +217,47 @@ func (x scarceProduct) holdsBack(c *Claim) bool {
 		}
 	}
 	return competes
+}
+
+// firstOfEarlierTickets is firstWithRoom for tickets from before rules.QueuesAreServedLast, which share a lane even if
+// different contracts would serve them. A ticket right behind a like one that lacks room is skipped, whatever its cost.
+func (l *limitQueue) firstOfEarlierTickets(from waiterKey) (_ turn, found bool) {
+	t := l.tables
+	index := t.waiters
+	if from.count != 0 {
+		index = t.WaiterCounts
+	}
+	var lastSkipped *fsmpb.Checkout
+	for key := range store.KeysWhile(index, from, func(k waiterKey) bool { return k.at(from.turn) == from }) {
+		ticket, _ := t.TicketTable.Get(key.id)
+		if !requestsCountAlike(ticket.Ask, lastSkipped) &&
+			!t.ticketExceedsLimit(l.pool, ticket, holdingRef{}) && !l.blocks(ticket.Ask, key.turn) {
+			return key.turn, true
+		}
+		lastSkipped = ticket.Ask
+	}
+	return turn{}, false
+}
+
+func requestsCountAlike(a, b *fsmpb.Checkout) bool {
+	return b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine && a.Count == b.Count &&
+		a.Ip == b.Ip && a.Logins == b.Logins &&
+		slices.Equal(a.Groups, b.Groups) && slices.Equal(a.VouchedGroups, b.VouchedGroups)
+}
+
+// earlierBatchSize returns with how many of the changedQueues a scan begins. Before rules.CommandsReachFewTickets, it
+// took them all if any ticket could be waiting in several pools.
+func (s *State) earlierBatchSize() int {
+	if s.choosers.Keys.Len() > 0 && !s.HasRule(rules.CommandsReachFewTickets) {
+		return len(s.changedQueues)
+	}
+	return 1
+}
+
+// earlierClassesOn is classKeysOn before rules.CommandsReachFewTickets. It has the classes of all products.
+func (t *Tables) earlierClassesOn(contract string) (keys []PoolKey) {
+	for _, p := range t.ContractPools(contract) {
+		keys = slices.AppendSeq(keys, firstOfEachGroup(t.leaseClasses, p.ID))
+	}
+	return keys
 }

@@ -159,11 +159,20 @@ func (t *Tables) leastCapableFirst(p *Pool, product string) []*contracts.Contrac
 	if len(list) == 1 || !t.HasRule(rules.LeasesMakeRoom) {
 		return list
 	}
+	if t.HasRule(rules.CommandsReachFewTickets) {
+		list = slices.DeleteFunc(list, func(c *contracts.Contract) bool { return c.Doc.Products[product].Model == "" })
+	}
+
 	capabilities := lists.Map(list, func(c *contracts.Contract) contracts.Capability {
 		return t.CapabilityOf(c, product)
 	})
+	alike := true // so far
 	for i, c := range list {
 		own := capabilities[i]
+		alike = alike && own == capabilities[0]
+		if alike {
+			continue
+		}
 		if at := slices.IndexFunc(capabilities[:i], own.IsBelow); at >= 0 && !t.yieldsToPurchases(c) {
 			copy(list[at+1:], list[at:i])
 			copy(capabilities[at+1:], capabilities[at:i])
@@ -186,19 +195,25 @@ func (t *Tables) sourcesUnder(p *Pool, lead *contracts.Contract, ask *fsmpb.Chec
 	if p.Stock == nil {
 		return sources{t.newSource(p, lead, ask.Product, 0)}
 	}
-	for _, c := range t.leastCapableFirst(p, ask.Product) {
-		if !t.WouldGrant(c, lead, ask) {
-			continue
-		}
+	granting := t.Granting(t.leastCapableFirst(p, ask.Product), lead, ask)
+	needsProof := t.ProvesFor(lead, ask)
+
+	list = slices.Grow(list, len(granting))
+	for _, c := range granting {
 		src := t.newSource(p, c, ask.Product, c.Doc.Terms[ask.Product].Cost)
 		if ask.BorrowDays > 0 {
 			alone := sources{src}
 			needed := contractLinesOf(ask.Product, alone.charge(nil), alone.amountNeeded(ask))
 			src.borrowUntilMs = t.roomUntilMs(c, needed, c.EndsMs())
 		}
+		// Purchases are mostly alike, and a contract belongs to the same group as its like.
+		if n := len(list); n > 0 && list[n-1].cost == src.cost && (!needsProof || list[n-1].Signer == c.Signer) {
+			list = append(list, src)
+			continue
+		}
 		// A response has only one proof, which must cover all contracts of the group.
 		needsOtherProof := func(other source) bool {
-			return t.ProvesFor(lead, ask) && t.ProvingContractOf([]*contracts.Contract{c, other.Contract}) == nil
+			return needsProof && t.ProvingContractOf([]*contracts.Contract{c, other.Contract}) == nil
 		}
 		list = list.insertInGroup(src, needsOtherProof)
 	}

@@ -37,6 +37,7 @@ type Tables struct {
 	byProduct      store.Index[store.OwnedName]    // the pools of each product
 	standbyPools   store.Index[store.OwnedName]    // the pools that want standby seats at each site
 	queues         store.Index[store.OwnedName]    // each contract's pools with waiting tickets
+	productQueues  store.Index[store.OwnedID]      // the same pools, by productQueueKey
 	EndingPools    store.Ordered[string, struct{}] // the pools that have ended but still have leases or tickets
 	StaleDue       store.Index[base.LeaseDeadline] // monitored pools, by the time at which they become stale
 	PoolUses       store.Ordered[uint64, *PoolUse] // the seats in use, by pool id
@@ -66,6 +67,7 @@ type Tables struct {
 	idlers           store.Index[PoolKey]          // leases that are idle for too long, those with a warning first
 	members          store.Index[sessionKey]       // the leases of each holding
 	leaseClasses     store.Index[PoolKey]          // the leases that could move between the contracts of a pool
+	lineClasses      store.Index[PoolKey]          // the same, with the hash of a contract and line in place of the pool
 	OpenProjects     int                           // the number of holdings of projects
 	borrows          store.Index[PoolKey]          // the borrows of each pool, by their ends
 	Borrowers        store.Index[PoolKey]          // the borrows of each pool, by user and machine
@@ -77,8 +79,13 @@ type Tables struct {
 	endedBorrows     store.Index[PoolKey]        // the endings of borrows, by borrower
 
 	TicketsByPool  store.Index[PoolKey]
-	ticketUsers    store.Index[ticketKey]     // tickets by user
-	ticketPlaces   store.Index[ticketKey]     // tickets by project or machine
+	ticketUsers    store.Index[ticketKey] // tickets by user
+	ticketPlaces   store.Index[ticketKey] // waiting tickets by each of their places
+	invitations    store.Index[ticketKey] // invited tickets, likewise
+	holdingPlaces  store.Index[holdingPlace]
+	awaitedPlaces  store.Index[PoolKey]       // the places that have both a holding and a waiting ticket
+	ticketSizes    store.Index[PoolKey]       // waiting tickets, those for the most seats first
+	limitLists     store.Index[listEntry]     // waiting tickets by their counters, as queue_limit_index.go explains
 	waitingAlike   store.Index[ticketKey]     // waiting tickets, under both productHash and requestHash
 	choosers       store.Index[store.OwnedID] // the tickets that named no pool, by vendor and product
 	WaitingTickets store.Index[ticketKey]     // the tickets that have no offer yet
@@ -151,6 +158,13 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("standbyPools", &t.standbyPools, store.OwnedName.Less))
 	visit(store.DerivedIndex("endingAge", &t.endingAge, base.LeaseDeadline.Less))
 	visit(store.DerivedIndex("ticketPlaces", &t.ticketPlaces, ticketKey.less))
+	visit(store.DerivedIndex("invitations", &t.invitations, ticketKey.less))
+	visit(store.DerivedIndex("holdingPlaces", &t.holdingPlaces, holdingPlace.less))
+	visit(store.DerivedIndex("awaitedPlaces", &t.awaitedPlaces, PoolKey.less))
+	visit(store.DerivedIndex("ticketSizes", &t.ticketSizes, PoolKey.less))
+	visit(store.DerivedIndex("limitLists", &t.limitLists, listEntry.less))
+	visit(store.DerivedIndex("productQueues", &t.productQueues, store.OwnedID.Less))
+	visit(store.DerivedIndex("lineClasses", &t.lineClasses, PoolKey.less))
 	visit(store.DerivedIndex("ticketsByPool", &t.TicketsByPool, PoolKey.less))
 	visit(store.DerivedIndex("waitingTickets", &t.WaitingTickets, ticketKey.less))
 	visit(store.DerivedIndex("waitingAlike", &t.waitingAlike, ticketKey.less))

@@ -87,7 +87,7 @@ func configuredSharing(terms signed.Terms, product *fsmpb.PoolProduct) sharing {
 
 // sharingOf returns the stricter of the pool's setting and the terms, which a revision may have changed (rule H2).
 func (t *Tables) sharingOf(p *Pool, product string) sharing {
-	terms := t.terms(p, product)
+	terms := t.definingContract(p, product).Doc.Terms[product]
 	allowed := sharing{terms.Seat, terms.Sessions}
 	return allowed.stricter(configuredSharing(terms, p.Product(product)))
 }

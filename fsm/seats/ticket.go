@@ -210,6 +210,7 @@ func (s *State) setTicket(p *Pool, old, next *Ticket) {
 	if old != nil {
 		delta = delta.plus(old.useDelta().negative())
 	}
+	s.markTicket(next)
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(p, old, next)
 	if delta.waiting > 0 && s.UseOf(p).Waiting == 0 {
@@ -227,17 +228,26 @@ func (s *State) setTicket(p *Pool, old, next *Ticket) {
 	}
 }
 
+// RedateTicket stores a ticket with another SinceMs, on which its class may depend.
+func (s *State) RedateTicket(next *Ticket) {
+	p := s.PoolByID(next.PoolID)
+	s.reindexTicket(p, next, nil)
+	s.TicketTable.Set(&s.Checksum, next.ID, next)
+	s.reindexTicket(p, nil, next)
+}
+
 func (s *State) removeTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) {
 	if ticket.choice != nil {
 		p = s.PoolByID(ticket.PoolID) // the caller may have passed any of the pools in which the ticket waits
 	}
+	s.markTicket(ticket)
 	s.TicketTable.Delete(&s.Checksum, ticket.ID)
 	s.reindexTicket(p, ticket, nil)
 	s.changeUse(p, ticket.Ask.Product, ticket.useDelta().negative())
 	s.recordTicket(TicketEnded, cause, ticket, -ticket.useDelta().used)
 	s.recheckEndingPool(p)
 	if ticket.choice != nil {
-		s.markLeftQueues(ticket.choice.otherPoolIDs)
+		s.markLeftQueues(ticket, ticket.choice.otherPoolIDs)
 	}
 }
 
@@ -482,8 +492,6 @@ func (t *Ticket) requestHash() uint64 {
 	return store.Hash64(t.Ask.Product+"\x00"+t.Ask.User) + t.Ask.Count
 }
 
-func (t *Ticket) placeHash() uint64 { return store.Hash64(cmp.Or(t.Ask.Project, machineOf(t.Ask))) }
-
 // Prospect says how soon a waiting ticket could get an offer, in any of its pools. No decision depends on it.
 type Prospect struct {
 	// Ahead counts the earlier tickets for the same product, and Rivals estimates how many of them it can't pass.
@@ -524,7 +532,8 @@ func (t *Tables) rivalsIn(p *Pool, ticket *Ticket) uint64 {
 	var atLimit uint64
 	for _, counter := range counters {
 		if counter.Each == EachMachine {
-			atLimit = max(atLimit, ticket.aheadUnder(t.ticketPlaces, p, ticket.placeHash()))
+			onHost := placeOf(ticket.Ask.Product, "", machineOf(ticket.Ask), ticket.Ask.Count)
+			atLimit = max(atLimit, ticket.aheadUnder(t.ticketPlaces, p, onHost))
 		} else {
 			atLimit = max(atLimit, ofUser)
 		}

@@ -191,6 +191,7 @@ type poolLookup struct {
 	needsOrigin  bool                      // the pool names a network, or a group, which may contain some
 	resources    map[string]*fsmpb.OwnSeat // by name
 	outOfService []*fsmpb.OwnSeat
+	reserved     uint64 // the seats of all reservations
 }
 
 func newPoolLookup(p *fsmpb.Pool) (lookup poolLookup) {
@@ -199,6 +200,7 @@ func newPoolLookup(p *fsmpb.Pool) (lookup poolLookup) {
 		lookup.needsOrigin = lookup.needsOrigin || len(who.Groups)+len(who.networks) > 0
 	}
 	lookup.groups = lists.SortedSet(lookup.groups)
+	lookup.reserved = lists.Sum(p.Products, func(x *fsmpb.PoolProduct) uint64 { return ReservedSeats(x, "") })
 	lookup.resources, lookup.outOfService = indexResources(p.Seats)
 	return lookup
 }

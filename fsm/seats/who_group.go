@@ -180,7 +180,11 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	// A customer's new group affects pools even if it is empty, because it hides the cluster's group of that name.
 	affectsPools := added.Len()+removed.Len() > 0 || old == nil && cmd.Customer != ""
 	if g, stored := s.GroupTable.Get(groupKey(cmd.Customer, name)); stored && affectsPools {
-		s.RematchGroups(s.poolsUsingGroup(g), changed)
+		pools := s.poolsUsingGroup(g)
+		if old != nil {
+			pools = s.poolsUsedBy(added.With(removed), pools)
+		}
+		s.RematchGroups(pools, changed)
 	}
 	return &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{
 		Customer: cmd.Customer, Group: name, Size: memberCount(next),
@@ -345,7 +349,7 @@ func (s *State) RematchGroups(pools []*Pool, result *fsmpb.PoolChanged) {
 	for _, p := range pools {
 		s.reassignLanes(p) // indexes each ticket under the reservation that it matches now
 		s.RecountLimits(p)
-		s.MarkContractsChanged(p.Contracts()...)
+		s.markRedefined(p, p)
 	}
 	for _, p := range pools {
 		s.DropImpossibleTickets(p, result)
@@ -355,12 +359,30 @@ func (s *State) RematchGroups(pools []*Pool, result *fsmpb.PoolChanged) {
 	// its offer from the first (rule K8).
 	for _, p := range pools {
 		if s.UseOf(p).Waiting > 0 {
-			lists.AddOnce(&s.changedPools, p.ID)
+			s.markQueue(p, "")
 		}
 	}
 	for _, p := range pools {
 		s.WakePool(p)
 	}
+}
+
+// poolsUsedBy deletes the pools from a list in which none of some members can have a lease or get a ticket.
+func (t *Tables) poolsUsedBy(members Who, pools []*Pool) []*Pool {
+	if len(pools) == 0 || members.Len() > len(members.Users) || !t.HasRule(rules.CommandsReachFewTickets) {
+		return pools
+	}
+
+	logins := lists.SortedSet(lists.Map(members.Users, LoginOf))
+	waits := func(x *Ticket) bool { return sortedContains(logins, LoginOf(x.Ask.User)) }
+	if lists.First(store.RowsWhere(t.TicketTable, waits)) != nil {
+		return pools // a ticket that named no pool may enter any of them
+	}
+
+	holds := func(l *Lease) bool { return sortedContains(logins, LoginOf(l.User)) }
+	return slices.DeleteFunc(pools, func(p *Pool) bool {
+		return len(p.Limits) == 0 || !slices.ContainsFunc(t.PoolLeases(p, math.MaxInt), holds)
+	})
 }
 
 // ResolveTrust fills in whether a pool believes the groups that a request claims, if its definition, spec, doesn't say

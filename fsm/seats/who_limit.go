@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -147,7 +146,7 @@ func (d *Decision) checkLimits() *fsmpb.Refusal {
 	case d.Ticket != nil && d.Ticket.Held.Count > 0 && t.HasRule(rules.AllCostsAreWeighed):
 		weight = d.Ticket.Held.Count
 	default:
-		weight = t.weightOfFreeSeats(d.Claim, noLimit)
+		weight = t.weightWithin(d.Claim, t.roomInLimits(d.Claim))
 	}
 	if counter, used, full := t.fullCounter(d.pool, counters, weight, toJoin); full {
 		return d.limitRefusal(refusals.LimitReached, counter, used, weight)
@@ -163,11 +162,11 @@ func (t *Tables) weightOfJoining(ref holdingRef, weight uint64) uint64 {
 	return t.Holding(ref.key).Held.Count
 }
 
-// weightOfFreeSeats returns a claim's lowest weight, unless only seats are free that weigh more than its limits or
-// maxWeight allow. If Ann uses 5 of her 12 units, and a seat for 8 is free but none for 5, the result is 8.
-func (t *Tables) weightOfFreeSeats(c *Claim, maxWeight uint64) uint64 {
+// weightWithin returns a claim's lowest weight, unless only seats are free that weigh more than the room in its limits.
+// If Ann uses 5 of her 12 units, and a seat for 8 is free but none for 5, the result is 8.
+func (t *Tables) weightWithin(c *Claim, room uint64) uint64 {
 	if t.costsMayDiffer(c.pool) {
-		_, shortage := t.findSeats(c, nil, min(maxWeight, t.roomInLimits(c)))
+		_, shortage := t.findSeats(c, nil, room)
 		if shortage != nil && shortage.unitsOverLimit != 0 {
 			return shortage.unitsOverLimit
 		}
@@ -176,10 +175,11 @@ func (t *Tables) weightOfFreeSeats(c *Claim, maxWeight uint64) uint64 {
 }
 
 func (t *Tables) weightInQueue(p *Pool, ask *fsmpb.Checkout, maxWeight uint64) uint64 {
-	if p.Stock == nil {
+	if p.Stock == nil || t.countsSeats(p) {
 		return ask.Count
 	}
-	return t.weightOfFreeSeats(t.claimInQueue(p, ask, t.ReservationFor(p, p.Product(ask.Product), ask)), maxWeight)
+	c := t.claimInQueue(p, ask, t.ReservationFor(p, p.Product(ask.Product), ask))
+	return t.weightWithin(c, min(maxWeight, t.roomInLimits(c)))
 }
 
 // roomInLimits returns the most weight that a claim's limits have room for, as a bound for findSeats.
@@ -287,7 +287,11 @@ func (r *Requester) tally(d store.Direction, product string, weight uint64, ref 
 				continue
 			}
 		}
-		store.UpdateCount(r.Tables.Tallies, d, counter.Key(r.Pool), weight)
+		key := counter.Key(r.Pool)
+		store.UpdateCount(r.Tables.Tallies, d, key, weight)
+		if counter.Each == EachPerson || counter.Each == EachMachine {
+			r.Tables.relist(r.Pool, key)
+		}
 	}
 }
 
@@ -308,6 +312,7 @@ func (t *Tables) RecountLimits(p *Pool) {
 	prefix := p.Name + "\x00"
 	for _, rest := range store.KeysAfter(t.Tallies, prefix) {
 		t.Tallies.Delete(prefix + rest)
+		t.relist(p, prefix+rest)
 	}
 	if len(p.Limits) == 0 {
 		return
@@ -327,134 +332,6 @@ func CountsAlike(old, next *Pool) bool {
 	}
 	return old.LoginDomain == next.LoginDomain && old.TrustsCaller() == next.TrustsCaller() &&
 		slices.EqualFunc(old.Limits, next.Limits, func(a, b *fsmpb.Limit) bool { return proto.Equal(a, b) })
-}
-
-// limitQueue works out the room that a pool's tickets keep in its limits, so that later requests can't overtake them
-// for ever (rule W3). If a user with a limit of 4 seats holds 2 and has a ticket for 3, their later request for 1 has
-// to wait: 2 used + 3 kept + 1 is more than 4.
-//
-// Kept room doesn't add up: behind tickets for 2, 1 and 3 seats, a request must leave room for 3. The tickets are read
-// lazily, only as far as the latest turn in question.
-type limitQueue struct {
-	tables      *Tables
-	pool        *Pool
-	firstUnread turn
-	// lastKeeper is the request of the last ticket that kept room. Equal requests right behind it, such as one user's
-	// batch of jobs, would keep no more.
-	lastKeeper *fsmpb.Checkout
-	// keptByCounter has the room that tickets keep, by the counter's key. Each entry of a list has a later turn and a
-	// higher weight than the one before it.
-	keptByCounter map[string][]keptRoom
-}
-
-type keptRoom struct {
-	turn   turn
-	weight uint64
-}
-
-func (l *limitQueue) roomLeft(ask *fsmpb.Checkout, askTurn turn) uint64 {
-	room := uint64(noLimit)
-	if len(l.pool.Limits) == 0 || !l.tables.HasRule(rules.TicketsKeepTheirRoom) {
-		return room
-	}
-	l.tables.WaitingTickets.Keys.Ascend(ticketKey{pool: l.pool.ID, turn: l.firstUnread}, func(k ticketKey) bool {
-		if k.pool != l.pool.ID || k.compare(askTurn) >= 0 {
-			return false
-		}
-		ticket, _ := l.tables.TicketTable.Get(k.id)
-		l.keepRoom(ticket)
-		l.firstUnread = turn{ms: k.ms, id: k.id + 1}
-		return true
-	})
-	if len(l.keptByCounter) == 0 {
-		return room
-	}
-	for _, counter := range l.tables.RequesterOf(l.pool, ask).LimitCounters(ask.Product) {
-		key := counter.Key(l.pool)
-		used, _ := l.tables.Tallies.Get(key)
-		for _, kept := range l.keptByCounter[key] {
-			if kept.turn.compare(askTurn) < 0 {
-				room = min(room, contracts.Excess(counter.Seats, used+kept.weight))
-			}
-		}
-	}
-	return room
-}
-
-// maxWeight is roomLeft as a bound for findSeats, which matters only if a request can get seats of different weights.
-func (l *limitQueue) maxWeight(ask *fsmpb.Checkout, askTurn turn) uint64 {
-	if !l.tables.costsMayDiffer(l.pool) || !l.tables.HasRule(rules.TicketsKeepRoomAtAnyCost) {
-		return noLimit
-	}
-	return l.roomLeft(ask, askTurn)
-}
-
-func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
-	room := l.roomLeft(ask, askTurn)
-	return room != noLimit && l.tables.weightInQueue(l.pool, ask, l.maxWeight(ask, askTurn)) > room
-}
-
-// keepRoom records the room that a ticket keeps. It goes through the ticket's counters from the narrowest to the
-// widest, and stops after the first that is full. So a user at their personal limit doesn't hold up their group.
-func (l *limitQueue) keepRoom(ticket *Ticket) {
-	t, p, ask := l.tables, l.pool, ticket.Ask
-	if requestsCountAlike(p, ask, l.lastKeeper) || p.Product(ask.Product) == nil ||
-		t.MayBePassed(p, ticket) || t.awaitedRepair(p, ticket) != nil {
-		return
-	}
-	l.lastKeeper = ask
-	weight := t.weightInQueue(p, ask, noLimit)
-	counters := t.RequesterOf(p, ask).LimitCounters(ask.Product)
-	width := func(c LimitCounter) int {
-		return slices.Index([]string{EachPerson, EachMachine, EachGroup, ""}, c.Each)
-	}
-	slices.SortStableFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(width(a), width(b)) })
-	// The check-in of the resource that the ticket names will free room in its holder's counters.
-	var freedByHolder []LimitCounter
-	if holder := t.leaseOnResource(p, ask); holder != nil {
-		freedByHolder = t.HolderOf(p, holder).LimitCounters(holder.Product)
-	}
-	if l.keptByCounter == nil {
-		l.keptByCounter = map[string][]keptRoom{}
-	}
-	for _, counter := range counters {
-		key := counter.Key(p)
-		kept := l.keptByCounter[key]
-		if !slices.Contains(freedByHolder, counter) && (len(kept) == 0 || kept[len(kept)-1].weight < weight) {
-			l.keptByCounter[key] = append(kept, keptRoom{ticket.turn(), weight})
-		}
-		if used, _ := t.Tallies.Get(key); used+weight > counter.Seats {
-			return
-		}
-	}
-}
-
-// nextWaiter returns the first key at or after from in an index of waiting tickets, or the zero value. It skips the
-// pool's tickets that would exceed a limit, or take room that an earlier ticket keeps.
-func (l *limitQueue) nextWaiter(index store.Index[waiterKey], from waiterKey) (found waiterKey) {
-	var lastSkipped *fsmpb.Checkout
-	index.Keys.Ascend(from, func(w waiterKey) bool {
-		if len(l.pool.Limits) > 0 && w.pool == l.pool.ID {
-			ticket, _ := l.tables.TicketTable.Get(w.id)
-			// Thousands of one person's jobs can wait in a row. If the first is held back, so are the others.
-			if requestsCountAlike(l.pool, ticket.Ask, lastSkipped) ||
-				l.tables.ticketExceedsLimit(l.pool, ticket, holdingRef{}) || l.blocks(ticket.Ask, w.turn) {
-				lastSkipped = ticket.Ask
-				return true
-			}
-		}
-		found = w
-		return false
-	})
-	return found
-}
-
-// requestsCountAlike reports whether two requests compete for the same seats and limits. b may be nil.
-func requestsCountAlike(p *Pool, a, b *fsmpb.Checkout) bool {
-	return b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine &&
-		a.Product == b.Product && a.Count == b.Count && a.Ip == b.Ip && a.Logins == b.Logins &&
-		kindOfAsk(p, a) == kindOfAsk(p, b) &&
-		slices.Equal(a.Groups, b.Groups) && slices.Equal(a.VouchedGroups, b.VouchedGroups)
 }
 
 // Bounds of HostsInLimit: the hosts that it names, and the leases that it reads under each name.

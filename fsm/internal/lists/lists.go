@@ -126,3 +126,13 @@ func ValueOr[T any](given *T, fallback T) T {
 	}
 	return *given
 }
+
+// Distinct drops each item that has occurred before. It changes the list.
+func Distinct[T comparable](list []T) []T {
+	seen := map[T]bool{}
+	return slices.DeleteFunc(list, func(x T) bool {
+		repeats := seen[x]
+		seen[x] = true
+		return repeats
+	})
+}

@@ -1,0 +1,195 @@
+package seats
+
+import (
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// limitQueue works out the room that a pool's tickets keep in its limits, so that later requests can't overtake them
+// for ever (rule W3). If a user with a limit of 4 seats holds 2 and has a ticket for 3, their later request for 1 has
+// to wait: 2 used + 3 kept + 1 is more than 4.
+//
+// Kept room doesn't add up: behind tickets for 2, 1 and 3 seats, a request must leave room for 3. A limitQueue
+// remembers what it has worked out, so the tables must not change while it is in use.
+type limitQueue struct {
+	tables  *Tables
+	pool    *Pool
+	kept    map[string][]keptRoom // by the counter's key
+	weights map[[2]uint64]uint64  // by class and room
+}
+
+type keptRoom struct {
+	turn   turn
+	weight uint64
+}
+
+// blocks reports whether a request would take room that an earlier ticket keeps.
+func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
+	room := l.roomLeft(ask, askTurn)
+	return room != noLimit && l.tables.weightInQueue(l.pool, ask, l.maxWeight(ask, askTurn)) > room
+}
+
+// maxWeight is roomLeft as a bound for findSeats, which matters only if a request can get seats of different weights.
+func (l *limitQueue) maxWeight(ask *fsmpb.Checkout, askTurn turn) uint64 {
+	if !l.tables.costsMayDiffer(l.pool) || !l.tables.HasRule(rules.TicketsKeepRoomAtAnyCost) {
+		return noLimit
+	}
+	return l.roomLeft(ask, askTurn)
+}
+
+func (l *limitQueue) roomLeft(ask *fsmpb.Checkout, askTurn turn) uint64 {
+	room := uint64(noLimit)
+	if len(l.pool.Limits) == 0 || l.tables.UseOf(l.pool).Waiting == 0 {
+		return room
+	}
+	for _, c := range l.tables.RequesterOf(l.pool, ask).waitCounters(ask.Product) {
+		room = min(room, l.roomLeftIn(c, ask.Count, askTurn))
+	}
+	return room
+}
+
+// roomLeftIn returns the room that earlier tickets leave a request in a counter, or noLimit if they don't matter.
+func (l *limitQueue) roomLeftIn(c waitCounter, count uint64, askTurn turn) uint64 {
+	t := l.tables
+	left, room := uint64(noLimit), t.roomInCounter(c)
+	if !t.HasRule(rules.TicketsKeepTheirRoom) || t.countsSeats(l.pool) && room >= count+t.largestTicket(l.pool) {
+		return left
+	}
+	for _, kept := range l.keptIn(c) {
+		if kept.turn.compare(askTurn) < 0 {
+			left = min(left, contracts.Excess(room, kept.weight))
+		}
+	}
+	return left
+}
+
+// keptIn returns the room that tickets keep in a counter. Of those that keep the same, the first is enough.
+func (l *limitQueue) keptIn(c waitCounter) []keptRoom {
+	list, known := l.kept[c.key]
+	if known {
+		return list
+	}
+
+	t := l.tables
+	test := func(w *waiter) levels {
+		weight, failed := l.keeps(w, c)
+		if !failed[ticketLevel] {
+			list = append(list, keptRoom{w.turn, weight})
+		}
+		if c.level == userLevel && t.costsMayDiffer(l.pool) && !failed[classLevel] {
+			return levels{cohortLevel: true, ticketLevel: true} // the user's tickets may weigh more on other hosts
+		}
+		return failed
+	}
+	for first := range t.waitersOn(l.pool.ID, store.Hash64(c.key)) {
+		search := waiterSearch{tables: t, test: test, steps: math.MaxInt}
+		if c.level == classLevel {
+			search.inClass(first)
+		} else {
+			search.inList(first.pool, first.sets[c.level], c.level, cohortLevel)
+		}
+	}
+
+	if l.kept == nil {
+		l.kept = map[string][]keptRoom{}
+	}
+	l.kept[c.key] = list
+	return list
+}
+
+// keeps returns the room that a ticket keeps in one of its counters. It keeps none if a narrower counter is full, so
+// that a user at their personal limit doesn't hold up their group.
+func (l *limitQueue) keeps(w *waiter, c waitCounter) (weight uint64, failed levels) {
+	t, p := l.tables, l.pool
+	ticket, _ := t.TicketTable.Get(w.id)
+	// The check-in of the resource that the ticket names will free room in its holder's counters.
+	holder := t.leaseOnResource(p, ticket.Ask)
+	at := slices.Index(w.counters, c)
+	if at < 0 || p.Product(w.product) == nil || t.MayBePassed(p, ticket) || t.awaitedRepair(p, ticket) != nil ||
+		holder != nil && slices.Contains(t.HolderOf(p, holder).waitCounters(holder.Product), c) {
+		failed.add(classLevel)
+		return 0, failed
+	}
+
+	widerRoom := uint64(noLimit)
+	for _, wider := range w.counters[at:] {
+		widerRoom = min(widerRoom, t.roomInCounter(wider))
+	}
+	for _, narrower := range w.counters[:at] {
+		if room := t.roomInCounter(narrower); l.weightOf(w, min(room, widerRoom)) > room {
+			failed.add(narrower.level)
+		}
+	}
+	return l.weightOf(w, widerRoom), failed
+}
+
+// weightOf is weightWithin for the tickets of a waiter's class.
+func (l *limitQueue) weightOf(w *waiter, room uint64) uint64 {
+	t := l.tables
+	if l.pool.Stock == nil || t.countsSeats(l.pool) {
+		return w.count
+	}
+
+	key := [2]uint64{w.sets[classLevel], room}
+	if l.weights == nil {
+		l.weights = map[[2]uint64]uint64{}
+	}
+	if l.weights[key] == 0 {
+		ticket, _ := t.TicketTable.Get(w.id)
+		l.weights[key] = t.weightWithin(t.claimInQueue(l.pool, ticket.Ask, w.reservation), room)
+	}
+	return l.weights[key]
+}
+
+// lacksRoom finds the counters that a ticket would exceed, or in which it would take an earlier ticket's room.
+func (l *limitQueue) lacksRoom(w *waiter) (failed levels) {
+	for _, c := range w.counters {
+		room := l.tables.roomInCounter(c)
+		left := min(room, l.roomLeftIn(c, w.count, w.turn))
+		if l.tables.HasRule(rules.TicketsKeepRoomAtAnyCost) {
+			room = left
+		}
+		if l.weightOf(w, room) > left {
+			failed.add(c.level)
+		}
+	}
+	return failed
+}
+
+// firstWithRoom returns the first ticket of a lane that its limits let through, beginning with the ticket from. If
+// from has a count, it looks only at the tickets for that number of seats.
+func (l *limitQueue) firstWithRoom(from waiterKey) (_ turn, found bool) {
+	t := l.tables
+	start := t.waiterAt(from.pool, from.turn)
+	if start == nil {
+		return from.turn, true // the pool has no limits
+	}
+	if !t.HasRule(rules.QueuesAreServedLast) || len(l.pool.MoreContracts) > 0 && from.kind == (askKind{}) {
+		return l.firstOfEarlierTickets(from)
+	}
+
+	search := waiterSearch{tables: t, test: func(w *waiter) levels {
+		failed := l.lacksRoom(w)
+		if w.compare(from.turn) < 0 {
+			failed.add(ticketLevel)
+		}
+		return failed
+	}}
+	for first := range t.waitersOn(from.pool, start.lane) {
+		if search.hasFoundBefore(first) {
+			break
+		}
+		if from.count == 0 || from.count == first.count {
+			search.inClass(first)
+		}
+	}
+	if search.found == nil {
+		return turn{}, false
+	}
+	return search.found.turn, true
+}
