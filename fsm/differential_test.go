@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"testing"
 
 	"google.golang.org/protobuf/proto"
@@ -17,6 +18,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
@@ -46,6 +48,28 @@ func TestSameAsLatestRelease(t *testing.T) {
 	}
 }
 
+// Q10: today's rules serve long queues in the same order as the latest release's, which look at every ticket.
+func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		m := newMixedRun(t, nil, rules.Newest)
+		m.apply = func(c *fsmpb.Command) *fsmpb.Outcome {
+			before, got := m.applyAfterServing(c)
+			released := &Replica{T: t, State: before.Fork()}
+			released.SetRules(rules.Revision8)
+			want := m.applyTo(released.State, c)
+
+			body, _ := fsm.DecodeBody(c.Body)
+			Equal(t, fmt.Sprint("the denial of ", body), got.Refusal.GetCode(), want.Refusal.GetCode())
+			if !slices.Equal(whoHasSeats(m.State), whoHasSeats(released.State)) {
+				t.Fatalf("%v changed\n%v\nwant\n%v\nin %v", body, got.SeatChanges, want.SeatChanges,
+					(&mixedStep{mixedRun: m, was: before, now: before}).describe())
+			}
+			return got
+		}
+		m.playFarm(t)
+	})
+}
+
 // recordedHistory is a random history that stays at one revision of the rules, with today's results.
 type recordedHistory struct {
 	releasedHistory
@@ -65,7 +89,9 @@ func recordHistory(t *rapid.T, revision uint32) *recordedHistory {
 	h := &recordedHistory{run: m, revision: revision}
 	h.Snapshot = SnapshotBytes(t, m.State.View())
 	m.apply = h.apply
-	switch kind := Pick(t, "kind", "mixed", "borrows", "mixed", "resources", "mixed", "monitored"); {
+	switch kind := Pick(t, "kind", "mixed", "borrows", "mixed", "resources", "mixed", "monitored", "farm"); {
+	case kind == "farm" && revision >= 4:
+		m.playFarm(t)
 	case kind == "borrows":
 		m.playBorrows(t, Pick(t, "one seat", seatmix.Seats...))
 	case kind == "resources" && revision >= 4:
