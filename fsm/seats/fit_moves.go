@@ -89,7 +89,7 @@ func (t *Tables) withLinked(keys []string) []string {
 
 func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) *plan {
 	weight := group.amountNeeded(c.Ask)
-	if t.unusedWithinReach(c, group, tier) < weight {
+	if earmarks.leaveOf(t, c, group) < weight || t.unusedWithinReach(c, group, tier) < weight {
 		return nil
 	}
 	if plan, free := t.searchRoom(c, group, weight, tier, earmarks); free >= weight {
@@ -141,6 +141,11 @@ func (t *Tables) searchRoom(c *Claim, group sources, weight uint64, tier int, ea
 }
 
 func (m *roomSearch) free(after *plan, c *Claim, group sources) uint64 {
+	if len(m.earmarks) == 0 { // no other source has any bearing on the group
+		free := func(x source) uint64 { return after.newSource(c.pool, x.Contract, c.Ask.Product, x.cost).free[m.tier] }
+		return lists.Sum(group, free)
+	}
+
 	list := after.sourcesUnder(c.pool, c.contract, c.Ask)
 	m.earmarks.deductFrom(after.Tables, c, list)
 	return slices.DeleteFunc(list, func(x source) bool {

@@ -368,6 +368,20 @@ func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadIn
 	return aheadInOtherPools, heldBack
 }
 
+// leaveOf returns the most that the earmarks would leave a claim of a group, even if all leases moved away.
+func (list earmarks) leaveOf(t *Tables, c *Claim, group sources) uint64 {
+	if len(list) == 0 {
+		return noLimit
+	}
+	emptied := slices.Clone(group)
+	for i, src := range emptied {
+		emptied[i].free = [tierCount]uint64{src.capacity, src.capacity, src.capacity}
+		emptied[i].unusedPromise = c.pool.PromiseIn(src.Key(), cmp.Or(src.unitLine, c.Ask.Product))
+	}
+	list.deductFrom(t, c, emptied)
+	return emptied.free(overdraftTier)
+}
+
 func withholdOverdraft(list sources) {
 	for i, src := range list {
 		list[i].free[overdraftTier] = min(src.free[overdraftTier], max(src.free[boughtTier], src.unusedPromise))
