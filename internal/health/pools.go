@@ -142,17 +142,28 @@ func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
 // checkShortfalls reports purchased seats that no pool can grant. That is at most a warning, because an operator may
 // have made a pool small on purpose.
 func (r *Report) checkShortfalls(contracts []apiv1.Contract) {
+	const maxWarnings = 10 // for one contract, whose products could otherwise bury all other findings
 	var fixedPools []string
 	for _, contract := range contracts {
+		var products []string
 		for _, shortfall := range contract.Shortfalls {
-			switch warning := noun.ShortfallWarning(contract, shortfall); {
-			case noun.IsDeliberateShortfall(shortfall):
+			if noun.IsDeliberateShortfall(shortfall) {
 				fixedPools = append(fixedPools, shortfall.Pool)
+				continue
+			}
+			products = append(products, shortfall.Product)
+			switch warning := noun.ShortfallWarning(contract, shortfall); {
+			case len(products) > maxWarnings:
 			case contract.CustomerID != "":
 				r.Warn("seats", warning.Next, "customer %s: %s", contract.Customer, warning.What)
 			default:
 				r.Warn("seats", warning.Next, "%s", warning.What)
 			}
+		}
+		if len(products) > maxWarnings {
+			r.Warn("seats", "Run `licet contract show "+contract.ID+"` to see them all.",
+				"contract %s has more products with seats that no pool can grant: %s",
+				contract.ID, humanize.AbbreviateList(products[maxWarnings:]))
 		}
 	}
 	if fixedPools != nil {

@@ -254,6 +254,10 @@ func runSign(s *command.Session) error {
 // noteTerms warns of effects of license terms that may surprise the vendor, especially with older clusters and
 // programs.
 func noteTerms(s *command.Session, c *signed.Contract) {
+	if len(c.Products) > signed.MaxProducts {
+		s.Note("contract %s has more than %d products, so a cluster with nodes of release 0.7.0 or earlier rejects it",
+			c.ID, signed.MaxProducts)
+	}
 	if len(c.Terms) > 0 {
 		s.Note("contract %s has license terms, so a cluster with nodes of release 0.2.0 or earlier rejects it", c.ID)
 	}

@@ -33,6 +33,7 @@ func Doctor() *cli.Command {
 			"  clocks      warns if clocks differ by more than a fifth of limits.max_clock_skew\n" +
 			"  versions    warns if nodes run different versions\n" +
 			"  counts      warns if a node's counts don't match its data\n" +
+			"  limits      warns if the cluster, a pool or a group has reached 80 % of a limit on its size\n" +
 			"  backups     warns if a node fails to write or copy a backup, if no node copies its backups, or if\n" +
 			"              the newest backup is older than twice backup.every\n" +
 			"  recovery    warns if the recovery file is outdated or missing\n" +

@@ -2,6 +2,7 @@ package health
 
 import (
 	"encoding/json"
+	"net/http"
 	"strings"
 	"testing"
 
@@ -197,5 +198,27 @@ func TestDoctorWarnsNearLimits(t *testing.T) {
 	const want = "the cluster has reached 80 % of the limit on groups (4000 of 5000)"
 	if !strings.Contains(got, want) || !strings.Contains(got, "Delete some.") || strings.Contains(got, "vendors") {
 		t.Errorf("want only %q in\n%s", want, got)
+	}
+}
+
+func TestDoctorSumsUpManyShortfalls(t *testing.T) {
+	contract := apiv1.Contract{ID: "tools"}
+	for product := range strings.SplitSeq("abcdefghijklmnopqrstuvwxyz", "") {
+		contract.Shortfalls = append(contract.Shortfalls, apiv1.Shortfall{Product: product, Bought: 1, Cause: "no_pool"})
+	}
+	f := commandtest.NewFake(t, 200, "")
+	others := commandtest.JSONHandler(map[string]string{
+		"/v1/status":          encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")),
+		"/v1/cluster/members": `{"leader":"lyon","members":[{"id":"lyon","voter":true,"healthy":true}]}`,
+		"/v1/contracts":       `{"contracts":[` + encoded(t, contract) + `]}`,
+	})
+	f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.URL.RawQuery, r.RequestURI = "", r.URL.Path
+		others.ServeHTTP(w, r)
+	})
+
+	got := run(t, commandtest.EnvironFor(f.Server), "doctor").Out
+	if strings.Count(got, "warn  seats") != 11 || !strings.Contains(got, "that no pool can grant: k, ") {
+		t.Errorf("want ten warnings about seats, and one for the rest, in\n%s", got)
 	}
 }
