@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
@@ -54,12 +55,15 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 		m := newMixedRun(t, nil, rules.Newest)
 		m.apply = func(c *fsmpb.Command) *fsmpb.Outcome {
 			before, got := m.applyAfterServing(c)
+			if movedSeats(before, m.State) {
+				return got // the release misses some moves, as TestOtherProductsDontHideMoves shows
+			}
 			released := &Replica{T: t, State: before.Fork()}
 			released.SetRules(rules.Revision8)
 			want := m.applyTo(released.State, c)
 
 			body, _ := fsm.DecodeBody(c.Body)
-			Equal(t, fmt.Sprint("the denial of ", body), got.Refusal.GetCode(), want.Refusal.GetCode())
+			Equal(t, fmt.Sprint(body, " lacks seats"), seats.LacksSeats(got.Refusal), seats.LacksSeats(want.Refusal))
 			if !slices.Equal(whoHasSeats(m.State), whoHasSeats(released.State)) {
 				t.Fatalf("%v changed\n%v\nwant\n%v\nin %v", body, got.SeatChanges, want.SeatChanges,
 					(&mixedStep{mixedRun: m, was: before, now: before}).describe())
@@ -67,6 +71,14 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 			return got
 		}
 		m.playFarm(t)
+	})
+}
+
+func movedSeats(before *fsm.View, after *fsm.State) bool {
+	return slices.ContainsFunc(after.LeaseTable.Rows.Keys(), func(id uint64) bool {
+		old, _ := before.Lease(id)
+		next, _ := after.Lease(id)
+		return old != nil && next != nil && !proto.Equal(old.Lease.Charge, next.Lease.Charge)
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -50,5 +51,33 @@ func TestCheckoutTakesWhatATokenHolds(t *testing.T) {
 			}
 			r.Must(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: o.GetLease().GetLease().GetId()}}})
 		}
+	}
+}
+
+// U4: a search for moves must not give a contract up because another product's leases can't leave it.
+func TestOtherProductsDontHideMoves(t *testing.T) {
+	for revision, want := range map[uint32]refusals.Code{rules.Revision8: refusals.QuantityReached, rules.Newest: ""} {
+		r := NewReplica(t)
+		r.SetRules(revision)
+		one := signed.Product{Model: signed.Floating, Quantity: 1}
+		r.Must(ContractBody(MustSign(t, SeatContract("a", map[string]signed.Product{"x": one, "y": one}), VendorKey)))
+		r.Must(ContractBody(MustSign(t, SeatContract("b", map[string]signed.Product{"x": one, "y": one}), VendorKey)))
+		r.Must(ContractBody(MustSign(t, SeatContract("c", map[string]signed.Product{"y": one}), VendorKey)))
+		checkout := func(pool, product string) *fsmpb.Body {
+			ask := &fsmpb.Checkout{Pool: pool, Product: product, User: "ann", Client: "pc", Holder: Holder(1)}
+			return CheckoutBody(ask)
+		}
+		for _, name := range []string{"ab", "bc"} {
+			r.Must(PoolBody(&fsmpb.Pool{
+				Name: name, Contract: name[:1], MoreContracts: []string{name[1:]}, Shared: true, Size: 9,
+				Products: []*fsmpb.PoolProduct{{Name: "x"}, {Name: "y"}},
+			}, true))
+			r.Must(ActivatePoolBody(name, true))
+			r.Must(checkout(name, "x"))
+			r.Must(checkout(name, "y"))
+		}
+
+		// The lease of y in pool bc can move to c, which frees b's seat.
+		Equal(t, "the denial", refusals.Code(r.Do(checkout("ab", "y")).Refusal.GetCode()), want)
 	}
 }
