@@ -17,6 +17,9 @@ import (
 // MaxInputSize bounds the files that commands read. No valid file comes near it.
 const MaxInputSize = 4 << 20
 
+// maxDocumentFileSize bounds a file with one signed document, and the text that may surround it.
+const maxDocumentFileSize = signed.MaxLargeDocument + 64<<10
+
 // OpenInput opens a file that the user named. "-" means standard input. label names the flag or argument in error
 // messages, here and in the functions below.
 func (s *Session) OpenInput(label, name string) (io.ReadCloser, error) {
@@ -79,7 +82,7 @@ func (s *Session) ReadInlineOrFile(label, argument string) (string, error) {
 	if strings.HasPrefix(argument, signed.BorrowKind+".") || strings.HasPrefix(argument, signed.LicenseKeyKind+".") {
 		return argument, nil
 	}
-	text, err := s.ReadFile(label, argument, MaxInputSize)
+	text, err := s.ReadFile(label, argument, maxDocumentFileSize)
 	return string(text), err
 }
 
