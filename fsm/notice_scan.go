@@ -77,6 +77,7 @@ func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 		)),
 	}
 	checkDue(&scan.instances, nowMs, func(serial uint64) int64 { return t.collectAreas(found, serial) })
+	slices.SortStableFunc(found.Areas, func(a, b *fsmpb.AreaSubject) int { return cmp.Compare(a.Serial, b.Serial) })
 	// Unnotified has the license requests whose answer still needs a notification.
 	t.Unnotified.Scan(func(id uint64, _ struct{}) bool {
 		found.Requests = append(found.Requests, id)
