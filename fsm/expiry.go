@@ -1,6 +1,9 @@
 package fsm
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
@@ -8,8 +11,6 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
-	"maps"
-	"slices"
 )
 
 // expire handles an Expire command, which the leader proposes when a deadline has passed. It goes by the state's clocks
@@ -208,6 +209,17 @@ func (t *tables) NextDue() (earliestMs int64, found bool) {
 	return earliestMs, found
 }
 
+// linesOfPools returns the set of lines that some pools draw on, before or after a change.
+func linesOfPools(names []string, before, after *State) map[string]bool {
+	lines := map[string]bool{}
+	for _, name := range names {
+		for _, line := range append(before.linesOfPool(name), after.linesOfPool(name)...) {
+			lines[line] = true
+		}
+	}
+	return lines
+}
+
 // PreviewLosses previews a command that loads a contract or defines pools. It runs the command on a copy of the state
 // at wall time nowMs, and returns the seats that pools would lose (rule K7).
 //
@@ -234,12 +246,7 @@ func (v *View) PreviewLosses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []
 		after.fastForward(startMs)
 	}
 
-	lines := map[string]bool{}
-	for _, name := range slices.Sorted(maps.Keys(redefined)) {
-		for _, line := range append(before.linesOfPool(name), after.linesOfPool(name)...) {
-			lines[line] = true
-		}
-	}
+	lines := linesOfPools(slices.Sorted(maps.Keys(redefined)), before, after)
 	competes := func(name string) bool {
 		return slices.ContainsFunc(before.linesOfPool(name), func(line string) bool { return lines[line] })
 	}

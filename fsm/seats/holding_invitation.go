@@ -151,6 +151,27 @@ func (t *Tables) withoutLingeringSession(p *Pool, ref holdingRef) *Tables {
 	return scratch
 }
 
+// contendersFor returns in queue order the tickets that may gain or lose a holding's room, and the next that waits.
+func (t *Tables) contendersFor(
+	p *Pool, ref holdingRef, room uint64, mark holdingMark, mayJoin func(*Ticket) bool,
+) (tickets []*Ticket) {
+	if !mark.onlyAdds || room != unlimitedRoom {
+		tickets = slices.Collect(t.invitedTo(p, ref))
+	}
+	for ticket := range t.waitingFor(p, ref) {
+		tickets = append(tickets, ticket)
+		if room == 0 {
+			break
+		}
+		if mayJoin(ticket) {
+			room--
+		}
+	}
+
+	slices.SortFunc(tickets, inTurn)
+	return tickets
+}
+
 // invitationsToChange gives a holding's room to the first tickets that can join it, and returns those that change.
 func (t *Tables) invitationsToChange(p *Pool, ref holdingRef, mark holdingMark) (list []*Ticket) {
 	holding := t.Holding(ref.key)
@@ -162,24 +183,7 @@ func (t *Tables) invitationsToChange(p *Pool, ref holdingRef, mark holdingMark) 
 			(ticket.IsInvited() || !limits.ticketExceedsLimit(p, ticket, ref))
 	}
 
-	// Of the waiting tickets, only those matter that could get room, and the one behind them.
-	var tickets []*Ticket
-	left := room
-	for ticket := range t.waitingFor(p, ref) {
-		tickets = append(tickets, ticket)
-		if left == 0 {
-			break
-		}
-		if mayJoin(ticket) {
-			left--
-		}
-	}
-	if !mark.onlyAdds || room != unlimitedRoom {
-		tickets = slices.AppendSeq(tickets, t.invitedTo(p, ref))
-		slices.SortFunc(tickets, inTurn)
-	}
-
-	for _, ticket := range tickets {
+	for _, ticket := range t.contendersFor(p, ref, room, mark, mayJoin) {
 		invites := mayJoin(ticket)
 		if invites {
 			room--

@@ -104,13 +104,16 @@ func (c *Claim) findLingeringLease() {
 // reusesOwnSeats reports whether a claim may skip the queue, because it takes over enough seats from its user's
 // lingering or replaced lease. It may not if an earlier ticket of the same user could use the lingering seats.
 func (d *Decision) reusesOwnSeats() bool {
-	t, p, reused := d.tables, d.pool, d.reusedLease()
+	reused := d.reusedLease()
 	if reused == nil || reused.Count() < d.Ask.Count {
 		return false
 	}
-	if d.replaced != nil || !t.HasRule(rules.QueuesAreServedLast) {
-		return true
-	}
+	return d.replaced != nil || !d.tables.HasRule(rules.QueuesAreServedLast) || d.isFirstInLineFor(reused)
+}
+
+// isFirstInLineFor reports whether no earlier ticket of the claim's user could use their lingering lease.
+func (d *Decision) isFirstInLineFor(reused *Lease) bool {
+	t, p := d.tables, d.pool
 	examined := 0
 	for ticket := range t.ticketsUnder(t.ticketPlaces, p, lingerPlace(d.Ask.Product, d.Ask.User)) {
 		if ticket.turn().compare(d.turn()) >= 0 || examined == MaxPassing && t.HasRule(rules.CommandsReachFewTickets) {

@@ -207,7 +207,7 @@ var closedPoolReasons = map[refusals.Code]refusals.NoneFree{
 
 // countFree finds the largest request that Decide would grant. scan is from scanForAllProducts.
 func (t *Tables) countFree(p *Pool, product string, scan *queueScan) Free {
-	if scan == nil {
+	if scan == nil && t.TicketTable.Len() > 0 {
 		scan = t.scanQueues(p, product)
 	}
 	decide := func(count uint64) *Decision {
@@ -229,10 +229,12 @@ func (t *Tables) countFree(p *Pool, product string, scan *queueScan) Free {
 	fits := func(count uint64) bool { return count <= maximum && decide(count).Refusal() == nil }
 	// The likely answer saves the binary search, each step of which may have to plan hundreds of moves.
 	group := lists.First(one.sources.groups)
-	//nolint:gosec // G115: a quantity is far below 2^31
-	likely := uint64(sort.Search(int(maximum), func(n int) bool {
-		return t.poolShortage(p, one.product, "", uint64(n+1)*one.weight) != nil
-	}))
+	likely := contracts.Excess(maximum, t.UseOf(p).ofProduct(product).Used/one.weight)
+	lacksRoom := func(count uint64) bool { return t.poolShortage(p, one.product, "", count*one.weight) != nil }
+	if lacksRoom(likely) {
+		//nolint:gosec // G115: a quantity is far below 2^31
+		likely = uint64(sort.Search(int(likely), func(n int) bool { return lacksRoom(uint64(n) + 1) }))
+	}
 	free := group.free(overdraftTier)
 	if free < likely*one.weight && t.mayMakeRoomFor(one.Claim) {
 		weight := min(likely*one.weight, t.unusedWithinReach(one.Claim, group, overdraftTier))

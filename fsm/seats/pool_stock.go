@@ -380,14 +380,7 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 		return refusal
 	}
 	stock, demands := s.allot(old, next)
-	// If a contract has shrunk, the pool may keep what it promised, but may not grow. It loses that right if it
-	// replaces all its contracts, or switches Shared on or off.
-	oldDemands := map[string]*demand{}
-	if keepsAnyContract(old, next) && old.Shared == next.Shared {
-		for _, d := range s.demands(old) {
-			oldDemands[d.line] = d
-		}
-	}
+	oldDemands := s.demandsToKeep(old, next)
 	for _, newDemand := range demands {
 		if refusal := s.demandRefusal(old, next, newDemand, oldDemands[newDemand.line]); refusal != nil {
 			return refusal
@@ -407,6 +400,18 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 	stateCopy, poolCopy := s.fork(), store.Edit(next)
 	stateCopy.ReplacePool(old, poolCopy)
 	return stateCopy.leaveDroppedContracts(old, poolCopy)
+}
+
+// demandsToKeep returns old's demands by line. If a contract has shrunk, the pool may keep what it promised, but may
+// not grow. It loses that right if it replaces all its contracts, or switches Shared on or off.
+func (t *Tables) demandsToKeep(old, next *Pool) map[string]*demand {
+	byLine := map[string]*demand{}
+	if keepsAnyContract(old, next) && old.Shared == next.Shared {
+		for _, d := range t.demands(old) {
+			byLine[d.line] = d
+		}
+	}
+	return byLine
 }
 
 func keepsAnyContract(old, next *Pool) bool {

@@ -89,9 +89,8 @@ func (q *queueScan) walk() possibleOffer {
 			break
 		}
 		queue := head.queue
-		if queue.pool.Product(head.product) == nil ||
-			queue.poolFull && head.reservation == "" && head.kind.resourceName == "" {
-			continue // the ticket gets nothing, and holds back nothing more
+		if head.hasNoEffect() {
+			continue
 		}
 		ticket, _ := t.TicketTable.Get(head.id)
 		c := t.claimInQueue(queue.pool, ticket.Ask, head.reservation)
@@ -119,6 +118,12 @@ func (q *queueScan) walk() possibleOffer {
 		}
 	}
 	return possibleOffer{}
+}
+
+// hasNoEffect reports whether a ticket can get nothing, and would hold back no more than the tickets before it.
+func (h laneHead) hasNoEffect() bool {
+	return h.queue.pool.Product(h.product) == nil ||
+		h.queue.poolFull && h.reservation == "" && h.kind.resourceName == ""
 }
 
 // skip records what a ticket that gets no seats holds back. shortage is nil if the ticket has merely expired.
@@ -332,14 +337,7 @@ func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadIn
 	boughtSeatWithheld := false
 	i := -1
 	for _, mark := range list {
-		if len(available) == 0 || mark.line != c.Ask.Product && mark.line != available[0].unitLine {
-			continue
-		}
-		// A ticket's earmarks mostly have the order of the sources.
-		i++
-		if i == len(available) || available[i].Key() != mark.contract {
-			i = slices.IndexFunc(available, func(src source) bool { return src.Key() == mark.contract })
-		}
+		i = mark.findIn(available, c.Ask.Product, i+1) // a ticket's earmarks mostly have the order of the sources
 		samePool := mark.pool == c.pool.ID
 		if i < 0 || samePool && mark.reservation != c.reservation && c.fitsReservation(t) {
 			continue
@@ -366,6 +364,17 @@ func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadIn
 		withholdOverdraft(available)
 	}
 	return aheadInOtherPools, heldBack
+}
+
+// findIn returns the position of the source that the earmark covers, or -1. It tries the likely position first.
+func (mark earmark) findIn(list sources, product string, likely int) int {
+	switch {
+	case len(list) == 0 || mark.line != product && mark.line != list[0].unitLine:
+		return -1
+	case likely < len(list) && list[likely].Key() == mark.contract:
+		return likely
+	}
+	return slices.IndexFunc(list, func(src source) bool { return src.Key() == mark.contract })
 }
 
 // leaveOf returns the most that the earmarks would leave a claim of a group, even if all leases moved away.

@@ -24,7 +24,7 @@ func (t *Tables) scanQueues(p *Pool, product string) *queueScan {
 
 // scanForAllProducts returns one scan that suits each product of a pool, or nil if a scan for each is less work.
 func (t *Tables) scanForAllProducts(p *Pool) *queueScan {
-	if !t.countsSeats(p) {
+	if !t.countsSeats(p) && t.TicketTable.Len() > 0 {
 		return t.scanQueues(p, "")
 	}
 	if !t.isCrowded(p) {

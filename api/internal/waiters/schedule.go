@@ -30,7 +30,7 @@ type Schedule struct {
 
 // Pause returns the time until a ticket's next poll. estimate is its estimated wait, or 0.
 func (s *Schedule) Pause(p seats.Prospect, estimate time.Duration) time.Duration {
-	class := bits.Len(uint(Distance(p))) //nolint:gosec // G115: it is not negative
+	class := bits.Len(uint(Distance(p)))
 	var pause time.Duration
 	for i := range class + 1 {
 		pause += time.Duration(s.paused[i].Load()) * pausePerTicket

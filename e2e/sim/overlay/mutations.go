@@ -493,7 +493,7 @@ var mutations = []mutation{
 		{"fsm/seats/resource_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket keeps no room in its limits", edits: []edit{
-		{"fsm/seats/who_limit.go", "if len(l.pool.Limits) == 0 ||", "if true ||"},
+		{"fsm/seats/queue_limit.go", "if !t.HasRule(rules.TicketsKeepTheirRoom) ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "an offer outlives its rig", edits: []edit{
 		{"fsm/seats/pool.go", "\ts.WithdrawOffersWithoutSeat(p)\n", ""},
@@ -536,15 +536,16 @@ var mutations = []mutation{
 	}, test: "./fsm TestMixedSettings"},
 	{name: "a checkout serves no queue", edits: []edit{
 		{
-			"fsm/seats/settle.go", "if len(s.changedPools)+len(s.changedContracts)+len(s.joinable) > 0 {",
-			"if body.GetCheckout() != nil && o.GetLease() != nil {\n\t\ts.marks = marks{}\n\t}\n\tif len(s.changedPools)+len(s.changedContracts)+len(s.joinable) > 0 {",
+			"fsm/seats/settle.go", "if len(s.changedQueues)+len(s.changedContracts)+len(s.joinable) > 0 {",
+			"if body.GetCheckout() != nil && o.GetLease() != nil {\n\t\ts.marks = marks{}\n\t}\n" +
+				"\tif len(s.changedQueues)+len(s.changedContracts)+len(s.joinable) > 0 {",
 		},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a ticket waits beside its user's lingering seat", edits: []edit{
 		{
 			"fsm/seats/settle.go",
-			"return s.offerLingering(q.pool)",
-			"return false && s.offerLingering(q.pool)",
+			"return s.offerLingering(scan, q)",
+			"return false && s.offerLingering(scan, q)",
 		},
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "a shared pool's ticket holds back promised seats", edits: []edit{
