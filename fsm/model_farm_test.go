@@ -33,7 +33,8 @@ func roll[T any](f *farmRun, values ...T) T { return values[f.dice.IntN(len(valu
 func (f *farmRun) chance(n int) bool { return f.dice.IntN(n) == 0 }
 
 func (m *mixedRun) playFarm(t *rapid.T) {
-	f := &farmRun{mixedRun: m, dice: rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), rapid.Uint64().Draw(t, "too")))}
+	source := rand.NewPCG(rapid.Uint64().Draw(t, "seed"), rapid.Uint64().Draw(t, "stream"))
+	f := &farmRun{mixedRun: m, dice: rand.New(source)}
 	f.users, f.hosts, f.cost = roll(f, 2, 4, 12), roll(f, 2, 5, 20), roll[uint64](f, 1, 1, 1, 3)
 	seat := roll(f, signed.Terms{}, signed.Terms{}, roll(f, seatmix.Seats...))
 	for _, id := range []string{"a", "b", "c"} {

@@ -101,7 +101,8 @@ func newBenchQueue(b *testing.B, shape queueShape, tickets int) *benchQueue {
 func (q *benchQueue) buy(p *fsmpb.Pool) {
 	var keys []string
 	for i := range q.contracts {
-		doc := SeatContract(fmt.Sprint("c", i), map[string]signed.Product{"units": {Model: signed.Floating, Quantity: 600}})
+		units := signed.Product{Model: signed.Floating, Quantity: 600}
+		doc := SeatContract(fmt.Sprint("c", i), map[string]signed.Product{"units": units})
 		doc.Terms = map[string]signed.Terms{}
 		for _, x := range p.Products {
 			doc.Products[x.Name] = signed.Product{Model: signed.Floating, Quantity: uint64(2000 / q.contracts)}

@@ -50,7 +50,8 @@ func newCompany(t *testing.T, scale int) *company {
 	}
 
 	c.load(signed.Contract{ID: "labs", Products: floating(10, "scope")})
-	key, err := signed.EncodePublicKey(ed25519.NewKeyFromSeed(vendorKey[ed25519.SeedSize:]).Public().(ed25519.PublicKey))
+	otherKey := ed25519.NewKeyFromSeed(vendorKey[ed25519.SeedSize:])
+	key, err := signed.EncodePublicKey(otherKey.Public().(ed25519.PublicKey))
 	check(t, err)
 	c.saved["other_key"] = fmt.Sprintf("%q", key)
 	c.wait(time.Minute)

@@ -359,7 +359,8 @@ func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 
 // plus returns q with n more of one name, modulo 2^64. It drops that name at zero.
 func plus(q base.Quantities, name string, n uint64) base.Quantities {
-	i, found := slices.BinarySearchFunc(q, name, func(x base.Quantity, y string) int { return strings.Compare(x.Name, y) })
+	byName := func(x base.Quantity, y string) int { return strings.Compare(x.Name, y) }
+	i, found := slices.BinarySearchFunc(q, name, byName)
 	before, after := q[:i], q[i:]
 	if found {
 		n, after = n+q[i].N, after[1:]

@@ -67,7 +67,7 @@ type Tables struct {
 	idlers           store.Index[PoolKey]          // leases that are idle for too long, those with a warning first
 	members          store.Index[sessionKey]       // the leases of each holding
 	leaseClasses     store.Index[PoolKey]          // the leases that could move between the contracts of a pool
-	lineClasses      store.Index[PoolKey]          // the same, with the hash of a contract and line in place of the pool
+	lineClasses      store.Index[PoolKey]          // the same, with a hash of contract and line as the pool
 	OpenProjects     int                           // the number of holdings of projects
 	borrows          store.Index[PoolKey]          // the borrows of each pool, by their ends
 	Borrowers        store.Index[PoolKey]          // the borrows of each pool, by user and machine

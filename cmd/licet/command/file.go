@@ -17,8 +17,8 @@ import (
 // MaxInputSize bounds the files that commands read. No valid file comes near it.
 const MaxInputSize = 4 << 20
 
-// maxDocumentFileSize bounds a file with one signed document, and the text that may surround it.
-const maxDocumentFileSize = signed.MaxLargeDocument + 64<<10
+// maxKeyFileSize bounds a file with a license key or a borrow token.
+const maxKeyFileSize = 1 << 20
 
 // OpenInput opens a file that the user named. "-" means standard input. label names the flag or argument in error
 // messages, here and in the functions below.
@@ -82,7 +82,7 @@ func (s *Session) ReadInlineOrFile(label, argument string) (string, error) {
 	if strings.HasPrefix(argument, signed.BorrowKind+".") || strings.HasPrefix(argument, signed.LicenseKeyKind+".") {
 		return argument, nil
 	}
-	text, err := s.ReadFile(label, argument, maxDocumentFileSize)
+	text, err := s.ReadFile(label, argument, maxKeyFileSize)
 	return string(text), err
 }
 

@@ -204,7 +204,8 @@ func TestDoctorWarnsNearLimits(t *testing.T) {
 func TestDoctorSumsUpManyShortfalls(t *testing.T) {
 	contract := apiv1.Contract{ID: "tools"}
 	for product := range strings.SplitSeq("abcdefghijklmnopqrstuvwxyz", "") {
-		contract.Shortfalls = append(contract.Shortfalls, apiv1.Shortfall{Product: product, Bought: 1, Cause: "no_pool"})
+		shortfall := apiv1.Shortfall{Product: product, Bought: 1, Cause: "no_pool"}
+		contract.Shortfalls = append(contract.Shortfalls, shortfall)
 	}
 	f := commandtest.NewFake(t, 200, "")
 	others := commandtest.JSONHandler(map[string]string{
