@@ -63,6 +63,8 @@ type Gossip struct {
 	routes map[string]*route
 	// joiningSeeds holds the seeds that are being contacted right now.
 	joiningSeeds map[string]bool
+	// joinedAt holds when each seed last responded.
+	joinedAt map[string]time.Time
 }
 
 // Start starts gossiping. It encrypts with keys, unless keys is nil.
@@ -112,6 +114,7 @@ func Start(self Self, o Options, keys *Keyring, log hclog.Logger) (*Gossip, erro
 		address:      netip.MustParseAddrPort(o.Advertise),
 		routes:       map[string]*route{},
 		joiningSeeds: map[string]bool{},
+		joinedAt:     map[string]time.Time{},
 	}, nil
 }
 
@@ -124,14 +127,19 @@ func splitAddress(address string) (string, int, error) {
 // old address, it contacts all seeds, so that they learn the new one. The work runs in the background, because a seed
 // that accepts the connection but stays silent takes several seconds.
 func (g *Gossip) JoinSeeds() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
 	known := map[string]bool{}
 	if !g.conflicts.ownAddressDisputed() {
+		// A host name or a forwarded port never matches a node's address, so a recent response counts too.
+		for seed, at := range g.joinedAt {
+			known[seed] = time.Since(at) < routeCheckInterval
+		}
 		for _, n := range g.liveNodes.list() {
 			known[n.gossipAddress] = true
 		}
 	}
-	g.mu.Lock()
-	defer g.mu.Unlock()
+
 	for _, seed := range g.seeds {
 		if !known[seed] && !g.joiningSeeds[seed] {
 			g.joiningSeeds[seed] = true
@@ -141,12 +149,16 @@ func (g *Gossip) JoinSeeds() {
 }
 
 func (g *Gossip) joinSeed(seed string) {
-	if _, err := g.memberlist.Join([]string{seed}); err != nil {
-		g.log.Debug("a gossip seed is unreachable", "seed", seed, "reason", err)
-	}
+	_, err := g.memberlist.Join([]string{seed})
+
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	delete(g.joiningSeeds, seed)
+	if err != nil {
+		g.log.Debug("a gossip seed is unreachable", "seed", seed, "reason", err)
+		return
+	}
+	g.joinedAt[seed] = time.Now()
 }
 
 // NodeAddresses returns the node-port addresses of all live nodes, including this one.

@@ -133,3 +133,20 @@ func await(t *testing.T, what string, condition func() bool) {
 		}
 	}
 }
+
+func TestSeedWithANameIsLeftAloneOnceJoined(t *testing.T) {
+	t.Parallel()
+	lyon := gossipAt(t, "lyon")
+	seed := strings.Replace(lyon.own(), "127.0.0.1", "localhost", 1)
+	paris := gossipAt(t, "paris", seed)
+	t.Cleanup(func() { _ = errors.Join(lyon.Stop(), paris.Stop()) })
+
+	paris.joinSeed(seed)
+	first := paris.joinedAt[seed]
+	paris.JoinSeeds()
+	paris.mu.Lock()
+	defer paris.mu.Unlock()
+	if paris.joiningSeeds[seed] || paris.joinedAt[seed].After(first) {
+		t.Error("the seed was joined again at once")
+	}
+}
