@@ -12,6 +12,7 @@ import (
 	"io/fs"
 	"iter"
 	"maps"
+	"net"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -39,6 +40,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/connection/dial"
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/internal/system/roundtrip"
@@ -64,6 +66,7 @@ type Core struct {
 	Links     *links.Table    // which nodes can reach each other
 	Refusals  *peers.Refusals // logs the connections that this node rejects
 	overrides addressOverrides
+	dialer    *dial.Dialer
 	Gossip    *gossip.Gossip
 	Leader    *leaderwatch.Watch
 	Policy    atomic.Pointer[Policy]
@@ -112,7 +115,29 @@ func New(o Options) *Core {
 	c.Clock = clock.New(o.Clock, o.MaxClockSkew)
 	c.Links = links.New(o.ID, o.Site, o.HTTPAdvertise, c.Clock.Steady)
 	c.SetPolicy(o.Policy)
+
+	c.dialer = &dial.Dialer{
+		CacheDir:  filepath.Join(o.DataDir, "hosts"),
+		Lookup:    lookupHost,
+		AlwaysTLS: true,
+		Timeout:   c.Timeout(roundtrip.Connect),
+	}
+	if o.Dial == nil {
+		c.Options.Dial = func(ctx context.Context, address string) (net.Conn, error) {
+			return c.dialer.DialContext(ctx, "tcp", address)
+		}
+	}
 	return c
+}
+
+// lookupHost is replaced in tests.
+var lookupHost = net.DefaultResolver.LookupHost
+
+// LookupFails reports whether DNS fails to resolve the name in another node's host:port. This node then dials the IP
+// addresses that it remembers, if any. LookupFails doesn't wait for DNS, so call it regularly.
+func (c *Core) LookupFails(address string) bool {
+	host, _, _ := net.SplitHostPort(address) // an invalid address was never looked up
+	return c.dialer.LookupFails(c.Ctx, host)
 }
 
 // Timeout scales one of the timeouts of package roundtrip to this node's settings.

@@ -36,7 +36,7 @@ type Options struct {
 	// Port is the shared TLS port, already listening. The node takes ownership and closes it.
 	Port         *transport.Port
 	Certificates *transport.Certificates
-	// Dial opens connections to other nodes. If it is nil, TCP is used.
+	// Dial opens connections to other nodes. If it is nil, TCP is used, with remembered addresses when DNS fails.
 	Dial transport.Dial
 	// Gossip configures peer discovery. If it is nil, the node only uses Peers.
 	Gossip *Gossip

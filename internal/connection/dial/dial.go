@@ -1,4 +1,4 @@
-// Package dial connects clients to nodes, even while the DNS server is on the other side of a network partition.
+// Package dial connects to nodes, even while the DNS server is on the other side of a network partition.
 package dial
 
 import (
@@ -21,9 +21,10 @@ const (
 	// fallbackDelay is how long a dial waits for DNS before it uses cached addresses, and for one address before
 	// it also tries the next.
 	fallbackDelay = 200 * time.Millisecond
-	// dialTimeout limits a dial. A lookup may take longer, because its result serves the next dial.
-	dialTimeout   = roundtrip.Connect
+	// lookupTimeout is longer than a dial, because the result serves the next dial.
 	lookupTimeout = 20 * time.Second
+	// recheckInterval is how often LookupFails repeats a lookup.
+	recheckInterval = 10 * time.Second
 )
 
 // Dialer remembers the addresses of hosts, and uses them when DNS is slow or fails. It only makes the TCP connection,
@@ -36,21 +37,33 @@ type Dialer struct {
 	// AlwaysTLS says that all connections use TLS. Only then is a cached address used when DNS says that the name
 	// doesn't exist. That happens when a public DNS server stands in for the company's.
 	AlwaysTLS bool
+	// Timeout limits a dial. Zero means roundtrip.Connect.
+	Timeout time.Duration
 
-	// cache maps hosts to their addresses.
-	cache, prefetchedHosts sync.Map
+	// These map each host to its addresses, to when its last lookup began, and to the last lookup's error.
+	cache, lookedUpAt, lookupErrors sync.Map
+}
+
+// LookupFails reports whether the last lookup of a host failed. Connections last for months, so it also repeats an old
+// lookup, in the background.
+func (d *Dialer) LookupFails(ctx context.Context, host string) bool {
+	if at, ok := d.lookedUpAt.Load(host); ok && time.Since(at.(time.Time)) >= recheckInterval {
+		d.startLookup(ctx, host)
+	}
+	err, _ := d.lookupErrors.Load(host)
+	return err != nil
 }
 
 // Prefetch looks up a host once, in the background. The client may first need that host during a partition.
 func (d *Dialer) Prefetch(ctx context.Context, host string) {
-	if _, seen := d.prefetchedHosts.LoadOrStore(host, true); !seen && net.ParseIP(host) == nil {
+	if _, seen := d.lookedUpAt.Load(host); !seen && net.ParseIP(host) == nil {
 		d.startLookup(ctx, host)
 	}
 }
 
 // DialContext is like that of net.Dialer.
 func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
-	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	ctx, cancel := context.WithTimeout(ctx, cmp.Or(d.Timeout, roundtrip.Connect))
 	defer cancel()
 	host, port, err := net.SplitHostPort(address)
 	if err != nil || net.ParseIP(host) != nil {
@@ -70,11 +83,13 @@ type result[T any] struct {
 
 // startLookup starts a lookup that outlasts ctx, and remembers what it finds.
 func (d *Dialer) startLookup(ctx context.Context, host string) <-chan result[[]string] {
+	d.lookedUpAt.Store(host, time.Now())
 	done := make(chan result[[]string], 1)
 	go func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lookupTimeout)
 		defer cancel()
 		addresses, err := d.Lookup(ctx, host)
+		d.lookupErrors.Store(host, err)
 		if err == nil {
 			d.cacheAddresses(host, addresses)
 		}
