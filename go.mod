@@ -26,7 +26,6 @@ require (
 	github.com/hashicorp/golang-lru/v2 v2.0.7 // a bounded number of clients whose requests are counted
 	github.com/hashicorp/memberlist v0.6.0 // gossip: how nodes find each other; pinned: v0.7.0 needs a go-metrics without a package that raft-boltdb v2.3.1 imports
 	github.com/hashicorp/raft v1.7.3 // consensus: log, elections, snapshots, members; pinned: v1.8.0 needs a go-metrics without a package that raft-boltdb v2.3.1 imports
-	github.com/hashicorp/raft-autopilot v0.3.0 // promotes new members, and removes dead ones if told to; pinned with raft
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1 // the log and raft's vote on disk; pinned with raft
 	github.com/klauspost/compress v1.20.1 // packed files of the audit trail, by its zstd alone, which reports read several times faster than gzip
 	github.com/mattn/go-ieproxy v0.0.12 // Windows' proxy settings, including setup scripts and automatic detection
@@ -98,14 +97,11 @@ require (
 	github.com/russross/blackfriday/v2 v2.1.0 // indirect
 	github.com/santhosh-tekuri/jsonschema/v6 v6.0.3 // indirect
 	github.com/sean-/seed v0.0.0-20170313163322-e2103e2c3529 // indirect
-	github.com/stretchr/objx v0.5.3 // indirect
-	github.com/stretchr/testify v1.12.1 // indirect
 	github.com/xrash/smetrics v0.0.0-20240521201337-686a1a2994c1 // indirect
 	go.opentelemetry.io/auto/sdk v1.2.1 // indirect
 	go.opentelemetry.io/otel/exporters/otlp/otlptrace v1.47.0 // indirect
 	go.opentelemetry.io/otel/log v1.47.0 // indirect
 	go.opentelemetry.io/otel/metric v1.47.0 // indirect
-	go.yaml.in/yaml/v3 v3.0.5 // indirect
 	golang.org/x/crypto v0.57.0 // indirect
 	golang.org/x/image v0.45.0 // indirect
 	golang.org/x/mod v0.41.0 // indirect

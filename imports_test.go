@@ -56,7 +56,7 @@ var rules = []struct {
 	},
 	{
 		packages: "...", except: "cluster/... e2e/company", direct: true,
-		never: "github.com/hashicorp/raft/... github.com/hashicorp/raft-autopilot github.com/hashicorp/raft-boltdb/... github.com/hashicorp/memberlist",
+		never: "github.com/hashicorp/raft/... github.com/hashicorp/raft-boltdb/... github.com/hashicorp/memberlist",
 		why:   "only the cluster knows Raft and gossip; the generator of a company writes a snapshot",
 	},
 	{

@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
-	autopilot "github.com/hashicorp/raft-autopilot"
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/archive"
@@ -104,8 +103,7 @@ func (n *Node) CloseStore() error { return n.core.Store.Close() }
 
 // RemoveSilent asks the leader to remove a member, as autopilot does for one that seems dead.
 func (n *Node) RemoveSilent(id string) {
-	m, _ := n.core.FindMember(id)
-	n.members.Pilot.RemoveFailedServer(&autopilot.Server{ID: m.ID, Address: m.Address})
+	_ = n.members.Pilot.RemoveIfSilent(raft.ServerID(id))
 }
 
 // Handed exposes AwaitTransfer, which waits for a leadership transfer.

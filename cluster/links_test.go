@@ -51,7 +51,7 @@ func TestEveryNodeKnowsOfABrokenLink(t *testing.T) {
 		a.setCut(t, true, b)
 		for _, s := range list {
 			s.awaitMember(b, "a healthy member with one broken link", func(m cluster.Member) bool {
-				return slices.Equal(m.Links.GetUnreachable(), []string{a.options.ID}) && (s != a || m.HealthyElsewhere)
+				return slices.Equal(m.Links.GetUnreachable(), []string{a.options.ID}) && m.Healthy
 			})
 		}
 		if !a.node.IsHomeNodeReachable(t.Context(), b.node.HomeNodeName()) { // S5
@@ -59,7 +59,7 @@ func TestEveryNodeKnowsOfABrokenLink(t *testing.T) {
 		}
 		b.stop()
 		a.awaitMember(b, "a stopped member keeps only its site", func(m cluster.Member) bool {
-			return m.Links == nil && !m.HealthyElsewhere && m.Site == b.options.Site
+			return m.Links == nil && !m.Healthy && m.Site == b.options.Site
 		})
 	})
 }

@@ -339,15 +339,11 @@ func TestLeadershipIsHandedToWhoIsThere(t *testing.T) {
 // few voters would be left.
 func TestSilentMemberIsRemovedDownToAFloor(t *testing.T) {
 	virtually(t, func(t *testing.T) {
-		log := new(lines)
 		list := sites(t, 4)
 		list[3].options.ExpectedNodes = 3
 		for i, s := range list {
 			s.options.ExpectedNodes, s.options.Peers = 3, []string{list[0].listen, list[1].listen, list[2].listen}
 			s.options.Policy.RemoveDeadAfter = 3 * time.Second
-			s.options.Log = hclog.New(
-				&hclog.LoggerOptions{Name: s.options.ID, Level: hclog.Debug, Output: log, IndependentLevels: true},
-			)
 			if i < 3 {
 				s.start()
 			}
@@ -377,12 +373,7 @@ func TestSilentMemberIsRemovedDownToAFloor(t *testing.T) {
 			t.Fatal(err)
 		}
 		order[1].stop()
-		eventually(t, "the leader would rather keep the next one", func() error {
-			if len(log.with("will not remove server node as it would leave less voters", order[1].options.ID)) == 0 {
-				return errors.New("it does not say so")
-			}
-			return nil
-		})
+		<-time.After(time.Minute)
 		if n := members(); n != 3 {
 			t.Errorf("%d members are left", n)
 		}

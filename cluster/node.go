@@ -200,7 +200,7 @@ func (n *Node) openRaft() error {
 	n.core.Replica.StartSnapshotIndex = n.core.NewestSnapshot().Index
 	n.createRaftTransport(log)
 	// The transport wraps the log, so that a new entry wakes up replication to idle followers.
-	storage.Logs = n.core.Transport.Logs()
+	storage.Logs = n.core.Meter.TimeWrites(n.core.Transport.Logs())
 	config := newRaftConfig(o, log)
 	if n.core.Raft, err = storage.NewRaft(config, n.core.Replica, n.core.Transport); err != nil {
 		select {
@@ -226,7 +226,7 @@ func (n *Node) createRaftTransport(log hclog.Logger) {
 		Dial:               o.Dial,
 		ResolveAddress:     func(address string) string { return n.core.ResolvePeer(address).Address },
 	})
-	n.core.Transport = raftnet.New(n.core.Links.CountReceived(n.guard.FilteredRaftLayer()), log, raftnet.Options{
+	n.core.Transport = raftnet.New(n.core.Links.Observe(n.guard.FilteredRaftLayer()), log, raftnet.Options{
 		HeartbeatTimeout: o.HeartbeatTimeout,
 		Stopped:          n.core.Stopped,
 		Logs:             n.core.Logs,
@@ -258,6 +258,7 @@ func (n *Node) run() {
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
 	n.core.Leader.Links = n.core.Links
 	n.members.CreatePilot()
+	n.members.ProbeSelf = (&server{node: n}).Probe
 	n.writer.Start()
 	n.reader.Start()
 	n.startRPCServer()
@@ -275,6 +276,7 @@ func (n *Node) run() {
 	n.running.Go(n.watchCounts)
 	n.running.Go(n.watch.ExpireEndpoints)
 	n.running.Go(n.watch.WatchLinks)
+	n.running.Go(func() { n.core.Meter.WatchProcessor(n.core.Ctx) })
 	n.running.Go(func() {
 		n.joining.JoinOrCreate(n.core.Ctx)
 		n.watch.WatchMembership()
@@ -306,11 +308,11 @@ func (n *Node) Endpoints() (urls []string, digest string) { return n.watch.Endpo
 
 // Ready returns an *Error that says why the node can't serve now, or nil.
 func (n *Node) Ready() error {
-	switch dataFault := n.guard.CheckCanServe(); {
+	switch fault := cmp.Or(n.guard.CheckCanServe(), n.core.CheckNotTooSlow()); {
 	case n.core.Stopping.Load():
 		return failure.Errorf(failure.ShuttingDown, "Node %s is shutting down.", n.core.Options.ID)
-	case dataFault != nil:
-		return dataFault
+	case fault != nil:
+		return fault
 	case !n.core.HasClusterData():
 		return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
 	case n.core.View().ClusterID() == "":

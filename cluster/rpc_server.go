@@ -5,6 +5,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/fitness"
 	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm"
@@ -39,6 +40,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		Keyring:       n.keys.KeyringState(),
 		SigningKeys:   n.core.Identity.SigningKeys().IDs(),
 		Admission:     n.core.Identity.Admission(),
+		Delays:        n.core.Meter.Delays(),
 	}
 	n.upgrade.Features.Announcement(reply.Node).AddTo(reply, request)
 	n.timekeeper.DescribeTime(reply, view, request.BeforeTerm)
@@ -51,7 +53,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	// A node leaves out its links if its data differs from the cluster's, which DescribeMembership has just checked.
 	if !reply.Differs {
 		reply.Links = n.core.Links.Rows()
-		reply.Links[reply.Node].Healthy = n.core.Leader.IsCaughtUp()
+		reply.Links[reply.Node].Healthy = n.core.Leader.IsCaughtUp() && fitness.OfDelays(reply.Delays).Healthy
 	}
 	if n.core.Gossip != nil {
 		reply.Gossip = n.core.Gossip.State()

@@ -425,6 +425,9 @@ func (s *certState) explainAlert(err error) error {
 	return fmt.Errorf("%w (%w)", ErrRefusedByPeer, err)
 }
 
+// ErrHandshake is wrapped by the error of a dial that failed after TCP had connected.
+var ErrHandshake = errors.New("TLS handshake")
+
 // clientHandshake performs the client's side of the TLS handshake. wantNode is the expected node id, or empty for any
 // node. The caller closes raw on error.
 func (s *certState) clientHandshake(
@@ -438,7 +441,7 @@ func (s *certState) clientHandshake(
 	config.ServerName = greeting
 	connected.Conn = tls.Client(raw, config)
 	if err := connected.HandshakeContext(ctx); err != nil {
-		return nil, fmt.Errorf("TLS handshake: %w", s.explainAlert(err))
+		return nil, fmt.Errorf("%w: %w", ErrHandshake, s.explainAlert(err))
 	}
 	if agreed := connected.ConnectionState().NegotiatedProtocol; agreed != protocol {
 		return nil, fmt.Errorf("%w: wanted %q, got %q", ErrProtocol, protocol, agreed)

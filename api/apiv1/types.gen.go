@@ -3243,11 +3243,17 @@ type Member struct {
 	// Backlog How far a member is behind the leader. Omitted unless the member reaches the leader, and has lacked a committed entry for several seconds.
 	Backlog *MemberBacklog `json:"backlog,omitempty"`
 
+	// Cause Why the member is unhealthy, if that is known: `slow_disk`, `starved` (of processor time), `dial_fails` (only old connections to it work) or `handshake_stalls` (TCP connects, but TLS times out).
+	Cause string `json:"cause,omitempty"`
+
 	// CertificateEnds When the first of the member's certificates expires.
 	CertificateEnds *time.Time `json:"certificate_ends,omitempty"`
 
 	// ClockOffsetMs How far the member's clock is ahead of the responding node's, in milliseconds. Omitted if the member is unreachable.
 	ClockOffsetMs *int64 `json:"clock_offset_ms,omitempty"`
+
+	// DelayMs For `slow_disk` and `starved`, the member's last long wait, in milliseconds.
+	DelayMs int64 `json:"delay_ms,omitempty"`
 
 	// Gossip Where a member gossips, and which other members it can't reach that way.
 	Gossip *MemberGossip `json:"gossip,omitempty"`
@@ -3350,6 +3356,9 @@ type MemberLinks struct {
 
 	// Unreachable The ids of the members that have not responded to it for at least four seconds.
 	Unreachable []string `json:"unreachable,omitempty"`
+
+	// Unresolved The ids of the members whose host names it can't resolve.
+	Unresolved []string `json:"unresolved,omitempty"`
 }
 
 // MemberList Example: {"leader":"lyon","members":[{"address":"127.0.0.1:7101","clock_offset_ms":-3,"healthy":true,"http":"http://127.0.0.1:7001","id":"bordeaux","index":1742,"last_contact_ms":12,"leader":false,"site":"bordeaux","voter":true},{"address":"127.0.0.1:7102","healthy":true,"http":"http://127.0.0.1:7002","id":"lyon","index":1742,"last_contact_ms":0,"leader":true,"site":"lyon","voter":true}]}

@@ -268,6 +268,13 @@ schemas:
       leader: {type: boolean}
       healthy: {type: boolean,
         description: True if the member responds to this node or to another one and keeps up with the leader.}
+      cause:
+        type: string
+        description: >-
+          Why the member is unhealthy, if that is known: `slow_disk`, `starved` (of processor time), `dial_fails` (only
+          old connections to it work) or `handshake_stalls` (TCP connects, but TLS times out).
+      delay_ms: {type: integer, format: int64, minimum: 0,
+        description: "For `slow_disk` and `starved`, the member's last long wait, in milliseconds."}
       last_contact_ms: {type: integer, format: int64, minimum: 0, pointer: true,
         description: "The time since the member last heard from the leader, in milliseconds."}
       index: {type: integer, format: uint64, minimum: 0, pointer: true,
@@ -304,6 +311,8 @@ schemas:
       reaches: {type: array, items: {type: string}, description: The ids of the members that respond to it.}
       unreachable: {type: array, items: {type: string},
         description: The ids of the members that have not responded to it for at least four seconds.}
+      unresolved: {type: array, items: {type: string},
+        description: The ids of the members whose host names it can't resolve.}
       round_trips_ms:
         type: object
         additionalProperties: {type: integer, format: int64, minimum: 1}

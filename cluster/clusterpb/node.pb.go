@@ -589,8 +589,10 @@ type ProbeReply struct {
 	StoredBytes int64 `protobuf:"varint,120,opt,name=stored_bytes,json=storedBytes,proto3" json:"stored_bytes,omitempty"`
 	// The node's raft.heartbeat_timeout, if the probe is thorough.
 	HeartbeatTimeoutMs int64 `protobuf:"varint,121,opt,name=heartbeat_timeout_ms,json=heartbeatTimeoutMs,proto3" json:"heartbeat_timeout_ms,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Present if the node is slow, or its latest wait was long.
+	Delays        *Delays `protobuf:"bytes,130,opt,name=delays,proto3" json:"delays,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ProbeReply) Reset() {
@@ -966,6 +968,66 @@ func (x *ProbeReply) GetHeartbeatTimeoutMs() int64 {
 	return 0
 }
 
+func (x *ProbeReply) GetDelays() *Delays {
+	if x != nil {
+		return x.Delays
+	}
+	return nil
+}
+
+// Delays has a node's last long waits. Each is 0 unless such waits persist.
+type Delays struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	DiskMs        int64                  `protobuf:"varint,1,opt,name=disk_ms,json=diskMs,proto3" json:"disk_ms,omitempty"`
+	ProcessorMs   int64                  `protobuf:"varint,2,opt,name=processor_ms,json=processorMs,proto3" json:"processor_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Delays) Reset() {
+	*x = Delays{}
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Delays) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Delays) ProtoMessage() {}
+
+func (x *Delays) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Delays.ProtoReflect.Descriptor instead.
+func (*Delays) Descriptor() ([]byte, []int) {
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Delays) GetDiskMs() int64 {
+	if x != nil {
+		return x.DiskMs
+	}
+	return 0
+}
+
+func (x *Delays) GetProcessorMs() int64 {
+	if x != nil {
+		return x.ProcessorMs
+	}
+	return 0
+}
+
 // LinkRow says which members one member can call on the node port. A member in neither list is unknown.
 type LinkRow struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -980,14 +1042,18 @@ type LinkRow struct {
 	// The round trip to each member in reaches, rounded up, or 0 if it is not known yet. Empty before 0.7.0.
 	RoundTripsMs []int64 `protobuf:"varint,7,rep,packed,name=round_trips_ms,json=roundTripsMs,proto3" json:"round_trips_ms,omitempty"`
 	// Absent unless the member is behind.
-	Backlog       *Backlog `protobuf:"bytes,8,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	Backlog *Backlog `protobuf:"bytes,8,opt,name=backlog,proto3" json:"backlog,omitempty"`
+	// The members that Raft's last dial didn't reach. True if TCP connected, but the TLS handshake timed out.
+	FailedDials map[string]bool `protobuf:"bytes,9,rep,name=failed_dials,json=failedDials,proto3" json:"failed_dials,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	// The members whose host names don't resolve.
+	Unresolved    []string `protobuf:"bytes,10,rep,name=unresolved,proto3" json:"unresolved,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LinkRow) Reset() {
 	*x = LinkRow{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -999,7 +1065,7 @@ func (x *LinkRow) String() string {
 func (*LinkRow) ProtoMessage() {}
 
 func (x *LinkRow) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1012,7 +1078,7 @@ func (x *LinkRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkRow.ProtoReflect.Descriptor instead.
 func (*LinkRow) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{8}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LinkRow) GetSite() string {
@@ -1071,6 +1137,20 @@ func (x *LinkRow) GetBacklog() *Backlog {
 	return nil
 }
 
+func (x *LinkRow) GetFailedDials() map[string]bool {
+	if x != nil {
+		return x.FailedDials
+	}
+	return nil
+}
+
+func (x *LinkRow) GetUnresolved() []string {
+	if x != nil {
+		return x.Unresolved
+	}
+	return nil
+}
+
 // Backlog says how far a member's log is behind the leader's.
 type Backlog struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -1085,7 +1165,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1097,7 +1177,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1110,7 +1190,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{9}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Backlog) GetEntries() uint64 {
@@ -1155,7 +1235,7 @@ type GossipState struct {
 
 func (x *GossipState) Reset() {
 	*x = GossipState{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1167,7 +1247,7 @@ func (x *GossipState) String() string {
 func (*GossipState) ProtoMessage() {}
 
 func (x *GossipState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1180,7 +1260,7 @@ func (x *GossipState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipState.ProtoReflect.Descriptor instead.
 func (*GossipState) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{10}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GossipState) GetAddress() string {
@@ -1222,7 +1302,7 @@ type Safeguards struct {
 
 func (x *Safeguards) Reset() {
 	*x = Safeguards{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1234,7 +1314,7 @@ func (x *Safeguards) String() string {
 func (*Safeguards) ProtoMessage() {}
 
 func (x *Safeguards) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1247,7 +1327,7 @@ func (x *Safeguards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Safeguards.ProtoReflect.Descriptor instead.
 func (*Safeguards) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{11}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Safeguards) GetBackupMs() int64 {
@@ -1326,7 +1406,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1338,7 +1418,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1351,7 +1431,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{12}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Rollback) GetVersion() string {
@@ -1390,7 +1470,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1402,7 +1482,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1415,7 +1495,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{13}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Recovery) GetAtMs() int64 {
@@ -1457,7 +1537,7 @@ type CompareLogsRequest struct {
 
 func (x *CompareLogsRequest) Reset() {
 	*x = CompareLogsRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1549,7 @@ func (x *CompareLogsRequest) String() string {
 func (*CompareLogsRequest) ProtoMessage() {}
 
 func (x *CompareLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1562,7 @@ func (x *CompareLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareLogsRequest.ProtoReflect.Descriptor instead.
 func (*CompareLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{14}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CompareLogsRequest) GetAdmission() uint64 {
@@ -1523,7 +1603,7 @@ type CompareLogsReply struct {
 
 func (x *CompareLogsReply) Reset() {
 	*x = CompareLogsReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1535,7 +1615,7 @@ func (x *CompareLogsReply) String() string {
 func (*CompareLogsReply) ProtoMessage() {}
 
 func (x *CompareLogsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1548,7 +1628,7 @@ func (x *CompareLogsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareLogsReply.ProtoReflect.Descriptor instead.
 func (*CompareLogsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{15}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *CompareLogsReply) GetNode() string {
@@ -1642,7 +1722,7 @@ type PromiseRequest struct {
 
 func (x *PromiseRequest) Reset() {
 	*x = PromiseRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1654,7 +1734,7 @@ func (x *PromiseRequest) String() string {
 func (*PromiseRequest) ProtoMessage() {}
 
 func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1667,7 +1747,7 @@ func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseRequest.ProtoReflect.Descriptor instead.
 func (*PromiseRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{16}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PromiseRequest) GetCluster() string {
@@ -1708,7 +1788,7 @@ type PromiseReply struct {
 
 func (x *PromiseReply) Reset() {
 	*x = PromiseReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1720,7 +1800,7 @@ func (x *PromiseReply) String() string {
 func (*PromiseReply) ProtoMessage() {}
 
 func (x *PromiseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1733,7 +1813,7 @@ func (x *PromiseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseReply.ProtoReflect.Descriptor instead.
 func (*PromiseReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{17}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PromiseReply) GetPromised() bool {
@@ -1769,7 +1849,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1781,7 +1861,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1794,7 +1874,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{18}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JoinRequest) GetNode() string {
@@ -1859,7 +1939,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1871,7 +1951,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1884,7 +1964,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{19}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JoinReply) GetFault() *Fault {
@@ -1949,7 +2029,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1961,7 +2041,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1974,7 +2054,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{20}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *RemoveRequest) GetNode() string {
@@ -2007,7 +2087,7 @@ type RemoveReply struct {
 
 func (x *RemoveReply) Reset() {
 	*x = RemoveReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2019,7 +2099,7 @@ func (x *RemoveReply) String() string {
 func (*RemoveReply) ProtoMessage() {}
 
 func (x *RemoveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2032,7 +2112,7 @@ func (x *RemoveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReply.ProtoReflect.Descriptor instead.
 func (*RemoveReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{21}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RemoveReply) GetFault() *Fault {
@@ -2056,7 +2136,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2068,7 +2148,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2081,7 +2161,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{22}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -2114,7 +2194,7 @@ type TransferReply struct {
 
 func (x *TransferReply) Reset() {
 	*x = TransferReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2126,7 +2206,7 @@ func (x *TransferReply) String() string {
 func (*TransferReply) ProtoMessage() {}
 
 func (x *TransferReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2139,7 +2219,7 @@ func (x *TransferReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferReply.ProtoReflect.Descriptor instead.
 func (*TransferReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{23}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *TransferReply) GetFault() *Fault {
@@ -2158,7 +2238,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2170,7 +2250,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2183,7 +2263,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{24}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ForwardRequest) GetCommands() []*Forwarded {
@@ -2211,7 +2291,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2223,7 +2303,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2236,7 +2316,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{25}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Forwarded) GetCommand() *fsmpb.Command {
@@ -2290,7 +2370,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2302,7 +2382,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2315,7 +2395,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{26}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Principal) GetKind() string {
@@ -2356,7 +2436,7 @@ type ForwardReply struct {
 
 func (x *ForwardReply) Reset() {
 	*x = ForwardReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2368,7 +2448,7 @@ func (x *ForwardReply) String() string {
 func (*ForwardReply) ProtoMessage() {}
 
 func (x *ForwardReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2381,7 +2461,7 @@ func (x *ForwardReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardReply.ProtoReflect.Descriptor instead.
 func (*ForwardReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{27}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ForwardReply) GetResults() []*ForwardResult {
@@ -2402,7 +2482,7 @@ type ForwardResult struct {
 
 func (x *ForwardResult) Reset() {
 	*x = ForwardResult{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2414,7 +2494,7 @@ func (x *ForwardResult) String() string {
 func (*ForwardResult) ProtoMessage() {}
 
 func (x *ForwardResult) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2427,7 +2507,7 @@ func (x *ForwardResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResult.ProtoReflect.Descriptor instead.
 func (*ForwardResult) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{28}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ForwardResult) GetOutcome() *fsmpb.Outcome {
@@ -2456,7 +2536,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2468,7 +2548,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2481,7 +2561,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{29}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ReadIndexRequest) GetTerm() uint64 {
@@ -2508,7 +2588,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2520,7 +2600,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2533,7 +2613,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{30}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -2560,7 +2640,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2572,7 +2652,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2585,7 +2665,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{31}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *VouchRequest) GetAdmission() uint64 {
@@ -2605,7 +2685,7 @@ type VouchReply struct {
 
 func (x *VouchReply) Reset() {
 	*x = VouchReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2617,7 +2697,7 @@ func (x *VouchReply) String() string {
 func (*VouchReply) ProtoMessage() {}
 
 func (x *VouchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2630,7 +2710,7 @@ func (x *VouchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchReply.ProtoReflect.Descriptor instead.
 func (*VouchReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{32}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *VouchReply) GetTerm() uint64 {
@@ -2656,7 +2736,7 @@ type Keyring struct {
 
 func (x *Keyring) Reset() {
 	*x = Keyring{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2668,7 +2748,7 @@ func (x *Keyring) String() string {
 func (*Keyring) ProtoMessage() {}
 
 func (x *Keyring) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2681,7 +2761,7 @@ func (x *Keyring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keyring.ProtoReflect.Descriptor instead.
 func (*Keyring) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{33}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Keyring) GetGeneration() uint64 {
@@ -2726,7 +2806,7 @@ type KeyringState struct {
 
 func (x *KeyringState) Reset() {
 	*x = KeyringState{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2738,7 +2818,7 @@ func (x *KeyringState) String() string {
 func (*KeyringState) ProtoMessage() {}
 
 func (x *KeyringState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2751,7 +2831,7 @@ func (x *KeyringState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringState.ProtoReflect.Descriptor instead.
 func (*KeyringState) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{34}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *KeyringState) GetGeneration() uint64 {
@@ -2790,7 +2870,7 @@ type GetKeyringRequest struct {
 
 func (x *GetKeyringRequest) Reset() {
 	*x = GetKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2802,7 +2882,7 @@ func (x *GetKeyringRequest) String() string {
 func (*GetKeyringRequest) ProtoMessage() {}
 
 func (x *GetKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2815,7 +2895,7 @@ func (x *GetKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyringRequest.ProtoReflect.Descriptor instead.
 func (*GetKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{35}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{36}
 }
 
 type GetKeyringReply struct {
@@ -2828,7 +2908,7 @@ type GetKeyringReply struct {
 
 func (x *GetKeyringReply) Reset() {
 	*x = GetKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2840,7 +2920,7 @@ func (x *GetKeyringReply) String() string {
 func (*GetKeyringReply) ProtoMessage() {}
 
 func (x *GetKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2853,7 +2933,7 @@ func (x *GetKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyringReply.ProtoReflect.Descriptor instead.
 func (*GetKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{36}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *GetKeyringReply) GetFault() *Fault {
@@ -2879,7 +2959,7 @@ type PutKeyringRequest struct {
 
 func (x *PutKeyringRequest) Reset() {
 	*x = PutKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2891,7 +2971,7 @@ func (x *PutKeyringRequest) String() string {
 func (*PutKeyringRequest) ProtoMessage() {}
 
 func (x *PutKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2904,7 +2984,7 @@ func (x *PutKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKeyringRequest.ProtoReflect.Descriptor instead.
 func (*PutKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{37}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PutKeyringRequest) GetKeyring() *Keyring {
@@ -2923,7 +3003,7 @@ type PutKeyringReply struct {
 
 func (x *PutKeyringReply) Reset() {
 	*x = PutKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2935,7 +3015,7 @@ func (x *PutKeyringReply) String() string {
 func (*PutKeyringReply) ProtoMessage() {}
 
 func (x *PutKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2948,7 +3028,7 @@ func (x *PutKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKeyringReply.ProtoReflect.Descriptor instead.
 func (*PutKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{38}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PutKeyringReply) GetFault() *Fault {
@@ -2968,7 +3048,7 @@ type RotateKeyringRequest struct {
 
 func (x *RotateKeyringRequest) Reset() {
 	*x = RotateKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2980,7 +3060,7 @@ func (x *RotateKeyringRequest) String() string {
 func (*RotateKeyringRequest) ProtoMessage() {}
 
 func (x *RotateKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2993,7 +3073,7 @@ func (x *RotateKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyringRequest.ProtoReflect.Descriptor instead.
 func (*RotateKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{39}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *RotateKeyringRequest) GetPrincipal() *Principal {
@@ -3017,7 +3097,7 @@ type RotateKeyringReply struct {
 
 func (x *RotateKeyringReply) Reset() {
 	*x = RotateKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3029,7 +3109,7 @@ func (x *RotateKeyringReply) String() string {
 func (*RotateKeyringReply) ProtoMessage() {}
 
 func (x *RotateKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3042,7 +3122,7 @@ func (x *RotateKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyringReply.ProtoReflect.Descriptor instead.
 func (*RotateKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{40}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *RotateKeyringReply) GetFault() *Fault {
@@ -3083,7 +3163,7 @@ type MissedNode struct {
 
 func (x *MissedNode) Reset() {
 	*x = MissedNode{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3095,7 +3175,7 @@ func (x *MissedNode) String() string {
 func (*MissedNode) ProtoMessage() {}
 
 func (x *MissedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3108,7 +3188,7 @@ func (x *MissedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedNode.ProtoReflect.Descriptor instead.
 func (*MissedNode) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{41}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *MissedNode) GetNode() string {
@@ -3135,7 +3215,7 @@ type GetSigningKeyRequest struct {
 
 func (x *GetSigningKeyRequest) Reset() {
 	*x = GetSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3147,7 +3227,7 @@ func (x *GetSigningKeyRequest) String() string {
 func (*GetSigningKeyRequest) ProtoMessage() {}
 
 func (x *GetSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3160,7 +3240,7 @@ func (x *GetSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*GetSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{42}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *GetSigningKeyRequest) GetKey() string {
@@ -3181,7 +3261,7 @@ type GetSigningKeyReply struct {
 
 func (x *GetSigningKeyReply) Reset() {
 	*x = GetSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3193,7 +3273,7 @@ func (x *GetSigningKeyReply) String() string {
 func (*GetSigningKeyReply) ProtoMessage() {}
 
 func (x *GetSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3206,7 +3286,7 @@ func (x *GetSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*GetSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{43}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *GetSigningKeyReply) GetFault() *Fault {
@@ -3233,7 +3313,7 @@ type PutSigningKeyRequest struct {
 
 func (x *PutSigningKeyRequest) Reset() {
 	*x = PutSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3245,7 +3325,7 @@ func (x *PutSigningKeyRequest) String() string {
 func (*PutSigningKeyRequest) ProtoMessage() {}
 
 func (x *PutSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3258,7 +3338,7 @@ func (x *PutSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*PutSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{44}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *PutSigningKeyRequest) GetSigningKey() []byte {
@@ -3277,7 +3357,7 @@ type PutSigningKeyReply struct {
 
 func (x *PutSigningKeyReply) Reset() {
 	*x = PutSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3289,7 +3369,7 @@ func (x *PutSigningKeyReply) String() string {
 func (*PutSigningKeyReply) ProtoMessage() {}
 
 func (x *PutSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3302,7 +3382,7 @@ func (x *PutSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*PutSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{45}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *PutSigningKeyReply) GetFault() *Fault {
@@ -3324,7 +3404,7 @@ type RotateSigningKeyRequest struct {
 
 func (x *RotateSigningKeyRequest) Reset() {
 	*x = RotateSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3336,7 +3416,7 @@ func (x *RotateSigningKeyRequest) String() string {
 func (*RotateSigningKeyRequest) ProtoMessage() {}
 
 func (x *RotateSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3349,7 +3429,7 @@ func (x *RotateSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*RotateSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{46}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *RotateSigningKeyRequest) GetPrincipal() *Principal {
@@ -3381,7 +3461,7 @@ type RotateSigningKeyReply struct {
 
 func (x *RotateSigningKeyReply) Reset() {
 	*x = RotateSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3393,7 +3473,7 @@ func (x *RotateSigningKeyReply) String() string {
 func (*RotateSigningKeyReply) ProtoMessage() {}
 
 func (x *RotateSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3406,7 +3486,7 @@ func (x *RotateSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*RotateSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{47}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *RotateSigningKeyReply) GetFault() *Fault {
@@ -3448,7 +3528,7 @@ type ReplaceRequest struct {
 
 func (x *ReplaceRequest) Reset() {
 	*x = ReplaceRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3460,7 +3540,7 @@ func (x *ReplaceRequest) String() string {
 func (*ReplaceRequest) ProtoMessage() {}
 
 func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3473,7 +3553,7 @@ func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{48}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *ReplaceRequest) GetNode() string {
@@ -3499,7 +3579,7 @@ type ReplaceReply struct {
 
 func (x *ReplaceReply) Reset() {
 	*x = ReplaceReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3511,7 +3591,7 @@ func (x *ReplaceReply) String() string {
 func (*ReplaceReply) ProtoMessage() {}
 
 func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3524,7 +3604,7 @@ func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceReply.ProtoReflect.Descriptor instead.
 func (*ReplaceReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{49}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *ReplaceReply) GetFault() *Fault {
@@ -3545,7 +3625,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[50]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3557,7 +3637,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[50]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3570,7 +3650,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{50}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *Fault) GetCode() string {
@@ -3623,7 +3703,7 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\aaddress\x18G \x01(\tR\aaddress\x12!\n" +
 	"\frecovered_ms\x18H \x01(\x03R\vrecoveredMs\x12\x1a\n" +
 	"\bthorough\x18I \x01(\bR\bthorough\x12!\n" +
-	"\ffeatures_sum\x18Z \x01(\x06R\vfeaturesSum\"\x89\x0e\n" +
+	"\ffeatures_sum\x18Z \x01(\x06R\vfeaturesSum\"\xbc\x0e\n" +
 	"\n" +
 	"ProbeReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
@@ -3685,12 +3765,16 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\x06gossip\x18k \x01(\v2\x1d.licet.cluster.v1.GossipStateR\x06gossip\x12=\n" +
 	"\x05links\x18l \x03(\v2'.licet.cluster.v1.ProbeReply.LinksEntryR\x05links\x12!\n" +
 	"\fstored_bytes\x18x \x01(\x03R\vstoredBytes\x120\n" +
-	"\x14heartbeat_timeout_ms\x18y \x01(\x03R\x12heartbeatTimeoutMs\x1aS\n" +
+	"\x14heartbeat_timeout_ms\x18y \x01(\x03R\x12heartbeatTimeoutMs\x121\n" +
+	"\x06delays\x18\x82\x01 \x01(\v2\x18.licet.cluster.v1.DelaysR\x06delays\x1aS\n" +
 	"\n" +
 	"LinksEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x05value\x18\x02 \x01(\v2\x19.licet.cluster.v1.LinkRowR\x05value:\x028\x01B\x11\n" +
-	"\x0f_rules_known_ms\"\x88\x02\n" +
+	"\x0f_rules_known_ms\"D\n" +
+	"\x06Delays\x12\x17\n" +
+	"\adisk_ms\x18\x01 \x01(\x03R\x06diskMs\x12!\n" +
+	"\fprocessor_ms\x18\x02 \x01(\x03R\vprocessorMs\"\xb7\x03\n" +
 	"\aLinkRow\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x18\n" +
 	"\areaches\x18\x02 \x03(\tR\areaches\x12 \n" +
@@ -3699,7 +3783,15 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\x06age_ms\x18\x05 \x01(\x03R\x05ageMs\x12!\n" +
 	"\fhttp_address\x18\x06 \x01(\tR\vhttpAddress\x12$\n" +
 	"\x0eround_trips_ms\x18\a \x03(\x03R\froundTripsMs\x123\n" +
-	"\abacklog\x18\b \x01(\v2\x19.licet.cluster.v1.BacklogR\abacklog\"\x90\x01\n" +
+	"\abacklog\x18\b \x01(\v2\x19.licet.cluster.v1.BacklogR\abacklog\x12M\n" +
+	"\ffailed_dials\x18\t \x03(\v2*.licet.cluster.v1.LinkRow.FailedDialsEntryR\vfailedDials\x12\x1e\n" +
+	"\n" +
+	"unresolved\x18\n" +
+	" \x03(\tR\n" +
+	"unresolved\x1a>\n" +
+	"\x10FailedDialsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"\x90\x01\n" +
 	"\aBacklog\x12\x18\n" +
 	"\aentries\x18\x01 \x01(\x04R\aentries\x12\x1f\n" +
 	"\vmeasured_ms\x18\x02 \x01(\x03R\n" +
@@ -3921,7 +4013,7 @@ func file_cluster_clusterpb_node_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_clusterpb_node_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 53)
+var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
 var file_cluster_clusterpb_node_proto_goTypes = []any{
 	(KeyringStep)(0),                // 0: licet.cluster.v1.KeyringStep
 	(*HandOverSeatsRequest)(nil),    // 1: licet.cluster.v1.HandOverSeatsRequest
@@ -3932,143 +4024,147 @@ var file_cluster_clusterpb_node_proto_goTypes = []any{
 	(*ConfirmReply)(nil),            // 6: licet.cluster.v1.ConfirmReply
 	(*ProbeRequest)(nil),            // 7: licet.cluster.v1.ProbeRequest
 	(*ProbeReply)(nil),              // 8: licet.cluster.v1.ProbeReply
-	(*LinkRow)(nil),                 // 9: licet.cluster.v1.LinkRow
-	(*Backlog)(nil),                 // 10: licet.cluster.v1.Backlog
-	(*GossipState)(nil),             // 11: licet.cluster.v1.GossipState
-	(*Safeguards)(nil),              // 12: licet.cluster.v1.Safeguards
-	(*Rollback)(nil),                // 13: licet.cluster.v1.Rollback
-	(*Recovery)(nil),                // 14: licet.cluster.v1.Recovery
-	(*CompareLogsRequest)(nil),      // 15: licet.cluster.v1.CompareLogsRequest
-	(*CompareLogsReply)(nil),        // 16: licet.cluster.v1.CompareLogsReply
-	(*PromiseRequest)(nil),          // 17: licet.cluster.v1.PromiseRequest
-	(*PromiseReply)(nil),            // 18: licet.cluster.v1.PromiseReply
-	(*JoinRequest)(nil),             // 19: licet.cluster.v1.JoinRequest
-	(*JoinReply)(nil),               // 20: licet.cluster.v1.JoinReply
-	(*RemoveRequest)(nil),           // 21: licet.cluster.v1.RemoveRequest
-	(*RemoveReply)(nil),             // 22: licet.cluster.v1.RemoveReply
-	(*TransferRequest)(nil),         // 23: licet.cluster.v1.TransferRequest
-	(*TransferReply)(nil),           // 24: licet.cluster.v1.TransferReply
-	(*ForwardRequest)(nil),          // 25: licet.cluster.v1.ForwardRequest
-	(*Forwarded)(nil),               // 26: licet.cluster.v1.Forwarded
-	(*Principal)(nil),               // 27: licet.cluster.v1.Principal
-	(*ForwardReply)(nil),            // 28: licet.cluster.v1.ForwardReply
-	(*ForwardResult)(nil),           // 29: licet.cluster.v1.ForwardResult
-	(*ReadIndexRequest)(nil),        // 30: licet.cluster.v1.ReadIndexRequest
-	(*ReadIndexReply)(nil),          // 31: licet.cluster.v1.ReadIndexReply
-	(*VouchRequest)(nil),            // 32: licet.cluster.v1.VouchRequest
-	(*VouchReply)(nil),              // 33: licet.cluster.v1.VouchReply
-	(*Keyring)(nil),                 // 34: licet.cluster.v1.Keyring
-	(*KeyringState)(nil),            // 35: licet.cluster.v1.KeyringState
-	(*GetKeyringRequest)(nil),       // 36: licet.cluster.v1.GetKeyringRequest
-	(*GetKeyringReply)(nil),         // 37: licet.cluster.v1.GetKeyringReply
-	(*PutKeyringRequest)(nil),       // 38: licet.cluster.v1.PutKeyringRequest
-	(*PutKeyringReply)(nil),         // 39: licet.cluster.v1.PutKeyringReply
-	(*RotateKeyringRequest)(nil),    // 40: licet.cluster.v1.RotateKeyringRequest
-	(*RotateKeyringReply)(nil),      // 41: licet.cluster.v1.RotateKeyringReply
-	(*MissedNode)(nil),              // 42: licet.cluster.v1.MissedNode
-	(*GetSigningKeyRequest)(nil),    // 43: licet.cluster.v1.GetSigningKeyRequest
-	(*GetSigningKeyReply)(nil),      // 44: licet.cluster.v1.GetSigningKeyReply
-	(*PutSigningKeyRequest)(nil),    // 45: licet.cluster.v1.PutSigningKeyRequest
-	(*PutSigningKeyReply)(nil),      // 46: licet.cluster.v1.PutSigningKeyReply
-	(*RotateSigningKeyRequest)(nil), // 47: licet.cluster.v1.RotateSigningKeyRequest
-	(*RotateSigningKeyReply)(nil),   // 48: licet.cluster.v1.RotateSigningKeyReply
-	(*ReplaceRequest)(nil),          // 49: licet.cluster.v1.ReplaceRequest
-	(*ReplaceReply)(nil),            // 50: licet.cluster.v1.ReplaceReply
-	(*Fault)(nil),                   // 51: licet.cluster.v1.Fault
-	nil,                             // 52: licet.cluster.v1.PutSecretsRequest.FilesEntry
-	nil,                             // 53: licet.cluster.v1.ProbeReply.LinksEntry
-	(*fsmpb.Confirmation)(nil),      // 54: licet.fsm.v1.Confirmation
-	(*fsmpb.Command)(nil),           // 55: licet.fsm.v1.Command
-	(*fsmpb.TokenScope)(nil),        // 56: licet.fsm.v1.TokenScope
-	(*fsmpb.Outcome)(nil),           // 57: licet.fsm.v1.Outcome
+	(*Delays)(nil),                  // 9: licet.cluster.v1.Delays
+	(*LinkRow)(nil),                 // 10: licet.cluster.v1.LinkRow
+	(*Backlog)(nil),                 // 11: licet.cluster.v1.Backlog
+	(*GossipState)(nil),             // 12: licet.cluster.v1.GossipState
+	(*Safeguards)(nil),              // 13: licet.cluster.v1.Safeguards
+	(*Rollback)(nil),                // 14: licet.cluster.v1.Rollback
+	(*Recovery)(nil),                // 15: licet.cluster.v1.Recovery
+	(*CompareLogsRequest)(nil),      // 16: licet.cluster.v1.CompareLogsRequest
+	(*CompareLogsReply)(nil),        // 17: licet.cluster.v1.CompareLogsReply
+	(*PromiseRequest)(nil),          // 18: licet.cluster.v1.PromiseRequest
+	(*PromiseReply)(nil),            // 19: licet.cluster.v1.PromiseReply
+	(*JoinRequest)(nil),             // 20: licet.cluster.v1.JoinRequest
+	(*JoinReply)(nil),               // 21: licet.cluster.v1.JoinReply
+	(*RemoveRequest)(nil),           // 22: licet.cluster.v1.RemoveRequest
+	(*RemoveReply)(nil),             // 23: licet.cluster.v1.RemoveReply
+	(*TransferRequest)(nil),         // 24: licet.cluster.v1.TransferRequest
+	(*TransferReply)(nil),           // 25: licet.cluster.v1.TransferReply
+	(*ForwardRequest)(nil),          // 26: licet.cluster.v1.ForwardRequest
+	(*Forwarded)(nil),               // 27: licet.cluster.v1.Forwarded
+	(*Principal)(nil),               // 28: licet.cluster.v1.Principal
+	(*ForwardReply)(nil),            // 29: licet.cluster.v1.ForwardReply
+	(*ForwardResult)(nil),           // 30: licet.cluster.v1.ForwardResult
+	(*ReadIndexRequest)(nil),        // 31: licet.cluster.v1.ReadIndexRequest
+	(*ReadIndexReply)(nil),          // 32: licet.cluster.v1.ReadIndexReply
+	(*VouchRequest)(nil),            // 33: licet.cluster.v1.VouchRequest
+	(*VouchReply)(nil),              // 34: licet.cluster.v1.VouchReply
+	(*Keyring)(nil),                 // 35: licet.cluster.v1.Keyring
+	(*KeyringState)(nil),            // 36: licet.cluster.v1.KeyringState
+	(*GetKeyringRequest)(nil),       // 37: licet.cluster.v1.GetKeyringRequest
+	(*GetKeyringReply)(nil),         // 38: licet.cluster.v1.GetKeyringReply
+	(*PutKeyringRequest)(nil),       // 39: licet.cluster.v1.PutKeyringRequest
+	(*PutKeyringReply)(nil),         // 40: licet.cluster.v1.PutKeyringReply
+	(*RotateKeyringRequest)(nil),    // 41: licet.cluster.v1.RotateKeyringRequest
+	(*RotateKeyringReply)(nil),      // 42: licet.cluster.v1.RotateKeyringReply
+	(*MissedNode)(nil),              // 43: licet.cluster.v1.MissedNode
+	(*GetSigningKeyRequest)(nil),    // 44: licet.cluster.v1.GetSigningKeyRequest
+	(*GetSigningKeyReply)(nil),      // 45: licet.cluster.v1.GetSigningKeyReply
+	(*PutSigningKeyRequest)(nil),    // 46: licet.cluster.v1.PutSigningKeyRequest
+	(*PutSigningKeyReply)(nil),      // 47: licet.cluster.v1.PutSigningKeyReply
+	(*RotateSigningKeyRequest)(nil), // 48: licet.cluster.v1.RotateSigningKeyRequest
+	(*RotateSigningKeyReply)(nil),   // 49: licet.cluster.v1.RotateSigningKeyReply
+	(*ReplaceRequest)(nil),          // 50: licet.cluster.v1.ReplaceRequest
+	(*ReplaceReply)(nil),            // 51: licet.cluster.v1.ReplaceReply
+	(*Fault)(nil),                   // 52: licet.cluster.v1.Fault
+	nil,                             // 53: licet.cluster.v1.PutSecretsRequest.FilesEntry
+	nil,                             // 54: licet.cluster.v1.ProbeReply.LinksEntry
+	nil,                             // 55: licet.cluster.v1.LinkRow.FailedDialsEntry
+	(*fsmpb.Confirmation)(nil),      // 56: licet.fsm.v1.Confirmation
+	(*fsmpb.Command)(nil),           // 57: licet.fsm.v1.Command
+	(*fsmpb.TokenScope)(nil),        // 58: licet.fsm.v1.TokenScope
+	(*fsmpb.Outcome)(nil),           // 59: licet.fsm.v1.Outcome
 }
 var file_cluster_clusterpb_node_proto_depIdxs = []int32{
-	54, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
-	52, // 1: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
-	54, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
-	54, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
-	35, // 4: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	14, // 5: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
-	12, // 6: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
-	13, // 7: licet.cluster.v1.ProbeReply.rollback:type_name -> licet.cluster.v1.Rollback
-	11, // 8: licet.cluster.v1.ProbeReply.gossip:type_name -> licet.cluster.v1.GossipState
-	53, // 9: licet.cluster.v1.ProbeReply.links:type_name -> licet.cluster.v1.ProbeReply.LinksEntry
-	10, // 10: licet.cluster.v1.LinkRow.backlog:type_name -> licet.cluster.v1.Backlog
-	51, // 11: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
-	14, // 12: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
-	27, // 13: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
-	51, // 14: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
-	27, // 15: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
-	51, // 16: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
-	26, // 17: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
-	55, // 18: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
-	27, // 19: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
-	56, // 20: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
-	29, // 21: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
-	57, // 22: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
-	51, // 23: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
-	51, // 24: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
-	0,  // 25: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
-	0,  // 26: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
-	51, // 27: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	34, // 28: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
-	34, // 29: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
-	51, // 30: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	27, // 31: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
-	51, // 32: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	35, // 33: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	42, // 34: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
-	51, // 35: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	51, // 36: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	27, // 37: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
-	51, // 38: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	42, // 39: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
-	27, // 40: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
-	51, // 41: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
-	9,  // 42: licet.cluster.v1.ProbeReply.LinksEntry.value:type_name -> licet.cluster.v1.LinkRow
-	7,  // 43: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
-	17, // 44: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
-	19, // 45: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
-	21, // 46: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
-	23, // 47: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
-	25, // 48: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
-	30, // 49: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
-	32, // 50: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
-	36, // 51: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
-	38, // 52: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
-	40, // 53: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
-	43, // 54: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
-	45, // 55: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
-	47, // 56: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
-	49, // 57: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
-	15, // 58: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
-	5,  // 59: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
-	1,  // 60: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
-	3,  // 61: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
-	8,  // 62: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
-	18, // 63: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
-	20, // 64: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
-	22, // 65: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
-	24, // 66: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
-	28, // 67: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
-	31, // 68: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
-	33, // 69: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
-	37, // 70: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
-	39, // 71: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
-	41, // 72: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
-	44, // 73: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
-	46, // 74: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
-	48, // 75: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
-	50, // 76: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
-	16, // 77: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
-	6,  // 78: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
-	2,  // 79: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
-	4,  // 80: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
-	62, // [62:81] is the sub-list for method output_type
-	43, // [43:62] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	56, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
+	53, // 1: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
+	56, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
+	56, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
+	36, // 4: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	15, // 5: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
+	13, // 6: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
+	14, // 7: licet.cluster.v1.ProbeReply.rollback:type_name -> licet.cluster.v1.Rollback
+	12, // 8: licet.cluster.v1.ProbeReply.gossip:type_name -> licet.cluster.v1.GossipState
+	54, // 9: licet.cluster.v1.ProbeReply.links:type_name -> licet.cluster.v1.ProbeReply.LinksEntry
+	9,  // 10: licet.cluster.v1.ProbeReply.delays:type_name -> licet.cluster.v1.Delays
+	11, // 11: licet.cluster.v1.LinkRow.backlog:type_name -> licet.cluster.v1.Backlog
+	55, // 12: licet.cluster.v1.LinkRow.failed_dials:type_name -> licet.cluster.v1.LinkRow.FailedDialsEntry
+	52, // 13: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
+	15, // 14: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
+	28, // 15: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
+	52, // 16: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
+	28, // 17: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
+	52, // 18: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
+	27, // 19: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
+	57, // 20: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
+	28, // 21: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
+	58, // 22: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
+	30, // 23: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
+	59, // 24: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
+	52, // 25: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
+	52, // 26: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
+	0,  // 27: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
+	0,  // 28: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
+	52, // 29: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	35, // 30: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
+	35, // 31: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
+	52, // 32: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	28, // 33: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
+	52, // 34: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	36, // 35: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	43, // 36: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
+	52, // 37: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	52, // 38: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	28, // 39: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
+	52, // 40: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	43, // 41: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
+	28, // 42: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
+	52, // 43: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
+	10, // 44: licet.cluster.v1.ProbeReply.LinksEntry.value:type_name -> licet.cluster.v1.LinkRow
+	7,  // 45: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
+	18, // 46: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
+	20, // 47: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
+	22, // 48: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
+	24, // 49: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
+	26, // 50: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
+	31, // 51: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
+	33, // 52: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
+	37, // 53: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
+	39, // 54: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
+	41, // 55: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
+	44, // 56: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
+	46, // 57: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
+	48, // 58: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
+	50, // 59: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
+	16, // 60: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
+	5,  // 61: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
+	1,  // 62: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
+	3,  // 63: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
+	8,  // 64: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
+	19, // 65: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
+	21, // 66: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
+	23, // 67: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
+	25, // 68: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
+	29, // 69: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
+	32, // 70: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
+	34, // 71: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
+	38, // 72: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
+	40, // 73: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
+	42, // 74: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
+	45, // 75: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
+	47, // 76: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
+	49, // 77: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
+	51, // 78: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
+	17, // 79: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
+	6,  // 80: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
+	2,  // 81: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
+	4,  // 82: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
+	64, // [64:83] is the sub-list for method output_type
+	45, // [45:64] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_cluster_clusterpb_node_proto_init() }
@@ -4083,7 +4179,7 @@ func file_cluster_clusterpb_node_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_clusterpb_node_proto_rawDesc), len(file_cluster_clusterpb_node_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   53,
+			NumMessages:   55,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

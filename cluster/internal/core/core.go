@@ -6,6 +6,7 @@
 package core
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"maps"
 	"net"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -29,6 +31,7 @@ import (
 	"github.com/licet/licet/cluster/internal/clock"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
+	"github.com/licet/licet/cluster/internal/fitness"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/leaderwatch"
@@ -63,7 +66,8 @@ type Core struct {
 	RaftLayer *transport.RaftLayer[raft.ServerAddress]
 	Transport raftnet.Transport
 	Peers     *peers.Pool
-	Links     *links.Table    // which nodes can reach each other
+	Links     *links.Table // which nodes can reach each other
+	Meter     fitness.Meter
 	Refusals  *peers.Refusals // logs the connections that this node rejects
 	overrides addressOverrides
 	dialer    *dial.Dialer
@@ -381,6 +385,35 @@ func (c *Core) NewProbeRequest() *clusterpb.ProbeRequest {
 		request.RecoveredMs = c.Identity.Recovery().AtMs
 	}
 	return request
+}
+
+// Observer returns this node's present knowledge, with which it judges members.
+func (c *Core) Observer() fitness.Observer {
+	return fitness.Observer{
+		ID:               c.Options.ID,
+		Dialler:          cmp.Or(c.Leader.ID(), c.Options.ID),
+		Links:            c.Links.Rows(),
+		HeartbeatTimeout: c.Options.HeartbeatTimeout,
+	}
+}
+
+// CheckNotTooSlow returns an error if a request that waits for this node would time out, while a quorum of others is
+// healthy. The client then tries the next node at once.
+func (c *Core) CheckNotTooSlow() *failure.Error {
+	own := fitness.OfDelays(c.Meter.Delays())
+	if own.Delay < roundtrip.Commit {
+		return nil
+	}
+	rows := c.Links.Rows()
+	healthy := slices.DeleteFunc(IDs(c.Voters()), func(id string) bool { return !rows[id].GetHealthy() })
+	if len(healthy) <= len(c.Voters())/2 {
+		return nil
+	}
+
+	fault := failure.Errorf(failure.NoLeader, "Node %s is too slow to follow a leader (%s, with waits of %s).",
+		c.Options.ID, own.Cause, own.Delay)
+	fault.Advice = "Use another node. `licet doctor` shows how to fix this one."
+	return fault
 }
 
 // ProbeMembers probes all other members, and returns the replies by address.

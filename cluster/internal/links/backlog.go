@@ -1,13 +1,17 @@
 package links
 
 import (
+	"context"
+	"errors"
 	"net"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/transport"
 )
 
 const (
@@ -85,23 +89,34 @@ func (t *Table) AnyoneBehind() bool {
 	return false
 }
 
-// CountReceived makes a layer count what the leader sends. The store would show nothing until a whole message or
-// snapshot has arrived, which can take minutes.
-func (t *Table) CountReceived(layer raft.StreamLayer) raft.StreamLayer {
-	return countingLayer{layer, &t.receivedBytes}
-}
+// Observe makes a layer record its dials, and count what the leader sends. The store would show nothing until a whole
+// message or snapshot has arrived, which can take minutes.
+func (t *Table) Observe(layer raft.StreamLayer) raft.StreamLayer { return observedLayer{layer, t} }
 
-type countingLayer struct {
+type observedLayer struct {
 	raft.StreamLayer
-	bytes *atomic.Int64
+	table *Table
 }
 
-func (l countingLayer) Accept() (net.Conn, error) {
+func (l observedLayer) Dial(address raft.ServerAddress, timeout time.Duration) (net.Conn, error) {
+	conn, err := l.StreamLayer.Dial(address, timeout)
+	id, _, _ := strings.Cut(string(address), "@") // see transport.NodeAddress
+
+	l.table.mu.Lock()
+	defer l.table.mu.Unlock()
+	delete(l.table.failedDials, id)
+	if err != nil {
+		l.table.failedDials[id] = errors.Is(err, transport.ErrHandshake) && errors.Is(err, context.DeadlineExceeded)
+	}
+	return conn, err
+}
+
+func (l observedLayer) Accept() (net.Conn, error) {
 	conn, err := l.StreamLayer.Accept()
 	if err != nil {
 		return nil, err
 	}
-	return countingConn{conn, l.bytes}, nil
+	return countingConn{conn, &l.table.receivedBytes}, nil
 }
 
 type countingConn struct {

@@ -35,6 +35,9 @@ type Table struct {
 	// links has an entry for each member that was probed.
 	links map[string]link
 	rows  map[string]datedRow
+	// failedDials and unresolved go into this node's row.
+	failedDials map[string]bool
+	unresolved  []string
 	// comparisons are those since this node last kept up with the leader, oldest first.
 	comparisons []comparison
 }
@@ -69,12 +72,13 @@ type datedRow struct {
 // New returns an empty table for the node with this id, site and API URL. steady reads the monotonic clock.
 func New(id, site, url string, steady func() time.Time) *Table {
 	return &Table{
-		ownID:  id,
-		site:   site,
-		url:    url,
-		steady: steady,
-		links:  map[string]link{},
-		rows:   map[string]datedRow{},
+		ownID:       id,
+		site:        site,
+		url:         url,
+		steady:      steady,
+		links:       map[string]link{},
+		rows:        map[string]datedRow{},
+		failedDials: map[string]bool{},
 	}
 }
 
@@ -116,11 +120,19 @@ func (t *Table) RecordProbe(id string, sent time.Time, reached bool) {
 	t.links[id] = l
 }
 
+// SetUnresolved notes the members whose host names don't resolve.
+func (t *Table) SetUnresolved(ids []string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.unresolved = ids
+}
+
 // KeepOnly forgets all nodes except these.
 func (t *Table) KeepOnly(ids []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	maps.DeleteFunc(t.links, func(id string, _ link) bool { return !slices.Contains(ids, id) })
+	maps.DeleteFunc(t.failedDials, func(id string, _ bool) bool { return !slices.Contains(ids, id) })
 	maps.DeleteFunc(t.rows, func(id string, _ datedRow) bool { return !slices.Contains(ids, id) })
 }
 
@@ -159,6 +171,8 @@ func (t *Table) Rows() Rows {
 			row.Healthy = stored.GetHealthy()
 			row.RoundTripsMs = stored.GetRoundTripsMs()
 			row.Backlog = stored.GetBacklog()
+			row.FailedDials = stored.GetFailedDials()
+			row.Unresolved = stored.GetUnresolved()
 		}
 		rows[id] = row
 	}
@@ -169,6 +183,7 @@ func (t *Table) Rows() Rows {
 // rowFromProbes builds this node's own row. The caller holds t.mu.
 func (t *Table) rowFromProbes() *clusterpb.LinkRow {
 	ownRow := &clusterpb.LinkRow{Site: t.site, HttpAddress: t.url, Backlog: t.backlog()}
+	ownRow.FailedDials, ownRow.Unresolved = maps.Clone(t.failedDials), t.unresolved
 	for _, id := range slices.Sorted(maps.Keys(t.links)) {
 		switch f := t.links[id]; {
 		case f.firstFailure.IsZero(): // the last probe succeeded

@@ -37,6 +37,8 @@ type Manager struct {
 
 	// Pilot promotes and removes members automatically while this node leads.
 	Pilot *pilot.Pilot
+	// ProbeSelf answers a probe without the network. Behind NAT, a node may not reach its own advertised address.
+	ProbeSelf func(context.Context, *clusterpb.ProbeRequest) (*clusterpb.ProbeReply, error)
 	// changing is held while the leader changes Raft's configuration.
 	changing core.ChanMutex
 

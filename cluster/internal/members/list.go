@@ -2,12 +2,14 @@ package members
 
 import (
 	"context"
+	"maps"
 	"time"
 
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/fitness"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/internal/system/roundtrip"
@@ -46,8 +48,7 @@ type Member struct {
 	// Links says which other members this member can reach. It is nil if the member has not reported that recently.
 	// Like Site, it may be known although the member is not Reachable.
 	Links *clusterpb.LinkRow
-	// HealthyElsewhere is set if this node's link to the member is broken, but other nodes report that it is healthy.
-	HealthyElsewhere bool
+	fitness.Health
 }
 
 // Members lists the members, and probes each for its status.
@@ -61,15 +62,25 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 	defer cancel()
 	request := mgr.core.NewProbeRequest()
 	request.Thorough = true
-	answers := mgr.core.Peers.Probe(ctx, core.Addresses(servers), request)
+	answers := maps.Collect(mgr.core.MemberReplies(ctx, request))
+	if own, isMember := mgr.core.FindMember(mgr.core.Options.ID); isMember {
+		now := mgr.core.Clock.Steady()
+		reply, err := mgr.ProbeSelf(ctx, request)
+		if err != nil {
+			return nil, err
+		}
+		answers[string(own.Address)] = peers.ProbeResult{Reply: reply, SentAt: now, RepliedAt: now}
+	}
+
 	leader := mgr.core.Leader.ID()
-	links := mgr.core.Links.Rows()
+	observer := mgr.core.Observer()
+	links := observer.Links
 	list := make([]Member, len(servers))
 	for i, m := range servers {
 		id := string(m.ID)
 		list[i] = Member{ID: id, Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: id == leader}
 		list[i].Site = links[id].GetSite()
-		list[i].HealthyElsewhere = links.IsBroken(mgr.core.Options.ID, id) && links[id].GetHealthy()
+		list[i].Health = observer.Judge(id, answers[string(m.Address)].Reply)
 		if links.HasReported(id) {
 			list[i].Links = links[id]
 		}
@@ -85,6 +96,7 @@ func (mgr *Manager) fillMemberFromProbe(m *Member, probe peers.ProbeResult) {
 	m.Reachable = true
 	m.Replica = reply.Nonvoter
 	m.HasDiverged = mgr.guard.MemberHasDiverged(reply)
+	m.Healthy = m.Healthy && !m.HasDiverged // the member may not know it yet
 	m.HTTPAddress = reply.HttpAddress
 	m.Site = reply.Site
 	m.Version = reply.Version

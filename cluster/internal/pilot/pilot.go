@@ -1,36 +1,31 @@
-// Package pilot manages the members while a node leads, with hashicorp/raft-autopilot.
+// Package pilot manages the members while a node leads.
 //
-// Once a second the pilot probes all members. It promotes a new member that has stayed healthy, and moves leadership to
-// a preferred site. It removes a silent member only if the policy allows that, because automatic removal shrinks the
-// quorum (hashicorp/consul #5922). It remembers each member's last answer, with which the node chooses a successor and
-// reports lost members.
+// Once a second the pilot probes all members, and package fitness judges them. The pilot promotes a new member that
+// has stayed healthy, and moves leadership away from a slow leader or to a preferred site. It removes a silent member
+// only if the policy allows that, because automatic removal shrinks the quorum (hashicorp/consul #5922).
 package pilot
 
 import (
+	"cmp"
 	"context"
-	"errors"
-	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
-	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
-	autopilot "github.com/hashicorp/raft-autopilot"
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/fitness"
 	"github.com/licet/licet/cluster/internal/peers"
-	"github.com/licet/licet/internal/system/roundtrip"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 const (
-	// maxTrailingEntries is how many log entries a healthy member may lag behind.
+	// maxTrailingEntries is how many log entries a member may lag behind, and still be promoted or lead.
 	maxTrailingEntries = 1024
-	autopilotEvery     = time.Second
-	// replicaNodeType is autopilot's node type for nodes that never vote.
-	replicaNodeType autopilot.NodeType = "replica"
+	// settleTime spaces out a slow leader's attempts to step aside, and the writes that test a slow disk.
+	settleTime = 3 * time.Second
 	// Actor is the name logged for automatic changes of members or leadership.
 	Actor = "autopilot"
 )
@@ -45,316 +40,248 @@ type Node struct {
 	TransferLeadership func(raft.ServerID) error
 }
 
-// Pilot runs HashiCorp's autopilot library on the leader, and supplies it with the members' status.
+// member is what the probes of this term have shown of another member.
+type member struct {
+	raft.Server // with the admission number
+	// reply is the latest one, or nil. Without one, heardAt is the time of the election or the admission.
+	reply   *clusterpb.ProbeReply
+	heardAt time.Time
+	// responds is about the last round. fitSince is zero unless the member is healthy and has caught up.
+	responds bool
+	fitSince time.Time
+}
+
+// Pilot is safe for concurrent use.
 type Pilot struct {
 	// ProbeRounds gets the replies to each round of probes, unless its reader is still busy with the previous round.
 	ProbeRounds chan map[string]peers.ProbeResult
 
-	core      *core.Core
-	node      Node
-	autopilot *autopilot.Autopilot
-	// termCtx ends with the node's leadership.
-	termCtx context.Context
+	core *core.Core
+	node Node
 
-	mu sync.Mutex
-	// leaderSince is when the node became leader, on the steady clock.
-	leaderSince time.Time
-	lastReplies map[raft.ServerID]peers.ProbeResult
-	// lastRound has the members that replied to the last round of probes.
-	lastRound []raft.ServerID
+	// Only Run uses these. The log has ended at lastIndex since idleSince.
+	lastIndex                 uint64
+	idleSince, steppedAsideAt time.Time
+
+	mu      sync.Mutex
+	members []member
 }
 
-// New returns a Pilot that does nothing until Start.
+// New returns a Pilot that does nothing until Run.
 func New(c *core.Core, n Node) *Pilot {
-	p := &Pilot{ProbeRounds: make(chan map[string]peers.ProbeResult, 1), core: c, node: n}
-	p.lastReplies = map[raft.ServerID]peers.ProbeResult{}
-	p.autopilot = autopilot.New(guardedRaft{c.Raft, c.Log, n}, p,
-		autopilot.WithLogger(pilotLog{c.Log}),
-		autopilot.WithPromoter(&promoter{pilot: p}),
-		autopilot.WithUpdateInterval(autopilotEvery),
-		autopilot.WithReconcileInterval(autopilotEvery))
-	return p
+	return &Pilot{ProbeRounds: make(chan map[string]peers.ProbeResult, 1), core: c, node: n}
 }
 
-// Start discards the replies from earlier terms, and manages the members until ctx ends.
-func (p *Pilot) Start(ctx context.Context, running *sync.WaitGroup) {
+// Run manages the members until ctx ends with the term.
+func (p *Pilot) Run(ctx context.Context) {
+	defer p.setMembers(nil)
+	for {
+		if index := p.core.Raft.LastIndex(); index != p.lastIndex {
+			p.lastIndex, p.idleSince = index, p.core.Clock.Steady()
+		}
+		answers := p.core.ProbeMembers(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		select {
+		case p.ProbeRounds <- answers:
+		default:
+		}
+
+		p.record(answers)
+		if err := p.act(); err != nil && ctx.Err() == nil {
+			p.core.Log.Warn("failed to change the members or the leader; will retry", "reason", err)
+		}
+		if !pace.SleepUntilBeat(ctx, time.Second) {
+			return
+		}
+	}
+}
+
+func (p *Pilot) setMembers(members []member) {
 	p.mu.Lock()
-	p.termCtx = ctx
-	p.lastRound = nil
-	p.leaderSince = p.core.Clock.Steady()
-	p.lastReplies = map[raft.ServerID]peers.ProbeResult{}
-	p.mu.Unlock()
-	running.Go(func() {
-		p.autopilot.Start(ctx) // waits for the first round of probes
-		<-ctx.Done()
-		<-p.autopilot.Stop()
-	})
+	defer p.mu.Unlock()
+	p.members = members
+}
+
+func (p *Pilot) where(keep func(member) bool) []member {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(p.members), func(m member) bool { return !keep(m) })
+}
+
+// record judges the members after a round of probes.
+func (p *Pilot) record(answers map[string]peers.ProbeResult) {
+	now := p.core.Clock.Steady()
+	observer := p.core.Observer()
+	var members []member
+	for _, server := range p.core.RaftServers() {
+		id := string(server.ID)
+		if id == p.core.Options.ID {
+			continue
+		}
+		m := member{heardAt: now}
+		isSame := func(old member) bool { return old.ID == server.ID && old.Address == server.Address }
+		if old := p.where(isSame); len(old) > 0 {
+			m = old[0]
+		}
+
+		address, _ := core.SplitAdmission(server.Address)
+		reply := answers[address].Reply
+		m.Server, m.responds = server, reply != nil
+		if m.responds {
+			m.reply, m.heardAt = reply, now
+		}
+		m.fitSince = cmp.Or(m.fitSince, now)
+		if !observer.Judge(id, reply).Healthy || !p.hasCaughtUp(reply) {
+			m.fitSince = time.Time{}
+		}
+		members = append(members, m)
+	}
+	p.setMembers(members)
+}
+
+// hasCaughtUp compares a reply with the log as it was before the probe. A node without a cluster id hasn't received
+// its join reply yet. It has no signing key, and as a voter it could no longer ask for one.
+func (p *Pilot) hasCaughtUp(reply *clusterpb.ProbeReply) bool {
+	return reply.GetCluster() != "" && reply.HasClusterData() && reply.LastTerm == p.core.Raft.CurrentTerm() &&
+		reply.LastIndex+maxTrailingEntries >= p.lastIndex && reply.Links[reply.Node].GetBacklog() == nil
+}
+
+func (p *Pilot) isFitFor(m member, d time.Duration) bool {
+	return !m.fitSince.IsZero() && p.core.Clock.Since(m.fitSince) >= d
+}
+
+// act makes at most one change, because the probes are out of date after it.
+func (p *Pilot) act() error {
+	if own := fitness.OfDelays(p.core.Meter.Delays()); !own.Healthy {
+		if to, found := p.relief(); found {
+			p.steppedAsideAt = p.core.Clock.Steady()
+			p.core.Log.Warn("this node is too slow to lead, and steps aside",
+				"to", to.ID, "cause", own.Cause, "delay", own.Delay)
+			return p.core.Transport.StartElectionAt(p.core.Options.ID, to)
+		}
+	}
+	p.retestDisks()
+
+	policy := p.core.Policy.Load()
+	isDue := func(m member) bool {
+		return m.Suffrage != raft.Voter && p.isFitFor(m, policy.Stabilisation) && !m.reply.Nonvoter
+	}
+	if due := p.where(isDue); len(due) > 0 {
+		return p.promote(due[0].Server)
+	}
+	if id := p.preferredLeader(); id != "" {
+		return p.node.TransferLeadership(id)
+	}
+
+	hasSpareVoter := uint(len(p.core.Voters())) > policy.MinVoters
+	isDead := func(m member) bool {
+		return p.core.Clock.Since(m.heardAt) > policy.RemoveDeadAfter && (m.Suffrage != raft.Voter || hasSpareVoter)
+	}
+	if dead := p.where(isDead); policy.RemoveDeadAfter > 0 && len(dead) > 0 {
+		return p.RemoveIfSilent(dead[0].ID)
+	}
+	return nil
+}
+
+// relief returns the voter that should take over from this slow leader. A quorum must be doing well without this node,
+// whose vote would come too late. So leadership stays where it is if all nodes are slow.
+func (p *Pilot) relief() (raft.Server, bool) {
+	well := p.where(p.canLeadWell)
+	if len(well) <= len(p.core.Voters())/2 || p.core.Clock.Since(p.steppedAsideAt) < settleTime {
+		return raft.Server{}, false
+	}
+	return p.best(well)
+}
+
+// retestDisks appends an empty entry to an idle log while a disk is slow. Otherwise nobody would see it recover.
+func (p *Pilot) retestDisks() {
+	isSlow := func(m member) bool {
+		return m.responds && m.reply.Delays.GetDiskMs() > 0 && m.reply.LastIndex >= p.lastIndex
+	}
+	anySlow := p.core.Meter.Delays().GetDiskMs() > 0 || len(p.where(isSlow)) > 0
+	if anySlow && p.core.Clock.Since(p.idleSince) >= settleTime {
+		p.core.Raft.Barrier(time.Millisecond) // if Raft is too busy to take it, it is writing anyway
+	}
+}
+
+// promote makes a non-voter a voter, unless it has failed or was removed since the round of probes.
+func (p *Pilot) promote(m raft.Server) error {
+	p.node.MembershipLock.Lock()
+	defer p.node.MembershipLock.Unlock()
+	address, _ := core.SplitAdmission(m.Address)
+	if !slices.Contains(p.core.RaftServers(), m) || !p.core.IsNodeAt(address, string(m.ID)) {
+		return nil
+	}
+
+	err := p.core.AwaitFuture(p.core.Raft.AddVoter(m.ID, m.Address, 0, core.MemberChangeTimeout))
+	if err == nil {
+		p.core.Log.Info("member promoted to voter", "node", m.ID, "by", Actor)
+	}
+	return err
+}
+
+// RemoveIfSilent applies the same checks as a removal by an operator. It probes the member once more first, because
+// all members look silent to a leader that was suspended.
+func (p *Pilot) RemoveIfSilent(id raft.ServerID) error {
+	if m, found := p.core.FindMember(string(id)); !found || p.core.IsNodeAt(string(m.Address), string(id)) {
+		return nil
+	}
+	_, silence := p.LastReply(id)
+	p.core.Log.Warn("removing an unreachable member", "node", id, "silent", silence.Round(time.Second))
+	return p.node.Remove(string(id))
 }
 
 // LastReply returns a member's latest reply, or nil, and how long the member has been silent.
 func (p *Pilot) LastReply(id raft.ServerID) (*clusterpb.ProbeReply, time.Duration) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	a, ok := p.lastReplies[id]
-	if !ok {
-		// Autopilot asks about each member every second, so the silence counts from the election or the admission.
-		a.RepliedAt = p.core.Clock.Steady()
-		p.lastReplies[id] = a
+	if found := p.where(func(m member) bool { return m.ID == id }); len(found) > 0 {
+		return found[0].reply, p.core.Clock.Since(found[0].heardAt)
 	}
-	return a.Reply, p.core.Clock.Since(a.RepliedAt)
+	return nil, 0
 }
 
-func (p *Pilot) timeAsLeader() time.Duration {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.core.Clock.Since(p.leaderSince)
+// canLead reports whether a member is a reachable voter with a correct clock (D3).
+func (p *Pilot) canLead(m member) bool {
+	return m.Suffrage == raft.Voter && m.responds && p.core.Clock.AgreesWith(string(m.ID))
 }
 
-// AutopilotConfig implements autopilot.ApplicationIntegration.
-func (p *Pilot) AutopilotConfig() *autopilot.Config {
+func (p *Pilot) canLeadWell(m member) bool {
+	return p.canLead(m) && p.isFitFor(m, 0) && m.reply.Delays == nil
+}
+
+// preferredLeader returns the voter at a better site that should lead instead of this node, or "". The voter must have
+// been healthy for PreferredAfter during this term, and prefer the same sites. This keeps leadership from bouncing,
+// even between nodes with different configurations.
+func (p *Pilot) preferredLeader() raft.ServerID {
 	policy := p.core.Policy.Load()
-	return &autopilot.Config{
-		CleanupDeadServers:      policy.RemoveDeadAfter > 0,
-		MinQuorum:               policy.MinVoters,
-		LastContactThreshold:    roundtrip.Scale(roundtrip.Reply, p.core.Options.HeartbeatTimeout),
-		MaxTrailingLogs:         maxTrailingEntries,
-		ServerStabilizationTime: policy.Stabilisation,
-	}
-}
-
-// NotifyState implements autopilot.ApplicationIntegration.
-func (p *Pilot) NotifyState(*autopilot.State) {}
-
-// KnownServers implements autopilot.ApplicationIntegration.
-func (p *Pilot) KnownServers() map[raft.ServerID]*autopilot.Server {
-	removeAfter := p.core.Policy.Load().RemoveDeadAfter
-	known := map[raft.ServerID]*autopilot.Server{}
-	for _, m := range p.core.Members() {
-		isSelf := string(m.ID) == p.core.Options.ID
-		reply, silence := p.LastReply(m.ID)
-		status := autopilot.NodeAlive
-		kind := autopilot.NodeVoter
-		if removeAfter > 0 && silence > removeAfter && !isSelf {
-			status = autopilot.NodeFailed
-		}
-		if reply.GetNonvoter() && m.Suffrage != raft.Voter {
-			// The member is configured never to vote, so autopilot must not promote it.
-			kind = replicaNodeType
-		}
-		known[m.ID] = &autopilot.Server{
-			ID:          m.ID,
-			Name:        string(m.ID),
-			Address:     m.Address,
-			NodeStatus:  status,
-			NodeType:    kind,
-			RaftVersion: int(raft.ProtocolVersionMax),
-			IsLeader:    isSelf, // the pilot runs only on the leader
-		}
-	}
-	return known
-}
-
-// FetchServerStats implements autopilot.ApplicationIntegration. Members that
-// don't answer have no stats, which makes them unhealthy.
-func (p *Pilot) FetchServerStats(
-	_ context.Context, servers map[raft.ServerID]*autopilot.Server,
-) map[raft.ServerID]*autopilot.ServerStats {
-	stats := map[raft.ServerID]*autopilot.ServerStats{
-		raft.ServerID(p.core.Options.ID): {LastTerm: p.core.Raft.CurrentTerm(), LastIndex: p.core.Raft.LastIndex()},
-	}
-	answers := p.core.ProbeMembers(p.termCtx) // autopilot's own deadline of half a second is too short for a far member
-	select {
-	case p.ProbeRounds <- answers:
-	default:
-	}
-	p.mu.Lock()
-	p.lastRound = nil
-	// Forget former members, because their ids may be used again.
-	maps.DeleteFunc(p.lastReplies, func(id raft.ServerID, _ peers.ProbeResult) bool { return servers[id] == nil })
-	for _, answer := range answers {
-		id := raft.ServerID(answer.Reply.Node)
-		p.lastRound = append(p.lastRound, id)
-		p.lastReplies[id] = answer
-	}
-	p.mu.Unlock()
-	for _, answer := range answers {
-		id := raft.ServerID(answer.Reply.Node)
-		// A negative ContactMs means that the member has never heard from a leader.
-		if _, isMember := servers[id]; !isMember || answer.Reply.ContactMs < 0 {
-			continue
-		}
-		stats[id] = &autopilot.ServerStats{
-			LastContact: time.Duration(answer.Reply.ContactMs) * time.Millisecond,
-			LastTerm:    answer.Reply.LastTerm,
-			LastIndex:   answer.Reply.LastIndex,
-		}
-	}
-	return stats
-}
-
-// RemoveFailedServer implements autopilot.ApplicationIntegration. It applies the same checks as a removal by an
-// operator. It probes the member once more first, because all members look silent to a leader that was suspended.
-func (p *Pilot) RemoveFailedServer(s *autopilot.Server) {
-	_, silence := p.LastReply(s.ID)
-	if p.core.IsNodeAt(string(s.Address), string(s.ID)) {
-		return
-	}
-	p.core.Log.Warn("removing an unreachable member", "node", s.ID, "silent", silence.Round(time.Second))
-	if err := p.node.Remove(string(s.ID)); err != nil {
-		p.core.Log.Warn("failed to remove the unreachable member", "node", s.ID, "reason", err)
-	}
-}
-
-// guardedRaft lets autopilot promote a node only if it is still a non-voter. Autopilot's member list can be a second
-// old, so it could otherwise add a node that has just left back as a dead voter.
-type guardedRaft struct {
-	*raft.Raft
-	log  hclog.Logger
-	node Node
-}
-
-var errNotNonvoter = errors.New("it is no longer a non-voter of this cluster")
-
-// AddVoter implements autopilot.Raft. It uses the member's current address, and returns when the change is committed.
-func (g guardedRaft) AddVoter(
-	id raft.ServerID, _ raft.ServerAddress, previous uint64, timeout time.Duration,
-) raft.IndexFuture {
-	g.node.MembershipLock.Lock()
-	defer g.node.MembershipLock.Unlock()
-	current := g.GetConfiguration()
-	if err := current.Error(); err != nil {
-		return resolvedFuture{err}
-	}
-	for _, m := range current.Configuration().Servers {
-		if m.ID == id && m.Suffrage == raft.Nonvoter {
-			change := g.Raft.AddVoter(id, m.Address, previous, timeout)
-			// Wait under the lock, so that nobody removes the node meanwhile. The caller gets any
-			// error from the future.
-			if err := change.Error(); err == nil {
-				g.log.Info("member promoted to voter", "node", id, "by", Actor)
-			}
-			return change
-		}
-	}
-	return resolvedFuture{errNotNonvoter}
-}
-
-func (g guardedRaft) LeadershipTransferToServer(id raft.ServerID, _ raft.ServerAddress) raft.Future {
-	return resolvedFuture{g.node.TransferLeadership(id)}
-}
-
-// resolvedFuture is a Raft future whose result is already known.
-type resolvedFuture struct{ err error }
-
-func (f resolvedFuture) Error() error { return f.err }
-func (resolvedFuture) Index() uint64  { return 0 }
-
-// pilotLog lowers autopilot's announcements to debug level, because the node logs the results itself.
-type pilotLog struct{ hclog.Logger }
-
-func (l pilotLog) Named(name string) hclog.Logger { return pilotLog{l.Logger.Named(name)} }
-
-func (l pilotLog) Info(message string, args ...any) { l.Debug(message, args...) }
-
-// Error implements hclog.Logger. It logs two harmless errors at debug level: the loss of
-// leadership, and a member that was promoted or removed since autopilot last looked.
-func (l pilotLog) Error(message string, args ...any) {
-	level := hclog.Error
-	if slices.ContainsFunc(args, isHarmlessError) {
-		level = hclog.Debug
-	}
-	l.Log(level, message, args...)
-}
-
-func isHarmlessError(value any) bool {
-	err, ok := value.(error)
-	// Autopilot doesn't wrap errNotNonvoter, so match its text.
-	return ok && (errors.Is(err, context.Canceled) || strings.Contains(err.Error(), errNotNonvoter.Error()))
-}
-
-// promoter decides which members become voters, and which should lead.
-type promoter struct {
-	autopilot.StablePromoter
-	pilot *Pilot
-}
-
-func (*promoter) GetNodeTypes(_ *autopilot.Config, s *autopilot.State) map[raft.ServerID]autopilot.NodeType {
-	types := map[raft.ServerID]autopilot.NodeType{}
-	for id, server := range s.Servers {
-		types[id] = server.Server.NodeType
-	}
-	return types
-}
-
-// CalculatePromotionsAndDemotions implements autopilot.Promoter. It promotes only members that have
-// replied, because a silent one may be a replica. It also skips a node that hasn't received its
-// join reply yet. That node has no signing key, and as a voter it could no longer ask for one.
-func (p *promoter) CalculatePromotionsAndDemotions(c *autopilot.Config, s *autopilot.State) autopilot.RaftChanges {
-	changes := p.StablePromoter.CalculatePromotionsAndDemotions(c, s)
-	changes.Promotions = slices.DeleteFunc(changes.Promotions, func(id raft.ServerID) bool {
-		reply, _ := p.pilot.LastReply(id)
-		return reply == nil || reply.Nonvoter || reply.Cluster == ""
-	})
-	changes.Leader = p.preferredLeader(s)
-	return changes
-}
-
-// preferredLeader returns the voter that should lead instead of this node, or "". The voter must have been
-// healthy for PreferredAfter, have a correct clock (D3), and prefer the same sites. This keeps
-// leadership from bouncing, even between nodes with different configurations.
-func (p *promoter) preferredLeader(s *autopilot.State) raft.ServerID {
-	c := p.pilot.core
-	policy := c.Policy.Load()
 	order := policy.PreferredSites
-	if len(order) == 0 || p.pilot.timeAsLeader() < policy.PreferredAfter {
-		return ""
-	}
-	bestRank := siteRank(order, c.Options.Site)
-	bestID := raft.ServerID("")
-	now := time.Now()
-	for _, id := range slices.Sorted(maps.Keys(s.Servers)) {
-		server := s.Servers[id]
-		reply, _ := p.pilot.LastReply(id)
-		if server.State != autopilot.RaftVoter || !server.Health.IsStable(now, policy.PreferredAfter) || reply == nil {
-			continue
-		}
-		rank := siteRank(order, reply.Site)
-		if rank < bestRank && slices.Equal(reply.PreferredSites, order) && c.Clock.AgreesWith(string(id)) {
-			bestRank = rank
-			bestID = id
-		}
-	}
-	return bestID
+	best, _ := p.best(p.where(func(m member) bool {
+		return p.canLead(m) && p.isFitFor(m, policy.PreferredAfter) &&
+			slices.Equal(m.reply.PreferredSites, order) &&
+			siteRank(order, m.reply.Site) < siteRank(order, p.core.Options.Site)
+	}))
+	return best.ID
 }
 
-func (p *Pilot) repliedLastRound(id raft.ServerID) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return slices.Contains(p.lastRound, id)
+// Successor picks the next leader, from the healthy voters if there are any.
+func (p *Pilot) Successor() (raft.Server, bool) {
+	if best, found := p.best(p.where(p.canLeadWell)); found {
+		return best, true
+	}
+	return p.best(p.where(p.canLead))
 }
 
-// Successor picks the next leader from the reachable voters with a correct clock. It prefers the
-// best site, and then the longest log.
-func (p *Pilot) Successor() (best raft.Server, found bool) {
+// best prefers the best site, and then the longest log.
+func (p *Pilot) best(candidates []member) (raft.Server, bool) {
+	if len(candidates) == 0 {
+		return raft.Server{}, false
+	}
 	order := p.core.Policy.Load().PreferredSites
-	var bestRank int
-	var bestIndex uint64
-	for _, m := range p.core.OtherMembers() {
-		reply, _ := p.LastReply(m.ID)
-		reachable := reply != nil && p.repliedLastRound(m.ID)
-		if m.Suffrage != raft.Voter || !reachable || !p.core.Clock.AgreesWith(string(m.ID)) {
-			continue
-		}
-		rank := siteRank(order, reply.Site)
-		winsTie := rank == bestRank && reply.LastIndex > bestIndex
-		if !found || rank < bestRank || winsTie {
-			best = m
-			bestRank = rank
-			bestIndex = reply.LastIndex
-			found = true
-		}
-	}
-	return best, found
+	return slices.MinFunc(candidates, func(a, b member) int {
+		bySite := siteRank(order, a.reply.Site) - siteRank(order, b.reply.Site)
+		return cmp.Or(bySite, cmp.Compare(b.reply.LastIndex, a.reply.LastIndex))
+	}).Server, true
 }
 
 // siteRank returns a site's rank in order. Lower is better, and unlisted sites come last.

@@ -178,15 +178,25 @@ func skipDeadConnections(send func() error) (err error) {
 // OpenSpareConnection prepares a transfer of leadership, whose time limit has no room for handshakes on a long line.
 // It sends two pre-votes for no term at the same time, which leaves one more connection than heartbeats need.
 func (t Transport) OpenSpareConnection(ownID string, to raft.Server) error {
-	header := raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(ownID), Addr: []byte(t.LocalAddr())}
 	var requests errgroup.Group
 	for range 2 {
 		requests.Go(func() error {
-			request := &raft.RequestPreVoteRequest{RPCHeader: header}
+			request := &raft.RequestPreVoteRequest{RPCHeader: t.header(ownID)}
 			return t.RequestPreVote(to.ID, to.Address, request, new(raft.RequestPreVoteResponse))
 		})
 	}
 	return requests.Wait()
+}
+
+func (t Transport) header(ownID string) raft.RPCHeader {
+	return raft.RPCHeader{ProtocolVersion: raft.ProtocolVersionMax, ID: []byte(ownID), Addr: []byte(t.LocalAddr())}
+}
+
+// StartElectionAt tells a voter to stand for election now. Unlike Raft's own transfer of leadership, it doesn't queue
+// behind this node's writes. Their outcome is then unknown, as after a crash.
+func (t Transport) StartElectionAt(ownID string, to raft.Server) error {
+	request := &raft.TimeoutNowRequest{RPCHeader: t.header(ownID)}
+	return t.TimeoutNow(to.ID, to.Address, request, new(raft.TimeoutNowResponse))
 }
 
 // TimeoutNow implements raft.Transport.

@@ -84,6 +84,9 @@ func (rd *Reader) Read(ctx context.Context, r Consistency) (*fsm.View, time.Dura
 		return nil, 0, err
 	}
 	if !r.Stale {
+		if err := rd.core.CheckNotTooSlow(); err != nil {
+			return nil, 0, err
+		}
 		index, err := rd.awaitReadIndex(ctx)
 		if err != nil {
 			return nil, 0, err

@@ -90,7 +90,7 @@ func (ld *Leader) lead(ctx context.Context) {
 	default:
 	}
 	var running sync.WaitGroup
-	ld.members.Pilot.Start(ctx, &running)
+	running.Go(func() { ld.members.Pilot.Run(ctx) })
 	running.Go(func() { ld.handleProbeRounds(ctx, term) })
 	leader := ld.taskLeader(term)
 	if ld.core.Options.DeliverNotification != nil {
@@ -188,7 +188,7 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 	return nil
 }
 
-// handleProbeRounds runs on the leader, and processes the probe replies that autopilot collects every second. It
+// handleProbeRounds runs on the leader, and processes the probe replies that the pilot collects every second. It
 // compares clocks, and gives up leadership if its own is wrong (rule D3). It also finalises an upgrade when that is
 // due, fixes wrong counts, and keeps the members' gossip and signing keys in sync.
 func (ld *Leader) handleProbeRounds(ctx context.Context, term uint64) {

@@ -272,13 +272,16 @@ func (w *Watcher) HandleProbe(id string, result peers.ProbeResult) {
 	}
 }
 
-// WatchLinks probes the members while one of them is new or has missed a probe.
+// WatchLinks probes the members while one of them is new or has missed a probe, and checks their host names.
 func (w *Watcher) WatchLinks() {
 	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
 		ids := core.IDs(w.core.OtherMembers())
 		if w.core.Leader.ID() != "" {
 			w.core.Links.KeepOnly(ids) // forget former members
 		}
+		resolves := func(m raft.Server) bool { return !w.core.LookupFails(string(m.Address)) }
+		w.core.Links.SetUnresolved(core.IDs(slices.DeleteFunc(w.core.OtherMembers(), resolves)))
+
 		reached := w.core.Links.Rows()[w.core.Options.ID].Reaches
 		if len(reached) < len(ids) {
 			w.core.ProbeMembers(w.core.Ctx) // the results go to HandleProbe

@@ -118,6 +118,11 @@ func (w *Writer) sendOnce(
 	if err := w.guard.CheckCanServe(); err != nil {
 		return answer{err: err}
 	}
+	address := w.core.Leader.Address()
+	knowsOtherLeader := address != "" && address != w.core.Options.Advertise
+	if err := w.core.CheckNotTooSlow(); err != nil && !knowsOtherLeader { // forwarding needs no disk
+		return answer{err: err}
+	}
 	if w.core.Raft.State() == raft.Leader {
 		if p.mayWait && w.ownRenewalQueue.TryEnqueue(p) {
 			return w.awaitAnswer(ctx, p)
@@ -127,9 +132,7 @@ func (w *Writer) sendOnce(
 		}
 		return w.awaitAnswer(ctx, p)
 	}
-	address := w.core.Leader.Address()
-	// This node is not the leader, so the address is out of date if it is the node's own.
-	if address == "" || address == w.core.Options.Advertise || w.grace.IsolatedFor() > 0 {
+	if !knowsOtherLeader || w.grace.IsolatedFor() > 0 {
 		return answer{err: failure.Errorf(failure.NotLeader, "No leader is known.")}
 	}
 	if p.span != nil {

@@ -168,9 +168,6 @@ func (n Node) apiCertificateExpiry() time.Time {
 	return n.APICertificateNotAfter()
 }
 
-// unhealthyAfter is how long a healthy member can be without contact to the leader.
-const unhealthyAfter = 2 * time.Second
-
 // Members implements api.Node.
 func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	members, err := n.Node.Members(ctx)
@@ -188,7 +185,9 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 			Voter:      m.Voter,
 			Replica:    m.Replica,
 			Leader:     m.Leader,
-			Healthy:    isHealthyMember(m),
+			Healthy:    m.Healthy,
+			Cause:      string(m.Cause),
+			DelayMs:    m.Delay.Milliseconds(),
 			Miscounted: strings.Join(m.WrongCounts, ", "),
 		}
 		if m.Leader {
@@ -207,14 +206,6 @@ func (n Node) Members(ctx context.Context) (apiv1.MemberList, error) {
 	return list, nil
 }
 
-func isHealthyMember(m cluster.Member) bool {
-	if m.HealthyElsewhere {
-		return true // only this node's link to the member is broken, and other nodes report it as healthy
-	}
-	recentContact := m.SinceLeaderContact >= 0 && m.SinceLeaderContact < unhealthyAfter // negative means never
-	return m.Reachable && !m.HasDiverged && (m.Leader || recentContact)
-}
-
 func addLinks(member *apiv1.Member, m cluster.Member) {
 	member.HeartbeatTimeoutMs = m.HeartbeatTimeout.Milliseconds()
 	if len(m.PreferredSites) > 0 {
@@ -231,6 +222,7 @@ func addLinks(member *apiv1.Member, m cluster.Member) {
 		}
 	}
 	member.Links = &apiv1.MemberLinks{Reaches: row.Reaches, Unreachable: row.Unreachable, RoundTripsMs: roundTrips}
+	member.Links.Unresolved = row.Unresolved
 	if b := row.Backlog; b != nil && !m.Leader {
 		member.Backlog = &apiv1.MemberBacklog{
 			Entries: b.Entries, MeasuredMs: b.MeasuredMs, ReceivedBytes: b.ReceivedBytes, WrittenBytes: b.WrittenBytes,

@@ -95,6 +95,9 @@ func (l listener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
+	if l.line.outage.Load() != nil {
+		_ = c.Close() // a silent handshake would look like a link that drops only large packets
+	}
 	return &conn{Conn: c, line: l.line}, nil
 }
 

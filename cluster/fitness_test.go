@@ -1,0 +1,122 @@
+package cluster_test
+
+import (
+	"context"
+	"errors"
+	"net"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/cluster/internal/fitness"
+	"github.com/licet/licet/internal/system/pace"
+)
+
+// slowStore takes six seconds for each of its next slowWrites.
+type slowStore struct {
+	memoryStore
+	slowWrites atomic.Int64
+}
+
+func (s *slowStore) StoreLogs(entries []*raft.Log) error {
+	if s.slowWrites.Add(-1) >= 0 {
+		<-time.After(6 * time.Second)
+	}
+	return s.memoryStore.StoreLogs(entries)
+}
+
+func (s *slowStore) Get(key []byte) ([]byte, error) {
+	value, _ := s.memoryStore.Get(key) // its error for a missing key would stop the node
+	return value, nil
+}
+
+func isTooSlow(err error) bool { return err != nil && strings.Contains(err.Error(), "too slow") }
+
+func isLeader(m cluster.Member) bool { return m.Leader && m.Healthy }
+
+func TestSlowLeaderStepsAsideForAHealthyQuorum(t *testing.T) {
+	for name, c := range map[string]struct {
+		slowWrites [3]int64
+		elections  uint64
+	}{
+		"the leader": {[3]int64{99, 0, 0}, 1},
+		"a hiccup":   {[3]int64{1, 0, 0}, 0},
+		"two nodes":  {[3]int64{99, 99, 0}, 0},
+		"all nodes":  {[3]int64{99, 99, 99}, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			virtually(t, func(t *testing.T) { testSlowDisks(t, c.slowWrites, c.elections) })
+		})
+	}
+}
+
+func testSlowDisks(t *testing.T, slowWrites [3]int64, elections uint64) {
+	list := sites(t, 3)
+	var disks [3]slowStore
+	for i, s := range list {
+		disks[i].InmemStore = raft.NewInmemStore()
+		s.options.OpenStore = func() (cluster.Store, error) { return &disks[i], nil }
+		s.options.Policy.PreferredSites = []string{"bordeaux"}
+		s.start()
+	}
+	preferred, witness := list[0], list[2]
+	witness.awaitMember(preferred, "the preferred leader", isLeader)
+	witness.propose(putContract(t, 1))
+	sameDigests(t, list)
+	term := witness.node.Status().Term
+
+	for i, n := range slowWrites {
+		disks[i].slowWrites.Store(n)
+	}
+	for range 3 {
+		preferred.node.Raft().Barrier(0)
+		pace.Sleep(t.Context(), 5*time.Second)
+	}
+	for _, wait := range []time.Duration{5 * time.Second, time.Minute} {
+		pace.Sleep(t.Context(), wait)
+		if got := witness.node.Status().Term - term; got != elections {
+			t.Fatalf("%d elections after %s, want %d", got, wait, elections)
+		}
+	}
+	witness.awaitMember(preferred, "the cause", func(m cluster.Member) bool {
+		return (m.Cause == fitness.SlowDisk) == (slowWrites[0] > 1)
+	})
+	if _, _, err := preferred.node.Read(t.Context(), cluster.Consistency{}); isTooSlow(err) != (elections > 0) {
+		t.Errorf("a read at the slow node ends with %v", err)
+	}
+
+	for i := range disks {
+		disks[i].slowWrites.Store(0)
+	}
+	pace.Sleep(t.Context(), 20*time.Second)
+	witness.awaitMember(preferred, "a recovery without any request", isLeader)
+}
+
+func TestOnlyUnbrokenHealthEarnsPromotion(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list, spare := joiners(t, 1, 2)
+		leader, joiner := list[0], spare[0]
+		leader.node.SetPolicy(cluster.Policy{Stabilisation: 20 * time.Second})
+		for i, step := range []func(){joiner.start, joiner.stop, joiner.start} {
+			step()
+			pace.Sleep(t.Context(), 15*time.Second)
+			if voters := leader.node.Sample().Voters; voters != 1 {
+				t.Fatalf("%d voters after step %d, want 1", voters, i)
+			}
+		}
+		eventually(t, "the promotion", joiner.voter)
+	})
+}
+
+func TestNodeBehindNATIsHealthy(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		s := sites(t, 1)[0]
+		s.options.Dial = func(context.Context, string) (net.Conn, error) { return nil, errors.New("no route") }
+		s.start()
+		s.awaitMember(s, "a healthy node", isLeader)
+	})
+}
