@@ -35,6 +35,9 @@ const ConditionalRecoverAdvice = "If the missing nodes are gone for good, stop a
 const joinAdvice = "If this is a new cluster, start all its nodes. Otherwise the other nodes may not be able " +
 	"to reach the new node: run `licet doctor --config FILE` on its machine."
 
+// causeAdvice is the next step for the effects of a cause that has a finding of its own.
+const causeAdvice = "Fix the cause that is shown for the unhealthy member. Until then, use the other nodes."
+
 // stoppedAdvice completes the advice to start a node.
 const stoppedAdvice = "If a node stops again, `licet doctor --config FILE` on its machine shows why."
 
@@ -70,11 +73,8 @@ func (s *Snapshot) Diagnose() Diagnosis {
 	problems.checkQuorum(s.Members)
 	problems.checkClocks(s)
 	problems.checkClusterTime(s)
-	for _, finding := range topology.Cluster(s.Members).Findings() {
-		if finding.Next != "" { // a finding without a next step is only information
-			problems.add(finding.Next, "%s", finding.What)
-		}
-	}
+	problems.addFindings(topology.Cluster(s.Members).Findings())
+	problems.addFindings(s.obstacles())
 
 	diagnosis := s.summarise(inconsistent)
 	diagnosis.Problems = problems
@@ -129,6 +129,8 @@ func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 		return Diagnosis{
 			State: NoLeader, Summary: responded + "the cluster has lost its quorum for good.", Next: RecoverAdvice,
 		}
+	case len(s.halfWorking()) > 0:
+		return Diagnosis{State: NoLeader, Summary: responded + "no leader is known.", Next: causeAdvice}
 	case !slices.ContainsFunc(statuses, hasJoined):
 		// Such nodes know nothing about the quorum, and have no data to recover from.
 		return Diagnosis{
@@ -193,7 +195,7 @@ func (r *Report) CheckCluster(ctx context.Context, c *client.Client, s *Snapshot
 			r.OK("members", "not checked, because this token may not list them; an operator's token checks more")
 			return
 		}
-		r.checkLinksWithoutLeader(ctx, c, s)
+		r.addFindings(s.obstacles())
 		r.Warn("members", "Fix the problem above first.",
 			"licet reached no leader, so it could not check the members, their versions and their clocks")
 		return
@@ -331,6 +333,14 @@ type Problems []Problem
 
 func (p *Problems) add(next, format string, args ...any) {
 	*p = append(*p, Problem{fmt.Sprintf(format, args...), next})
+}
+
+func (p *Problems) addFindings(findings []noun.Finding) {
+	for _, finding := range findings {
+		if finding.Next != "" { // a finding without a next step is only information
+			p.add(finding.Next, "%s", finding.What)
+		}
+	}
 }
 
 // FormatBytes returns a size such as "1.5 GiB".

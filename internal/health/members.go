@@ -68,26 +68,12 @@ func (r *Report) checkMembers(s *Snapshot) {
 	r.warnOrOK("clocks", clocks, "%s within %s of each other", humanize.Plural(len(members), "member"), spread)
 }
 
-// checkLinksWithoutLeader reports the links that are too long, which may be why no leader lasts.
-func (r *Report) checkLinksWithoutLeader(ctx context.Context, c *client.Client, s *Snapshot) {
-	i := slices.IndexFunc(s.Nodes, Node.hasStatus)
-	if i < 0 {
-		return
-	}
-	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
-	defer cancel()
-	if node, err := c.At(s.Nodes[i].Endpoint); err == nil {
-		if list, err := node.Members(ctx); err == nil {
-			r.addFindings(topology.Cluster(list.Value.Members).LongLinks())
-		}
-	}
-}
-
 func (p *Problems) checkPresence(s *Snapshot) {
+	p.addFindings(topology.Cluster(s.Members).Causes())
 	for _, m := range s.Members {
 		responded := s.hasResponded(m.ID)
 		switch {
-		case m.Backlog != nil: // the topology's findings report this
+		case m.Backlog != nil, m.Cause != "": // the topology's findings report this
 		case LostData(m) && !m.Voter && !m.Replica:
 			p.add("On a slow link, that takes minutes. Otherwise check its log.",
 				"new member %s has not received the cluster's data yet", m.ID)
@@ -110,7 +96,8 @@ func (p *Problems) checkPresence(s *Snapshot) {
 
 // checkOutage names all unhealthy members in one line, for readers who don't need the details of checkPresence.
 func (r *Report) checkOutage(members topology.Cluster) {
-	down := members.Where(func(m apiv1.Member) bool { return !m.Healthy }).IDs()
+	r.addFindings(members.Causes())
+	down := members.Where(func(m apiv1.Member) bool { return !m.Healthy && m.Cause == "" }).IDs()
 	switch {
 	case len(down) == 1:
 		r.Fail("members", "", "node %s is unreachable", down[0])
@@ -134,6 +121,9 @@ func (p *Problems) checkQuorum(members topology.Cluster) {
 		p.add("Repair the links before you stop any node.",
 			"%d voters are healthy, but because of broken links the cluster would lose its quorum without %s",
 			healthy, strings.Join(weakPoint, " and "))
+	case healthy <= needed && members.Voters().Causes() != nil:
+		p.add("Fix the unhealthy members before you stop any node.",
+			"%d of %d voters are healthy, and a quorum is %d", healthy, voters, needed)
 	case healthy < needed:
 		p.add("Start nodes, or repair the network between them.",
 			"%d of %d voters are healthy; writes need a quorum of %d", healthy, voters, needed)
@@ -418,6 +408,9 @@ func (p *Problems) checkOngoingPartitions(s *Snapshot) {
 		case NodeReportingLostQuorum(s.Nodes) != nil:
 			p.add("Recover the cluster before then. Tell users to keep their programs open.",
 				"programs at site %s keep %s without a quorum, until %s",
+				site, humanize.Plural(report.Seats, "seat"), humanize.FormatTime(report.Until))
+		case len(s.halfWorking().AtSite(site)) > 0:
+			p.add(causeAdvice, "the unhealthy node at site %s keeps %s in use, until %s at the latest",
 				site, humanize.Plural(report.Seats, "seat"), humanize.FormatTime(report.Until))
 		case alive[site]:
 			p.addUnreachableSite(report, "Restore the network connection, or start the other nodes. "+

@@ -54,6 +54,8 @@ func (p *Problems) checkReadiness(s *Snapshot, status *apiv1.NodeStatus) {
 		p.add(RecoverAdvice, "%s is not ready: %s", status.ID, status.NotReady)
 	case status.LostData:
 		p.add(replaceAdvice(status.ID), "%s is not ready: %s", status.ID, status.NotReady)
+	case !status.Ready && slices.Contains(s.halfWorking().IDs(), status.ID):
+		p.add(causeAdvice, "%s is not ready: %s", status.ID, status.NotReady)
 	case !status.Ready && s.hasBacklog(status.ID):
 		p.add("Until it has caught up, use the other nodes.",
 			"%s is not ready, because it is behind the leader", status.ID)

@@ -12,6 +12,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/topology"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
@@ -40,6 +42,8 @@ type Snapshot struct {
 	Nodes []Node
 	// Members is nil if no node knows a leader, or the caller may not list the members.
 	Members []apiv1.Member
+	// leaderless has the members as a node without a leader sees them. Members is nil then.
+	leaderless topology.Cluster
 	// membersForbidden is true if Members is nil because the caller may not list them.
 	membersForbidden bool
 	// IndirectEndpoints has the addresses of the members that are known only indirectly: the list of members says that
@@ -59,8 +63,36 @@ func TakeSnapshot(ctx context.Context, c *client.Client, endpoints []string) *Sn
 	}
 	if list := queryAnyNode(ctx, c, s.Nodes, listMembers); list != nil {
 		s.Members = list.Members
+	} else if s.leader() == "" && !s.DetailsWithheld() {
+		s.listWithoutLeader(ctx, c)
 	}
 	return s
+}
+
+// listWithoutLeader asks a node without a leader what it knows about the members.
+func (s *Snapshot) listWithoutLeader(ctx context.Context, c *client.Client) {
+	i := slices.IndexFunc(s.Nodes, func(n Node) bool { return n.hasStatus() && n.Status.Role != apiv1.RoleStarting })
+	if i < 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusTimeout)
+	defer cancel()
+	if node, err := c.At(s.Nodes[i].Endpoint); err == nil {
+		if list, err := node.Members(ctx); err == nil {
+			s.leaderless = list.Value.Members
+		}
+	}
+}
+
+// obstacles may explain why there is no leader.
+func (s *Snapshot) obstacles() []noun.Finding {
+	return slices.Concat(s.leaderless.Causes(), s.leaderless.NameFindings(), s.leaderless.LongLinks())
+}
+
+// halfWorking returns the members that respond, but are unhealthy for a known cause.
+func (s *Snapshot) halfWorking() topology.Cluster {
+	members := slices.Concat(s.leaderless, s.Members)
+	return members.Where(func(m apiv1.Member) bool { return m.Cause != "" && m.Index != nil })
 }
 
 // QueryOtherMembers adds the members that have not been queried yet to Nodes.

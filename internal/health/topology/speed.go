@@ -30,7 +30,7 @@ const (
 func (c Cluster) SpeedFindings() []noun.Finding {
 	findings := c.LongLinks()
 	for _, m := range c {
-		if m.Backlog != nil {
+		if m.Backlog != nil && m.Cause == "" {
 			findings = append(findings, describeBacklog(m.ID, m.Backlog))
 		}
 	}

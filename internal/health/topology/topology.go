@@ -21,6 +21,9 @@ func IsRunning(m apiv1.Member) bool { return m.Healthy || m.Links != nil }
 
 // IsLinkBroken reports whether one member is known to be unable to connect to another.
 func IsLinkBroken(from, to apiv1.Member) bool {
+	if from.Leader && (to.Cause == dialFails || to.Cause == handshakeStalls) {
+		return true
+	}
 	return from.Links != nil && slices.Contains(from.Links.Unreachable, to.ID)
 }
 
@@ -50,8 +53,9 @@ func (c Cluster) IDs() (ids []string) {
 
 func (c Cluster) quorumSize() int { return len(c.Voters())/2 + 1 }
 
+// survivors leaves out the members that run, but whose votes would not arrive in time.
 func (c Cluster) survivors(lost []string) Cluster {
-	return c.Where(func(m apiv1.Member) bool { return IsRunning(m) && !slices.Contains(lost, m.ID) })
+	return c.Where(func(m apiv1.Member) bool { return IsRunning(m) && m.Cause == "" && !slices.Contains(lost, m.ID) })
 }
 
 // possibleLeaders returns the members that could be the leader after a loss. In Raft, a leader needs an up-to-date log
@@ -148,7 +152,7 @@ func (c Cluster) Findings() []noun.Finding {
 	if running := c.Where(IsRunning); findings == nil && len(running) > 1 {
 		findings = append(findings, noun.Finding{Check: "links", What: running.describeLinks()})
 	}
-	return slices.Concat(findings, c.roundTripFindings(), c.SpeedFindings(), c.siteLossFindings())
+	return slices.Concat(findings, c.NameFindings(), c.roundTripFindings(), c.SpeedFindings(), c.siteLossFindings())
 }
 
 // BrokenLinks returns a finding for each pair of running members of which one can't reach the other.
@@ -193,7 +197,7 @@ func (c Cluster) siteLossFindings() (findings []noun.Finding) {
 		return nil
 	}
 	sitesByFinding := map[noun.Finding][]string{}
-	for _, site := range noun.Sites(c.Where(IsRunning)) {
+	for _, site := range noun.Sites(c.survivors(nil)) {
 		finding := noun.Finding{Check: "sites"}
 		finding.What, finding.Next = c.DescribeSiteLoss(site)
 		if sitesByFinding[finding] == nil {

@@ -24,9 +24,9 @@ func Doctor() *cli.Command {
 			"  replicas    fails if two nodes have different states at the same index; warns if a node is behind\n" +
 			"  history     warns if the audit trail will cover fewer days than its target, at the current rate\n" +
 			"  time        fails if the cluster's time differs from the clocks of its nodes\n" +
-			"  members     warns if a member is missing\n" +
+			"  members     warns if a member is missing, has a slow disk, lacks processor time or loses large packets\n" +
 			"  quorum      warns if one more failure would stop writes, or broken links weaken the quorum\n" +
-			"  links       warns if a running node can't connect to another one\n" +
+			"  links       warns if a running node can't connect to another one, or can't look it up in DNS\n" +
 			"  latency     shows the round trips between sites; warns near the limit of raft.heartbeat_timeout\n" +
 			"  leader      recommends another site for the leader, if writes would be much faster\n" +
 			"  sites       says what the loss of each site would mean; warns if other sites would be affected\n" +
@@ -84,6 +84,10 @@ type doctor struct {
 	noClusterYet bool
 	// silentPeers maps each address in cluster.peers that didn't respond to the index of its failure in Findings.
 	silentPeers map[string]int
+	// ownAddress is set if this machine's node runs, but not at that address as seen from here. ownFailure is the index
+	// of that failure in Findings.
+	ownAddress string
+	ownFailure int
 }
 
 func runDoctor(s *command.Session) error {
@@ -148,6 +152,7 @@ func (d *doctor) checkEndpoints(options client.Options) {
 	snapshot := takeSnapshot(d.Session, c, true) // of all members
 	snapshot.DropIndirectNodes()                 // it is no failure if this machine can't reach a healthy member
 	d.excuseFormerPeers(snapshot.Members)
+	d.excuseOwnAddress(snapshot.Members)
 	if diagnosis := snapshot.Diagnose(); diagnosis.State == health.Working {
 		d.OK("cluster", "%s", diagnosis.Summary)
 	} else {
@@ -173,5 +178,15 @@ func (d *doctor) excuseFormerPeers(members []apiv1.Member) {
 				Next:   "Replace it in cluster.peers with a current address, which `licet cluster members` shows.",
 			}
 		}
+	}
+}
+
+// excuseOwnAddress withdraws the failure of this node's advertised address if another member reaches the node there.
+func (d *doctor) excuseOwnAddress(members []apiv1.Member) {
+	i := slices.IndexFunc(members, func(m apiv1.Member) bool { return m.Address == d.ownAddress })
+	reachesIt := func(m apiv1.Member) bool { return m.Links != nil && slices.Contains(m.Links.Reaches, members[i].ID) }
+	if d.ownAddress != "" && i >= 0 && slices.ContainsFunc(members, reachesIt) {
+		detail := "only other machines reach this node at " + d.ownAddress + ", which is normal behind NAT"
+		d.Findings[d.ownFailure] = health.Finding{Result: health.Passed, Check: "ports", Detail: detail}
 	}
 }

@@ -193,7 +193,7 @@ func addSiteTable(req *web.Request, page *ui.Page, cluster topology.Cluster) {
 	for _, finding := range cluster.BrokenLinks() {
 		page.AddProblem("warn", "A link is broken: "+finding.What, finding.Next)
 	}
-	for _, finding := range cluster.SpeedFindings() {
+	for _, finding := range slices.Concat(cluster.Causes(), cluster.NameFindings(), cluster.SpeedFindings()) {
 		if finding.Next == "" {
 			page.AddNotes("ok", ui.Sentence(finding.What))
 		} else {
