@@ -1,6 +1,7 @@
 package e2e
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -21,6 +22,10 @@ func (n *Node) advertised() int {
 		return n.reached
 	}
 	return n.port
+}
+
+func (n *Node) nodeAddress() string {
+	return fmt.Sprintf("%s:%d", cmp.Or(n.hostName, n.host.address), n.advertised())
 }
 
 func (n *Node) at(port int) string { return fmt.Sprintf("%s:%d", n.host.address, port) }

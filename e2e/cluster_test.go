@@ -115,6 +115,8 @@ type Node struct {
 	env []string
 	// reached is the port at which others reach the node's own, if something is between; 0 if nothing is.
 	reached int
+	// hostName replaces the IP address in node.advertise, if it is set.
+	hostName string
 }
 
 // newCluster prepares a cluster's files and ports, and starts nothing. At the end of
@@ -260,7 +262,7 @@ func (n *Node) config(set map[string]string) string {
 	var peers, seeds []string
 	// A founder waits for every peer that it is told of, so founders know each other only.
 	for _, m := range c.nodes[:c.setup.expect] {
-		peers, seeds = append(peers, m.at(m.advertised())), append(seeds, m.at(m.gPort))
+		peers, seeds = append(peers, m.nodeAddress()), append(seeds, m.at(m.gPort))
 	}
 	if c.setup.gossipOnly {
 		peers = nil
@@ -282,8 +284,8 @@ func (n *Node) config(set map[string]string) string {
 		// The network is the test's own.
 		values["http.insecure"] = "true"
 	}
-	if n.reached != 0 {
-		values["node.advertise"] = n.at(n.reached)
+	if n.reached != 0 || n.hostName != "" {
+		values["node.advertise"] = n.nodeAddress()
 	}
 	maps.Copy(values, c.setup.set)
 	maps.Copy(values, set)

@@ -29,6 +29,10 @@ type faultKind struct {
 	everywhere bool
 	// proxied: it is done by a proxy before a node.
 	proxied bool
+	// named: nodes know each other by host names.
+	named bool
+	// diagnosis is what the doctor must say after the node's id, while the other nodes serve.
+	diagnosis string
 	// often: nodes take snapshots soon.
 	often bool
 	// alone: nothing else goes on meanwhile. replaces: it may take a fresh node, of which a run has two.
@@ -117,6 +121,14 @@ var faultTable = []faultKind{
 	})},
 	{name: "power-loss", disk: orderedDisk, do: onNode(orderedDisk, func(r *faultRun, n *Node) func() { return r.losePower(n) })},
 	{name: "power-loss-of-all", disk: orderedDisk, everywhere: true, alone: true, do: (*faultRun).loseAllPower},
+	// Nodes that half work.
+	{
+		name: "overloaded-disk", disk: orderedDisk, alone: true, diagnosis: "has a slow disk",
+		do: onNode(orderedDisk, (*faultRun).overloadDisk),
+	},
+	{name: "starved", alone: true, diagnosis: "is starved", do: onNode("", (*faultRun).starve)},
+	{name: "small-mtu", alone: true, diagnosis: "accepts.*large packets", do: onNode("", (*faultRun).dropLargePackets)},
+	{name: "lost-dns", named: true, alone: true, diagnosis: "can't look up", do: onNode("", (*faultRun).loseDNS)},
 	// Files of a node that is stopped.
 	{name: "damaged-log", alone: true, replaces: true, do: onNode("", func(r *faultRun, n *Node) func() { return r.damage(n, damageLog) })},
 	{
@@ -156,12 +168,19 @@ func onNode(disk string, do func(*faultRun, *Node) func()) func(*faultRun, *plan
 		if n == nil {
 			return nil
 		}
+		if f.hitsLeader {
+			r.lead(n)
+			r.ready(r.in...)
+		}
 		r.say("%s: %s", f.kind.name, n.id)
 		over := r.harm(n)
 		heal := do(r, n)
 		if heal == nil {
 			over()
 			return nil
+		}
+		if f.kind.diagnosis != "" {
+			r.survives(n, f.kind.diagnosis)
 		}
 		return func() {
 			heal()

@@ -16,8 +16,8 @@ import (
 type faultPlan struct {
 	founders int
 	// disks are those of the founders, by turns of nodes; see faultDisks.
-	disks   []string
-	proxied bool
+	disks          []string
+	proxied, named bool
 	// often has nodes take snapshots soon and keep little log.
 	often  bool
 	faults []plannedFault
@@ -26,8 +26,9 @@ type faultPlan struct {
 type plannedFault struct {
 	kind *faultKind
 	// overlaps has it happen while the one before goes on.
-	overlaps bool
-	lasts    time.Duration
+	overlaps   bool
+	hitsLeader bool
+	lasts      time.Duration
 	// draw decides the rest when its time has come.
 	draw *rand.Rand
 	// point is a failpoint, if the fault is at one.
@@ -93,6 +94,7 @@ func (p *faultPlan) fits(kind *faultKind, draw *rand.Rand) bool {
 		return false
 	}
 	p.proxied, p.often = p.proxied || kind.proxied, p.often || kind.often
+	p.named = p.named || kind.named
 	switch {
 	case kind.disk == "", kind.disk == machineDisk:
 		// Nodes that join later have that of the machine.

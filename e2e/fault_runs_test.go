@@ -44,10 +44,10 @@ func TestFaultRuns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	all := &faultTally{count: map[string]int{}, passes: passes{map[string]int{}, map[string]int{}}}
+	all := newFaultTally()
 	for i := range *faultRuns {
 		runSeed := *faultSeed + uint64(i)
-		t.Run(fmt.Sprint(runSeed), func(t *testing.T) { all.run(t, with, runSeed) })
+		t.Run(fmt.Sprint(runSeed), func(t *testing.T) { all.run(t, with, runSeed, drawPlan(runSeed)) })
 	}
 	fmt.Print(all)
 	if unseen := all.passes.unseen(); len(unseen) > 0 && len(all.took) >= 2*len(failpoints) {
@@ -63,6 +63,10 @@ type faultTally struct {
 	// took is how long each run took, served how soon clusters served again.
 	took, served []time.Duration
 	writes, ops  int
+}
+
+func newFaultTally() *faultTally {
+	return &faultTally{count: map[string]int{}, passes: passes{map[string]int{}, map[string]int{}}}
 }
 
 func (x *faultTally) String() string {
@@ -113,9 +117,8 @@ type faultRun struct {
 	active []func()
 }
 
-func (x *faultTally) run(t *testing.T, with *edition, seed uint64) {
+func (x *faultTally) run(t *testing.T, with *edition, seed uint64, plan *faultPlan) {
 	began := time.Now()
-	plan := drawPlan(seed)
 	t.Logf("seed %d: %s", seed, plan)
 	defer func() {
 		x.took = append(x.took, time.Since(began))
@@ -176,13 +179,16 @@ func startFaultRun(t *testing.T, with *edition, plan *faultPlan, all *faultTally
 	s.hosts = r.hosts
 	c := newCluster(t, s)
 	r.c = c
-	if plan.proxied {
-		for _, n := range c.nodes {
+	for _, n := range c.nodes {
+		if plan.proxied {
 			behindProxy(n)
 		}
-		for _, n := range c.nodes {
-			c.write(n.id+".yaml", n.config(nil))
+		if plan.named {
+			n.useNames()
 		}
+	}
+	for _, n := range c.nodes {
+		c.write(n.id+".yaml", n.config(nil))
 	}
 	c.releasePorts()
 	r.in, r.spares = slices.Clone(c.founders()), slices.Clone(c.nodes[plan.founders:])

@@ -100,6 +100,7 @@ const (
 	allTraffic traffic = iota
 	gossipTraffic
 	nodeTraffic
+	largePackets
 )
 
 // loss is packets of a kind that go from one node to another and do not arrive.
@@ -149,6 +150,8 @@ func (x loss) rules() string {
 	switch x.what {
 	case allTraffic:
 		return from + " drop\n"
+	case largePackets:
+		return from + " meta length > 1200 drop\n"
 	case gossipTraffic:
 		return fmt.Sprintf("%s meta l4proto { tcp, udp } th dport %d drop\n%s meta l4proto { tcp, udp } th sport %d drop\n",
 			from, x.to.gPort, from, x.from.gPort)

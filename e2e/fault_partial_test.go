@@ -1,0 +1,120 @@
+//go:build linux && faults
+
+package e2e
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"regexp"
+	"slices"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/client"
+)
+
+// Each fault that leaves a node half working hits the leader once. Random runs also draw these faults.
+func TestFaultHalfBroken(t *testing.T) {
+	with, err := failing()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, kind := range faultTable {
+		if kind.diagnosis == "" {
+			continue
+		}
+		t.Run(kind.name, func(t *testing.T) {
+			draw := rand.New(rand.NewPCG(*faultSeed, 0))
+			plan := &faultPlan{founders: 3, disks: make([]string, 3)}
+			plan.fits(&kind, draw)
+			plan.faults = []plannedFault{{kind: &kind, draw: draw, hitsLeader: true}}
+			newFaultTally().run(t, with, *faultSeed, plan)
+		})
+	}
+}
+
+// survives checks that the doctor blames only this node, and that another one leads and serves during the fault.
+func (r *faultRun) survives(n *Node, diagnosis string) {
+	other := r.another(n)
+	env := []string{"LICET_ENDPOINTS=" + other.URL(), "LICET_TOKEN_FILE=" + r.c.path("token")}
+	blame := regexp.MustCompile(`(\w+) ` + diagnosis)
+	eventually(r.t, "the doctor names "+n.id, func() error {
+		_, out, _ := runLicet(r.t, env, "doctor")
+		if found := blame.FindAllStringSubmatch(out, -1); len(found) != 1 || found[0][1] != n.id {
+			return fmt.Errorf("it says:\n%s", out)
+		}
+		return nil
+	})
+	r.say("the doctor names %s", n.id)
+
+	hasty := r.c.newClient(client.Options{Endpoints: []string{other.URL()}, Timeout: 2 * time.Second})
+	eventually(r.t, "the healthy quorum serves", func() error {
+		if status, err := other.status(); err != nil || status.Leader == n.id {
+			return fmt.Errorf("%s may still lead (%v)", n.id, err) //nolint:errorlint // err may be nil
+		}
+		name := fmt.Sprint("half-", r.draw.Uint32())
+		_, err := hasty.CreateInstance(r.t.Context(), "probe", name, map[string]uint64{"primary": 1})
+		return err
+	})
+	r.say("the healthy quorum serves")
+}
+
+func (r *faultRun) overloadDisk(n *Node) func() {
+	r.fuse[n].set(func(d *fuseDisk) { d.slow = 200 * time.Millisecond }) // for each page and each flush
+	return r.fuse[n].asUsual
+}
+
+// starve lets a node run just often enough for its heartbeats.
+func (r *faultRun) starve(n *Node) func() {
+	ctx, cancel := context.WithCancel(r.t.Context())
+	var throttle sync.WaitGroup
+	throttle.Go(func() {
+		for ctx.Err() == nil {
+			n.suspend(true)
+			pause(ctx, 600*time.Millisecond)
+			n.suspend(false)
+			pause(ctx, 50*time.Millisecond)
+		}
+	})
+	return func() { cancel(); throttle.Wait() }
+}
+
+// dropLargePackets also makes a large write, because the other requests fit into small packets.
+func (r *faultRun) dropLargePackets(n *Node) func() {
+	contract := contractYAML("large", 1, 1) + "products:\n"
+	for i := range 50 {
+		contract += fmt.Sprintf("  product-%d: {model: floating, quantity: 1}\n", i)
+	}
+	heal := r.cut(r.isolated(n, largePackets)...)
+	_, err := r.c.Leader().probe.PutContract(r.t.Context(), r.c.sign(contract))
+	r.say("a large write ends with %v", err)
+	return heal
+}
+
+// loseDNS also restarts the node, so that it has to dial.
+func (r *faultRun) loseDNS(n *Node) func() {
+	r.c.write(n.id+".hosts", "")
+	r.stop(n)
+	r.start(n)
+	r.ready(n)
+	return n.writeHosts
+}
+
+// useNames makes a node known by a name, and gives it a hosts file of its own that stands in for DNS.
+func (n *Node) useNames() {
+	const script = `mount --bind "$0" /etc/hosts && mount --bind /dev/null /etc/resolv.conf && exec "$@"`
+	n.hostName = n.id + ".test"
+	n.writeHosts()
+	private := []string{"unshare", "--mount", "sh", "-c", script, n.c.path(n.id + ".hosts")}
+	n.host.enter = slices.Concat(n.host.enter, private)
+}
+
+func (n *Node) writeHosts() {
+	var hosts []byte
+	for _, m := range n.c.nodes {
+		hosts = fmt.Appendf(hosts, "%s %s.test\n", m.host.address, m.id)
+	}
+	n.c.write(n.id+".hosts", string(hosts))
+}
