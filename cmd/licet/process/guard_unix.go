@@ -192,8 +192,8 @@ func (g *guard) watch(control <-chan controlMessage) {
 
 func (g *guard) handleMessage(message controlMessage) {
 	switch {
-	case message.Until != nil:
-		g.Until = *message.Until
+	case message.Deadlines != nil:
+		g.Deadlines = *message.Deadlines
 	case message.End:
 		g.terminate(time.Now())
 	default:
@@ -249,9 +249,9 @@ type startMessage struct {
 
 // controlMessage is any later message from licet: a new deadline, a signal to forward, or a request to terminate.
 type controlMessage struct {
-	Until  *time.Time
-	Signal syscall.Signal
-	End    bool
+	Deadlines *Deadlines
+	Signal    syscall.Signal
+	End       bool
 }
 
 // guardReport is a message from the guard to licet. The guard sends one when the program starts, and one when it exits.

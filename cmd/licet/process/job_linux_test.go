@@ -67,7 +67,7 @@ func TestWorkIsSeen(t *testing.T) {
 func TestOnlyTheGuardLetsAPausedJobGoOn(t *testing.T) {
 	j, dir := started(t, Terms{Exclusive: true}, twoProcesses)
 	eventually(t, "it runs", func() bool { return exists(dir, "ready") })
-	j.SetDeadline(time.Now().Add(50 * time.Millisecond))
+	j.SetDeadlines(Deadlines{Until: time.Now().Add(50 * time.Millisecond)})
 	eventually(t, "it is paused", func() bool { return paused(j) == 2 })
 	for pid := range j.Names() {
 		if err := errors.Join(syscall.Kill(pid, syscall.SIGTERM), syscall.Kill(pid, syscall.SIGCONT)); err != nil {
@@ -77,7 +77,7 @@ func TestOnlyTheGuardLetsAPausedJobGoOn(t *testing.T) {
 	if paused(j) != 2 || exists(dir, "told") {
 		t.Error("CONT has let it go on")
 	}
-	j.SetDeadline(time.Time{})
+	j.SetDeadlines(Deadlines{})
 	if got := j.Status(); got.Code != 5 {
 		t.Errorf("the signal that came meanwhile was lost: %+v", got)
 	}
@@ -87,7 +87,7 @@ func TestPausedJobCleansUpUnlessItIsExclusive(t *testing.T) {
 	for exclusive, want := range map[bool]Status{false: {Code: 5}, true: {Signal: syscall.SIGKILL}} {
 		j, dir := started(t, Terms{Exclusive: exclusive}, twoProcesses)
 		eventually(t, "it runs", func() bool { return exists(dir, "ready") })
-		j.SetDeadline(time.Now())
+		j.SetDeadlines(Deadlines{Until: time.Now()})
 		eventually(t, "it is paused", func() bool { return paused(j) == 2 })
 		j.Terminate()
 		<-j.AllExited()
@@ -98,7 +98,7 @@ func TestPausedJobCleansUpUnlessItIsExclusive(t *testing.T) {
 }
 
 func TestProgramDoesNotStartAfterItsTime(t *testing.T) {
-	j, dir := started(t, Terms{Until: time.Now()}, `: > "$0/ready"`)
+	j, dir := started(t, Terms{Deadlines: Deadlines{Until: time.Now()}}, `: > "$0/ready"`)
 	j.Terminate()
 	<-j.AllExited()
 	if exists(dir, "ready") {

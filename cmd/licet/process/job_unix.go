@@ -144,10 +144,10 @@ func awaitOrphanedJob(kill bool, unrelated map[int]processInfo) {
 // Forward sends the job a signal that licet received, unless the job received it too.
 func (j *Job) Forward(sig os.Signal) { j.sendToGuard(controlMessage{Signal: signalNumber(sig)}) }
 
-// SetDeadline changes the time at which the job is paused.
-func (j *Job) SetDeadline(until time.Time) { j.sendToGuard(controlMessage{Until: &until}) }
+// SetDeadlines replaces the deadlines in the job's terms.
+func (j *Job) SetDeadlines(d Deadlines) { j.sendToGuard(controlMessage{Deadlines: &d}) }
 
-// Terminate asks all of the job to end, and kills it after TerminationGrace.
+// Terminate asks all of the job to end, and kills it at its KillTime.
 func (j *Job) Terminate() { j.sendToGuard(controlMessage{End: true}) }
 
 func (j *Job) members() map[int]processInfo {

@@ -140,15 +140,15 @@ func (j *Job) watch() {
 // Forward does nothing, because Windows sends Ctrl-C to every process of a console.
 func (*Job) Forward(os.Signal) {}
 
-// SetDeadline changes the time at which the job is paused.
-func (j *Job) SetDeadline(until time.Time) {
+// SetDeadlines replaces the deadlines in the job's terms.
+func (j *Job) SetDeadlines(d Deadlines) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	j.Until = until
+	j.Deadlines = d
 	j.enforce(time.Now())
 }
 
-// Terminate closes the job's windows, and kills it after TerminationGrace.
+// Terminate closes the job's windows, and kills it at its KillTime.
 func (j *Job) Terminate() {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -40,9 +40,29 @@ type Terms struct {
 	Exclusive bool
 	// Leave ends supervision when the program exits. The processes that it started keep running.
 	Leave bool
-	// Until is when the job is paused, unless SetDeadline changes it. Zero means never. It is a wall-clock time,
-	// because all processes share that clock, and it advances while the machine sleeps.
+	Deadlines
+}
+
+// Deadlines are wall-clock times, because all processes share that clock, and it advances while the machine sleeps.
+// Zero means never.
+type Deadlines struct {
+	// Until is when the job is paused.
 	Until time.Time
+	// GoneBy cuts TerminationGrace short for a job that was asked to end before then. If the machine has slept through
+	// it, haste gains nothing, and the user may as well save their work.
+	GoneBy time.Time
+}
+
+// KillTime returns when a job is killed that was asked to end at a certain time.
+func (t Terms) KillTime(asked time.Time) time.Time {
+	at := asked.Add(TerminationGrace)
+	if t.GoneBy.After(asked) && t.GoneBy.Before(at) {
+		at = t.GoneBy
+	}
+	if t.Exclusive && !t.Until.IsZero() && t.Until.Before(at) {
+		at = t.Until
+	}
+	return at
 }
 
 // Status is how a program ended.
@@ -130,20 +150,19 @@ type processSet interface {
 type enforcer struct {
 	Terms
 	processSet processSet
-	// killAt is zero until the job is asked to end.
-	killAt time.Time
+	// askedAt is zero until the job is asked to end.
+	askedAt time.Time
 }
 
 func (e *enforcer) isPastDeadline(now time.Time) bool {
 	return !e.Until.IsZero() && !now.Before(e.Until)
 }
 
-func (e *enforcer) isTerminating() bool { return !e.killAt.IsZero() }
+func (e *enforcer) isTerminating() bool { return !e.askedAt.IsZero() }
 
-// mustKill reports whether a job that was asked to end has run out of time. A job with exclusive use of a resource must
-// not run past its deadline, when another job may get the resource.
+// mustKill reports whether a job that was asked to end has run out of time.
 func (e *enforcer) mustKill(now time.Time) bool {
-	return e.isTerminating() && (!now.Before(e.killAt) || e.Exclusive && e.isPastDeadline(now))
+	return e.isTerminating() && !now.Before(e.KillTime(e.askedAt))
 }
 
 // terminate asks the job to end.
@@ -151,7 +170,7 @@ func (e *enforcer) terminate(now time.Time) {
 	if e.isTerminating() {
 		return
 	}
-	e.killAt = now.Add(TerminationGrace)
+	e.askedAt = now
 	if !e.mustKill(now) {
 		e.processSet.signal(syscall.SIGTERM)
 	}
@@ -164,7 +183,7 @@ func (e *enforcer) enforce(now time.Time) time.Duration {
 	case e.mustKill(now):
 		e.processSet.signal(syscall.SIGKILL)
 		// A process that survives SIGKILL for a second belongs to another user, or hangs in the kernel.
-		retry = now.Sub(e.killAt) < time.Second
+		retry = now.Sub(e.askedAt) < TerminationGrace+time.Second
 	case e.isPastDeadline(now) && !e.isTerminating():
 		retry = e.processSet.pause()
 	default:
@@ -174,8 +193,10 @@ func (e *enforcer) enforce(now time.Time) time.Duration {
 	if retry {
 		wait = retryInterval
 	}
-	if e.Until.After(now) {
-		wait = min(wait, e.Until.Sub(now))
+	for _, deadline := range []time.Time{e.Until, e.GoneBy} {
+		if deadline.After(now) {
+			wait = min(wait, deadline.Sub(now))
+		}
 	}
 	return wait
 }

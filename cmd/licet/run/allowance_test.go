@@ -16,10 +16,23 @@ func TestRigsJobRunsOnlyWithinItsLease(t *testing.T) {
 		}
 		a.update(start.Add(ttl*9/10), 0)
 		if a.isPastDeadline(start.Add(ttl*9/10)) || !a.isPastDeadline(start.Add(ttl*96/100)) {
-			t.Errorf("%s: the job may run for %s", ttl, a.deadline.Sub(start))
+			t.Errorf("%s: the job may run for %s", ttl, a.Until.Sub(start))
 		}
 		if again := start.Add(2 * ttl); !a.update(again, ttl/2) || a.isPastDeadline(again) {
 			t.Errorf("%s: the job stays paused with a new seat", ttl)
+		}
+	}
+}
+
+// K2
+func TestProgramIsKilledBeforeItsLeaseExpires(t *testing.T) {
+	j, start := job{allowance: allowance{enforced: true}}, wallClock()
+	j.allowance.update(start, 18*time.Second)
+	j.allowance.update(start.Add(18*time.Second), 0)
+	// In the last case, the machine has slept.
+	for asked, want := range map[time.Duration]float64{time.Second: 11, 18 * time.Second: 19, time.Minute: 70} {
+		if got := j.terms().KillTime(start.Add(asked)).Sub(start); got.Seconds() != want {
+			t.Errorf("asked to exit after %s: killed after %s, want %vs", asked, got, want)
 		}
 	}
 }

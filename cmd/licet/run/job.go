@@ -43,8 +43,8 @@ const aboutJob = "Signals reach the program as they would without licet. While l
 	"During a network partition, the program keeps running if the pool has a partition grace period\n" +
 	"(ride_out). licet prints when that period ends, and warns you beforehand.\n" +
 	"If the seat is lost or licet is killed, the program and all its child processes get SIGTERM,\n" +
-	"and SIGKILL after 10 seconds. With a shared resource, SIGKILL comes sooner if the resource\n" +
-	"could go to another job before then. On Windows, licet closes their windows instead of sending\n" +
+	"and SIGKILL after 10 seconds. With a short lease time, SIGKILL comes sooner if the seat\n" +
+	"could go to somebody else before then. On Windows, licet closes their windows instead of sending\n" +
 	"SIGTERM, and they are all terminated immediately if licet is killed.\n" +
 	"A program that was suspended for longer than its lease time is paused until it has a seat\n" +
 	"again. The same happens when you go back to an idle program whose seat was released. With\n" +
@@ -140,18 +140,13 @@ func (j *job) run(seats *seatSet) error {
 	j.allowance.update(wallClock(), seats.left())
 	var err error
 	j.processes, err = process.Start(process.Program{
-		Path: j.path,
-		Args: j.args,
-		Env:  seats.environ(j.session.Environ),
-		In:   j.session.In,
-		Out:  j.session.Out,
-		Err:  j.session.Err,
-		Terms: process.Terms{
-			Tied:      j.allowance.enforced, // the job ends if licet is killed
-			Exclusive: j.allowance.hasSharedResource,
-			Leave:     j.leftovers == leftoversLeave,
-			Until:     j.allowance.deadline,
-		},
+		Path:  j.path,
+		Args:  j.args,
+		Env:   seats.environ(j.session.Environ),
+		In:    j.session.In,
+		Out:   j.session.Out,
+		Err:   j.session.Err,
+		Terms: j.terms(),
 	}, j.signals)
 	if err != nil {
 		return startError(j.args[0], err)
@@ -159,6 +154,15 @@ func (j *job) run(seats *seatSet) error {
 	j.session.Err = j.processes.NoteWriter()
 	j.watch()
 	return j.exitAfterJob()
+}
+
+func (j *job) terms() process.Terms {
+	return process.Terms{
+		Tied:      j.allowance.enforced, // the job ends if licet is killed
+		Exclusive: j.allowance.hasSharedResource,
+		Leave:     j.leftovers == leftoversLeave,
+		Deadlines: j.allowance.Deadlines,
+	}
 }
 
 // exitAfterJob returns the error that gives licet its exit status, once all of the job has ended.
@@ -243,7 +247,7 @@ func (j *job) updateDeadline() {
 	}
 	now := wallClock()
 	if j.allowance.update(now, j.seats.left()) {
-		j.processes.SetDeadline(j.allowance.deadline)
+		j.processes.SetDeadlines(j.allowance.Deadlines)
 	}
 	wasPaused := j.allowance.paused
 	j.allowance.paused = j.allowance.isPastDeadline(now)
@@ -280,12 +284,15 @@ func (j *job) handleLoss() {
 		return
 	}
 	j.terminatedForLoss = true
-	j.processes.Terminate()
-	grace := process.TerminationGrace
-	if j.allowance.hasSharedResource && !j.allowance.deadline.IsZero() {
-		// Another job may get the shared resource at the deadline, so the clean-up can't last beyond it.
-		grace = min(grace, time.Until(j.allowance.deadline).Round(time.Second/10))
+	now := wallClock()
+	if j.allowance.seatEnd.Sub(now) > pollInterval {
+		// The lease has not run out. The cluster has ended it, so the user may as well save their work.
+		j.allowance.GoneBy = time.Time{}
+		j.processes.SetDeadlines(j.allowance.Deadlines)
 	}
+	j.processes.Terminate()
+
+	grace := j.terms().KillTime(now).Sub(now).Round(time.Second / 10)
 	if grace <= 0 {
 		j.session.Note("%s; licet is killing the program, because another job may have the seat", j.lossReason())
 		return

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
+	"github.com/licet/licet/cmd/licet/process"
 	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/desktop/resume"
 	"github.com/licet/licet/internal/desktop/rig"
@@ -547,8 +548,9 @@ type allowance struct {
 	waitingForSeat    bool
 	// cleanupUntil is the end of the time in which a job with an ordinary license may handle a signal without a seat.
 	cleanupUntil time.Time
-	// seatEnd is when the seat ends, as last seen, and deadline is when the job must stop. Zero means never.
-	seatEnd, deadline time.Time
+	// seatEnd is when the seat ends, as last seen.
+	seatEnd time.Time
+	process.Deadlines
 	// paused is whether the job's time was over at the last check.
 	paused bool
 }
@@ -557,36 +559,36 @@ type allowance struct {
 var longAgo = time.Unix(1, 0)
 
 func (a *allowance) isPastDeadline(now time.Time) bool {
-	return !a.deadline.IsZero() && !now.Before(a.deadline)
+	return !a.Until.IsZero() && !now.Before(a.Until)
 }
 
-// update recomputes the deadline from the time that the seat has left, and reports whether the deadline changed. The
+// update recomputes the deadlines from the time that the seat has left, and reports whether they have changed. The
 // caller reads now before left, so that the deadline errs on the early side.
 func (a *allowance) update(now time.Time, left time.Duration) bool {
-	before := a.deadline
-	switch end := now.Add(left); {
+	before := a.Deadlines
+	if end := now.Add(left); a.enforced && left > 0 && end.Sub(a.seatEnd).Abs() > endTolerance {
+		a.seatEnd = end
+		a.GoneBy = end.Add(left / overtimeDivisor)
+	}
+
+	switch {
 	case !a.enforced:
 		// The job never gets a deadline.
 	case a.hasSharedResource && left > 0:
 		// The job has its shared resource. Each renewal of the lease moves the deadline.
-		if end.Sub(a.seatEnd).Abs() > endTolerance {
-			a.seatEnd = end
-			a.deadline = end.Add(left / overtimeDivisor)
-		}
+		a.Until = a.GoneBy
 	case left == 0 && a.waitingForSeat && now.Before(a.cleanupUntil):
 		// No seat is free, but the job may still handle a signal.
-		a.deadline = a.cleanupUntil
+		a.Until = a.cleanupUntil
 	case left == 0 && a.waitingForSeat:
 		// No seat is free: pause the job.
-		a.seatEnd = longAgo
-		a.deadline = longAgo
+		a.Until = longAgo
 	case !a.hasSharedResource || a.releasedAsIdle:
 		// An ordinary license or an idle program needs no deadline.
-		a.seatEnd = longAgo
-		a.deadline = time.Time{}
-	case a.deadline.IsZero():
+		a.Until = time.Time{}
+	case a.Until.IsZero():
 		// The job needs a shared resource, and doesn't have it.
-		a.deadline = longAgo
+		a.Until = longAgo
 	}
-	return !a.deadline.Equal(before)
+	return a.Deadlines != before
 }
