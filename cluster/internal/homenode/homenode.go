@@ -135,6 +135,8 @@ func Open(dir string, options Options) (*HomeNode, error) {
 	text, err := os.ReadFile(h.path)
 	if err == nil {
 		err = json.Unmarshal(text, &h.current)
+	} else if !errors.Is(err, fs.ErrNotExist) {
+		return nil, err // the file may be intact
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, fmt.Errorf("can't read %s, and without it seats could be granted twice: %w; "+

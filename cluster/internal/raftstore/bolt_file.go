@@ -20,6 +20,7 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
+	bolterrors "go.etcd.io/bbolt/errors"
 
 	"github.com/licet/licet/internal/atomicfile"
 )
@@ -46,6 +47,14 @@ func (f *boltFile) open() error {
 	})
 	if err == nil {
 		f.db = db
+	}
+	return explainLock(err)
+}
+
+// explainLock replaces bbolt's error for a locked file, which says only "timeout".
+func explainLock(err error) error {
+	if errors.Is(err, bolterrors.ErrTimeout) {
+		return errLocked
 	}
 	return err
 }
@@ -117,7 +126,11 @@ func (f *boltFile) LastIndex() (uint64, error) {
 func (f *boltFile) GetLog(index uint64, l *raft.Log) error {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
-	return f.db.GetLog(index, l)
+	err := f.db.GetLog(index, l)
+	if err == nil || errors.Is(err, raft.ErrLogNotFound) || errors.Is(err, bolterrors.ErrDatabaseNotOpen) {
+		return err
+	}
+	return fmt.Errorf("%w: entry %d can't be decoded: %w", errDamaged, index, err)
 }
 
 func (f *boltFile) StoreLog(l *raft.Log) error {
@@ -188,7 +201,7 @@ type SnapshotFile struct {
 func OpenReadOnly(dir string) (Database, error) {
 	path := filepath.Join(dir, File)
 	if err := checkNotTruncated(path); err != nil {
-		return nil, fmt.Errorf("%s is damaged: %w", path, err)
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	s, err := raftboltdb.New(raftboltdb.Options{
 		Path:                    path,
@@ -196,7 +209,7 @@ func OpenReadOnly(dir string) (Database, error) {
 		MsgpackUseNewTimeFormat: true,
 	})
 	if err != nil {
-		return nil, fmt.Errorf("open %s: %w", path, err)
+		return nil, fmt.Errorf("open %s: %w", path, explainLock(err))
 	}
 	return verifyingDatabase{s}, nil
 }

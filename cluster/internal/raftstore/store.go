@@ -21,6 +21,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -70,7 +71,7 @@ func Open(dir string, fail func(error)) (s Store, err error) {
 		}
 	}()
 	if err := checkNotTruncated(path); err != nil {
-		return Store{}, fmt.Errorf("%s: %w: %w; %s", path, errDamaged, err, AdviceFor(errDamaged))
+		return Store{}, fmt.Errorf("%s: %w; %s", path, err, AdviceFor(err))
 	}
 	panicIfPageDamaged(path) // here, the panic can be recovered
 	bolt := &boltFile{path: path}
@@ -247,7 +248,7 @@ func checkNotTruncated(path string) error {
 	wantedSize := sizeInMetaPages(f)
 	size := uint64(info.Size()) //nolint:gosec // G115: sizes of files and disks are below 2^63
 	if size < wantedSize {
-		return fmt.Errorf("it is truncated to %d of %d bytes", size, wantedSize)
+		return fmt.Errorf("%w: it is truncated to %d of %d bytes", errDamaged, size, wantedSize)
 	}
 	return nil
 }
@@ -322,19 +323,29 @@ func checkEntry(index uint64, l *raft.Log) error {
 // errDamaged means that the data on disk differs from what was written.
 var errDamaged = errors.New("it is damaged")
 
+var errLocked = errors.New("another program has locked it")
+
+// proofsOfDamage are the texts with which this package, bbolt and Raft report damaged data.
+var proofsOfDamage = []string{
+	errDamaged.Error(), "CRC mismatch",
+	"invalid database", "version mismatch", "checksum error", "file size too small",
+}
+
 const (
 	adviceDiskFull    = "the disk is full: free up space, then start the node again"
 	adviceNotWritable = "the data directory is not writable: check the disk, its mount and the permissions, " +
 		"then start the node again"
 	adviceRaiseLimits = "the node has run out of open files or memory: raise its limits, then start the node again"
+	adviceLocked      = "stop that program, which `fuser -v` on the file names, then start the node again"
+	adviceUnknown     = "keep the data directory, which may be intact: fix the cause, then start the node again"
 	adviceReplaceNode = "wipe the data directory (and replace the disk if it is faulty), start the node and run " +
 		"`licet cluster replace` with its id"
 )
 
-// adviceByErrno has the advice for each error of the system. A failed write comes first, because the data
+// adviceByCause has the advice for each known error. A failed write comes first, because the data
 // can't be trusted after it, whatever else went wrong.
-var adviceByErrno = []struct {
-	cause  syscall.Errno
+var adviceByCause = []struct {
+	cause  error
 	advice string
 }{
 	{syscall.EIO, adviceReplaceNode},
@@ -346,13 +357,14 @@ var adviceByErrno = []struct {
 	{syscall.EMFILE, adviceRaiseLimits},
 	{syscall.ENFILE, adviceRaiseLimits},
 	{syscall.ENOMEM, adviceRaiseLimits},
+	{errLocked, adviceLocked},
 }
 
-// adviceForErrno returns the advice for the system's error in err, or "". It compares texts, because Raft
+// adviceForCause returns the advice for the cause of err, or "". It compares texts, because Raft
 // and bbolt pass on only the text of some errors.
-func adviceForErrno(err error) string {
+func adviceForCause(err error) string {
 	text := err.Error()
-	for _, r := range adviceByErrno {
+	for _, r := range adviceByCause {
 		if strings.Contains(text, r.cause.Error()) {
 			return r.advice
 		}
@@ -360,8 +372,15 @@ func adviceForErrno(err error) string {
 	return ""
 }
 
-// AdviceFor returns advice for the operator after a disk error.
-func AdviceFor(err error) string { return cmp.Or(adviceForErrno(err), adviceReplaceNode) }
+// AdviceFor returns advice for the operator after a disk error. The data may be the only copy, so only proven damage
+// is a reason to wipe it.
+func AdviceFor(err error) string {
+	otherwise := adviceUnknown
+	if slices.ContainsFunc(proofsOfDamage, func(text string) bool { return strings.Contains(err.Error(), text) }) {
+		otherwise = adviceReplaceNode
+	}
+	return cmp.Or(adviceForCause(err), otherwise)
+}
 
 // WithAdvice appends the advice for a disk error, unless the error's text already contains it. It returns other
 // errors as they are.
@@ -369,7 +388,7 @@ func WithAdvice(err error) error {
 	if err == nil {
 		return nil
 	}
-	if advice := adviceForErrno(err); advice != "" && !strings.Contains(err.Error(), advice) {
+	if advice := adviceForCause(err); advice != "" && !strings.Contains(err.Error(), advice) {
 		return fmt.Errorf("%w; %s", err, advice)
 	}
 	return err

@@ -121,6 +121,23 @@ func TestLostPageIsAnError(t *testing.T) {
 	}
 }
 
+func TestOnlyDamageIsAReasonToWipe(t *testing.T) {
+	locked, looped, garbled := t.TempDir(), t.TempDir(), t.TempDir()
+	holder, err := Open(locked, nil)
+	err = errors.Join(err, os.Symlink(File, filepath.Join(looped, File)),
+		os.WriteFile(filepath.Join(garbled, File), make([]byte, 1<<16), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer holder.Close()
+
+	for dir, want := range map[string]string{locked: adviceLocked, looped: adviceUnknown, garbled: adviceReplaceNode} {
+		if _, err := Open(dir, nil); err == nil || !strings.HasSuffix(err.Error(), want) {
+			t.Errorf("got %v, want the advice %q", err, want)
+		}
+	}
+}
+
 // Compaction deletes in parts. A truncation at the end of the log happens in one piece.
 func TestDeletions(t *testing.T) {
 	const n = deleteBatchSize
