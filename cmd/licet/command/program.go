@@ -8,6 +8,7 @@ import (
 	"errors"
 	"io"
 	"runtime"
+	"slices"
 	"strings"
 
 	"github.com/urfave/cli/v2"
@@ -75,8 +76,23 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	}
 	var message strings.Builder
 	code := PrintError(err, wantsJSON(args, streams), streams.usesColour(streams.Err), &message)
-	_, _ = io.WriteString(streams.Err, p.adaptText(app, message.String())) // a failure here can't be reported
+	text := p.adaptText(app, message.String())
+	if IsJournal(streams.Err) {
+		text = WithPriority(PriorityError, text)
+	}
+	_, _ = io.WriteString(streams.Err, text) // a failure here can't be reported
 	return code
+}
+
+// The prefixes that give a line its priority in systemd's journal, as in sd-daemon(3).
+const (
+	PriorityError   = "<3>"
+	PriorityWarning = "<4>"
+)
+
+// WithPriority puts a priority before each line of a text.
+func WithPriority(priority, text string) string {
+	return priority + strings.Join(slices.Collect(strings.Lines(text)), priority)
 }
 
 // adaptText rewrites a help text or an error that was written for licet, so that it names this program wherever it

@@ -4,8 +4,11 @@ package command
 
 import (
 	"context"
+	"fmt"
+	"io"
 	"os"
 	"os/exec"
+	"syscall"
 )
 
 // DefaultEditor is the editor for users who have chosen none.
@@ -25,3 +28,18 @@ func (s Streams) Shell(ctx context.Context, line, argument string) *exec.Cmd {
 
 // acceptsEscapes reports whether a terminal understands escape sequences.
 func (s Streams) acceptsEscapes(*os.File) bool { return s.Getenv("TERM") != "" }
+
+// IsJournal reports whether w is connected to systemd's journal. Programs also inherit the variable when their output
+// goes elsewhere, so it names the stream.
+func IsJournal(w io.Writer) bool {
+	file, ok := w.(*os.File)
+	if !ok {
+		return false
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return false
+	}
+	stat, ok := info.Sys().(*syscall.Stat_t)
+	return ok && os.Getenv("JOURNAL_STREAM") == fmt.Sprintf("%d:%d", stat.Dev, stat.Ino)
+}

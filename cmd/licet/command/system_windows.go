@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"context"
+	"io"
 	"os"
 	"os/exec"
 	"slices"
@@ -40,3 +41,6 @@ func (Streams) acceptsEscapes(console *os.File) bool {
 	}
 	return windows.SetConsoleMode(handle, mode|windows.ENABLE_VIRTUAL_TERMINAL_PROCESSING) == nil
 }
+
+// IsJournal is false, because Windows has no systemd.
+func IsJournal(io.Writer) bool { return false }

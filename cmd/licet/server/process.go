@@ -295,12 +295,25 @@ func earliestExpiry(certificates []reloadable) (first time.Time) {
 	return first
 }
 
+// journal is an hclog.LevelWriter that lets `journalctl -p` find errors and warnings.
+type journal struct{ io.Writer }
+
+func (j journal) LevelWrite(level hclog.Level, text []byte) (int, error) {
+	priority := map[hclog.Level]string{hclog.Error: command.PriorityError, hclog.Warn: command.PriorityWarning}[level]
+	_, err := io.WriteString(j.Writer, command.WithPriority(priority, string(text)))
+	return len(text), err
+}
+
 func (p Process) newLog(c config.Config) (hclog.Logger, *loggerSet) {
+	output := command.EscapeIfTerminal(p.Logs)
+	if command.IsJournal(p.Logs) {
+		output = journal{p.Logs}
+	}
 	loggers := new(loggerSet)
 	return hclog.New(&hclog.LoggerOptions{
 		Level:             hclog.LevelFromString(c.Log.Level),
 		JSONFormat:        c.Log.Format == "json",
-		Output:            command.EscapeIfTerminal(p.Logs),
+		Output:            output,
 		IndependentLevels: true,
 		TimeFn:            func() time.Time { return time.Now().UTC() },
 		SubloggerHook:     loggers.add,
