@@ -212,8 +212,8 @@ func (f *Figure) addWeekCell(area Box, hour stats.WeekHour, busiest float64, max
 }
 
 // Network draws sites on a ring, with a line between each pair. link returns the state of a line: working, broken or
-// unknown. Network returns nil for fewer than two sites.
-func Network(sites []string, link func(a, b string) string) *Figure {
+// unknown. leader is the leader's site, if any. Network returns nil for fewer than two sites.
+func Network(sites []string, leader string, link func(a, b string) string) *Figure {
 	if len(sites) < 2 {
 		return nil
 	}
@@ -232,6 +232,10 @@ func Network(sites []string, link func(a, b string) string) *Figure {
 		dot := Dot{X: Percent(centreX + radiusX*sin), Y: math.Round(marginY + belowFirstSite), Radius: 10}
 		for j, other := range figure.Dots {
 			figure.Lines = append(figure.Lines, Line{link(site, sites[j]), dot.X, other.X, dot.Y, other.Y})
+		}
+		if site == leader {
+			site += " (leader)"
+			dot.Radius = 14
 		}
 		// A name goes below its dot, except for the two sites at the top.
 		label := Text{"name middle", site, dot.X, dot.Y + labelBelow}

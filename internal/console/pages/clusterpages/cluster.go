@@ -202,7 +202,8 @@ func addSiteTable(req *web.Request, page *ui.Page, cluster topology.Cluster) {
 	}
 
 	table := page.AddTable("Sites", "", "Site", "Nodes", "Links and round trips", "If this site is lost")
-	table.Figure = chart.Network(sites, cluster.LinkState)
+	leaderSites := noun.Sites(cluster.Where(func(m apiv1.Member) bool { return m.Leader }))
+	table.Figure = chart.Network(sites, cmp.Or(leaderSites...), cluster.LinkState)
 	for _, site := range sites {
 		var links []string
 		for _, other := range sites {

@@ -24,6 +24,7 @@ func TestClusterPageDrawsSitesAndLinks(t *testing.T) {
 		`<line class="working"`, `<line class="unknown"`, `<line class="broken"`,
 		"nice: working (550 ms), paris: unknown", "nice may be unable to grant seats",
 		"lyon: working (550 ms), paris: broken", "The other sites keep granting seats")
+	consoletest.WantOrder(t, w, ">lyon (leader)</text>", ">nice</text>")
 	consoletest.WantWords(t, w, "still running", "not Mark as down")
 	consoletest.WantOrder(t, send("GET", "/", ""), "A link is broken")
 }
