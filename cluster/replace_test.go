@@ -275,11 +275,12 @@ func TestNobodyComesBackDuringAnUpgrade(t *testing.T) {
 		})
 		old.stop()
 		old.start()
-		eventually(
-			t,
-			"then it is taken in",
-			func() error { return leader.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator) },
-		)
+		replace := func() error { return leader.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator) }
+		eventually(t, "then it is taken in", replace)
+		leader.node.Hear(old.options.ID, nil)
+		if err := replace(); err != nil {
+			t.Errorf("the leader relied on an outdated version: %v", err)
+		}
 		eventually(t, "it votes again", lyon.voter)
 		if err := leader.node.ReplaceMember(t.Context(), "nobody", byOperator); codeOf(err) != cluster.MemberNotFound {
 			t.Errorf("a name that nobody had: %v", err)

@@ -285,6 +285,9 @@ func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.
 
 // checkVotersSupportAdmissions refuses to reuse a node id while some voter can't tell the new node from the old one.
 func (mgr *Manager) checkVotersSupportAdmissions(id string) *failure.Error {
+	if len(mgr.upgrade.VotersWithoutAdmissions(id)) > 0 {
+		mgr.core.ProbeMembers(mgr.core.Ctx) // one may have been upgraded since its last probe
+	}
 	if outdated := mgr.upgrade.VotersWithoutAdmissions(id); len(outdated) > 0 {
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s can't rejoin under the same id until all voting nodes can distinguish it from the old node. "+
