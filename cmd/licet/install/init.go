@@ -99,6 +99,11 @@ func (inst *installer) printCreated(c config.Config, id string, join joinCommand
 		}
 		p.Line("")
 		join.show(p)
+		if host := c.Node.Advertise.Host(); !inst.IsSet("host") {
+			p.Line("\nOther machines will connect to %s. If they can't, as behind NAT, stop the node, delete %s, "+
+				"empty %s, and run `licet init` again with --host and the public name or address.",
+				host, inst.configPath(), inst.dataDir())
+		}
 		p.Line("\nThe console is at %s. Sign in with the token in %s.", console, c.Auth.OperatorTokenFile)
 		if inst.IsSet("recovery-file") {
 			p.Line("\nThe cluster is empty. Restore it from the directory with its backups:\n\n"+
