@@ -315,10 +315,10 @@ func (n *Node) Ready() error {
 		return fault
 	case !n.core.HasClusterData():
 		return failure.Errorf(failure.NotReady, "Node %s does not belong to a cluster yet.", n.core.Options.ID)
-	case n.core.View().ClusterID() == "":
-		return failure.Errorf(failure.NotReady, "The cluster is not initialised yet.")
 	case n.core.Leader.Address() == "" || n.core.Leader.UnreachableFor() > 0:
 		return n.watch.NoLeaderError()
+	case n.core.View().ClusterID() == "":
+		return failure.Errorf(failure.NotReady, "Node %s has not loaded the cluster's data yet.", n.core.Options.ID)
 	}
 	return n.reader.CheckCaughtUp()
 }

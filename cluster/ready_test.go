@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/e2e/sim/network"
 )
 
@@ -42,6 +43,19 @@ func TestRestartedNodeIsReadyOnlyWithItsWholeLog(t *testing.T) {
 			}
 			return notReady
 		})
+	})
+}
+
+func TestNodeRestartedWithoutAQuorumSaysSo(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		for _, s := range list {
+			s.stop()
+		}
+		list[0].start()
+		if err := list[0].node.Ready(); codeOf(err) != cluster.NoLeader {
+			t.Errorf("got %v, want no_leader", err)
+		}
 	})
 }
 

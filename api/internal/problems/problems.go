@@ -271,9 +271,9 @@ func AsUnknownOutcome(err error, next string) error {
 		WithNext(next).WithCause(err)
 }
 
-// NotInitialised returns the problem for a request that arrives before the cluster has been created.
+// NotInitialised returns the problem for a request that arrives before the node has applied any of the log.
 func NotInitialised() *Problem {
-	return Newf(apiv1.CodeNotInitialised, "The cluster, or this node's copy of its state, is not initialised yet.")
+	return Newf(apiv1.CodeNotInitialised, "This node has not loaded the cluster's data yet, which needs a quorum.")
 }
 
 // IsUnreachable reports whether an error means that the leader did not answer.
