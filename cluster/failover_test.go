@@ -13,6 +13,7 @@ import (
 	"github.com/oklog/ulid/v2"
 
 	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/refusals"
 )
@@ -61,6 +62,27 @@ func TestWritesGoOnWhenTheLeaderStops(t *testing.T) {
 		}
 		leader.start()
 		sameDigests(t, list)
+	})
+}
+
+func TestNewLeaderWritesWithinThreeRoundTrips(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		const roundTrip = 200 * time.Millisecond
+		list := followers(t, startAll(t, 3))
+		for _, s := range list {
+			networkOf(t).SetLatency(s.listen, roundTrip/4)
+		}
+		list[2].propose(putContract(t, 30))
+		for _, s := range list[:2] {
+			networkOf(t).SetBlocked(true, network.Link{From: list[2].listen, To: s.listen})
+		}
+
+		leader := leaderOf(t, list[:2])
+		elected := time.Now()
+		leader.propose(createInstance("a", 1))
+		if took := time.Since(elected); took > roundTrip*7/2 {
+			t.Errorf("the first write took %s of virtual time", took)
+		}
 	})
 }
 

@@ -263,6 +263,7 @@ func (n *Node) run() {
 	n.reader.Start()
 	n.startRPCServer()
 	n.running.Go(func() { n.core.Leader.Run(n.core.Ctx) })
+	n.running.Go(func() { n.core.Transport.PrepareElections(o.ID) })
 	n.running.Go(n.term.Run)
 	n.running.Go(n.timekeeper.TrackLeaderContact)
 	n.running.Go(n.grace.SavePeriodically)

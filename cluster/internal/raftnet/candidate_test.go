@@ -2,7 +2,10 @@ package raftnet
 
 import (
 	"errors"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -28,4 +31,21 @@ func TestVotesForMembersThatItMissed(t *testing.T) {
 			t.Errorf("the member that was %s: pre-vote %t, vote %t, %v", candidate, would.Granted, does.Granted, err)
 		}
 	}
+}
+
+func TestOneOfTwoEqualCandidatesYields(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		trans := Transport{ctx: t.Context(), lastRival: new(atomic.Pointer[rival])}
+		trans.options.HeartbeatTimeout = time.Second
+		for id, yields := range map[string]bool{"bordeaux": false, "paris": true} {
+			sentAt := time.Now()
+			own := raft.RequestPreVoteRequest{RPCHeader: raft.RPCHeader{ID: []byte("lyon")}}
+			trans.lastRival.Store(&rival{own, sentAt})
+			own.ID = []byte(id)
+			trans.yieldToRival(&own, sentAt)
+			if time.Now().After(sentAt) != yields {
+				t.Errorf("%s should yield to lyon: %t", id, yields)
+			}
+		}
+	})
 }

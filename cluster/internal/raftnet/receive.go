@@ -42,6 +42,11 @@ func (t Transport) receive() {
 				args.ID = t.candidateID(args.ID)
 				args.LeadershipTransfer = args.LeadershipTransfer || t.silentLeader() != ""
 			case *raft.RequestPreVoteRequest:
+				if args.Term == 0 { // from OpenSpareConnection, and Raft would log a rejection
+					message.Respond(new(raft.RequestPreVoteResponse), nil)
+					continue
+				}
+				t.lastRival.Store(&rival{*args, time.Now()})
 				args.ID = t.candidateID(args.ID)
 				args.Addr = []byte(cmp.Or(t.silentLeader(), string(args.Addr)))
 			}

@@ -7,6 +7,8 @@
 // When it receives (receive.go), it keeps heartbeats from overtaking votes, accepts entries and snapshots that the node
 // has already applied, and lets the node vote in cases that Raft needlessly refuses.
 //
+// election.go shortens elections on long lines.
+//
 // NewLogger filters Raft's log, which otherwise reports every retry as an error.
 //
 // The package knows nothing of licet's state. Check each workaround when you upgrade Raft.
@@ -49,9 +51,12 @@ type Transport struct {
 	idle         *idleState
 	// lines maps each follower's id to its *line.
 	lines *sync.Map
+	// preparations maps a voter's id to a channel that PrepareElections closes when it has dialled that voter.
+	preparations *sync.Map
 	// received passes incoming messages to Raft. lastAppend describes the latest append.
 	received   chan raft.RPC
 	lastAppend *atomic.Pointer[AppendSummary]
+	lastRival  *atomic.Pointer[rival]
 	// heartbeats holds a heartbeat that has been answered but not yet passed to Raft.
 	heartbeats chan raft.RPC
 	// snapshots gets each snapshot once all of it has arrived.
@@ -93,8 +98,10 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 		attachedRaft:     new(atomic.Pointer[raft.Raft]),
 		absences:         new(absences),
 		lines:            new(sync.Map),
+		preparations:     new(sync.Map),
 		received:         make(chan raft.RPC),
 		lastAppend:       new(atomic.Pointer[AppendSummary]),
+		lastRival:        new(atomic.Pointer[rival]),
 		heartbeats:       make(chan raft.RPC, 1),
 		snapshots:        make(chan raft.RPC),
 		idle: &idleState{
@@ -138,6 +145,7 @@ func (t Transport) AppendEntries(
 	if args.PrevLogEntry == 0 && args.LeaderCommitIndex == 0 && len(args.Entries) == 0 {
 		return t.heartbeat(id, target, args, resp)
 	}
+	t.addFirstEntry(args)
 	t.fillToSizeLimit(args)
 	t.lineTo(id).addTransfer(trimToSizeLimit(args))
 	return t.replicate(id, target, args.Term, func() error {
@@ -158,6 +166,10 @@ func (t Transport) RequestVote(
 func (t Transport) RequestPreVote(
 	id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
+	if args.Term != 0 { // see OpenSpareConnection
+		defer t.yieldToRival(args, time.Now())
+		t.awaitPreparation(id)
+	}
 	return skipDeadConnections(func() error {
 		return t.NetworkTransport.RequestPreVote(id, t.options.DialAddress(id, target), args, resp)
 	})

@@ -105,23 +105,22 @@ func (ld *Leader) lead(ctx context.Context) {
 // Once it is applied here, so is every write that earlier leaders acknowledged, and the node can
 // serve. The caller retries until openTerm succeeds or the term ends.
 func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
-	// Wait until the whole log is applied, because the cluster's clock must continue from the last entry's timestamp.
-	if err := ld.core.Barrier(); err != nil {
+	probeReplies, err := ld.catchUp(ctx, term)
+	if err != nil {
 		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
 	}
-	probeReplies := ld.probeQuorum(ctx, term)
 	if !ld.members.VerifyClockOrStepDown(probeReplies) {
 		return false
 	}
 	ld.core.Clock.ContinueFrom(ld.timekeeper.LastLeaderTimeMs(probeReplies))
 	// gofail: var beforeTermOpens struct{}
-	_, err := ld.writer.Commit(term, nil, nil) // an entry without commands
-	if err == nil {
-		err = ld.initialise(term)
+	_, fault := ld.writer.Commit(term, nil, nil) // an entry without commands
+	if fault == nil {
+		fault = ld.initialise(term)
 	}
-	if err != nil {
-		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
+	if fault != nil {
+		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", fault)
 		return false
 	}
 	if v := ld.core.View(); v.Rules() < rules.Revision5 && ld.upgrade.IsReadyToFinalise(v) {
@@ -135,6 +134,27 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 	ld.core.LeaderTerm.Store(term)
 	ld.core.Leader.WakeWaiters()
 	return true
+}
+
+// catchUp probes a quorum, and waits until the whole log is applied, because the cluster's clock must continue from
+// the last entry's timestamp. Normally both take the same round trip, in which Raft commits its own empty entry.
+func (ld *Leader) catchUp(ctx context.Context, term uint64) (map[string]peers.ProbeResult, error) {
+	var last raft.Log
+	err := ld.core.Store.GetLog(ld.core.Raft.LastIndex(), &last)
+	for err == nil && last.Type == raft.LogNoop {
+		err = ld.core.Store.GetLog(last.Index-1, &last)
+	}
+	if err == nil && last.Type == raft.LogCommand && ld.timekeeper.HadLeaderBefore(term) {
+		replies := ld.probeQuorum(ctx, term)
+		_, err := ld.core.Replica.WaitForIndex(ctx, last.Index)
+		return replies, err
+	}
+
+	// The state's index counts only commands. And after a restart, members must apply their logs before they reply.
+	if err := ld.core.Barrier(); err != nil {
+		return nil, err
+	}
+	return ld.probeQuorum(ctx, term), nil
 }
 
 // probeQuorum probes the members for a new term. The previous leader is often silent, so it waits only until most

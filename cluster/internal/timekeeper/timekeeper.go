@@ -196,6 +196,9 @@ func (t *Timekeeper) recordContact() {
 	}
 }
 
+// HadLeaderBefore reports whether this process has known a working leader of an earlier term.
+func (t *Timekeeper) HadLeaderBefore(term uint64) bool { return !t.contact.lastBefore(term).IsZero() }
+
 // DescribeTime adds what this node has measured to a probe reply. The last contact that it reports is with a leader
 // of a term before beforeTerm, or of any term if beforeTerm is 0.
 func (t *Timekeeper) DescribeTime(reply *clusterpb.ProbeReply, view *fsm.View, beforeTerm uint64) {
