@@ -106,6 +106,9 @@ func (p *Problems) checkNodeResponse(s *Snapshot, node Node) {
 func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 	statuses := s.Statuses()
 	responded := fmt.Sprintf("%d of %d nodes responded; ", len(statuses), s.ExpectedNodes)
+	if s.totalUnknown {
+		responded += "the cluster may have more; "
+	}
 	switch leader := s.leader(); {
 	case s.UnanimousRejection() != nil:
 		next := s.UnanimousRejection().Failure.Next

@@ -51,6 +51,8 @@ type Snapshot struct {
 	IndirectEndpoints []string
 	// ExpectedNodes is the total in "2 of 3 nodes responded". It can include members whose address nobody knows.
 	ExpectedNodes int
+	// totalUnknown is true if all members were to be queried, but no node has listed them.
+	totalUnknown bool
 }
 
 // TakeSnapshot queries the endpoints, and gets the list of members from one of them.
@@ -97,8 +99,10 @@ func (s *Snapshot) halfWorking() topology.Cluster {
 
 // QueryOtherMembers adds the members that have not been queried yet to Nodes.
 func (s *Snapshot) QueryOtherMembers(ctx context.Context, c *client.Client) {
+	members := slices.Concat(s.leaderless, s.Members)
+	s.totalUnknown = len(members) == 0
 	var endpoints []string
-	for _, member := range s.Members {
+	for _, member := range members {
 		hasAddress := func(node Node) bool { return node.Endpoint == strings.TrimRight(member.HTTP, "/") }
 		// A member may have responded under another address.
 		if member.HTTP != "" && !s.hasResponded(member.ID) && !slices.ContainsFunc(s.Nodes, hasAddress) {
@@ -112,7 +116,7 @@ func (s *Snapshot) QueryOtherMembers(ctx context.Context, c *client.Client) {
 		}
 		s.Nodes = append(s.Nodes, node)
 	}
-	s.ExpectedNodes = max(len(s.Nodes), len(s.Members))
+	s.ExpectedNodes = max(len(s.Nodes), len(members))
 }
 
 // DropIndirectNodes removes the members in IndirectEndpoints from Nodes, so that their silence doesn't count as a

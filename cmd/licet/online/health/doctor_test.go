@@ -77,7 +77,7 @@ func TestDoctorOfACluster(t *testing.T) {
 		{"nobody leads", func(s *apiv1.NodeStatus) {
 			s.Role, s.Leader, s.Ready = "candidate", "", false
 		}, well, command.ExitInternal, []string{
-			"fail  cluster       1 of 1 nodes responded; no leader is known.\n      next: Start more nodes",
+			"fail  cluster       1 of 3 nodes responded; no leader is known.\n      next: Start more nodes",
 			"warn  members", "licet: 1 of", "next: Follow the next step under each failed check",
 		}},
 	} {

@@ -164,6 +164,19 @@ func TestStatusOfAll(t *testing.T) {
 	}
 }
 
+func TestStatusCountsAllWithoutALeader(t *testing.T) {
+	for members, want := range map[string]string{`[{"id":"lyon"},{"id":"nice"}]`: "1 of 2", "[]": "may have more"} {
+		f := commandtest.NewFake(t, 200, "")
+		f.Config.Handler = commandtest.JSONHandler(map[string]string{
+			"/v1/status":          encoded(t, statusOf("lyon", "candidate", "", 7, "a")),
+			"/v1/cluster/members": `{"members":` + members + "}",
+		})
+		if got := run(t, commandtest.EnvironFor(f.Server), "status", "--all"); !strings.Contains(got.Out, want) {
+			t.Errorf("got %s, want %q", got.Out, want)
+		}
+	}
+}
+
 // The members tell who is missed, how many more may fail, and whose clock is off.
 func TestStatusOfMembers(t *testing.T) {
 	members := `{"leader":"lyon","members":[{"id":"lyon","address":"a:1","voter":true,"leader":true,"healthy":true,"version":"1","clock_offset_ms":0},` +
