@@ -48,9 +48,10 @@ func describeCause(m apiv1.Member) (what, next string) {
 func (c Cluster) NameFindings() (findings []noun.Finding) {
 	for _, m := range c {
 		if m.Links != nil && len(m.Links.Unresolved) > 0 {
+			names := humanize.AbbreviateList(m.Links.Unresolved)
 			findings = append(findings, noun.Finding{
 				Check: "links",
-				What:  fmt.Sprintf("node %s can't look up %s in DNS", m.ID, humanize.AbbreviateList(m.Links.Unresolved)),
+				What:  fmt.Sprintf("node %s can't look up %s in DNS", m.ID, names),
 				Next:  "Check its DNS servers and their records. Until then, it uses the IP addresses that it remembers.",
 			})
 		}
