@@ -49,7 +49,7 @@ func (w *world) failOver(t *testing.T) time.Duration {
 
 func TestFailoverTime(t *testing.T) {
 	for roundTrip, most := range map[time.Duration]time.Duration{
-		0: 2 * time.Second, 300 * time.Millisecond: 6 * time.Second, 600 * time.Millisecond: 10 * time.Second,
+		0: 2 * time.Second, 300 * time.Millisecond: 4 * time.Second, 600 * time.Millisecond: 7 * time.Second,
 	} {
 		inWorld(t, apart(roundTrip), func(t *testing.T, w *world, _ *client) {
 			var took []time.Duration
