@@ -38,6 +38,9 @@ func (s *state) withKey() *state {
 		fmt.Fprintf(&text, "; to %d, ended %v:", x.last, x.ended != 0)
 		for _, p := range x.live {
 			fmt.Fprintf(&text, " %d by %s,", p.realID, p.holder)
+			if p.realID == 0 {
+				fmt.Fprintf(&text, " above %d,", p.floor)
+			}
 		}
 	}
 	sum := fnv.New64a()
