@@ -40,13 +40,16 @@ func (r *faultRun) survives(n *Node, diagnosis string) {
 	other := r.another(n)
 	env := []string{"LICET_ENDPOINTS=" + other.URL(), "LICET_TOKEN_FILE=" + r.c.path("token")}
 	blame := regexp.MustCompile(`(\w+) ` + diagnosis)
-	eventually(r.t, "the doctor names "+n.id, func() error {
-		_, out, _ := runLicet(r.t, env, "doctor")
-		if found := blame.FindAllStringSubmatch(out, -1); len(found) != 1 || found[0][1] != n.id {
-			return fmt.Errorf("it says:\n%s", out)
-		}
-		return nil
-	})
+	// The doctor reads each of the load's instances, so the quicker status does the waiting.
+	for _, command := range []string{"status", "doctor"} {
+		eventually(r.t, command+" names "+n.id, func() error {
+			_, out, _ := runLicet(r.t, env, command)
+			if found := blame.FindAllStringSubmatch(out, -1); len(found) != 1 || found[0][1] != n.id {
+				return fmt.Errorf("it says:\n%s", out)
+			}
+			return nil
+		})
+	}
 	r.say("the doctor names %s", n.id)
 
 	hasty := r.c.newClient(client.Options{Endpoints: []string{other.URL()}, Timeout: 2 * time.Second})
