@@ -149,7 +149,7 @@ func (s *State) mergeFutureUsage() {
 	// Clear the cached hourly peak of each pool as a whole, and of each of its products.
 	for _, poolUse := range s.PoolUses.Values() {
 		s.CacheHighWater(poolUse.Pool, "", 0, 0)
-		for _, usage := range poolUse.Products {
+		for _, usage := range poolUse.Products() {
 			s.CacheHighWater(poolUse.Pool, usage.Product, 0, 0)
 		}
 	}

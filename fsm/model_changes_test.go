@@ -21,7 +21,7 @@ type seatBook struct {
 func bookOf(v *fsm.View) seatBook {
 	b := seatBook{map[[2]string]int64{}, map[string]string{}}
 	for _, u := range v.PoolUses.Values() {
-		for _, x := range u.Products {
+		for _, x := range u.Products() {
 			b.take(u.Pool.Name, x.Product, int64(x.InUse()))
 		}
 	}

@@ -140,8 +140,12 @@ func (s *State) SetMetaAndRules(m *base.Meta) {
 	s.base().SetMeta(m)
 	adopted := func(change rules.Change) bool { return s.HasRule(change) && !change.In(oldRevision) }
 	rolledBack := func(change rules.Change) bool { return !s.HasRule(change) && change.In(oldRevision) }
-	if adopted(rules.GroupsHaveDirectoryNames) || rolledBack(rules.GroupsHaveDirectoryNames) {
+	toggled := func(change rules.Change) bool { return s.HasRule(change) != change.In(oldRevision) }
+	if toggled(rules.GroupsHaveDirectoryNames) {
 		s.ReindexGroups()
+	}
+	if toggled(rules.CommandsReachFewTickets) {
+		s.ReindexEarlierClasses()
 	}
 	if adopted(rules.CustomersHaveRecords) {
 		s.createCustomerRecords()

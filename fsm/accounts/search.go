@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/store"
 )
 
 // One sorted index serves all searches for accounts. An account has one entry for each search that finds it, and the
@@ -170,7 +171,7 @@ func (t *Tables) CountAccounts(serial uint64, term Term, area string) uint64 {
 
 // hasAccountsWith reports whether any account of an instance matches a term.
 func (t *Tables) hasAccountsWith(serial uint64, term Term) bool {
-	first, ok := t.accountTerms.FirstFrom(searchEntry{serial: serial, term: term})
+	first, ok := store.FirstFrom(t.accountTerms, searchEntry{serial: serial, term: term})
 	return ok && first.serial == serial && first.term == term
 }
 

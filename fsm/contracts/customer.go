@@ -175,7 +175,7 @@ func ScaledQuota(quota, total, usedByOthers int) int {
 // customer's keys, the oldest first. full is true if there are at least quota of them. A new record must then displace
 // oldest.
 func OldestBetween[T any](index store.Index[T], from, to T, quota int) (oldest T, full bool) {
-	oldest, _ = index.FirstFrom(from)
+	oldest, _ = store.FirstFrom(index, from)
 	count := 0
 	index.Keys.Ascend(from, func(k T) bool {
 		if !index.Less(k, to) {
@@ -211,7 +211,7 @@ func (t *Tables) hasOtherCustomer(customer string) bool {
 	k, ok := t.ContractsByCustomer.Keys.Min()
 	for ok && (k.Owner == customer || k.Owner == OwnVendor) {
 		// Skip to the next owner: appending a zero byte gives the lowest name after this one.
-		k, ok = t.ContractsByCustomer.FirstFrom(store.OwnedName{Owner: k.Owner + "\x00"})
+		k, ok = store.FirstFrom(t.ContractsByCustomer, store.OwnedName{Owner: k.Owner + "\x00"})
 	}
 	return ok
 }
@@ -314,7 +314,7 @@ func (t *Tables) CustomerID(name string) string {
 	if t.IsHosted(name) {
 		return name
 	}
-	if k, ok := t.customerNames.FirstFrom(store.OwnedName{Owner: name}); ok && k.Owner == name {
+	if k, ok := store.FirstFrom(t.customerNames, store.OwnedName{Owner: name}); ok && k.Owner == name {
 		return k.Name
 	}
 	return name

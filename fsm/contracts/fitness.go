@@ -123,15 +123,24 @@ func (t *Tables) AllDefineAlike(product string) bool {
 // WouldGrant reports whether contract c would grant a request, given the request's lead contract in the pool. This is
 // the one rule for charging: it holds at a checkout, when seats move, and when a session joins them.
 func (t *Tables) WouldGrant(c, lead *Contract, ask *fsmpb.Checkout) bool {
-	return len(t.Granting([]*Contract{c}, lead, ask)) > 0
+	return t.Meets(c, t.RequirementOf(lead, ask))
 }
 
-// Granting deletes the contracts from a list for which WouldGrant is false.
-func (t *Tables) Granting(list []*Contract, lead *Contract, ask *fsmpb.Checkout) []*Contract {
-	required, seat := max(t.Fitness(lead, ask), lacksProof), lead.seatDefinition(ask.Product)
-	return slices.DeleteFunc(list, func(c *Contract) bool {
-		return t.Fitness(c, ask) < required || c.seatDefinition(ask.Product) != seat
-	})
+// Requirement is the part of WouldGrant that is the same for all contracts of a pool.
+type Requirement struct {
+	ask     *fsmpb.Checkout
+	fitness Fitness
+	seat    seatDefinition
+}
+
+// RequirementOf returns what a request with a lead contract needs.
+func (t *Tables) RequirementOf(lead *Contract, ask *fsmpb.Checkout) Requirement {
+	return Requirement{ask, max(t.Fitness(lead, ask), lacksProof), lead.seatDefinition(ask.Product)}
+}
+
+// Meets reports whether a contract meets a requirement.
+func (t *Tables) Meets(c *Contract, r Requirement) bool {
+	return t.Fitness(c, r.ask) >= r.fitness && c.seatDefinition(r.ask.Product) == r.seat
 }
 
 // CanTakeOver reports whether seats can move from the contract from to the contract c. Both must price the product in
@@ -183,7 +192,7 @@ func (a Capability) IsBelow(b Capability) bool {
 func (t *Tables) ProvingContractOf(list []*Contract) (chosen *Contract) {
 	for _, c := range list {
 		unproven := func(other *Contract) bool {
-			return other != c && (t.ProofChain(other) == nil || !t.keyVouchesFor(c.Signer, other))
+			return other != c && (!t.isBoundHere(other) || !t.keyVouchesFor(c.Signer, other))
 		}
 		endsFirst := chosen == nil || c.EndsMs() < chosen.EndsMs()
 		if endsFirst && !slices.ContainsFunc(list, unproven) {
@@ -201,7 +210,7 @@ func (t *Tables) keyVouchesFor(key string, c *Contract) bool {
 
 // ProvesFor reports whether a request needs a proof, and a contract can give one that the program accepts.
 func (t *Tables) ProvesFor(c *Contract, ask *fsmpb.Checkout) bool {
-	if !ask.Proof || t.ProofChain(c) == nil {
+	if !ask.Proof || !t.isBoundHere(c) {
 		return false
 	}
 	vouches := func(key string) bool { return t.keyVouchesFor(key, c) }
@@ -235,4 +244,12 @@ func CommonGrant(product string, list []*Contract, successors []string) *signed.
 		maps.DeleteFunc(grant.Values, func(name, value string) bool { return values[name] != value })
 	}
 	return grant
+}
+
+// isBoundHere reports whether a contract has a ProofChain.
+func (t *Tables) isBoundHere(c *Contract) (bound bool) {
+	if c.Binding != "" {
+		_, bound = t.Meta.SuccessorChain(c.BoundKey)
+	}
+	return bound
 }

@@ -265,7 +265,7 @@ func (s *State) SetDelivery(d *Delivery) {
 }
 
 func (t *Tables) indexNextAttempt(direction store.Direction, receiver string) {
-	if row, ok := t.Outbox.FirstFrom(store.OwnedID{Owner: receiver}); ok && row.Owner == receiver {
+	if row, ok := store.FirstFrom(t.Outbox, store.OwnedID{Owner: receiver}); ok && row.Owner == receiver {
 		d, _ := t.DeliveryTable.Get(row.ID)
 		store.UpdateIndex(&t.nextAttempts, direction, base.Deadline{Ms: d.NextAttemptMs, Name: receiver, ID: d.ID})
 	}

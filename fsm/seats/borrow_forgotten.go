@@ -202,7 +202,7 @@ func (t *Tables) endIsRecorded(l *Lease) bool {
 	_, hasOwnEnding := t.EndingTable.Get(l.ID)
 	endedFor := func(user, machine string) bool {
 		borrower := hashBorrower(l.Pool, l.Product, user, machine)
-		first, ok := t.endedBorrows.FirstFrom(PoolKey{group: borrower, ID: l.ID}) // a search from 7 finds 9
+		first, ok := store.FirstFrom(t.endedBorrows, PoolKey{group: borrower, ID: l.ID}) // a search from 7 finds 9
 		return ok && first.group == borrower
 	}
 	endedOn := func(machine string) bool { return endedFor(l.User, machine) || endedFor(anyLogin, machine) }

@@ -49,7 +49,7 @@ const (
 
 func (p purpose) is(oneOf purpose) bool { return p&oneOf != 0 }
 
-// Claim is a request with everything that it refers to. It doesn't change once it is resolved.
+// Claim is a request with everything that it refers to. Its sources hold only while the tables don't change.
 type Claim struct {
 	Request
 	tables *Tables
@@ -60,14 +60,16 @@ type Claim struct {
 	model       signed.Model
 	contract    *contracts.Contract // the pool's lead contract for the request
 	reservation string              // the one that the request may use, or ""
-	sources     sources
-	weight      uint64 // the least that the request would take of the pool
+	weight      uint64              // the least that the request would take of the pool
 	// holdingRef names the request's holding, if it shares seats. joins is that holding if it is open and has room.
 	holdingRef holdingRef
 	joins      *Holding
 	givesBack  *Lease // the lingering or replaced lease whose seats the request takes over, or nil
 	replacement
 	projectRefusal *fsmpb.Refusal // why the request can't join its open project
+	// knownSources has the claim's first sources once they were needed, and all of them if knowsAllSources is set.
+	knownSources    sources
+	knowsAllSources bool
 }
 
 // Decide is the one answer to whether a request gets seats, and which. It changes nothing. [State.grant] commits it.
@@ -133,17 +135,55 @@ func (t *Tables) claimInQueue(p *Pool, ask *fsmpb.Checkout, reservation string) 
 	return c
 }
 
-// weigh finds a claim's sources and its weight. If 2 seats cost 10 credits in a contract that has 8, and 16 in one that
-// has 20, the weight is 16.
+// weigh finds a claim's weight. If 2 seats cost 10 credits in a contract that has 8, and 16 in one that has 20, the
+// weight is 16.
 func (c *Claim) weigh() {
-	c.sources = c.usableSources(c.tables)
 	cost := uint64(0)
-	if c.tables.costsMayDiffer(c.pool) && len(c.sources) > 0 {
-		cost = slices.MinFunc(c.sources, func(a, b source) int { return cmp.Compare(a.cost, b.cost) }).cost
+	if c.tables.costsMayDiffer(c.pool) && len(c.sources()) > 0 {
+		cost = slices.MinFunc(c.sources(), func(a, b source) int { return cmp.Compare(a.cost, b.cost) }).cost
 	} else if c.pool.Stock != nil {
 		cost = c.contract.Doc.Terms[c.Ask.Product].Cost
 	}
 	c.weight = c.Ask.Count * max(cost, 1)
+}
+
+// sources returns the claim's usable sources.
+func (c *Claim) sources() sources {
+	if !c.knowsAllSources {
+		c.knownSources, c.knowsAllSources = c.usableSources(c.tables), true
+	}
+	return c.knownSources
+}
+
+// firstSources is sources for a claim that no earmark holds back. It may end with a source that settles the claim.
+func (c *Claim) firstSources() sources {
+	t := c.tables
+	if c.knownSources != nil {
+		return c.knownSources
+	}
+	if len(c.pool.MoreContracts) == 0 || c.Ask.BorrowDays > 0 || !t.countsSeats(c.pool) {
+		return c.sources()
+	}
+
+	_, noRoomInPool := t.fitPool(c, c.weight)
+	needed, bestTier := c.weight+t.amountAboutToMove(c.pool, c.Ask.Product), promisedTier
+	if c.pool.Shared {
+		bestTier = boughtTier
+	}
+	settled := false
+	c.knownSources = t.sourcesUpTo(c.pool, c.contract, c.Ask, func(src source) bool {
+		cannotBeBeaten := src.free[bestTier] >= needed && src.EndsMs() >= c.leaseEndMs()
+		settled = src.cost == 0 && src.capacity >= c.weight && (cannotBeBeaten || noRoomInPool != nil)
+		return settled
+	})
+	if !settled {
+		c.knownSources, c.knowsAllSources = c.usableAmong(t, c.knownSources), true
+	}
+	return c.knownSources
+}
+
+func (c *Claim) leaseEndMs() int64 {
+	return c.tables.Now.WallMs + int64(cmp.Or(c.Ask.Ttl, c.pool.TtlDefault))*1000
 }
 
 func (c *Claim) reusedLease() *Lease {

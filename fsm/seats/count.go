@@ -44,49 +44,51 @@ func (u use) Equal(other use) bool {
 	return u == other
 }
 
-type productUse struct {
+// ProductUse holds the counts of one product in a pool. It is immutable.
+type ProductUse struct {
 	Product string
 	use
 	reservedInUse  base.Quantities // the seats taken from each reservation (rule P7)
 	usedWithCharge uint64          // the part of Used that has a charge
+	// charged has, by contract, what is charged to the line of this name. For units, that comes from other products.
+	charged base.Quantities
+}
+
+func (x *ProductUse) isIdle() bool {
+	return x.Used == 0 && x.Offered == 0 && x.borrowed == 0 && x.Waiting == 0 && x.freeReserved == 0 &&
+		len(x.reservedInUse) == 0
 }
 
 // PoolUse is a pool with its seat counts. It is derived data and immutable. Every pool has one.
 type PoolUse struct {
 	Pool *Pool
 	use
-	Products      []*productUse   // by name, those with a non-zero count, even if they were removed from the pool
-	chargedByLine base.Quantities // the seats and units that have a charge, by lineKey
-	inSuccessors  base.Quantities // the part of those that counts borrows in their successors
+	products     useTree
+	inSuccessors base.Quantities // the charges that count borrows in their successors, by lineKey
 }
 
 // Equal compares the counts, and not their caches.
 func (u *PoolUse) Equal(other *PoolUse) bool {
-	differs := func(counts *productUse) bool {
-		theirs := other.ofProduct(counts.Product)
-		return !counts.Equal(theirs.use) || counts.usedWithCharge != theirs.usedWithCharge ||
-			!slices.Equal(counts.reservedInUse, theirs.reservedInUse)
+	same := func(a, b *ProductUse) bool {
+		return a.Product == b.Product && a.Equal(b.use) && a.usedWithCharge == b.usedWithCharge &&
+			slices.Equal(a.reservedInUse, b.reservedInUse) && slices.Equal(a.charged, b.charged)
 	}
 	return u.Pool.RowHash() == other.Pool.RowHash() && u.use.Equal(other.use) &&
-		slices.Equal(u.chargedByLine, other.chargedByLine) && slices.Equal(u.inSuccessors, other.inSuccessors) &&
-		len(u.Products) == len(other.Products) && !slices.ContainsFunc(u.Products, differs)
+		slices.Equal(u.inSuccessors, other.inSuccessors) &&
+		slices.EqualFunc(u.products.appendTo(nil), other.products.appendTo(nil), same)
 }
 
-var noUse = new(productUse)
+func (u *PoolUse) ofProduct(product string) *ProductUse { return u.products.get(product) }
 
-func (u *PoolUse) ofProduct(product string) *productUse {
-	if i, found := u.findProduct(product); found {
-		return u.Products[i]
-	}
-	return noUse
+// Products returns by name the products with a non-zero count, even if they were removed from the pool.
+func (u *PoolUse) Products() []*ProductUse {
+	list := slices.DeleteFunc(u.products.appendTo(nil), (*ProductUse).isIdle)
+	slices.SortFunc(list, func(a, b *ProductUse) int { return strings.Compare(a.Product, b.Product) })
+	return list
 }
 
-func (u *PoolUse) findProduct(product string) (int, bool) {
-	if len(u.Products) > 0 && u.Products[0].Product == product {
-		return 0, true // the usual pool has no other
-	}
-	byName := func(x *productUse, name string) int { return strings.Compare(x.Product, name) }
-	return slices.BinarySearchFunc(u.Products, product, byName)
+func (u *PoolUse) hasCharges() bool {
+	return slices.ContainsFunc(u.products.appendTo(nil), func(x *ProductUse) bool { return len(x.charged) > 0 })
 }
 
 func (u *PoolUse) countsOf(product string) *use {
@@ -96,49 +98,60 @@ func (u *PoolUse) countsOf(product string) *use {
 	return &u.ofProduct(product).use
 }
 
-// edit returns a copy of u and of one product's counts in it. The caller may change both.
-func (u *PoolUse) edit(product string) (*PoolUse, *productUse) {
-	if len(u.Products) == 1 && u.Products[0].Product == product {
-		// The usual pool needs a single allocation. With several products that would leak memory: each block would
-		// point to an unchanged product in an older block.
-		block := &struct {
-			pool    PoolUse
-			product productUse
-			list    [1]*productUse
-		}{pool: *u, product: *u.Products[0]}
-		block.list[0] = &block.product
-		block.pool.Products = block.list[:]
-		return &block.pool, &block.product
+// edit returns copies of u and of one product's counts. The caller may change both, and passes them to setUse.
+func (u *PoolUse) edit(product string) (*PoolUse, *ProductUse) {
+	return store.Edit(u), u.copyOfProduct(product)
+}
+
+func (u *PoolUse) copyOfProduct(product string) *ProductUse {
+	counts := store.Edit(u.ofProduct(product))
+	if counts.Product == "" {
+		counts.Product = product
 	}
-	next := store.Edit(u)
-	i, found := u.findProduct(product)
-	if !found {
-		own := &productUse{Product: product}
-		next.Products = slices.Concat(u.Products[:i], []*productUse{own}, u.Products[i:])
-		return next, own
+	return counts
+}
+
+// setProduct stores a product's counts in an edited copy.
+func (u *PoolUse) setProduct(counts *ProductUse) {
+	name := counts.Product
+	if counts.isIdle() {
+		counts.use = use{} // nothing would keep its cache up to date
+		if len(counts.charged) == 0 {
+			counts = nil
+		}
 	}
-	next.Products = slices.Clone(u.Products)
-	next.Products[i] = store.Edit(u.Products[i])
-	return next, next.Products[i]
+	u.products = u.products.with(name, counts, 0)
 }
 
 func lineKey(contract, line string) string { return contract + " " + line }
 
-func (u *PoolUse) usedOfLine(contract, line string) (n uint64) {
-	if len(u.chargedByLine) > 0 {
-		n = u.chargedByLine.Get(lineKey(contract, line))
-	}
-	if contract == u.Pool.Contract {
-		counts := u.ofProduct(line)
-		n += counts.Used - counts.usedWithCharge
-	}
-	return n
+func (u *PoolUse) usedOfLine(contract, line string) uint64 {
+	return u.ofProduct(line).usedOf(contract, u.Pool)
 }
 
-func (u *PoolUse) usedByLine() base.Quantities {
-	return u.chargedByLine.Plus(lists.Map(u.Products, func(x *productUse) base.Quantity {
-		return base.Quantity{Name: lineKey(u.Pool.Contract, x.Product), N: x.Used - x.usedWithCharge}
-	}))
+func (x *ProductUse) usedOf(contract string, p *Pool) uint64 {
+	if contract == p.Contract {
+		return x.charged.Get(contract) + x.Used - x.usedWithCharge
+	}
+	return x.charged.Get(contract)
+}
+
+// usedByContract is charged with the seats that have no charge, which count as the first contract's.
+func (x *ProductUse) usedByContract(p *Pool) base.Quantities {
+	if x.Used == x.usedWithCharge {
+		return x.charged
+	}
+	return plus(x.charged, p.Contract, x.Used-x.usedWithCharge)
+}
+
+func (u *PoolUse) usedByLine() (list base.Quantities) {
+	for _, counts := range u.products.appendTo(nil) {
+		for _, x := range counts.usedByContract(u.Pool) {
+			list = append(list, base.Quantity{Name: lineKey(x.Name, counts.Product), N: x.N})
+		}
+	}
+	slices.SortFunc(list, func(a, b base.Quantity) int { return strings.Compare(a.Name, b.Name) })
+	return list
 }
 
 func (u *PoolUse) eachUsedLine(visit func(contract, line string, used uint64)) {
@@ -171,7 +184,7 @@ func (t *Tables) UseOf(p *Pool) *PoolUse {
 // EachGrantedCount visits the seats or units that leases and projects hold, by pool and product. Offers don't count.
 func (t *Tables) EachGrantedCount(visit func(pool, product string, seats uint64)) {
 	for _, u := range t.PoolUses.Scan {
-		for _, counts := range u.Products {
+		for _, counts := range u.Products() {
 			visit(u.Pool.Name, counts.Product, counts.InUse()-counts.Offered)
 		}
 	}
@@ -183,11 +196,8 @@ func (t *Tables) PoolByID(id uint64) *Pool {
 	return u.Pool
 }
 
-func (t *Tables) setUse(poolUse *PoolUse, counts *productUse) {
-	if counts.Used == 0 && counts.Offered == 0 && counts.borrowed == 0 && counts.Waiting == 0 &&
-		counts.freeReserved == 0 && len(counts.reservedInUse) == 0 {
-		poolUse.Products = slices.DeleteFunc(poolUse.Products, func(x *productUse) bool { return x == counts })
-	}
+func (t *Tables) setUse(poolUse *PoolUse, counts *ProductUse) {
+	poolUse.setProduct(counts)
 	t.PoolUses.Set(poolUse.Pool.ID, poolUse)
 }
 
@@ -307,12 +317,13 @@ func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
 // unshared pool needn't, because its seats are its own. A shared pool must while a ticket waits in another shared pool.
 // All must if the contract can't keep its promises.
 func (t *Tables) poolsCompete(p *Pool, product string) bool {
-	lineUse := t.UseOfLine(p.Contract, product)
-	if p.Stock != nil || lineUse.poolsWithStock > 0 {
+	if p.Stock != nil {
 		return true // pools are always assumed to compete if one of them has a stock
 	}
+	lineUse := t.UseOfLine(p.Contract, product)
 	overcommitted := lineUse.promised+t.usedBeyondPromises(lineUse) > t.contractQuantity(p.Contract, product)
-	return overcommitted || p.Shared && lineUse.sharedPoolTickets > t.UseOf(p).ofProduct(product).Waiting
+	return lineUse.poolsWithStock > 0 || overcommitted ||
+		p.Shared && lineUse.sharedPoolTickets > t.UseOf(p).ofProduct(product).Waiting
 }
 
 // contractQuantity returns how many seats of a product the contract allows, including overdraft (rule P7).
@@ -331,7 +342,7 @@ func (t *Tables) contractQuantity(contract, product string) uint64 {
 func (t *Tables) addUse(p *Pool, product string, delta useDelta) {
 	poolUse, counts := t.UseOf(p).edit(product)
 	if delta.used != 0 {
-		t.addContractUse(p, poolUse, product, delta)
+		t.addContractUse(p, poolUse, counts, delta)
 	}
 	if delta.charge != nil {
 		store.AddSigned(&counts.usedWithCharge, delta.used)
@@ -371,11 +382,17 @@ func plus(q base.Quantities, name string, n uint64) base.Quantities {
 	return slices.Concat(before, base.Quantities{{Name: name, N: n}}, after)
 }
 
-// addContractUse counts delta.used seats or units in the contracts to which they are charged, and in
-// poolUse.chargedByLine. Call it before changing the other counts of poolUse, from which it reads the earlier use.
-func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta useDelta) {
+// addContractUse counts delta.used seats or units in the contracts to which they are charged, and in the pool's
+// charges. Call it before changing the product's other counts, from which it reads the earlier use.
+func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, counts *ProductUse, delta useDelta) {
+	product := counts.Product
 	sign := int64(cmp.Compare(delta.used, 0)) // 1 if seats are taken, and -1 if they are freed
 	line := cmp.Or(delta.charge.GetUnits(), product)
+	if line != product {
+		counts = poolUse.copyOfProduct(line)
+		defer poolUse.setProduct(counts)
+	}
+
 	amount := uint64(delta.used * sign)        //nolint:gosec // G115: it is not negative
 	parts := p.ChargedTo(delta.charge, amount) // unlike CountedIn, it doesn't allocate
 	firstSuccessor := len(parts)
@@ -387,7 +404,7 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		isUnused := delta.isStandby || i >= firstSuccessor
 		change := sign * int64(part.N) //nolint:gosec // G115: seats are far below 2^63
 		promised := p.PromiseIn(contract, line)
-		before := poolUse.usedOfLine(contract, line)
+		before := counts.usedOf(contract, poolUse.Pool)
 		difference := uint64(change) //nolint:gosec // G115: a negative one is added modulo 2^64
 
 		lineUse := store.Edit(t.UseOfLine(contract, line))
@@ -397,7 +414,7 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, product string, delta
 		*beyondPromise += contracts.Excess(before+difference, promised)
 		t.setLineUse(contract, line, lineUse)
 		if delta.charge != nil {
-			poolUse.chargedByLine = plus(poolUse.chargedByLine, lineKey(contract, line), difference)
+			counts.charged = plus(counts.charged, contract, difference)
 		}
 		if i >= firstSuccessor {
 			poolUse.inSuccessors = plus(poolUse.inSuccessors, lineKey(contract, line), difference)

@@ -9,7 +9,6 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -248,7 +247,7 @@ func (c *Claim) checkCount() *fsmpb.Refusal {
 	if c.Ask.Seat != "" && c.pool.findResource(c.Ask.Seat) == nil {
 		return refusals.New(refusals.SeatNotFound, "pool", c.pool.Name, "seat", c.Ask.Seat)
 	}
-	maximum := c.maxSeats()
+	maximum := c.maxSeats(c.firstSources())
 	if c.joins != nil || c.Ask.Count <= maximum {
 		return nil
 	}
@@ -369,7 +368,9 @@ func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 		"used", shortage.used, "limit", shortage.limit, "offered", total.Offered, "ahead", total.Waiting,
 	}
 	if shortage.Code == refusals.QuantityReached && len(p.MoreContracts) > 0 && t.HasRule(rules.SeatsMoveAsRequests) {
-		suitable := lists.Map(t.Granting(t.ContractsOfPool(p), d.contract, d.Ask), (*contracts.Contract).Key)
+		requirement := t.RequirementOf(d.contract, d.Ask)
+		isUnsuitable := func(key string) bool { return !t.Meets(t.ContractNamed(key), requirement) }
+		suitable := slices.DeleteFunc(p.Contracts(), isUnsuitable)
 		if len(suitable) > 0 && len(suitable) < 1+len(p.MoreContracts) { // some of the pool's contracts, but not all
 			facts = append(facts, "only", strings.Join(suitable, " and "))
 		}

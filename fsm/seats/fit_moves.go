@@ -69,9 +69,9 @@ type roomSearch struct {
 }
 
 func (t *Tables) mayMakeRoomFor(c *Claim) bool {
-	return t.links.Len() > 0 && len(c.sources) > 0 && c.purpose != forStandby && t.HasRule(rules.LeasesMakeRoom) &&
+	return t.links.Len() > 0 && len(c.sources()) > 0 && c.purpose != forStandby && t.HasRule(rules.LeasesMakeRoom) &&
 		(len(c.pool.MoreContracts) > 0 || len(t.withLinked([]string{c.pool.Contract})) > 1) &&
-		t.amountAboutToMove(c.pool, cmp.Or(c.sources[0].unitLine, c.Ask.Product)) == 0
+		t.amountAboutToMove(c.pool, cmp.Or(c.sources()[0].unitLine, c.Ask.Product)) == 0
 }
 
 // withLinked adds to some contracts all those that moves can reach, through pools that have several contracts.
@@ -183,7 +183,7 @@ func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Con
 	ask.Count = 1
 	mover := now.claimInQueue(now.PoolByID(class.first.PoolID), ask, occ.held.reservation)
 	return func(yield func(*plan) bool) {
-		for _, to := range mover.sources {
+		for _, to := range mover.sources() {
 			free := func(after *plan) uint64 { return m.free(after, mover, sources{to}) }
 			hasRoom := func(after *plan) bool { return after != nil && free(after) >= max(to.cost, 1) }
 			if !mayTake(to, from, occ) || hasRoom(now) == chains {
@@ -351,7 +351,9 @@ func (t *Tables) indexClass(d store.Direction, l *Lease) {
 		strconv.FormatUint(occ.held.Charge.GetCost(), 10) + " " + strconv.FormatInt(needs.releasedMs, 10) + " " +
 		strconv.FormatBool(needs.needsProof) + " [" + strings.Join(needs.trustedKeys, " ") + "]\n")
 
-	store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, class, l.ID})
+	if !t.HasRule(rules.CommandsReachFewTickets) {
+		store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, class, l.ID})
+	}
 	for _, part := range u.Pool.ChargedTo(occ.held.Charge, 0) {
 		line := store.Hash64(lineKey(part.Name, cmp.Or(occ.held.Charge.GetUnits(), occ.product)))
 		store.UpdateIndex(&t.lineClasses, d, PoolKey{line, class + l.PoolID, l.ID}) // each pool has its own classes

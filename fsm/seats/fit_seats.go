@@ -34,11 +34,12 @@ const noLimit = math.MaxUint64
 // running leases to other contracts if the claim would otherwise get no seats, or only overdraft.
 func (t *Tables) findSeats(c *Claim, earmarks earmarks, maxWeight uint64) (placement, *Shortage) {
 	seats, tier, shortage := t.findFreeSeats(c, earmarks, maxWeight)
-	if tier <= boughtTier || !t.mayMakeRoomFor(c) {
+	poolIsShort := shortage != nil && shortage.Code != refusals.QuantityReached && t.countsSeats(c.pool)
+	if tier <= boughtTier || poolIsShort || !t.mayMakeRoomFor(c) {
 		return placement{seats: seats}, shortage
 	}
 	for better := boughtTier; better < tier; better++ {
-		for group := range c.sources.groups {
+		for group := range c.sources().groups {
 			if _, full := t.fitPool(c, group.amountNeeded(c.Ask)); full != nil {
 				continue
 			}
@@ -57,11 +58,14 @@ func (t *Tables) findSeats(c *Claim, earmarks earmarks, maxWeight uint64) (place
 // findFreeSeats tries each group of a claim's sources, and takes the best that has room. tier is the one that the seats
 // need, or tierCount if there are none. The shortage is then that of the first group.
 func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_ SeatCount, tier int, _ *Shortage) {
-	all := c.sources
-	if t != c.tables {
+	var all sources
+	switch {
+	case t != c.tables:
 		all = c.usableSources(t)
-	} else if len(earmarks) > 0 {
-		all = slices.Clone(all)
+	case len(earmarks) > 0:
+		all = slices.Clone(c.sources())
+	default:
+		all = c.firstSources()
 	}
 	aheadInOtherPools, heldBack := earmarks.deductFrom(t, c, all)
 	comparesCosts := t.HasRule(rules.AllCostsAreWeighed)
@@ -104,7 +108,10 @@ func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_
 // usableSources returns the groups that could serve a claim if nothing were in use, with what they have free in t. If
 // no group could, it returns all, so that a denial can say what the first one lacks.
 func (c *Claim) usableSources(t *Tables) sources {
-	all := t.sourcesUnder(c.pool, c.contract, c.Ask)
+	return c.usableAmong(t, t.sourcesUnder(c.pool, c.contract, c.Ask))
+}
+
+func (c *Claim) usableAmong(t *Tables, all sources) sources {
 	if len(lists.First(all.groups)) == len(all) || !t.HasRule(rules.AllCostsAreWeighed) || c.product == nil {
 		return all
 	}
@@ -275,7 +282,7 @@ func (t *Tables) chargeFor(c *Claim, group sources) *fsmpb.Charge {
 	if c.pool.Stock == nil {
 		return nil
 	}
-	untilMs := t.Now.WallMs + int64(cmp.Or(c.Ask.Ttl, c.pool.TtlDefault))*1000
+	untilMs := c.leaseEndMs()
 	if c.Ask.BorrowDays > 0 {
 		untilMs = cmp.Or(t.borrowableUntilMs(group, c.Ask), t.requestedEndMs(c.Ask))
 	}
@@ -289,9 +296,9 @@ func (t *Tables) chargeFor(c *Claim, group sources) *fsmpb.Charge {
 
 // maxSeats returns the most seats that a claim could get if none were in use. If the pool has 100 credits, 20 of them
 // reserved for others, its contracts supply 60, and a seat costs 5, that is min(80, 60) / 5 = 12.
-func (c *Claim) maxSeats() (n uint64) {
+func (c *Claim) maxSeats(from sources) (n uint64) {
 	limit := c.tables.poolLimitFor(c)
-	for group := range c.sources.groups {
+	for group := range from.groups {
 		n = max(n, min(limit, group.capacity())/max(group[0].cost, 1))
 	}
 	return n

@@ -80,8 +80,8 @@ func (t *Tables) indexHolding(d store.Direction, x *Holding) {
 }
 
 func (t *Tables) updateAwaitedPlace(place PoolKey) {
-	holding, _ := t.holdingPlaces.FirstFrom(holdingPlace{PoolKey: place})
-	ticket, _ := t.ticketPlaces.FirstFrom(ticketKey{pool: place.Pool, nameHash: place.group})
+	holding, _ := store.FirstFrom(t.holdingPlaces, holdingPlace{PoolKey: place})
+	ticket, _ := store.FirstFrom(t.ticketPlaces, ticketKey{pool: place.Pool, nameHash: place.group})
 	awaited := holding.PoolKey == place && ticket.pool == place.Pool && ticket.nameHash == place.group
 	store.UpdateIndex(&t.awaitedPlaces, store.AddIf(awaited), place)
 }

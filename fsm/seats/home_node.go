@@ -171,9 +171,9 @@ func (t *Tables) homeNodeKeysUpTo(last homeNodeKey, limit int) []homeNodeKey {
 
 // firstHomeNodeKeys yields the first key of each home node, which is the one that is due first.
 func (t *Tables) firstHomeNodeKeys(yield func(homeNodeKey) bool) {
-	k, ok := t.leasesByHomeNode.FirstFrom(homeNodeKey{})
+	k, ok := store.FirstFrom(t.leasesByHomeNode, homeNodeKey{})
 	for ok && yield(k) {
-		k, ok = t.leasesByHomeNode.FirstFrom(homeNodeKey{node: k.node + "\x00"}) // the lowest name after k.node
+		k, ok = store.FirstFrom(t.leasesByHomeNode, homeNodeKey{node: k.node + "\x00"}) // the lowest name after k.node
 	}
 }
 
@@ -189,7 +189,7 @@ func (t *Tables) DueHomeNodes(nowMs int64) (nodes []string) {
 
 // ConfirmationHasEffect reports whether a confirmation would remove its node from any lease.
 func (t *Tables) ConfirmationHasEffect(c *fsmpb.Confirmation) bool {
-	k, ok := t.leasesByHomeNode.FirstFrom(homeNodeKey{node: c.Node})
+	k, ok := store.FirstFrom(t.leasesByHomeNode, homeNodeKey{node: c.Node})
 	withdrawn := ok && k.node == c.Node && !k.running && uint64(k.position) <= c.Index //nolint:gosec // G115: an index
 	return withdrawn || t.homeNodeLeaseEndsBetween(c.Node, math.MinInt64, c.EndedMs)
 }
@@ -201,7 +201,7 @@ func (t *Tables) HomeNodeLeaseExpires(node string, untilMs int64) bool {
 }
 
 func (t *Tables) homeNodeLeaseEndsBetween(node string, fromMs, toMs int64) bool {
-	k, ok := t.leasesByHomeNode.FirstFrom(runningHomeNodeKey(node, fromMs))
+	k, ok := store.FirstFrom(t.leasesByHomeNode, runningHomeNodeKey(node, fromMs))
 	return ok && k.node == node && k.position <= toMs
 }
 

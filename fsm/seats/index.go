@@ -116,8 +116,7 @@ func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
 	t.indexPlaces(d, p.ID, ticket)
 	store.UpdateIndex(&t.ticketSizes, d, PoolKey{p.ID, ^ticket.Ask.Count, ticket.ID})
 	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: ticket.turn()})
-	store.UpdateIndex(&t.waitingAlike, d, ticketKey{p.ID, ticket.productHash(), ticket.turn()})
-	store.UpdateIndex(&t.waitingAlike, d, ticketKey{p.ID, ticket.requestHash(), ticket.turn()})
+	store.UpdateIndex(&t.ticketProducts, d, ticketKey{p.ID, ticket.productHash(), ticket.turn()})
 }
 
 // PoolKey orders a pool's leases or tickets by id. Those with the same group, such as a user's hash, stay together.
@@ -145,9 +144,9 @@ func (t *Tables) leasesInGroup(index store.Index[PoolKey], from PoolKey) iter.Se
 
 func firstOfEachGroup(index store.Index[PoolKey], pool uint64) iter.Seq[PoolKey] {
 	return func(yield func(PoolKey) bool) {
-		key, ok := index.FirstFrom(PoolKey{Pool: pool})
+		key, ok := store.FirstFrom(index, PoolKey{Pool: pool})
 		for ok && key.Pool == pool && yield(key) {
-			key, ok = index.FirstFrom(PoolKey{pool, key.group, math.MaxUint64})
+			key, ok = store.FirstFrom(index, PoolKey{pool, key.group, math.MaxUint64})
 		}
 	}
 }

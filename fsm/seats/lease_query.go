@@ -3,7 +3,6 @@ package seats
 import (
 	"bytes"
 	"cmp"
-	"hash/fnv"
 	"iter"
 	"math"
 	"slices"
@@ -74,12 +73,10 @@ func (t *Tables) needsDraining(p *Pool) bool {
 // leaseNameKey finds a lease by its user or project. Hashes can collide, so a search must also compare the lease.
 type leaseNameKey struct{ hash, id uint64 }
 
-// newLeaseNameKey uses FNV-1a, which is cheaper than store.Hash64. An attacker could slow a search down with colliding
-// names, but could do the same by checking out many leases under the name itself.
+// newLeaseNameKey needs no strong hash. An attacker could slow a search down with colliding names, but could do the
+// same by checking out many leases under the name itself.
 func newLeaseNameKey(name string, id uint64) leaseNameKey {
-	hash := fnv.New64a()
-	_, _ = hash.Write([]byte(name)) // it never fails
-	return leaseNameKey{hash.Sum64(), id}
+	return leaseNameKey{store.QuickHash(name), id}
 }
 
 // idsPerRun is the length of a run, which is a block of consecutive lease ids. The index is sorted by run, then by
@@ -99,7 +96,7 @@ func (t *Tables) leasesByName(name string, after uint64) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		want := newLeaseNameKey(name, after+1)
 		for {
-			k, found := t.leaseTerms.FirstFrom(want)
+			k, found := store.FirstFrom(t.leaseTerms, want)
 			if !found {
 				return
 			}

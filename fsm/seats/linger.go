@@ -28,7 +28,7 @@ func (t *Tables) mayLinger(p *Pool, l *Lease) bool {
 	if t.UseOf(p).Waiting == 0 || !t.HasRule(rules.LingeringYieldsToOldTickets) {
 		return true
 	}
-	first, _ := t.WaitingTickets.FirstFrom(ticketKey{pool: p.ID})
+	first, _ := store.FirstFrom(t.WaitingTickets, ticketKey{pool: p.ID})
 	ticket, ok := t.TicketTable.Get(first.id)
 	return !ok || t.Now.WallMs-ticket.SinceMs < maxWaitBesideLingerMs
 }
@@ -177,7 +177,7 @@ func (t *Tables) ticketsBesideLingering(queue *scannedQueue, login uint64) (list
 		return lingers && t.ticketAlive(ticket)
 	}
 
-	key, _ := t.LingeringLeases.FirstFrom(lingerKey{pool: p.ID, loginHash: login})
+	key, _ := store.FirstFrom(t.LingeringLeases, lingerKey{pool: p.ID, loginHash: login})
 	for key.pool == p.ID && key.loginHash == login {
 		if l, _ := t.LeaseTable.Get(key.id); queue.products[key.product] {
 			last = nil
@@ -185,7 +185,7 @@ func (t *Tables) ticketsBesideLingering(queue *scannedQueue, login uint64) (list
 			list = append(list, lists.UpTo(MaxPassing, lists.Where(tickets, suited))...)
 		}
 		key.id = math.MaxUint64
-		key, _ = t.LingeringLeases.FirstFrom(key)
+		key, _ = store.FirstFrom(t.LingeringLeases, key)
 	}
 	slices.SortFunc(list, inTurn)
 	return list[:min(len(list), MaxPassing)]
@@ -230,8 +230,8 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 	if t.LingeringLeases.Keys.Len() == 0 && t.lingerWaits.Keys.Len() == 0 {
 		return // there is nobody to add or remove
 	}
-	lease, _ := t.LingeringLeases.FirstFrom(lingerKey{pool: pool, loginHash: user})
-	ticket, _ := t.ticketUsers.FirstFrom(ticketKey{pool: pool, nameHash: user})
+	lease, _ := store.FirstFrom(t.LingeringLeases, lingerKey{pool: pool, loginHash: user})
+	ticket, _ := store.FirstFrom(t.ticketUsers, ticketKey{pool: pool, nameHash: user})
 	hasLease := lease.pool == pool && lease.loginHash == user
 	hasTicket := ticket.pool == pool && ticket.nameHash == user
 	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasLease && hasTicket), PoolKey{Pool: pool, group: user})

@@ -59,7 +59,7 @@ func (s *State) makeRoomForOccupant(p *Pool, occ occupant) bool {
 	t := s.withoutOccupant(p, occ)
 	c := t.claimInQueue(p, s.requestOf(occ), occ.held.reservation)
 	c.givesBack = s.leasesOf(occ)[0]
-	for group := range c.sources.groups {
+	for group := range c.sources().groups {
 		if plan := t.makeRoom(c, group, overdraftTier, nil); plan != nil {
 			s.makeMoves(plan.moves)
 			return true
@@ -250,10 +250,12 @@ func (t *Tables) amountAboutToMove(p *Pool, line string) (n uint64) {
 	}
 	// An unfinished SettleStock is due again within a millisecond. A later deadline is only the start of a contract.
 	isSettling := p.Stock.GetDueMs() != 0 && p.Stock.DueMs <= t.Now.WallMs+1
-	for _, c := range t.ContractsOfPool(p) {
+	for _, used := range t.UseOf(p).ofProduct(line).usedByContract(t.UseOf(p).Pool) {
 		// The move begins when an Expire command sets c.Ended. Seats that it leaves behind will never move.
-		if c.HasEnded(t.Now) && (!c.Ended || isSettling || !t.HasRule(rules.IsolatedSeatsBlockNothing)) {
-			n += t.UseOf(p).usedOfLine(c.Key(), line)
+		c := t.ContractNamed(used.Name)
+		hasEnded := c != nil && c.HasEnded(t.Now) && p.DrawsOn(used.Name)
+		if hasEnded && (!c.Ended || isSettling || !t.HasRule(rules.IsolatedSeatsBlockNothing)) {
+			n += used.N
 		}
 	}
 	return n

@@ -132,7 +132,7 @@ func (s *State) noteContractsHavePool(old, p *Pool) {
 }
 
 func (s *State) moveUseToNewContract(from string, p *Pool) {
-	for _, counts := range s.UseOf(p).Products {
+	for _, counts := range s.UseOf(p).Products() {
 		source := store.Edit(s.UseOfLine(from, counts.Product))
 		target := store.Edit(s.UseOfLine(p.Contract, counts.Product))
 		source.Used -= counts.Used
@@ -507,7 +507,7 @@ func (t *Tables) countPool(d store.Direction, p *Pool) {
 		t.setLineUse(contract, line, lineUse)
 	})
 	// The contracts know of the pool's tickets, so that a seat that another pool frees can be offered to them.
-	for _, productUse := range t.UseOf(p).Products {
+	for _, productUse := range t.UseOf(p).Products() {
 		t.countSharedQueue(p, productUse.Product, sign*int64(productUse.Waiting))
 		if productUse.Waiting > 0 {
 			store.UpdateIndex(&t.productQueues, d, productQueueKey(p, productUse.Product))

@@ -153,7 +153,7 @@ func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
 	if line == product {
 		return t.UseOf(p).ofProduct(product).Used
 	}
-	for _, other := range t.UseOf(p).Products {
+	for _, other := range t.UseOf(p).products.appendTo(nil) {
 		if other.Product == product || t.lineOf(p, other.Product) == line {
 			used += other.Used
 		}
@@ -213,8 +213,16 @@ type Shrinking struct {
 
 // PoolTimeline returns what a pool's contracts supply of a product, whatever its size and expiry, and its use now.
 func (t *Tables) PoolTimeline(p *Pool, product string) (_ contracts.Timeline, used uint64) {
-	differs := func(c *contracts.Contract) bool { return t.countsDifferently(p, c, product) }
-	timeline := contracts.SeatTimeline(product, slices.DeleteFunc(t.ContractsOfPool(p), differs)...)
+	return t.partOfTimeline(p, product, contracts.SeatTimeline(product, t.ContractsOfPool(p)...))
+}
+
+// partOfTimeline is PoolTimeline for some periods of the pool's contracts. It overwrites them.
+func (t *Tables) partOfTimeline(p *Pool, product string, timeline contracts.Timeline) (contracts.Timeline, uint64) {
+	if len(p.MoreContracts) > 0 && !t.AllDefineAlike(product) {
+		timeline = slices.DeleteFunc(timeline, func(x contracts.Period) bool {
+			return t.countsDifferently(p, t.ContractNamed(x.Revision.Key()), product)
+		})
+	}
 	line := t.lineOf(p, product)
 	for i, x := range timeline {
 		if !x.Extra {

@@ -107,9 +107,7 @@ func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *Pool) *
 		return refusal
 	}
 	from := s.ContractNamed(old.Contract)
-	// All nodes must refuse the same product, so sort by name. The list's own order differs after loading a snapshot.
-	byName := func(a, b *productUse) int { return strings.Compare(a.Product, b.Product) }
-	for _, counts := range slices.SortedFunc(slices.Values(s.UseOf(old).Products), byName) {
+	for _, counts := range s.UseOf(old).Products() {
 		if counts.Used == 0 {
 			continue
 		}

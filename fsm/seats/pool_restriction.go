@@ -129,6 +129,9 @@ func (c *Claim) checkRestriction() *fsmpb.Refusal {
 		return nil
 	}
 	requester := c.tables.RequesterOf(c.pool, c.Ask)
+	if requester.ExcludedBy(c.pool.Restriction) == "" && requester.ExcludedBy(c.product.Restriction) == "" {
+		return nil // this saves allocating the facts
+	}
 	refusal := requester.exclusionRefusal(c.pool.Restriction, refusals.UserBarred,
 		"user", c.Ask.User, "of", "pool", "name", c.pool.Name)
 	if refusal != nil {

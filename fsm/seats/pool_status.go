@@ -225,10 +225,10 @@ func (t *Tables) countFree(p *Pool, product string, scan *queueScan) Free {
 	case code != "":
 		return Free{Why: closedPoolReasons[code], deniesAll: code != refusals.PoolInactive}
 	}
-	maximum := one.maxSeats()
+	maximum := one.maxSeats(one.sources())
 	fits := func(count uint64) bool { return count <= maximum && decide(count).Refusal() == nil }
 	// The likely answer saves the binary search, each step of which may have to plan hundreds of moves.
-	group := lists.First(one.sources.groups)
+	group := lists.First(one.sources().groups)
 	likely := contracts.Excess(maximum, t.UseOf(p).ofProduct(product).Used/one.weight)
 	lacksRoom := func(count uint64) bool { return t.poolShortage(p, one.product, "", count*one.weight) != nil }
 	if lacksRoom(likely) {

@@ -120,7 +120,7 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 	switch {
 	case len(next.MoreContracts) > 0:
 		return true
-	case old != nil && len(t.UseOf(old).chargedByLine) > 0:
+	case old != nil && t.UseOf(old).hasCharges():
 		return true // seats in use are still charged to particular contracts, and only a stock can count them
 	case next.GetFollow() && (!next.Shared || next.Site != ""):
 		// 10 seats of A and 5 of B give the size 15 (rule P11). Without a stock, it would be allotted 15 of each, and
@@ -569,11 +569,11 @@ func (s *State) chargeAllToFirstContract(p *Pool) {
 		}
 	}
 	u := store.Edit(s.UseOf(p))
-	u.chargedByLine = u.usedByLine() // the use of each contract, now including the seats that had no charge
-	u.Products = slices.Clone(u.Products)
-	for i, counts := range u.Products {
-		u.Products[i] = store.Edit(counts)
-		u.Products[i].usedWithCharge = counts.Used
+	for _, counts := range u.Products() {
+		counts = store.Edit(counts)
+		counts.charged = counts.usedByContract(u.Pool)
+		counts.usedWithCharge = counts.Used
+		u.setProduct(counts)
 	}
 	s.PoolUses.Set(p.ID, u)
 }

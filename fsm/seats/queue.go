@@ -289,7 +289,7 @@ type earmarks []earmark
 // madeBy returns the earmarks of a ticket that lacks seats, behind those in list: one for each usable contract.
 func (list earmarks) madeBy(c *Claim, ticketID uint64) (made earmarks) {
 	// What the ticket is short of depends on the earlier earmarks. Whether a contract can keep its promise doesn't.
-	left := slices.Clone(c.sources)
+	left := slices.Clone(c.sources())
 	list.deductFrom(c.tables, c, left)
 	i := 0
 	for group := range left.groups {
@@ -299,7 +299,7 @@ func (list earmarks) madeBy(c *Claim, ticketID uint64) (made earmarks) {
 		if group[0].unitLine != "" && needed > freeUnits {
 			line = group[0].unitLine // so that no other product can take the units
 		}
-		for _, src := range c.sources[i : i+len(group)] {
+		for _, src := range c.sources()[i : i+len(group)] {
 			promiseBroken := src.free[overdraftTier] < min(src.unusedPromise, needed)
 			made = append(made, earmark{ticketID, c.pool.ID, c.reservation, src.Key(), line, promiseBroken})
 			if c.tables.needsLastSeats(src, c.Ask) {

@@ -47,7 +47,11 @@ func (l *limitQueue) roomLeft(ask *fsmpb.Checkout, askTurn turn) uint64 {
 	if len(l.pool.Limits) == 0 || l.tables.UseOf(l.pool).Waiting == 0 {
 		return room
 	}
-	for _, c := range l.tables.RequesterOf(l.pool, ask).waitCounters(ask.Product) {
+	r := l.tables.RequesterOf(l.pool, ask)
+	if l.isAmple(r.roomFor(ask.Product), ask.Count) {
+		return room
+	}
+	for _, c := range r.waitCounters(ask.Product) {
 		room = min(room, l.roomLeftIn(c, ask.Count, askTurn))
 	}
 	return room
@@ -57,7 +61,7 @@ func (l *limitQueue) roomLeft(ask *fsmpb.Checkout, askTurn turn) uint64 {
 func (l *limitQueue) roomLeftIn(c waitCounter, count uint64, askTurn turn) uint64 {
 	t := l.tables
 	left, room := uint64(noLimit), t.roomInCounter(c)
-	if !t.HasRule(rules.TicketsKeepTheirRoom) || t.countsSeats(l.pool) && room >= count+t.largestTicket(l.pool) {
+	if !t.HasRule(rules.TicketsKeepTheirRoom) || l.isAmple(room, count) {
 		return left
 	}
 	for _, kept := range l.keptIn(c) {
@@ -66,6 +70,11 @@ func (l *limitQueue) roomLeftIn(c waitCounter, count uint64, askTurn turn) uint6
 		}
 	}
 	return left
+}
+
+// isAmple reports whether a counter's room is enough for a number of seats, whatever a ticket keeps.
+func (l *limitQueue) isAmple(room, count uint64) bool {
+	return l.tables.countsSeats(l.pool) && room >= count+l.tables.largestTicket(l.pool)
 }
 
 // keptIn returns the room that tickets keep in a counter. Of those that keep the same, the first is enough.

@@ -2,9 +2,11 @@ package seats
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"iter"
 	"slices"
+	"strconv"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/internal/lists"
@@ -26,7 +28,7 @@ import (
 // A cohort's list has all its tickets.
 
 // level is a kind of set. A counter's level is that of the largest sets whose tickets all count towards it.
-type level int
+type level byte
 
 const (
 	userLevel level = iota
@@ -73,13 +75,14 @@ func (r *Requester) waitCounters(product string) []waitCounter {
 	slices.SortStableFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(a.width(), b.width()) })
 	list := make([]waitCounter, len(counters))
 	for i, c := range counters {
-		list[i] = waitCounter{c.Key(r.Pool), c.Seats, min(level(c.width()), classLevel)}
+		list[i] = waitCounter{c.Key(r.Pool), c.Seats, min(c.width(), classLevel)}
 	}
 	return list
 }
 
-func (c LimitCounter) width() int {
-	return slices.Index([]string{EachPerson, EachMachine, EachGroup, ""}, c.Each)
+func (c LimitCounter) width() level {
+	//nolint:gosec // G115: it is from 0 to 3
+	return level(slices.Index([]string{EachPerson, EachMachine, EachGroup, ""}, c.Each))
 }
 
 func (t *Tables) roomInCounter(c waitCounter) uint64 {
@@ -95,10 +98,11 @@ func (t *Tables) newWaiter(p *Pool, ticket *Ticket, key waiterKey) *waiter {
 	ask := ticket.Ask
 	w := &waiter{waiterKey: key, counters: t.RequesterOf(p, ask).waitCounters(ask.Product)}
 	w.count = ask.Count
-	w.lane = store.Hash64(fmt.Sprintln(key.product, key.reservation, key.kind))
+	lane := key.product + " " + key.reservation + " " + key.kind.resourceName + " " + key.kind.trustedKeys
+	w.lane = store.Hash64(lane+" "+strconv.FormatInt(key.kind.releasedMs, 10)) + key.kind.seats
 
-	class := fmt.Appendln(nil, w.lane, ask.Count)
-	if len(p.MoreContracts) > 0 {
+	class := appendNumbers(make([]byte, 0, 128), w.lane, ask.Count)
+	if len(p.MoreContracts) > 0 && (ask.ReleasedMs != 0 || ask.Proof) {
 		class = fmt.Appendln(class, ask.ReleasedMs, ask.Proof, ask.TrustedKeys) // they decide what a seat costs
 	}
 	if p.PassFor > 0 {
@@ -107,7 +111,7 @@ func (t *Tables) newWaiter(p *Pool, ticket *Ticket, key waiterKey) *waiter {
 	}
 	var keys [cohortLevel]string
 	for _, c := range w.counters {
-		class = fmt.Appendln(class, c.level, c.seats)
+		class = appendNumbers(append(class, byte(c.level)), c.seats)
 		keys[c.level] += c.key + "\n"
 	}
 
@@ -117,6 +121,13 @@ func (t *Tables) newWaiter(p *Pool, ticket *Ticket, key waiterKey) *waiter {
 	w.sets[hostLevel] = store.Hash64("host " + name + keys[hostLevel])
 	w.sets[cohortLevel] = w.sets[userLevel] ^ w.sets[hostLevel]
 	return w
+}
+
+func appendNumbers(text []byte, numbers ...uint64) []byte {
+	for _, n := range numbers {
+		text = binary.LittleEndian.AppendUint64(text, n)
+	}
+	return text
 }
 
 // branches returns the levels by which the waiter's class is divided.
@@ -135,7 +146,7 @@ func (w *waiter) siblings(at level) uint64 {
 	if at == classLevel {
 		return w.lane
 	}
-	return w.sets[classLevel] + 1 + uint64(at) //nolint:gosec // G115: a level is not negative
+	return w.sets[classLevel] + 1 + uint64(at)
 }
 
 func (t *Tables) waiterAt(pool uint64, at turn) *waiter {

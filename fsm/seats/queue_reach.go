@@ -1,11 +1,10 @@
 package seats
 
 import (
-	"iter"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
@@ -56,7 +55,7 @@ func (t *Tables) isCrowded(p *Pool) bool {
 
 // largestTicket returns the most seats that a waiting ticket of a pool asks for.
 func (t *Tables) largestTicket(p *Pool) uint64 {
-	if first, _ := t.ticketSizes.FirstFrom(PoolKey{Pool: p.ID}); first.Pool == p.ID {
+	if first, _ := store.FirstFrom(t.ticketSizes, PoolKey{Pool: p.ID}); first.Pool == p.ID {
 		return ^first.group
 	}
 	return 0
@@ -105,10 +104,10 @@ func (q *queueScan) addAllProducts(p *Pool) {
 }
 
 func (t *Tables) waitingProducts(p *Pool) (list []string) {
-	key, _ := t.waiters.FirstFrom(waiterKey{pool: p.ID})
+	key, _ := store.FirstFrom(t.waiters, waiterKey{pool: p.ID})
 	for key.pool == p.ID {
 		list = append(list, key.product)
-		key, _ = t.waiters.FirstFrom(waiterKey{pool: p.ID, product: key.product + "\x00"})
+		key, _ = store.FirstFrom(t.waiters, waiterKey{pool: p.ID, product: key.product + "\x00"})
 	}
 	return list
 }
@@ -131,19 +130,22 @@ func (t *Tables) indexQueue(d store.Direction, p *Pool) {
 
 // rivalsFor returns the other pools whose tickets may compete with p for its contracts' seats of a product.
 func (t *Tables) rivalsFor(p *Pool, product string) (list []*Pool) {
-	others := func(from, before string) iter.Seq[store.OwnedID] {
-		inRange := func(k store.OwnedID) bool { return k.Owner < before }
-		all := store.KeysWhile(t.productQueues, store.OwnedID{Owner: from}, inRange)
-		return lists.Where(all, func(k store.OwnedID) bool { return k.ID != p.ID })
-	}
 	for _, name := range []string{product, ""} {
-		if lists.First(others(name, name+"\x01")).ID == 0 {
+		first, _ := store.FirstFrom(t.productQueues, store.OwnedID{Owner: name})
+		if first.ID == p.ID {
+			first, _ = store.FirstFrom(t.productQueues, store.OwnedID{Owner: first.Owner, ID: p.ID + 1})
+		}
+		if !strings.HasPrefix(first.Owner, store.NameKey(name, "")) {
 			continue // this saves a search under each contract
 		}
+
 		for _, contract := range t.withLinked(p.Contracts()) {
 			owner := store.NameKey(name, contract)
-			for k := range others(owner, owner+"\x00") {
-				list = append(list, t.PoolByID(k.ID))
+			k, _ := store.FirstFrom(t.productQueues, store.OwnedID{Owner: owner})
+			for ; k.Owner == owner; k, _ = store.FirstFrom(t.productQueues, store.OwnedID{Owner: owner, ID: k.ID + 1}) {
+				if k.ID != p.ID {
+					list = append(list, t.PoolByID(k.ID))
+				}
 			}
 		}
 	}
@@ -229,7 +231,7 @@ func (q *queueScan) addLanes(p *Pool, product string) {
 // nextWaiter returns the first key in a range of an index of waiting tickets, or the zero value. It skips the tickets
 // that would exceed a limit, or take room that an earlier ticket keeps.
 func (q *scannedQueue) nextWaiter(index store.Index[waiterKey], from waiterKey, within func(waiterKey) bool) waiterKey {
-	for key, _ := index.FirstFrom(from); within(key); key, _ = index.FirstFrom(key.at(lastTurn)) {
+	for key, _ := store.FirstFrom(index, from); within(key); key, _ = store.FirstFrom(index, key.at(lastTurn)) {
 		if first, found := q.limits.firstWithRoom(key); found {
 			return key.at(first)
 		}

@@ -203,7 +203,7 @@ func (t *Tables) lowestFreeResource(pool uint64) uint32 {
 	if _, taken := t.holderOfResource(pool, 1); !taken {
 		return 1
 	}
-	gap, _ := t.SeatNumberGaps.FirstFrom(resourceKey{pool: pool, number: 1})
+	gap, _ := store.FirstFrom(t.SeatNumberGaps, resourceKey{pool: pool, number: 1})
 	return gap.number
 }
 

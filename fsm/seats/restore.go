@@ -254,7 +254,7 @@ func (r *restore) copyTickets() (lastLost uint64) {
 // recordUsage records the copied seats in the statistics, which loading a record leaves alone.
 func (r *restore) recordUsage(before *Tables) {
 	for _, p := range r.PoolTable.Rows.Values() {
-		for _, counts := range r.UseOf(p).Products {
+		for _, counts := range r.UseOf(p).Products() {
 			if was := before.UseOf(p).ofProduct(counts.Product).InUse(); counts.InUse() != was {
 				r.updateHourlyUsage(p, counts.Product, was)
 			}
@@ -268,7 +268,7 @@ func (r *restore) recordUsage(before *Tables) {
 
 func (r *restore) settlePool(p *Pool) {
 	r.RecountLimits(p) // the sessions were loaded before their holdings
-	if p.Stock == nil && len(r.UseOf(p).chargedByLine) > 0 || r.usesEndedContract(p) {
+	if p.Stock == nil && r.UseOf(p).hasCharges() || r.usesEndedContract(p) {
 		p = r.Restock(p)
 	}
 	r.leaveForeignContracts(p)

@@ -22,8 +22,10 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 		s.ServeQueues()
 		// If the result is a ticket, that ticket may just have moved up or received an offer.
 		status := o.GetTicket()
-		if ticket, ok := s.TicketTable.Get(status.GetTicket().GetId()); ok && !status.Gone {
-			o.Result = s.ticketResult(ticket)
+		if status != nil && !status.Gone {
+			if ticket, ok := s.TicketTable.Get(status.GetTicket().GetId()); ok {
+				o.Result = s.ticketResult(ticket)
+			}
 		}
 	}
 	switch body.GetKind().(type) {

@@ -199,7 +199,7 @@ func (x scarceProduct) holdsBack(c *Claim) bool {
 		return x.product == product && x.pool.DrawsOn(p.Contract) && (p.Shared || !x.onlyUnpromised)
 	}
 	competes := false
-	for group := range c.sources.groups {
+	for group := range c.sources().groups {
 		needsScarceProduct := x.product == product || x.product == group[0].unitLine
 		var spare uint64
 		for _, src := range group {
@@ -260,4 +260,15 @@ func (t *Tables) earlierClassesOn(contract string) (keys []PoolKey) {
 		keys = slices.AppendSeq(keys, firstOfEachGroup(t.leaseClasses, p.ID))
 	}
 	return keys
+}
+
+// ReindexEarlierClasses empties the index behind earlierClassesOn when the cluster adopts
+// rules.CommandsReachFewTickets, and fills it again after a rollback.
+func (t *Tables) ReindexEarlierClasses() {
+	store.DerivedIndex("", &t.leaseClasses, PoolKey.less).Clear()
+	if !t.HasRule(rules.CommandsReachFewTickets) {
+		for _, l := range t.LeaseTable.Rows.Scan {
+			t.indexClass(store.Add, l)
+		}
+	}
 }

@@ -98,7 +98,13 @@ func (s *State) markRequest(r *Requester, product string, count uint64) {
 
 	// A counter delays nobody if it has room for this request, a ticket, and what an earlier ticket keeps.
 	ample := count + 2*max(count, s.largestTicket(p))
-	counters := r.waitCounters(product)
+	if r.roomFor(product) < ample {
+		s.markCounters(p, r.waitCounters(product), ample)
+	}
+}
+
+// markCounters marks the tickets in those of some counters that have less than ample room.
+func (s *State) markCounters(p *Pool, counters []waitCounter, ample uint64) {
 	for i := 0; i < len(counters); i++ {
 		c := counters[i]
 		if s.roomInCounter(c) >= ample {

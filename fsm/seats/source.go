@@ -110,7 +110,14 @@ func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract 
 			c := t.ContractNamed(key)
 			return (defining == nil || contracts.SameSeatDefinition(c, defining, ask.Product)) && !yield(c)
 		}
-		_ = stops(p.Contract) || slices.ContainsFunc(p.MoreContracts, stops)
+		if stops(p.Contract) {
+			return
+		}
+		for _, key := range p.MoreContracts {
+			if stops(key) {
+				return
+			}
+		}
 	}
 	if lead := t.fittest(candidates, ask); lead != nil {
 		return lead
@@ -159,6 +166,10 @@ func (t *Tables) leastCapableFirst(p *Pool, product string) []*contracts.Contrac
 	if len(list) == 1 || !t.HasRule(rules.LeasesMakeRoom) {
 		return list
 	}
+	first := t.CapabilityOf(list[0], product)
+	if !slices.ContainsFunc(list[1:], func(c *contracts.Contract) bool { return t.CapabilityOf(c, product) != first }) {
+		return list
+	}
 	if t.HasRule(rules.CommandsReachFewTickets) {
 		list = slices.DeleteFunc(list, func(c *contracts.Contract) bool { return c.Doc.Products[product].Model == "" })
 	}
@@ -191,36 +202,49 @@ func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout) sources {
 	return t.sourcesUnder(p, t.leadContract(p, ask), ask)
 }
 
-func (t *Tables) sourcesUnder(p *Pool, lead *contracts.Contract, ask *fsmpb.Checkout) (list sources) {
+func (t *Tables) sourcesUnder(p *Pool, lead *contracts.Contract, ask *fsmpb.Checkout) sources {
+	return t.sourcesUpTo(p, lead, ask, func(source) bool { return false })
+}
+
+// sourcesUpTo stops at a source that is enough, unless it has already found several groups.
+func (t *Tables) sourcesUpTo(p *Pool, lead *contracts.Contract, ask *fsmpb.Checkout, enough func(source) bool) sources {
 	if p.Stock == nil {
 		return sources{t.newSource(p, lead, ask.Product, 0)}
 	}
-	granting := t.Granting(t.leastCapableFirst(p, ask.Product), lead, ask)
-	needsProof := t.ProvesFor(lead, ask)
+	requirement, needsProof := t.RequirementOf(lead, ask), t.ProvesFor(lead, ask)
 
-	list = slices.Grow(list, len(granting))
-	for _, c := range granting {
+	var list sources
+	isOneGroup := true
+	for _, c := range t.leastCapableFirst(p, ask.Product) {
+		if !t.Meets(c, requirement) {
+			continue
+		}
 		src := t.newSource(p, c, ask.Product, c.Doc.Terms[ask.Product].Cost)
 		if ask.BorrowDays > 0 {
 			alone := sources{src}
 			needed := contractLinesOf(ask.Product, alone.charge(nil), alone.amountNeeded(ask))
 			src.borrowUntilMs = t.roomUntilMs(c, needed, c.EndsMs())
 		}
-		// Purchases are mostly alike, and a contract belongs to the same group as its like.
-		if n := len(list); n > 0 && list[n-1].cost == src.cost && (!needsProof || list[n-1].Signer == c.Signer) {
-			list = append(list, src)
-			continue
+
+		list = t.addToGroup(list, src, needsProof)
+		isOneGroup = isOneGroup && (len(list) == 1 || !list[len(list)-1].startsGroup)
+		if isOneGroup && enough(src) {
+			break
 		}
-		// A response has only one proof, which must cover all contracts of the group.
-		needsOtherProof := func(other source) bool {
-			return needsProof && t.ProvingContractOf([]*contracts.Contract{c, other.Contract}) == nil
-		}
-		list = list.insertInGroup(src, needsOtherProof)
 	}
 	return list
 }
 
-func (g sources) insertInGroup(src source, conflicts func(source) bool) sources {
+func (t *Tables) addToGroup(g sources, src source, needsProof bool) sources {
+	// Purchases are mostly alike, and a contract belongs to the same group as its like.
+	if n := len(g); n > 0 && g[n-1].cost == src.cost && (!needsProof || g[n-1].Signer == src.Signer) {
+		return append(g, src)
+	}
+
+	// A response has only one proof, which must cover all contracts of the group.
+	conflicts := func(other source) bool {
+		return needsProof && t.ProvingContractOf([]*contracts.Contract{src.Contract, other.Contract}) == nil
+	}
 	src.startsGroup = true
 	position := 0
 	for group := range g.groups {
@@ -296,5 +320,9 @@ func (g sources) split(weight uint64, lastTier int) (parts base.Quantities) {
 }
 
 func (g sources) lastingUntil(untilMs int64) sources {
-	return slices.DeleteFunc(slices.Clone(g), func(x source) bool { return x.usableUntilMs() < untilMs })
+	endsEarlier := func(x source) bool { return x.usableUntilMs() < untilMs }
+	if !slices.ContainsFunc(g, endsEarlier) {
+		return g
+	}
+	return slices.DeleteFunc(slices.Clone(g), endsEarlier)
 }

@@ -66,8 +66,8 @@ type Tables struct {
 	lingerWaits      store.Index[PoolKey]          // the people who have a lingering lease and a ticket in one pool
 	idlers           store.Index[PoolKey]          // leases that are idle for too long, those with a warning first
 	members          store.Index[sessionKey]       // the leases of each holding
-	leaseClasses     store.Index[PoolKey]          // the leases that could move between the contracts of a pool
-	lineClasses      store.Index[PoolKey]          // the same, with a hash of contract and line as the pool
+	leaseClasses     store.Index[PoolKey]          // for earlierClassesOn
+	lineClasses      store.Index[PoolKey]          // the leases that could move, by a hash of contract and line
 	OpenProjects     int                           // the number of holdings of projects
 	borrows          store.Index[PoolKey]          // the borrows of each pool, by their ends
 	Borrowers        store.Index[PoolKey]          // the borrows of each pool, by user and machine
@@ -86,7 +86,7 @@ type Tables struct {
 	awaitedPlaces  store.Index[PoolKey]       // the places that have both a holding and a waiting ticket
 	ticketSizes    store.Index[PoolKey]       // waiting tickets, those for the most seats first
 	limitLists     store.Index[listEntry]     // waiting tickets by their counters, as queue_limit_index.go explains
-	waitingAlike   store.Index[ticketKey]     // waiting tickets, under both productHash and requestHash
+	ticketProducts store.Index[ticketKey]     // waiting tickets by productHash
 	choosers       store.Index[store.OwnedID] // the tickets that named no pool, by vendor and product
 	WaitingTickets store.Index[ticketKey]     // the tickets that have no offer yet
 	waiters        store.Index[waiterKey]     // the same, in lanes
@@ -167,7 +167,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("lineClasses", &t.lineClasses, PoolKey.less))
 	visit(store.DerivedIndex("ticketsByPool", &t.TicketsByPool, PoolKey.less))
 	visit(store.DerivedIndex("waitingTickets", &t.WaitingTickets, ticketKey.less))
-	visit(store.DerivedIndex("waitingAlike", &t.waitingAlike, ticketKey.less))
+	visit(store.DerivedIndex("ticketProducts", &t.ticketProducts, ticketKey.less))
 	visit(store.DerivedIndex("ticketUsers", &t.ticketUsers, ticketKey.less))
 	visit(store.DerivedIndex("waiters", &t.waiters, waiterKey.less))
 	visit(store.DerivedIndex("waiterCounts", &t.WaiterCounts, waiterKey.less))

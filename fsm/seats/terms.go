@@ -206,29 +206,40 @@ func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 
 // extendInPool extends a lease's term for as long as the contracts that would grant it have room for all present use.
 func (t *Tables) extendInPool(p *Pool, term contracts.Period, occ occupant) contracts.Period {
-	if term.UntilMs >= t.LastContract(p).EndsMs() {
+	lastMs := t.LastContract(p).EndsMs()
+	if term.UntilMs >= lastMs {
 		return term
 	}
-	ask, line := t.requestOf(occ), t.lineOf(p, occ.product)
+
+	ask, line, all := t.requestOf(occ), t.lineOf(p, occ.product), t.ContractsOfPool(p)
 	denies := func(x contracts.Period) bool { return !t.WillGrant(x.Revision, term.Revision, ask) }
-	timeline, used := t.PoolTimeline(p, occ.product)
-	inPool := timeline.Without(denies).Extend(term, max(used, 1))
 	// Other pools may count on the same seats.
-	used = lists.Sum(p.Contracts(), func(key string) uint64 { return t.UseOfLine(key, line).inUse() })
-	inAll := contracts.SeatTimeline(occ.product, t.ContractsOfPool(p)...).Without(denies).Extend(term, max(used, 1))
-	if inAll.UntilMs < inPool.UntilMs {
+	usedByAll := lists.Sum(all, func(c *contracts.Contract) uint64 { return t.UseOfLine(c.Key(), line).inUse() })
+	extendWith := func(list []*contracts.Contract) contracts.Period {
+		timeline := slices.DeleteFunc(contracts.SeatTimeline(occ.product, list...), denies)
+		inAll := timeline.Extend(term, max(usedByAll, 1))
+		timeline, used := t.partOfTimeline(p, occ.product, timeline)
+		if inPool := timeline.Extend(term, max(used, 1)); inPool.UntilMs <= inAll.UntilMs {
+			return inPool
+		}
 		return inAll
 	}
-	return inPool
+
+	// If the contracts that end last have room on their own, the others can't change the result.
+	endsEarlier := func(c *contracts.Contract) bool { return c.Next == nil && c.EndsMs() < lastMs }
+	if extended := extendWith(slices.DeleteFunc(slices.Clone(all), endsEarlier)); extended.UntilMs >= lastMs {
+		return extended
+	}
+	return extendWith(all)
 }
 
 // moveChangesCustomValues reports whether moving a pool to another contract would change the vendor's values for a
 // product that is in use. The leases must then be marked as moved, so that their next renewal delivers the new values.
 func (t *Tables) moveChangesCustomValues(p *Pool, to *contracts.Contract) bool {
 	from := t.ContractNamed(p.Contract)
-	differs := func(counts *productUse) bool {
+	differs := func(counts *ProductUse) bool {
 		product := counts.Product
 		return counts.Used > 0 && !maps.Equal(from.Doc.Terms[product].Values, to.Doc.Terms[product].Values)
 	}
-	return t.HasRule(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products, differs)
+	return t.HasRule(rules.SeatsMoveAsRequests) && slices.ContainsFunc(t.UseOf(p).Products(), differs)
 }

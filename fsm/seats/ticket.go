@@ -398,7 +398,7 @@ func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *
 		status.TicketTtl = p.TicketTtl
 		status.TtlDefault = p.TtlDefault
 		if !ticket.Offered {
-			status.ProductPosition = ticket.aheadUnder(t.waitingAlike, queuePool, ticket.productHash()) + 1
+			status.ProductPosition = ticket.aheadUnder(t.ticketProducts, queuePool, ticket.productHash()) + 1
 		}
 	}
 	return status
@@ -487,11 +487,6 @@ func (t *Ticket) aheadUnder(index store.Index[ticketKey], p *Pool, hash uint64) 
 
 func (t *Ticket) productHash() uint64 { return store.Hash64(t.Ask.Product) }
 
-// requestHash is the same for a user's requests for as many seats of one product.
-func (t *Ticket) requestHash() uint64 {
-	return store.Hash64(t.Ask.Product+"\x00"+t.Ask.User) + t.Ask.Count
-}
-
 // Prospect says how soon a waiting ticket could get an offer, in any of its pools. No decision depends on it.
 type Prospect struct {
 	// Ahead counts the earlier tickets for the same product, and Rivals estimates how many of them it can't pass.
@@ -505,7 +500,7 @@ func (t *Tables) ProspectOf(ticket *Ticket) Prospect {
 	best := Prospect{math.MaxUint64, math.MaxUint64, math.MaxUint32}
 	for _, id := range ticket.PoolIDs() {
 		p := t.PoolByID(id)
-		best.Ahead = min(best.Ahead, ticket.aheadUnder(t.waitingAlike, p, ticket.productHash()))
+		best.Ahead = min(best.Ahead, ticket.aheadUnder(t.ticketProducts, p, ticket.productHash()))
 		best.Rivals = min(best.Rivals, t.rivalsIn(p, ticket))
 		best.OfferTTL = min(best.OfferTTL, p.OfferTtl)
 	}
@@ -523,7 +518,7 @@ func (t *Tables) rivalsIn(p *Pool, ticket *Ticket) uint64 {
 		return inLane
 	}
 
-	ofUser := ticket.aheadUnder(t.waitingAlike, p, ticket.requestHash())
+	ofUser := ticket.aheadUnder(t.ticketPlaces, p, placesOf(ticket.Ask)[0])
 	counters := t.RequesterOf(p, ticket.Ask).LimitCounters(ticket.Ask.Product)
 	if len(counters) == 0 {
 		return min(inLane, ofUser)

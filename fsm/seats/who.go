@@ -230,7 +230,8 @@ type Requester struct {
 	// ip and vouchedGroups were observed or verified by the receiving node. ip is empty if the address is unknown.
 	ip                string
 	vouchedGroups     []string
-	LoginsMatchEmails bool // a login can match an e-mail address
+	LoginsMatchEmails bool   // a login can match an e-mail address
+	filterHash        uint64 // the login's hash for a loginFilter, or 0 until it is needed
 }
 
 // RequesterOf returns who is behind a request.
@@ -317,7 +318,7 @@ func (r *Requester) InGroup(name string) bool {
 		return true
 	}
 	g := r.Tables.GroupIn(r.Pool, name)
-	return g != nil && r.Matches(g.Who())
+	return g != nil && g.lists(r)
 }
 
 // ShortHostName returns a host's name without its domain.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"math/bits"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
@@ -32,7 +33,37 @@ const (
 // Group is a list of users, hosts and networks that pools can name (rule W2). It is immutable.
 type Group struct {
 	*fsmpb.GroupRecord
+	logins loginFilter
 	store.Hashed
+}
+
+// loginFilter is a Bloom filter of the logins in a list. A checkout tests every group that its pool names, and the user
+// is in few of them, so it saves nearly all searches.
+type loginFilter []uint64
+
+func newLoginFilter(users []string) loginFilter {
+	const usersPerWord = 4
+	filter := make(loginFilter, 1+len(users)/usersPerWord)
+	for _, user := range users {
+		word, mask := filter.bitsOf(store.QuickHash(LoginOf(user)))
+		*word |= mask
+	}
+	return filter
+}
+
+func (f loginFilter) bitsOf(hash uint64) (word *uint64, mask uint64) {
+	i, rest := bits.Mul64(hash, uint64(len(f)))
+	return &f[i], 1<<(rest>>58) | 1<<(rest>>52&63)
+}
+
+// lists reports whether a stored group has a requester as a member.
+func (g *Group) lists(r *Requester) bool {
+	if r.filterHash == 0 {
+		r.filterHash = store.QuickHash(LoginOf(r.User))
+	}
+	word, mask := g.logins.bitsOf(r.filterHash)
+	return *word&mask == mask && r.IsOneOf(g.Members.GetUsers()) ||
+		r.onMachine(g.Members.GetMachines()) || r.inNetwork(g.Members.GetNetworks())
 }
 
 // Message returns the group's record for snapshots and checksums.
@@ -255,7 +286,7 @@ func (s *State) groupRefusal(cmd *fsmpb.ChangeGroup, old *Group, next Who) *fsmp
 
 // SetGroup stores and indexes a group. It doesn't update the pools that name it.
 func (s *State) SetGroup(r *fsmpb.GroupRecord) {
-	g := &Group{GroupRecord: r}
+	g := &Group{GroupRecord: r, logins: newLoginFilter(r.Members.GetUsers())}
 	count, _ := s.groupTotals(r.Customer != "")
 	old := s.GroupTable.Set(&s.Checksum, groupKey(r.Customer, r.Name), g)
 	count.add(store.Remove, old)
@@ -296,7 +327,7 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 	}
 	// Take the first group whose name differs only in case.
 	lowerKey := groupKey(customer, plain.Lower(name))
-	if first, _ := t.groupSpellings.FirstFrom(store.OwnedName{Owner: lowerKey}); first.Owner == lowerKey {
+	if first, _ := store.FirstFrom(t.groupSpellings, store.OwnedName{Owner: lowerKey}); first.Owner == lowerKey {
 		g, _ = t.GroupTable.Get(groupKey(customer, first.Name))
 	}
 	return g
@@ -419,7 +450,7 @@ func (t *Tables) PoolsNaming(g *Group) []string {
 // GroupIsNamed reports whether the rules of any pool have a group of this name, ignoring case.
 func (t *Tables) GroupIsNamed(group string) bool {
 	group = plain.Lower(group)
-	first, _ := t.groupPools.FirstFrom(store.OwnedID{Owner: group})
+	first, _ := store.FirstFrom(t.groupPools, store.OwnedID{Owner: group})
 	return first.Owner == group
 }
 

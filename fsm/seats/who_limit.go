@@ -89,15 +89,21 @@ func (c LimitCounter) Key(p *Pool) string { return p.Name + "\x00" + c.Name + "\
 // LimitCounters returns the counters that the requester's seats of a product go into. If several limits would count
 // the same user, host or group for the same product, only the first applies. So "five seats for each administrator"
 // makes an exception from a later "two seats for each person".
-func (r *Requester) LimitCounters(product string) (list []LimitCounter) {
+func (r *Requester) LimitCounters(product string) []LimitCounter {
+	return r.appendCounters(make([]LimitCounter, 0, 4), product) // this is inlined, so the list can stay on the stack
+}
+
+func (r *Requester) appendCounters(list []LimitCounter, product string) []LimitCounter {
 	add := func(limit *fsmpb.Limit, subject string) {
 		if counter := (LimitCounter{limit, subject}); !slices.ContainsFunc(list, counter.isOverriddenBy) {
 			list = append(list, counter)
 		}
 	}
 	for _, limit := range r.Pool.Limits {
+		if limit.Product != "" && limit.Product != product {
+			continue
+		}
 		switch who := WhoOf(limit); {
-		case limit.Product != "" && limit.Product != product:
 		case limit.Each == EachGroup:
 			for _, name := range who.Groups {
 				if r.InGroup(name) {
@@ -193,7 +199,7 @@ func (t *Tables) roomInLimits(c *Claim) uint64 {
 func (r *Requester) roomFor(product string) uint64 {
 	room := uint64(noLimit)
 	for _, counter := range r.LimitCounters(product) {
-		used, _ := r.Tables.Tallies.Get(counter.Key(r.Pool))
+		used, _ := store.LookUp(r.Tables.Tallies, counter.Key(r.Pool))
 		room = min(room, contracts.Excess(counter.Seats, used))
 	}
 	return room
@@ -210,7 +216,7 @@ func (t *Tables) fullCounter(
 				continue
 			}
 		}
-		used, _ = t.Tallies.Get(counter.Key(p))
+		used, _ = store.LookUp(t.Tallies, counter.Key(p))
 		if used+weight > counter.Seats {
 			return counter, used, true
 		}
@@ -288,8 +294,9 @@ func (r *Requester) tally(d store.Direction, product string, weight uint64, ref 
 			}
 		}
 		key := counter.Key(r.Pool)
-		store.UpdateCount(r.Tables.Tallies, d, key, weight)
-		if counter.Each == EachPerson || counter.Each == EachMachine {
+		used := store.UpdateCount(r.Tables.Tallies, d, key, weight)
+		isListed := counter.Each == EachPerson || counter.Each == EachMachine
+		if isListed && used+weight+r.Tables.largestTicket(r.Pool) > counter.Seats {
 			r.Tables.relist(r.Pool, key)
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
+	"hash/fnv"
 	"iter"
 	"slices"
 	"sort"
@@ -60,9 +61,9 @@ func SetOrDelete[K cmp.Ordered, V any](wanted bool, entries Ordered[K, V], key K
 	}
 }
 
-// FirstFrom returns the first key that is not before the given one.
-func (x Index[T]) FirstFrom(key T) (first T, ok bool) {
-	x.Keys.Ascend(key, func(k T) bool {
+// FirstFrom returns the first key that is not before the given one. Like LookUp, it calls the tree directly.
+func FirstFrom[T any](x Index[T], key T) (first T, ok bool) {
+	x.Keys.(*btree.BTreeG[T]).Ascend(key, func(k T) bool {
 		first = k
 		ok = true
 		return false
@@ -160,6 +161,14 @@ func NameKey(owner, name string) string { return owner + "\x00" + name }
 func Hash64(text string) uint64 {
 	hash := sha256.Sum256([]byte(text))
 	return binary.LittleEndian.Uint64(hash[:])
+}
+
+// QuickHash is cheaper than Hash64, but anybody can find names that collide. Its highest bits are the best.
+func QuickHash(text string) uint64 {
+	const goldenRatio = 0x9e3779b97f4a7c15 // FNV alone would keep the last letter out of the highest bits
+	hash := fnv.New64a()
+	_, _ = hash.Write([]byte(text)) // it never fails
+	return hash.Sum64() * goldenRatio
 }
 
 // Ordered is a map that is sorted by key. A state has a *btree.Map, which Track may have wrapped.

@@ -376,7 +376,8 @@ func (l *Ledger) dequeue(id uint64, reason refusals.Code) {
 	queued := pool.queue[i]
 	l.setOffer(queued, 0) // releases any offered seats, so that the ticket counts as waiting
 	delete(l.poolByTicket, id)
-	pool.queue = slices.Delete(pool.queue, i, i+1)
+	copy(pool.queue[1:], pool.queue[:i]) // tickets mostly leave near the front, so this moves the fewest
+	pool.queue[0], pool.queue = nil, pool.queue[1:]
 	l.adjustWaitingCount(pool, queued, -1)
 	l.emitRequest(Dequeued, queued.checkout, &Event{TicketID: id, Reason: reason})
 }

@@ -155,7 +155,11 @@ func (r *RecentChanges) HasPool(name string) bool { return len(r.changesByPool[n
 // Add remembers a change. If there are then more than maxRecentChanges, it collapses all of them to bound the memory.
 func (r *RecentChanges) Add(c *Change) {
 	r.lastNumber++
-	r.changesByPool[c.pool] = append(r.changesByPool[c.pool], numberedChange{*c, r.lastNumber})
+	list := r.changesByPool[c.pool]
+	if len(list) == cap(list) {
+		list = slices.Grow(list, len(list)) // append's small steps would copy a busy pool's list several times as often
+	}
+	r.changesByPool[c.pool] = append(list, numberedChange{*c, r.lastNumber})
 	r.uncollapsedCount++
 	if r.uncollapsedCount > maxRecentChanges {
 		newest := core.Later(r.LastEntryAt, core.TimeFromMs(c.atMs))
