@@ -39,7 +39,7 @@ var queueShapes = []queueShape{
 	{name: "shared seats", users: 100, perUser: 8, terms: signed.Terms{Seat: signed.SeatPerson, Sessions: 2}},
 	{name: "pools", pools: 4, perUser: 40},
 	{name: "contracts", contracts: 256, perUser: 200},
-	{name: "products", products: 4000, contracts: 3, perUser: 20},
+	{name: "products", products: 3999, contracts: 3, perUser: 20},
 }
 
 type benchQueue struct {

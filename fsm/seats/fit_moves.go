@@ -79,9 +79,12 @@ func (t *Tables) withLinked(keys []string) []string {
 	if t.links.Len() == 0 || !t.HasRule(rules.LeasesMakeRoom) {
 		return keys
 	}
+	known := lists.Set(keys)
 	for i := 0; i < len(keys); i++ {
 		for _, other := range store.KeysAfter(t.links, store.NameKey(keys[i], "")) {
-			lists.AddOnce(&keys, other)
+			if !known[other] {
+				keys, known[other] = append(keys, other), true
+			}
 		}
 	}
 	return keys

@@ -114,7 +114,7 @@ func (t *Tables) reindexTicket(p *Pool, old, next *Ticket) {
 func (t *Tables) indexWaiting(d store.Direction, p *Pool, ticket *Ticket) {
 	t.indexLane(d, p, ticket)
 	t.indexPlaces(d, p.ID, ticket)
-	store.UpdateIndex(&t.ticketSizes, d, PoolKey{p.ID, ^ticket.Ask.Count, ticket.ID})
+	store.UpdateCount(t.ticketSizes, d, ticketSizeKey(p, ticket.Ask.Count), 1)
 	store.UpdateIndex(&t.WaitingTickets, d, ticketKey{pool: p.ID, turn: ticket.turn()})
 	store.UpdateIndex(&t.ticketProducts, d, ticketKey{p.ID, ticket.productHash(), ticket.turn()})
 }

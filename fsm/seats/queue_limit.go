@@ -7,7 +7,6 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/store"
 )
 
 // limitQueue works out the room that a pool's tickets keep in its limits, so that later requests can't overtake them
@@ -17,10 +16,28 @@ import (
 // Kept room doesn't add up: behind tickets for 2, 1 and 3 seats, a request must leave room for 3. A limitQueue
 // remembers what it has worked out, so the tables must not change while it is in use.
 type limitQueue struct {
-	tables  *Tables
-	pool    *Pool
-	kept    map[string][]keptRoom // by the counter's key
-	weights map[[2]uint64]uint64  // by class and room
+	tables   *Tables
+	pool     *Pool
+	counters map[uint64]*counterRoom // by the counter's list
+	weights  map[[2]uint64]uint64    // by class and room
+}
+
+type counterRoom struct {
+	room        uint64
+	kept        []keptRoom
+	keptIsKnown bool
+}
+
+func (l *limitQueue) lookUp(c waitCounter) *counterRoom {
+	if l.counters == nil {
+		l.counters = map[uint64]*counterRoom{}
+	}
+	known := l.counters[c.list]
+	if known == nil {
+		known = &counterRoom{room: l.tables.roomInCounter(c)}
+		l.counters[c.list] = known
+	}
+	return known
 }
 
 type keptRoom struct {
@@ -59,14 +76,17 @@ func (l *limitQueue) roomLeft(ask *fsmpb.Checkout, askTurn turn) uint64 {
 
 // roomLeftIn returns the room that earlier tickets leave a request in a counter, or noLimit if they don't matter.
 func (l *limitQueue) roomLeftIn(c waitCounter, count uint64, askTurn turn) uint64 {
-	t := l.tables
-	left, room := uint64(noLimit), t.roomInCounter(c)
-	if !t.HasRule(rules.TicketsKeepTheirRoom) || l.isAmple(room, count) {
+	left, known := uint64(noLimit), l.lookUp(c)
+	if !l.tables.HasRule(rules.TicketsKeepTheirRoom) || l.isAmple(known.room, count) {
 		return left
 	}
-	for _, kept := range l.keptIn(c) {
+
+	if !known.keptIsKnown {
+		known.kept, known.keptIsKnown = l.keptIn(c, known.room), true
+	}
+	for _, kept := range known.kept {
 		if kept.turn.compare(askTurn) < 0 {
-			left = min(left, contracts.Excess(room, kept.weight))
+			left = min(left, contracts.Excess(known.room, kept.weight))
 		}
 	}
 	return left
@@ -77,13 +97,9 @@ func (l *limitQueue) isAmple(room, count uint64) bool {
 	return l.tables.countsSeats(l.pool) && room >= count+l.tables.largestTicket(l.pool)
 }
 
-// keptIn returns the room that tickets keep in a counter. Of those that keep the same, the first is enough.
-func (l *limitQueue) keptIn(c waitCounter) []keptRoom {
-	list, known := l.kept[c.key]
-	if known {
-		return list
-	}
-
+// keptIn returns the room that tickets keep in a counter. Of those that keep the same, the first is enough, and none
+// matters behind one that keeps all the room.
+func (l *limitQueue) keptIn(c waitCounter, room uint64) (list []keptRoom) {
 	t := l.tables
 	test := func(w *waiter) levels {
 		weight, failed := l.keeps(w, c)
@@ -95,42 +111,49 @@ func (l *limitQueue) keptIn(c waitCounter) []keptRoom {
 		}
 		return failed
 	}
-	for first := range t.waitersOn(l.pool.ID, store.Hash64(c.key)) {
+	for first := range t.waitersOn(l.pool.ID, c.list) {
 		search := waiterSearch{tables: t, test: test, steps: math.MaxInt}
-		if c.level == classLevel {
+		switch last := len(list) - 1; {
+		case last >= 0 && list[last].weight >= room && list[last].turn.compare(first.turn) < 0:
+			return list
+		case !test(first)[ticketLevel]:
+		case c.level == classLevel:
 			search.inClass(first)
-		} else {
+		default:
 			search.inList(first.pool, first.sets[c.level], c.level, cohortLevel)
 		}
 	}
-
-	if l.kept == nil {
-		l.kept = map[string][]keptRoom{}
-	}
-	l.kept[c.key] = list
 	return list
+}
+
+// waitsForOtherCause reports whether a ticket keeps no room in a counter, because room is not what it waits for.
+func (l *limitQueue) waitsForOtherCause(w *waiter, c waitCounter) bool {
+	t, p := l.tables, l.pool
+	if p.PassFor == 0 && len(p.Seats) == 0 {
+		return false
+	}
+	ticket, _ := t.TicketTable.Get(w.id)
+	// The check-in of the resource that the ticket names will free room in its holder's counters.
+	holder := t.leaseOnResource(p, ticket.Ask)
+	return t.MayBePassed(p, ticket) || t.awaitedRepair(p, ticket) != nil ||
+		holder != nil && slices.Contains(t.HolderOf(p, holder).waitCounters(holder.Product), c)
 }
 
 // keeps returns the room that a ticket keeps in one of its counters. It keeps none if a narrower counter is full, so
 // that a user at their personal limit doesn't hold up their group.
 func (l *limitQueue) keeps(w *waiter, c waitCounter) (weight uint64, failed levels) {
-	t, p := l.tables, l.pool
-	ticket, _ := t.TicketTable.Get(w.id)
-	// The check-in of the resource that the ticket names will free room in its holder's counters.
-	holder := t.leaseOnResource(p, ticket.Ask)
 	at := slices.Index(w.counters, c)
-	if at < 0 || p.Product(w.product) == nil || t.MayBePassed(p, ticket) || t.awaitedRepair(p, ticket) != nil ||
-		holder != nil && slices.Contains(t.HolderOf(p, holder).waitCounters(holder.Product), c) {
+	if at < 0 || l.pool.Product(w.product) == nil || l.waitsForOtherCause(w, c) {
 		failed.add(classLevel)
 		return 0, failed
 	}
 
 	widerRoom := uint64(noLimit)
 	for _, wider := range w.counters[at:] {
-		widerRoom = min(widerRoom, t.roomInCounter(wider))
+		widerRoom = min(widerRoom, l.lookUp(wider).room)
 	}
 	for _, narrower := range w.counters[:at] {
-		if room := t.roomInCounter(narrower); l.weightOf(w, min(room, widerRoom)) > room {
+		if room := l.lookUp(narrower).room; l.weightOf(w, min(room, widerRoom)) > room {
 			failed.add(narrower.level)
 		}
 	}
@@ -158,8 +181,11 @@ func (l *limitQueue) weightOf(w *waiter, room uint64) uint64 {
 // lacksRoom finds the counters that a ticket would exceed, or in which it would take an earlier ticket's room.
 func (l *limitQueue) lacksRoom(w *waiter) (failed levels) {
 	for _, c := range w.counters {
-		room := l.tables.roomInCounter(c)
-		left := min(room, l.roomLeftIn(c, w.count, w.turn))
+		room := l.lookUp(c).room
+		left := room
+		if room >= w.count {
+			left = min(room, l.roomLeftIn(c, w.count, w.turn))
+		}
 		if l.tables.HasRule(rules.TicketsKeepRoomAtAnyCost) {
 			room = left
 		}

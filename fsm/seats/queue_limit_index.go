@@ -5,11 +5,11 @@ import (
 	"encoding/binary"
 	"fmt"
 	"iter"
+	"math"
 	"slices"
 	"strconv"
 
 	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -47,7 +47,8 @@ type waiter struct {
 }
 
 type waitCounter struct {
-	key   string // in Tallies; its hash names its list
+	key   string // in Tallies
+	list  uint64 // the hash of key
 	seats uint64
 	level level
 }
@@ -75,7 +76,8 @@ func (r *Requester) waitCounters(product string) []waitCounter {
 	slices.SortStableFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(a.width(), b.width()) })
 	list := make([]waitCounter, len(counters))
 	for i, c := range counters {
-		list[i] = waitCounter{c.Key(r.Pool), c.Seats, min(c.width(), classLevel)}
+		key := c.Key(r.Pool)
+		list[i] = waitCounter{key, store.Hash64(key), c.Seats, min(c.width(), classLevel)}
 	}
 	return list
 }
@@ -156,7 +158,8 @@ func (t *Tables) waiterAt(pool uint64, at turn) *waiter {
 
 func (t *Tables) waitersOn(pool, list uint64) iter.Seq[*waiter] {
 	return func(yield func(*waiter) bool) {
-		t.limitLists.Keys.Ascend(listEntry{ticketKey: ticketKey{pool: pool, nameHash: list}}, func(x listEntry) bool {
+		from := listEntry{ticketKey: ticketKey{pool: pool, nameHash: list}}
+		store.Ascend(t.limitLists, from, func(x listEntry) bool {
 			return x.pool == pool && x.nameHash == list && yield(x.waiter)
 		})
 	}
@@ -185,7 +188,14 @@ func (t *Tables) setWaiter(key waiterKey, next *waiter) {
 // updateSet puts a waiter on the list of its set, or takes it off. The lists above follow if the set's first changes.
 func (t *Tables) updateSet(d store.Direction, at level, w *waiter) {
 	t.updateList(d, w.sets[at], w)
-	other := lists.First(lists.Where(t.waitersOn(w.pool, w.sets[at]), func(x *waiter) bool { return x != w }))
+	var other *waiter
+	for x := range t.waitersOn(w.pool, w.sets[at]) {
+		if x != w {
+			other = x
+			break
+		}
+	}
+
 	switch {
 	case other == nil:
 		t.updateFirst(d, at, w)
@@ -210,7 +220,7 @@ func (t *Tables) updateFirst(d store.Direction, at level, w *waiter) {
 
 	for _, c := range w.counters {
 		if c.level == at {
-			t.updateList(d, store.Hash64(c.key), w)
+			t.updateList(d, c.list, w)
 		}
 	}
 	t.updateList(store.AddIf(d == store.Add && t.isListed(at, w)), w.siblings(at), w)
@@ -254,7 +264,11 @@ type waiterSearch struct {
 // inClass searches the class whose first waiter is given. Going by users is quick if it is mostly users who are at
 // their limits, and likewise for hosts. So the two ways take turns, with more and more steps, until one has finished.
 func (s *waiterSearch) inClass(first *waiter) {
-	for steps := 8; ; steps *= 4 {
+	steps := 8
+	if len(first.branches()) == 1 {
+		steps = math.MaxInt
+	}
+	for ; ; steps *= 4 {
 		for _, by := range first.branches() {
 			s.steps = steps
 			s.inList(first.pool, first.siblings(by), classLevel, by, cohortLevel, ticketLevel)

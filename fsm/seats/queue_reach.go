@@ -4,8 +4,10 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -55,11 +57,10 @@ func (t *Tables) isCrowded(p *Pool) bool {
 
 // largestTicket returns the most seats that a waiting ticket of a pool asks for.
 func (t *Tables) largestTicket(p *Pool) uint64 {
-	if first, _ := store.FirstFrom(t.ticketSizes, PoolKey{Pool: p.ID}); first.Pool == p.ID {
-		return ^first.group
-	}
-	return 0
+	return contracts.Excess(store.LastKeyUpTo(t.ticketSizes, ticketSizeKey(p, signed.MaxQuantity)), ticketSizeKey(p, 0))
 }
+
+func ticketSizeKey(p *Pool, seats uint64) uint64 { return p.ID*(signed.MaxQuantity+1) + seats }
 
 // add extends the scan, with the arguments of scanQueues.
 func (q *queueScan) add(p *Pool, product string) {

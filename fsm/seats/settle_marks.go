@@ -8,7 +8,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/store"
 )
 
 // marks records what the current command has changed. It is empty between commands.
@@ -111,7 +110,7 @@ func (s *State) markCounters(p *Pool, counters []waitCounter, ample uint64) {
 			continue
 		}
 		s.markRoomToJoin(p)
-		for w := range s.waitersOn(p.ID, store.Hash64(c.key)) {
+		for w := range s.waitersOn(p.ID, c.list) {
 			lists.AddOnce(&s.changedQueues, queueMark{p.ID, w.product})
 			// These tickets may start or stop keeping room in their wider counters.
 			for _, wider := range w.counters[slices.Index(w.counters, c)+1:] {

@@ -308,14 +308,17 @@ func (g sources) split(weight uint64, lastTier int) (parts base.Quantities) {
 		return base.Quantities{{Name: g[i].Key(), N: weight}}
 	}
 	// Use up each tier of all contracts before the next.
+	parts = lists.Map(g, func(src source) base.Quantity { return base.Quantity{Name: src.Key()} })
 	missing := weight
 	for tier := range tierCount {
-		for _, src := range g {
-			more := min(missing, src.free[tier]-parts.Get(src.Key()))
-			parts = plus(parts, src.Key(), more)
+		for i, src := range g {
+			more := min(missing, src.free[tier]-parts[i].N)
+			parts[i].N += more
 			missing -= more
 		}
 	}
+	parts = slices.DeleteFunc(parts, func(x base.Quantity) bool { return x.N == 0 })
+	slices.SortFunc(parts, func(a, b base.Quantity) int { return cmp.Compare(a.Name, b.Name) })
 	return parts
 }
 

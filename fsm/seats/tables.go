@@ -83,13 +83,13 @@ type Tables struct {
 	ticketPlaces   store.Index[ticketKey] // waiting tickets by each of their places
 	invitations    store.Index[ticketKey] // invited tickets, likewise
 	holdingPlaces  store.Index[holdingPlace]
-	awaitedPlaces  store.Index[PoolKey]       // the places that have both a holding and a waiting ticket
-	ticketSizes    store.Index[PoolKey]       // waiting tickets, those for the most seats first
-	limitLists     store.Index[listEntry]     // waiting tickets by their counters, as queue_limit_index.go explains
-	ticketProducts store.Index[ticketKey]     // waiting tickets by productHash
-	choosers       store.Index[store.OwnedID] // the tickets that named no pool, by vendor and product
-	WaitingTickets store.Index[ticketKey]     // the tickets that have no offer yet
-	waiters        store.Index[waiterKey]     // the same, in lanes
+	awaitedPlaces  store.Index[PoolKey]          // the places that have both a holding and a waiting ticket
+	ticketSizes    store.Ordered[uint64, uint64] // the number of waiting tickets, by ticketSizeKey
+	limitLists     store.Index[listEntry]        // waiting tickets by their counters, as queue_limit_index.go explains
+	ticketProducts store.Index[ticketKey]        // waiting tickets by productHash
+	choosers       store.Index[store.OwnedID]    // the tickets that named no pool, by vendor and product
+	WaitingTickets store.Index[ticketKey]        // the tickets that have no offer yet
+	waiters        store.Index[waiterKey]        // the same, in lanes
 	// WaiterCounts has the lanes of the pools that let small requests overtake, ordered by the seats requested.
 	WaiterCounts store.Index[waiterKey]
 	// A ticket can wait in several pools. ExtraQueueEntries counts the additional entries in WaitingTickets.
@@ -161,7 +161,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("invitations", &t.invitations, ticketKey.less))
 	visit(store.DerivedIndex("holdingPlaces", &t.holdingPlaces, holdingPlace.less))
 	visit(store.DerivedIndex("awaitedPlaces", &t.awaitedPlaces, PoolKey.less))
-	visit(store.DerivedIndex("ticketSizes", &t.ticketSizes, PoolKey.less))
+	visit(store.DerivedMap("ticketSizes", &t.ticketSizes))
 	visit(store.DerivedIndex("limitLists", &t.limitLists, listEntry.less))
 	visit(store.DerivedIndex("productQueues", &t.productQueues, store.OwnedID.Less))
 	visit(store.DerivedIndex("lineClasses", &t.lineClasses, PoolKey.less))

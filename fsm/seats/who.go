@@ -234,18 +234,24 @@ type Requester struct {
 	filterHash        uint64 // the login's hash for a loginFilter, or 0 until it is needed
 }
 
-// RequesterOf returns who is behind a request.
+// RequesterOf returns who is behind a request. It is short enough to be inlined, which saves an allocation.
 func (t *Tables) RequesterOf(p *Pool, ask *fsmpb.Checkout) *Requester {
-	return &Requester{
+	return new(t.requesterOf(p, ask))
+}
+
+func (t *Tables) requesterOf(p *Pool, ask *fsmpb.Checkout) Requester {
+	return Requester{
 		Tables: t, Pool: p, User: ask.User, machine: machineOf(ask), claimedGroups: ask.Groups,
 		ip: ask.Ip, vouchedGroups: ask.VouchedGroups, LoginsMatchEmails: ask.Logins,
 	}
 }
 
 // HolderOf returns who holds a lease, as far as the lease has recorded it.
-func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester {
+func (t *Tables) HolderOf(p *Pool, l *Lease) *Requester { return new(t.holderOf(p, l)) }
+
+func (t *Tables) holderOf(p *Pool, l *Lease) Requester {
 	details := l.details()
-	return &Requester{
+	return Requester{
 		Tables: t, Pool: p, User: l.User, machine: l.hostName(), claimedGroups: details.Groups,
 		ip: details.ip, vouchedGroups: details.vouchedGroups, LoginsMatchEmails: t.HasRule(rules.PoolsKnowWhoAsks),
 	}

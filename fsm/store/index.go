@@ -61,9 +61,14 @@ func SetOrDelete[K cmp.Ordered, V any](wanted bool, entries Ordered[K, V], key K
 	}
 }
 
-// FirstFrom returns the first key that is not before the given one. Like LookUp, it calls the tree directly.
+// Ascend is x.Keys.Ascend without allocations, because it calls the tree directly, as LookUp does.
+func Ascend[T any](x Index[T], from T, visit func(T) bool) {
+	x.Keys.(*btree.BTreeG[T]).Ascend(from, visit)
+}
+
+// FirstFrom returns the first key that is not before the given one.
 func FirstFrom[T any](x Index[T], key T) (first T, ok bool) {
-	x.Keys.(*btree.BTreeG[T]).Ascend(key, func(k T) bool {
+	Ascend(x, key, func(k T) bool {
 		first = k
 		ok = true
 		return false
@@ -230,6 +235,15 @@ func LookUp[V any](x Ordered[string, V], key string) (V, bool) {
 		return tree.Get(key)
 	}
 	return x.Get(strings.Clone(key))
+}
+
+// LastKeyUpTo returns the highest key of some counts that is at most limit, or 0.
+func LastKeyUpTo(counts Ordered[uint64, uint64], limit uint64) (last uint64) {
+	counts.(*btree.Map[uint64, uint64]).Descend(limit, func(key, _ uint64) bool {
+		last = key
+		return false
+	})
+	return last
 }
 
 // Overlay returns a map that keeps its changes to itself, and never writes to x. It suits a few changes, because it
