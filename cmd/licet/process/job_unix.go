@@ -188,6 +188,10 @@ type processInfo struct {
 
 // descendants returns the descendants of a process by pid. It skips the excluded processes and their descendants.
 func descendants(root int, excluded map[int]processInfo) map[int]processInfo {
+	if root == os.Getpid() && !mayHaveChildBesides(excluded) {
+		return map[int]processInfo{}
+	}
+
 	all := listProcesses()
 	children := map[int][]int{}
 	for pid, info := range all {

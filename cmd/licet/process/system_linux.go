@@ -2,9 +2,11 @@ package process
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"os/exec"
 	"runtime"
+	"slices"
 	"strconv"
 	"syscall"
 	"time"
@@ -49,6 +51,19 @@ func numericEntries(dir string) (ids []int) {
 		}
 	}
 	return ids
+}
+
+// mayHaveChildBesides asks the kernel about this process's children. Every job needs the answer at its start and its
+// end, while its seat is idle, and listProcesses is slow on a host where hundreds of jobs wait.
+func mayHaveChildBesides(excluded map[int]processInfo) bool {
+	hasChild := func(kind, pid int) bool {
+		const anyStateWithoutReaping = unix.WEXITED | unix.WNOHANG | unix.WNOWAIT | unix.WALL
+		return !errors.Is(unix.Waitid(kind, pid, new(unix.Siginfo), anyStateWithoutReaping, nil), unix.ECHILD)
+	}
+	return hasChild(unix.P_ALL, 0) && slices.ContainsFunc(numericEntries("/proc"), func(pid int) bool {
+		_, skip := excluded[pid]
+		return !skip && hasChild(unix.P_PID, pid)
+	})
 }
 
 // listProcesses returns all live processes by pid.

@@ -31,6 +31,8 @@ func seizeThreads(int, map[int]bool) bool { return false }
 
 func detachThread(int) bool { return true }
 
+func mayHaveChildBesides(map[int]processInfo) bool { return true }
+
 // listProcesses runs ps, which is the only way to get CPU times on macOS without cgo.
 func listProcesses() map[int]processInfo {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second)
