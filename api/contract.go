@@ -325,7 +325,7 @@ func editEach[T any](list []T, change func(*T)) {
 	}
 }
 
-// shortfallsOf returns the seats that the customers of the listed contracts have bought, but that no pool can
+// shortfallsOf returns the purchased seats of the listed contracts' products that no pool can
 // grant. The result is keyed by contract, and leaves out pools that the caller may not see.
 func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
 	// Report nothing until the upgrade is finalised. The usual fix is to let a pool grow with its contracts,
@@ -334,13 +334,15 @@ func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractS
 		return nil
 	}
 	byContract := map[string][]apiv1.Shortfall{}
-	seenCustomers := map[string]bool{}
+	productsOf := map[string][]string{}
 	for _, contract := range list {
-		if seenCustomers[contract.Customer()] {
-			continue
+		if c := v.ContractNamed(contract.Key()); c != nil {
+			productsOf[c.Customer()] = append(productsOf[c.Customer()], c.ProductNames()...)
 		}
-		seenCustomers[contract.Customer()] = true
-		for _, shortfall := range pooling.Shortfalls(&v.Tables, contract.Customer()) {
+	}
+
+	for customer, products := range productsOf {
+		for _, shortfall := range pooling.ShortfallsAt(&v.Tables, customer, v.Now.WallMs, products) {
 			obstacle := pooling.ObstacleOf(&v.Tables, shortfall)
 			out := apiv1.Shortfall{
 				Product: shortfall.Product,

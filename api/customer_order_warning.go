@@ -109,7 +109,8 @@ func (o *order) seatWarnings() (list []string) {
 		list = append(list, fmt.Sprintf(text, humanize.AbbreviateList(missing)))
 	}
 	start := max(o.contract.StartMs(), o.plannedState.Now.WallMs)
-	for _, shortfall := range pooling.ShortfallsAt(&o.plannedState.Tables, o.customer, start) {
+	products := o.contract.ProductNames()
+	for _, shortfall := range pooling.ShortfallsAt(&o.plannedState.Tables, o.customer, start, products) {
 		// If nothing is usable, another warning has the reason. If the order sets a size, the limit is intended.
 		if shortfall.Usable > 0 && o.poolOptions.Size == 0 && slices.Contains(shortfall.Contracts, o.contract.Key()) {
 			list = append(list, fmt.Sprintf("The pools of %s have room for only %d of the %d that were bought. "+

@@ -51,7 +51,7 @@ func timelinesAround(t *seats.Tables, c, revision *contracts.Contract) iter.Seq[
 			}
 		}
 		around := contractsAround(t, c, revision)
-		for _, product := range Products(revision.Doc) {
+		for _, product := range withoutCurrencies(revision.Doc, revision.ProductNames()) {
 			if revision.Grants(product) && !yield(contracts.SeatTimeline(product, around...)) {
 				return
 			}

@@ -407,9 +407,15 @@ func boughtFor(t *seats.Tables, p *seats.Pool, product string) (n uint64) {
 
 // Products returns the products of a contract that programs can check out, sorted. It leaves out the currencies.
 func Products(doc *signed.Contract) []string {
-	names := slices.Sorted(maps.Keys(doc.Products))
+	return withoutCurrencies(doc, slices.Sorted(maps.Keys(doc.Products)))
+}
+
+func withoutCurrencies(doc *signed.Contract, names []string) []string {
+	if len(doc.Terms) == 0 {
+		return names
+	}
 	currencies := lists.SortedSet(lists.Map(names, func(name string) string { return doc.Terms[name].Uses }))
-	return slices.DeleteFunc(names, func(name string) bool { return slices.Contains(currencies, name) })
+	return lists.Difference(names, currencies)
 }
 
 // UnpooledProducts returns the products of a contract that no pool takes from it, and that no sale limits.
