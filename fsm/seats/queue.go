@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
@@ -276,7 +277,8 @@ func (t *Tables) turnMsOf(ask *fsmpb.Checkout) int64 {
 type earmark struct {
 	ticketID, pool uint64
 	reservation    string
-	contract, line string // the requested product, or the one whose units pay for it
+	contract       *contracts.Contract
+	line           string // the requested product, or the one whose units pay for it
 	// coversPromises is true if even the seats that are promised to other pools are earmarked. That happens only if the
 	// contract can't keep its promise to the ticket's own pool, or if the earmark is on a product's seats, and the
 	// pools were promised only its units.
@@ -289,8 +291,12 @@ type earmarks []earmark
 // madeBy returns the earmarks of a ticket that lacks seats, behind those in list: one for each usable contract.
 func (list earmarks) madeBy(c *Claim, ticketID uint64) (made earmarks) {
 	// What the ticket is short of depends on the earlier earmarks. Whether a contract can keep its promise doesn't.
-	left := slices.Clone(c.sources())
-	list.deductFrom(c.tables, c, left)
+	left := c.sources()
+	if len(left) > 0 && left[0].unitLine != "" {
+		left = slices.Clone(left)
+		list.deductFrom(c.tables, c, left)
+	}
+
 	i := 0
 	for group := range left.groups {
 		needed := group.amountNeeded(c.Ask)
@@ -301,9 +307,9 @@ func (list earmarks) madeBy(c *Claim, ticketID uint64) (made earmarks) {
 		}
 		for _, src := range c.sources()[i : i+len(group)] {
 			promiseBroken := src.free[overdraftTier] < min(src.unusedPromise, needed)
-			made = append(made, earmark{ticketID, c.pool.ID, c.reservation, src.Key(), line, promiseBroken})
+			made = append(made, earmark{ticketID, c.pool.ID, c.reservation, src.Contract, line, promiseBroken})
 			if c.tables.needsLastSeats(src, c.Ask) {
-				made = append(made, earmark{ticketID, c.pool.ID, c.reservation, src.Key(), c.Ask.Product, true})
+				made = append(made, earmark{ticketID, c.pool.ID, c.reservation, src.Contract, c.Ask.Product, true})
 			}
 		}
 		i += len(group)
@@ -336,7 +342,8 @@ func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadIn
 	var lastCounted earmark
 	boughtSeatWithheld := false
 	i := -1
-	for _, mark := range list {
+	for at := range list {
+		mark := &list[at]
 		i = mark.findIn(available, c.Ask.Product, i+1) // a ticket's earmarks mostly have the order of the sources
 		samePool := mark.pool == c.pool.ID
 		if i < 0 || samePool && mark.reservation != c.reservation && c.fitsReservation(t) {
@@ -356,7 +363,7 @@ func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadIn
 		// The earmarks of one ticket are adjacent.
 		if !samePool && (mark.pool != lastCounted.pool || mark.ticketID != lastCounted.ticketID) {
 			aheadInOtherPools++
-			lastCounted = mark
+			lastCounted = *mark
 		}
 	}
 	// A request waits rather than take overdraft while bought seats are kept for a ticket (rule U1).
@@ -367,14 +374,17 @@ func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadIn
 }
 
 // findIn returns the position of the source that the earmark covers, or -1. It tries the likely position first.
-func (mark earmark) findIn(list sources, product string, likely int) int {
-	switch {
-	case len(list) == 0 || mark.line != product && mark.line != list[0].unitLine:
-		return -1
-	case likely < len(list) && list[likely].Key() == mark.contract:
-		return likely
+func (mark *earmark) findIn(list sources, product string, likely int) int {
+	i := likely
+	if i >= len(list) || list[i].Contract != mark.contract {
+		for i = len(list) - 1; i >= 0 && list[i].Contract != mark.contract; {
+			i--
+		}
 	}
-	return slices.IndexFunc(list, func(src source) bool { return src.Key() == mark.contract })
+	if i < 0 || mark.line != product && mark.line != list[0].unitLine {
+		return -1
+	}
+	return i
 }
 
 // leaveOf returns the most that the earmarks would leave a claim of a group, even if all leases moved away.
