@@ -54,7 +54,7 @@ func TestGroups(t *testing.T) {
 	tooMany := `{"users":["ann","` + strings.Join(everybody, `","`) + `"]}`
 	put := request{method: "PUT", path: "/v1/groups/staff", body: tooMany}
 	problem := into[apiv1.Problem](f.do(put.bad()).want(400))
-	if problem.Detail != "The request exceeds a limit: users: 100001 members in a group exceed the limit of 100000." {
+	if problem.Detail != "The request is too large: users: 100001 members in a group exceed the limit of 100000." {
 		t.Errorf("the error is %q, want one that names the limit", problem.Detail)
 	}
 	f.send("PUT", "/v1/groups/staff", apiv1.GroupMembers{Users: everybody}).want(200)

@@ -5494,7 +5494,7 @@ type Ticket struct {
 	// Ends When the ticket is dropped unless you keep it alive, or when its offer expires.
 	Ends time.Time `json:"ends"`
 
-	// EstimatedWait The estimated wait in seconds. It is the position multiplied by the average time between the pool's recent offers, or by the time since the last offer if that is longer. Omitted if seats are offered, or if the pool hasn't made an offer yet (rule Q3).
+	// EstimatedWait The estimated wait in seconds. It is the position multiplied by the average time between the pool's recent offers, or by the time since the last offer if that is longer. Omitted if seats are offered, if the pool hasn't made an offer yet, or if `position` is more than ten times `product_position` (rule Q3).
 	EstimatedWait uint64 `json:"estimated_wait,omitempty"`
 
 	// Handle The secret that you need to keep the ticket alive and to claim its offer. Only returned by the checkout.

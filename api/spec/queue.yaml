@@ -183,8 +183,8 @@ schemas:
         minimum: 1
         description: >-
           The estimated wait in seconds. It is the position multiplied by the average time between the pool's recent
-          offers, or by the time since the last offer if that is longer. Omitted if seats are offered, or if the pool
-          hasn't made an offer yet (rule Q3).
+          offers, or by the time since the last offer if that is longer. Omitted if seats are offered, if the pool
+          hasn't made an offer yet, or if `position` is more than ten times `product_position` (rule Q3).
       since: {type: string, format: date-time, description: When the request was queued.}
       ends: {type: string, format: date-time,
         description: "When the ticket is dropped unless you keep it alive, or when its offer expires."}

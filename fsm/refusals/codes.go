@@ -13,10 +13,10 @@ package refusals
 
 // Parts that several templates share.
 const (
-	noSeatFree    = "[cost?Not enough units are|[asked>1?Not enough seats are|No seat is]] free"
-	seatsInUse    = "({used} of {limit} in use[offered?, {offered} of them offered to queued requests])"
-	offeredInPool = "[offered? The pool has offered {offered} [cost?unit|seat]{offered:s} to queued requests.]"
-	aheadOfYou    = "[ahead? {ahead} [ahead>1?requests are|request is] ahead of you in the queue.]"
+	noSeatFree     = "[cost?Not enough units are|[asked>1?Not enough seats are|No seat is]] free"
+	seatsInUse     = "({used} of {limit} in use[offered?, {offered} of them offered to queued requests])"
+	offeredInPool  = "[offered? The pool has offered {offered} [cost?unit|seat]{offered:s} to queued requests.]"
+	waitingInQueue = "[ahead? {ahead} [ahead>1?requests are|request is] waiting in the queue.]"
 	// If the product costs units, the facts count units and cost is the price of one seat (rule U2).
 	youAsked = "[cost? You asked for {asked} unit{asked:s} (a seat of {product} costs {cost}).|" +
 		"[asked>1? You asked for {asked} seats.]]"
@@ -250,23 +250,23 @@ var (
 		"Ask for at most {max} seat{max:s}.")
 
 	PoolFull = newDenial("pool_full", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
-		noSeatFree+" in pool {pool} "+seatsInUse+"."+aheadOfYou+youAsked,
+		noSeatFree+" in pool {pool} "+seatsInUse+"."+waitingInQueue+youAsked,
 		queueOrRetry)
 	CapReached = newDenial("cap_reached", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
 		noSeatFree+" for product {product} in pool {pool} ({used} in use, capped at {limit})."+
-			offeredInPool+aheadOfYou+youAsked,
+			offeredInPool+waitingInQueue+youAsked,
 		queueOrRetry)
 	SeatsReserved = newDenial("seats_reserved", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeAccess,
 		noSeatFree+" for product {product} in pool {pool} ({used} of {limit} in use or reserved for others)."+
-			offeredInPool+aheadOfYou+youAsked,
+			offeredInPool+waitingInQueue+youAsked,
 		queueOrRetry)
 	QuantityReached = newDenial("quantity_reached", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
 		noSeatFree+" for product {product} in pool {pool} ({used} of the contract's {limit} in use)."+
-			offeredInPool+aheadOfYou+youAsked,
+			offeredInPool+waitingInQueue+youAsked,
 		queueOrRetry)
 	QueueAhead = newDenial("queue_ahead", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
 		"Pool {pool} is holding its free seats of {product} for earlier requests "+seatsInUse+"."+
-			aheadOfYou+youAsked,
+			waitingInQueue+youAsked,
 		"Wait in the queue (`licet checkout` with --queue). Seats are granted in queue order.")
 	QueueFull = newDenial("queue_full", 409, Scarce|Bursts|SeeHolders,
 		"The queue of pool {pool} is full ({ahead} request{ahead:s} waiting, and the limit is {limit}).",

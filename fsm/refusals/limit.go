@@ -6,7 +6,7 @@ import "strings"
 // codes. Its reason says "limit of N" or "limit is N", and gives it other texts.
 
 // ExceedsLimit is the message of such an error, before its reason.
-const ExceedsLimit = "The request exceeds a limit"
+const ExceedsLimit = "The request is too large"
 
 // The next steps at the limits of a pool and of a group.
 const (

@@ -227,13 +227,15 @@ var monitoredNextSteps = map[Code]string{
 		"The pool is created again if licet observes this feature on server {server}.",
 }
 
-// forQuota replaces the texts for the limits and quotas that no operator can raise.
+// forQuota replaces the texts for errors about limits and quotas.
 func (def definition) forQuota(r *fsmpb.Refusal) definition {
 	code := Code(r.Code)
 	what := Fact(r, "what").GetText()
 	switch {
 	case (code == Invalid || code == DocumentInvalid) && NextAtLimit(r.Hint) != "":
 		def.Detail, def.Next = ExceedsLimit, NextAtLimit(r.Hint)
+	case code == QueueAhead && r.Hint != "":
+		def.Detail = "No seat of {product} is free for you in pool {pool}"
 	case code == CustomerLimitReached && what == AccountsQuota:
 		def.Next = "Delete blocked users that you no longer need, shorten the list, or ask the vendor for more users."
 	case code == CustomerLimitReached && what == SessionsQuota:

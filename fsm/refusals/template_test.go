@@ -41,7 +41,7 @@ func TestDenialMentionsWhatApplies(t *testing.T) {
 		"Not enough seats are free in pool desk (3 of 4 in use). You asked for 2 seats.")
 	equal(t, "queue", full(1, 4, 1, 2),
 		"No seat is free in pool desk (4 of 4 in use, 1 of them offered to queued requests). "+
-			"2 requests are ahead of you in the queue.")
+			"2 requests are waiting in the queue.")
 	equal(t, "units", full(3, 2, 0, 0, "cost", uint64(3)),
 		"Not enough units are free in pool desk (2 of 4 in use). You asked for 3 units (a seat of cad costs 3).")
 	equal(t, "out of service", full(1, 4, 0, 0, "out_of_service", uint64(1)),

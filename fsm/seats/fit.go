@@ -410,7 +410,9 @@ func (d *Decision) yieldToQueue() *fsmpb.Refusal {
 		d.wouldOvertake = true
 		return d.queueAheadRefusal(&t.UseOf(d.pool).use, ahead)
 	case limits.blocks(d.Ask, d.turn()):
-		return d.queueAheadRefusal(&t.UseOf(d.pool).use, waiting)
+		refusal := d.queueAheadRefusal(&t.UseOf(d.pool).use, waiting)
+		refusal.Hint = "an earlier request waits for the room that is left in limit " + limits.tightest(d.Ask, d.turn())
+		return refusal
 	case len(d.obstacles) == 0 && t.HasRule(rules.BorrowsCountUntilTheyEnd):
 		return d.checkPlacement() // the seats may have changed
 	}

@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"cmp"
 	"math"
 	"slices"
 
@@ -49,6 +50,13 @@ type keptRoom struct {
 func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
 	room := l.roomLeft(ask, askTurn)
 	return room != noLimit && l.tables.weightInQueue(l.pool, ask, l.maxWeight(ask, askTurn)) > room
+}
+
+// tightest returns the name of the limit because of which blocks is true.
+func (l *limitQueue) tightest(ask *fsmpb.Checkout, askTurn turn) string {
+	counters := l.tables.RequesterOf(l.pool, ask).LimitCounters(ask.Product)
+	left := func(c LimitCounter) uint64 { return l.roomLeftIn(c.forWaiting(l.pool), ask.Count, askTurn) }
+	return slices.MinFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(left(a), left(b)) }).Name
 }
 
 // maxWeight is roomLeft as a bound for findSeats, which matters only if a request can get seats of different weights.

@@ -10,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -74,12 +75,12 @@ func (w *waiter) equal(other *waiter) bool {
 func (r *Requester) waitCounters(product string) []waitCounter {
 	counters := r.LimitCounters(product)
 	slices.SortStableFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(a.width(), b.width()) })
-	list := make([]waitCounter, len(counters))
-	for i, c := range counters {
-		key := c.Key(r.Pool)
-		list[i] = waitCounter{key, store.Hash64(key), c.Seats, min(c.width(), classLevel)}
-	}
-	return list
+	return lists.Map(counters, func(c LimitCounter) waitCounter { return c.forWaiting(r.Pool) })
+}
+
+func (c LimitCounter) forWaiting(p *Pool) waitCounter {
+	key := c.Key(p)
+	return waitCounter{key, store.Hash64(key), c.Seats, min(c.width(), classLevel)}
 }
 
 func (c LimitCounter) width() level {

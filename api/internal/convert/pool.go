@@ -343,7 +343,9 @@ func Ticket(status *fsmpb.TicketStatus) apiv1.Ticket {
 		TicketTTL:       status.GetTicketTtl(),
 		TTLDefault:      status.GetTtlDefault(),
 	}
-	if ms := uint64(status.GetWaitMs()); ms > 0 { //nolint:gosec // G115: a wait is not negative
+	// The pace of the whole queue says nothing about a product that hardly anybody in it waits for.
+	isRare := out.ProductPosition != 0 && out.ProductPosition*10 < out.Position
+	if ms := uint64(status.GetWaitMs()); ms > 0 && !isRare { //nolint:gosec // G115: a wait is not negative
 		out.EstimatedWait = (ms + 999) / 1000 // in seconds, rounded up
 	}
 	if ticket.GetOffered() {

@@ -224,7 +224,7 @@ var DefaultAdvice = map[apiv1.Code]string{
 		"`licet token create`.",
 	apiv1.CodeRouteNotFound:    "See /v1/openapi.yaml for the list of paths.",
 	apiv1.CodeMethodNotAllowed: "Use one of the methods in the Allow header.",
-	apiv1.CodeBodyTooLarge:     "Send a smaller body. To upload a long list of named users, stage it in parts.",
+	apiv1.CodeBodyTooLarge:     "Send less at once. Add a group's members in steps, and stage named users in parts.",
 	apiv1.CodeUnsupportedMediaType: "Send JSON with `Content-Type: application/json`, or `text/csv` where the API " +
 		"reference says so.",
 	apiv1.CodeInternal: "Look for the request id in the node's log. If this was a write, send it again with the " +
