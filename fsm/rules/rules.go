@@ -372,6 +372,8 @@ const (
 	// PoolsChangeOnce updates a pool once for all its contracts that end or change at the same moment, and once for all
 	// the new products that are alike (P11, U1).
 	PoolsChangeOnce Change = Revision9
+	// HoldersLearnOfEachEnd tells a holder that their contract has ended, even if their pool has others (C5).
+	HoldersLearnOfEachEnd Change = Revision9
 	// CommandsReachFewTickets has a command look only at the tickets and leases that it can affect (Q10, U4).
 	CommandsReachFewTickets Change = Revision9
 )

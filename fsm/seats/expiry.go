@@ -121,7 +121,8 @@ func (t *Tables) WhyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 
 func (t *Tables) licenseEnded(l *Lease) bool {
 	p := t.PoolByID(l.PoolID)
-	return t.HasRule(rules.HoldersLearnOfTheEnd) && !p.Deleting && t.PoolHasEnded(p)
+	return t.HasRule(rules.HoldersLearnOfTheEnd) && !p.Deleting && (t.PoolHasEnded(p) ||
+		t.HasRule(rules.HoldersLearnOfEachEnd) && t.Now.WallMs >= t.heldUntilMs(p, t.chargeOf(p, l)))
 }
 
 // MaxEndings is how many leases the state remembers after it has ended them, to tell their holders why.
