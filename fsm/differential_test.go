@@ -230,6 +230,9 @@ func (r replay) compare(t *rapid.T, h *recordedHistory) {
 		if err := proto.Unmarshal(result.Outcome, want); err != nil {
 			t.Fatal(err)
 		}
+		if got := h.outcomes[i].Refusal; got != nil && want.Refusal != nil {
+			want.Refusal.Hint = got.Hint // it is for people, and is not replicated
+		}
 		what := fmt.Sprintf("entry %d, %v", i, h.commands[i])
 		SameMessage(t, "the outcome of "+what, h.outcomes[i], want)
 		Equal(t, "the digest after "+what, h.digests[i], result.Digest)

@@ -48,8 +48,8 @@ func improveDenial(
 ) {
 	switch {
 	case denial.Code == apiv1.CodeQueueFull, denial.Code == apiv1.CodeUserQueueFull:
-		if cause, _ := whyNoSeat(ctx, c, checkout); cause != "" {
-			denial.Detail = strings.ToUpper(cause[:1]) + cause[1:] + ". " + denial.Detail
+		if cause, _ := whyNoSeat(ctx, c, checkout); cause.clause != "" {
+			denial.Detail = strings.ToUpper(cause.clause[:1]) + cause.clause[1:] + ". " + denial.Detail
 		}
 	case denial.Code == apiv1.CodeProductNotInPool && isExecutable(checkout.Product):
 		denial.Next = "If " + checkout.Product + " is the program, write -- before it."
@@ -112,7 +112,7 @@ func explainToken(ctx context.Context, c *client.Client, checkout apiv1.Checkout
 
 // timeoutError is the error for when the wait limit has passed. The set is closed by then.
 func (set *seatSet) timeoutError(waitLimit time.Duration) error {
-	cause := ""
+	var cause obstacle
 	if req := set.awaitedRequest; req != nil {
 		ctx, cancel := context.WithTimeout(set.session.Ctx(), queryTimeout)
 		defer cancel()
@@ -127,7 +127,7 @@ func (set *seatSet) timeoutError(waitLimit time.Duration) error {
 		}
 	}
 	return command.Failf(command.ExitRefused, "Try again later.", "%s",
-		humanize.JoinNonEmpty(": ", fmt.Sprint("no seat became free within ", waitLimit), cause))
+		humanize.JoinNonEmpty(": ", fmt.Sprint("no seat became free within ", waitLimit), cause.clause))
 }
 
 // explainCheckout asks the cluster which conditions a checkout meets. It omits the job field, which older nodes
@@ -139,18 +139,28 @@ func explainCheckout(
 	return c.Explain(ctx, checkout)
 }
 
-// whyNoSeat returns the reason why a request gets no seat now, as a clause without a capital or a full stop. The reason
-// is empty if a seat is available.
-func whyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (string, error) {
+// obstacle is the reason why a request gets no seat now. The zero value means that a seat is available.
+type obstacle struct {
+	clause  string // without a capital or a full stop
+	isLimit bool   // the pool may have free seats, but a limit on the user, host or group has no room
+}
+
+func whyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (obstacle, error) {
 	explanation, err := explainCheckout(ctx, c, checkout)
 	if err != nil {
-		return "", err
+		return obstacle{}, err
 	}
 	failed := failedConditions(explanation.Value.Conditions)
 	if len(failed) == 0 || failed[0].Detail == "" {
-		return "", nil
+		return obstacle{}, nil
 	}
-	return failedConditionClause(failed[0]), nil
+
+	first := failed[0]
+	// Only the sentence says that the earlier request keeps room in a limit.
+	if _, reason, found := strings.Cut(first.Detail, ": "); found && first.Code == apiv1.CodeQueueAhead {
+		return obstacle{clause: trimFullStop(reason), isLimit: true}, nil
+	}
+	return obstacle{failedConditionClause(first), first.Code == apiv1.CodeLimitReached}, nil
 }
 
 // failedConditionClause words a condition that a checkout fails. For a lack of seats, it builds the text from the

@@ -415,11 +415,19 @@ func (r *requestRunner) noteCause(ctx context.Context, t apiv1.Ticket) {
 	checkout.Pool = t.Pool
 	checkout.Vendor = ""
 	checkout.Seat = t.Seat
-	if cause, _ := whyNoSeat(ctx, r.set.client, checkout); cause != "" && cause != r.printedCause {
-		r.printedCause = cause
-		r.set.session.Note("%s", cause)
+	cause, _ := whyNoSeat(ctx, r.set.client, checkout)
+	if cause.clause != "" && cause.clause != r.printedCause {
+		r.printedCause = cause.clause
+		r.set.session.Note("%s", cause.clause)
 	}
-	r.noteHolders(blockingLeases(ctx, r.set.client, checkout))
+
+	leases := blockingLeases(ctx, r.set.client, checkout)
+	if cause.isLimit { // only the cluster knows who else counts towards it
+		leases = slices.DeleteFunc(leases, func(l apiv1.Lease) bool {
+			return !strings.EqualFold(l.User, t.User) && l.Client != t.Client
+		})
+	}
+	r.noteHolders(leases)
 }
 
 // noteHolders prints who holds the first few leases, unless the same leases were printed last time.

@@ -493,7 +493,7 @@ var mutations = []mutation{
 		{"fsm/seats/resource_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "a ticket keeps no room in its limits", edits: []edit{
-		{"fsm/seats/queue_limit.go", "if !t.HasRule(rules.TicketsKeepTheirRoom) ||", "if true ||"},
+		{"fsm/seats/queue_limit.go", "if !l.tables.HasRule(rules.TicketsKeepTheirRoom) ||", "if true ||"},
 	}, test: "./fsm TestMixedOwnSeats"},
 	{name: "an offer outlives its rig", edits: []edit{
 		{"fsm/seats/pool.go", "\ts.WithdrawOffersWithoutSeat(p)\n", ""},
