@@ -255,11 +255,22 @@ func (t Table[T]) Wide() Table[T] {
 	return t
 }
 
-// Short returns a table without the wideOnly columns, and without those that would be empty.
+// Short returns a table without the wideOnly columns, and without those that would be empty. It shortens long lists.
 func (t Table[T]) Short(objects []T) Table[T] {
-	return slices.DeleteFunc(t.Wide(), func(c Column[T]) bool {
+	t = slices.DeleteFunc(t.Wide(), func(c Column[T]) bool {
 		return c.has(wideOnly) || len(objects) > 0 && !c.hasValues(objects)
 	})
+	for i, c := range t {
+		t[i].Value = func(x T) any {
+			const longList = 8
+			value := c.Value(x)
+			if list, _ := value.([]string); len(list) > longList {
+				return humanize.AbbreviateList(list)
+			}
+			return value
+		}
+	}
+	return t
 }
 
 // Details returns alternating labels and values for the view of a single object.
