@@ -264,6 +264,7 @@ func TestPackageInstalled(t *testing.T) {
 		}
 	})
 	t.Run("files", func(t *testing.T) { m.files(t, first) })
+	t.Run("full disk", func(t *testing.T) { m.fullDisk(t, first) })
 	t.Run("removal", func(t *testing.T) { m.removal(t, first) })
 }
 
@@ -394,9 +395,29 @@ func (m *machines) upgrade(t *testing.T, blocks []string) {
 	m.serves(m.list...)
 }
 
+// fullDisk: the journal has the error, and the node comes back by itself when there is room.
+func (m *machines) fullDisk(t *testing.T, one machine) {
+	m.on(one, "sh", "-euc", `systemctl stop licet; cp -a /var/lib/licet /root/data
+		mount -t tmpfs -o size=200m data /var/lib/licet; cp -a /root/data/. /var/lib/licet
+		! cat /dev/zero >/var/lib/licet/filler; systemctl start licet`)
+	eventually(t, "the node has failed more often than systemd allows by default", func() error {
+		out := m.on(one, "journalctl", "--no-pager", "-p", "err", "-u", "licet")
+		restarts, _ := strconv.Atoi(strings.TrimSpace(m.on(one, "systemctl", "show", "-P", "NRestarts", "licet")))
+		if restarts <= 5 || !strings.Contains(out, "no space left") {
+			return fmt.Errorf("%d restarts, and the errors\n%s", restarts, out)
+		}
+		return nil
+	})
+
+	m.on(one, "rm", "/var/lib/licet/filler")
+	m.serves(one)
+}
+
 // removal: the service stops; configuration and data stay, also when the package is purged.
 func (m *machines) removal(t *testing.T, one machine) {
+	m.on(one, "sh", "-euc", "dpkg -r licet; dpkg -i /vagrant/next/licet_*.deb; systemctl is-enabled licet")
 	m.on(one, "apt-get", "purge", "-q", "-y", "licet")
+	m.on(one, "test", "!", "-L", "/etc/systemd/system/multi-user.target.wants/licet.service")
 	if out, err := m.run(append(one.exec(), "systemctl", "is-active", "licet")...); err == nil {
 		t.Errorf("the service is %s", out)
 	}
