@@ -10565,7 +10565,7 @@ components:
       description: How long the contract behind the seats is valid (rule C10). Only returned by a single checkout, claim or renewal. Unless you send `Licet-Prove`, a node that is lagging may omit it.
       properties:
         trial: {type: boolean, description: True if the seats come from a trial contract., x-go-type-skip-optional-pointer: true}
-        ends: {type: string, format: date-time, description: "When the contract expires, including its grace period, or when the pool expires if that is earlier. Omitted if neither expires."}
+        ends: {type: string, format: date-time, description: "When the contract expires, including its grace period, or when the pool expires if that is earlier. Omitted if neither expires. In a pool with several contracts, it is later for as long as the others have room for all seats that are in use, so it can change at a renewal."}
     LentSeat:
       type: object
       additionalProperties: false

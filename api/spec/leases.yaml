@@ -333,7 +333,8 @@ schemas:
         format: date-time
         description: >-
           When the contract expires, including its grace period, or when the pool expires if that is earlier. Omitted if
-          neither expires.
+          neither expires. In a pool with several contracts, it is later for as long as the others have room for all
+          seats that are in use, so it can change at a renewal.
 
   LentSeat:
     description: A shared resource that a lease holds.

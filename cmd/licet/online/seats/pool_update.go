@@ -359,7 +359,7 @@ func removeContractVerb() *cli.Command {
 	return command.Verb{
 		Name: "remove-contract", Usage: "remove a contract from a pool", Args: []string{"POOL", "CONTRACT"},
 		Flags: command.ReplaceFlags(
-			command.StringFlag("size", "set the pool's size to `N` seats (default: the current size)")),
+			command.StringFlag("size", "set the pool's size to `N` seats (default: what it can grant now)")),
 		About: "Seats in use move to the pool's other contracts. If those contracts don't have enough free\n" +
 			"seats, the command fails and changes nothing.",
 		Run: changeContracts(func(s *command.Session, _ *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
