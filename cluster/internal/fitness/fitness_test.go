@@ -2,6 +2,8 @@ package fitness
 
 import (
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/links"
@@ -24,4 +26,15 @@ func TestFailedDialsOnlyExplainSilence(t *testing.T) {
 			t.Errorf("%+v: got %+v", c, got)
 		}
 	}
+}
+
+func TestUnfinishedWriteCounts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		for waited, want := range map[time.Duration]Cause{3 * time.Second: "", 8 * time.Second: SlowDisk} {
+			m := Meter{writingSince: time.Now().Add(-waited)}
+			if got := OfDelays(m.Delays()).Cause; got != want {
+				t.Errorf("after %s, the cause is %q instead of %q", waited, got, want)
+			}
+		}
+	})
 }

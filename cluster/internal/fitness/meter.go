@@ -16,8 +16,10 @@ const (
 	slowWrite  = 500 * time.Millisecond
 	slowWakeUp = 250 * time.Millisecond
 	// A node is slow once long waits have cost it tolerance. One wait counts for at most maxCharge, so a single hiccup
-	// or a suspended machine is never enough.
+	// or a suspended machine is not enough.
 	tolerance, maxCharge = 6 * time.Second, 4 * time.Second
+	// A write that takes stuckWrite is enough by itself, because the cluster grants nothing meanwhile.
+	stuckWrite = 7 * time.Second
 )
 
 // gauge adds up long waits. Each short wait halves the sum.
@@ -44,6 +46,13 @@ func (g *gauge) record(wait, limit time.Duration) {
 	}
 }
 
+func (g *gauge) recordWrite(wait time.Duration) {
+	if wait >= stuckWrite {
+		g.lost = tolerance
+	}
+	g.record(wait, slowWrite)
+}
+
 func (g *gauge) isCalm() bool { return g.delay == 0 && !g.lastWasLong }
 
 // Meter measures how long this node waits for its disk and for a processor. It is safe for concurrent use.
@@ -57,11 +66,16 @@ type Meter struct {
 func (m *Meter) Delays() *clusterpb.Delays {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	isWaiting := !m.writingSince.IsZero() && time.Since(m.writingSince) >= slowWrite
-	if !isWaiting && m.disk.isCalm() && m.processor.isCalm() {
+	disk := m.disk
+	if !m.writingSince.IsZero() && time.Since(m.writingSince) >= slowWrite {
+		disk.recordWrite(time.Since(m.writingSince)) // as if the write ended now
+		disk.delay = max(disk.delay, m.disk.delay)
+	}
+
+	if disk.isCalm() && m.processor.isCalm() {
 		return nil
 	}
-	return &clusterpb.Delays{DiskMs: m.disk.delay.Milliseconds(), ProcessorMs: m.processor.delay.Milliseconds()}
+	return &clusterpb.Delays{DiskMs: disk.delay.Milliseconds(), ProcessorMs: m.processor.delay.Milliseconds()}
 }
 
 // WatchProcessor measures how late timers fire, until ctx ends. It looks more closely after a late one.
@@ -95,7 +109,7 @@ func (t timedLogs) StoreLogs(entries []*raft.Log) error {
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.disk.record(time.Since(t.writingSince), slowWrite)
+	t.disk.recordWrite(time.Since(t.writingSince))
 	t.writingSince = time.Time{}
 	return err
 }

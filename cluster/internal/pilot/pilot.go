@@ -189,7 +189,9 @@ func (p *Pilot) act() error {
 // whose vote would come too late. So leadership stays where it is if all nodes are slow.
 func (p *Pilot) relief() (raft.Server, bool) {
 	well := p.where(p.canLeadWell)
-	if len(well) <= len(p.core.Voters())/2 || p.core.Clock.Since(p.steppedAsideAt) < settleTime {
+	// A slow node is also slow to end its term.
+	isReplaced := len(p.where(func(m member) bool { return m.responds && m.reply.GetLeads() })) > 0
+	if isReplaced || len(well) <= len(p.core.Voters())/2 || p.core.Clock.Since(p.steppedAsideAt) < settleTime {
 		return raft.Server{}, false
 	}
 	return p.best(well)
