@@ -185,7 +185,9 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	if err != nil {
 		// Callers take 401 as final, so a job would give up its place in the queue.
 		return roles.Principal{}, problems.Newf(apiv1.CodeNotReady,
-			"This node can't check the token until it has caught up with the cluster.").WithCause(err)
+			"This node can't check the token until it has caught up with the cluster, which needs a quorum.").
+			WithNext("Use another node, or try again soon. If other nodes are down, an operator must start them.").
+			WithCause(err)
 	}
 	hash := sha256.Sum256(secret)
 	token := v.Token(id)

@@ -36,7 +36,7 @@ const joinAdvice = "If this is a new cluster, start all its nodes. Otherwise the
 	"to reach the new node: run `licet doctor --config FILE` on its machine."
 
 // causeAdvice is the next step for the effects of a cause that has a finding of its own.
-const causeAdvice = "Fix the cause that is shown for the unhealthy member. Until then, use the other nodes."
+const causeAdvice = "Fix the cause that is shown for the unhealthy member."
 
 // stoppedAdvice completes the advice to start a node.
 const stoppedAdvice = "If a node stops again, `licet doctor --config FILE` on its machine shows why."
@@ -114,10 +114,7 @@ func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 		next := s.UnanimousRejection().Failure.Next
 		return Diagnosis{State: Rejected, Summary: "All nodes rejected the request.", Next: next}
 	case len(statuses) == 0:
-		return Diagnosis{
-			State: Unreachable, Summary: "No node responded.",
-			Next: "Start the nodes, or specify their addresses with --endpoints. " + stoppedAdvice,
-		}
+		return s.withoutAnyStatus()
 	case inconsistent:
 		return Diagnosis{
 			State: Inconsistent, Summary: "The nodes are inconsistent with each other.",
@@ -144,6 +141,20 @@ func (s *Snapshot) summarise(inconsistent bool) Diagnosis {
 		State: NoLeader, Summary: responded + "no leader is known.",
 		Next: "Start more nodes, or repair the network between them: " +
 			"the cluster needs a quorum (more than half of the voters). " + ConditionalRecoverAdvice,
+	}
+}
+
+func (s *Snapshot) withoutAnyStatus() Diagnosis {
+	if slices.ContainsFunc(s.Nodes, func(n Node) bool { return client.CodeOf(n.Err) == apiv1.CodeNotReady }) {
+		return Diagnosis{
+			State: Unreachable, Summary: "No node has reached a quorum since it started.",
+			Next: "Start more nodes, or repair the network between them. " +
+				"`licet doctor --config FILE` on a node's machine shows more.",
+		}
+	}
+	return Diagnosis{
+		State: Unreachable, Summary: "No node responded.",
+		Next: "Start the nodes, or specify their addresses with --endpoints. " + stoppedAdvice,
 	}
 }
 

@@ -47,6 +47,8 @@ func (r *Report) checkMembers(s *Snapshot) {
 	quorum.checkQuorum(members)
 	voters := len(members.Voters())
 	switch spare := voters - (voters/2 + 1); {
+	case lacksHealthyQuorum(members):
+		r.Fail("quorum", quorum[0].Next, "%s", quorum[0].Detail)
 	case voters == 1:
 		r.warnOrOK("quorum", quorum, "there is only one voter: if it fails, the cluster can't accept writes")
 	case spare == 0:
@@ -111,11 +113,20 @@ func LostData(m apiv1.Member) bool { return m.Index != nil && *m.Index == 0 }
 
 func replaceAdvice(id string) string { return "Run `licet cluster replace " + id + "`." }
 
+// lacksHealthyQuorum reports whether each write has to wait for a half-working voter.
+func lacksHealthyQuorum(members topology.Cluster) bool {
+	voters := members.Voters()
+	return len(voters.Healthy()) <= len(voters)/2 && voters.Causes() != nil
+}
+
 func (p *Problems) checkQuorum(members topology.Cluster) {
 	voters := len(members.Voters())
 	healthy := len(members.Voters().Healthy())
 	needed := voters/2 + 1
 	switch weakPoint := members.WeakPoint(); {
+	case lacksHealthyQuorum(members):
+		p.add(causeAdvice, "%d of %d voters are healthy, and a quorum is %d: checkouts are slow, or time out",
+			healthy, voters, needed)
 	case voters < 3: // such a cluster never tolerates a failure
 	case weakPoint != nil:
 		p.add("Repair the links before you stop any node.",

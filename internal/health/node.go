@@ -89,7 +89,7 @@ func (p *Problems) checkResources(status *apiv1.NodeStatus) {
 			"%s has %d committed entries still to apply", status.ID, behind)
 	}
 	if ms := status.Consensus.LastContactMs; ms != nil && *ms > MaxContactAgeMs && status.Leader != "" {
-		p.add("Check the network between the node and the leader.",
+		p.add("Unless a member is shown as slow, check the network between the node and the leader.",
 			"%s last heard from the leader %s ago",
 			status.ID, humanize.FormatDuration(time.Duration(*ms)*time.Millisecond))
 	}

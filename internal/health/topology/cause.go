@@ -34,12 +34,13 @@ func describeCause(m apiv1.Member) (what, next string) {
 	case dialFails:
 		return "responds on old connections, but new ones fail", "Check the firewalls and DNS for " + m.Address + "."
 	case handshakeStalls:
-		what = "accepts connections, but the TLS handshake times out: its link probably drops large packets"
-		if m.Index == nil {
-			what += ", or its process is frozen"
-		}
-		return what, "Run `ping -M do -s 1472` with its address on another node. " +
+		what = "accepts connections, but the TLS handshake times out: a link to it probably drops large packets"
+		next = "Run `ping -M do -s 1472` between each pair of nodes, because the fault may be at the other end. " +
 			"If only smaller pings get through, lower the MTU, or turn on MSS clamping in the VPN."
+		if m.Index == nil {
+			return what + ", or its process is frozen", next + " If all get through, restart the node."
+		}
+		return what, next
 	}
 	return "is unhealthy: " + m.Cause, "Check its log."
 }

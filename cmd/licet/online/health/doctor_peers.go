@@ -80,6 +80,9 @@ func (d *doctor) checkPeer(cfg config.Config, peer cluster.SurveyResult) {
 	case peer.Err != nil:
 		// Remember the finding's index, so that excuseFormerPeers can turn it into a warning if the node was removed.
 		d.silentPeers[peer.Address] = len(d.Findings)
+		if d.failsInDNS("peers", peer.Address) {
+			return
+		}
 		d.Fail("peers",
 			"Start the node. If it is running, open its node port in the firewall, and check that both nodes have "+
 				"certificates from the same CA. If it was removed, delete it from cluster.peers.",
@@ -93,6 +96,18 @@ func (d *doctor) checkPeer(cfg config.Config, peer cluster.SurveyResult) {
 	default:
 		d.OK("peers", "%s responds at %s (version %s, clock offset %s)", peer.Node, peer.Address, peer.Version, offset)
 	}
+}
+
+// failsInDNS reports a failure if the host of a silent address doesn't resolve, and returns whether it did so.
+func (d *doctor) failsInDNS(check, address string) bool {
+	ctx, cancel := context.WithTimeout(d.Ctx(), roundtrip.Reply)
+	defer cancel()
+	_, err := net.DefaultResolver.LookupHost(ctx, config.HostPort(address).Host())
+	if err != nil {
+		d.Fail(check, "Check the name, and this machine's DNS servers. A container's name resolves only while it runs.",
+			"%s: this machine can't look it up in DNS; a running node uses the address that it remembers", address)
+	}
+	return err != nil
 }
 
 // checkIdentities checks that all nodes belong to the same cluster, or agree on the size of the one they will create.

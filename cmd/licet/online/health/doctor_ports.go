@@ -28,6 +28,9 @@ func (d *doctor) checkPorts(cfg config.Config, certificates *transport.Certifica
 	if probePort(d.Ctx(), cfg.Node.Listen.String(), false) == nil {
 		d.checkStopped(cfg)
 	} else if d.respondsLocally(cfg, certificates) {
+		if d.failsInDNS("ports", self.Address) {
+			return
+		}
 		d.ownAddress, d.ownFailure = self.Address, len(d.Findings)
 		d.Fail("ports",
 			"Check that this address leads to this machine, and that no firewall blocks it. If you gave `licet join` "+
