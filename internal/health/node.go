@@ -50,7 +50,7 @@ func (r *Report) checkNodes(s *Snapshot) {
 
 func (p *Problems) checkReadiness(s *Snapshot, status *apiv1.NodeStatus) {
 	switch {
-	case status.QuorumLost:
+	case status.QuorumLost, status.LostData && NodeReportingLostQuorum(s.Nodes) != nil:
 		p.add(RecoverAdvice, "%s is not ready: %s", status.ID, status.NotReady)
 	case status.LostData:
 		p.add(replaceAdvice(status.ID), "%s is not ready: %s", status.ID, status.NotReady)
