@@ -264,7 +264,6 @@ func TestPackageInstalled(t *testing.T) {
 		}
 	})
 	t.Run("files", func(t *testing.T) { m.files(t, first) })
-	t.Run("full disk", func(t *testing.T) { m.fullDisk(t, first) })
 	t.Run("removal", func(t *testing.T) { m.removal(t, first) })
 }
 
@@ -395,11 +394,15 @@ func (m *machines) upgrade(t *testing.T, blocks []string) {
 	m.serves(m.list...)
 }
 
-// fullDisk: the journal has the error, and the node comes back by itself when there is room.
-func (m *machines) fullDisk(t *testing.T, one machine) {
-	m.on(one, "sh", "-euc", `systemctl stop licet; cp -a /var/lib/licet /root/data
-		mount -t tmpfs -o size=200m data /var/lib/licet; cp -a /root/data/. /var/lib/licet
-		! cat /dev/zero >/var/lib/licet/filler; systemctl start licet`)
+// The journal has the error, and the node comes back by itself when there is room.
+func TestPackageOnAFullDisk(t *testing.T) {
+	m := startMachines(t)
+	one := m.list[0]
+	m.block(one, `mkdir /var/lib/licet; mount -t tmpfs -o size=300m,mode=700 data /var/lib/licet
+		dpkg -i /vagrant/dist/*.deb; chown licet: /var/lib/licet; licet init`)
+	m.serves(one)
+
+	m.block(one, "systemctl stop licet; ! cat /dev/zero >/var/lib/licet/filler; systemctl start licet")
 	eventually(t, "the node has failed more often than systemd allows by default", func() error {
 		out := m.on(one, "journalctl", "--no-pager", "-p", "err", "-u", "licet")
 		restarts, _ := strconv.Atoi(strings.TrimSpace(m.on(one, "systemctl", "show", "-P", "NRestarts", "licet")))
