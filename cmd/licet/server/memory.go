@@ -6,6 +6,7 @@ import (
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
+	"slices"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -33,6 +34,9 @@ const (
 	busySamples        = 4
 	maxBusyHeadroom    = 256 << 20
 	heapSampleInterval = time.Second
+	// A node counts as busy for keptSamples intervals more. Otherwise it would return its memory to the system in each
+	// short lull, only to fetch it again.
+	keptSamples = 60
 	// heapShare is the share of a container's memory for Go. The program's code and Raft's mapped file
 	// need the rest.
 	heapShare = 0.8
@@ -62,20 +66,23 @@ func tuneGarbageCollector(ctx context.Context) {
 	}
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
 	percent := defaultGCPercent
-	var allocatedBefore uint64
-	for pace.SleepUntilBeat(ctx, heapSampleInterval) {
+	metrics.Read(samples)
+	allocatedBefore := samples[1].Value.Uint64() // askForHugePages has allocated a lot
+	var recent [keptSamples]uint64
+	for i := 0; pace.SleepUntilBeat(ctx, heapSampleInterval); i = (i + 1) % keptSamples {
 		metrics.Read(samples)
 		live := samples[0].Value.Uint64()
 		allocated := samples[1].Value.Uint64()
-		if next := gcPercentFor(live, allocated-allocatedBefore); next != percent {
+		recent[i], allocatedBefore = allocated-allocatedBefore, allocated
+
+		if next := gcPercentFor(live, slices.Max(recent[:])); next != percent {
 			percent = next
 			debug.SetGCPercent(percent)
 		}
-		allocatedBefore = allocated
 	}
 }
 
-// gcPercentFor returns the GC percent for a live heap, given the bytes that were allocated since the last sample.
+// gcPercentFor returns the GC percent for a live heap, given the bytes that the node allocates in one interval.
 func gcPercentFor(live, allocated uint64) int {
 	minPercent := uint64(defaultGCPercent)
 	if live >= bigHeapBytes {
