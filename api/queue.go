@@ -124,8 +124,8 @@ func (s *service) waitForTicket(c *call, ticket *fsmpb.TicketStatus, wait time.D
 		if err != nil || ctx.Err() != nil || s.isDraining() {
 			return v, err
 		}
-		current, gone := v.Ticket(ticket.Ticket.Id)
-		if gone != nil || current.Ticket.Offered || movesCount && current.Ahead != ticket.Ahead {
+		current, gone := v.FindTicket(ticket.Ticket.Id)
+		if gone != nil || current.Offered || movesCount && v.TicketStatus(current).Ahead != ticket.Ahead {
 			return v, nil
 		}
 

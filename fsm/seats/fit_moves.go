@@ -92,7 +92,7 @@ func (t *Tables) withLinked(keys []string) []string {
 
 func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) *plan {
 	weight := group.amountNeeded(c.Ask)
-	if earmarks.leaveOf(t, c, group) < weight || t.unusedWithinReach(c, group, tier) < weight {
+	if t.unusedWithinReach(c, group, tier) < weight {
 		return nil
 	}
 	if plan, free := t.searchRoom(c, group, weight, tier, earmarks); free >= weight {

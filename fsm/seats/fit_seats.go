@@ -38,11 +38,14 @@ func (t *Tables) findSeats(c *Claim, earmarks earmarks, maxWeight uint64) (place
 	if tier <= boughtTier || poolIsShort || !t.mayMakeRoomFor(c) {
 		return placement{seats: seats}, shortage
 	}
+
+	hopeful := c.sources().groupsWhere(func(group sources) bool {
+		weight := group.amountNeeded(c.Ask)
+		_, full := t.fitPool(c, weight)
+		return full == nil && earmarks.leaveOf(t, c, group) >= weight && t.unusedWithinReach(c, group, tier-1) >= weight
+	})
 	for better := boughtTier; better < tier; better++ {
-		for group := range c.sources().groups {
-			if _, full := t.fitPool(c, group.amountNeeded(c.Ask)); full != nil {
-				continue
-			}
+		for group := range hopeful.groups {
 			plan := t.makeRoom(c, group, better, earmarks)
 			if plan == nil {
 				continue

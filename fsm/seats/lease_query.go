@@ -268,7 +268,7 @@ func (t *Tables) Seats(yield func(*fsmpb.Outcome) bool) {
 		}
 	}
 	for _, ticket := range t.viewTickets() {
-		if !more || !yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Ticket{Ticket: t.TicketStatus(ticket)}}) {
+		if !more || !yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Ticket{Ticket: t.statusWithoutPosition(ticket)}}) {
 			return
 		}
 	}

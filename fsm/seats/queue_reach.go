@@ -55,6 +55,15 @@ func (t *Tables) isCrowded(p *Pool) bool {
 	return use.Used+use.freeReserved+t.largestTicket(p) > t.sizeInService(p) || next.Ms <= t.Now.LeaseMs()
 }
 
+// isStalled reports whether a scan for a product would find only tickets that wait for its cap. That is the usual state
+// of a long queue, and only a check-in ends it.
+func (t *Tables) isStalled(u *PoolUse, product string) bool {
+	p := u.Pool
+	x := p.Product(product)
+	return x != nil && u.ofProduct(product).Used >= p.capOf(x) && t.countsSeats(p) && t.lingerWaits.Keys.Len() == 0 &&
+		!t.isCrowded(p) && len(t.rivalsFor(p, product)) == 0
+}
+
 // largestTicket returns the most seats that a waiting ticket of a pool asks for.
 func (t *Tables) largestTicket(p *Pool) uint64 {
 	return contracts.Excess(store.LastKeyUpTo(t.ticketSizes, ticketSizeKey(p, signed.MaxQuantity)), ticketSizeKey(p, 0))

@@ -381,11 +381,16 @@ func (t *Tables) TicketStatus(x *Ticket) *fsmpb.TicketStatus {
 	return t.ticketStatusAt(p, x, ahead)
 }
 
-func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *fsmpb.TicketStatus {
+func (t *Tables) statusWithoutPosition(ticket *Ticket) *fsmpb.TicketStatus {
 	p := t.PoolByID(ticket.PoolID)
 	endsMs := min(ticket.EndsMs+t.Now.PauseMs, p.endsMs(t.LastContract(p)))
-	status := &fsmpb.TicketStatus{Ticket: publicTicket(ticket), Ahead: ahead, EndsMs: endsMs}
-	status.Units = t.unitsOf(p, ticket)
+	return &fsmpb.TicketStatus{Ticket: publicTicket(ticket), EndsMs: endsMs, Units: t.unitsOf(p, ticket)}
+}
+
+func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *fsmpb.TicketStatus {
+	p := t.PoolByID(ticket.PoolID)
+	status := t.statusWithoutPosition(ticket)
+	status.Ahead = ahead
 	if !ticket.Offered {
 		if pace := t.paceOf(queuePool.ID); pace.Offers > 0 {
 			intervalMs := max(pace.MeanMs, t.Now.LeaseMs()-pace.SinceMs, 1) // the current one may be longer already

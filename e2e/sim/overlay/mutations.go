@@ -532,7 +532,7 @@ var mutations = []mutation{
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "no lease makes room", edits: without("LeasesMakeRoom"), test: "./fsm/seats TestNobodyIsDeniedBesideRoom"},
 	{name: "a ticket lacks its units", edits: []edit{
-		{"fsm/seats/ticket.go", "status.Units = t.unitsOf(p, ticket)\n", "status.Units = 0\n"},
+		{"fsm/seats/ticket.go", "Units: t.unitsOf(p, ticket)}", "Units: 0}"},
 	}, test: "./fsm TestMixedSettings"},
 	{name: "a checkout serves no queue", edits: []edit{
 		{
