@@ -184,20 +184,22 @@ type spareSource struct {
 // spareSources lists the seats that can be moved or dropped. Unallocated seats come first, because nobody loses them,
 // and then the pools with the most spare seats.
 func (b *builder) spareSources() (list []*spareSource) {
+	var pools []*spareSource
+	unallocated := maps.Clone(b.UnallocatedByContract)
 	for _, pool := range b.PoolUsages {
-		list = append(list, &spareSource{pool: pool.Pool, contract: pool.Contract, seats: pool.SpareSeats})
-	}
-	slices.SortStableFunc(list, func(x, y *spareSource) int { return cmp.Compare(y.seats, x.seats) })
-	for _, contract := range slices.Sorted(maps.Keys(b.UnallocatedByContract)) {
-		// The unallocated seats of a contract are not spare if a shared pool draws on them.
-		drawsOnContract := func(pool *PoolUsage) bool {
-			return pool.isShared() && slices.Contains(pool.ContractIDs(), contract)
-		}
-		if !slices.ContainsFunc(b.PoolUsages, drawsOnContract) {
-			list = slices.Insert(list, 0, &spareSource{contract: contract, seats: b.UnallocatedByContract[contract]})
+		pools = append(pools, &spareSource{pool: pool.Pool, contract: pool.Contract, seats: pool.SpareSeats})
+		if pool.isShared() { // it uses the unallocated seats, so they are not spare
+			for _, contract := range pool.ContractIDs() {
+				delete(unallocated, contract)
+			}
 		}
 	}
-	return list
+	slices.SortStableFunc(pools, func(x, y *spareSource) int { return cmp.Compare(y.seats, x.seats) })
+
+	for _, contract := range slices.Backward(slices.Sorted(maps.Keys(unallocated))) {
+		list = append(list, &spareSource{contract: contract, seats: unallocated[contract]})
+	}
+	return append(list, pools...)
 }
 
 // seatsInNoPool adds up the unallocated seats among spareSources.
@@ -231,10 +233,22 @@ func (b *builder) planOrder() {
 // still missing, and drops what is left over.
 func (b *builder) balancePools() {
 	sources := b.spareSources()
-	for _, pool := range b.PoolUsages {
+	positionsOf := map[string][]int{} // by contract, because a vendor has a pool for each buyer
+	for i, source := range sources {
+		positionsOf[source.contract] = append(positionsOf[source.contract], i)
+	}
+
+	for _, pool := range b.poolsWhere(func(p *PoolUsage) bool { return p.Shortfall > 0 }) {
+		var positions []int
+		for _, contract := range pool.ContractIDs() {
+			positions = append(positions, positionsOf[contract]...)
+		}
+		slices.Sort(positions)
+
 		missing := pool.Shortfall
-		for _, source := range sources {
-			if n := min(missing, source.seats); n > 0 && slices.Contains(pool.ContractIDs(), source.contract) {
+		for _, i := range positions {
+			source := sources[i]
+			if n := min(missing, source.seats); n > 0 {
 				b.Moves = append(b.Moves, Transfer{From: source.pool, To: pool.Pool, Seats: n})
 				missing -= n
 				source.seats -= n
