@@ -243,12 +243,12 @@ func (m *mixedRun) touchLease(t *rapid.T) {
 			ask.Pool, ask.Choice = "", new(fsmpb.Choice)
 		}
 		m.stepFrom(t, CheckoutBody(ask))
-	case what == "again" && l.Project != "":
+	case what == "again" && l.Project() != "":
 		to := map[string]string{"m": "t", "t": "m"}[l.Product]
 		m.step(&fsmpb.Body{
 			Kind: &fsmpb.Body_ConvertProject{
 				ConvertProject: &fsmpb.ConvertProject{
-					Pool: l.Pool, Project: l.Project, Product: to, Lease: l.ID, Holder: Holder(1),
+					Pool: l.Pool, Project: l.Project(), Product: to, Lease: l.ID, Holder: Holder(1),
 				},
 			},
 		})

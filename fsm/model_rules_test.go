@@ -315,7 +315,7 @@ func (x *mixedStep) chargeOfLease(p *seats.Pool, now seatsOfRow, l *seats.Lease,
 	}
 	c := x.contract(now.contract)
 	granted := x.covers(now.contract, ask) && (!ask.Proof || c.Binding != "" || slices.Contains(x.serving(p, ask), now.contract))
-	if l.Project != "" && !fresh {
+	if l.Project() != "" && !fresh {
 		// A project has only one token, so its users join it whatever else has changed (rule T4).
 		granted = c.Doc.Updates[l.Product].IsZero() || ask.ReleasedMs < c.Doc.Updates[l.Product].UnixMilli()
 	}

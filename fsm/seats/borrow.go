@@ -53,6 +53,7 @@ func (d *Decision) continueBorrow(t *Tables, wantedMs int64) {
 		if next == nil {
 			break
 		}
+		d.seats.Charge = store.Clone(d.seats.Charge)
 		d.seats.Charge.Successors = append(d.seats.Charge.Successors, next.Key())
 		d.endsMs = untilMs
 	}

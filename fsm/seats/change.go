@@ -61,7 +61,7 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 	c := s.Recorder.add()
 	*c = fsmpb.SeatChange{
 		Event: event, Cause: cause, Seats: taken,
-		Lease: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project,
+		Lease: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project(),
 		SinceMs: l.SinceMs, CostCentre: l.details().CostCentre,
 	}
 	if cause == CauseReturned || cause == CauseReplaced {

@@ -48,6 +48,17 @@ func (x SeatCount) first(n uint64) SeatCount {
 	return x
 }
 
+func chargesOfOneSeat(p *fsmpb.Pool) map[string]*fsmpb.Charge {
+	if len(p.MoreContracts) == 0 {
+		return nil
+	}
+	charges := map[string]*fsmpb.Charge{}
+	for _, key := range append([]string{p.Contract}, p.MoreContracts...) {
+		charges[key] = &fsmpb.Charge{Contracts: []*fsmpb.Quantity{{Name: key, N: 1}}}
+	}
+	return charges
+}
+
 // Weight returns what the seats of a lease take from their pool: their units, or else their number.
 func Weight(l *fsmpb.LeaseRecord) uint64 { return l.GetCount() * max(l.GetCharge().GetCost(), 1) }
 

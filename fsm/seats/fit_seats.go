@@ -294,6 +294,10 @@ func (t *Tables) chargeFor(c *Claim, group sources) *fsmpb.Charge {
 	if parts == nil {
 		parts = group.split(weight, overdraftTier)
 	}
+
+	if shared := c.pool.lookup.oneSeat; shared != nil && weight == 1 && group[0].unitLine == "" {
+		return t.withEarlierRelease(shared[parts[0].Name], c.Ask)
+	}
 	return t.withEarlierRelease(group.charge(parts), c.Ask)
 }
 

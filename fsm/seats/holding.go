@@ -104,7 +104,7 @@ func (t *Tables) Holding(key string) (last *Holding) {
 // firstHoldingOf returns the holding of a session's key that is the last to close, or nil while a snapshot is loaded.
 func (t *Tables) firstHoldingOf(l *Lease) *Holding {
 	rowKey := l.HoldingKey()
-	if l.Project == "" {
+	if l.Project() == "" {
 		rowKey = holdingRowKey(rowKey, 0)
 	}
 	first, _ := t.HoldingTable.Get(rowKey)
@@ -270,8 +270,8 @@ func (l *Lease) HoldingKey() string {
 	switch {
 	case l.Held.Count > 0:
 		return ""
-	case l.Project != "":
-		return projectKey(l.Pool, l.Project)
+	case l.Project() != "":
+		return projectKey(l.Pool, l.Project())
 	}
 	return l.session.holdingKey
 }

@@ -202,15 +202,15 @@ func (t *Tables) invitationsToChange(p *Pool, ref holdingRef, mark holdingMark) 
 }
 
 func (s *State) markInvitationsOfLease(p *Pool, l *Lease, freed uint64) {
-	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project}
-	if l.Project == "" {
+	ask := &fsmpb.Checkout{Product: l.Product, User: l.User, Client: l.Client, Project: l.Project()}
+	if l.Project() == "" {
 		ask.Machine = l.session.machine
 		ask.Count = l.session.sharedSeats // only sessions that ask for the same number of seats share them
 	}
 	// Invitations change if the holding is gone, or if the session has made room for another. Room doesn't matter to a
 	// holding that takes any number of sessions, as a project's does.
 	holdingEnded := freed > 0 || s.Holding(l.HoldingKey()) == nil // a holding on a borrow frees no seats
-	if holdingEnded || l.Project == "" && s.sharingOf(p, l.Product).sessionsPerSeat != 0 {
+	if holdingEnded || l.Project() == "" && s.sharingOf(p, l.Product).sessionsPerSeat != 0 {
 		s.markInvitationsStale(p, ask)
 	}
 }

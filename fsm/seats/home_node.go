@@ -361,7 +361,7 @@ func (s *State) StartLocally(start LocalStart) *fsmpb.Outcome {
 
 // hasSeatsFor reports whether a lease of the pool has exactly the seats of a request that can start without a quorum.
 func (p *Pool) hasSeatsFor(l *Lease, ask *fsmpb.Checkout) bool {
-	if ask.BorrowDays > 0 || ask.Project != "" || l.Project != "" || p.Monitoring != nil {
+	if ask.BorrowDays > 0 || ask.Project != "" || l.Project() != "" || p.Monitoring != nil {
 		return false
 	}
 	return ask.Pool == p.Name && ask.Product == l.Product && ask.Count == l.Count() && p.resourcesStillSuit(l, ask)

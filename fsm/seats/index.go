@@ -18,10 +18,10 @@ import (
 func (t *Tables) indexLease(d store.Direction, l *Lease) {
 	store.UpdateIndex(&t.leasesByPool, d, l.poolKey())
 	store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.User, l.ID))
-	if l.Project != "" {
-		store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.Project, l.ID))
+	if l.Project() != "" {
+		store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.Project(), l.ID))
 	}
-	if l.Project != "" || l.session != nil {
+	if l.Project() != "" || l.session != nil {
 		t.indexSession(d, l)
 	}
 	t.indexClass(d, l)

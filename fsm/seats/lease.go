@@ -31,7 +31,7 @@ func (s *State) addLease(d *Decision, held SeatCount) *Lease {
 func (s *State) newLease(d *Decision, held SeatCount) *Lease {
 	l := &Lease{
 		Pool: d.pool.Name, PoolID: d.pool.ID, Product: d.product.Name, Held: held, SinceMs: s.Now.WallMs,
-		User: d.Ask.User, Client: d.Ask.Client, Project: d.Ask.Project, apiToken: d.token.IDOrZero(),
+		User: d.Ask.User, Client: d.Ask.Client, apiToken: d.token.IDOrZero(),
 	}
 	if d.lostBorrow != nil {
 		l.ID = d.lostBorrow.id
@@ -41,7 +41,10 @@ func (s *State) newLease(d *Decision, held SeatCount) *Lease {
 	}
 	copy(l.HandleHash[:], d.Ask.Holder)
 	if s.HasRule(rules.LeasesKeepTheirOrigin) {
-		l.Details = d.leaseDetails()
+		d.copyRequestTo(l)
+	}
+	if d.Ask.Project != "" {
+		l.EditDetails(func(x *LeaseDetails) { x.project = d.Ask.Project })
 	}
 	if ref := &d.holdingRef; ref.kind != signed.SeatSession {
 		l.session = &session{
@@ -62,14 +65,15 @@ func (s *State) newLease(d *Decision, held SeatCount) *Lease {
 	return l
 }
 
-func (d *Decision) leaseDetails() *LeaseDetails {
+// copyRequestTo gives a new lease, or a copy, the address and the details of the request.
+func (d *Decision) copyRequestTo(l *Lease) {
 	ask := d.Ask
 	details := LeaseDetails{
 		CostCentre: ask.CostCentre, Job: ask.Job, Groups: ask.Groups, vouchedGroups: ask.VouchedGroups,
 		signIn: ask.SignIn, needsProof: ask.Proof, trustedKeys: ask.TrustedKeys, otherLogins: d.inheritedLogins(),
 	}
 	if d.pool.lookup.needsOrigin {
-		details.ip = strings.Clone(ask.Ip)
+		l.ip = strings.Clone(ask.Ip)
 	}
 	// A lease without a machine falls back on Client in lower case (rule N1).
 	if ask.Machine != "" && ShortHostName(ask.Machine) != ShortHostName(plain.Lower(ask.Client)) {
@@ -79,7 +83,7 @@ func (d *Decision) leaseDetails() *LeaseDetails {
 		details.releasedMs = ask.ReleasedMs
 	}
 	details.fingerprint, details.locked = d.leaseLock()
-	return newLeaseDetails(details)
+	l.Details = newLeaseDetails(details)
 }
 
 func (s *State) storeLease(p *Pool, l *Lease) {
@@ -193,7 +197,8 @@ type Lease struct {
 	ID                  uint64 // also a fencing token: a later lease always has a higher ID (rule K6)
 	Pool, Product, User string
 	PoolID              uint64
-	Client, Project     string
+	Client              string
+	ip                  string    // the caller's address, if the pool's rules may need it (rule W1)
 	Held                SeatCount // empty if the lease is a session of a holding
 	HandleHash          [HandleHashSize]byte
 	SinceMs             int64
@@ -217,10 +222,9 @@ type Lease struct {
 type LeaseDetails struct {
 	CostCentre, Job string
 	Groups          []string
-	// ip and vouchedGroups are the caller's address and groups, as the node observed them (rule W1).
-	ip            string
-	vouchedGroups []string
-	signIn        string // the company account behind the lease, if that is not its user (rule R7)
+	project         string
+	vouchedGroups   []string // the caller's groups, as the node observed them (rule W1)
+	signIn          string   // the company account behind the lease, if that is not its user (rule R7)
 	// machine is the canonical name of the host, if Client differs from it by more than a domain and ASCII case.
 	machine         string
 	resourceNumbers []uint32 // its shared resources (rule V5)
@@ -253,14 +257,18 @@ func (l *Lease) EditDetails(change func(*LeaseDetails)) {
 	l.Details = newLeaseDetails(details)
 }
 
-func (x *LeaseDetails) copyOriginTo(ask *fsmpb.Checkout) {
+// Project returns the project that a lease is connected to, or "".
+func (l *Lease) Project() string { return l.details().project }
+
+func (l *Lease) copyOriginTo(ask *fsmpb.Checkout) {
+	x := l.details()
 	ask.Groups, ask.VouchedGroups = x.Groups, x.vouchedGroups
-	ask.Ip, ask.SignIn = x.ip, x.signIn
+	ask.Ip, ask.SignIn = l.ip, x.signIn
 	ask.ReleasedMs, ask.Proof, ask.TrustedKeys = x.releasedMs, x.needsProof, x.trustedKeys
 }
 
 func newLeaseDetails(x LeaseDetails) *LeaseDetails {
-	noTexts := x.CostCentre == "" && x.Job == "" && x.ip == "" && x.machine == "" && x.fingerprint == ""
+	noTexts := x.CostCentre == "" && x.Job == "" && x.project == "" && x.machine == "" && x.fingerprint == ""
 	noLists := len(x.Groups) == 0 && len(x.vouchedGroups) == 0 && len(x.resourceNumbers) == 0 && len(x.statusLines) == 0
 	noNumbers := x.releasedMs == 0 && x.resumption == 0
 	if noTexts && noLists && noNumbers && x.signIn == "" && x.standby == nil && !x.needsProof {
@@ -286,7 +294,8 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		Charge:      l.Held.Charge,
 		Reserved:    l.Held.reserved,
 		Reservation: l.Held.reservation,
-		Project:     l.Project,
+		Project:     l.Project(),
+		Ip:          l.ip,
 		Holder:      l.HandleHash[:],
 		SinceMs:     l.SinceMs,
 		Ttl:         l.TTL,
@@ -302,7 +311,6 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		into.CostCentre = details.CostCentre
 		into.Job = details.Job
 		into.Groups = details.Groups
-		into.Ip = details.ip
 		into.VouchedGroups = details.vouchedGroups
 		into.SignIn = details.signIn
 		into.SpelledClient = details.machine
@@ -342,7 +350,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		Product:   r.Product,
 		User:      r.User,
 		Client:    r.Client,
-		Project:   r.Project,
+		ip:        r.Ip,
 		Held:      newSeatCount(r.Count, r.Reserved, r.Reservation, r.Charge),
 		SinceMs:   r.SinceMs,
 		TTL:       r.Ttl,
@@ -355,7 +363,7 @@ func leaseFromProto(r *fsmpb.LeaseRecord, p *Pool) *Lease {
 		HeardMs:   r.HeardMs,
 		Details: newLeaseDetails(LeaseDetails{
 			CostCentre: r.CostCentre, Job: r.Job, Groups: r.Groups,
-			ip: r.Ip, vouchedGroups: r.VouchedGroups, signIn: r.SignIn, machine: r.SpelledClient,
+			project: r.Project, vouchedGroups: r.VouchedGroups, signIn: r.SignIn, machine: r.SpelledClient,
 			resourceNumbers: r.SeatNumbers,
 			releasedMs:      r.ReleasedMs, needsProof: r.Proof, trustedKeys: r.TrustedKeys,
 			external: r.Outside, statusLines: r.Lines, standby: r.Standby, resumption: r.Resumption,

@@ -230,7 +230,7 @@ func (f *LeaseFilter) matches(l *Lease) bool {
 		l.ID > f.After && l.Standby() == nil &&
 		(f.Pool == "" || l.Pool == f.Pool) &&
 		(len(f.Users) == 0 || slices.Contains(f.Users, l.User)) &&
-		(f.Project == "" || l.Project == f.Project) &&
+		(f.Project == "" || l.Project() == f.Project) &&
 		(f.Selects == nil || f.Selects(l)) &&
 		(f.MatchesUserOrHost == nil || f.MatchesUserOrHost(l.User) || f.MatchesUserOrHost(l.Client))
 }

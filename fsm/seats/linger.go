@@ -22,7 +22,7 @@ const maxWaitBesideLingerMs = base.HourMs
 
 // mayLinger reports whether a lease lingers after its check-in. A seat lingers only for a single user.
 func (t *Tables) mayLinger(p *Pool, l *Lease) bool {
-	if p.Linger == 0 || l.Project != "" || l.Standby() != nil || t.sharesWithOthers(l) || t.sharesBorrow(l) {
+	if p.Linger == 0 || l.Project() != "" || l.Standby() != nil || t.sharesWithOthers(l) || t.sharesBorrow(l) {
 		return false
 	}
 	if t.UseOf(p).Waiting == 0 || !t.HasRule(rules.LingeringYieldsToOldTickets) {

@@ -48,7 +48,7 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 	if refusal != nil {
 		return nil, refusal
 	}
-	if l.Pool != cmd.Pool || l.Project == "" || l.Project != cmd.Project {
+	if l.Pool != cmd.Pool || l.Project() == "" || l.Project() != cmd.Project {
 		return nil, refusals.New(refusals.NotHolder, "lease", cmd.Lease)
 	}
 	project := s.Holding(l.HoldingKey())
@@ -61,7 +61,7 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 		}
 		if s.HasRule(rules.PoolsKnowWhoAsks) {
 			ask.Logins = true
-			l.details().copyOriginTo(ask)
+			l.copyOriginTo(ask)
 		}
 		d := s.Decide(Request{Ask: ask, purpose: forConversion, converts: connection})
 		if refusal := d.Refusal(); refusal != nil {

@@ -55,13 +55,17 @@ func (t *Tables) isCrowded(p *Pool) bool {
 	return use.Used+use.freeReserved+t.largestTicket(p) > t.sizeInService(p) || next.Ms <= t.Now.LeaseMs()
 }
 
-// isStalled reports whether a scan for a product would find only tickets that wait for its cap. That is the usual state
-// of a long queue, and only a check-in ends it.
-func (t *Tables) isStalled(u *PoolUse, product string) bool {
-	p := u.Pool
-	x := p.Product(product)
-	return x != nil && u.ofProduct(product).Used >= p.capOf(x) && t.countsSeats(p) && t.lingerWaits.Keys.Len() == 0 &&
-		!t.isCrowded(p) && len(t.rivalsFor(p, product)) == 0
+// standsAlone reports whether a scan for a product would have only the pool's own tickets for that product.
+func (t *Tables) standsAlone(p *Pool, product string) bool {
+	return t.countsSeats(p) && !t.isCrowded(p) && len(t.rivalsFor(p, product)) == 0
+}
+
+// hasNothingToOffer reports whether a scan for a product would find no tickets, or only some that wait for its cap. The
+// latter is the usual state of a long queue, and only a check-in ends it.
+func (t *Tables) hasNothingToOffer(u *PoolUse, product string) bool {
+	x, counts := u.Pool.Product(product), u.ofProduct(product)
+	return x != nil && (counts.Waiting == 0 || counts.Used >= u.Pool.capOf(x)) && t.lingerWaits.Keys.Len() == 0 &&
+		t.standsAlone(u.Pool, product)
 }
 
 // largestTicket returns the most seats that a waiting ticket of a pool asks for.

@@ -115,7 +115,7 @@ func (c *Claim) whyNotReplace(l *Lease) string {
 		return "it is for another user, machine or product"
 	case c.isLockedOutOf(l):
 		return "it is locked to another machine" // a copied handle must not move a borrow
-	case l.Project != "" || c.Ask.Project != "":
+	case l.Project() != "" || c.Ask.Project != "":
 		return "the connections of a project can't be replaced"
 	case l.Borrow && c.Ask.BorrowDays == 0:
 		return "only a borrow can replace a borrow"

@@ -106,7 +106,7 @@ func (s *State) keepLaterBorrows(present *Tables) {
 			Fingerprint: record.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: record.SeatNumbers},
 		})
 		ask.Portable = ask.Portable && !record.Locked
-		l.details().copyOriginTo(ask)
+		l.copyOriginTo(ask)
 		if d := s.decideLostBorrow(Request{Ask: ask}, token, record.OtherLogins); d != nil {
 			s.grant(d)
 		}

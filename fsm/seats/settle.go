@@ -125,7 +125,7 @@ func (s *State) scanChangedQueues() (*queueScan, int) {
 	n := s.earlierBatchSize()
 	for i := 0; i < n; i++ {
 		known := len(scan.heads)
-		if u, ok := s.PoolUses.Get(list[i].pool); ok && !s.isStalled(u, list[i].product) {
+		if u, ok := s.PoolUses.Get(list[i].pool); ok && !s.hasNothingToOffer(u, list[i].product) {
 			scan.add(u.Pool, list[i].product)
 		}
 		if n == len(list) || !s.HasRule(rules.CommandsReachFewTickets) {

@@ -400,7 +400,7 @@ func (s *State) AssignStandby(request *fsmpb.OutageRequest) {
 	}
 	p, next := s.PoolByID(old.PoolID), store.Edit(old)
 	s.copyReportedUse(next, request)
-	next.Details = (&Decision{Claim: s.claimInQueue(p, ask, "")}).leaseDetails()
+	(&Decision{Claim: s.claimInQueue(p, ask, "")}).copyRequestTo(next)
 	s.noteResumption(next, old.Resumption())
 	if ask.SignIn == "" && old.SignIn() != "" && old.SignIn() != next.User {
 		next.SetSignIn(old.SignIn()) // a renewal has brought it

@@ -192,6 +192,8 @@ type poolLookup struct {
 	resources    map[string]*fsmpb.OwnSeat // by name
 	outOfService []*fsmpb.OwnSeat
 	reserved     uint64 // the seats of all reservations
+	// oneSeat has the charge of one plain seat for each of several contracts. Most leases share these.
+	oneSeat map[string]*fsmpb.Charge
 }
 
 func newPoolLookup(p *fsmpb.Pool) (lookup poolLookup) {
@@ -202,6 +204,7 @@ func newPoolLookup(p *fsmpb.Pool) (lookup poolLookup) {
 	lookup.groups = lists.SortedSet(lookup.groups)
 	lookup.reserved = lists.Sum(p.Products, func(x *fsmpb.PoolProduct) uint64 { return ReservedSeats(x, "") })
 	lookup.resources, lookup.outOfService = indexResources(p.Seats)
+	lookup.oneSeat = chargesOfOneSeat(p)
 	return lookup
 }
 
@@ -253,7 +256,7 @@ func (t *Tables) holderOf(p *Pool, l *Lease) Requester {
 	details := l.details()
 	return Requester{
 		Tables: t, Pool: p, User: l.User, machine: l.hostName(), claimedGroups: details.Groups,
-		ip: details.ip, vouchedGroups: details.vouchedGroups, LoginsMatchEmails: t.HasRule(rules.PoolsKnowWhoAsks),
+		ip: l.ip, vouchedGroups: details.vouchedGroups, LoginsMatchEmails: t.HasRule(rules.PoolsKnowWhoAsks),
 	}
 }
 
