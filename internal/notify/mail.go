@@ -25,6 +25,7 @@ import (
 
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // Mail configures the SMTP server through which this node sends notifications.
@@ -136,12 +137,20 @@ func (c *Courier) sendMail(ctx context.Context, delivery *notices.Letter) notice
 	return notices.Attempt{Delivered: true}
 }
 
-// classifyError separates temporary errors from a permanent rejection of the address or the message. A rejected
-// sender counts as temporary, because it can be fixed in the configuration.
+// quotaReply matches a reply that reports a quota. Gmail and Microsoft 365 give those a permanent code, although their
+// quotas are free again within a day. Only 5.4.5 stands for nothing else (RFC 3463), so the words must tell the rest.
+var quotaReply = lazy.Regexp(`(?is)[ "]5\.4\.5\b|quota|throttled|\b(daily|hourly|sending|rate)\b.{0,30}\blimit`)
+
+// addressInReply matches an address or a message id, which can contain any word.
+var addressInReply = lazy.Regexp(`\S+@\S+`)
+
+// classifyError separates temporary errors from a permanent rejection of the address or the message. A quota counts as
+// temporary, and so does a rejected sender, because it can be fixed in the configuration.
 func (m *Mail) classifyError(err error) notices.Attempt {
 	const firstPermanentSMTPCode = 500
+	overQuota := quotaReply().MatchString(addressInReply().ReplaceAllString(err.Error(), ""))
 	var sendErr *mail.SendError
-	if errors.As(err, &sendErr) && sendErr.ErrorCode() >= firstPermanentSMTPCode {
+	if errors.As(err, &sendErr) && sendErr.ErrorCode() >= firstPermanentSMTPCode && !overQuota {
 		switch sendErr.Reason {
 		case mail.ErrSMTPRcptTo:
 			return permanentFailure("The mail server %s rejected the address: %v", m.Host, err)

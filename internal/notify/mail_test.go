@@ -15,6 +15,7 @@ import (
 	"net/mail"
 	"net/textproto"
 	"regexp"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
@@ -251,6 +252,36 @@ func TestMailThatFails(t *testing.T) {
 	a := notify.New(notify.Options{}).Deliver(t.Context(), letter(), nil)
 	if a.Delivered || !a.FailedPermanently || !strings.Contains(a.Reason, "mail.server") {
 		t.Errorf("without a server: %+v", a)
+	}
+}
+
+// A quota is retried whatever its code, and other rejections with the same codes are not.
+func TestMailOverQuota(t *testing.T) {
+	p := startPostOffice(t, "none")
+	c := notify.New(notify.Options{Mail: p.mail("none")})
+	l := letter()
+	l.Address = "quota@acme.example"
+	for reply, retried := range map[string]bool{
+		"550 5.4.5 Daily user sending limit exceeded.\nSee the help. - gsmtp":      true,
+		"550 5.4.5 Come back tomorrow":                                             true,
+		"550 5.7.1 Daily SMTP relay limit exceeded for customer.":                  true,
+		"554 5.2.0 STOREDRV.Submission.Exception:SubmissionQuotaExceededException": true,
+		"550 5.7.233 The tenant has exceeded its daily limit":                      true,
+		"550 5.2.251 Sender throttled":                                             true,
+		"554 5.2.0 STOREDRV.Submission.Exception:InvalidRecipientsException":       false,
+		"550 5.7.1 Mail from 10.5.4.5 violates the corporate limits on content":    false,
+		"552 5.3.4 Message size limit exceeded":                                    false,
+		"550 5.1.1 <quota@acme.example>: no such user":                             false,
+	} {
+		code, _ := strconv.Atoi(reply[:3])
+		refusal := &smtp.SMTPError{Code: code, EnhancedCode: smtp.NoEnhancedCode, Message: reply[4:]}
+		for step, errs := range map[string][2]error{"RCPT": {refusal, nil}, "DATA": {nil, refusal}} {
+			p.wrong, p.wrongMail = errs[0], errs[1]
+			a := c.Deliver(t.Context(), l, nil)
+			if a.Delivered || a.FailedPermanently == retried || !strings.Contains(a.Reason, reply[4:20]) {
+				t.Errorf("%q after %s: got %+v, want a failure with the reply (retried: %t)", reply, step, a, retried)
+			}
+		}
 	}
 }
 
