@@ -43,6 +43,8 @@ type Tokens struct {
 	IDToken      string `json:"id_token"`
 	AccessToken  string `json:"access_token"`
 	RefreshToken string `json:"refresh_token"`
+	// Scope has the scopes of the sign-in, separated by spaces, which [Client.Refresh] repeats.
+	Scope string `json:"-"`
 }
 
 // Attempt is one try to sign in, with PKCE.
@@ -135,16 +137,49 @@ const (
 
 // Redeem exchanges the code that a browser brought back. Errors are *Error.
 func (c *Client) Redeem(ctx context.Context, a Attempt, code string) (Tokens, error) {
-	return postForm[Tokens](ctx, c, TokenEndpoint, url.Values{
+	return c.firstTokens(ctx, a, url.Values{
 		"grant_type": {codeGrant}, "code": {code}, "redirect_uri": {a.Return}, "code_verifier": {a.Verifier},
 	})
 }
 
+// firstTokens requests the tokens of a new sign-in, and notes which scopes the provider has granted.
+func (c *Client) firstTokens(ctx context.Context, a Attempt, form url.Values) (Tokens, error) {
+	response, err := postForm[struct {
+		Tokens
+		Granted any `json:"scope"`
+	}](ctx, c, TokenEndpoint, form)
+	if err != nil || response.RefreshToken == "" {
+		return response.Tokens, err
+	}
+
+	// A provider need only list the scopes if they differ from the request (RFC 6749, section 5.1), and some list only
+	// those of the access token, without openid.
+	scopes := strings.Fields(strings.Join(claimStrings(response.Granted), " "))
+	if len(scopes) == 0 {
+		scopes = c.scopesOf(a)
+	}
+	if !slices.Contains(scopes, gooidc.ScopeOpenID) {
+		scopes = append(scopes, gooidc.ScopeOpenID)
+	}
+	response.Scope = strings.Join(scopes, " ")
+	return response.Tokens, nil
+}
+
 // Refresh exchanges a refresh token. Even with an error, the result has the refresh token to use next time. Errors
 // are *Error, whose RetryAfter is 0 if the provider has refused.
-func (c *Client) Refresh(ctx context.Context, token string) (Tokens, error) {
+//
+// scope is the sign-in's Tokens.Scope, or "" if an earlier release has stored the sign-in. Repeating it is optional
+// (RFC 6749, section 6), but Okta asks for it before it sends an ID token, and Salesforce rejects it.
+func (c *Client) Refresh(ctx context.Context, token, scope string) (Tokens, error) {
 	form := url.Values{"grant_type": {refreshGrant}, "refresh_token": {token}}
+	if scope != "" {
+		form.Set("scope", scope)
+	}
 	t, err := postForm[Tokens](ctx, c, TokenEndpoint, form)
+	if scope != "" && err != nil && !IsTemporary(err) && OAuthCode(err) != "invalid_grant" {
+		return c.Refresh(ctx, token, "")
+	}
+
 	if err == nil && t == (Tokens{}) {
 		err = noResponseError(errors.New("it contains no token"))
 	}
@@ -178,7 +213,7 @@ func (c *Client) AwaitDevice(ctx context.Context, a Attempt, code oauth2.DeviceA
 	}
 	form := url.Values{"grant_type": {deviceGrant}, "device_code": {code.DeviceCode}, "code_verifier": {a.Verifier}}
 	for pace.Sleep(ctx, time.Duration(interval)*time.Second) {
-		t, err := postForm[Tokens](ctx, c, TokenEndpoint, form)
+		t, err := c.firstTokens(ctx, a, form)
 		if !IsTemporary(err) {
 			return t, err
 		}

@@ -36,6 +36,8 @@ type SignIn struct {
 	Identity *Identity
 	// Token is the ID token. Refresh is the refresh token, and is empty if the issuer gives none.
 	Token, Refresh string
+	// Scope is what a renewal asks for. See [Client.Refresh].
+	Scope string
 }
 
 // Redeem exchanges the code that a browser brought back for the person's identity and tokens.
@@ -78,7 +80,7 @@ func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn 
 		}
 		return SignIn{}, failure
 	}
-	return SignIn{Identity: i.trimClaims(identity), Token: tokens.IDToken, Refresh: tokens.RefreshToken}, nil
+	return SignIn{Identity: i.trimClaims(identity), Token: tokens.IDToken, Refresh: tokens.RefreshToken, Scope: tokens.Scope}, nil
 }
 
 // FormatOAuthError puts an issuer's error code and description on one line of bounded length.
@@ -308,7 +310,7 @@ func (i *Issuer) Renew(ctx context.Context, current SignIn) (SignIn, error) {
 	if failure != nil {
 		return current, failure
 	}
-	tokens, err := i.consoleClient(meta).Refresh(ctx, current.Refresh)
+	tokens, err := i.consoleClient(meta).Refresh(ctx, current.Refresh, current.Scope)
 	if err != nil {
 		return current, err
 	}
@@ -325,5 +327,6 @@ func (i *Issuer) Renew(ctx context.Context, current SignIn) (SignIn, error) {
 	if err != nil {
 		return current, err
 	}
+	next.Scope = current.Scope
 	return next, nil
 }

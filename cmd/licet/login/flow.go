@@ -55,11 +55,13 @@ func (login *savedLogin) signIn(s *command.Session, config apiv1.LoginProvider) 
 	if err != nil {
 		return signInError(cmp.Or(ctx.Err(), err), config)
 	}
-	if err := login.checkIDToken(tokens); err != nil {
-		return err
+	if !hasIDToken(tokens) {
+		return loginNeededError("the response from %s contains no ID token; "+
+			"licet's client there needs the scope openid", config.Issuer)
 	}
 	login.Provider.TokenURL = c.URLs[oidc.TokenEndpoint]
 	login.Provider.RefreshToken = tokens.RefreshToken
+	login.Provider.Scope = tokens.Scope
 	login.Provider.Relayed = c.RelayHasWorked
 	if tokens.RefreshToken == "" {
 		s.Note("the identity provider issued no refresh token, " +
@@ -227,6 +229,8 @@ type provider struct {
 	TokenURL     string    `json:"token_url"`
 	RefreshToken string    `json:"refresh_token,omitempty"`
 	Expires      time.Time `json:"expires"`
+	// Scope is sent with the refresh token.
+	Scope string `json:"scope,omitempty"`
 	// Session is a random id that stays the same across refreshes, and changes with each `licet login`.
 	Session string `json:"session"`
 	// Relayed is set if the provider demands the client's secret, so that requests go through a node.
@@ -292,14 +296,8 @@ func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, 
 	return answer.Value.Token, nil
 }
 
-// checkIDToken fails if the provider has sent no ID token. Every well-formed ID token has an expiry.
-func (login *savedLogin) checkIDToken(t oidc.Tokens) error {
-	if unverifiedClaims(t.IDToken).Expiry == nil {
-		return loginNeededError("the response from %s contains no ID token; "+
-			"licet's client there needs the scope openid", login.Provider.Issuer)
-	}
-	return nil
-}
+// hasIDToken reports whether the provider has sent an ID token. Every well-formed one has an expiry.
+func hasIDToken(t oidc.Tokens) bool { return unverifiedClaims(t.IDToken).Expiry != nil }
 
 func (login *savedLogin) setToken(token string) {
 	login.Token = token
@@ -311,7 +309,7 @@ func (login *savedLogin) refresh(ctx context.Context, s *command.Session) error 
 	if login.Provider.RefreshToken == "" {
 		return loginNeededError("your login expired at %s", humanize.FormatTime(login.Provider.Expires))
 	}
-	tokens, err := login.providerClient(s).Refresh(ctx, login.Provider.RefreshToken)
+	tokens, err := login.providerClient(s).Refresh(ctx, login.Provider.RefreshToken, login.Provider.Scope)
 	switch {
 	case oidc.IsTemporary(err):
 		return login.unreachableError(err)
@@ -321,9 +319,13 @@ func (login *savedLogin) refresh(ctx context.Context, s *command.Session) error 
 	// The old refresh token is used up, whatever happens next.
 	login.Provider.RefreshToken = tokens.RefreshToken
 	_ = login.save(ctx, login.Path) // if saving fails, this command can still use the new token
-	if err := login.checkIDToken(tokens); err != nil {
-		return err
+	if !hasIDToken(tokens) {
+		// The console asks UserInfo instead. A node can't do that here, because only an ID token would prove that the
+		// caller's access token was issued for licet.
+		return loginNeededError("your login lasts only until %s, because %s sent no new ID token when it renewed "+
+			"the sign-in", humanize.FormatTime(login.Provider.Expires), login.Provider.Issuer)
 	}
+
 	token, err := login.exchangeToken(ctx, s, tokens)
 	if err != nil && oidc.IsLoginToken(login.Token) && !oidc.IsLoginToken(token) {
 		// With only the ID token, the user would lack their role until the next refresh. After any other error, the

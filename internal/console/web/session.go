@@ -57,6 +57,8 @@ type session struct {
 	// Both are Unix times in seconds.
 	Until, Due int64  `json:",omitempty"`
 	Refresh    string `json:",omitempty"`
+	// Scope is sent with the Refresh token.
+	Scope string `json:",omitempty"`
 }
 
 func (req *Request) readSession() (sess session, ok bool) {
@@ -89,7 +91,7 @@ func (req *Request) startSession(sess session) error {
 }
 
 // saveSession writes a session's cookie. To make it fit, it drops the groups that no pool's access rules name, then the
-// ID token, then the refresh token. A session without an Identity is never shortened, because it needs its token.
+// ID token, the scopes and the refresh token. A session without an Identity is never shortened, as it needs its token.
 func (req *Request) saveSession(sess session) error {
 	tooLong := func() bool {
 		encoded, err := json.Marshal(sess)
@@ -105,6 +107,9 @@ func (req *Request) saveSession(sess session) error {
 	}
 	if tooLong() {
 		sess.Token = omittedToken
+	}
+	if tooLong() {
+		sess.Scope = "" // most providers renew without it
 	}
 	if tooLong() {
 		sess.Refresh = ""
@@ -144,6 +149,7 @@ func (req *Request) applySignIn(sess session, result oidc.SignIn) session {
 	sess.Token = result.Token
 	sess.Identity = result.Identity
 	sess.Refresh = result.Refresh
+	sess.Scope = result.Scope
 	sess.Due = min(result.Identity.Ends, req.Issuer.Now().Add(oidc.RecheckInterval).Unix())
 	return sess
 }
@@ -188,7 +194,7 @@ func (req *Request) renewOnce(sess session) session {
 
 // renewAtIssuer uses the refresh token. If the issuer rejects it, the returned session has expired.
 func (req *Request) renewAtIssuer(sess session) session {
-	old := oidc.SignIn{Identity: sess.Identity, Token: sess.Token, Refresh: sess.Refresh}
+	old := oidc.SignIn{Identity: sess.Identity, Token: sess.Token, Refresh: sess.Refresh, Scope: sess.Scope}
 	// The refresh token may be used up even if the browser has stopped waiting.
 	next, err := req.Issuer.Renew(context.WithoutCancel(req.Ctx), old)
 	if err == nil {
