@@ -4798,7 +4798,7 @@ paths:
       operationId: completeLogin
       tags: [node]
       summary: Exchanges the identity provider's tokens for a bearer token with the same role as in the console.
-      description: If the ID token lacks the user's groups or name, the node gets them from the provider's UserInfo endpoint, and returns a token that every node accepts until the ID token expires. Otherwise it returns the ID token.
+      description: If the ID token lacks the user's groups or name, the node gets them from the provider's UserInfo endpoint, and returns a token that every node accepts until the ID token expires. Otherwise it returns the ID token. If that endpoint is busy, the request fails with `not_ready`.
       security: []
       x-problems:
         "400": [bad_request]

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -230,6 +231,8 @@ const requestTimeout = 10 * time.Second
 type Reply struct {
 	Status int
 	Body   string
+	// retryAfter is the pause that the provider asks for, or 0.
+	retryAfter time.Duration
 }
 
 // Sender posts a form to one of the provider's endpoints, and authenticates the client in one particular way.
@@ -319,17 +322,22 @@ func (c *Client) directSender(inHeader bool) Sender {
 		if inHeader {
 			r.SetBasicAuth(url.QueryEscape(c.ID), url.QueryEscape(c.Secret))
 		}
-		response, err := c.HTTP.Do(r)
-		if err != nil {
-			return Reply{}, err
-		}
-		defer response.Body.Close()
-		body, err := io.ReadAll(response.Body)
-		if err != nil {
-			return Reply{}, err
-		}
-		return Reply{response.StatusCode, string(body)}, nil
+		return roundTrip(c.HTTP, r)
 	}
+}
+
+func roundTrip(client *http.Client, r *http.Request) (Reply, error) {
+	response, err := client.Do(r)
+	if err != nil {
+		return Reply{}, err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err != nil {
+		return Reply{}, err
+	}
+	seconds, _ := strconv.ParseUint(response.Header.Get("Retry-After"), 10, 16) // a date counts as 0
+	return Reply{response.StatusCode, string(body), time.Duration(seconds) * time.Second}, nil
 }
 
 // responseError converts a failed request or an OAuth error response to an Error. It returns nil for success.
@@ -411,7 +419,7 @@ func (i *Issuer) Relays() bool {
 func (i *Issuer) Relay(ctx context.Context, endpoint Endpoint, submitted url.Values) (Reply, error) {
 	if !i.Relays() || !isLoginRequest(endpoint, submitted) {
 		const body = `{"error":"invalid_request","error_description":"The licet node doesn't relay this request"}`
-		return Reply{http.StatusBadRequest, body}, nil
+		return Reply{Status: http.StatusBadRequest, Body: body}, nil
 	}
 	pending := i.pendingLogins.Add(1)
 	defer i.pendingLogins.Add(-1)

@@ -112,11 +112,7 @@ func (i *Issuer) revalidate(ctx context.Context, identity *Identity) (*Identity,
 // trimClaims returns a copy of an identity with only the claims that determine the role and the user's name.
 func (i *Issuer) trimClaims(identity *Identity) *Identity {
 	// The claim of groups keeps only the groups that grant a role.
-	var groups []any
-	if findClaim(identity.Claims, i.options.GroupClaim) != nil {
-		// Keep an empty claim distinct from a missing one, because the two get different error messages.
-		groups = []any{}
-	}
+	groups := []any{}
 	keptClaims := []string{i.options.UserClaim, emailVerifiedClaim}
 	for _, r := range i.rolesOf(identity.Claims) {
 		groups = append(groups, r.Group)
@@ -124,7 +120,10 @@ func (i *Issuer) trimClaims(identity *Identity) *Identity {
 	}
 	trimmed := *identity
 	trimmed.Groups = i.groupsOf(identity)
-	trimmed.Claims = map[string]any{i.options.GroupClaim: groups}
+	trimmed.Claims = map[string]any{}
+	if i.hasGroups(identity) { // an empty claim is an answer, and a missing one is not
+		trimmed.Claims[i.options.GroupClaim] = groups
+	}
 	for _, name := range keptClaims {
 		if value := findClaim(identity.Claims, name); value != nil {
 			trimmed.Claims[name] = value
@@ -346,7 +345,7 @@ func IsLoginToken(token string) bool { return strings.HasPrefix(token, loginHead
 //
 // usedByPool reports whether any pool refers to a group; other groups are dropped if the token gets too large.
 // complete is false if the access token doesn't match or the UserInfo endpoint failed, so that the token may lack a
-// role. Errors are *Error.
+// role. A busy endpoint is an error. Errors are *Error.
 func (i *Issuer) LoginToken(
 	ctx context.Context, tokens Tokens, usedByPool func(group string) bool,
 ) (token string, complete bool, err error) {
@@ -361,7 +360,11 @@ func (i *Issuer) LoginToken(
 	}
 	fromIDToken := i.trimClaims(identity)
 	if i.accessTokenMatches(ctx, tokens) {
-		complete = i.addMissingClaims(ctx, tokens, identity) == nil
+		userInfoErr := i.addMissingClaims(ctx, tokens, identity)
+		if userInfoErr.isBusy() {
+			return "", false, userInfoErr
+		}
+		complete = userInfoErr == nil
 	}
 	identity = i.trimClaims(identity)
 	if reflect.DeepEqual(identity, fromIDToken) && len(tokens.IDToken) <= MaxTokenBytes {

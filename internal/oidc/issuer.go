@@ -4,8 +4,8 @@
 // The provider's keys are fetched only when there is a token to verify, by one request at a time, with a timeout and
 // a pause between attempts. So a provider that is down, slow or hostile only delays the callers who use its tokens.
 //
-// client.go sends OAuth requests, issuer.go verifies tokens, identity.go turns claims into roles, and sign_in.go has
-// the console's sign-in and the cache of keys.
+// client.go sends OAuth requests, issuer.go verifies tokens, identity.go turns claims into roles, user_info.go adds
+// the claims that a token lacks, and sign_in.go has the console's sign-in and the cache of keys.
 package oidc
 
 import (
@@ -202,12 +202,13 @@ func expiredError(at time.Time) *Error {
 // Endpoint names one of a provider's endpoints, as its discovery document does.
 type Endpoint string
 
-// The endpoints that a [Client] uses.
+// The endpoints that licet uses.
 const (
 	authEndpoint       Endpoint = "authorization_endpoint"
 	TokenEndpoint      Endpoint = "token_endpoint"
 	DeviceEndpoint     Endpoint = "device_authorization_endpoint"
 	RevocationEndpoint Endpoint = "revocation_endpoint"
+	userInfoEndpoint   Endpoint = "userinfo_endpoint"
 )
 
 // Discovery is what a [Client] needs from a provider's discovery document.
@@ -253,7 +254,7 @@ func discoveryOf(provider *gooidc.Provider) Discovery {
 	var document map[string]any
 	_ = provider.Claims(&document) // the library has already parsed it
 	d := Discovery{URLs: map[Endpoint]string{}, supportedScopes: claimStrings(document["scopes_supported"])}
-	for _, name := range []Endpoint{authEndpoint, TokenEndpoint, DeviceEndpoint, RevocationEndpoint} {
+	for _, name := range []Endpoint{authEndpoint, TokenEndpoint, DeviceEndpoint, RevocationEndpoint, userInfoEndpoint} {
 		if address, _ := document[string(name)].(string); strings.HasPrefix(address, "https://") {
 			d.URLs[name] = address
 		}
@@ -297,7 +298,6 @@ type metadata struct {
 	algorithms []jose.SignatureAlgorithm
 	fetchedAt  time.Time
 	// The remaining fields are for signing in and out with a browser.
-	provider   *gooidc.Provider
 	discovery  Discovery
 	signOutURL string
 }
@@ -324,7 +324,6 @@ func (i *Issuer) fetchMetadata(ctx context.Context) (*metadata, error) {
 	if len(meta.algorithms) == 0 {
 		return nil, fmt.Errorf("the identity provider supports none of the signing algorithms %v", algorithms)
 	}
-	meta.provider = provider
 	meta.discovery = discoveryOf(provider)
 	meta.signOutURL, _ = document.SignOut.(string) // optional, so a value of another type is ignored
 	meta.keys, err = i.fetchKeys(ctx, document.Keys)

@@ -2,14 +2,11 @@ package oidc
 
 import (
 	"context"
-	"errors"
 	"fmt"
+	"maps"
 	"net/url"
 	"strings"
 	"time"
-
-	gooidc "github.com/coreos/go-oidc/v3/oidc"
-	"golang.org/x/oauth2"
 )
 
 // SignInURL returns the identity provider's page on which a user of the console signs in. Errors are *Error.
@@ -38,6 +35,8 @@ type SignIn struct {
 	Token, Refresh string
 	// Scope is what a renewal asks for. See [Client.Refresh].
 	Scope string
+	// GroupsUnknown is set if the ID token has no groups, and the UserInfo endpoint has failed.
+	GroupsUnknown bool
 }
 
 // Redeem exchanges the code that a browser brought back for the person's identity and tokens.
@@ -51,36 +50,46 @@ func (i *Issuer) Redeem(ctx context.Context, a Attempt, code string) (SignIn, er
 	if err != nil {
 		return SignIn{}, err
 	}
-	nonceMatches := func(identity *Identity) bool { return identity.Claims["nonce"] == a.Nonce }
-	return i.acceptTokens(ctx, tokens, nonceMatches)
-}
-
-// acceptTokens verifies a response of the token endpoint. matchesSignIn checks that it is for this sign-in.
-func (i *Issuer) acceptTokens(ctx context.Context, tokens Tokens, matchesSignIn func(*Identity) bool) (SignIn, error) {
 	if tokens.IDToken == "" {
 		return SignIn{}, unauthorized(
 			"Ask an operator to allow the openid scope for this client at the identity provider.",
 			"The identity provider's response has no ID token.")
 	}
+
 	identity, failure := i.identifyWithAllClaims(ctx, tokens.IDToken)
 	if failure != nil {
 		return SignIn{}, failure.withCause()
 	}
-	if !matchesSignIn(identity) {
-		return SignIn{}, unauthorized("Try again.", "The identity provider's token belongs to another sign-in.")
+	if identity.Claims["nonce"] != a.Nonce {
+		return SignIn{}, otherSignInError()
 	}
-	// The token's own claims may be enough, so userInfoErr matters only if the user is rejected below.
+
 	userInfoErr := i.addMissingClaims(ctx, tokens, identity)
+	if userInfoErr.isBusy() {
+		return SignIn{}, userInfoErr
+	}
+	result := SignIn{Token: tokens.IDToken, Refresh: tokens.RefreshToken, Scope: tokens.Scope}
+	return i.admit(result, identity, userInfoErr)
+}
+
+func otherSignInError() *Error {
+	return unauthorized("Try again.", "The identity provider's token belongs to another sign-in.")
+}
+
+// admit gives a sign-in its identity, unless the user has neither a role nor a name. userInfoErr may be nil.
+func (i *Issuer) admit(s SignIn, identity *Identity, userInfoErr *Error) (SignIn, error) {
 	// principalOfIdentity fails for a user without a role. If it still names the person, they may sign in to see their
 	// own seats.
 	if p, failure := i.principalOfIdentity(identity); failure != nil && p.Person == "" {
 		if userInfoErr != nil {
-			cause := truncateError(userInfoErr)
-			failure.text += " The identity provider's UserInfo endpoint can't be used: " + cause + "."
+			failure.text += " " + userInfoErr.withCause().text
 		}
-		return SignIn{}, failure
+		return s, failure
 	}
-	return SignIn{Identity: i.trimClaims(identity), Token: tokens.IDToken, Refresh: tokens.RefreshToken, Scope: tokens.Scope}, nil
+
+	s.Identity = i.trimClaims(identity)
+	s.GroupsUnknown = userInfoErr != nil && !i.hasGroups(identity)
+	return s, nil
 }
 
 // FormatOAuthError puts an issuer's error code and description on one line of bounded length.
@@ -90,53 +99,6 @@ func FormatOAuthError(code, description string) string {
 		return fmt.Sprintf("%.60s", code)
 	}
 	return fmt.Sprintf("%.400s (%.60s)", strings.TrimSuffix(description, "."), code)
-}
-
-// addMissingClaims adds claims that the verified ID token lacks, and logs a failure. Okta returns groups and
-// email_verified only from its UserInfo endpoint.
-func (i *Issuer) addMissingClaims(ctx context.Context, tokens Tokens, identity *Identity) error {
-	meta := i.cache.Load()
-	p, failure := i.principalOfIdentity(identity)
-	hasUserAndGroups := p.Person != "" && (failure == nil || findClaim(identity.Claims, i.options.GroupClaim) != nil)
-	if hasUserAndGroups || !strings.HasPrefix(meta.provider.UserInfoEndpoint(), "https://") {
-		return nil
-	}
-	err := i.addUserInfo(ctx, meta, tokens, identity)
-	if err != nil {
-		i.options.Log.Warn("the identity provider's UserInfo endpoint can't be used", "reason", truncateError(err))
-	}
-	return err
-}
-
-// addUserInfo fetches claims from the provider's UserInfo endpoint, and adds those that the identity lacks.
-func (i *Issuer) addUserInfo(ctx context.Context, meta *metadata, tokens Tokens, identity *Identity) error {
-	ctx, cancel := context.WithTimeout(gooidc.ClientContext(ctx, i.client), fetchTimeout)
-	defer cancel()
-	info, err := meta.provider.UserInfo(ctx, oauth2.StaticTokenSource(&oauth2.Token{AccessToken: tokens.AccessToken}))
-	if err != nil {
-		return err
-	}
-	// OpenID Connect Core 1.0, section 5.3.2.
-	if info.Subject != identity.Subject {
-		return errors.New("its subject differs from the token's")
-	}
-	var extraClaims map[string]any
-	if err := info.Claims(&extraClaims); err != nil {
-		return err
-	}
-	// email_verified only applies to the address that came with it.
-	switch tokenEmail, _ := identity.Claims["email"].(string); {
-	case tokenEmail == "":
-		delete(identity.Claims, emailVerifiedClaim) // the address will come from UserInfo, so the flag must too
-	case info.Email != "" && !strings.EqualFold(tokenEmail, info.Email):
-		delete(extraClaims, emailVerifiedClaim) // the token's address stays, and UserInfo's flag is about another one
-	}
-	for name, value := range extraClaims {
-		if identity.Claims[name] == nil {
-			identity.Claims[name] = value
-		}
-	}
-	return nil
 }
 
 // SignOutURL returns the page that ends a browser's session at the provider, or "" if there is none. The ID token
@@ -300,8 +262,9 @@ const RecheckInterval = 10 * time.Minute
 // Now returns the current time of the clock against which tokens are checked.
 func (i *Issuer) Now() time.Time { return i.options.Now() }
 
-// Renew exchanges a sign-in's refresh token for the person's current identity. Errors are *Error. Their RetryAfter
-// is 0 if the provider has rejected the person, and positive if it was unreachable.
+// Renew exchanges a sign-in's refresh token for the person's current identity. Even with an error, the result has the
+// refresh token to use next time. Errors are *Error. Their RetryAfter is positive during an outage of the provider, and
+// 0 if the person has to sign in again.
 func (i *Issuer) Renew(ctx context.Context, current SignIn) (SignIn, error) {
 	// The timeout is short, because a user is waiting for a page of the console.
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
@@ -311,22 +274,41 @@ func (i *Issuer) Renew(ctx context.Context, current SignIn) (SignIn, error) {
 		return current, failure
 	}
 	tokens, err := i.consoleClient(meta).Refresh(ctx, current.Refresh, current.Scope)
-	if err != nil {
-		return current, err
-	}
 	current.Refresh = tokens.RefreshToken
-	// The response need not have an ID token (OpenID Connect Core 1.0, section 12.2).
-	if tokens.IDToken == "" {
-		identity := *current.Identity
-		identity.Ends = i.Now().Add(RecheckInterval).Unix()
-		current.Identity = &identity
-		return current, nil
-	}
-	samePerson := func(identity *Identity) bool { return identity.Subject == current.Identity.Subject }
-	next, err := i.acceptTokens(ctx, tokens, samePerson)
 	if err != nil {
 		return current, err
 	}
-	next.Scope = current.Scope
-	return next, nil
+
+	// The response need not have an ID token (OpenID Connect Core 1.0, section 12.2). All claims are then missing.
+	previous := current.Identity
+	ends := max(previous.Ends, i.Now().Add(RecheckInterval).Unix())
+	identity := &Identity{Subject: previous.Subject, Ends: ends, Key: previous.Key, Claims: map[string]any{}}
+	if tokens.IDToken != "" {
+		identity, failure = i.identifyWithAllClaims(ctx, tokens.IDToken)
+		if failure != nil {
+			return current, failure.withCause()
+		}
+		if identity.Subject != previous.Subject {
+			return current, otherSignInError()
+		}
+		current.Token = tokens.IDToken
+	}
+
+	userInfoErr := i.addMissingClaims(ctx, tokens, identity)
+	if !i.hasGroups(identity) && (i.hasGroups(previous) || tokens.IDToken == "") {
+		if userInfoErr != nil {
+			return current, userInfoErr.withCause()
+		}
+		// Only a new sign-in tells whether the user has left their last group, or renewals just don't list groups.
+		return current, unauthorized("Sign in again.", "The identity provider's renewal has no %s claim.",
+			i.options.GroupClaim)
+	}
+
+	// The user keeps their name unless the provider has sent another, because blocks and personal roles go by it.
+	nameClaims := maps.Clone(previous.Claims)
+	if nameClaims["email"] == nil {
+		delete(nameClaims, emailVerifiedClaim) // it is about an address that the session hasn't kept
+	}
+	identity.addClaims(nameClaims)
+	return i.admit(current, identity, userInfoErr)
 }

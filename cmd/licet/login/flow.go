@@ -69,8 +69,11 @@ func (login *savedLogin) signIn(s *command.Session, config apiv1.LoginProvider) 
 	}
 	// Trade the provider's tokens for one of the cluster, which has the user's role.
 	token, err := login.exchangeToken(ctx, s, tokens)
+	if token == "" {
+		return err
+	}
 	if err != nil {
-		// exchangeToken returns a usable token even then, but it has only the claims of the provider's ID token.
+		// The token has only the claims of the provider's ID token.
 		s.Note("you may lack a role that you have in the console. %v", err)
 	}
 	login.setToken(token)
@@ -273,8 +276,9 @@ func (login *savedLogin) relaySender(s *command.Session) oidc.Sender {
 	}
 }
 
-// exchangeToken trades the provider's tokens for a cluster token. It returns a usable token even with an error: the
-// ID token if the exchange has failed, or the cluster token if the error is only the cluster's warning.
+// exchangeToken trades the provider's tokens for a cluster token. It returns no token if the node asks for another
+// try later. With any other error, the token is usable: it is the ID token if the exchange has failed, or the cluster
+// token if the error is only the cluster's warning.
 func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, tokens oidc.Tokens) (string, error) {
 	c, err := login.connect(s)
 	if err != nil {
@@ -288,6 +292,8 @@ func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, 
 	case code == apiv1.CodeRouteNotFound, code == apiv1.CodeUnauthorized:
 		// Earlier releases don't have the route. If the token is invalid, the next request reports that.
 		return tokens.IDToken, nil
+	case code == apiv1.CodeNotReady:
+		return "", err
 	case err != nil:
 		return tokens.IDToken, err
 	case answer.Value.Warning != "":
@@ -327,7 +333,7 @@ func (login *savedLogin) refresh(ctx context.Context, s *command.Session) error 
 	}
 
 	token, err := login.exchangeToken(ctx, s, tokens)
-	if err != nil && oidc.IsLoginToken(login.Token) && !oidc.IsLoginToken(token) {
+	if token == "" || err != nil && oidc.IsLoginToken(login.Token) && !oidc.IsLoginToken(token) {
 		// With only the ID token, the user would lack their role until the next refresh. After any other error, the
 		// new token is good enough.
 		return command.Failf(command.ExitUnreachable, "Try again later.",

@@ -192,7 +192,7 @@ func (req *Request) renewOnce(sess session) session {
 	return sess
 }
 
-// renewAtIssuer uses the refresh token. If the issuer rejects it, the returned session has expired.
+// renewAtIssuer uses the refresh token. If the user has to sign in again, the returned session has expired.
 func (req *Request) renewAtIssuer(sess session) session {
 	old := oidc.SignIn{Identity: sess.Identity, Token: sess.Token, Refresh: sess.Refresh, Scope: sess.Scope}
 	// The refresh token may be used up even if the browser has stopped waiting.

@@ -47,8 +47,23 @@ type provider struct {
 	noSignOut bool
 	// refresh begins its refresh tokens, each of which works once. Without it, it gives none.
 	refresh string
-	// bare leaves the ID token out of the answer to a refresh token. down makes the token endpoint fail.
-	bare, down bool
+	// bare leaves the ID token out of the answer to a refresh token, and wantsScope does so unless the request has the
+	// scope openid. rejectsScope refuses a renewal that has any scope.
+	bare, wantsScope, rejectsScope bool
+	// granted is the scope in its answers, if any. A renewal must not ask for more than that and openid.
+	granted any
+	// signsUserInfo makes the UserInfo endpoint answer with a token.
+	signsUserInfo bool
+	// faults replace the answers at some paths.
+	faults map[string]http.HandlerFunc
+}
+
+func status(code int, body string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) { http.Error(w, body, code) }
+}
+
+func (p *provider) fail(path string, fault http.HandlerFunc) {
+	p.faults = map[string]http.HandlerFunc{path: fault}
 }
 
 // company is a mock issuer, a console that trusts it, and a browser.
@@ -57,6 +72,7 @@ type company struct {
 	t               *testing.T
 	issuer, console *httptest.Server
 	browser         *http.Client
+	verifier        *oidc.Issuer
 	key             *ecdsa.PrivateKey
 	ahead           atomic.Int64
 	overLimit       atomic.Bool
@@ -73,13 +89,18 @@ type company struct {
 	longest int
 }
 
-func startCompany(t *testing.T, p provider) *company {
+func newKey(t *testing.T) *ecdsa.PrivateKey {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c := &company{provider: p, t: t, key: key, keyID: "one"}
+	return key
+}
+
+func startCompany(t *testing.T, p provider) *company {
+	t.Helper()
+	c := &company{provider: p, t: t, key: newKey(t), keyID: "one"}
 	c.issuer = httptest.NewTLSServer(http.HandlerFunc(c.serveIssuer))
 	t.Cleanup(c.issuer.Close)
 	authorities := x509.NewCertPool()
@@ -94,6 +115,7 @@ func startCompany(t *testing.T, p provider) *company {
 	if err != nil {
 		t.Fatal(err)
 	}
+	c.verifier = issuer
 	api := func(w http.ResponseWriter, r *http.Request) {
 		p, err := issuer.Principal(r.Context(), strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
 		if err != nil && p.Person == "" {
@@ -146,6 +168,10 @@ func (c *company) serveIssuer(w http.ResponseWriter, r *http.Request) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	w.Header().Set("Content-Type", "application/json")
+	if fault := c.faults[r.URL.Path]; fault != nil {
+		fault(w, r)
+		return
+	}
 	at, out := c.issuer.URL, json.NewEncoder(w)
 	switch r.URL.Path {
 	case "/.well-known/openid-configuration":
@@ -182,16 +208,22 @@ func (c *company) serveIssuer(w http.ResponseWriter, r *http.Request) {
 		}
 		all := claims{"sub": "one"}
 		maps.Copy(all, c.userInfo)
-		_ = out.Encode(all)
+		text, _ := json.Marshal(all)
+		if c.signsUserInfo {
+			w.Header().Set("Content-Type", "application/jwt")
+			text = []byte(oidctest.SignIDToken(c.key, "one", "ES256", string(text)))
+		}
+		_, _ = w.Write(text)
 	}
 }
 
 func (c *company) serveToken(w http.ResponseWriter, r *http.Request) {
 	answer := claims{"access_token": "opaque", "token_type": "Bearer", "id_token": c.token(r.FormValue("code"))}
+	scopes := strings.Fields(r.FormValue("scope"))
+	notGranted := func(scope string) bool {
+		return c.granted != nil && scope != "openid" && !strings.Contains(fmt.Sprint(c.granted), scope)
+	}
 	switch given := r.FormValue("refresh_token"); {
-	case c.down:
-		w.WriteHeader(http.StatusBadGateway)
-		return
 	case len(c.refusals) > 0:
 		w.WriteHeader(http.StatusBadRequest)
 		fmt.Fprint(w, c.refusals[0])
@@ -202,11 +234,20 @@ func (c *company) serveToken(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusBadRequest)
 		fmt.Fprint(w, `{"error":"invalid_grant"}`)
 		return
+	case c.rejectsScope && len(scopes) > 0:
+		status(http.StatusBadRequest, `{"error":"invalid_request"}`)(w, r)
+		return
+	case slices.ContainsFunc(scopes, notGranted):
+		status(http.StatusBadRequest, `{"error":"invalid_scope"}`)(w, r)
+		return
 	default:
 		c.refreshes++
-		if c.bare {
+		if c.bare || c.wantsScope && !slices.Contains(scopes, "openid") {
 			delete(answer, "id_token")
 		}
+	}
+	if c.granted != nil {
+		answer["scope"] = c.granted
 	}
 	if c.refresh != "" {
 		answer["refresh_token"] = fmt.Sprint(c.refresh, c.refreshes)
@@ -216,6 +257,15 @@ func (c *company) serveToken(w http.ResponseWriter, r *http.Request) {
 
 // browse opens a page, or sends a form, and fails unless the last page has the words.
 func (c *company) browse(path string, form url.Values, words string) http.Header {
+	c.t.Helper()
+	page, header := c.open(path, form)
+	if !strings.Contains(page, words) {
+		c.t.Fatalf("%s: %q is not in %s", path, words, page)
+	}
+	return header
+}
+
+func (c *company) open(path string, form url.Values) (string, http.Header) {
 	c.t.Helper()
 	method := "POST"
 	if form == nil {
@@ -229,10 +279,7 @@ func (c *company) browse(path string, form url.Values, words string) http.Header
 	}
 	defer answer.Body.Close()
 	body, _ := io.ReadAll(answer.Body)
-	if page := html.UnescapeString(string(body)); !strings.Contains(page, words) {
-		c.t.Fatalf("%s: %q is not in %s", path, words, page)
-	}
-	return answer.Header
+	return html.UnescapeString(string(body)), answer.Header
 }
 
 const signInPath = "/sign-in/issuer?next=/time-zone"
@@ -259,6 +306,13 @@ func TestSignInAtProviders(t *testing.T) {
 			provider{id: bob, userInfo: claims{"email": "Bob@example.com", "email_verified": "true"}},
 			">bob@example.com</span>",
 		},
+		"several addresses at UserInfo": {
+			provider{userInfo: claims{"groups": "admins", "email": []string{"a@example.com", "b@example.com"}}},
+			"somebody · operator",
+		},
+		"UserInfo is broken": {
+			provider{id: claims{"email": "bob@example.com", "email_verified": true}}, "you may lack a role",
+		},
 		"UserInfo is not needed":   {provider{id: admins}, "somebody · operator"},
 		"a scope of another realm": {provider{id: admins, lacks: []string{"groups"}}, "operator"},
 		"only openid":              {provider{id: admins, lacks: []string{"email"}}, "operator"},
@@ -281,8 +335,16 @@ func TestFailedSignInSaysWhy(t *testing.T) {
 		"oidc.user_claim": {
 			id: claims{"email_verified": true}, userInfo: claims{"email": "eve@example.com"},
 		},
-		"its subject differs":             {id: bob, userInfo: claims{"sub": "two", "email_verified": true}},
-		"out of order":                    {id: bob},
+		"its subject differs": {id: bob, userInfo: claims{"sub": "two", "email_verified": true}},
+		"out of order":        {id: bob},
+		"neither JSON nor a valid token": {
+			id: bob, faults: map[string]http.HandlerFunc{"/userinfo": status(http.StatusOK,
+				oidctest.SignIDToken(newKey(t), "one", "ES256", `{"sub":"one","groups":"admins"}`))},
+		},
+		"status 429": {
+			id:     claims{"email": "bob@example.com", "email_verified": true},
+			faults: map[string]http.HandlerFunc{"/userinfo": status(http.StatusTooManyRequests, "")},
+		},
 		"sent no groups claim":            {userInfo: claims{}},
 		"expected audience":               {id: claims{"aud": "other"}},
 		"Invalid scopes (invalid_scope)":  {lacks: []string{"openid"}},

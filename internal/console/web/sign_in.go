@@ -165,6 +165,10 @@ func FinishIssuerSignIn(req *Request) (*ui.Page, error) {
 	if err := req.startSession(sess); err != nil {
 		return req.logSignInFailure(err)
 	}
+	if result.GroupsUnknown {
+		req.setFlash("This server can't get your groups from the identity provider, so you may lack a role. " +
+			"If you do, sign in again later.")
+	}
 	if attempt.Anew {
 		// The user has entered their credentials again, so later sign-ins needn't ask for them.
 		req.markSignedOut(false)
