@@ -1,9 +1,11 @@
 package e2e
 
 import (
+	"cmp"
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -43,6 +45,15 @@ type providerSettings struct {
 	// userInfo keeps the groups out of the ID token.
 	userInfo            bool
 	noOffline, noDevice bool
+	// bare leaves the ID token out of a refresh, and wantsScope does so unless the request has the scope openid.
+	// rejectsScope refuses a refresh that has any scope.
+	bare, wantsScope, rejectsScope bool
+	// withholds is a scope that the provider silently doesn't grant. It then lists the others in its response.
+	withholds string
+	// userInfoStatus makes the UserInfo endpoint fail.
+	userInfoStatus int
+	// removed takes Ann out of the group ops.
+	removed bool
 }
 
 func startLoginProvider(t *testing.T, lifetime time.Duration) *loginProvider {
@@ -114,8 +125,11 @@ func (p *loginProvider) serve(w http.ResponseWriter, r *http.Request) {
 		}
 		back.Set("state", r.FormValue("state"))
 		http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+back.Encode(), http.StatusFound)
+	case path == "/userinfo" && p.userInfoStatus != 0:
+		w.Header().Set("Retry-After", "60")
+		w.WriteHeader(p.userInfoStatus)
 	case path == "/userinfo" && strings.Contains(r.Header.Get("Authorization"), "groups"):
-		fmt.Fprint(w, `{"sub":"ann","groups":["ops"]}`)
+		fmt.Fprintf(w, `{"sub":"ann","groups":[%q]}`, p.group())
 	case path == "/userinfo":
 		fmt.Fprint(w, `{"sub":"ann"}`)
 	case r.FormValue("client_secret") != secret:
@@ -124,6 +138,8 @@ func (p *loginProvider) serve(w http.ResponseWriter, r *http.Request) {
 		delete(p.grants, r.FormValue("token"))
 	case p.refreshDown.Load() && r.FormValue("grant_type") == "refresh_token":
 		w.WriteHeader(http.StatusServiceUnavailable)
+	case path == "/token" && p.rejectsScope && r.Form.Has("scope"):
+		oauthError(w, "invalid_request")
 	case path == "/token":
 		p.issue(w, r)
 	case p.noDevice, p.native != "" && !isNative:
@@ -135,6 +151,13 @@ func (p *loginProvider) serve(w http.ResponseWriter, r *http.Request) {
 			`{"device_code":%q,"user_code":"WDJB-MJHT","verification_uri":"%s/activate","interval":1,"expires_in":600}`,
 			p.grant(r.Form), p.URL)
 	}
+}
+
+func (p *loginProvider) group() string {
+	if p.removed {
+		return "staff"
+	}
+	return "ops"
 }
 
 func (p *loginProvider) issue(w http.ResponseWriter, r *http.Request) {
@@ -150,6 +173,9 @@ func (p *loginProvider) issue(w http.ResponseWriter, r *http.Request) {
 	case p.noOffline && hasScope(asked, "offline_access"):
 		oauthError(w, "not_allowed")
 		return
+	case hasScope(r.Form, p.withholds):
+		oauthError(w, "invalid_scope")
+		return
 	case refresh:
 		p.refreshes++
 	}
@@ -157,6 +183,15 @@ func (p *loginProvider) issue(w http.ResponseWriter, r *http.Request) {
 	if p.userInfo {
 		claims["groups"] = nil
 	}
-	fmt.Fprintf(w, `{"access_token":%q,"token_type":"Bearer","id_token":%q,"refresh_token":%q}`,
-		url.QueryEscape(asked.Get("scope")), p.token(p.t, "ann", "ops", claims), p.grant(asked))
+	scope := cmp.Or(r.FormValue("scope"), asked.Get("scope"))
+	answer := map[string]string{
+		"access_token": url.QueryEscape(scope), "token_type": "Bearer", "refresh_token": p.grant(asked),
+	}
+	if p.withholds != "" {
+		answer["scope"] = strings.ReplaceAll(scope, p.withholds, "")
+	}
+	if omitted := p.bare || p.wantsScope && !hasScope(r.Form, "openid"); !refresh || !omitted {
+		answer["id_token"] = p.token(p.t, "ann", p.group(), claims)
+	}
+	_ = json.NewEncoder(w).Encode(answer)
 }

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/licet/licet/e2e/seed"
 )
 
 // user is somebody with a home directory of their own, and no variables of licet.
@@ -56,7 +58,7 @@ func (u user) expire() {
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		u.t.Errorf("the login is no secret: %v, %v", info, err)
 	}
-	saved["token"] = "expired"
+	saved["token"] = fmt.Sprint(saved["token"], "-expired") // its header still tells who has signed it
 	saved["oidc"].(map[string]any)["expires"] = "2020-01-01T00:00:00Z"
 	text, _ = json.Marshal(saved)
 	if err := os.WriteFile(file, text, 0o600); err != nil {
@@ -209,6 +211,57 @@ func TestLoginWithNativeClient(t *testing.T) {
 			t.Errorf("%d refresh tokens work after the logout, want none", n)
 		}
 	}
+}
+
+// A refresh brings the user's current groups, whatever the provider makes of its scopes. An outage of UserInfo fails
+// the command, and leaves the login as it was.
+func TestRandomLoginRefreshes(t *testing.T) {
+	t.Parallel()
+	p := startLoginProvider(t, time.Hour)
+	with := p.setupWithSecret()
+	with.nodes = []string{"lyon"}
+	c := startCluster(t, with)
+	ca := c.path("id-ca.pem")
+	login := []string{c.Endpoints()[0], "--ca", ca}
+	u := newUser(t).with("BROWSER=curl -sL -o /dev/null --cacert " + ca)
+	r := seed.Rand(t.Name())
+
+	for n := range 6 {
+		x := providerSettings{
+			lifetime: time.Hour, wantsScope: n%3 == 1, rejectsScope: n%3 == 2, userInfo: n%2 == 0,
+			secret: []string{"", "made-up"}[r.IntN(2)], withholds: []string{"", "profile"}[r.IntN(2)],
+		}
+		p.set(x)
+		u.logIn("with the role operator", login...)
+		for range 3 {
+			x.removed = r.IntN(3) == 0
+			u.expire()
+			if x.userInfo {
+				x.userInfoStatus = []int{429, 500, 503}[r.IntN(3)]
+				p.set(x)
+				u.want(6, "UserInfo endpoint", "token", "self")
+				x.userInfoStatus = 0
+			}
+
+			p.set(x)
+			if x.removed {
+				u.want(3, "no role", "token", "self")
+			} else {
+				u.want(0, "operator", "token", "self")
+			}
+			if t.Failed() {
+				t.Fatalf("the provider has %+v", x)
+			}
+		}
+	}
+
+	p.set(providerSettings{lifetime: time.Hour, bare: true})
+	u.logIn("with the role operator", login...)
+	p.set(providerSettings{lifetime: time.Hour, bare: true, userInfo: true, userInfoStatus: 429})
+	u.want(6, "is busy (status 429)", append([]string{"login"}, login...)...)
+	u.want(0, "operator", "token", "self")
+	u.expire()
+	u.want(2, "sent no new ID token", "token", "self")
 }
 
 // setupWithSecret configures a cluster whose client at the provider has the secret "made-up".
