@@ -30,10 +30,10 @@ const (
 	// outcomes counts as busy. For the next second, rounds run every busyInterval, so that the cache stays small.
 	busyOutcomes = 300
 	busyInterval = 100 * time.Millisecond
-	// A seat snapshot is taken after minEntriesPerSnapshot audit entries, or after entriesPerLease for each lease
-	// if that is more. This keeps the cost per entry low, however many leases there are.
+	// A seat snapshot is taken after minEntriesPerSnapshot audit entries, or after entriesPerRow for each lease and
+	// ticket if that is more. This keeps the cost per entry low, however many of those there are.
 	minEntriesPerSnapshot = 10_000
-	entriesPerLease       = 4
+	entriesPerRow         = 4
 	// estimateInterval is how often the node works out how far back its history will reach.
 	estimateInterval = 2 * time.Second
 )
@@ -169,7 +169,8 @@ func (k *Keeper) snapshotSeatsIfDue(v *fsm.View, yield func() error) error {
 	if state.seatSnapshotMs == 0 {
 		state.seatSnapshotMs = v.Clock().WallMs // there is no snapshot yet, so the day counts from now
 	}
-	manyEntries := lastEntry-snapshotEntry >= uint64(max(minEntriesPerSnapshot, entriesPerLease*v.LeaseCount()))
+	rows := v.LeaseCount() + v.WaitingTicketCount()
+	manyEntries := lastEntry-snapshotEntry >= uint64(max(minEntriesPerSnapshot, entriesPerRow*rows))
 	// The cluster's clock may have been set back since the snapshot.
 	snapshotMs := v.ClockSetbacks().CorrectedMs(snapshotEntry, state.seatSnapshotMs)
 	dayHasPassed := v.Clock().WallMs-snapshotMs >= (24 * time.Hour).Milliseconds()
