@@ -79,7 +79,7 @@ func (t *Tables) indexTicket(d store.Direction, ticket *Ticket) {
 func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticket) {
 	user := loginHash(ticket.Ask.User)
 	store.UpdateIndex(&t.TicketsByPool, d, PoolKey{Pool: pool, ID: ticket.ID})
-	store.UpdateIndex(&t.ticketUsers, d, ticketKey{pool, user, ticket.turn()})
+	store.UpdateIndex(&t.ticketUsers, d, userTicketKey{user, pool, ticket.turn()})
 	t.updateLingerWaits(pool, user)
 }
 
@@ -167,6 +167,16 @@ func (a ticketKey) less(b ticketKey) bool {
 		return a.ms < b.ms
 	}
 	return a.id < b.id
+}
+
+// userTicketKey orders the tickets of a login by their pools and turns.
+type userTicketKey struct {
+	loginHash, pool uint64
+	turn
+}
+
+func (a userTicketKey) less(b userTicketKey) bool {
+	return ticketKey{a.loginHash, a.pool, a.turn}.less(ticketKey{b.loginHash, b.pool, b.turn})
 }
 
 func (t *Tables) indexLane(d store.Direction, p *Pool, ticket *Ticket) {

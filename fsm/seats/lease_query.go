@@ -285,7 +285,12 @@ func (t *Tables) SeatsOf(users []string, inPool func(pool string) bool, limit in
 		return refusal != nil
 	}
 	leases = slices.DeleteFunc(t.Leases(f), endedOrLingering)
-	for _, p := range slices.DeleteFunc(t.PoolDefinitions(), func(p *Pool) bool { return !inPool(p.Name) }) {
+
+	pools := lists.SortedSet(slices.Concat(lists.Map(f.Users, t.poolsWithTicketsOf)...))
+	for _, p := range lists.Map(pools, t.PoolDefinition) {
+		if !inPool(p.Name) || t.OnlyCustomer != "" && t.CustomerOf(p.Contract) != t.OnlyCustomer {
+			continue
+		}
 		for _, user := range f.Users {
 			tickets = append(tickets, t.UserTicketStatuses(p, user, limit-len(tickets))...)
 		}

@@ -231,8 +231,8 @@ func (t *Tables) updateLingerWaits(pool, user uint64) {
 		return // there is nobody to add or remove
 	}
 	lease, _ := store.FirstFrom(t.LingeringLeases, lingerKey{pool: pool, loginHash: user})
-	ticket, _ := store.FirstFrom(t.ticketUsers, ticketKey{pool: pool, nameHash: user})
+	ticket, _ := store.FirstFrom(t.ticketUsers, userTicketKey{loginHash: user, pool: pool})
 	hasLease := lease.pool == pool && lease.loginHash == user
-	hasTicket := ticket.pool == pool && ticket.nameHash == user
+	hasTicket := ticket.pool == pool && ticket.loginHash == user
 	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasLease && hasTicket), PoolKey{Pool: pool, group: user})
 }

@@ -79,7 +79,7 @@ type Tables struct {
 	endedBorrows     store.Index[PoolKey]        // the endings of borrows, by borrower
 
 	TicketsByPool  store.Index[PoolKey]
-	ticketUsers    store.Index[ticketKey] // tickets by user
+	ticketUsers    store.Index[userTicketKey]
 	ticketPlaces   store.Index[ticketKey] // waiting tickets by each of their places
 	invitations    store.Index[ticketKey] // invited tickets, likewise
 	holdingPlaces  store.Index[holdingPlace]
@@ -168,7 +168,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("ticketsByPool", &t.TicketsByPool, PoolKey.less))
 	visit(store.DerivedIndex("waitingTickets", &t.WaitingTickets, ticketKey.less))
 	visit(store.DerivedIndex("ticketProducts", &t.ticketProducts, ticketKey.less))
-	visit(store.DerivedIndex("ticketUsers", &t.ticketUsers, ticketKey.less))
+	visit(store.DerivedIndex("ticketUsers", &t.ticketUsers, userTicketKey.less))
 	visit(store.DerivedIndex("waiters", &t.waiters, waiterKey.less))
 	visit(store.DerivedIndex("waiterCounts", &t.WaiterCounts, waiterKey.less))
 	visit(store.DerivedIndex("choosers", &t.choosers, store.OwnedID.Less))

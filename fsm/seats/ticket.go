@@ -438,7 +438,20 @@ func (t *Tables) ticketOfHolder(id uint64, holder []byte) (*Ticket, *Pool, *fsmp
 
 func (t *Tables) ticketsOfUser(p *Pool, user string) iter.Seq[*Ticket] {
 	samePerson := func(x *Ticket) bool { return t.personIn(p, x.Ask.User) == t.personIn(p, user) }
-	return lists.Where(t.ticketsUnder(t.ticketUsers, p, loginHash(user)), samePerson)
+	from := userTicketKey{loginHash: loginHash(user), pool: p.ID}
+	idWhileInRange := func(k userTicketKey) (uint64, bool) { return k.id, k.loginHash == from.loginHash && k.pool == p.ID }
+	return lists.Where(store.RowsBy(t.TicketTable, t.ticketUsers, from, idWhileInRange), samePerson)
+}
+
+// poolsWithTicketsOf returns the names of the pools in which a user's login has tickets.
+func (t *Tables) poolsWithTicketsOf(user string) (names []string) {
+	login := loginHash(user)
+	key, ok := store.FirstFrom(t.ticketUsers, userTicketKey{loginHash: login})
+	for ok && key.loginHash == login {
+		names = append(names, t.PoolByID(key.pool).Name)
+		key, ok = store.FirstFrom(t.ticketUsers, userTicketKey{loginHash: login, pool: key.pool + 1})
+	}
+	return names
 }
 
 // ticketsUnder yields in queue order a pool's tickets under the hash of a name. The caller must compare the name.
