@@ -294,9 +294,12 @@ func (x *mixedStep) charges() string {
 
 // chargeOfLease checks a lease that has just come to some seats, or whose seats have just come to a contract.
 func (x *mixedStep) chargeOfLease(p *seats.Pool, now seatsOfRow, l *seats.Lease, fresh bool) string {
-	_, old := x.was.LeaseTable.Get(l.ID)
+	before, old := x.was.LeaseTable.Get(l.ID)
 	if x.asks[l.ID] == nil || old && !fresh || !x.settled && x.contract(now.contract).HasEnded(x.now.Now) {
 		return ""
+	}
+	if old && slices.Contains(before.Held.Charge.GetSuccessors(), now.contract) {
+		return "" // the borrow's token works even if the vendor has revised its successor meanwhile (rule C5)
 	}
 	ask := store.Clone(x.asks[l.ID])
 	ask.Product = l.Product

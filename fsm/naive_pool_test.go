@@ -100,7 +100,8 @@ func (n *naive) putPool(out *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	n.pools = append(n.pools, next)
 	for _, p := range n.pools {
 		// The pool may now promise more seats, which leaves fewer for the shared pools.
-		if p == next || p.Contract == next.Contract && p.Shared && n.waits(p.Name, "") > 0 {
+		isAwaited := func(x *fsmpb.PoolProduct) bool { return n.waits(p.Name, x.Name) > 0 } // Q10
+		if p == next || p.Contract == next.Contract && p.Shared && slices.ContainsFunc(next.Products, isAwaited) {
 			changed.Tickets = append(changed.Tickets, n.dropHopeless(p)...)
 		}
 	}
