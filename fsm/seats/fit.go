@@ -20,9 +20,10 @@ type Decision struct {
 	*Claim
 	placement
 	obstacles     []obstacle
-	shortage      *Shortage // set if the condition "seats" has failed for lack of free ones
-	wouldOvertake bool      // an earlier ticket waits for the seats, and not only for room in a limit
-	ownSeatsFree  *Tables   // caches withoutOwnSeats
+	shortage      *Shortage    // set if the condition "seats" has failed for lack of free ones
+	wouldOvertake bool         // an earlier ticket waits for the seats, and not only for room in a limit
+	fullCounter   LimitCounter // the one that lacks room for the claim, if a limit is the obstacle
+	ownSeatsFree  *Tables      // caches withoutOwnSeats
 }
 
 // placement says which seats a claim gets. It is empty for a claim that joins a holding or has an offer.
@@ -410,8 +411,9 @@ func (d *Decision) yieldToQueue() *fsmpb.Refusal {
 		d.wouldOvertake = true
 		return d.queueAheadRefusal(&t.UseOf(d.pool).use, ahead)
 	case limits.blocks(d.Ask, d.turn()):
+		d.fullCounter = limits.tightest(d.Ask, d.turn())
 		refusal := d.queueAheadRefusal(&t.UseOf(d.pool).use, waiting)
-		refusal.Hint = "an earlier request waits for the room that is left in limit " + limits.tightest(d.Ask, d.turn())
+		refusal.Hint = "an earlier request waits for the room that is left in limit " + d.fullCounter.Name
 		return refusal
 	case len(d.obstacles) == 0 && t.HasRule(rules.BorrowsCountUntilTheyEnd):
 		return d.checkPlacement() // the seats may have changed

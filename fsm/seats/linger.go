@@ -193,20 +193,20 @@ func (t *Tables) ticketsBesideLingering(queue *scannedQueue, login uint64) (list
 
 // offerLingeringTo makes an offer to the first ticket that can take its user's lingering lease over.
 func (s *State) offerLingeringTo(p *Pool, tickets []*Ticket, scan *queueScan) bool {
-	// A ticket that has to wait speaks for the later ones like it. Their cohort matters only if it waits for a limit.
+	// A ticket that has to wait speaks for the later ones like it. If it waits for a limit, they must also be on the
+	// list of its full counter, or of its cohort.
 	type likeness struct {
-		lane          waiterKey
-		user          string
-		count, cohort uint64
+		lane        waiterKey
+		user        string
+		count, list uint64
 	}
-	var waiting []likeness
+	waiting := map[likeness]bool{}
 	for _, ticket := range tickets {
-		forSeats := likeness{lane: s.waiterKeyOf(p, ticket).at(turn{}), user: ticket.Ask.User, count: ticket.Ask.Count}
-		forLimit := forSeats
-		if w := s.waiterAt(p.ID, ticket.turn()); w != nil {
-			forLimit.cohort = w.sets[cohortLevel]
-		}
-		if slices.Contains(waiting, forSeats) || slices.Contains(waiting, forLimit) {
+		lane := s.waiterKeyOf(p, ticket).at(turn{})
+		on := func(list uint64) likeness { return likeness{lane, ticket.Ask.User, ticket.Ask.Count, list} }
+		w := cmp.Or(s.waiterAt(p.ID, ticket.turn()), new(waiter))
+		isFull := func(c waitCounter) bool { return waiting[on(c.list)] }
+		if waiting[on(0)] || waiting[on(w.sets[cohortLevel])] || slices.ContainsFunc(w.counters, isFull) {
 			continue
 		}
 
@@ -217,10 +217,12 @@ func (s *State) offerLingeringTo(p *Pool, tickets []*Ticket, scan *queueScan) bo
 			s.makeOffer(p, ticket, d.placement)
 			return true
 		case !LacksSeats(d.Refusal()), !s.HasRule(rules.CommandsReachFewTickets):
-		case (d.shortage != nil || d.wouldOvertake) && !s.costsMayDiffer(p):
-			waiting = append(waiting, forSeats)
-		default:
-			waiting = append(waiting, forLimit)
+		case s.costsMayDiffer(p):
+			waiting[on(w.sets[cohortLevel])] = true // the room in each counter decides what a seat may cost
+		case d.shortage != nil || d.wouldOvertake:
+			waiting[on(0)] = true
+		case d.fullCounter.Limit != nil:
+			waiting[on(d.fullCounter.forWaiting(p).list)] = true
 		}
 	}
 	return false

@@ -52,11 +52,11 @@ func (l *limitQueue) blocks(ask *fsmpb.Checkout, askTurn turn) bool {
 	return room != noLimit && l.tables.weightInQueue(l.pool, ask, l.maxWeight(ask, askTurn)) > room
 }
 
-// tightest returns the name of the limit because of which blocks is true.
-func (l *limitQueue) tightest(ask *fsmpb.Checkout, askTurn turn) string {
+// tightest returns the counter because of which blocks is true.
+func (l *limitQueue) tightest(ask *fsmpb.Checkout, askTurn turn) LimitCounter {
 	counters := l.tables.RequesterOf(l.pool, ask).LimitCounters(ask.Product)
 	left := func(c LimitCounter) uint64 { return l.roomLeftIn(c.forWaiting(l.pool), ask.Count, askTurn) }
-	return slices.MinFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(left(a), left(b)) }).Name
+	return slices.MinFunc(counters, func(a, b LimitCounter) int { return cmp.Compare(left(a), left(b)) })
 }
 
 // maxWeight is roomLeft as a bound for findSeats, which matters only if a request can get seats of different weights.

@@ -155,6 +155,7 @@ func (d *Decision) checkLimits() *fsmpb.Refusal {
 		weight = t.weightWithin(d.Claim, t.roomInLimits(d.Claim))
 	}
 	if counter, used, full := t.fullCounter(d.pool, counters, weight, toJoin); full {
+		d.fullCounter = counter
 		return d.limitRefusal(refusals.LimitReached, counter, used, weight)
 	}
 	return nil
