@@ -161,7 +161,9 @@ func (c *userChange) setAttribute(path, op string, value any, isOperationPath bo
 	case root == "username", root == "active":
 		c.recordError(malformedError("invalidPath", "path: %.80q has no sub-attributes", root))
 	case root == "emails":
+		previous := findPrimary(c.profile.Emails, nil)
 		c.profile.Emails = changedEmails(c.profile.Emails, subAttribute, valueFilter, op, value)
+		keepOnePrimary(c.profile.Emails, previous)
 	default:
 		setProfileText(c.profile, attribute.name, value)
 	}

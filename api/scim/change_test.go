@@ -57,3 +57,43 @@ func TestMalformedPatches(t *testing.T) {
 		refused(t, readPatch, body, "invalidSyntax")
 	}
 }
+
+// RFC 7644, section 3.5.2: a user has each address once, and at most one primary address.
+func TestOnePrimaryEmail(t *testing.T) {
+	const add = `"op":"add","path":"emails","value":`
+	for operation, want := range map[string]string{
+		add + `[{"value":"a@x","type":"work","primary":true}]`: "a@x/work! b@x/home",
+		add + `[{"value":"a@x"}]`:                              "a@x/work! b@x/home",
+		add + `{"value":"B@x","primary":"True"}`:               "a@x/work B@x/home!",
+		add + `[{"value":"c@x","primary":true}]`:               "a@x/work b@x/home c@x/!",
+		add + `[{"value":"a@x","type":"other"}]`:               "a@x/work! b@x/home a@x/other",
+		`"op":"add","value":{"emails":["c@x","c@x"]}`:          "a@x/work! b@x/home c@x/",
+
+		`"op":"replace","path":"emails[type eq \"home\"].primary","value":true`:  "a@x/work b@x/home!",
+		`"op":"replace","path":"emails[type eq \"work\"].primary","value":false`: "a@x/work b@x/home",
+
+		`"op":"replace","path":"emails","value":[{"value":"c@x","primary":true},{"value":"d@x","primary":true}]`: "c@x/! d@x/",
+	} {
+		body, err := decode(`{"Operations":[{` + operation + `}]}`)
+		if err != nil {
+			t.Fatal(err)
+		}
+		profile := &fsmpb.Profile{
+			Emails: []*fsmpb.Email{{Value: "a@x", Type: "work", Primary: true}, {Value: "b@x", Type: "home"}},
+		}
+		for _, attempt := range []string{"first attempt", "retry"} {
+			change, err := readPatch(body, profile)
+			if err != nil {
+				t.Fatal(err)
+			}
+			profile = change.profile
+			var got []string
+			for _, e := range profile.Emails {
+				got = append(got, e.Value+"/"+e.Type+map[bool]string{true: "!"}[e.Primary])
+			}
+			if strings.Join(got, " ") != want {
+				t.Errorf("%s of %s: got %s, want %s", attempt, operation, got, want)
+			}
+		}
+	}
+}

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
@@ -72,11 +74,10 @@ func changedEmails(emails []*fsmpb.Email, part string, valueFilter *filter, op s
 	switch {
 	case valueFilter == nil && part == "":
 		// The operation replaces or extends the whole list.
-		updated := readEmails(value)
-		if op == "add" {
-			updated = append(slices.Clone(emails), updated...)
+		if op != "add" {
+			return readEmails(value)
 		}
-		return updated[:min(len(updated), maxEmails)]
+		return addEmails(emails, readEmails(value))
 	case value == nil && (part == "" || part == "value"):
 		// The operation removes the matching addresses.
 		return unmatched
@@ -147,6 +148,43 @@ func readEmails(value any) (emails []*fsmpb.Email) {
 		}
 	}
 	return emails
+}
+
+// addEmails extends a list. An address that is there already gets the new sub-attributes instead (RFC 7644, section
+// 3.5.2.1), unless it has another type: the same address may be the one for both work and home.
+func addEmails(emails, more []*fsmpb.Email) []*fsmpb.Email {
+	for _, added := range more {
+		i := slices.IndexFunc(emails, func(e *fsmpb.Email) bool {
+			sameType := e.Type == "" || added.Type == "" || strings.EqualFold(e.Type, added.Type)
+			return sameType && strings.EqualFold(e.Value, added.Value)
+		})
+		if i >= 0 {
+			proto.Merge(emails[i], added)
+		} else if len(emails) < maxEmails {
+			emails = append(emails, added)
+		}
+	}
+	return emails
+}
+
+// keepOnePrimary leaves at most one address primary. A new primary address replaces the previous one, which may be nil
+// (RFC 7644, section 3.5.2).
+func keepOnePrimary(emails []*fsmpb.Email, previous *fsmpb.Email) {
+	if chosen := findPrimary(emails, previous); chosen != nil {
+		for _, email := range emails {
+			email.Primary = email == chosen
+		}
+	}
+}
+
+// findPrimary returns the first primary address other than except, or nil.
+func findPrimary(emails []*fsmpb.Email, except *fsmpb.Email) *fsmpb.Email {
+	for _, email := range emails {
+		if email.Primary && email != except {
+			return email
+		}
+	}
+	return nil
 }
 
 // trimProfile drops e-mail addresses until the state machine accepts the size of the profile.
