@@ -21,9 +21,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
-	"github.com/licet/licet/internal/input/text"
 )
 
 // This part serves named users, which the code calls accounts.
@@ -298,12 +298,12 @@ func (s *service) exportAccounts(c *call, v *fsm.View) (any, error) {
 
 func writeAccounts(w io.Writer, v *fsm.View, serial uint64) error {
 	out := bufio.NewWriter(w) // Flush returns any write error
-	_, _ = out.WriteString(text.FormatCSVRow(accountlist.Columns) + "\r\n")
+	_, _ = out.WriteString(sheet.CSVRow(accountlist.Columns) + "\r\n")
 	for after := ""; ; {
 		page, _ := v.Accounts(serial, after, request.MaxPageSize)
 		for _, account := range page {
 			row := accountlist.Account{Name: account.Name, Area: account.Area, Blocked: !account.Active()}
-			_, _ = out.WriteString(text.FormatCSVRow(row.Record()) + "\r\n")
+			_, _ = out.WriteString(sheet.CSVRow(row.Record()) + "\r\n")
 		}
 		if len(page) < request.MaxPageSize {
 			return out.Flush()

@@ -23,7 +23,6 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/input/text"
 )
 
 // Forms of output.
@@ -59,11 +58,7 @@ func (s *Session) printPage(p *Page) error {
 		return s.Save(file, packed, PublicMode)
 	}
 	for _, row := range rows {
-		cells := make([]string, len(row))
-		for i, cell := range row {
-			cells[i] = sheet.EscapeFormula(cell)
-		}
-		fmt.Fprintln(p, text.FormatCSVRow(cells))
+		fmt.Fprintln(p, sheet.CSVRow(row))
 	}
 	return s.Write(p.Bytes())
 }

@@ -1,9 +1,11 @@
-// Package sheet writes tables for spreadsheet programs, so that text stays text.
+// Package sheet writes all tables for spreadsheet programs, as CSV or as a workbook, so that text stays text and reads
+// back unchanged.
 package sheet
 
 import (
 	"archive/zip"
 	"bytes"
+	"encoding/csv"
 	"encoding/xml"
 	"errors"
 	"fmt"
@@ -18,17 +20,60 @@ var (
 	// digits, as in phone or document numbers, which a spreadsheet would alter.
 	numberPattern = lazy.Regexp(`^-?(0|[1-9][0-9]{0,10})(\.[0-9]+)?$`)
 	// formulaPattern matches the start of a formula, also after a semicolon, which some spreadsheets treat as a
-	// separator.
-	formulaPattern = lazy.Regexp(`(^|;)([=+\-@＝＋－＠])`)
+	// separator. It includes the text's own apostrophes, so that a reader can always remove exactly one.
+	formulaPattern = lazy.Regexp(`(^|;)('?)('*[` + formulaSigns + `])`)
+	// codePattern matches text that a workbook's reader would take for character codes (ECMA-376, ST_Xstring). The
+	// last underscore of one code can be the first of the next.
+	codePattern = lazy.Regexp(`(_x[[:xdigit:]]{4})+_`)
 )
 
-// EscapeFormula escapes a CSV cell, so that no spreadsheet treats it as a formula.
+const formulaSigns = "-=+@＝＋－＠"
+
+// EscapeFormula escapes a CSV cell with apostrophes, so that no spreadsheet treats it as a formula.
 func EscapeFormula(cell string) string {
-	if numberPattern().MatchString(strings.TrimPrefix(cell, "+")) {
+	if !strings.ContainsAny(cell, formulaSigns) || numberPattern().MatchString(strings.TrimPrefix(cell, "+")) {
 		return cell
 	}
-	return formulaPattern().ReplaceAllString(cell, "$1'$2")
+	return formulaPattern().ReplaceAllString(cell, "$1'$2$3")
 }
+
+// UnescapeFormula reverses EscapeFormula.
+func UnescapeFormula(cell string) string {
+	if !strings.Contains(cell, "'") {
+		return cell
+	}
+	return formulaPattern().ReplaceAllString(cell, "$1$3")
+}
+
+// CSVRow formats a row of CSV (RFC 4180) without its line ending, and escapes formulas. It also quotes cells with a
+// semicolon, at which Excel starts a new cell in some countries.
+func CSVRow(cells []string) string {
+	var row strings.Builder
+	for i, cell := range cells {
+		if i > 0 {
+			row.WriteByte(',')
+		}
+		cell = EscapeFormula(cell)
+		if strings.ContainsAny(cell, ",;\t\r\n\"") || strings.HasPrefix(cell, " ") {
+			cell = `"` + strings.ReplaceAll(cell, `"`, `""`) + `"`
+		}
+		row.WriteString(cell)
+	}
+	return row.String()
+}
+
+// ReadCSV returns the cells of rows that CSVRow has formatted.
+func ReadCSV(text []byte) ([][]string, error) {
+	rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
+	for _, row := range rows {
+		for i, cell := range row {
+			row[i] = UnescapeFormula(cell)
+		}
+	}
+	return rows, err
+}
+
+func escapeCodes(codes string) string { return strings.ReplaceAll(codes, "_x", "_x005F_x") }
 
 // workbookParts are the fixed files of an .xlsx archive with one worksheet.
 var workbookParts = []struct{ name, text string }{
@@ -75,6 +120,7 @@ func writeTable(sheet *bytes.Buffer, rows [][]string) {
 				fmt.Fprintf(sheet, "<c><v>%s</v></c>", cell)
 				continue
 			}
+			cell = codePattern().ReplaceAllStringFunc(cell, escapeCodes)
 			sheet.WriteString(`<c t="inlineStr"><is><t xml:space="preserve">`)
 			_ = xml.EscapeText(sheet, []byte(cell)) // writing to a Buffer can't fail
 			sheet.WriteString("</t></is></c>")

@@ -21,8 +21,8 @@ import (
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/input/names"
-	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
@@ -116,6 +116,7 @@ func Read(file []byte, o Options) (*List, error) {
 	if err != nil {
 		return nil, err
 	}
+	t.isText = true
 	t.isWindows1252 = windows1252
 	return t.readList()
 }
@@ -148,17 +149,20 @@ func FindByLine(list []Account, line int) (a Account, found bool) {
 
 // Write returns a list as CSV. It inserts blank lines to keep each account on the line that it was read from, so that
 // errors about the CSV have the line numbers of the original file. It returns nil if that is impossible, because an
-// account is on the header's line or several share a line, as the recipients of an e-mail do.
+// account is on the header's line or several share a line, as the recipients of an e-mail do. It also returns nil if
+// a node of any release could read a name or an id differently.
 func Write(list []Account) []byte {
 	var out strings.Builder
-	out.WriteString(text.FormatCSVRow(Columns) + ",externalId\n")
+	out.WriteString(sheet.CSVRow(Columns) + ",externalId\n")
 	nextLine := 2 // line 1 is the header
 	for _, a := range list {
-		if a.Line < nextLine {
+		isPlain := sheet.EscapeFormula(extractAddress(a.Name)) == a.Name &&
+			sheet.EscapeFormula(a.ExternalID) == a.ExternalID
+		if a.Line < nextLine || !isPlain {
 			return nil
 		}
 		out.WriteString(strings.Repeat("\n", a.Line-nextLine))
-		out.WriteString(text.FormatCSVRow(append(a.Record(), a.ExternalID)) + "\n")
+		out.WriteString(sheet.CSVRow(append(a.Record(), a.ExternalID)) + "\n")
 		nextLine = a.Line + 1
 	}
 	return []byte(out.String())
@@ -450,7 +454,11 @@ func (b *listBuilder) accountInRow(r row) Account {
 		account.Name = decodeHexText(account.Name)
 		account.ExternalID = decodeHexGUID(account.ExternalID)
 	}
-	account.Name = extractAddress(account.Name)
+	account.Name = b.unescapeName(account.Name)
+	// licet's own export has the names as they are stored, even one such as "ann@acme.example (admin)".
+	if !slices.Equal(b.header.cells, Columns) || CheckPasted(account.Name) != nil {
+		account.Name = extractAddress(account.Name)
+	}
 	// Entra ID gives guests a user principal name such as ann_example.com#EXT#@acme.onmicrosoft.com, but they sign in
 	// with their own address. Use that address, unless the user has explicitly chosen this column.
 	if isGuest(account.Name) && principalTitles[b.nameColumn.key] && b.options.NameColumn == "" {

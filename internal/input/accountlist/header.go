@@ -232,7 +232,7 @@ func (b *headerlessBuilder) addRow(r row) error {
 // addRecipients adds the names in a row's text, or records a fault for the row. It returns noHeaderErr if the file
 // turns out not to be a plain list at all.
 func (b *headerlessBuilder) addRecipients(r row, line string) error {
-	people, parseErr := Recipients(line)
+	people, parseErr := Recipients(b.unescapeName(line))
 	if len(people) > 1 {
 		b.multiNameLines++
 		b.hasLoginInMultiNameLine = b.hasLoginInMultiNameLine || !allAddresses(people)

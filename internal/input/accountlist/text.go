@@ -17,6 +17,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/system/lazy"
 )
@@ -334,8 +335,9 @@ type table struct {
 	readRows func(visit func(row) error) error
 	// headerWidth is the most columns that a row of a text file may have. A further column means that a cell has
 	// an unquoted separator, which shifts the other cells.
-	headerWidth   int
-	isWindows1252 bool
+	headerWidth int
+	// isText is false for a workbook.
+	isText, isWindows1252 bool
 	// mayHaveHexCells is set if the file may come from Active Directory's csvde, which writes some values in
 	// hexadecimal.
 	mayHaveHexCells bool
@@ -358,6 +360,14 @@ type table struct {
 
 func (t *table) addNote(format string, args ...any) {
 	t.notes = append(t.notes, fmt.Sprintf(format, args...))
+}
+
+// unescapeName removes the apostrophes with which CSV keeps a spreadsheet from reading a name as a formula.
+func (t *table) unescapeName(name string) string {
+	if t.isText {
+		return sheet.UnescapeFormula(name)
+	}
+	return name
 }
 
 // eachNonEmptyRow visits the rows that have something in them, those above the header too.

@@ -41,14 +41,14 @@ type workbookReader struct {
 	epoch time.Time
 }
 
-// sheet is a worksheet, and part names its file.
-type sheet struct {
+// worksheet is a sheet of a workbook, and part names its file.
+type worksheet struct {
 	name, part string
 	hidden     bool
 	header     *header
 }
 
-func (s sheet) String() string { return fmt.Sprintf("%.40q", cmp.Or(s.name, path.Base(s.part))) }
+func (s worksheet) String() string { return fmt.Sprintf("%.40q", cmp.Or(s.name, path.Base(s.part))) }
 
 // openWorkbook returns the table of the one sheet that has a list of users.
 func openWorkbook(file []byte, o Options) (*table, error) {
@@ -66,7 +66,7 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 		return nil, err
 	}
 	if o.Sheet != "" {
-		i := slices.IndexFunc(sheets, func(chosen sheet) bool { return strings.EqualFold(chosen.name, o.Sheet) })
+		i := slices.IndexFunc(sheets, func(chosen worksheet) bool { return strings.EqualFold(chosen.name, o.Sheet) })
 		if i < 0 {
 			return nil, faultf(0, "%s is %.40q, but the workbook has the sheets %s",
 				o.displayName(OptionSheet), o.Sheet, joinWithAnd(sheets))
@@ -95,8 +95,8 @@ func openWorkbook(file []byte, o Options) (*table, error) {
 }
 
 // chooseSheet returns the sheet that most likely has the list, and sets its header. At a tie, the user must choose.
-func (book *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error) {
-	var candidates, nonEmpty []sheet
+func (book *workbookReader) chooseSheet(sheets []worksheet, o Options) (worksheet, error) {
+	var candidates, nonEmpty []worksheet
 	bestRank := 0
 	for _, s := range sheets {
 		h, hasRows, err := book.findHeader(s, o)
@@ -120,7 +120,7 @@ func (book *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error
 		case rank > bestRank:
 			bestRank = rank
 			s.header = h
-			candidates = []sheet{s}
+			candidates = []worksheet{s}
 		case rank == bestRank: // a tie, for whose error message only the sheet's name is needed
 			candidates = append(candidates, s)
 		}
@@ -131,9 +131,9 @@ func (book *workbookReader) chooseSheet(sheets []sheet, o Options) (sheet, error
 	case len(candidates) == 0 && len(nonEmpty) == 1:
 		return nonEmpty[0], nil // it may have names without a header
 	case len(candidates) == 0:
-		return sheet{}, noSheetError(o)
+		return worksheet{}, noSheetError(o)
 	}
-	return sheet{}, faultf(0, "the sheets %s each have a list: choose one with %s", joinWithAnd(candidates),
+	return worksheet{}, faultf(0, "the sheets %s each have a list: choose one with %s", joinWithAnd(candidates),
 		o.displayName(OptionSheet))
 }
 
@@ -144,7 +144,7 @@ func noSheetError(o Options) error {
 var errStopReading = errors.New("no more rows are needed")
 
 // findHeader returns the most likely header among a sheet's first rows, or nil.
-func (book *workbookReader) findHeader(s sheet, o Options) (best *header, hasRows bool, err error) {
+func (book *workbookReader) findHeader(s worksheet, o Options) (best *header, hasRows bool, err error) {
 	seen := 0
 	_, err = book.eachRow(s.part, func(r row) error {
 		if h := parseHeader(r, o); h.outranks(best) {
@@ -163,11 +163,11 @@ func (book *workbookReader) findHeader(s sheet, o Options) (best *header, hasRow
 }
 
 // listSheets lists the worksheets, with the names that the workbook gives them.
-func (book *workbookReader) listSheets() ([]sheet, error) {
-	var sheets []sheet
+func (book *workbookReader) listSheets() ([]worksheet, error) {
+	var sheets []worksheet
 	for _, part := range slices.Sorted(maps.Keys(book.parts)) {
 		if path.Base(path.Dir(part)) == "worksheets" && path.Ext(part) == ".xml" {
-			sheets = append(sheets, sheet{part: part})
+			sheets = append(sheets, worksheet{part: part})
 		}
 	}
 	if len(sheets) > maxSheets {
@@ -178,9 +178,9 @@ func (book *workbookReader) listSheets() ([]sheet, error) {
 
 // indexSheetsByID returns the sheets by the ids with which workbook.xml refers to them. The workbook's relationships
 // file maps each id to a sheet's file.
-func (book *workbookReader) indexSheetsByID(sheets []sheet) (map[string]*sheet, error) {
-	byFile := map[string]*sheet{}
-	byID := map[string]*sheet{}
+func (book *workbookReader) indexSheetsByID(sheets []worksheet) (map[string]*worksheet, error) {
+	byFile := map[string]*worksheet{}
+	byID := map[string]*worksheet{}
 	for i, s := range sheets {
 		byFile[path.Base(s.part)] = &sheets[i]
 	}
@@ -198,7 +198,7 @@ func (book *workbookReader) indexSheetsByID(sheets []sheet) (map[string]*sheet, 
 }
 
 // readSheetProperties sets the name and visibility of each sheet, and the workbook's epoch.
-func (book *workbookReader) readSheetProperties(sheets []sheet) error {
+func (book *workbookReader) readSheetProperties(sheets []worksheet) error {
 	byID, err := book.indexSheetsByID(sheets)
 	if err != nil {
 		return err

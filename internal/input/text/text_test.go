@@ -2,11 +2,9 @@ package text_test
 
 import (
 	"bytes"
-	"encoding/csv"
 	"encoding/pem"
 	"io"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -117,16 +115,5 @@ func TestOtherBytesStay(t *testing.T) {
 		if got := text.Decode([]byte(other)); string(got) != other {
 			t.Errorf("%q became %q", other, got)
 		}
-	}
-}
-
-func TestRow(t *testing.T) {
-	cells := []string{"ann", "Doe, Jane", "a;=1+1", `"x"`, " y", "1\n2", ""}
-	row := text.FormatCSVRow(cells)
-	if want := `ann,"Doe, Jane","a;=1+1","""x"""," y","1` + "\n" + `2",`; row != want {
-		t.Errorf("%s instead of %s", row, want)
-	}
-	if got, err := csv.NewReader(strings.NewReader(row)).Read(); err != nil || !slices.Equal(got, cells) {
-		t.Errorf("reading the row back: got %q, %v; want %q", got, err, cells)
 	}
 }

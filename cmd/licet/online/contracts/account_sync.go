@@ -3,7 +3,6 @@ package contracts
 import (
 	"bytes"
 	"context"
-	"encoding/csv"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -431,7 +430,7 @@ func explainRejectedRow(row apiv1.RejectedRow, list []accountlist.Account) strin
 // name asks for one. Otherwise, non-ASCII text gets a byte-order mark, so that Excel reads it as UTF-8.
 func formatExport(file string, text []byte) ([]byte, error) {
 	if command.IsWorkbook(file) {
-		rows, err := csv.NewReader(bytes.NewReader(text)).ReadAll()
+		rows, err := sheet.ReadCSV(text)
 		if err != nil {
 			return nil, err
 		}

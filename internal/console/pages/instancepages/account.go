@@ -1,10 +1,8 @@
 package instancepages
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/csv"
 	"errors"
 	"fmt"
 	"slices"
@@ -18,6 +16,7 @@ import (
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
@@ -75,7 +74,7 @@ func DownloadAccounts(req *web.Request) (*ui.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows, err := csv.NewReader(bytes.NewReader(export)).ReadAll()
+	rows, err := sheet.ReadCSV(export)
 	if err != nil {
 		return nil, err
 	}
