@@ -66,7 +66,8 @@ func (c *Client) AllAccounts(
 	ctx context.Context, serial uint64, options ...ReadOption,
 ) iter.Seq2[apiv1.Account, error] {
 	fetch := func(after string) (*Answer[apiv1.AccountList], error) {
-		return c.Accounts(ctx, serial, AccountPage{After: after}, options...)
+		const largestPage = 1000
+		return c.Accounts(ctx, serial, AccountPage{After: after, Limit: largestPage}, options...)
 	}
 	split := func(l *apiv1.AccountList) ([]apiv1.Account, string) { return l.Accounts, l.Next }
 	return paginate("", fetch, split, compareAccounts)

@@ -67,7 +67,8 @@ func TestListsFollowTheirPages(t *testing.T) {
 				return named(c.AllAccounts(ctx, 7), func(x apiv1.Account) any { return x.Name })
 			},
 			`{"accounts":[{"name":"ann"}],"next":"ann"}`, `{"accounts":[{"name":"Bob"}],"next":"Bob"}`,
-			"/v1/instances/7/accounts /v1/instances/7/accounts?after=ann /v1/instances/7/accounts?after=Bob ", "ann Bob Bob ",
+			"/v1/instances/7/accounts?limit=1000 /v1/instances/7/accounts?after=ann&limit=1000 " +
+				"/v1/instances/7/accounts?after=Bob&limit=1000 ", "ann Bob Bob ",
 		},
 		{
 			"notices", func(ctx context.Context, c *client.Client) (string, error) {

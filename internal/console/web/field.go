@@ -129,7 +129,7 @@ func (req *Request) readPeopleFile(field *ui.Field) (people, notes []string, err
 		return nil, nil, err
 	}
 	defer release()
-	if people, notes, err = accountlist.People(file, req.peopleOptions()); err != nil {
+	if people, _, notes, err = accountlist.People(file, req.peopleOptions()); err != nil {
 		return nil, nil, ui.InvalidInput(field.Name, err)
 	}
 	return people, append([]string{"the file adds " + humanize.Plural(len(people), "name")}, notes...), nil

@@ -4,7 +4,7 @@
 //
 // Reading has three steps. text.go or workbook.go finds the header and returns a table. header.go decides which
 // columns hold the name (name_column.go), id, area and state (state.go, leaver.go). Each row then becomes an Account or
-// a Fault. words.go has the vocabulary.
+// a Fault. words.go has the vocabulary, and roster.go keeps the people whose rows were skipped.
 //
 // A title is the heading of a column, and its key is its normalised form. A state says whether an account is active. A
 // leaver has left the organisation.
@@ -20,6 +20,7 @@ import (
 	"unicode"
 
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/input/names"
@@ -56,6 +57,8 @@ func (a Account) Record() []string {
 // List is the result of reading a file. It has 1 to accounts.MaxListed accounts.
 type List struct {
 	Accounts []Account
+	// Skipped are the rows that may be active people, but were not read as accounts.
+	Skipped []Skipped
 	// ColumnSummary says in one line which columns were used, and for what.
 	ColumnSummary string
 	// Notes say what was assumed about the file or left out of it, for a person to judge.
@@ -240,18 +243,22 @@ func (o Options) defaultArea() (string, error) {
 }
 
 // People reads the names for a group, an exclusion or a reservation. It accepts everything that ReadAny does, and also
-// logins without a header. It includes inactive people, because the list may be an exclusion. A text without names is
-// an empty list. Only the options NameColumn, Sheet and DisplayName apply. Errors are Faults.
-func People(file []byte, o Options) (people, notes []string, err error) {
+// logins without a header. It includes inactive people, also among the skipped ones, because the list may be an
+// exclusion. A text without names is an empty list. Only the options NameColumn, Sheet and DisplayName apply. Errors
+// are Faults.
+func People(file []byte, o Options) (people []string, skipped []Skipped, notes []string, err error) {
 	return readPeople(ReadAny, file, o)
 }
 
 // PeopleFromText is like People, but doesn't accept workbooks, which are expensive to read.
 func PeopleFromText(text string, o Options) (people, notes []string, err error) {
-	return readPeople(Read, []byte(text), o)
+	people, _, notes, err = readPeople(Read, []byte(text), o)
+	return people, notes, err
 }
 
-func readPeople(read func([]byte, Options) (*List, error), file []byte, o Options) (people, notes []string, err error) {
+func readPeople(
+	read func([]byte, Options) (*List, error), file []byte, o Options,
+) (people []string, skipped []Skipped, notes []string, err error) {
 	list, err := read(file, Options{
 		NameColumn:  o.NameColumn,
 		Sheet:       o.Sheet,
@@ -260,7 +267,7 @@ func readPeople(read func([]byte, Options) (*List, error), file []byte, o Option
 		namesOnly:   true,
 	})
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
 	for _, a := range list.Accounts {
 		people = append(people, names.Person(a.Name))
@@ -268,7 +275,7 @@ func readPeople(read func([]byte, Options) (*List, error), file []byte, o Option
 	if list.ColumnSummary != "" {
 		notes = []string{list.ColumnSummary}
 	}
-	return people, append(notes, list.Notes...), nil
+	return people, list.Skipped, append(notes, list.Notes...), nil
 }
 
 // FindUnlikelyLogin returns the first name that is more likely a full name, or a guest's name in Entra ID, than a
@@ -303,8 +310,11 @@ var failedFormula = lazy.Regexp(`^(N/A|NV\b|(REF|VALUE|NAME|BEZUG|WERT|VALEUR|NO
 type listBuilder struct {
 	*table
 	accounts   []Account
+	skipped    []Skipped
 	faults     Faults
 	totalBytes int
+	// skippedAnonymousRow is set once skipped has a row with neither a name nor an id.
+	skippedAnonymousRow bool
 	// These count the skipped rows, for addNotes.
 	nonPeople, nameless, aboveHeader rowCounter
 	// These count the rows that were accepted, but deserve a note. addNotes describes each kind.
@@ -354,7 +364,7 @@ func (b *listBuilder) finish(columns string) (*List, error) {
 	if b.sheetName != "" && columns != "" {
 		columns = fmt.Sprintf("sheet %.40q, %s", b.sheetName, columns)
 	}
-	return &List{Accounts: b.accounts, ColumnSummary: columns, Notes: b.notes}, nil
+	return &List{Accounts: b.accounts, Skipped: b.skipped, ColumnSummary: columns, Notes: b.notes}, nil
 }
 
 // addRow adds a row as an account or a fault, or skips it. It returns an error if reading has to stop.
@@ -368,15 +378,37 @@ func (b *listBuilder) addRow(r row) error {
 		if b.options.namesOnly && !isComment(r.cells[0]) {
 			b.aboveHeader.add(r)
 		}
+		if name := r.cell(b.nameColumn); name != "" {
+			b.skip(r, "it is above the header", name)
+		}
 	case b.isNonPerson(r):
 		b.nonPeople.add(r)
 	case b.skipsNamelessRows && r.cell(b.nameColumn) == "" && r.cell(b.fallbackNameColumn) == "":
 		b.nameless.add(r)
+		b.skip(r, b.nameColumn.String()+" is empty")
 	default:
 		a, err := b.parseAccount(r)
 		return b.addAccount(r, a, err)
 	}
 	return nil
+}
+
+// skip records a row that may be a person, unless the row says that they have left.
+func (b *listBuilder) skip(r row, reason string, possibleNames ...string) {
+	if state, _ := b.rowState(r); state.isBlocked() && !b.options.namesOnly {
+		return
+	}
+	// A cell shares its memory with the whole line, and the id of a skipped row has no limit yet.
+	id := fmt.Sprintf("%.*s", plain.MaxLine, b.accountInRow(r).ExternalID)
+	if id == "" && possibleNames == nil {
+		if b.skippedAnonymousRow {
+			return // one such row could be anybody already
+		}
+		b.skippedAnonymousRow = true
+	}
+	b.skipped = append(b.skipped, Skipped{
+		Reason: fmt.Sprintf("line %d: %s", r.line, reason), Names: possibleNames, ExternalID: id,
+	})
 }
 
 // addFault notes what is wrong with a row. It returns an error if reading has to stop.

@@ -62,7 +62,7 @@ func TestPeople(t *testing.T) {
 		"login,Team\n\"CN=Ann,DC=x\",a":              `line 2: "CN=Ann,DC=x" is not a valid…`,
 		strings.Repeat("a", maxLineBytes+1):          "line 1: the line is longer than 1 MiB…",
 	} {
-		people, notes, err := People([]byte(text), Options{})
+		people, _, notes, err := People([]byte(text), Options{})
 		got := strings.Join(people, "|")
 		if len(notes) > 0 {
 			got += " (" + strings.Join(notes, "; ") + ")"

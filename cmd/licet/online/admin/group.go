@@ -284,25 +284,68 @@ func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
 		}
 		members.Users = append(members.Users, people...)
 	}
-	for _, read := range []func(*command.Session) ([]string, error){readFileUsers, readDirectoryUsers} {
-		people, err := read(s)
-		if err != nil {
-			return nil, err
-		}
-		members.Users = append(members.Users, people...)
+
+	fromFile, skippedRows, err := readFileUsers(s)
+	if err != nil {
+		return nil, err
 	}
-	return members, nil
+	fromDirectory, skippedEntries, err := readDirectoryUsers(s)
+	if err != nil {
+		return nil, err
+	}
+	members.Users = slices.Concat(members.Users, fromFile, fromDirectory)
+	return members, addSkippedUsers(s, members, skippedRows, skippedEntries)
+}
+
+// addSkippedUsers adds the current members whom skipped rows and directory entries stand for, so that a replacement
+// keeps them. Somebody else with several names joins under all of them, because a pool may exclude the group.
+func addSkippedUsers(s *command.Session, members *apiv1.GroupMembers, rows, entries []accountlist.Skipped) error {
+	if !s.Bool("replace") {
+		rows = nil // nobody is removed for being missing
+	}
+	if len(rows)+len(entries) == 0 {
+		return nil
+	}
+	group, err := command.Query1(s, (*client.Client).Group, s.Args[0]).Send()
+	var roster accountlist.Roster
+	if err == nil && group.Value.Members != nil {
+		for _, name := range group.Value.Members.Users {
+			roster.Add(apiv1.Account{Name: name})
+		}
+	} else if err != nil && client.CodeOf(err) != apiv1.CodeGroupNotFound {
+		return err
+	}
+
+	var nameless []accountlist.Skipped
+	for _, entry := range entries {
+		if len(entry.Names) == 0 {
+			nameless = append(nameless, entry)
+		} else if len(roster.Recognise(entry)) == 0 {
+			members.Users = append(members.Users, entry.Names...)
+		}
+	}
+	directory.NoteSkipped(s, nameless)
+
+	list := make([]accountlist.Account, len(members.Users))
+	for i, name := range members.Users {
+		list[i].Name = name
+	}
+	kept, err := directory.Keep(s, &roster, list, slices.Concat(rows, entries), s.Bool("replace"))
+	for _, a := range kept {
+		members.Users = append(members.Users, a.Name)
+	}
+	return err
 }
 
 // readDirectoryUsers returns the users that --ldap selects. Like a file, the result includes disabled people,
 // because a pool may use the group to exclude them.
-func readDirectoryUsers(s *command.Session) (users []string, err error) {
+func readDirectoryUsers(s *command.Session) (users []string, skipped []accountlist.Skipped, err error) {
 	if !s.IsSet("ldap") {
-		return nil, directory.CheckUnused(s) // rejects the flags that need --ldap
+		return nil, nil, directory.CheckUnused(s) // rejects the flags that need --ldap
 	}
 	source, err := directory.New(s)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	var people []directory.Person
 	err = source.Read(func() error {
@@ -310,44 +353,44 @@ func readDirectoryUsers(s *command.Session) (users []string, err error) {
 		return err
 	})
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	var skipped []string
+
 	for _, p := range people {
 		if p.NameErr != nil {
-			skipped = append(skipped, p.DN+": "+p.NameErr.Error())
+			skipped = append(skipped, p.Skipped("", p.NameErr))
 		} else {
 			users = append(users, p.Name)
 		}
 	}
-	directory.NoteAll(s, "entries were skipped", skipped)
 	// Reject an empty result. It would empty the group, and a pool that excludes the group would let its members in.
-	if len(users) == 0 {
-		return nil, source.NoUsersError()
+	if !slices.ContainsFunc(people, func(p directory.Person) bool { return len(p.Names) > 0 }) {
+		directory.NoteSkipped(s, skipped)
+		return nil, nil, source.NoUsersError()
 	}
-	return users, nil
+	return users, skipped, nil
 }
 
-// readFileUsers returns the users in the file of --users-from, or nil without that flag.
-func readFileUsers(s *command.Session) ([]string, error) {
+// readFileUsers returns the users and the skipped rows in the file of --users-from, or nil without that flag.
+func readFileUsers(s *command.Session) ([]string, []accountlist.Skipped, error) {
 	if !s.IsSet("users-from") {
 		if s.IsSet("name-column") || s.IsSet("sheet") {
-			return nil, s.Usagef("--name-column and --sheet require --users-from")
+			return nil, nil, s.Usagef("--name-column and --sheet require --users-from")
 		}
-		return nil, nil
+		return nil, nil, nil
 	}
 	name := s.String("users-from")
 	file, err := s.ReadFile("--users-from", name, accountlist.MaxFile)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	people, notes, err := accountlist.People(file, accountlist.Options{
+	people, skipped, notes, err := accountlist.People(file, accountlist.Options{
 		NameColumn:  s.String("name-column"),
 		Sheet:       s.String("sheet"),
 		DisplayName: accountlist.Option.Flag, // messages call each option by its flag
 	})
 	if err != nil {
-		return nil, command.Usagef("docs/reference/user-lists.md describes the supported list formats.",
+		return nil, nil, command.Usagef("docs/reference/user-lists.md describes the supported list formats.",
 			"--users-from %s: %v", name, err)
 	}
 	if len(people) == 0 {
@@ -356,5 +399,5 @@ func readFileUsers(s *command.Session) ([]string, error) {
 	for _, note := range notes {
 		s.Note("--users-from %s: %s", name, note)
 	}
-	return people, nil
+	return people, skipped, nil
 }

@@ -64,16 +64,18 @@ func accountSync(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	var list []apiv1.StagedAccount
+	var users []accountlist.Account
 	var emptiedAreas []string
 	if file != nil {
-		list, emptiedAreas, err = selectActiveUsers(s, file.Accounts)
+		users, emptiedAreas, err = selectActiveUsers(s, serial, file)
 	} else {
-		list, emptiedAreas, err = readDirectoryUsers(s, serial)
+		users, emptiedAreas, err = readDirectoryUsers(s, serial)
 	}
 	if err != nil {
 		return err
 	}
+
+	list := toStagedAccounts(users)
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
 		options := []client.SyncOption{
 			client.BlockMissing(uint32(maxMissing)), //nolint:gosec // G115: Number has checked the range
@@ -163,13 +165,13 @@ func readSyncFile(s *command.Session, serial uint64) (*accountlist.List, error) 
 // missing from the file (rule A3). emptiedAreas are the areas with only inactive people. The cluster must be told about
 // them, because --block-missing otherwise covers only the areas that occur in the list.
 func selectActiveUsers(
-	s *command.Session, all []accountlist.Account,
-) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
+	s *command.Session, serial uint64, file *accountlist.List,
+) (active []accountlist.Account, emptiedAreas []string, err error) {
+	all := file.Accounts
 	if err := checkUniqueUserNames(s.Args[1], all); err != nil {
 		return nil, nil, err
 	}
 	hasActiveUser := map[string]bool{}
-	var active []accountlist.Account
 	for _, account := range all {
 		if !account.Blocked {
 			active = append(active, account)
@@ -192,7 +194,24 @@ func selectActiveUsers(
 			emptiedAreas = nil
 		}
 	}
-	return toStagedAccounts(active), emptiedAreas, nil
+	kept, err := keepSkippedRows(s, serial, file)
+	return append(active, kept...), emptiedAreas, err
+}
+
+// keepSkippedRows returns the users whom --block-missing must spare, because the file has them in a skipped row.
+func keepSkippedRows(s *command.Session, serial uint64, file *accountlist.List) ([]accountlist.Account, error) {
+	if len(file.Skipped) == 0 || !s.IsSet("block-missing") {
+		return nil, nil
+	}
+	c, err := s.Client()
+	if err != nil {
+		return nil, err
+	}
+	var roster accountlist.Roster
+	if err := roster.AddAll(c.AllAccounts(s.Ctx(), serial)); err != nil {
+		return nil, err
+	}
+	return directory.Keep(s, &roster, file.Accounts, file.Skipped, true)
 }
 
 func checkUniqueUserNames(file string, list []accountlist.Account) error {

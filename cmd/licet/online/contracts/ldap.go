@@ -9,11 +9,11 @@ import (
 	"github.com/go-ldap/ldap/v3"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -51,7 +51,7 @@ func directoryAreas(s *command.Session, common string) (areas []ldapArea, err er
 // disabled people count as not listed. emptiedAreas are the areas that have only disabled people (rule A3).
 func readDirectoryUsers(
 	s *command.Session, serial uint64,
-) (list []apiv1.StagedAccount, emptiedAreas []string, err error) {
+) (list []accountlist.Account, emptiedAreas []string, err error) {
 	source, err := directory.New(s)
 	if err != nil {
 		return nil, nil, err
@@ -64,7 +64,15 @@ func readDirectoryUsers(
 	if err := source.Read(func() error { return builder.build(s, source, serial, areas) }); err != nil {
 		return nil, nil, err
 	}
-	directory.NoteAll(s, "entries were skipped", builder.skipped)
+
+	directory.NoteSkipped(s, builder.skipped)
+	all := slices.Concat(builder.accounts, builder.inactive)
+	kept, err := directory.Keep(s, &builder.roster, all, builder.skipped, s.IsSet("block-missing"))
+	if err != nil {
+		return nil, nil, err
+	}
+	builder.accounts = append(builder.accounts, kept...)
+
 	for _, note := range builder.notes {
 		s.Note("%s", note)
 	}
@@ -85,6 +93,14 @@ func readDirectoryUsers(
 func (builder *userListBuilder) build(
 	s *command.Session, d *directory.Directory, serial uint64, areas []ldapArea,
 ) error {
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+	if err := builder.roster.AddAll(c.AllAccounts(s.Ctx(), serial)); err != nil {
+		return err
+	}
+
 	for _, area := range areas {
 		people, err := d.FindPeople("area "+area.name, area.filter)
 		if err != nil {
@@ -92,35 +108,19 @@ func (builder *userListBuilder) build(
 		}
 		builder.addEntries(area.name, people)
 	}
-	c, err := s.Client()
-	if err != nil {
-		return err
-	}
-	const pageSize = 1000
-	page := client.AccountPage{Limit: pageSize}
-	for {
-		answer, err := c.Accounts(s.Ctx(), serial, page)
-		if err != nil {
-			return err
-		}
-		builder.addExistingAccounts(answer.Value.Accounts)
-		page.After = answer.Value.Next
-		if page.After == "" {
-			return builder.resolveNames(d.FindByName)
-		}
-	}
+	return builder.resolveNames(d.FindByName)
 }
 
 // noteEmptyArea warns if the directory lists nobody for an area, and names the area's users who stay active. The sync
 // blocks nobody in such an area, because the likely cause is a filter that has stopped working.
 func (builder *userListBuilder) noteEmptyArea(s *command.Session, area string) {
-	listed := slices.ContainsFunc(builder.accounts, func(a apiv1.StagedAccount) bool { return a.Area == area })
+	listed := slices.ContainsFunc(builder.accounts, func(a accountlist.Account) bool { return a.Area == area })
 	if listed || slices.Contains(builder.emptiedAreas, area) {
 		return
 	}
 	s.Note("the directory lists nobody for area %s, so this sync blocks nobody there. Check the area's filter", area)
 	var unlisted []string
-	for _, a := range builder.byName {
+	for _, a := range builder.roster.Users {
 		isMissing := builder.entries[names.Key(a.Name)] == nil
 		if a.State == apiv1.AccountStateActive && strings.EqualFold(a.Area, area) && isMissing {
 			unlisted = append(unlisted, a.Name)
@@ -130,8 +130,8 @@ func (builder *userListBuilder) noteEmptyArea(s *command.Session, area string) {
 	directory.NoteAll(s, "users there stay active; block those who have left with `licet account block`", unlisted)
 }
 
-// userListBuilder turns the entries of an LDAP directory into the user list for `licet account sync`. Call addEntries
-// for each area, then addExistingAccounts, and finally resolveNames.
+// userListBuilder turns the entries of an LDAP directory into the user list for `licet account sync`. Fill the roster,
+// call addEntries for each area, and finally resolveNames.
 //
 // An entry is a person in the directory, and an account is a named user in licet. Several entries can have the same
 // name, but the list may have each name only once. An entry also has a permanent id, which survives a rename, and which
@@ -142,14 +142,16 @@ type userListBuilder struct {
 	order   []string
 	// seen has the distinguished names (DNs) of the entries that were already added.
 	seen map[string]bool
-	// byName and byID have the instance's accounts, by normalised name and by permanent id in lower case.
-	byName, byID map[string]*apiv1.Account
+	// roster has the instance's accounts.
+	roster accountlist.Roster
 
-	// accounts is the resulting user list.
-	accounts []apiv1.StagedAccount
-	// skipped says which entries were left out, and why. notes say what happens to accounts that an administrator has
-	// blocked, if their name may now belong to another person.
-	skipped, notes []string
+	// accounts is the resulting user list, and inactive has the names and ids of the disabled entries.
+	accounts, inactive []accountlist.Account
+	// skipped are the enabled entries that were left out.
+	skipped []accountlist.Skipped
+	// notes say what happens to accounts that an administrator has blocked, if their name may now belong to another
+	// person.
+	notes []string
 	// disabled counts the entries that are disabled or have expired.
 	disabled int
 	// emptiedAreas are the areas in which all entries are disabled.
@@ -162,10 +164,7 @@ type areaEntry struct {
 }
 
 func newUserListBuilder() *userListBuilder {
-	return &userListBuilder{
-		entries: map[string][]areaEntry{}, seen: map[string]bool{},
-		byName: map[string]*apiv1.Account{}, byID: map[string]*apiv1.Account{},
-	}
+	return &userListBuilder{entries: map[string][]areaEntry{}, seen: map[string]bool{}}
 }
 
 // addEntries records an area's entries. An entry that is in several areas belongs to the first.
@@ -175,12 +174,23 @@ func (builder *userListBuilder) addEntries(area string, people []directory.Perso
 		builder.emptiedAreas = append(builder.emptiedAreas, area)
 	}
 	for _, p := range people {
+		if !p.Enabled {
+			left := accountlist.Account{Name: p.Name, Area: area, ExternalID: p.ID, Blocked: true}
+			builder.inactive = append(builder.inactive, left)
+		}
+		// An entry that has gained further names still competes for its account's name with any other entries.
+		known := builder.roster.WithID(p.ID)
+		isKnown := func(name string) bool { return builder.roster.Named(name) == known }
+		if p.NameErr != nil && known != nil && slices.ContainsFunc(p.Names, isKnown) {
+			p.Name, p.NameErr = known.Name, nil
+		}
+
 		switch key := names.Key(p.Name); {
 		case builder.seen[p.DN]: // in an earlier area
 		case !p.Enabled:
 			builder.disabled++
 		case p.NameErr != nil:
-			builder.skipped = append(builder.skipped, fmt.Sprintf("%s: %v", p.DN, p.NameErr))
+			builder.skipped = append(builder.skipped, p.Skipped(area, p.NameErr))
 		default:
 			if builder.entries[key] == nil {
 				builder.order = append(builder.order, key)
@@ -191,35 +201,26 @@ func (builder *userListBuilder) addEntries(area string, people []directory.Perso
 	}
 }
 
-func (builder *userListBuilder) addExistingAccounts(accounts []apiv1.Account) {
-	for _, a := range accounts {
-		builder.byName[names.Key(a.Name)] = &a
-		if a.ExternalID != "" {
-			builder.byID[strings.ToLower(a.ExternalID)] = &a
-		}
-	}
-}
-
 // resolveNames chooses one entry for each name, and adds it to the list. findByName searches the directory for all
 // entries with a name.
 func (builder *userListBuilder) resolveNames(findByName func(string) ([]directory.Person, error)) error {
 	for _, key := range builder.order {
 		candidates := builder.entries[key]
-		account := builder.byName[key]
+		account := builder.roster.Named(key)
 		chosen := slices.MaxFunc(candidates, func(a, b areaEntry) int {
 			return builder.rankEntry(a, account) - builder.rankEntry(b, account)
 		})
 		for _, candidate := range candidates {
 			if candidate.DN != chosen.DN {
-				builder.skipped = append(builder.skipped,
-					fmt.Sprintf("%s: %s has the same name: %s", candidate.DN, chosen.DN, candidate.Name))
+				reason := fmt.Errorf("%s has the same name: %s", chosen.DN, candidate.Name)
+				builder.skipped = append(builder.skipped, candidate.Skipped(candidate.area, reason))
 			}
 		}
 		id, err := builder.choosePermanentID(chosen, account, findByName)
 		if err != nil {
 			return err
 		}
-		listed := apiv1.StagedAccount{Name: chosen.Name, Area: chosen.area, ExternalID: id}
+		listed := accountlist.Account{Name: chosen.Name, Area: chosen.area, ExternalID: id}
 		builder.accounts = append(builder.accounts, listed)
 	}
 	return nil
@@ -236,7 +237,7 @@ const (
 // rankEntry ranks entries that share a name, so that the choice doesn't depend on the directory's order. The
 // highest rank wins. account is the existing account with that name, or nil.
 func (builder *userListBuilder) rankEntry(e areaEntry, account *apiv1.Account) int {
-	switch linked := builder.byID[strings.ToLower(e.ID)]; {
+	switch linked := builder.roster.WithID(e.ID); {
 	case linked == nil:
 		return rankNoAccount
 	case linked == account:

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 	"github.com/licet/licet/cmd/licet/online/directory"
+	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/testsupport/manual"
 )
 
@@ -34,14 +35,15 @@ func TestListing(t *testing.T) {
 	l.addEntries("primary", append(people("2 ann", "4 eve", "-5 bob", "6 fay"),
 		directory.Person{DN: "7", Enabled: true, NameErr: errors.New("no mail")}))
 	err := l.resolveNames(nil)
-	want := []apiv1.StagedAccount{
+	want := []accountlist.Account{
 		{Name: "ann", Area: "extranet", ExternalID: "2"},
 		{Name: "Eve", Area: "extranet", ExternalID: "3"},
 		{Name: "fay", Area: "primary", ExternalID: "6"},
 	}
 	if err != nil || !slices.Equal(l.accounts, want) || l.disabled != 2 ||
 		!slices.Equal(l.emptiedAreas, []string{"gone"}) ||
-		!slices.Equal(l.skipped, []string{"7: no mail", "4: 3 has the same name: eve"}) {
+		len(l.skipped) != 2 || l.skipped[0].Reason != "7: no mail" ||
+		l.skipped[1].Reason != "4: 3 has the same name: eve" {
 		t.Errorf("got list %+v and error %v, want users %+v, 2 disabled, area gone emptied, entries 7 and 4 skipped",
 			l, err, want)
 	}
@@ -53,7 +55,10 @@ func TestTwinEntries(t *testing.T) {
 		selected, others []directory.Person
 		id               string
 	}{
-		"the twin comes first":           {people("new emil", "E emil"), nil, "E"},
+		"the twin comes first": {people("new emil", "E emil"), nil, "E"},
+		"the entry has a second name": {append(people("new emil"), directory.Person{
+			DN: "e", ID: "e", Enabled: true, Names: []string{"e.berg", "emil"}, NameErr: errors.New("2 values"),
+		}), nil, "e"},
 		"the twin has an account":        {people("a emil", "e emil"), nil, "e"},
 		"the blocked entry is disabled":  {people("new emil", "-e emil"), nil, ""},
 		"it no longer fits the filter":   {people("new emil"), people("e emil"), ""},
@@ -63,10 +68,10 @@ func TestTwinEntries(t *testing.T) {
 		"a successor after it's deleted": {people("new emil"), nil, "new"},
 	} {
 		l := newUserListBuilder()
+		l.roster.Add(apiv1.Account{Name: "Emil", ExternalID: "e", Reason: "admin"})
+		l.roster.Add(apiv1.Account{Name: "ann", ExternalID: "a"})
+		l.roster.Add(apiv1.Account{Name: "bob", Reason: "admin"})
 		l.addEntries("primary", x.selected)
-		l.addExistingAccounts([]apiv1.Account{
-			{Name: "Emil", ExternalID: "e", Reason: "admin"}, {Name: "ann", ExternalID: "a"}, {Name: "bob", Reason: "admin"},
-		})
 		err := l.resolveNames(func(string) ([]directory.Person, error) {
 			return slices.Concat(x.selected, x.others), nil
 		})

@@ -26,8 +26,8 @@ import (
 )
 
 const (
-	// pageSize is the number of entries per request. It is Active Directory's maximum.
-	pageSize = 1000
+	// maxPageSize is the number of entries per request that licet tries first. It is Active Directory's maximum.
+	maxPageSize = 1000
 	// These limit the time to connect to a directory, to read one page, and to read all pages.
 	dialTimeout      = 10 * time.Second
 	pageTimeout      = 30 * time.Second
@@ -54,6 +54,8 @@ type Directory struct {
 	conn        *ldap.Conn
 	progress    *command.Progress
 	entriesRead int
+	// pageSize is 0 if the directory allows no paging.
+	pageSize uint32
 	// skippedEntries has the DNs of the entries that are not people.
 	skippedEntries map[string]bool
 	// referrals point to other servers with more entries, which are not searched.
@@ -79,10 +81,11 @@ func (d *Directory) Read(read func() error) error {
 	}
 	d.ctx = ctx
 	d.conn = conn
+	d.pageSize = maxPageSize
 	d.progress = d.session.NewProgress("entries read", 0, func(n int64) string { return fmt.Sprint(n) })
 	err = read()
 	d.progress.Done()
-	d.noteSkipped()
+	d.noteUncovered()
 	return err
 }
 
@@ -151,12 +154,21 @@ var errTooMany = errors.New("too many entries")
 // search returns the matching entries, or errTooMany if they exceed limit. It reads them in pages (RFC 2696), and
 // calls onPage with the size of each.
 func (d *Directory) search(filter string, limit int, onPage func(int64)) (entries []*ldap.Entry, err error) {
-	paging := ldap.NewControlPaging(pageSize)
+	var cookie []byte
 	for {
-		answer, err := d.conn.Search(&ldap.SearchRequest{
+		request := &ldap.SearchRequest{
 			BaseDN: d.base, Scope: ldap.ScopeWholeSubtree, TimeLimit: int(pageTimeout.Seconds()), Filter: filter,
-			Attributes: append([]string{d.attribute}, extraAttributes...), Controls: []ldap.Control{paging},
-		})
+			Attributes: append([]string{d.attribute}, extraAttributes...),
+		}
+		if d.pageSize > 0 {
+			request.Controls = []ldap.Control{&ldap.ControlPaging{PagingSize: d.pageSize, Cookie: cookie}}
+		}
+		answer, err := d.conn.Search(request)
+		// A directory may refuse a large page instead of shortening it, and doesn't say which size it allows.
+		if cookie == nil && d.pageSize > 0 && exceedsLimit(err) {
+			d.pageSize /= 2
+			continue
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -170,8 +182,12 @@ func (d *Directory) search(filter string, limit int, onPage func(int64)) (entrie
 		if !ok || len(next.Cookie) == 0 {
 			return entries, nil
 		}
-		paging.SetCookie(next.Cookie)
+		cookie = next.Cookie
 	}
+}
+
+func exceedsLimit(err error) bool {
+	return ldap.IsErrorAnyOf(err, ldap.LDAPResultSizeLimitExceeded, ldap.LDAPResultAdminLimitExceeded)
 }
 
 // explainError converts the error of an action, such as "connect", to a failure with an exit code and a next step.
@@ -197,7 +213,9 @@ func (d *Directory) explainError(ctx context.Context, action string, err error) 
 				"limits dn.exact=\"DN\" time.soft=unlimited time.hard=unlimited",
 			"directory %s: licet could not %s in time; licet waits up to %s, "+
 				"and the directory's own limit may be shorter", d.host, action, pageTimeout)
-	case ldap.IsErrorAnyOf(err, ldap.LDAPResultSizeLimitExceeded, ldap.LDAPResultAdminLimitExceeded):
+	case ldap.IsErrorAnyOf(err, ldap.LDAPResultBusy, ldap.LDAPResultUnavailable):
+		next = "Nothing was changed. Try again later, or use another server of the directory."
+	case exceedsLimit(err):
 		code = command.ExitRefused
 		next = "Nothing was changed. Raise the directory's size limit for the bind DN; in OpenLDAP: " +
 			"limits dn.exact=\"DN\" size.soft=unlimited size.hard=unlimited size.prtotal=unlimited"
@@ -238,8 +256,15 @@ type Person struct {
 	DN, Name, ID string
 	// Enabled is false if the entry is disabled or has expired.
 	Enabled bool
-	// NameErr says why the entry has no usable name. It is nil if it has one.
+	// Names are the valid values of the name attribute.
+	Names []string
+	// NameErr says why the entry has no Name, which it has only if the attribute has a single, valid value.
 	NameErr error
+}
+
+// Skipped describes the person as left out of a list, for a reason.
+func (p Person) Skipped(area string, reason error) accountlist.Skipped {
+	return accountlist.Skipped{Reason: p.DN + ": " + reason.Error(), Names: p.Names, Area: area, ExternalID: p.ID}
 }
 
 // peopleOf converts LDAP entries to people, and records the entries that it skips.
@@ -250,7 +275,10 @@ func (d *Directory) peopleOf(entries []*ldap.Entry) (people []Person) {
 			continue
 		}
 		p := Person{DN: entry.DN, ID: permanentID(entry), Enabled: isEnabled(entry)}
-		p.Name, p.NameErr = nameOf(entry, d.attribute)
+		p.Names, p.NameErr = namesOf(entry, d.attribute)
+		if p.NameErr == nil {
+			p.Name = p.Names[0]
+		}
 		people = append(people, p)
 	}
 	return people
@@ -262,9 +290,9 @@ func isNonPersonClass(class string) bool {
 	return slices.Contains([]string{"contact", "computer", "group"}, strings.ToLower(class))
 }
 
-// nameOf returns the value of an entry's name attribute. It fails unless there is exactly one value, which is a valid
-// user name.
-func nameOf(entry *ldap.Entry, attribute string) (string, error) {
+// namesOf returns the valid user names in an entry's name attribute. It also returns an error, unless there is exactly
+// one value, which is valid.
+func namesOf(entry *ldap.Entry, attribute string) (valid []string, err error) {
 	values := entry.GetEqualFoldAttributeValues(attribute)
 	others := slices.DeleteFunc(slices.Clone(entry.Attributes), func(a *ldap.EntryAttribute) bool {
 		return slices.ContainsFunc(extraAttributes, func(name string) bool { return strings.EqualFold(name, a.Name) })
@@ -274,14 +302,20 @@ func nameOf(entry *ldap.Entry, attribute string) (string, error) {
 		// asked only for the name and the extraAttributes, so the one remaining attribute must be the name.
 		values = others[0].Values
 	}
+
+	for _, value := range values {
+		name := names.Person(value)
+		if err = accounts.CheckAccountName(attribute, name); err == nil {
+			valid = append(valid, name)
+		}
+	}
 	switch len(values) {
 	case 0:
-		return "", fmt.Errorf("the entry has no %s", attribute)
+		return nil, fmt.Errorf("the entry has no %s", attribute)
 	case 1:
-		name := names.Person(values[0])
-		return name, accounts.CheckAccountName(attribute, name)
+		return valid, err
 	}
-	return "", fmt.Errorf(
+	return valid, fmt.Errorf(
 		"%s has %d values, but licet needs exactly one; choose another attribute with --name-attribute",
 		attribute, len(values))
 }
@@ -294,8 +328,9 @@ var extraAttributes = append([]string{"objectClass", "entryUUID", "objectGUID"},
 // would match nothing in directories that lack the attributes.
 func isEnabled(entry *ldap.Entry) bool {
 	return !slices.ContainsFunc(accountlist.LeaverAttributes, func(attribute string) bool {
-		value := entry.GetEqualFoldAttributeValue(attribute)
-		return value != "" && accountlist.HasLeft(attribute, value, time.Now())
+		return slices.ContainsFunc(entry.GetEqualFoldAttributeValues(attribute), func(value string) bool {
+			return value != "" && accountlist.HasLeft(attribute, value, time.Now())
+		})
 	})
 }
 
@@ -503,8 +538,8 @@ func unescape(value string) string {
 // people.
 var internalPartition = lazy.Regexp(`(?i)/(DC=DomainDnsZones|DC=ForestDnsZones|CN=Configuration),`)
 
-// noteSkipped reports what the searches did not cover.
-func (d *Directory) noteSkipped() {
+// noteUncovered reports what the searches did not cover.
+func (d *Directory) noteUncovered() {
 	if len(d.skippedEntries) > 0 {
 		d.session.Note("entries skipped as contacts, computers or groups: %d", len(d.skippedEntries))
 	}
@@ -514,6 +549,33 @@ func (d *Directory) noteSkipped() {
 		d.session.Note("%s is the port of a global catalog, which may lack accountExpires and some group memberships, "+
 			"so expired users may count as active. Use the domain controller's port 636 or 389", d.host)
 	}
+}
+
+// Keep returns the known users whom skipped entries stand for, and reports them. If the command removes the users who
+// are missing, it fails if one of them could be a skipped entry.
+func Keep(
+	s *command.Session, roster *accountlist.Roster, list []accountlist.Account, skipped []accountlist.Skipped,
+	removes bool,
+) ([]accountlist.Account, error) {
+	kept, doubt := roster.Keep(list, skipped)
+	if doubt != nil && removes {
+		return nil, command.Failf(command.ExitRefused, accountlist.DoubtAdvice, "%v", doubt)
+	}
+	var keptNames []string
+	for _, a := range kept {
+		keptNames = append(keptNames, a.Name)
+	}
+	NoteAll(s, "users of skipped entries stay, under the names that licet already has", keptNames)
+	return kept, nil
+}
+
+// NoteSkipped reports skipped entries.
+func NoteSkipped(s *command.Session, skipped []accountlist.Skipped) {
+	var reasons []string
+	for _, entry := range skipped {
+		reasons = append(reasons, entry.Reason)
+	}
+	NoteAll(s, "entries were skipped", reasons)
 }
 
 // NoteAll reports how many items there are, and shows the first of them.

@@ -78,7 +78,7 @@ func TestMarkedEntries(t *testing.T) {
 	} {
 		attribute, value, _ := strings.Cut(mark, "=")
 		entry := ldap.NewEntry("ann", map[string][]string{"cn": {"ann"}, attribute: {value}})
-		if name, err := nameOf(entry, "commonName"); isEnabled(entry) != enabled || name != "ann" {
+		if name, err := namesOf(entry, "commonName"); isEnabled(entry) != enabled || fmt.Sprint(name) != "[ann]" {
 			t.Errorf("%s: enabled: %t, %q, %v", mark, !enabled, name, err)
 		}
 	}
@@ -89,7 +89,7 @@ func TestAttributesByAnyName(t *testing.T) {
 	for asked, named := range map[string]string{
 		"commonName": "cn", "2.5.4.3": "cn", "rfc822Mailbox": "mail", "USERID": "uid", "UID": "uid", "mail": "MAIL",
 	} {
-		if name, err := nameOf(entries(named, "x=ann")[0], asked); name != "ann" || err != nil {
+		if name, err := namesOf(entries(named, "x=ann")[0], asked); fmt.Sprint(name) != "[ann]" || err != nil {
 			t.Errorf("name from attribute %s = %q, %v; want ann", asked, name, err)
 		}
 	}

@@ -377,7 +377,7 @@ func importOrSyncFile(
 	}
 	var lines []string
 	if synchronise || maxLeavers > 0 {
-		lines, err = syncList(ctx, req, list.Accounts, maxLeavers)
+		lines, err = syncList(ctx, req, list, maxLeavers)
 	} else {
 		var imported apiv1.Imported // an import adds all users of the list, or none
 		imported, err = withStagedList(ctx, req, list.Accounts, req.Client.ImportStaged)
@@ -426,7 +426,20 @@ func withStagedList[T any](
 
 // syncList synchronises the instance with the list's active users. It blocks the other users, unless there are more
 // of them than maxLeavers. If maxLeavers is 0, it blocks nobody.
-func syncList(ctx context.Context, req *web.Request, list []accountlist.Account, maxLeavers uint32) ([]string, error) {
+func syncList(ctx context.Context, req *web.Request, file *accountlist.List, maxLeavers uint32) ([]string, error) {
+	list := file.Accounts
+	if maxLeavers > 0 && len(file.Skipped) > 0 {
+		var roster accountlist.Roster
+		if err := roster.AddAll(req.Client.AllAccounts(req.Ctx, req.PathID())); err != nil {
+			return nil, err
+		}
+		kept, doubt := roster.Keep(list, file.Skipped)
+		if doubt != nil {
+			return nil, ui.FieldError("file", "%s %s", ui.Sentence(doubt.Error()), accountlist.DoubtAdvice)
+		}
+		list = append(list, kept...)
+	}
+
 	active := ui.Filter(list, func(a accountlist.Account) bool { return !a.Blocked })
 	if len(active) == 0 {
 		return nil, ui.FieldError("file", "The file lists no active users.")

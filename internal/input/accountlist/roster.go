@@ -1,0 +1,136 @@
+package accountlist
+
+import (
+	"cmp"
+	"fmt"
+	"iter"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// Skipped is a person who is in a file or a directory, but whom its list lacks because their name is unclear.
+type Skipped struct {
+	// Reason says where the entry is, and what is wrong with it.
+	Reason string
+	// Names are the entry's possible names. Area and ExternalID are as in an Account. Each may be empty.
+	Names            []string
+	Area, ExternalID string
+}
+
+// Roster has the people whom licet knows before a list replaces them: the named users of an instance, or the members
+// of a group. The zero value is empty. It is not safe for concurrent use.
+type Roster struct {
+	// Users is in the order of the calls of Add.
+	Users        []*apiv1.Account
+	byName, byID map[string]*apiv1.Account
+}
+
+// Add adds a user.
+func (r *Roster) Add(user apiv1.Account) {
+	if r.Users == nil {
+		r.byName, r.byID = map[string]*apiv1.Account{}, map[string]*apiv1.Account{}
+	}
+	r.Users = append(r.Users, &user)
+	r.byName[names.Key(user.Name)] = &user
+	if user.ExternalID != "" {
+		r.byID[strings.ToLower(user.ExternalID)] = &user
+	}
+}
+
+// AddAll adds the users that a client reads, and returns the client's error.
+func (r *Roster) AddAll(users iter.Seq2[apiv1.Account, error]) error {
+	for user, err := range users {
+		if err != nil {
+			return err
+		}
+		r.Add(user)
+	}
+	return nil
+}
+
+// Named returns the user with a name in any spelling, or nil.
+func (r *Roster) Named(name string) *apiv1.Account { return r.byName[names.Key(name)] }
+
+// WithID returns the user with a permanent id, or nil.
+func (r *Roster) WithID(id string) *apiv1.Account { return r.byID[strings.ToLower(id)] }
+
+// Recognise returns the users whom a skipped entry stands for. The permanent id decides. Without a match, they are the
+// users who have one of its names, unless a name belongs to another person or to a leaver whose mail is forwarded.
+func (r *Roster) Recognise(entry Skipped) (users []*apiv1.Account) {
+	if user := r.WithID(entry.ExternalID); user != nil {
+		return []*apiv1.Account{user}
+	}
+	for _, name := range entry.Names {
+		user := r.Named(name)
+		if user != nil && (user.ExternalID == "" || entry.ExternalID == "") && user.Reason != "directory" {
+			users = append(users, user)
+		}
+	}
+	return users
+}
+
+// DoubtAdvice is the next step after a doubt of Keep.
+const DoubtAdvice = "Nothing was changed. Give each such entry one valid name, or leave it out: delete its row, or " +
+	"add a condition such as (mail=*) to the filter. You can also block or remove the leavers by hand first."
+
+// Keep returns the users that a list must also have, so that no skipped person counts as a leaver (rule A3). list
+// includes the people who are known to be inactive. doubt is an error if a user who is still missing could be an entry
+// that wasn't recognised. The caller must then not block or remove anybody.
+func (r *Roster) Keep(list []Account, skipped []Skipped) (kept []Account, doubt error) {
+	active, explained := map[*apiv1.Account]bool{}, map[*apiv1.Account]bool{}
+	areas := map[string]bool{}
+	for _, a := range list {
+		areas[strings.ToLower(a.Area)] = true
+		for _, user := range []*apiv1.Account{r.Named(a.Name), r.WithID(a.ExternalID)} {
+			active[user] = active[user] || !a.Blocked
+			explained[user] = true
+		}
+	}
+
+	// These are the reasons for entries that weren't recognised: by the users who have their names, and for entries
+	// without a name, one with and one without a permanent id.
+	namesakes := map[*apiv1.Account]string{}
+	var withID, withoutID string
+	for _, entry := range skipped {
+		users := r.Recognise(entry)
+		for _, user := range users {
+			isLeaversAlias := len(users) > 1 && explained[user]
+			if !active[user] && !isLeaversAlias {
+				area := cmp.Or(entry.Area, user.Area)
+				kept = append(kept, Account{Name: user.Name, Area: area})
+				active[user], explained[user], areas[strings.ToLower(area)] = true, true, true
+			}
+		}
+		switch {
+		case len(users) > 0:
+		case len(entry.Names) > 0:
+			for _, name := range entry.Names {
+				namesakes[r.Named(name)] = entry.Reason
+			}
+		case entry.ExternalID != "":
+			withID = cmp.Or(withID, entry.Reason)
+		default:
+			withoutID = cmp.Or(withoutID, entry.Reason)
+		}
+	}
+
+	reasonToDoubt := func(user *apiv1.Account) string {
+		switch {
+		case explained[user], !areas[strings.ToLower(user.Area)], user.Reason != "" && !user.Dormant:
+			return "" // the list doesn't take anything from this user for being missing
+		case user.ExternalID != "":
+			return cmp.Or(namesakes[user], withoutID)
+		}
+		return cmp.Or(withoutID, withID)
+	}
+	unsure := slices.DeleteFunc(slices.Clone(r.Users), func(a *apiv1.Account) bool { return reasonToDoubt(a) == "" })
+	if len(unsure) == 0 {
+		return kept, nil
+	}
+	return kept, fmt.Errorf("the list lacks %s who may not have left: %s could be an entry that was skipped (%s)",
+		humanize.Plural(len(unsure), "user"), unsure[0].Name, reasonToDoubt(unsure[0]))
+}
