@@ -21,9 +21,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/sheet"
 )
 
 // This part serves named users, which the code calls accounts.

@@ -16,8 +16,8 @@ import (
 	"golang.org/x/text/encoding/unicode"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/sheet"
 )
 
 // listedPeople are those whom each good file lists.

@@ -21,8 +21,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/sheet"
 )
 
 // Forms of output.

@@ -29,9 +29,9 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/ui"
-	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/oidc"
+	"github.com/licet/licet/internal/sheet"
 	"github.com/licet/licet/internal/system/intake"
 )
 

@@ -22,8 +22,8 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/sheet"
 	"github.com/licet/licet/internal/system/lazy"
 )
 

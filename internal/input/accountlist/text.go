@@ -17,8 +17,8 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"github.com/licet/licet/fsm/accounts"
-	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/sheet"
 	"github.com/licet/licet/internal/system/lazy"
 )
 

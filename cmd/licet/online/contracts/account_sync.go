@@ -20,10 +20,10 @@ import (
 	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/sheet"
 )
 
 func accountSyncVerb() command.Verb {

@@ -16,10 +16,10 @@ import (
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/display/sheet"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/sheet"
 )
 
 // addAccountTable lists the named users of an instance. The API calls them accounts.
