@@ -69,3 +69,15 @@ func TestRepeatedText(t *testing.T) {
 		t.Errorf("got %.300v, want an error about the maximum of 32 MiB", err)
 	}
 }
+
+func TestTooManyColumns(t *testing.T) {
+	for more, want := range map[string]string{
+		strings.Repeat(",c", maxColumns-2):                      "ann",
+		strings.Repeat(",c", maxColumns-1):                      "line 2: the header has 1001 columns, but the maximum is 1000",
+		strings.Repeat(",a title of some length", maxColumns*4): "line 2: a header may have 1000 columns and 64 KiB",
+	} {
+		if got := brief(Read([]byte("Staff\nname,area"+more+"\nann,primary\n"), Options{})); !strings.HasPrefix(got, want) {
+			t.Errorf("got %.200s, want %s", got, want)
+		}
+	}
+}

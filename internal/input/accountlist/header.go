@@ -52,9 +52,6 @@ const (
 
 // parseHeader ranks a row as a possible header. It returns nil if no cell is the title of a column of user names.
 func parseHeader(r row, o Options) *header {
-	if len(r.cells) > maxColumns && r.hasValuesFrom(maxColumns) {
-		return nil // the row is too wide
-	}
 	h := &header{row: row{r.line, slices.Clone(r.cells)}}
 	for i, cell := range r.cells {
 		if title := trim(cell); title != "" && len(title) <= maxTitleBytes && !isUnreadable(title) {
@@ -69,13 +66,13 @@ func parseHeader(r row, o Options) *header {
 	case h.hasKey("area"):
 		h.rank = rankNameAndArea
 	case hasChosenColumn:
-		h.rank = rankChosen + len(h.columns)
+		h.rank = rankChosen + min(len(h.columns), maxColumns)
 	case strings.HasSuffix(nameColumns[0].title, ":"):
 		return nil // a remark above the table, such as "User: ann"
 	case slices.ContainsFunc(h.columns, column.titleIsMailAddress):
 		return nil // a row of data such as "ann@example.com,user", in which the role "user" looks like a title
 	default:
-		h.rank = len(h.columns)
+		h.rank = min(len(h.columns), maxColumns)
 	}
 	return h
 }
@@ -275,6 +272,11 @@ func (c column) wasFound() bool { return c.number > 0 }
 
 // chooseColumns decides which columns hold the name, id, state and area of the accounts.
 func (t *table) chooseColumns() error {
+	if t.header.hasValuesFrom(maxColumns) {
+		return faultf(t.line, "the header has %d columns, but the maximum is %d: export fewer columns",
+			len(t.header.cells), maxColumns)
+	}
+
 	t.classColumn = t.findClassColumn()
 	// Distinguished names suggest an export by Active Directory's csvde, which writes some values in hexadecimal.
 	t.mayHaveHexCells = t.hasColumn(distinguishedNameTitles)

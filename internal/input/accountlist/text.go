@@ -81,7 +81,12 @@ func (t *table) findHeaderInText(text string) {
 // that row, and line is its number. Each separator is tried in turn.
 func (t *table) tryHeader(line int, above, fromLine string, needsSeveralColumns bool) {
 	for _, separator := range separators {
-		cells, err := newBoundedCSV(fromLine, separator, maxHeaderBytes).readRow()
+		reader := newBoundedCSV(fromLine, separator, maxHeaderBytes)
+		cells, err := reader.readRow()
+		if reader.rowTooLong {
+			t.noHeaderErr = faultf(line, "a header may have %d columns and %d KiB, but this row is longer: "+
+				"export fewer columns, or look for an unmatched quotation mark", maxColumns, maxHeaderBytes>>10)
+		}
 		if err != nil {
 			continue
 		}
