@@ -150,17 +150,37 @@ func FormatTimeOr(t *time.Time, fallback string) string {
 	return FormatTime(*t)
 }
 
-// ParseTime parses an RFC 3339 time or a date. If end is true, a date means the end of that day, and the
-// result is at most [signed.Never], because people write 9999-12-31 for something that doesn't expire.
+// DateLayouts are the ways to write a date that mean the same in every country.
+var DateLayouts = []string{
+	"2006-1-2", "2006/1/2", "2006.1.2", "2-Jan-2006", "2 Jan 2006", "2 January 2006",
+	"Jan 2 2006", "January 2 2006", "Jan 2, 2006", "January 2, 2006",
+	"Monday, January 2, 2006", "Monday, 2 January 2006",
+}
+
+// timeLayouts are RFC 3339, with a space for the T as well, and dates in digits, which can have two meanings.
+var timeLayouts = []string{
+	time.RFC3339, "2006-01-02 15:04:05Z07:00", "2/1/2006", "1/2/2006", "2.1.2006", "1.2.2006", "2-1-2006", "1-2-2006",
+}
+
+// ParseTime parses an RFC 3339 time, or a date that has only one meaning. If end is true, a date means the end of that
+// day, and the result is at most [signed.Never], because people write 9999-12-31 for something that doesn't expire.
 func ParseTime(input string, end bool) (time.Time, error) {
-	parsed, err := time.Parse(time.DateOnly, input)
-	isDate := err == nil
-	if !isDate {
-		parsed, err = time.Parse(time.RFC3339, input)
+	var readings []time.Time
+	for _, layout := range slices.Concat(DateLayouts, timeLayouts) {
+		if at, err := time.Parse(layout, input); err == nil && !slices.ContainsFunc(readings, at.Equal) {
+			readings = append(readings, at)
+		}
 	}
-	if err != nil {
-		return parsed, fmt.Errorf("%.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", input)
+	if len(readings) == 0 {
+		return time.Time{}, fmt.Errorf("%.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", input)
 	}
+	if len(readings) > 1 {
+		return time.Time{}, fmt.Errorf("%q is ambiguous, because either the day or the month may come first; "+
+			"write %s or %s", input, readings[0].Format(time.DateOnly), readings[1].Format(time.DateOnly))
+	}
+
+	parsed := readings[0]
+	isDate := !strings.Contains(input, ":")
 	if end && isDate {
 		parsed = parsed.AddDate(0, 0, 1)
 	}

@@ -215,13 +215,14 @@ func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *nou
 		return n
 	}
 	n, err := humanize.ParseUint(input, 0, humanize.MaxSafeInteger)
-	// ParseUint accepts thousands separators, so such a number is valid although YAML reads it as text.
+	// A number with quotes or thousands separators is valid, although YAML reads it as text.
+	isNumber := value.Kind == yamlfile.Integer || value.Kind == yamlfile.Text && humanize.IsDigits(input)
 	hasSeparators := humanize.StripSeparators(input) != input
 	switch {
 	// YAML reads 1.000 as the fraction 1.0, although the user may mean a thousand.
 	case value.Kind == yamlfile.Fraction, hasSeparators && err != nil:
 		d.addProblem(value.Line, "%.80s: %.40s is not a whole number; write only digits, such as 1000", path, input)
-	case !hasSeparators && value.Kind != yamlfile.Integer:
+	case !hasSeparators && !isNumber:
 		d.expectKind(path, value, "a whole number", yamlfile.Integer) // records the problem
 	case err != nil:
 		d.addProblem(value.Line, "%.80s: %.40s is not a whole number from %d to %d", path, input, field.Min, field.Max)
@@ -366,7 +367,7 @@ func (d *yamlDecoder) decodeTime(path string, node *yamlfile.Node, tagOptions []
 	switch {
 	case text == "":
 		return time.Time{}
-	case text == humanize.Never && slices.Contains(tagOptions, "never"):
+	case strings.EqualFold(text, humanize.Never) && slices.Contains(tagOptions, "never"):
 		return signed.Never
 	}
 	endOfDay := !slices.Contains(tagOptions, "begins")
@@ -377,14 +378,19 @@ func (d *yamlDecoder) decodeTime(path string, node *yamlfile.Node, tagOptions []
 	return at
 }
 
+var booleans = map[string]bool{"true": true, "yes": true, "on": true, "false": false, "no": false, "off": false}
+
 // decodeScalar reads a boolean, a string or an unsigned number. It checks the value against its schema, and stores a
 // string's normalised form.
 func (d *yamlDecoder) decodeScalar(path string, node *yamlfile.Node, into reflect.Value, schema *noun.Field) {
 	problemsBefore := len(d.problems)
 	switch into.Kind() {
 	case reflect.Bool:
-		isBool := d.expectKind(path, node, "true or false", yamlfile.Bool)
-		into.SetBool(isBool && strings.EqualFold(node.Text, "true"))
+		value, isKnown := booleans[strings.ToLower(node.Text)]
+		if !isKnown || !node.Kind.Scalar() {
+			d.expectKind(path, node, "true or false", yamlfile.Bool) // records the problem
+		}
+		into.SetBool(value)
 		return
 	case reflect.String:
 		into.SetString(d.decodeString(path, node))

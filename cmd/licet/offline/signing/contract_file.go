@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
@@ -50,7 +51,8 @@ const contractFileHelp = `CONTRACT.yaml describes the contract (- reads standard
                           # from ` + "`licet cluster keys`" + `
 
 The fields from id to expiry are required, and so is at least one of users and products.
-Dates are in UTC. You can also give a time, such as 2026-12-31T18:00:00+01:00.
+Dates are in UTC, and may have any form with only one meaning, such as 3 Dec 2027 but not
+03/12/2027. You can also give a time, such as 2026-12-31T18:00:00+01:00.
 Unknown fields, repeated fields and YAML aliases are errors. licet reports all errors with their
 line numbers.`
 
@@ -86,7 +88,7 @@ func (f *contractFile) copyProducts() error {
 		entry := f.Products[name]
 		product := signed.Product{Model: signed.Floating, Overdraft: entry.Overdraft}
 		if entry.Model != nil {
-			product.Model = *entry.Model
+			product.Model = signed.Model(strings.ToLower(string(*entry.Model)))
 		} else if entry.Uses == "" && !suppliesUnits[name] {
 			errs = append(errs, fmt.Errorf("products.%.64s.model: the value is missing", name))
 		}
@@ -95,6 +97,7 @@ func (f *contractFile) copyProducts() error {
 		} else if entry.Uses == "" {
 			errs = append(errs, fmt.Errorf("products.%.64s.quantity: the value is missing", name))
 		}
+		entry.Seat = signed.SeatKind(strings.ToLower(string(entry.Seat)))
 		if entry.Seat == "session" {
 			entry.Seat = signed.SeatSession // a signed contract stores this default as ""
 		}

@@ -2,6 +2,7 @@ package signing
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -27,7 +28,6 @@ func TestContractFaults(t *testing.T) {
 		{"a field twice", "revision: 2", "revision: 2\nrevision: 3", "c.yaml:3: revision: the field is set twice, first in line 2"},
 		{"an area twice", "{primary: 30}", "{primary: 30, primary: 3}", "c.yaml:8: users.primary: the field is set twice, first in line 8"},
 		{"a text for a number", "revision: 2", "revision: two", "c.yaml:2: revision: expected a whole number, but found text"},
-		{"a quoted number", "revision: 2", `revision: "2"`, "c.yaml:2: revision: expected a whole number, but found text"},
 		{
 			"a fraction", "primary: 30", "primary: 30.5",
 			"c.yaml:8: users.primary: 30.5 is not a whole number; write only digits, such as 1000",
@@ -51,7 +51,7 @@ func TestContractFaults(t *testing.T) {
 		{"a bad id", "id: themis", "id: ../themis", `c.yaml:1: id: "../themis" is not a valid name`},
 		{"a bad area", "{primary: 30}", `{"a b": 30}`, `c.yaml:8: users: "a b" is not a valid name`},
 		{"a bad address", "licenses@acme.example", "nobody", `c.yaml:4: email: "nobody" is not an e-mail address`},
-		{"a bad date", "2026-12-31", "31.12.2026", `c.yaml:6: expiry: "31.12.2026" is neither a date`},
+		{"a bad date", "2026-12-31", "03/12/2027", "day or the month may come first; write 2027-12-03 or 2027-03-12"},
 		{"a day that is none", "2026-12-31", "2026-02-30", `c.yaml:6: expiry: "2026-02-30" is neither a date`},
 		{
 			"a fraction of a second", "2026-12-31", "2026-12-31T00:00:00.5Z",
@@ -116,6 +116,33 @@ func TestContractFaults(t *testing.T) {
 		Replace(commandtest.ContractYAML)
 	if _, _, err := parseContract("c.yaml", []byte(many)); strings.Count(err.Error(), "\n") != 2 {
 		t.Errorf("not everything is said: %v", err)
+	}
+}
+
+// A value that has only one meaning gives the same contract as its plain form.
+func TestContractAsTyped(t *testing.T) {
+	text := commandtest.ContractYAML + "  cad: {model: mono, quantity: 5, seat: session, borrow: {days: 3, early_return: true}}\n" +
+		"updates: {cad: 2027-03-03}\n"
+	for plain, forms := range map[string][]string{
+		"floating":    {"FLOATING", "Floating"},
+		"session":     {"Session"},
+		"quantity: 5": {`quantity: "5"`, "quantity: '5'"},
+		"true":        {`"true"`, "Yes", "on"},
+		"2027-03-03":  {"3/3/2027", "2027-3-3", "2027-03-04 01:00:00+01:00"},
+		"2026-12-31": {
+			"31 Dec 2026", "31-DEC-2026", "31 december 2026", "Dec 31, 2026", "2026/12/31", "31.12.2026", "12/31/2026",
+		},
+	} {
+		want, _, err := parseContract("c.yaml", []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, form := range forms {
+			got, _, err := parseContract("c.yaml", []byte(strings.Replace(text, plain, form, 1)))
+			if !strings.Contains(text, plain) || !reflect.DeepEqual(got, want) {
+				t.Errorf("%s for %s: got %+v, %v; want %+v", form, plain, got, err, want)
+			}
+		}
 	}
 }
 
