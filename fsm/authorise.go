@@ -62,16 +62,16 @@ func (v *View) authoriseItems(p roles.Principal, right roles.Right, items []*fsm
 	if reason := p.DenialReason(right); reason != "" {
 		return Denied, reason
 	}
-	overall := Granted
+	overall, overallReason := Granted, ""
 	for _, item := range items {
 		switch result, reason := v.authoriseTarget(p, targetOf(item, v)); result {
 		case Denied:
 			return Denied, reason
 		case Undecided:
-			overall = Undecided
+			overall, overallReason = Undecided, reason
 		}
 	}
-	return overall, ""
+	return overall, overallReason
 }
 
 // authoriseMoves lets a principal move seats only between pools that it may change.

@@ -203,6 +203,12 @@ func TestJudgeScopes(t *testing.T) {
 		{"taking another's pool over", roles.SiteOperator, site("other"), fsm.Denied},
 		{"a pool that is not there yet", roles.SiteOperator, ActivatePoolBody("later", true), fsm.Undecided},
 		{"an instance that is not there yet", roles.SiteOperator, RemoveInstanceBody(9), fsm.Undecided},
+		{
+			"a bulk with a pool that is not there", roles.SiteOperator,
+			&fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: []*fsmpb.Body{
+				{Kind: &fsmpb.Body_Checkout{Checkout: &fsmpb.Checkout{Pool: "mistyped"}}},
+			}}}}, fsm.Undecided,
+		},
 		{"giving a site", roles.SiteOperator, resize, fsm.Denied},
 		{"the operator giving a site", roles.Operator, resize, fsm.Granted},
 		{"for another user", roles.Client, other, fsm.Denied},
@@ -214,7 +220,7 @@ func TestJudgeScopes(t *testing.T) {
 	} {
 		principal := roles.Principal{Kind: roles.ByToken, ID: "1", Role: c.role, Scope: scopeOf(c.role)}
 		got, reason := v.Authorise(principal, c.body)
-		if got != c.want {
+		if got != c.want || (reason == "") != (got == fsm.Granted) {
 			t.Errorf("%s: %d (%s) instead of %d", c.what, got, reason, c.want)
 		}
 	}
