@@ -22,6 +22,7 @@ import (
 	_ "embed"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"net/netip"
 	"sync"
@@ -224,7 +225,7 @@ func NewServer(handler http.Handler, timeouts Timeouts, log hclog.Logger) *http.
 	defaults := DefaultTimeouts(DefaultRequestTimeout)
 	log = cmp.Or(log, hclog.NewNullLogger())
 	return &http.Server{
-		Handler:           handler,
+		Handler:           withDrainedBodies(handler),
 		ConnContext:       limits.WithConn,
 		ReadHeaderTimeout: cmp.Or(timeouts.Header, defaults.Header),
 		ReadTimeout:       cmp.Or(timeouts.Read, defaults.Read),
@@ -235,6 +236,22 @@ func NewServer(handler http.Handler, timeouts Timeouts, log hclog.Logger) *http.
 		// Treat "OPTIONS *" like any other unknown path.
 		DisableGeneralOptionsHandler: true,
 	}
+}
+
+// withDrainedBodies reads the rest of a long body after an early response, such as a 413. Closing the connection
+// instead would reset it, and a client that sends its whole request first would never see the response. The server's
+// read timeout applies. HTTP/2 can end one request, and needs none of this.
+func withDrainedBodies(next http.Handler) http.Handler {
+	const drainedByServer, maxDrained = 256 << 10, 256 << 20 // net/http reads a short rest itself
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body := r.Body // handlers may replace it
+		next.ServeHTTP(w, r)
+
+		mayBeLong := r.ContentLength < 0 || r.ContentLength > drainedByServer
+		if mayBeLong && r.ProtoMajor == 1 && http.NewResponseController(w).Flush() == nil {
+			_, _ = io.CopyN(io.Discard, body, maxDrained) // after an error, the connection is closed
+		}
+	})
 }
 
 // OpenAPI is the API's OpenAPI 3.0 document, in YAML. Callers must not modify it.

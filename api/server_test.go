@@ -155,3 +155,19 @@ func TestOptionsAreChecked(t *testing.T) {
 		}
 	}
 }
+
+// A client that sends its whole body before it reads gets an early refusal, and no reset.
+func TestRefusalsOfLongBodiesArrive(t *testing.T) {
+	f := newFixture(t)
+	address := serve(t, f.handler, api.Timeouts{})
+	body := strings.Repeat(" ", 32<<20) // more than the sockets' buffers hold
+	length, chunks := fmt.Sprintf("Content-Length: %d\r\n\r\n", len(body)), fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n", len(body))
+	for _, c := range []struct{ token, start, end, want string }{
+		{token, length, "", "413"}, {token, chunks, "\r\n0\r\n\r\n", "413"}, {"expired", length, "", "401"},
+	} {
+		head := "POST /v1/instances HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer " + c.token + "\r\n"
+		if text := exchangeText(t, address, head+c.start+body+c.end); !strings.HasPrefix(text, "HTTP/1.1 "+c.want) {
+			t.Errorf("answer %q, want %s", text, c.want)
+		}
+	}
+}

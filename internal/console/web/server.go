@@ -312,6 +312,8 @@ func (req *Request) Render(page *ui.Page) {
 		return
 	}
 	req.Writer.Header().Set("Content-Type", "text/html; charset=utf-8")
+	// The length lets a client finish reading while the server still waits for the rest of a refused upload.
+	req.Writer.Header().Set("Content-Length", fmt.Sprint(out.Len()))
 	req.Writer.WriteHeader(cmp.Or(page.HTTPStatus, http.StatusOK))
 	_, _ = out.WriteTo(req.Writer) // fails only if the browser has disconnected
 }
