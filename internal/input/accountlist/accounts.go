@@ -30,6 +30,10 @@ import (
 // Columns is the header of the lists that licet writes (rule A5).
 var Columns = []string{"name", "area", "account state"}
 
+// MemberHeading is the heading of the list of a group's members that licet writes. No header follows it, although a
+// member may be called "user" or "mail".
+const MemberHeading = "MEMBER"
+
 // MaxFile bounds a list's file in bytes. It fits a directory's full export of the largest allowed sync.
 const MaxFile = 128 << 20
 
@@ -487,8 +491,8 @@ func (b *listBuilder) accountInRow(r row) Account {
 		account.ExternalID = decodeHexGUID(account.ExternalID)
 	}
 	account.Name = b.unescapeName(account.Name)
-	// licet's own export has the names as they are stored, even one such as "ann@acme.example (admin)".
-	if !slices.Equal(b.header.cells, Columns) || CheckPasted(account.Name) != nil {
+	// licet's own lists have the names as they are stored, even one such as "ann@acme.example (admin)".
+	if !b.isOwnHeader() || CheckPasted(account.Name) != nil {
 		account.Name = extractAddress(account.Name)
 	}
 	// Entra ID gives guests a user principal name such as ann_example.com#EXT#@acme.onmicrosoft.com, but they sign in

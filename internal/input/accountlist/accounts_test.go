@@ -127,3 +127,13 @@ func TestCost(t *testing.T) {
 		}
 	}
 }
+
+// Earlier releases don't remove escapes, and every release takes the address out of a recipient.
+func TestWriteLeavesOutWhatANodeCouldMisread(t *testing.T) {
+	for _, a := range []Account{{Name: "a;=1"}, {Name: "ann@acme.example (admin)"}, {Name: "ann", ExternalID: "-x"}} {
+		a.Line = 2
+		if text := Write([]Account{a}); text != nil {
+			t.Errorf("%+v was written as %s", a, text)
+		}
+	}
+}

@@ -89,6 +89,12 @@ func (h *header) outranks(other *header) bool {
 
 func (h *header) hasNameAndArea() bool { return h != nil && h.rank == rankNameAndArea }
 
+// isOwnHeader reports whether this is the header of `licet account export` or `licet account list`.
+func (h *header) isOwnHeader() bool {
+	listed := []string{"NAME", "AREA", "STATE", "CHANGED"}
+	return slices.Equal(h.cells, Columns) || slices.Equal(h.cells[:min(len(h.cells), len(listed))], listed)
+}
+
 // noHeaderError returns the error for a file without a header. where begins its sentence, as in "none of the first 50
 // lines is". The error doesn't quote the file, which may be a secret that was passed by mistake.
 func noHeaderError(where string, o Options) error {

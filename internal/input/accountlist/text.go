@@ -54,6 +54,9 @@ func openText(text string, o Options) (*table, error) {
 // columns for both the name and the area.
 func (t *table) findHeaderInText(text string) {
 	mayBePlainList := t.options.namesOnly
+	if mayBePlainList && strings.HasPrefix(text, MemberHeading+"\n") {
+		return
+	}
 	sawLogin := false // an earlier line had a single word, which is probably a login
 	var lineNumber, offset, tried int
 	for lineWithEnd := range strings.Lines(text) {

@@ -173,7 +173,7 @@ var (
 	// givenNameTitles suggest that the column "name" holds surnames.
 	givenNameTitles = wordSet(`firstname givenname forename vorname prénom prenom voornaam`)
 	// listHeadings may precede a plain list of logins.
-	listHeadings = wordSet(`members users people logins mitglieder benutzer membres utilisateurs`)
+	listHeadings = wordSet(`member members users people logins mitglieder benutzer membres utilisateurs`)
 	// permanentIDTitles name ids that stay the same when a name changes.
 	permanentIDTitles = wordSet(`externalid objectid objectguid entryuuid`)
 	// possibleIDTitles may name a permanent id, or only a row's or an employee's number. The column's values decide.

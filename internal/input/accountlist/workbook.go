@@ -151,7 +151,8 @@ func (book *workbookReader) findHeader(s worksheet, o Options) (best *header, ha
 			best = h
 		}
 		seen++
-		if seen == headerSearchLines || best.hasNameAndArea() {
+		isMemberList := o.namesOnly && seen == 1 && slices.Equal(r.cells, []string{MemberHeading})
+		if seen == headerSearchLines || isMemberList || best.hasNameAndArea() {
 			return errStopReading
 		}
 		return nil

@@ -99,7 +99,7 @@ func groupShow(s *command.Session) error {
 			rows = append(rows, []string{member})
 		}
 		p.Line("")
-		p.Table([]string{"MEMBER"}, rows)
+		p.Table([]string{accountlist.MemberHeading}, rows)
 	})
 }
 
