@@ -74,7 +74,7 @@ func (r *Roster) Recognise(entry Skipped) (users []*apiv1.Account) {
 }
 
 // DoubtAdvice is the next step after a doubt of Keep.
-const DoubtAdvice = "Nothing was changed. Give each such entry one valid name, or leave it out: delete its row, or " +
+const DoubtAdvice = "Nothing was changed. Correct the list, or leave unclear entries out: delete their rows, or " +
 	"add a condition such as (mail=*) to the filter. You can also block or remove the leavers by hand first."
 
 // Keep returns the users that a list must also have, so that no skipped person counts as a leaver (rule A3). list
@@ -82,7 +82,7 @@ const DoubtAdvice = "Nothing was changed. Give each such entry one valid name, o
 // that wasn't recognised. The caller must then not block or remove anybody.
 func (r *Roster) Keep(list []Account, skipped []Skipped) (kept []Account, doubt error) {
 	active, explained := map[*apiv1.Account]bool{}, map[*apiv1.Account]bool{}
-	areas := map[string]bool{}
+	areas := map[string]bool{"": true} // the members of a group have no area
 	for _, a := range list {
 		areas[strings.ToLower(a.Area)] = true
 		for _, user := range []*apiv1.Account{r.Named(a.Name), r.WithID(a.ExternalID)} {
@@ -131,6 +131,6 @@ func (r *Roster) Keep(list []Account, skipped []Skipped) (kept []Account, doubt 
 	if len(unsure) == 0 {
 		return kept, nil
 	}
-	return kept, fmt.Errorf("the list lacks %s who may not have left: %s could be an entry that was skipped (%s)",
+	return kept, fmt.Errorf("the list lacks %s who may not have left, such as %s, because it is incomplete (%s)",
 		humanize.Plural(len(unsure), "user"), unsure[0].Name, reasonToDoubt(unsure[0]))
 }

@@ -394,7 +394,8 @@ func readFileUsers(s *command.Session) ([]string, []accountlist.Skipped, error) 
 			"--users-from %s: %v", name, err)
 	}
 	if len(people) == 0 {
-		notes = append(notes, "the file lists no users") // a failed export leaves an empty file
+		const empty = "the file lists no users" // a failed export leaves an empty file, which could lack anybody
+		notes, skipped = append(notes, empty), append(skipped, accountlist.Skipped{Reason: empty})
 	}
 	for _, note := range notes {
 		s.Note("--users-from %s: %s", name, note)
