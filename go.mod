@@ -14,6 +14,7 @@ require (
 	github.com/emersion/go-smtp v0.26.0 // tests: a mail server
 	github.com/getkin/kin-openapi v0.152.0 // tests: every answer of the API against api/openapi.yaml
 	github.com/go-analyze/charts v0.6.4 // pictures of reports, by its chartdraw alone; gonum/plot would bring ten modules, PDF and TeX among them
+	github.com/go-asn1-ber/asn1-ber v1.5.8 // tests: the messages of a mock LDAP server; go-ldap needs it anyway
 	github.com/go-jose/go-jose/v4 v4.1.4 // keys and signatures of JSON Web Tokens
 	github.com/go-json-experiment/json v1.27.2 // request bodies, by its jsontext alone, which reads JSON token by token; the standard library will have it
 	github.com/go-ldap/ldap/v3 v3.4.15 // licet account sync --ldap
@@ -70,7 +71,6 @@ require (
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
 	github.com/cpuguy83/go-md2man/v2 v2.0.7 // indirect
 	github.com/fatih/color v1.13.0 // indirect
-	github.com/go-asn1-ber/asn1-ber v1.5.8 // indirect
 	github.com/go-logr/logr v1.4.4 // indirect
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/go-openapi/jsonpointer v1.0.0 // indirect

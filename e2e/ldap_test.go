@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -41,7 +42,7 @@ maxsize 1073741824
 overlay memberof
 access to attrs=userPassword by anonymous auth by * none
 access to * by users read by * none
-limits dn.exact="cn=licet,dc=acme,dc=example" size.soft=unlimited size.hard=unlimited size.prtotal=unlimited
+limits dn.exact="cn=licet,dc=acme,dc=example" size.soft=unlimited size.hard=unlimited size.pr=400 size.prtotal=unlimited
 `
 
 // openLDAP is a real directory with people, on two ports of this machine.
@@ -317,6 +318,20 @@ func TestLDAP(t *testing.T) {
 			t.Errorf("exit status %d, want 0 and a renamed user\n%.500s\n%s", code, out, errs)
 		}
 		account(people+1, "active", "")
+	})
+
+	t.Run("a second address, and none", func(t *testing.T) {
+		d.change(func(conn *ldap.Conn) error {
+			second, none := ldap.NewModifyRequest(personDN(31), nil), ldap.NewModifyRequest(personDN(32), nil)
+			second.Add("mail", []string{"alias@acme.example"})
+			none.Delete("mail", nil)
+			return errors.Join(conn.Modify(second), conn.Modify(none))
+		})
+		if code, out, errs := sync(d.secure(), "--area", "primary", "--block-missing", "20"); code != 0 {
+			t.Errorf("exit status %d, want 0\n%.500s\n%s", code, out, errs)
+		}
+		account(31, "active", "")
+		account(32, "active", "")
 	})
 
 	t.Run("another person with a blocked name, and a disabled one", func(t *testing.T) {

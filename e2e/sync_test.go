@@ -1,0 +1,233 @@
+package e2e
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/go-ldap/ldap/v3"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/e2e/seed"
+)
+
+// staffEntry is a person in a directory, or in its export.
+type staffEntry struct {
+	id       string
+	mail     []string
+	disabled bool
+}
+
+// syncTarget is a command or a form that replaces a list with a directory or a file.
+type syncTarget struct {
+	name            string
+	isLDAP, isGroup bool
+}
+
+// staffChange is a company before and after some changes in its directory.
+type staffChange struct {
+	before, after []staffEntry
+	// want are the names that a sync must leave, and no others.
+	want []string
+	// mayBeUnclear is set if licet can't tell all leavers from entries without a name.
+	mayBeUnclear bool
+}
+
+func drawOne[T any](random *rand.Rand, choices ...T) T { return choices[random.IntN(len(choices))] }
+
+func drawStaffChange(random *rand.Rand, target syncTarget) (x staffChange) {
+	hasIDs := random.IntN(3) > 0
+	idsHelp := hasIDs && !target.isGroup // a group stores no ids
+	fates := []string{"stays", "stays", "is deleted", "is disabled", "has no address"}
+	if target.isLDAP {
+		fates = append(fates, "has two addresses", "has two addresses")
+	}
+	if target.isLDAP && idsHelp {
+		fates = append(fates, "has only new addresses", "gets a leaver's address", "gets a colleague's address")
+	}
+
+	var leavers []string
+	for n := range 6 {
+		name := fmt.Sprintf("p%d@acme.example", n)
+		entry := staffEntry{mail: []string{name}}
+		if hasIDs {
+			entry.id = fmt.Sprintf("7c1f0a52-93d4-4b6e-8a10-%012d", n)
+		}
+		x.before = append(x.before, entry)
+
+		fate := drawOne(random, fates...)
+		switch {
+		case n == 0: // a list without any name is refused
+		case fate == "is deleted":
+			leavers = append(leavers, name)
+			continue
+		case fate == "is disabled":
+			entry.disabled = true
+			entry.mail = drawOne(random, entry.mail, entry.mail, nil)
+			x.mayBeUnclear = x.mayBeUnclear || entry.mail == nil && target.isGroup
+		case fate == "has no address":
+			entry.mail = nil
+			x.mayBeUnclear = x.mayBeUnclear || !idsHelp
+		case fate == "has two addresses":
+			entry.mail = drawOne(random, []string{name, "a." + name}, []string{"z." + name, strings.ToUpper(name)})
+		case fate == "has only new addresses":
+			entry.mail = []string{"a." + name, "z." + name}
+		case fate == "gets a leaver's address":
+			entry.mail = append(slices.Clone(leavers), name)
+		case fate == "gets a colleague's address":
+			entry.mail = x.before[0].mail
+		}
+		x.after = append(x.after, entry)
+		if !entry.disabled || target.isGroup { // a group may exclude people, so it keeps disabled ones
+			x.want = append(x.want, name)
+		}
+	}
+	random.Shuffle(len(x.after), func(i, j int) { x.after[i], x.after[j] = x.after[j], x.after[i] })
+	return x
+}
+
+func drawDirectory(random *rand.Rand, staff []staffEntry) directoryState {
+	d := directoryState{
+		largestPage: drawOne(random, 0, 1, 2, 5, 500, 1000),
+		refusesPage: drawOne[uint16](random, 0, ldap.LDAPResultAdminLimitExceeded, ldap.LDAPResultSizeLimitExceeded),
+		emptyPages:  random.IntN(3) == 0,
+	}
+	for n, person := range staff {
+		attributes := map[string][]string{"objectClass": {"top", "person"}}
+		if person.mail != nil {
+			attributes[drawOne(random, "mail", "Mail", "rfc822Mailbox")] = person.mail
+		}
+		if person.id != "" {
+			attributes["entryUUID"] = []string{person.id}
+		}
+		if person.disabled {
+			attributes["nsAccountLock"] = drawOne(random, []string{"TRUE"}, []string{"false", "true"})
+		}
+		d.entries = append(d.entries, ldap.NewEntry(fmt.Sprintf("cn=%d,dc=acme", n), attributes))
+	}
+	return d
+}
+
+func staffFile(staff []staffEntry) string {
+	text := "Name,mail,objectId,enabled\n"
+	for _, person := range staff {
+		text += fmt.Sprintf("Some Body,%s,%s,%t\n", strings.Join(person.mail, ""), person.id, !person.disabled)
+	}
+	return text
+}
+
+// A3, W2: whatever a directory answers, a sync leaves exactly those who are employed, or changes nothing and says why.
+func TestSyncsWithAnyAnswer(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, setup{nodes: sites[:1]})
+	n, directory := c.nodes[0], startMockDirectory(t)
+	c.on(n, "contract", "apply", c.write("acme.contract", c.sign(contractYAML("acme", 1, 5000))))
+	checkMemberWithSeveralAddresses(t, c, directory)
+
+	v, random := signedIn(n, token), seed.Rand(t.Name())
+	targets := []syncTarget{
+		{"users from LDAP", true, false},
+		{"users from LDAP", true, false},
+		{"a group from LDAP", true, true},
+		{"users from a file", false, false},
+		{"a group from a file", false, true},
+		{"the console", false, false},
+	}
+
+	for round := range 10 * len(targets) {
+		target := targets[round%len(targets)]
+		list := fmt.Sprint("list", round)
+		instance, err := c.http.CreateInstance(t.Context(), "acme", list, apiv1.Quantities{"primary": 10})
+		if err != nil {
+			t.Fatal(err)
+		}
+		serial := instance.Value.Serial
+		sync := func(staff []staffEntry, failure uint16) (said string) {
+			args, fileFlag := fmt.Sprintf("account sync %d --area primary --block-missing 9 ", serial), ""
+			if target.isGroup {
+				args, fileFlag = "group create --replace "+list+" ", "--users-from="
+			}
+			switch {
+			case target.name == "the console":
+				return v.submits(fmt.Sprintf("/instances/%d/import", serial),
+					"list_area=primary&block_missing=9", "file", staffFile(staff))
+			case target.isLDAP:
+				state := drawDirectory(random, staff)
+				state.failure = failure
+				directory.set(state)
+				args += "--ldap-insecure --base dc=acme --ldap " + directory.url
+			default:
+				args += fileFlag + c.write("staff.csv", staffFile(staff))
+			}
+			_, out, errs := runHere([]string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + token}, strings.Fields(args)...)
+			return out + errs
+		}
+		entitled := func() (people []string) {
+			if target.isGroup {
+				group, err := c.http.Group(t.Context(), list)
+				if err != nil {
+					t.Fatal(err)
+				}
+				return slices.Sorted(slices.Values(group.Value.Members.Users))
+			}
+			for a, err := range c.http.AllAccounts(t.Context(), serial) {
+				if err != nil {
+					t.Fatal(err)
+				}
+				if a.State == apiv1.AccountStateActive {
+					people = append(people, a.Name)
+				}
+			}
+			return people
+		}
+
+		x := drawStaffChange(random, target)
+		said := sync(x.before, 0)
+		everybody := entitled()
+		if len(everybody) != len(x.before) {
+			t.Fatalf("round %d, %s: the first sync gave %q: %s", round, target.name, everybody, said)
+		}
+		if target.isLDAP {
+			failure := drawOne[uint16](random, ldap.LDAPResultBusy, ldap.LDAPResultUnavailable, ldap.ErrorNetwork,
+				ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultSizeLimitExceeded, ldap.LDAPResultAdminLimitExceeded)
+			said = sync(x.after, failure)
+			if got := entitled(); !slices.Equal(got, everybody) || !strings.Contains(said, "Nothing was changed") {
+				t.Fatalf("round %d, %s: result %d for a part of the list left %q: %s", round, target.name, failure, got, said)
+			}
+		}
+		for _, attempt := range []string{"the sync", "the next sync"} {
+			said, want := sync(x.after, 0), x.want
+			if x.mayBeUnclear && strings.Contains(said, "because it is incomplete") {
+				want = everybody
+			}
+			if got := entitled(); !slices.Equal(got, want) {
+				t.Fatalf("round %d, %s: %s of %+v left %q, want %q: %s", round, target.name, attempt, x.after, got, want, said)
+			}
+		}
+	}
+}
+
+// W2: somebody with several addresses joins a group under all of them, so that an exclusion can't miss them.
+func checkMemberWithSeveralAddresses(t *testing.T, c *Cluster, directory *mockDirectory) {
+	addresses := []string{"e.berg@acme.example", "emil@acme.example"}
+	directory.set(drawDirectory(seed.Rand(t.Name()), []staffEntry{{mail: addresses}, {}}))
+	for _, step := range []struct {
+		verb string
+		want []string
+	}{{"create", addresses}, {"remove", nil}, {"add", addresses}} {
+		c.on(c.nodes[0], "group", step.verb, "team", "--ldap-insecure", "--base", "dc=acme", "--ldap", directory.url)
+		group, err := c.http.Group(t.Context(), "team")
+		if err != nil || !slices.Equal(group.Value.Members.Users, step.want) {
+			t.Fatalf("after group %s: %+v, %v; want %q", step.verb, group, err, step.want)
+		}
+	}
+
+	// A failed export leaves an empty file, which doesn't say that anybody has left.
+	code, _, errs := runHere([]string{"LICET_ENDPOINTS=" + c.nodes[0].URL(), "LICET_TOKEN=" + token},
+		"group", "create", "team", "--replace", "--users-from", c.write("empty", ""))
+	if code != 3 || !strings.Contains(errs, "lacks 2 users") {
+		t.Errorf("an empty file: exit status %d, want 3 and a refusal: %s", code, errs)
+	}
+}
