@@ -161,7 +161,8 @@ func TestRefusalsOfLongBodiesArrive(t *testing.T) {
 	f := newFixture(t)
 	address := serve(t, f.handler, api.Timeouts{})
 	body := strings.Repeat(" ", 32<<20) // more than the sockets' buffers hold
-	length, chunks := fmt.Sprintf("Content-Length: %d\r\n\r\n", len(body)), fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n", len(body))
+	length := fmt.Sprintf("Content-Length: %d\r\n\r\n", len(body))
+	chunks := fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n", len(body))
 	for _, c := range []struct{ token, start, end, want string }{
 		{token, length, "", "413"}, {token, chunks, "\r\n0\r\n\r\n", "413"}, {"expired", length, "", "401"},
 	} {

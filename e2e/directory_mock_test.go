@@ -73,7 +73,8 @@ func (d directoryState) serve(conn net.Conn) {
 		}
 		send := func(parts ...*ber.Packet) {
 			id := ber.NewInteger(ber.ClassUniversal, ber.TypePrimitive, ber.TagInteger, request.Children[0].Value, "")
-			_, _ = conn.Write(berList(ber.ClassUniversal, ber.TagSequence, append([]*ber.Packet{id}, parts...)...).Bytes())
+			message := berList(ber.ClassUniversal, ber.TagSequence, append([]*ber.Packet{id}, parts...)...)
+			_, _ = conn.Write(message.Bytes())
 		}
 		var paging *ldap.ControlPaging
 		if len(request.Children) > 2 {

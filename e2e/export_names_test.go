@@ -20,8 +20,8 @@ import (
 
 // namePieces mean something to a spreadsheet, to CSV, to XML or to licet's reader of lists.
 var namePieces = []string{
-	"ann", "é", "名", "𝒜", "007", "1.10", "5", "_x0041", "_x005F", "_", "＝", "＋", "=", "+", "-", "@", "'", ";", ";=", ";'",
-	",", `"`, " ", "|", "#", "&amp;", "<b>", "TRUE", "name", "mailto:", "@acme.example", " (admin)",
+	"ann", "é", "名", "𝒜", "007", "1.10", "5", "_x0041", "_x005F", "_", "＝", "＋", "=", "+", "-", "@", "'", ";",
+	";=", ";'", ",", `"`, " ", "|", "#", "&amp;", "<b>", "TRUE", "name", "mailto:", "@acme.example", " (admin)",
 }
 
 // drawNames returns sorted names that licet stores as they are, and that are valid.

@@ -161,7 +161,8 @@ func TestSyncsWithAnyAnswer(t *testing.T) {
 			default:
 				args += fileFlag + c.write("staff.csv", staffFile(staff))
 			}
-			_, out, errs := runHere([]string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + token}, strings.Fields(args)...)
+			env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + token}
+			_, out, errs := runHere(env, strings.Fields(args)...)
 			return out + errs
 		}
 		entitled := func() (people []string) {
@@ -194,7 +195,8 @@ func TestSyncsWithAnyAnswer(t *testing.T) {
 				ldap.LDAPResultTimeLimitExceeded, ldap.LDAPResultSizeLimitExceeded, ldap.LDAPResultAdminLimitExceeded)
 			said = sync(x.after, failure)
 			if got := entitled(); !slices.Equal(got, everybody) || !strings.Contains(said, "Nothing was changed") {
-				t.Fatalf("round %d, %s: result %d for a part of the list left %q: %s", round, target.name, failure, got, said)
+				t.Fatalf("round %d, %s: result %d for a part of the list left %q: %s",
+					round, target.name, failure, got, said)
 			}
 		}
 		for _, attempt := range []string{"the sync", "the next sync"} {
@@ -203,7 +205,8 @@ func TestSyncsWithAnyAnswer(t *testing.T) {
 				want = everybody
 			}
 			if got := entitled(); !slices.Equal(got, want) {
-				t.Fatalf("round %d, %s: %s of %+v left %q, want %q: %s", round, target.name, attempt, x.after, got, want, said)
+				t.Fatalf("round %d, %s: %s of %+v left %q, want %q: %s",
+					round, target.name, attempt, x.after, got, want, said)
 			}
 		}
 	}

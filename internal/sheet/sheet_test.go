@@ -38,7 +38,8 @@ func TestCSVRow(t *testing.T) {
 // ECMA-376, ST_Xstring: text that looks like a character code has its first underscore escaped.
 func TestCharacterCodesStayText(t *testing.T) {
 	for cell, want := range map[string]string{
-		"svc_x0041_b": "svc_x005F_x0041_b", "_x0041_x004a_": "_x005F_x0041_x005F_x004a_", "a_x41_b_x0041": "a_x41_b_x0041",
+		"svc_x0041_b": "svc_x005F_x0041_b", "_x0041_x004a_": "_x005F_x0041_x005F_x004a_",
+		"a_x41_b_x0041": "a_x41_b_x0041",
 	} {
 		if cells := worksheetOf(t, [][]string{{cell}}); !bytes.Contains(cells, []byte(">"+want+"<")) {
 			t.Errorf("%s became %s, want %s", cell, cells, want)

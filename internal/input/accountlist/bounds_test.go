@@ -72,11 +72,13 @@ func TestRepeatedText(t *testing.T) {
 
 func TestTooManyColumns(t *testing.T) {
 	for more, want := range map[string]string{
-		strings.Repeat(",c", maxColumns-2):                      "ann",
-		strings.Repeat(",c", maxColumns-1):                      "line 2: the header has 1001 columns, but the maximum is 1000",
+		strings.Repeat(",c", maxColumns-2): "ann",
+		strings.Repeat(",c", maxColumns-1): "line 2: the header has 1001 columns, but the maximum is 1000",
+
 		strings.Repeat(",a title of some length", maxColumns*4): "line 2: a header may have 1000 columns and 64 KiB",
 	} {
-		if got := brief(Read([]byte("Staff\nname,area"+more+"\nann,primary\n"), Options{})); !strings.HasPrefix(got, want) {
+		got := brief(Read([]byte("Staff\nname,area"+more+"\nann,primary\n"), Options{}))
+		if !strings.HasPrefix(got, want) {
 			t.Errorf("got %.200s, want %s", got, want)
 		}
 	}

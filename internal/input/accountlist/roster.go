@@ -91,12 +91,12 @@ func (r *Roster) Keep(list []Account, skipped []Skipped) (kept []Account, doubt 
 		}
 	}
 
-	// These are the reasons for entries that weren't recognised: by the users who have their names, and for entries
-	// without a name, one with and one without a permanent id.
-	namesakes := map[*apiv1.Account]string{}
-	var withID, withoutID string
+	var unknown []Skipped
 	for _, entry := range skipped {
 		users := r.Recognise(entry)
+		if len(users) == 0 {
+			unknown = append(unknown, entry)
+		}
 		for _, user := range users {
 			isLeaversAlias := len(users) > 1 && explained[user]
 			if !active[user] && !isLeaversAlias {
@@ -105,8 +105,23 @@ func (r *Roster) Keep(list []Account, skipped []Skipped) (kept []Account, doubt 
 				active[user], explained[user], areas[strings.ToLower(area)] = true, true, true
 			}
 		}
+	}
+
+	missing := slices.DeleteFunc(slices.Clone(r.Users), func(user *apiv1.Account) bool {
+		alreadyBlocked := user.Reason != "" && !user.Dormant
+		return explained[user] || alreadyBlocked || !areas[strings.ToLower(user.Area)]
+	})
+	return kept, r.findDoubt(missing, unknown)
+}
+
+// findDoubt returns an error if one of the missing users could be one of the unknown entries.
+func (r *Roster) findDoubt(missing []*apiv1.Account, unknown []Skipped) error {
+	// These hold the entries' reasons: by the users who have their names, and for entries without a name, one with and
+	// one without a permanent id.
+	namesakes := map[*apiv1.Account]string{}
+	var withID, withoutID string
+	for _, entry := range unknown {
 		switch {
-		case len(users) > 0:
 		case len(entry.Names) > 0:
 			for _, name := range entry.Names {
 				namesakes[r.Named(name)] = entry.Reason
@@ -119,18 +134,15 @@ func (r *Roster) Keep(list []Account, skipped []Skipped) (kept []Account, doubt 
 	}
 
 	reasonToDoubt := func(user *apiv1.Account) string {
-		switch {
-		case explained[user], !areas[strings.ToLower(user.Area)], user.Reason != "" && !user.Dormant:
-			return "" // the list doesn't take anything from this user for being missing
-		case user.ExternalID != "":
+		if user.ExternalID != "" {
 			return cmp.Or(namesakes[user], withoutID)
 		}
 		return cmp.Or(withoutID, withID)
 	}
-	unsure := slices.DeleteFunc(slices.Clone(r.Users), func(a *apiv1.Account) bool { return reasonToDoubt(a) == "" })
+	unsure := slices.DeleteFunc(missing, func(a *apiv1.Account) bool { return reasonToDoubt(a) == "" })
 	if len(unsure) == 0 {
-		return kept, nil
+		return nil
 	}
-	return kept, fmt.Errorf("the list lacks %s who may not have left, such as %s, because it is incomplete (%s)",
+	return fmt.Errorf("the list lacks %s who may not have left, such as %s, because it is incomplete (%s)",
 		humanize.Plural(len(unsure), "user"), unsure[0].Name, reasonToDoubt(unsure[0]))
 }

@@ -35,7 +35,8 @@ func TestKeep(t *testing.T) {
 			name, blocked := strings.CutPrefix(word, "!")
 			list = append(list, Account{Name: name, Area: "primary", Blocked: blocked})
 		}
-		kept, doubt := roster.Keep(list, []Skipped{{Reason: "line 9", Names: strings.Fields(x.names), ExternalID: x.id}})
+		entry := Skipped{Reason: "line 9", Names: strings.Fields(x.names), ExternalID: x.id}
+		kept, doubt := roster.Keep(list, []Skipped{entry})
 		got := brief(&List{Accounts: kept}, nil)
 		if got != x.kept || (doubt == nil) != (x.unsure == "") || !strings.Contains(fmt.Sprint(doubt), x.unsure) {
 			t.Errorf("%s: kept %q with the doubt %v, want %q and %q", x.what, got, doubt, x.kept, x.unsure)
