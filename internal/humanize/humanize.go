@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // YesNo returns "yes" or "no".
@@ -152,7 +153,7 @@ func FormatTimeOr(t *time.Time, fallback string) string {
 
 // DateLayouts are the ways to write a date that mean the same in every country.
 var DateLayouts = []string{
-	"2006-1-2", "2006/1/2", "2006.1.2", "2-Jan-2006", "2 Jan 2006", "2 January 2006",
+	"2006-1-2", "2006/1/2", "2006.1.2", "20060102", "2-Jan-2006", "2 Jan 2006", "2 January 2006",
 	"Jan 2 2006", "January 2 2006", "Jan 2, 2006", "January 2, 2006",
 	"Monday, January 2, 2006", "Monday, 2 January 2006",
 }
@@ -162,17 +163,39 @@ var timeLayouts = []string{
 	time.RFC3339, "2006-01-02 15:04:05Z07:00", "2/1/2006", "1/2/2006", "2.1.2006", "1.2.2006", "2-1-2006", "1-2-2006",
 }
 
+var (
+	// dateSuffix matches the endings of "3rd" and "Sept", which package time doesn't know.
+	dateSuffix = lazy.Regexp(`(?i)(\d)(?:st|nd|rd|th)\b|(sep)t\b`)
+	shortYear  = lazy.Regexp(`^\d\d?[-/. ]\w+[-/. ]\d\d$`)
+	localTime  = lazy.Regexp(`\d[ T]\d\d?:[\d:]+$`)
+)
+
 // ParseTime parses an RFC 3339 time, or a date that has only one meaning. If end is true, a date means the end of that
 // day, and the result is at most [signed.Never], because people write 9999-12-31 for something that doesn't expire.
 func ParseTime(input string, end bool) (time.Time, error) {
 	var readings []time.Time
+	problem := " is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)"
+	text := dateSuffix().ReplaceAllString(input, "$1$2")
 	for _, layout := range slices.Concat(DateLayouts, timeLayouts) {
-		if at, err := time.Parse(layout, input); err == nil && !slices.ContainsFunc(readings, at.Equal) {
+		at, err := time.Parse(layout, text)
+		switch weekday := at.Weekday().String(); {
+		case err != nil:
+			if strings.HasSuffix(err.Error(), "day out of range") {
+				problem = ": the month has no such day"
+			}
+		case strings.HasPrefix(layout, "Monday") && !strings.EqualFold(text[:len(weekday)], weekday):
+			problem = ": that day is a " + weekday
+		case !slices.ContainsFunc(readings, at.Equal):
 			readings = append(readings, at)
 		}
 	}
+	if shortYear().MatchString(text) {
+		problem += "; write the year with four digits"
+	} else if localTime().MatchString(text) {
+		problem += "; add a time zone, such as Z or +01:00, after the seconds"
+	}
 	if len(readings) == 0 {
-		return time.Time{}, fmt.Errorf("%.40q is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)", input)
+		return time.Time{}, fmt.Errorf("%.40q%s", input, problem)
 	}
 	if len(readings) > 1 {
 		return time.Time{}, fmt.Errorf("%q is ambiguous, because either the day or the month may come first; "+

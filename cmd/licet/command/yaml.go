@@ -205,7 +205,7 @@ func (d *yamlDecoder) decodeString(path string, value *yamlfile.Node) string {
 // decodeNumber reads a whole number. field may be nil. It supplies the unit for values such as 5m, and the range that
 // error messages name.
 func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *noun.Field) uint64 {
-	input := value.Text
+	input := strings.Trim(value.Text, " ")
 	field = cmp.Or(field, &noun.Field{Max: humanize.MaxSafeInteger})
 	if scale, hasUnit := noun.Scales[field.Name]; hasUnit && value.Kind == yamlfile.Text {
 		n, err := scale.Parse(input, field.Min, field.Max)
@@ -224,6 +224,8 @@ func (d *yamlDecoder) decodeNumber(path string, value *yamlfile.Node, field *nou
 		d.addProblem(value.Line, "%.80s: %.40s is not a whole number; write only digits, such as 1000", path, input)
 	case !hasSeparators && !isNumber:
 		d.expectKind(path, value, "a whole number", yamlfile.Integer) // records the problem
+	case err != nil && humanize.IsDigits(input) && input[0] == '0':
+		d.addProblem(value.Line, "%.80s: %.40s has a leading zero; remove it", path, input)
 	case err != nil:
 		d.addProblem(value.Line, "%.80s: %.40s is not a whole number from %d to %d", path, input, field.Min, field.Max)
 	default:
@@ -364,14 +366,18 @@ var timeType = reflect.TypeFor[time.Time]()
 // means the start of the day instead of its end.
 func (d *yamlDecoder) decodeTime(path string, node *yamlfile.Node, tagOptions []string) time.Time {
 	text := d.decodeString(path, node)
+	allowsNever := slices.Contains(tagOptions, "never")
 	switch {
 	case text == "":
 		return time.Time{}
-	case strings.EqualFold(text, humanize.Never) && slices.Contains(tagOptions, "never"):
+	case strings.EqualFold(text, humanize.Never) && allowsNever:
 		return signed.Never
 	}
 	endOfDay := !slices.Contains(tagOptions, "begins")
 	at, err := humanize.ParseTime(text, endOfDay)
+	if err != nil && allowsNever && !strings.ContainsAny(text, "0123456789") {
+		err = fmt.Errorf("%w; if there is no end, write never", err)
+	}
 	if err != nil {
 		d.addProblem(node.Line, "%.80s: %v", path, err)
 	}

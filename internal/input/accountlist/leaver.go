@@ -198,7 +198,7 @@ var (
 	timeOfDay = lazy.Regexp(`(,? +|T)\d\d?[:.]\d\d([:.]\d\d.*| ?[AaPp].*|Z)?$`)
 	// timestampLayouts have a time and a zone, and dayLayouts have neither.
 	timestampLayouts = []string{time.RFC3339, "20060102150405Z0700", "200601021504Z0700", "2006-01-02 15:04:05Z07:00"}
-	dayLayouts       = append([]string{"20060102", "2-Jan-06"}, humanize.DateLayouts...)
+	dayLayouts       = append([]string{"2-Jan-06"}, humanize.DateLayouts...)
 )
 
 // parseAndLearnOrder returns the end times that a cell can mean: none if it is not a date, and two if the order of day

@@ -51,7 +51,7 @@ const contractFileHelp = `CONTRACT.yaml describes the contract (- reads standard
                           # from ` + "`licet cluster keys`" + `
 
 The fields from id to expiry are required, and so is at least one of users and products.
-Dates are in UTC, and may have any form with only one meaning, such as 3 Dec 2027 but not
+Dates are in UTC, such as 2027-12-03, 3 Dec 2027 or 31/12/2027, but not the ambiguous
 03/12/2027. You can also give a time, such as 2026-12-31T18:00:00+01:00.
 Unknown fields, repeated fields and YAML aliases are errors. licet reports all errors with their
 line numbers.`

@@ -33,7 +33,7 @@ func TestContractFaults(t *testing.T) {
 			"c.yaml:8: users.primary: 30.5 is not a whole number; write only digits, such as 1000",
 		},
 		{"a negative number", "primary: 30", "primary: -30", "c.yaml:8: users.primary: -30 is not a whole number"},
-		{"an octal number", "primary: 30", "primary: 030", "c.yaml:8: users.primary: 030 is not a whole number"},
+		{"an octal number", "primary: 30", "primary: 030", "c.yaml:8: users.primary: 030 has a leading zero"},
 		{"a hexadecimal number", "primary: 30", "primary: 0x30", "c.yaml:8: users.primary: 0x30 is not a whole number"},
 		{"a huge number", "primary: 30", "primary: 1000000001", "c.yaml:8: users.primary: 1000000001 is more than 1000000000"},
 		{
@@ -52,7 +52,12 @@ func TestContractFaults(t *testing.T) {
 		{"a bad area", "{primary: 30}", `{"a b": 30}`, `c.yaml:8: users: "a b" is not a valid name`},
 		{"a bad address", "licenses@acme.example", "nobody", `c.yaml:4: email: "nobody" is not an e-mail address`},
 		{"a bad date", "2026-12-31", "03/12/2027", "day or the month may come first; write 2027-12-03 or 2027-03-12"},
-		{"a day that is none", "2026-12-31", "2026-02-30", `c.yaml:6: expiry: "2026-02-30" is neither a date`},
+		{"a day that is none", "2026-12-31", "2026-02-30", `c.yaml:6: expiry: "2026-02-30": the month has no such day`},
+		{"a day that November lacks", "2026-12-31", "31 Nov 2027", "the month has no such day"},
+		{"a short year", "2026-12-31", "31/12/27", "write the year with four digits"},
+		{"no time zone", "2026-12-31", "2027-12-03 18:00", "add a time zone"},
+		{"another weekday", "2026-12-31", "Monday, 3 December 2027", "that day is a Friday"},
+		{"a word for never", "2026-12-31", "permanent", "if there is no end, write never"},
 		{
 			"a fraction of a second", "2026-12-31", "2026-12-31T00:00:00.5Z",
 			"c.yaml:6: expiry: 2026-12-31T00:00:00.5Z is not in UTC and whole seconds",
@@ -122,15 +127,17 @@ func TestContractFaults(t *testing.T) {
 // A value that has only one meaning gives the same contract as its plain form.
 func TestContractAsTyped(t *testing.T) {
 	text := commandtest.ContractYAML + "  cad: {model: mono, quantity: 5, seat: session, borrow: {days: 3, early_return: true}}\n" +
-		"updates: {cad: 2027-03-03}\n"
+		"updates: {cad: 2027-03-03, editor: 2027-09-03}\n"
 	for plain, forms := range map[string][]string{
 		"floating":    {"FLOATING", "Floating"},
 		"session":     {"Session"},
-		"quantity: 5": {`quantity: "5"`, "quantity: '5'"},
+		"2027-09-03":  {"3 Sept 2027", "September 3rd 2027"},
+		"quantity: 5": {`quantity: "5"`, "quantity: '5'", `quantity: "5 "`},
 		"true":        {`"true"`, "Yes", "on"},
 		"2027-03-03":  {"3/3/2027", "2027-3-3", "2027-03-04 01:00:00+01:00"},
 		"2026-12-31": {
 			"31 Dec 2026", "31-DEC-2026", "31 december 2026", "Dec 31, 2026", "2026/12/31", "31.12.2026", "12/31/2026",
+			"31st December 2026", "20261231", "thursday, 31 December 2026",
 		},
 	} {
 		want, _, err := parseContract("c.yaml", []byte(text))
