@@ -541,6 +541,9 @@ func (b *listBuilder) parseAccount(r row) (Account, error) {
 func (t *table) checkName(a Account) error {
 	name := names.Person(a.Name)
 	switch {
+	case a.Name == "":
+		return fmt.Errorf("name: the value is missing; to skip such rows, select the column %v with %s",
+			t.nameColumn, t.options.displayName(OptionName))
 	case t.isWindows1252 && !(isPlausibleWindows1252(a.Name) && isPlausibleWindows1252(a.Area)):
 		return fmt.Errorf("%.40q: the file is neither UTF-8 nor Windows-1252: %s", a.Name, resaveAdvice)
 	case t.options.namesOnly:

@@ -137,3 +137,10 @@ func TestWriteLeavesOutWhatANodeCouldMisread(t *testing.T) {
 		}
 	}
 }
+
+func TestNamelessRowNamesTheOption(t *testing.T) {
+	_, err := Read([]byte("mail,externalId\nann@x,1\n,2\n"), Options{Area: "primary", DisplayName: Option.Flag})
+	if !strings.Contains(fmt.Sprint(err), `select the column "mail" with --name-column`) {
+		t.Errorf("got %v", err)
+	}
+}
