@@ -229,3 +229,19 @@ func TestCSVDEWritesHexadecimal(t *testing.T) {
 		t.Errorf("got %+v, want zoë with the id 00112233-4455-6677-8899-aabbccddeeff", a)
 	}
 }
+
+// A5: no line of a group's list is taken for a header, and no host or network for a user.
+func TestListOfMembers(t *testing.T) {
+	for column, want := range map[string]string{"": "none of the first 50 lines…", MemberHeading: "mail bob@x"} {
+		got := brief(Read([]byte("MEMBER\nmail\nbob@x\n"), Options{Area: "primary", NameColumn: column}))
+		if !matches(got, want) {
+			t.Errorf("with the column %q: got %s, want %s", column, got, want)
+		}
+	}
+	for _, member := range []string{"machine:lab-*", "machine:ws-17", "192.0.2.0/24", "2001:db8::/32"} {
+		people, _, _, err := People([]byte("MEMBER\nann\n"+member+"\n"), Options{})
+		if err == nil || !strings.Contains(err.Error(), "is a host or a network") {
+			t.Errorf("%s: got %q, %v", member, people, err)
+		}
+	}
+}

@@ -212,6 +212,9 @@ type headerlessBuilder struct {
 	skippedHeading bool
 }
 
+// hostOrNetwork matches the members other than users in the list of a group that licet writes.
+var hostOrNetwork = lazy.Regexp(`^machine:|^[[:xdigit:]]*[.:][[:xdigit:].:]+/\d+$`)
+
 // addRow adds the names in a row, unless the row is a comment, a heading or unreadable.
 func (b *headerlessBuilder) addRow(r row) error {
 	line := strings.Join(r.cells, ";")
@@ -224,6 +227,8 @@ func (b *headerlessBuilder) addRow(r row) error {
 		b.skippedHeading = true
 		b.addNote("line %d was skipped as a heading: %.40q", r.line, line)
 		return nil
+	case b.skippedHeading && hostOrNetwork().MatchString(line):
+		return b.addFault(r, fmt.Errorf("%.80q is a host or a network: delete the line, and add it separately", line))
 	case unreadableAt >= 0:
 		return b.addFault(r, checkIntact("name", r.cells[unreadableAt]))
 	case len(line) > maxLineBytes:

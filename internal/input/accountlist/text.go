@@ -54,7 +54,8 @@ func openText(text string, o Options) (*table, error) {
 // columns for both the name and the area.
 func (t *table) findHeaderInText(text string) {
 	mayBePlainList := t.options.namesOnly
-	if mayBePlainList && strings.HasPrefix(text, MemberHeading+"\n") {
+	if strings.HasPrefix(text, MemberHeading+"\n") {
+		t.tryHeader(1, "", text, false) // it is the header only if the user has chosen that column
 		return
 	}
 	sawLogin := false // an earlier line had a single word, which is probably a login

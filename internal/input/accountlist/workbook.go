@@ -151,7 +151,7 @@ func (book *workbookReader) findHeader(s worksheet, o Options) (best *header, ha
 			best = h
 		}
 		seen++
-		isMemberList := o.namesOnly && seen == 1 && slices.Equal(r.cells, []string{MemberHeading})
+		isMemberList := seen == 1 && slices.Equal(r.cells, []string{MemberHeading})
 		if seen == headerSearchLines || isMemberList || best.hasNameAndArea() {
 			return errStopReading
 		}
