@@ -213,6 +213,8 @@ type Options struct {
 
 	// namesOnly ignores areas, ids and states. See People.
 	namesOnly bool
+	// isTyped is set for the text of a form's field, as opposed to a file.
+	isTyped bool
 	// now replaces the current time in comparisons with end dates, unless it is zero.
 	now time.Time
 }
@@ -256,6 +258,7 @@ func People(file []byte, o Options) (people []string, skipped []Skipped, notes [
 
 // PeopleFromText is like People, but doesn't accept workbooks, which are expensive to read.
 func PeopleFromText(text string, o Options) (people, notes []string, err error) {
+	o.isTyped = true
 	people, _, notes, err = readPeople(Read, []byte(text), o)
 	return people, notes, err
 }
@@ -269,6 +272,7 @@ func readPeople(
 		DisplayName: o.DisplayName,
 		IDColumn:    noColumn,
 		namesOnly:   true,
+		isTyped:     o.isTyped,
 	})
 	if err != nil {
 		return nil, nil, nil, err
@@ -343,7 +347,7 @@ func (t *table) readList() (*List, error) {
 	if err := t.eachNonEmptyRow(builder.addRow); err != nil {
 		return nil, err
 	}
-	if len(builder.faults) == 0 && len(builder.accounts) == 0 {
+	if len(builder.faults) == 0 && len(builder.accounts) == 0 && !t.isPlainList() {
 		return nil, faultf(0, "no users are listed in the column %v below the header, which is in line %d",
 			t.nameColumn, t.line)
 	}

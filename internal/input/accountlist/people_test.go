@@ -76,6 +76,19 @@ func TestPeople(t *testing.T) {
 	}
 }
 
+// W2: a failed export leaves only its header, which is nobody's login. A word that somebody has typed is one.
+func TestHeaderWithoutPeople(t *testing.T) {
+	for _, title := range []string{"mail", "Email Address", `"userPrincipalName"`, "uid", "name", "User"} {
+		people, _, _, err := People([]byte(title+"\r\n"), Options{})
+		if len(people) > 0 || err != nil {
+			t.Errorf("a file with only %s: got %q, %v; want an empty list", title, people, err)
+		}
+	}
+	if people, _, err := PeopleFromText("user", Options{}); len(people) != 1 {
+		t.Errorf("a typed login: got %q, %v", people, err)
+	}
+}
+
 func TestEntry(t *testing.T) {
 	for entry, want := range map[string]string{
 		"ann": "[ann]", "Front Desk": "[Front Desk]", "Adler, Ann": "[Adler, Ann]", "Ann <a@x>; b@x": "[a@x b@x]",

@@ -74,8 +74,8 @@ func (t *table) findHeaderInText(text string) {
 		}
 		tried++
 		// A line with only the word "user" or "mail" could be a header, or somebody's login. In a plain list, it counts
-		// as a login if it follows another login or ends the file.
-		needsSeveralColumns := mayBePlainList && (sawLogin || trim(below) == "")
+		// as a login if it follows another login, or ends a typed text. A file that ends there is a failed export.
+		needsSeveralColumns := mayBePlainList && (sawLogin || t.options.isTyped && trim(below) == "")
 		t.tryHeader(lineNumber, above, fromLine, needsSeveralColumns)
 		sawLogin = sawLogin || len(strings.Fields(strings.Trim(line, separators+`"`))) == 1
 	}
@@ -379,6 +379,9 @@ func (t *table) unescapeName(name string) string {
 	return name
 }
 
+// isPlainList reports whether the table is a list of people with a header, but no other columns.
+func (t *table) isPlainList() bool { return t.options.namesOnly && len(t.columns) == 1 }
+
 // eachNonEmptyRow visits the rows that have something in them, those above the header too.
 func (t *table) eachNonEmptyRow(visit func(row) error) error {
 	count := 0
@@ -392,8 +395,7 @@ func (t *table) eachNonEmptyRow(visit func(row) error) error {
 		}
 		// Concatenated lists repeat their header, and a plain list of names may have comments.
 		repeatsHeader := slices.Equal(r.cells, t.header.cells)
-		allowsComments := t.options.namesOnly && len(t.columns) == 1
-		if repeatsHeader || (allowsComments && isComment(r.cells[0])) {
+		if repeatsHeader || (t.isPlainList() && isComment(r.cells[0])) {
 			return nil
 		}
 		return visit(r)
