@@ -210,6 +210,8 @@ type Options struct {
 	ListAreas func() ([]string, error)
 	// DisplayName returns an option's name for messages, such as "--name-column".
 	DisplayName func(Option) string
+	// EmptyingAdvice says how to remove everybody on purpose, which a file without names never does.
+	EmptyingAdvice string
 
 	// namesOnly ignores areas, ids and states. See People.
 	namesOnly bool
@@ -250,10 +252,16 @@ func (o Options) defaultArea() (string, error) {
 
 // People reads the names for a group, an exclusion or a reservation. It accepts everything that ReadAny does, and also
 // logins without a header. It includes inactive people, also among the skipped ones, because the list may be an
-// exclusion. A text without names is an empty list. Only the options NameColumn, Sheet and DisplayName apply. Errors
-// are Faults.
+// exclusion. A file without names is an empty list with a skipped entry. Only the options NameColumn, Sheet,
+// DisplayName and EmptyingAdvice apply. Errors are Faults.
 func People(file []byte, o Options) (people []string, skipped []Skipped, notes []string, err error) {
-	return readPeople(ReadAny, file, o)
+	people, skipped, notes, err = readPeople(ReadAny, file, o)
+	if err == nil && len(people) == 0 {
+		const empty = "the file lists no users" // a failed export leaves an empty file, which could lack anybody
+		advice := "Export the list again. " + o.EmptyingAdvice
+		notes, skipped = append(notes, empty), append(skipped, Skipped{Reason: empty, Advice: advice})
+	}
+	return people, skipped, notes, err
 }
 
 // PeopleFromText is like People, but doesn't accept workbooks, which are expensive to read.
@@ -416,6 +424,7 @@ func (b *listBuilder) skip(r row, reason string, possibleNames ...string) {
 	}
 	b.skipped = append(b.skipped, Skipped{
 		Reason: fmt.Sprintf("line %d: %s", r.line, reason), Names: possibleNames, ExternalID: id,
+		Advice: NamelessAdvice("row", "delete the row"),
 	})
 }
 

@@ -9,7 +9,7 @@ import (
 // N1: a list gives its people, tells what it assumed, or is refused with the cause.
 func TestPeople(t *testing.T) {
 	for text, want := range map[string]string{
-		"":                                    "",
+		"":                                    " (the file lists no users)",
 		"# name\nann\n\n  CORP\\bob \n#cid\n": `ann|CORP\bob`,
 		"ann, bob;cid@x\ndan":                 "ann|bob|cid@x|dan",
 		"ann;;\n\"bob\";;\n\"\";;":            "ann|bob",

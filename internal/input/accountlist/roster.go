@@ -16,6 +16,8 @@ import (
 type Skipped struct {
 	// Reason says where the entry is, and what is wrong with it.
 	Reason string
+	// Advice is the next step if the entry has no names, and a missing user could be this entry.
+	Advice string
 	// Names are the entry's possible names. Area and ExternalID are as in an Account. Each may be empty.
 	Names            []string
 	Area, ExternalID string
@@ -73,14 +75,19 @@ func (r *Roster) Recognise(entry Skipped) (users []*apiv1.Account) {
 	return users
 }
 
-// DoubtAdvice is the next step after a doubt of Keep.
-const DoubtAdvice = "Nothing was changed. Correct the list, or leave unclear entries out: delete their rows, or " +
-	"add a condition such as (mail=*) to the filter. You can also block or remove the leavers by hand first."
+// Doubt says why a list must not block or remove anybody, and what to do about it.
+type Doubt struct{ Problem, Advice string }
+
+// NamelessAdvice returns the advice for a row or an entry without a name. leaveOut says how its source can omit it.
+func NamelessAdvice(what, leaveOut string) string {
+	return "Give the " + what + " its name. If it is none of these users, you can " + leaveOut +
+		" instead, but leaving it out removes or blocks whoever it is."
+}
 
 // Keep returns the users that a list must also have, so that no skipped person counts as a leaver (rule A3). list
-// includes the people who are known to be inactive. doubt is an error if a user who is still missing could be an entry
+// includes the people who are known to be inactive. doubt is set if a user who is still missing could be an entry
 // that wasn't recognised. The caller must then not block or remove anybody.
-func (r *Roster) Keep(list []Account, skipped []Skipped) (kept []Account, doubt error) {
+func (r *Roster) Keep(list []Account, skipped []Skipped) (kept []Account, doubt *Doubt) {
 	active, explained := map[*apiv1.Account]bool{}, map[*apiv1.Account]bool{}
 	areas := map[string]bool{"": true} // the members of a group have no area
 	for _, a := range list {
@@ -114,35 +121,45 @@ func (r *Roster) Keep(list []Account, skipped []Skipped) (kept []Account, doubt 
 	return kept, r.findDoubt(missing, unknown)
 }
 
-// findDoubt returns an error if one of the missing users could be one of the unknown entries.
-func (r *Roster) findDoubt(missing []*apiv1.Account, unknown []Skipped) error {
-	// These hold the entries' reasons: by the users who have their names, and for entries without a name, one with and
-	// one without a permanent id.
-	namesakes := map[*apiv1.Account]string{}
-	var withID, withoutID string
+// findDoubt returns nil unless one of the missing users could be one of the unknown entries.
+func (r *Roster) findDoubt(missing []*apiv1.Account, unknown []Skipped) *Doubt {
+	// These hold the entries: by the users who have their names, and for entries without a name, one with and one
+	// without a permanent id.
+	namesakes := map[*apiv1.Account]*Skipped{}
+	var withID, withoutID *Skipped
 	for _, entry := range unknown {
 		switch {
 		case len(entry.Names) > 0:
 			for _, name := range entry.Names {
-				namesakes[r.Named(name)] = entry.Reason
+				namesakes[r.Named(name)] = &entry
 			}
 		case entry.ExternalID != "":
-			withID = cmp.Or(withID, entry.Reason)
+			withID = cmp.Or(withID, &entry)
 		default:
-			withoutID = cmp.Or(withoutID, entry.Reason)
+			withoutID = cmp.Or(withoutID, &entry)
 		}
 	}
 
-	reasonToDoubt := func(user *apiv1.Account) string {
+	var unsure []string
+	var cause *Skipped
+	for _, user := range missing {
+		entry := cmp.Or(withoutID, withID)
 		if user.ExternalID != "" {
-			return cmp.Or(namesakes[user], withoutID)
+			entry = cmp.Or(namesakes[user], withoutID)
 		}
-		return cmp.Or(withoutID, withID)
+		if entry != nil {
+			unsure, cause = append(unsure, user.Name), cmp.Or(cause, entry)
+		}
 	}
-	unsure := slices.DeleteFunc(missing, func(a *apiv1.Account) bool { return reasonToDoubt(a) == "" })
-	if len(unsure) == 0 {
+	if cause == nil {
 		return nil
 	}
-	return fmt.Errorf("the list lacks %s who may not have left, such as %s, because it is incomplete (%s)",
-		humanize.Plural(len(unsure), "user"), unsure[0].Name, reasonToDoubt(unsure[0]))
+
+	advice := cause.Advice
+	if len(cause.Names) > 0 {
+		advice = "If " + unsure[0] + " has left, block that user by hand. Otherwise, correct the entry."
+	}
+	problem := fmt.Sprintf("the list lacks %s who may not have left (%s), because it is incomplete (%s)",
+		humanize.Plural(len(unsure), "user"), humanize.AbbreviateList(unsure), cause.Reason)
+	return &Doubt{problem, "Nothing was changed. " + advice}
 }

@@ -25,9 +25,9 @@ func TestKeep(t *testing.T) {
 		{"a disabled colleague's alias", "!cid", "bob cid", "", "bob", ""},
 		{"a disabled twin", "!bob", "bob x", "", "bob", ""},
 		{"a newcomer", "cid", "x y", "n", "", ""},
-		{"a known name with another id", "cid", "ann x", "n", "", "1 user who may not have left, such as ann"},
-		{"only an unknown id", "cid", "", "n", "", "1 user who may not have left, such as bob"},
-		{"neither name nor id", "cid", "", "", "", "2 users who may not have left, such as ann"},
+		{"a known name with another id", "cid", "ann x", "n", "", "1 user who may not have left (ann)"},
+		{"only an unknown id", "cid", "", "n", "", "1 user who may not have left (bob)"},
+		{"neither name nor id", "cid", "", "", "", "2 users who may not have left (ann, bob)"},
 		{"everybody is accounted for", "ann !bob cid", "", "", "", ""},
 	} {
 		var list []Account
@@ -48,8 +48,15 @@ func TestKeep(t *testing.T) {
 func TestSkippedRows(t *testing.T) {
 	const file = "ann\nlogin,objectId,enabled\nbob,1,true\n,2,true\n,3,false\n,,true\n,,true\n"
 	list, err := Read([]byte(file), Options{Area: "primary", NameColumn: "login"})
-	const want = `[{line 1: it is above the header [ann]  } {line 4: "login" is empty []  2} {line 6: "login" is empty []  }]`
-	if err != nil || fmt.Sprint(list.Skipped) != want {
-		t.Errorf("got %v, %v; want %s", list, err, want)
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := ""
+	for _, row := range list.Skipped {
+		got += fmt.Sprintf("{%s %s %s}", row.Reason, row.Names, row.ExternalID)
+	}
+	const want = `{line 1: it is above the header [ann] }{line 4: "login" is empty [] 2}{line 6: "login" is empty [] }`
+	if got != want {
+		t.Errorf("got %s, want %s", got, want)
 	}
 }

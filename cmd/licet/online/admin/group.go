@@ -388,14 +388,12 @@ func readFileUsers(s *command.Session) ([]string, []accountlist.Skipped, error) 
 		NameColumn:  s.String("name-column"),
 		Sheet:       s.String("sheet"),
 		DisplayName: accountlist.Option.Flag, // messages call each option by its flag
+
+		EmptyingAdvice: "To empty a group on purpose, use `licet group remove`.",
 	})
 	if err != nil {
 		return nil, nil, command.Usagef("docs/reference/user-lists.md describes the supported list formats.",
 			"--users-from %s: %v", name, err)
-	}
-	if len(people) == 0 {
-		const empty = "the file lists no users" // a failed export leaves an empty file, which could lack anybody
-		notes, skipped = append(notes, empty), append(skipped, accountlist.Skipped{Reason: empty})
 	}
 	for _, note := range notes {
 		s.Note("--users-from %s: %s", name, note)

@@ -264,7 +264,10 @@ type Person struct {
 
 // Skipped describes the person as left out of a list, for a reason.
 func (p Person) Skipped(area string, reason error) accountlist.Skipped {
-	return accountlist.Skipped{Reason: p.DN + ": " + reason.Error(), Names: p.Names, Area: area, ExternalID: p.ID}
+	return accountlist.Skipped{
+		Reason: p.DN + ": " + reason.Error(), Names: p.Names, Area: area, ExternalID: p.ID,
+		Advice: accountlist.NamelessAdvice("entry", "exclude it with --filter"),
+	}
 }
 
 // peopleOf converts LDAP entries to people, and records the entries that it skips.
@@ -559,7 +562,7 @@ func Keep(
 ) ([]accountlist.Account, error) {
 	kept, doubt := roster.Keep(list, skipped)
 	if doubt != nil && removes {
-		return nil, command.Failf(command.ExitRefused, accountlist.DoubtAdvice, "%v", doubt)
+		return nil, command.Failf(command.ExitRefused, doubt.Advice, "%s", doubt.Problem)
 	}
 	var keptNames []string
 	for _, a := range kept {

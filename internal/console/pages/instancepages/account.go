@@ -435,7 +435,7 @@ func syncList(ctx context.Context, req *web.Request, file *accountlist.List, max
 		}
 		kept, doubt := roster.Keep(list, file.Skipped)
 		if doubt != nil {
-			return nil, ui.FieldError("file", "%s %s", ui.Sentence(doubt.Error()), accountlist.DoubtAdvice)
+			return nil, ui.FieldError("file", "%s %s", ui.Sentence(doubt.Problem), doubt.Advice)
 		}
 		list = append(list, kept...)
 	}
