@@ -71,6 +71,7 @@ func (req *Request) AddInputs(form *ui.Form, fields noun.Fields, into any) (show
 // addPeopleList adds a list of people, which accepts pasted text or a file in any format of package accountlist. The
 // field is shown again with one name per line, so the form needn't keep the file.
 func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]string) *ui.Field {
+	before := *into
 	existing := map[string]bool{}
 	for _, person := range *into {
 		existing[person] = true
@@ -94,7 +95,7 @@ func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]str
 			}
 		}
 		// Always read the file, because a form has only one hidden copy, which all its lists would import.
-		imported, fileNotes, err := req.readPeopleFile(field.PeopleUpload)
+		imported, skipped, fileNotes, err := req.readPeopleFile(field.PeopleUpload)
 		if err != nil {
 			field.PeopleUpload.Error = humanize.JoinNonEmpty(" ", ui.ErrorMessage(err), "Then choose the file again.")
 			return "" // the error appears beside the file field instead
@@ -106,7 +107,21 @@ func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]str
 			}
 			return ui.Sentence(err.Error())
 		}
-		*into = slices.Concat(people, pasted, imported)
+		people = slices.Concat(people, pasted, imported)
+
+		if len(skipped) > 0 {
+			var roster accountlist.Roster
+			roster.AddNames(before)
+			kept, doubt := roster.Keep(accountlist.WithNames(people), skipped)
+			if doubt != nil {
+				field.PeopleUpload.Error = ui.Sentence(doubt.Problem) + " " + doubt.Advice
+				return ""
+			}
+			for _, a := range kept {
+				people = append(people, a.Name)
+			}
+		}
+		*into = people
 		field.Notes = slices.Concat(notes, fileNotes)
 		field.Value = strings.Join(*into, "\n")
 		return ""
@@ -114,25 +129,27 @@ func (req *Request) addPeopleList(form *ui.Form, name, label string, into *[]str
 	return field
 }
 
-// readPeopleFile returns the names in an uploaded file, with notes on how it was read. It also clears the upload
-// field, so that the file isn't imported again when the user confirms.
-func (req *Request) readPeopleFile(field *ui.Field) (people, notes []string, err error) {
+// readPeopleFile returns the names and the skipped rows in an uploaded file, with notes on how it was read. It also
+// clears the upload field, so that the file isn't imported again when the user confirms.
+func (req *Request) readPeopleFile(
+	field *ui.Field,
+) (people []string, skipped []accountlist.Skipped, notes []string, err error) {
 	file := *field.FileContent
 	*field.FileContent = nil
 	field.Value = ""
 	if len(file) == 0 || field.Error != "" {
-		return nil, nil, nil
+		return nil, nil, nil, nil
 	}
 	// Limit how many files are parsed at once, because a workbook takes far more memory than its file.
 	release, err := req.AcquireWorkSlot()
 	if err != nil {
-		return nil, nil, err
+		return nil, nil, nil, err
 	}
 	defer release()
-	if people, _, notes, err = accountlist.People(file, req.peopleOptions()); err != nil {
-		return nil, nil, ui.InvalidInput(field.Name, err)
+	if people, skipped, notes, err = accountlist.People(file, req.peopleOptions()); err != nil {
+		return nil, nil, nil, ui.InvalidInput(field.Name, err)
 	}
-	return people, append([]string{"the file adds " + humanize.Plural(len(people), "name")}, notes...), nil
+	return people, skipped, append([]string{"the file adds " + humanize.Plural(len(people), "name")}, notes...), nil
 }
 
 func (req *Request) peopleOptions() accountlist.Options {
@@ -140,5 +157,7 @@ func (req *Request) peopleOptions() accountlist.Options {
 		NameColumn:  strings.TrimSpace(req.HTTP.PostForm.Get(string(accountlist.OptionName))),
 		Sheet:       strings.TrimSpace(req.HTTP.PostForm.Get(string(accountlist.OptionSheet))),
 		DisplayName: ui.DescribeImportOption,
+
+		EmptyingAdvice: "To empty the list on purpose, save the form without a file.",
 	}
 }

@@ -43,6 +43,13 @@ func (r *Roster) Add(user apiv1.Account) {
 	}
 }
 
+// AddNames adds the members of a group.
+func (r *Roster) AddNames(members []string) {
+	for _, name := range members {
+		r.Add(apiv1.Account{Name: name})
+	}
+}
+
 // AddAll adds the users that a client reads, and returns the client's error.
 func (r *Roster) AddAll(users iter.Seq2[apiv1.Account, error]) error {
 	for user, err := range users {
@@ -119,6 +126,15 @@ func (r *Roster) Keep(list []Account, skipped []Skipped) (kept []Account, doubt 
 		return explained[user] || alreadyBlocked || !areas[strings.ToLower(user.Area)]
 	})
 	return kept, r.findDoubt(missing, unknown)
+}
+
+// WithNames returns the list for Keep that has these people.
+func WithNames(people []string) []Account {
+	list := make([]Account, len(people))
+	for i, name := range people {
+		list[i].Name = name
+	}
+	return list
 }
 
 // findDoubt returns nil unless one of the missing users could be one of the unknown entries.

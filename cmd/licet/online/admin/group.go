@@ -309,9 +309,7 @@ func addSkippedUsers(s *command.Session, members *apiv1.GroupMembers, rows, entr
 	group, err := command.Query1(s, (*client.Client).Group, s.Args[0]).Send()
 	var roster accountlist.Roster
 	if err == nil && group.Value.Members != nil {
-		for _, name := range group.Value.Members.Users {
-			roster.Add(apiv1.Account{Name: name})
-		}
+		roster.AddNames(group.Value.Members.Users)
 	} else if err != nil && client.CodeOf(err) != apiv1.CodeGroupNotFound {
 		return err
 	}
@@ -326,10 +324,7 @@ func addSkippedUsers(s *command.Session, members *apiv1.GroupMembers, rows, entr
 	}
 	directory.NoteSkipped(s, nameless)
 
-	list := make([]accountlist.Account, len(members.Users))
-	for i, name := range members.Users {
-		list[i].Name = name
-	}
+	list := accountlist.WithNames(members.Users)
 	kept, err := directory.Keep(s, &roster, list, slices.Concat(rows, entries), s.Bool("replace"))
 	for _, a := range kept {
 		members.Users = append(members.Users, a.Name)
