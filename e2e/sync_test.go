@@ -226,11 +226,70 @@ func checkMemberWithSeveralAddresses(t *testing.T, c *Cluster, directory *mockDi
 			t.Fatalf("after group %s: %+v, %v; want %q", step.verb, group, err, step.want)
 		}
 	}
+}
 
-	// A failed export leaves an empty file, which doesn't say that anybody has left.
-	code, _, errs := runHere([]string{"LICET_ENDPOINTS=" + c.nodes[0].URL(), "LICET_TOKEN=" + token},
-		"group", "create", "team", "--replace", "--users-from", c.write("empty", ""))
-	if code != 3 || !strings.Contains(errs, "lacks 2 users") {
-		t.Errorf("an empty file: exit status %d, want 3 and a refusal: %s", code, errs)
+// A3, W2: a list that may lack somebody removes nobody, and the advice fits its cause and its source.
+func TestAdviceForIncompleteLists(t *testing.T) {
+	t.Parallel()
+	c := startCluster(t, setup{nodes: sites[:1]})
+	n, directory := c.nodes[0], startMockDirectory(t)
+	c.on(n, "contract", "apply", c.write("acme.contract", c.sign(contractYAML("acme", 1, 50))))
+	c.on(n, "instance", "create", "acme", "wiki", "--allocate", "primary=5")
+	c.on(n, "account", "sync", "1", c.write("all.csv", "mail,externalId\nann@x,1\nbob@x,2\ndan@x,3\n"))
+	c.on(n, "group", "create", "team", "ann@x", "bob@x", "dan@x")
+
+	licet := func(line string) string {
+		env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + token}
+		code, out, errs := runHere(env, strings.Fields(line)...)
+		return fmt.Sprint(out, errs, "status ", code)
+	}
+	const replace, sync = "group create team --replace ", "account sync 1 --area primary --block-missing 5 "
+	fromFile := func(text string) string { return licet(replace + "--users-from " + c.write("in.csv", text)) }
+	fromLDAP := func(command string, staff ...staffEntry) string {
+		directory.set(drawDirectory(seed.Rand(t.Name()), staff))
+		return licet(command + "--dry-run --ldap-insecure --base dc=acme --ldap " + directory.url)
+	}
+	v := signedIn(n, token)
+	inGroupForm := func(text string) string { return v.submits("/groups/team/change", "users=", "users_file", text) }
+	ann, bob := staffEntry{id: "1", mail: []string{"ann@x"}}, staffEntry{id: "2", mail: []string{"bob@x"}}
+	const nameless = "Name,mail\nAnn Adler,ann@x\nBob Baker,\n"
+
+	for _, x := range []struct{ what, said, want, not string }{
+		{"an empty file", fromFile(""), "lacks 3 users|on purpose|status 3", "row"},
+		{"only a header", fromFile("mail\n"), "lacks 3 users|on purpose|status 3", "row"},
+		{"a nameless row", fromFile(nameless), "bob@x, dan@x|Give the row|removes or blocks|status 3", "filter"},
+		{
+			"a nameless entry", fromLDAP(replace, ann, staffEntry{}),
+			"skipped entries: 1|bob@x, dan@x|Give the entry|--filter|removes or blocks|status 3", "by hand",
+		},
+		{
+			"a leaver's address", fromLDAP(sync, ann, bob, staffEntry{id: "4", mail: []string{"dan@x", "eve@x"}}),
+			"If dan@x has left, block|status 3", "filter",
+		},
+		{
+			"a second address", fromLDAP(replace, staffEntry{mail: []string{"ann@x", "a@x"}}),
+			"skipped entries: 1|already has: 1|status 0", "inactive",
+		},
+		{
+			"a disabled member", fromLDAP(replace, ann, staffEntry{mail: bob.mail, disabled: true}),
+			"as inactive: 1|status 0", "skipped",
+		},
+		{
+			"the console's sync",
+			v.submits("/instances/1/import", "list_area=primary&block_missing=5", "file", nameless),
+			"bob@x, dan@x|Give the row", "filter",
+		},
+		{"only a header in the console", inGroupForm("mail\n"), "lacks 3 users|on purpose", "loses"},
+		{"a nameless row in the console", inGroupForm(nameless), "bob@x, dan@x|Give the row", "loses"},
+	} {
+		for want := range strings.SplitSeq(x.want, "|") {
+			if !strings.Contains(x.said, want) || strings.Contains(x.said, x.not) {
+				t.Errorf("%s: want %q without %q: %.600s", x.what, want, x.not, x.said)
+				break
+			}
+		}
+	}
+	if group, err := c.http.Group(t.Context(), "team"); err != nil || group.Value.Size != 3 {
+		t.Errorf("the group has changed: %+v, %v", group, err)
 	}
 }

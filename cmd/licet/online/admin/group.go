@@ -314,15 +314,15 @@ func addSkippedUsers(s *command.Session, members *apiv1.GroupMembers, rows, entr
 		return err
 	}
 
-	var nameless []accountlist.Skipped
+	var leftOut []accountlist.Skipped
 	for _, entry := range entries {
-		if len(entry.Names) == 0 {
-			nameless = append(nameless, entry)
-		} else if len(roster.Recognise(entry)) == 0 {
+		if len(entry.Names) == 0 || len(roster.Recognise(entry)) > 0 {
+			leftOut = append(leftOut, entry)
+		} else {
 			members.Users = append(members.Users, entry.Names...)
 		}
 	}
-	directory.NoteSkipped(s, nameless)
+	directory.NoteSkipped(s, leftOut)
 
 	list := accountlist.WithNames(members.Users)
 	kept, err := directory.Keep(s, &roster, list, slices.Concat(rows, entries), s.Bool("replace"))
@@ -351,12 +351,19 @@ func readDirectoryUsers(s *command.Session) (users []string, skipped []accountli
 		return nil, nil, err
 	}
 
+	inactive := 0
 	for _, p := range people {
+		if !p.Enabled && len(p.Names) > 0 {
+			inactive++
+		}
 		if p.NameErr != nil {
 			skipped = append(skipped, p.Skipped("", p.NameErr))
 		} else {
 			users = append(users, p.Name)
 		}
+	}
+	if inactive > 0 {
+		s.Note("people who were included although the directory marks them as inactive: %d", inactive)
 	}
 	// Reject an empty result. It would empty the group, and a pool that excludes the group would let its members in.
 	if !slices.ContainsFunc(people, func(p directory.Person) bool { return len(p.Names) > 0 }) {

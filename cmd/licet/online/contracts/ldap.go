@@ -127,7 +127,7 @@ func (builder *userListBuilder) noteEmptyArea(s *command.Session, area string) {
 		}
 	}
 	slices.Sort(unlisted)
-	directory.NoteAll(s, "users there stay active; block those who have left with `licet account block`", unlisted)
+	directory.NoteAll(s, "users there who stay active (block those who have left with `licet account block`)", unlisted)
 }
 
 // userListBuilder turns the entries of an LDAP directory into the user list for `licet account sync`. Fill the roster,

@@ -547,7 +547,7 @@ func (d *Directory) noteUncovered() {
 		d.session.Note("entries skipped as contacts, computers or groups: %d", len(d.skippedEntries))
 	}
 	elsewhere := slices.DeleteFunc(slices.Sorted(slices.Values(d.referrals)), internalPartition().MatchString)
-	NoteAll(d.session, "other directories may have more entries; licet did not search them", slices.Compact(elsewhere))
+	NoteAll(d.session, "other directories that may have more entries, but were not searched", slices.Compact(elsewhere))
 	if strings.HasSuffix(d.host, ":3268") || strings.HasSuffix(d.host, ":3269") {
 		d.session.Note("%s is the port of a global catalog, which may lack accountExpires and some group memberships, "+
 			"so expired users may count as active. Use the domain controller's port 636 or 389", d.host)
@@ -568,7 +568,7 @@ func Keep(
 	for _, a := range kept {
 		keptNames = append(keptNames, a.Name)
 	}
-	NoteAll(s, "users of skipped entries stay, under the names that licet already has", keptNames)
+	NoteAll(s, "users of skipped entries who stay, under the names that licet already has", keptNames)
 	return kept, nil
 }
 
@@ -578,7 +578,7 @@ func NoteSkipped(s *command.Session, skipped []accountlist.Skipped) {
 	for _, entry := range skipped {
 		reasons = append(reasons, entry.Reason)
 	}
-	NoteAll(s, "entries were skipped", reasons)
+	NoteAll(s, "skipped entries", reasons)
 }
 
 // NoteAll reports how many items there are, and shows the first of them.
@@ -587,7 +587,7 @@ func NoteAll(s *command.Session, description string, items []string) {
 		return
 	}
 	const maxNoted = 20
-	s.Note("%d %s", len(items), description)
+	s.Note("%s: %d", description, len(items))
 	for _, text := range items[:min(len(items), maxNoted)] {
 		s.Note("  %s", text)
 	}
