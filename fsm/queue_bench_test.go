@@ -21,7 +21,8 @@ type queueShape struct {
 	perUser, perHost, perGroup               uint64
 	terms                                    signed.Terms
 	linger, passFor, priority                uint32
-	reserved                                 uint64
+	size, reserved                           uint64
+	awaited                                  int // the number of products that jobs ask for, with rising costs if they have any
 }
 
 var queueShapes = []queueShape{
@@ -36,6 +37,15 @@ var queueShapes = []queueShape{
 	{name: "priorities", perUser: 20, passFor: 3600, priority: 600, reserved: 50},
 	{name: "lingering", users: 100, perUser: 10, perHost: 8, linger: 600},
 	{name: "units", perUser: 60, terms: signed.Terms{Uses: "units", Cost: 3}},
+	{name: "units for many products", awaited: 99, terms: signed.Terms{Uses: "units", Cost: 1}},
+	{
+		name: "units for many products, with limits", awaited: 99, terms: signed.Terms{Uses: "units", Cost: 1},
+		users: 500, hosts: 1000, contracts: 4, perUser: 28, perHost: 28, perGroup: 650, size: 2400,
+	},
+	{
+		name: "units for many products, with everything", awaited: 99, terms: signed.Terms{Uses: "units", Cost: 1},
+		users: 500, hosts: 1000, contracts: 4, perUser: 28, perHost: 28, perGroup: 650, passFor: 600, reserved: 7, size: 2400,
+	},
 	{name: "shared seats", users: 100, perUser: 8, terms: signed.Terms{Seat: signed.SeatPerson, Sessions: 2}},
 	{name: "pools", pools: 4, perUser: 40},
 	{name: "contracts", contracts: 256, perUser: 200},
@@ -66,7 +76,7 @@ func newBenchQueue(b *testing.B, shape queueShape, tickets int) *benchQueue {
 		q.must(groupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: members}))
 	}
 	p := &fsmpb.Pool{
-		Size: 100_000, Shared: true, QueueLimit: seats.MaxQueue, Linger: q.linger, PassFor: q.passFor,
+		Size: cmp.Or(q.size, 100_000), Shared: true, QueueLimit: seats.MaxQueue, Linger: q.linger, PassFor: q.passFor,
 		MaxHeadStart: q.priority,
 	}
 	for i := range cmp.Or(q.products, 100) {
@@ -104,10 +114,12 @@ func (q *benchQueue) buy(p *fsmpb.Pool) {
 		units := signed.Product{Model: signed.Floating, Quantity: 600}
 		doc := SeatContract(fmt.Sprint("c", i), map[string]signed.Product{"units": units})
 		doc.Terms = map[string]signed.Terms{}
-		for _, x := range p.Products {
+		for n, x := range p.Products {
 			doc.Products[x.Name] = signed.Product{Model: signed.Floating, Quantity: uint64(2000 / q.contracts)}
 			if q.terms.Cost > 0 || q.terms.Seat != "" {
-				doc.Terms[x.Name] = q.terms
+				terms := q.terms
+				terms.Cost *= uint64(1 + n%max(q.awaited, 1)%7)
+				doc.Terms[x.Name] = terms
 			}
 		}
 		q.must(BoundContractBody(q.b, doc, VendorKey, ClusterKey))
@@ -135,7 +147,8 @@ func (q *benchQueue) must(body *fsmpb.Body) *fsmpb.Outcome {
 func (q *benchQueue) submit() {
 	count := []uint64{1, 1, 1, 1, 2, 4}[q.dice.IntN(6)]
 	o := q.must(CheckoutBody(&fsmpb.Checkout{
-		Choice: new(fsmpb.Choice), Product: "f0", Count: min(count, cmp.Or(q.perUser, count)), Queue: true,
+		Product: fmt.Sprint("f", q.dice.IntN(max(q.awaited, 1))),
+		Choice:  new(fsmpb.Choice), Count: min(count, cmp.Or(q.perUser, count)), Queue: true,
 		User: fmt.Sprint("u", q.dice.IntN(q.users)), Client: fmt.Sprint("h", q.dice.IntN(q.hosts)), Holder: Holder(1),
 		HeadStart: q.dice.Uint32N(q.priority + 1),
 	}))

@@ -149,7 +149,7 @@ func (s *State) offerLingering(scan *queueScan, queue *scannedQueue) bool {
 	users := lists.UpTo(limit, firstOfEachGroup(s.lingerWaits, p.ID))
 	if len(users) == limit {
 		users = append(users, s.changedUsers...)
-		for _, head := range scan.heads {
+		for _, head := range scan.allHeads() {
 			ticket, _ := s.TicketTable.Get(head.id)
 			users = append(users, PoolKey{Pool: head.pool, group: loginHash(ticket.Ask.User)})
 		}

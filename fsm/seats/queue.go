@@ -41,6 +41,8 @@ type queueScan struct {
 type laneHead struct {
 	waiterKey
 	queue *scannedQueue
+	// standsForLane is set until openLane has run. The key is then the lane's first, which a limit may hold back.
+	standsForLane bool
 }
 
 type scannedQueue struct {
@@ -85,14 +87,8 @@ func (q *queueScan) nextOffer(before turn) possibleOffer {
 
 func (q *queueScan) walk() possibleOffer {
 	t := q.tables
-	for _, head := range q.heads {
-		if head.compare(q.walkedTo) >= 0 {
-			break
-		}
+	for head := range q.headsWithEffect {
 		queue := head.queue
-		if head.hasNoEffect() {
-			continue
-		}
 		ticket, _ := t.TicketTable.Get(head.id)
 		c := t.claimInQueue(queue.pool, ticket.Ask, head.reservation)
 		passable := t.MayBePassed(queue.pool, ticket)
@@ -121,10 +117,41 @@ func (q *queueScan) walk() possibleOffer {
 	return possibleOffer{}
 }
 
+// headsWithEffect yields the heads that a walk must look at, given what it has recorded so far.
+func (q *queueScan) headsWithEffect(yield func(laneHead) bool) {
+	for i := 0; i < len(q.heads) && q.heads[i].compare(q.walkedTo) < 0; {
+		switch head := q.heads[i]; {
+		case head.hasNoEffect(), q.tables.isPassedOver(head):
+			i++
+		case head.standsForLane:
+			q.openLane(i)
+		case !yield(head):
+			return
+		default:
+			i++
+		}
+	}
+}
+
 // hasNoEffect reports whether a ticket can get nothing, and would hold back no more than the tickets before it.
 func (h laneHead) hasNoEffect() bool {
 	return h.queue.pool.Product(h.product) == nil ||
 		h.queue.poolFull && h.reservation == "" && h.kind.resourceName == ""
+}
+
+// isPassedOver reports whether a lane's tickets may be passed, and the pool lacks room even for their cheapest seats.
+func (t *Tables) isPassedOver(head laneHead) bool {
+	p := head.queue.pool
+	if p.PassFor == 0 || !t.HasRule(rules.CommandsReachFewTickets) {
+		return false
+	}
+
+	room := contracts.Excess(p.Size, t.UseOf(p).Used)
+	fits := func(c *contracts.Contract) bool {
+		return max(head.kind.seats, 1)*max(c.Doc.Terms[head.product].Cost, 1) <= room
+	}
+	first, _ := t.TicketTable.Get(head.id)
+	return t.MayBePassed(p, first) && !slices.ContainsFunc(t.ContractsOfPool(p), fits)
 }
 
 // skip records what a ticket that gets no seats holds back. shortage is nil if the ticket has merely expired.
@@ -146,7 +173,13 @@ func (q *queueScan) skip(head laneHead, c *Claim, earlier earmarks, shortage *Sh
 		if len(queue.pool.MoreContracts) == 0 {
 			queue.block(c, shortage.wholePool)
 		}
-		q.earmarks = append(q.earmarks, earlier.madeBy(c, head.id)...)
+		for _, mark := range earlier.madeBy(c, head.id) {
+			// The tickets for hundreds of products may all wait for the same units.
+			isOnUnits := mark.line != c.Ask.Product && q.tables.HasRule(rules.CommandsReachFewTickets)
+			if !isOnUnits || !slices.ContainsFunc(earlier, mark.repeats) {
+				q.earmarks = append(q.earmarks, mark)
+			}
+		}
 	}
 }
 
@@ -187,13 +220,13 @@ func (c *Claim) scanTicketsAhead() (scan *queueScan, offerIsDue bool) {
 	return scan, offer.ticket != nil && (c.Ticket != nil || offer.pool.ID == c.pool.ID && c.tables.stockIsDue(c.pool))
 }
 
-func (q *queueScan) sortHeads() {
-	slices.SortFunc(q.heads, func(a, b laneHead) int {
-		if a.id == b.id {
-			return q.tables.comparePools(a.queue.pool, b.queue.pool)
-		}
-		return a.compare(b.turn)
-	})
+func (q *queueScan) sortHeads() { slices.SortFunc(q.heads, q.compareHeads) }
+
+func (q *queueScan) compareHeads(a, b laneHead) int {
+	if a.id == b.id {
+		return q.tables.comparePools(a.queue.pool, b.queue.pool)
+	}
+	return a.compare(b.turn)
 }
 
 func (q *queueScan) findPool(pool uint64) (int, bool) {
@@ -214,13 +247,13 @@ func (t *Tables) MayBePassed(p *Pool, ticket *Ticket) bool {
 	return p.PassFor > 0 && waitedMs < passableMs
 }
 
-// addPassingTickets adds the tickets that may pass the head of a lane. If that needs 3 seats, they are the earliest
+// ticketsPassing returns the tickets that may pass the head of a lane. If that needs 3 seats, they are the earliest
 // ticket for 1 seat and the earliest for 2.
-func (q *queueScan) addPassingTickets(head laneHead) {
+func (q *queueScan) ticketsPassing(head laneHead) (list []laneHead) {
 	t := q.tables
 	first, _ := t.TicketTable.Get(head.id)
 	if !t.MayBePassed(head.queue.pool, first) {
-		return
+		return nil
 	}
 	inLane := func(k waiterKey) bool {
 		k.count = 0
@@ -230,18 +263,19 @@ func (q *queueScan) addPassingTickets(head laneHead) {
 	for range MaxPassing {
 		cursor = head.queue.nextWaiter(t.WaiterCounts, cursor, inLane)
 		if cursor.pool == 0 {
-			return
+			return list
 		}
 		switch ticket, _ := t.TicketTable.Get(cursor.id); {
 		case t.ticketExpired(ticket):
 			cursor.id++
 		case ticket == first:
-			return // the remaining tickets need at least as many seats
+			return list // the remaining tickets need at least as many seats
 		default:
-			q.heads = append(q.heads, laneHead{cursor, head.queue})
+			list = append(list, laneHead{waiterKey: cursor, queue: head.queue})
 			cursor.turn = lastTurn // skip the other tickets for this number of seats
 		}
 	}
+	return list
 }
 
 // turn is a ticket's place in every queue in which it waits. A ticket with priority 60 is placed as if it had arrived a
@@ -283,6 +317,12 @@ type earmark struct {
 	// contract can't keep its promise to the ticket's own pool, or if the earmark is on a product's seats, and the
 	// pools were promised only its units.
 	coversPromises bool
+}
+
+// repeats reports whether another ticket's earmark is on the same seats.
+func (mark *earmark) repeats(other earmark) bool {
+	other.ticketID = mark.ticketID
+	return *mark == other
 }
 
 // earmarks are in the order of the queue.

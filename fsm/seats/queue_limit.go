@@ -20,13 +20,19 @@ type limitQueue struct {
 	tables   *Tables
 	pool     *Pool
 	counters map[uint64]*counterRoom // by the counter's list
-	weights  map[[2]uint64]uint64    // by class and room
+	weights  map[uint64]*askWeights  // by the waiters' ask
+}
+
+type askWeights struct {
+	claim  *Claim
+	byRoom map[uint64]uint64
 }
 
 type counterRoom struct {
-	room        uint64
-	kept        []keptRoom
-	keptIsKnown bool
+	room uint64
+	// kept covers the sets on the counter's list whose first tickets are before readUpTo.
+	kept     []keptRoom
+	readUpTo turn
 }
 
 func (l *limitQueue) lookUp(c waitCounter) *counterRoom {
@@ -89,8 +95,8 @@ func (l *limitQueue) roomLeftIn(c waitCounter, count uint64, askTurn turn) uint6
 		return left
 	}
 
-	if !known.keptIsKnown {
-		known.kept, known.keptIsKnown = l.keptIn(c, known.room), true
+	if known.readUpTo.compare(askTurn) < 0 {
+		known.kept, known.readUpTo = l.keptIn(c, known, askTurn), askTurn
 	}
 	for _, kept := range known.kept {
 		if kept.turn.compare(askTurn) < 0 {
@@ -105,10 +111,10 @@ func (l *limitQueue) isAmple(room, count uint64) bool {
 	return l.tables.countsSeats(l.pool) && room >= count+l.tables.largestTicket(l.pool)
 }
 
-// keptIn returns the room that tickets keep in a counter. Of those that keep the same, the first is enough, and none
-// matters behind one that keeps all the room.
-func (l *limitQueue) keptIn(c waitCounter, room uint64) (list []keptRoom) {
-	t := l.tables
+// keptIn extends what is known of the room that tickets keep in a counter, up to a turn. Of those that keep the same,
+// the first is enough, and none matters behind one that keeps all the room.
+func (l *limitQueue) keptIn(c waitCounter, known *counterRoom, before turn) []keptRoom {
+	t, list, room := l.tables, known.kept, known.room
 	test := func(w *waiter) levels {
 		weight, failed := l.keeps(w, c)
 		if !failed[ticketLevel] {
@@ -119,10 +125,10 @@ func (l *limitQueue) keptIn(c waitCounter, room uint64) (list []keptRoom) {
 		}
 		return failed
 	}
-	for first := range t.waitersOn(l.pool.ID, c.list) {
+	for first := range t.waitersFrom(l.pool.ID, c.list, known.readUpTo) {
 		search := waiterSearch{tables: t, test: test, steps: math.MaxInt}
 		switch last := len(list) - 1; {
-		case last >= 0 && list[last].weight >= room && list[last].turn.compare(first.turn) < 0:
+		case first.compare(before) >= 0, last >= 0 && list[last].weight >= room && list[last].turn.compare(first.turn) < 0:
 			return list
 		case !test(first)[ticketLevel]:
 		case c.level == classLevel:
@@ -168,22 +174,33 @@ func (l *limitQueue) keeps(w *waiter, c waitCounter) (weight uint64, failed leve
 	return l.weightOf(w, widerRoom), failed
 }
 
-// weightOf is weightWithin for the tickets of a waiter's class.
+// weightOf is weightWithin for a waiter.
 func (l *limitQueue) weightOf(w *waiter, room uint64) uint64 {
 	t := l.tables
 	if l.pool.Stock == nil || t.countsSeats(l.pool) {
 		return w.count
 	}
 
-	key := [2]uint64{w.sets[classLevel], room}
 	if l.weights == nil {
-		l.weights = map[[2]uint64]uint64{}
+		l.weights = map[uint64]*askWeights{}
 	}
-	if l.weights[key] == 0 {
+	known := l.weights[w.ask]
+	if known == nil {
 		ticket, _ := t.TicketTable.Get(w.id)
-		l.weights[key] = t.weightWithin(t.claimInQueue(l.pool, ticket.Ask, w.reservation), room)
+		known = &askWeights{claim: t.claimInQueue(l.pool, ticket.Ask, w.reservation)}
+		l.weights[w.ask] = known
 	}
-	return l.weights[key]
+	if !known.claim.mayWeighMoreThan(room) {
+		return known.claim.weight
+	}
+
+	if known.byRoom == nil {
+		known.byRoom = map[uint64]uint64{}
+	}
+	if known.byRoom[room] == 0 {
+		known.byRoom[room] = t.weightWithin(known.claim, room)
+	}
+	return known.byRoom[room]
 }
 
 // lacksRoom finds the counters that a ticket would exceed, or in which it would take an earlier ticket's room.

@@ -44,6 +44,7 @@ type waiter struct {
 	waiterKey
 	counters []waitCounter // from the narrowest to the widest
 	lane     uint64
+	ask      uint64              // a hash of what decides the ticket's weight, which is its class without its groups
 	sets     [ticketLevel]uint64 // by level; like lane, each is the hash that names a list
 }
 
@@ -118,6 +119,7 @@ func (t *Tables) newWaiter(p *Pool, ticket *Ticket, key waiterKey) *waiter {
 		keys[c.level] += c.key + "\n"
 	}
 
+	w.ask = store.Hash64(string(class))
 	name := string(class) + keys[classLevel]
 	w.sets[classLevel] = store.Hash64(name)
 	w.sets[userLevel] = store.Hash64("user " + name + keys[userLevel])
@@ -158,8 +160,12 @@ func (t *Tables) waiterAt(pool uint64, at turn) *waiter {
 }
 
 func (t *Tables) waitersOn(pool, list uint64) iter.Seq[*waiter] {
+	return t.waitersFrom(pool, list, turn{})
+}
+
+func (t *Tables) waitersFrom(pool, list uint64, first turn) iter.Seq[*waiter] {
 	return func(yield func(*waiter) bool) {
-		from := listEntry{ticketKey: ticketKey{pool: pool, nameHash: list}}
+		from := listEntry{ticketKey: ticketKey{pool, list, first}}
 		store.Ascend(t.limitLists, from, func(x listEntry) bool {
 			return x.pool == pool && x.nameHash == list && yield(x.waiter)
 		})

@@ -221,7 +221,7 @@ func (q *queueScan) queueOf(p *Pool) *scannedQueue {
 	return q.queues[at]
 }
 
-// addLanes includes the head of each lane of a product, and the tickets that may pass it.
+// addLanes includes the first ticket of each lane of a product.
 func (q *queueScan) addLanes(p *Pool, product string) {
 	t := q.tables
 	if t.UseOf(p).ofProduct(product).Waiting == 0 || !t.servesQueue(p) {
@@ -233,13 +233,40 @@ func (q *queueScan) addLanes(p *Pool, product string) {
 	}
 	queue.products[product] = true
 
-	ofProduct := func(k waiterKey) bool { return k.pool == p.ID && k.product == product }
-	head := queue.nextWaiter(t.waiters, waiterKey{pool: p.ID, product: product}, ofProduct)
-	for head.pool != 0 {
-		q.heads = append(q.heads, laneHead{head, queue})
-		q.addPassingTickets(laneHead{head, queue})
-		head = queue.nextWaiter(t.waiters, head.at(lastTurn), ofProduct)
+	first, _ := store.FirstFrom(t.waiters, waiterKey{pool: p.ID, product: product})
+	for first.pool == p.ID && first.product == product {
+		q.heads = append(q.heads, laneHead{waiterKey: first, queue: queue, standsForLane: true})
+		first, _ = store.FirstFrom(t.waiters, first.at(lastTurn))
 	}
+}
+
+// openLane replaces the entry that stands for a lane with the lane's head, and the tickets that may pass it. That can
+// be costly, so a walk does it only for the lanes that matter. Sorted heads stay sorted.
+func (q *queueScan) openLane(at int) {
+	lane := q.heads[at]
+	q.heads = slices.Delete(q.heads, at, at+1)
+	first, found := lane.queue.limits.firstWithRoom(lane.waiterKey)
+	if !found {
+		return
+	}
+
+	head := laneHead{waiterKey: lane.at(first), queue: lane.queue}
+	for _, x := range append(q.ticketsPassing(head), head) {
+		position, _ := slices.BinarySearchFunc(q.heads[at:], x, q.compareHeads)
+		q.heads = slices.Insert(q.heads, at+position, x)
+	}
+}
+
+// allHeads opens all lanes, and returns their heads.
+func (q *queueScan) allHeads() []laneHead {
+	for i := 0; i < len(q.heads); {
+		if q.heads[i].standsForLane {
+			q.openLane(i)
+		} else {
+			i++
+		}
+	}
+	return q.heads
 }
 
 // nextWaiter returns the first key in a range of an index of waiting tickets, or the zero value. It skips the tickets

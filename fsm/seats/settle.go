@@ -128,12 +128,16 @@ func (s *State) scanChangedQueues() (*queueScan, int) {
 		if u, ok := s.PoolUses.Get(list[i].pool); ok && !s.hasNothingToOffer(u, list[i].product) {
 			scan.add(u.Pool, list[i].product)
 		}
-		if n == len(list) || !s.HasRule(rules.CommandsReachFewTickets) {
+		if !s.HasRule(rules.CommandsReachFewTickets) {
+			continue
+		}
+		if !slices.ContainsFunc(list[n:], func(mark queueMark) bool { return mark.pool != list[i].pool }) {
+			n = len(list) // the heads can't relate any further marks
 			continue
 		}
 
 		related := map[uint64]bool{list[i].pool: true}
-		for _, head := range scan.heads[known:] {
+		for _, head := range scan.allHeads()[known:] {
 			ticket, _ := s.TicketTable.Get(head.id)
 			for _, id := range ticket.PoolIDs() {
 				related[id] = true

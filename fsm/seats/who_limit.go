@@ -172,13 +172,19 @@ func (t *Tables) weightOfJoining(ref holdingRef, weight uint64) uint64 {
 // weightWithin returns a claim's lowest weight, unless only seats are free that weigh more than the room in its limits.
 // If Ann uses 5 of her 12 units, and a seat for 8 is free but none for 5, the result is 8.
 func (t *Tables) weightWithin(c *Claim, room uint64) uint64 {
-	if t.costsMayDiffer(c.pool) {
+	if c.mayWeighMoreThan(room) {
 		_, shortage := t.findSeats(c, nil, room)
 		if shortage != nil && shortage.unitsOverLimit != 0 {
 			return shortage.unitsOverLimit
 		}
 	}
 	return c.weight
+}
+
+// mayWeighMoreThan reports whether a claim has seats that weigh more than both its cheapest ones and some room.
+func (c *Claim) mayWeighMoreThan(room uint64) bool {
+	isHeavier := func(x source) bool { return c.Ask.Count*x.cost > max(c.weight, room) }
+	return c.tables.costsMayDiffer(c.pool) && slices.ContainsFunc(c.sources(), isHeavier)
 }
 
 func (t *Tables) weightInQueue(p *Pool, ask *fsmpb.Checkout, maxWeight uint64) uint64 {
