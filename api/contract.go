@@ -114,7 +114,11 @@ func (s *service) putContract(c *call) (any, error) {
 	}
 	shortfalls := shortfallsOf(v, c.principal, []accounts.ContractStatus{status})[status.Key()]
 	name := v.ContractNames(c.principal)(status.Key())
-	out.Warnings = append(warnings.Shortfalls(name, shortfalls), warnings.Unbound(status.Contract)...)
+	out.Warnings = warnings.Shortfalls(name, shortfalls)
+	if shortfalls != nil {
+		out.Warnings = append(out.Warnings, warnings.FullPool(v, c.principal, v.ContractNamed(status.Key()), name)...)
+	}
+	out.Warnings = append(out.Warnings, warnings.Unbound(status.Contract)...)
 	return out, nil
 }
 

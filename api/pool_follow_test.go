@@ -65,6 +65,34 @@ func TestPoolFollowsItsContracts(t *testing.T) {
 	}
 }
 
+// P11, U1: a purchase for which a following pool has no room gets a warning.
+func TestFullPoolLeavesOutAPurchase(t *testing.T) {
+	f := newFixture(t)
+	load := func(id string, from, to int) string {
+		document := purchase(t, id, 1, "Bolt", 1, func(c *signed.Contract) {
+			for i := from; i < to; i++ {
+				c.Products[fmt.Sprint("f", i)] = signed.Product{Model: signed.Floating, Quantity: 1}
+			}
+		})
+		loaded := into[apiv1.Contract](f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document}).want(200))
+		return strings.Join(loaded.Warnings, "\n")
+	}
+	load("a", 0, 0)
+	pool := `{"name":"all","contract":"a","size":0,"follow":true,"products":{"cad":{}}}`
+	f.do(request{method: "POST", path: "/v1/pools", body: pool}).want(201)
+	f.do(request{method: "POST", path: "/v1/pools/all/activate"}).want(200)
+
+	if got := load("b", 1, 4000); strings.Contains(got, "leaves out") {
+		t.Errorf("the pool has room for 4,000 products, but the warning is %q", got)
+	}
+	const want = "Pool all follows its contracts, but leaves out this one's seats of f4000, because 4001 products in a " +
+		"pool exceed the limit of 4000. Create another pool for them with " +
+		"`licet pool create NAME --follow --contract c --product f4000`."
+	if got := load("c", 4000, 4001); !strings.Contains(got, want) {
+		t.Errorf("the warning is %q, want %q", got, want)
+	}
+}
+
 // P11.
 func TestEditEndsFollowing(t *testing.T) {
 	for _, echo := range []string{"", `,"follow":true`} {

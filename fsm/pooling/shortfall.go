@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -50,6 +51,32 @@ func ShortfallsAt(t *seats.Tables, customer string, ms int64, products []string)
 		}
 	}
 	return list
+}
+
+// FullPool returns a following pool that leaves out products of a contract because it would exceed a limit, and which
+// limit. The pool is nil if there is none.
+func FullPool(t *seats.Tables, c *contracts.Contract) (_ *seats.Pool, leftOut []string, limit error) {
+	leftOut = UnpooledProducts(t, c)
+	if len(leftOut) == 0 || c.HasEnded(t.Now) {
+		return nil, nil, nil
+	}
+
+	for _, p := range t.CustomerPools(c.Customer()) {
+		if !isFollowing(p) || contracts.VendorOf(p.Contract) != c.Vendor {
+			continue
+		}
+		next := editableCopy(p)
+		for _, product := range leftOut {
+			next.AddProduct(&fsmpb.PoolProduct{Name: product})
+		}
+		if !p.DrawsOn(c.Key()) {
+			next.MoreContracts = append(next.MoreContracts, c.Key())
+		}
+		if err := t.CheckPoolLimits(next.Pool, nil); err != nil {
+			return p, leftOut, err
+		}
+	}
+	return nil, nil, nil
 }
 
 // poolsByProduct lists each pool under those of some products that it has, and maybe under others.

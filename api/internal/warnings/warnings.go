@@ -21,6 +21,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -61,6 +62,21 @@ func Shortfalls(contract string, shortfalls []apiv1.Shortfall) []string {
 		}
 	}
 	return noun.Sentences(list)
+}
+
+// FullPool warns if a following pool has no room for a contract's products. name is the caller's for the contract.
+func FullPool(v *fsm.View, caller roles.Principal, c *contracts.Contract, name string) []string {
+	p, leftOut, limit := pooling.FullPool(&v.Tables, c)
+	if p == nil || !v.CoversPool(caller, p.Name) {
+		return nil
+	}
+
+	create := "licet pool create NAME --follow --contract " + name
+	if c.UsedByPool {
+		create += " --product " + leftOut[0]
+	}
+	return []string{fmt.Sprintf("Pool %s follows its contracts, but leaves out this one's seats of %s, because %v. "+
+		"Create another pool for them with `%s`.", p.Name, humanize.AbbreviateList(leftOut), limit, create)}
 }
 
 // AfterPutQuota warns if a site has more than its new quota, or if the quota grants nothing (rule P8).
