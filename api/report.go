@@ -169,12 +169,8 @@ func unpooledSeatCounter(v *fsm.View) func(contract, product string) uint64 {
 		if !found || c.Ended {
 			return 0
 		}
-		for _, p := range v.Products(c.Contract) {
-			if p.Name == product {
-				return p.Quantity - min(p.Quantity, p.Promised)
-			}
-		}
-		return 0
+		p := v.ProductOf(c.Contract, product)
+		return p.Quantity - min(p.Quantity, p.Promised)
 	}
 }
 

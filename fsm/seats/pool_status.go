@@ -94,15 +94,18 @@ type ProductStatus struct {
 func (t *Tables) Products(c *contracts.Contract) []ProductStatus {
 	inUse := store.KeysAfter(t.Draws, store.NameKey(c.Key(), ""))
 	names := append(slices.Sorted(maps.Keys(c.Doc.Products)), inUse...)
-	return lists.Map(lists.SortedSet(names), func(name string) ProductStatus {
-		line, _ := c.ProductLine(name)
-		lineUse := t.UseOfLine(c.Key(), name)
-		return ProductStatus{
-			Name: name, Product: line, Promised: lineUse.promised, Used: lineUse.inUse(),
-			Overpromised: contracts.Excess(lineUse.promised, line.Quantity),
-			Overdrawn:    c.Overdrawn(name, lineUse.inUse()),
-		}
-	})
+	return lists.Map(lists.SortedSet(names), func(name string) ProductStatus { return t.ProductOf(c, name) })
+}
+
+// ProductOf returns one of Products. Its numbers are 0 if the contract has no such product.
+func (t *Tables) ProductOf(c *contracts.Contract, name string) ProductStatus {
+	line, _ := c.ProductLine(name)
+	lineUse := t.UseOfLine(c.Key(), name)
+	return ProductStatus{
+		Name: name, Product: line, Promised: lineUse.promised, Used: lineUse.inUse(),
+		Overpromised: contracts.Excess(lineUse.promised, line.Quantity),
+		Overdrawn:    c.Overdrawn(name, lineUse.inUse()),
+	}
 }
 
 // UsableSeats returns how many seats of a product can be in use at once, or of all products if product is empty.

@@ -38,16 +38,20 @@ func (r *reportRun) answerRecommendations() error {
 	if err := r.countDaysFilledTogether(products); err != nil {
 		return err
 	}
+
+	byName := map[string][]*recommend.ProductUsage{}
+	for _, product := range products {
+		byName[product.Name] = append(byName[product.Name], product)
+	}
+
 	prices := r.loadPrices()
 	r.Recommendations = []recommend.Recommendation{}
 	for _, product := range products {
 		r.countOwnedSeats(product)
 		product.PriceCents = float64(prices.Get(base.ProductKey(product.VendorID, product.Name)))
 		result := product.Recommend(recommend.Recommendation{Target: r.target(), Currency: r.Currency}, r.Until)
-		ofOtherVendor := func(p *recommend.ProductUsage) bool {
-			return p.Name == product.Name && p.VendorID != product.VendorID
-		}
-		if slices.ContainsFunc(products, ofOtherVendor) {
+		ofOtherVendor := func(p *recommend.ProductUsage) bool { return p.VendorID != product.VendorID }
+		if slices.ContainsFunc(byName[product.Name], ofOtherVendor) {
 			result.Vendor = r.vendorName(product.VendorID)
 		}
 		result.CountsUnits = product.SeatOrUnit == "unit"
