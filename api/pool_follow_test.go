@@ -74,8 +74,8 @@ func TestFullPoolLeavesOutAPurchase(t *testing.T) {
 				c.Products[fmt.Sprint("f", i)] = signed.Product{Model: signed.Floating, Quantity: 1}
 			}
 		})
-		loaded := into[apiv1.Contract](f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document}).want(200))
-		return strings.Join(loaded.Warnings, "\n")
+		response := f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document}).want(200)
+		return strings.Join(into[apiv1.Contract](response).Warnings, "\n")
 	}
 	load("a", 0, 0)
 	pool := `{"name":"all","contract":"a","size":0,"follow":true,"products":{"cad":{}}}`
@@ -87,7 +87,7 @@ func TestFullPoolLeavesOutAPurchase(t *testing.T) {
 	}
 	const want = "Pool all follows its contracts, but leaves out this one's seats of f4000, because 4001 products in a " +
 		"pool exceed the limit of 4000. Create another pool for them with " +
-		"`licet pool create NAME --follow --contract c --product f4000`."
+		"`licet pool create NAME --follow --contract c` and a `--product` flag for each."
 	if got := load("c", 4000, 4001); !strings.Contains(got, want) {
 		t.Errorf("the warning is %q, want %q", got, want)
 	}

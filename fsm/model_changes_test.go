@@ -30,7 +30,8 @@ func bookOf(v *fsm.View) seatBook {
 			continue
 		}
 		r := l.Record(new(fsmpb.LeaseRecord))
-		b.holders[fmt.Sprint("lease ", l.ID)] = fmt.Sprint(l.Pool, l.User, l.Client, l.Project(), r.CostCentre, l.SinceMs, l.Lingering)
+		b.holders[fmt.Sprint("lease ", l.ID)] = fmt.Sprint(
+			l.Pool, l.User, l.Client, l.Project(), r.CostCentre, l.SinceMs, l.Lingering)
 	}
 	for _, t := range v.TicketTable.Rows.Values() {
 		b.holders[fmt.Sprint("ticket ", t.ID)] = fmt.Sprint(t.Ask.Pool, t.Ask.User, t.Ask.Client, t.Ask.Project,

@@ -22,7 +22,8 @@ type queueShape struct {
 	terms                                    signed.Terms
 	linger, passFor, priority                uint32
 	size, reserved                           uint64
-	awaited                                  int // the number of products that jobs ask for, with rising costs if they have any
+	// awaited is the number of products that jobs ask for, with rising costs if they have any.
+	awaited int
 }
 
 var queueShapes = []queueShape{
@@ -44,7 +45,8 @@ var queueShapes = []queueShape{
 	},
 	{
 		name: "units for many products, with everything", awaited: 99, terms: signed.Terms{Uses: "units", Cost: 1},
-		users: 500, hosts: 1000, contracts: 4, perUser: 28, perHost: 28, perGroup: 650, passFor: 600, reserved: 7, size: 2400,
+		users: 500, hosts: 1000, contracts: 4, perUser: 28, perHost: 28, perGroup: 650, size: 2400,
+		passFor: 600, reserved: 7,
 	},
 	{name: "shared seats", users: 100, perUser: 8, terms: signed.Terms{Seat: signed.SeatPerson, Sessions: 2}},
 	{name: "pools", pools: 4, perUser: 40},

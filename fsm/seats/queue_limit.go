@@ -128,7 +128,8 @@ func (l *limitQueue) keptIn(c waitCounter, known *counterRoom, before turn) []ke
 	for first := range t.waitersFrom(l.pool.ID, c.list, known.readUpTo) {
 		search := waiterSearch{tables: t, test: test, steps: math.MaxInt}
 		switch last := len(list) - 1; {
-		case first.compare(before) >= 0, last >= 0 && list[last].weight >= room && list[last].turn.compare(first.turn) < 0:
+		case first.compare(before) >= 0,
+			last >= 0 && list[last].weight >= room && list[last].turn.compare(first.turn) < 0:
 			return list
 		case !test(first)[ticketLevel]:
 		case c.level == classLevel:

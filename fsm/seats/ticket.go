@@ -439,7 +439,9 @@ func (t *Tables) ticketOfHolder(id uint64, holder []byte) (*Ticket, *Pool, *fsmp
 func (t *Tables) ticketsOfUser(p *Pool, user string) iter.Seq[*Ticket] {
 	samePerson := func(x *Ticket) bool { return t.personIn(p, x.Ask.User) == t.personIn(p, user) }
 	from := userTicketKey{loginHash: loginHash(user), pool: p.ID}
-	idWhileInRange := func(k userTicketKey) (uint64, bool) { return k.id, k.loginHash == from.loginHash && k.pool == p.ID }
+	idWhileInRange := func(k userTicketKey) (uint64, bool) {
+		return k.id, k.loginHash == from.loginHash && k.pool == p.ID
+	}
 	return lists.Where(store.RowsBy(t.TicketTable, t.ticketUsers, from, idWhileInRange), samePerson)
 }
 

@@ -71,12 +71,12 @@ func FullPool(v *fsm.View, caller roles.Principal, c *contracts.Contract, name s
 		return nil
 	}
 
-	create := "licet pool create NAME --follow --contract " + name
+	create := "`licet pool create NAME --follow --contract " + name + "`"
 	if c.UsedByPool {
-		create += " --product " + leftOut[0]
+		create += " and a `--product` flag for each"
 	}
 	return []string{fmt.Sprintf("Pool %s follows its contracts, but leaves out this one's seats of %s, because %v. "+
-		"Create another pool for them with `%s`.", p.Name, humanize.AbbreviateList(leftOut), limit, create)}
+		"Create another pool for them with %s.", p.Name, humanize.AbbreviateList(leftOut), limit, create)}
 }
 
 // AfterPutQuota warns if a site has more than its new quota, or if the quota grants nothing (rule P8).
