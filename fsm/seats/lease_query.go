@@ -70,13 +70,13 @@ func (t *Tables) needsDraining(p *Pool) bool {
 	return len(first) > 0 && !first[0].isDrained(p) || t.HasTickets(p)
 }
 
-// leaseNameKey finds a lease by its user or project. Hashes can collide, so a search must also compare the lease.
+// leaseNameKey finds a lease by its login or project. Hashes can collide, so a search must also compare the lease.
 type leaseNameKey struct{ hash, id uint64 }
 
 // newLeaseNameKey needs no strong hash. An attacker could slow a search down with colliding names, but could do the
 // same by checking out many leases under the name itself.
 func newLeaseNameKey(name string, id uint64) leaseNameKey {
-	return leaseNameKey{store.QuickHash(name), id}
+	return leaseNameKey{store.QuickHash(LoginOf(name)), id}
 }
 
 // idsPerRun is the length of a run, which is a block of consecutive lease ids. The index is sorted by run, then by
@@ -91,8 +91,13 @@ func (a leaseNameKey) less(b leaseNameKey) bool {
 	return a.id < b.id
 }
 
-// leasesByName yields in id order the leases after an id whose user or project has the same hash as name.
+// leasesByName yields in id order the leases after an id whose user or project has exactly this name.
 func (t *Tables) leasesByName(name string, after uint64) iter.Seq[*Lease] {
+	return lists.Where(t.leasesByLogin(name, after), func(l *Lease) bool { return l.User == name || l.Project() == name })
+}
+
+// leasesByLogin also yields the leases under the name's other spellings, and those whose hash is merely the same.
+func (t *Tables) leasesByLogin(name string, after uint64) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		want := newLeaseNameKey(name, after+1)
 		for {

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"fmt"
 	"slices"
 	"testing"
 
@@ -16,7 +15,7 @@ func TestLeasesWithCrossesRuns(t *testing.T) {
 		s := new(Tables)
 		s.Init(s.Each)
 		step := rapid.SampledFrom([]uint64{1, 1, idsPerRun - 2, idsPerRun - 1, idsPerRun, 3 * idsPerRun})
-		user := rapid.Map(rapid.IntRange(0, 3), func(n int) string { return fmt.Sprint("user", n) })
+		user := rapid.SampledFrom([]string{"ann", "ann@a.example", "ann@b.example", "anne", "bob", "eve@a.example"})
 		var id uint64
 		for range rapid.IntRange(0, 30).Draw(t, "leases") {
 			id += step.Draw(t, "step")
@@ -26,8 +25,13 @@ func TestLeasesWithCrossesRuns(t *testing.T) {
 		}
 		who := user.Draw(t, "who")
 		after := rapid.SampledFrom(append(s.LeaseTable.Rows.Keys(), 0, idsPerRun-1, idsPerRun)).Draw(t, "after")
-		unwanted := func(l *Lease) bool { return l.User != who || l.ID <= after }
+		unwanted := func(l *Lease) bool { return LoginOf(l.User) != LoginOf(who) || l.ID <= after }
 		want := slices.DeleteFunc(s.LeaseTable.Rows.Values(), unwanted)
+		if got := slices.Collect(s.leasesByLogin(who, after)); !slices.Equal(got, want) {
+			t.Fatalf("it found %d leases of the login instead of %d, or others", len(got), len(want))
+		}
+
+		want = slices.DeleteFunc(want, func(l *Lease) bool { return l.User != who })
 		if got := slices.Collect(s.leasesByName(who, after)); !slices.Equal(got, want) {
 			t.Fatalf("it found %d leases instead of %d, or others", len(got), len(want))
 		}

@@ -60,7 +60,7 @@ type Tables struct {
 	// LeaseDue orders leases and tickets by their ends on the lease clock. Borrows are in Deadlines instead.
 	LeaseDue         store.Index[base.LeaseDeadline]
 	leasesByPool     store.Index[PoolKey]
-	leaseTerms       store.Index[leaseNameKey] // leases by user or project
+	leaseTerms       store.Index[leaseNameKey] // leases by login or project
 	leasesByHomeNode store.Index[homeNodeKey]
 	LingeringLeases  store.Index[lingerKey]
 	lingerWaits      store.Index[PoolKey]          // the people who have a lingering lease and a ticket in one pool

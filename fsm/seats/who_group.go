@@ -398,22 +398,27 @@ func (s *State) RematchGroups(pools []*Pool, result *fsmpb.PoolChanged) {
 	}
 }
 
+// maxMembersLookedUp is the most members whose leases and tickets poolsUsedBy looks up. For a larger change, it is
+// cheaper to update all pools.
+const maxMembersLookedUp = 256
+
 // poolsUsedBy deletes the pools from a list in which none of some members can have a lease or get a ticket.
 func (t *Tables) poolsUsedBy(members Who, pools []*Pool) []*Pool {
-	if len(pools) == 0 || members.Len() > len(members.Users) || !t.HasRule(rules.CommandsReachFewTickets) {
+	areFewUsers := members.Len() == len(members.Users) && members.Len() <= maxMembersLookedUp
+	if len(pools) == 0 || !areFewUsers || !t.HasRule(rules.CommandsReachFewTickets) {
 		return pools
 	}
 
-	logins := lists.SortedSet(lists.Map(members.Users, LoginOf))
-	waits := func(x *Ticket) bool { return sortedContains(logins, LoginOf(x.Ask.User)) }
-	if lists.First(store.RowsWhere(t.TicketTable, waits)) != nil {
-		return pools // a ticket that named no pool may enter any of them
+	used := map[uint64]bool{}
+	for _, login := range lists.SortedSet(lists.Map(members.Users, LoginOf)) {
+		if len(t.poolsWithTicketsOf(login)) > 0 {
+			return pools // a ticket that named no pool may enter any of them
+		}
+		for l := range t.leasesByLogin(login, 0) {
+			used[l.PoolID] = true
+		}
 	}
-
-	holds := func(l *Lease) bool { return sortedContains(logins, LoginOf(l.User)) }
-	return slices.DeleteFunc(pools, func(p *Pool) bool {
-		return len(p.Limits) == 0 || !slices.ContainsFunc(t.PoolLeases(p, math.MaxInt), holds)
-	})
+	return slices.DeleteFunc(pools, func(p *Pool) bool { return len(p.Limits) == 0 || !used[p.ID] })
 }
 
 // ResolveTrust fills in whether a pool believes the groups that a request claims, if its definition, spec, doesn't say

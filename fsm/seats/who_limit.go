@@ -348,7 +348,7 @@ func CountsAlike(old, next *Pool) bool {
 		slices.EqualFunc(old.Limits, next.Limits, func(a, b *fsmpb.Limit) bool { return proto.Equal(a, b) })
 }
 
-// Bounds of HostsInLimit: the hosts that it names, and the leases that it reads under each name.
+// Bounds of HostsInLimit: the hosts that it names, and the leases that it reads.
 const (
 	maxHostsInLimit = 3
 	maxLeasesRead   = 1000
@@ -362,13 +362,11 @@ func (t *Tables) HostsInLimit(pool, limit, user string) (hosts []string) {
 	}
 	person := t.personIn(p, plain.Lower(user))
 	isLimit := func(c LimitCounter) bool { return c.Name == limit }
-	for _, name := range []string{person, person + "@" + p.LoginDomain} {
-		for _, l := range lists.UpTo(maxLeasesRead, t.leasesByName(name, 0)) {
-			counts := l.PoolID == p.ID && t.personIn(p, l.User) == person && l.Standby() == nil &&
-				slices.ContainsFunc(t.HolderOf(p, l).LimitCounters(l.Product), isLimit)
-			if counts && len(hosts) < maxHostsInLimit {
-				lists.AddOnce(&hosts, l.Client)
-			}
+	for _, l := range lists.UpTo(maxLeasesRead, t.leasesByLogin(person, 0)) {
+		counts := l.PoolID == p.ID && t.personIn(p, l.User) == person && l.Standby() == nil &&
+			slices.ContainsFunc(t.HolderOf(p, l).LimitCounters(l.Product), isLimit)
+		if counts && len(hosts) < maxHostsInLimit {
+			lists.AddOnce(&hosts, l.Client)
 		}
 	}
 	return hosts
