@@ -17,48 +17,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// IsHeartbeat reports whether an entry changed nothing but deadlines: it renewed leases or queue tickets, or reported
-// that a monitored license server is unchanged.
-func IsHeartbeat(entry *trail.Write) bool { return IsHeartbeatCached(entry, nil) }
-
-// IsHeartbeatCached is like IsHeartbeat, but takes the decoded outcome from a cache, which may be nil.
-func IsHeartbeatCached(entry *trail.Write, outcomes *OutcomeCache) bool {
-	switch entry.KindName() {
-	case "renew", "keep_ticket":
-		return auditfile.OutcomeCode(entry) == "ok" && !changesSeats(entry.Outcome())
-	case "observe":
-		outcome, err := outcomes.OutcomeOf(entry)
-		return err == nil && outcome.Refusal == nil && len(outcome.SeatChanges)+len(outcome.Watched) == 0
-	case "bulk":
-		// The entry of a long bulk command omits the requests, so renewals are recognised by their outcomes.
-		outcome, err := outcomes.OutcomeOf(entry)
-		items := outcome.GetBulk().GetOutcomes()
-		return err == nil && len(items) > 0 && !slices.ContainsFunc(items, isMoreThanRenewal)
-	}
-	return false
-}
-
-func isMoreThanRenewal(item *fsmpb.Outcome) bool {
-	return item.GetLease().GetLease().GetRenewals() == 0 || len(item.SeatChanges) > 0 || len(item.Followed) > 0
-}
-
-// changesSeats reports whether an encoded outcome has changed seats or pools. Most entries are renewals, so it
-// decodes nothing.
-func changesSeats(outcome []byte) bool {
-	// Field numbers of fsmpb.Outcome.
-	const seatChanges, poolChanges = 6, 211
-	for {
-		number, _, n := protowire.ConsumeField(outcome)
-		if n < 0 { // no more fields
-			return false
-		}
-		if number == seatChanges || number == poolChanges {
-			return true
-		}
-		outcome = outcome[n:]
-	}
-}
-
 // denialCodes returns the code and the pool of each denial in an outcome, or "" unless everything was denied.
 func denialCodes(outcome *fsmpb.Outcome) (codes string) {
 	for _, item := range OutcomeItems(outcome) {
