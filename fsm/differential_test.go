@@ -75,10 +75,9 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 }
 
 func movedSeats(before *fsm.View, after *fsm.State) bool {
-	return slices.ContainsFunc(after.LeaseTable.Rows.Keys(), func(id uint64) bool {
-		old, _ := before.Lease(id)
-		next, _ := after.Lease(id)
-		return old != nil && next != nil && !proto.Equal(old.Lease.Charge, next.Lease.Charge)
+	return slices.ContainsFunc(after.LeaseTable.Rows.Values(), func(next *seats.Lease) bool {
+		old, ok := before.LeaseTable.Get(next.ID) // Lease would omit those that linger
+		return ok && !proto.Equal(before.StatusOfLease(old).Lease.Charge, after.StatusOfLease(next).Lease.Charge)
 	})
 }
 

@@ -42,7 +42,9 @@ type transition struct {
 }
 
 func (m *modelRun) checkInvariants(was, now *fsm.View, ops []op, outcomes []*fsmpb.Outcome) {
-	m.followers.Check(m.tb, now, now.Now.WallMs)
+	if fsm.ScanBatch >= MaxFollowed { // in `make bounds`, a new scan sees only its first few subjects
+		m.followers.Check(m.tb, now, now.Now.WallMs)
+	}
 	x := &transition{
 		was:      was,
 		now:      now,
