@@ -93,7 +93,8 @@ func (a leaseNameKey) less(b leaseNameKey) bool {
 
 // leasesByName yields in id order the leases after an id whose user or project has exactly this name.
 func (t *Tables) leasesByName(name string, after uint64) iter.Seq[*Lease] {
-	return lists.Where(t.leasesByLogin(name, after), func(l *Lease) bool { return l.User == name || l.Project() == name })
+	hasName := func(l *Lease) bool { return l.User == name || l.Project() == name }
+	return lists.Where(t.leasesByLogin(name, after), hasName)
 }
 
 // leasesByLogin also yields the leases under the name's other spellings, and those whose hash is merely the same.
