@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm/accounts"
@@ -13,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -366,7 +366,7 @@ func (t *tables) foreignScopeRefusal(scope roles.Scope) *fsmpb.Refusal {
 // IsOnePerson reports whether a user's name can mean only one person. Two customers may both have a jdoe, but an
 // e-mail address is the same person everywhere (rule M7).
 func (v *View) IsOnePerson(name string) bool {
-	return strings.Contains(name, "@") || !v.HostsSeveralCustomers()
+	return person.IsAddress(name) || !v.HostsSeveralCustomers()
 }
 
 // MayKnowOfPool reports whether a signed-in person who has no role for a pool may learn that it exists. users holds the
@@ -389,7 +389,7 @@ func (v *View) MayKnowOfPool(users []string, pool string) bool {
 func (v *View) poolNamesUser(p *seats.Pool, user string) bool {
 	// If the pool's login domain is acme.com, ann in a list matches ann@acme.com. For a pool without a login domain,
 	// such matching is turned off, because it would also reveal the pool to ann@bolt.com.
-	requester := &seats.Requester{Tables: &v.Tables, Pool: p, User: user, LoginsMatchEmails: p.LoginDomain != ""}
+	requester := &seats.Requester{Tables: &v.Tables, Pool: p, User: user, LoginsMatchEmails: p.Domain() != ""}
 	includes := func(r *fsmpb.Restriction) bool {
 		return requester.IsOneOf(r.GetIncludeEmails()) || requester.Matches(seats.Included(r))
 	}

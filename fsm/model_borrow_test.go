@@ -14,6 +14,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -92,12 +93,12 @@ func (x *mixedStep) followTokens() (signedFor *laptop) {
 // laptopFor returns the laptop of a new borrow. That is a further one, unless the borrow has replaced one of the
 // same machine.
 func (x *mixedStep) laptopFor(l *fsmpb.LeaseRecord) *laptop {
-	name := fmt.Sprint(seats.LoginOf(l.User), " ", l.Client)
+	name := fmt.Sprint(person.Login(l.User), " ", l.Client)
 	for _, c := range x.outcome.SeatChanges {
 		i := slices.IndexFunc(x.laptops, func(old *laptop) bool { return old.lease() == c.Lease })
 		if i >= 0 && x.laptops[i].lock != "" && x.now.LoginsShare(l.Pool, l.Product) {
 			_, host, _ := strings.Cut(x.laptops[i].name, " ")
-			x.laptops[i].name = seats.LoginOf(l.User) + " " + host
+			x.laptops[i].name = person.Login(l.User) + " " + host
 		}
 		if i >= 0 && c.Cause == seats.CauseReplaced && x.laptops[i].name == name &&
 			(x.laptops[i].lock == "" || l.Locked && l.Fingerprint == x.laptops[i].lock) {

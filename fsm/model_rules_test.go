@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -121,7 +122,7 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 // blocksOn returns the blocks on a user of a pool, or on their sign-in.
 func blocksOn(v *fsm.View, p *seats.Pool, user, signIn string) accounts.Blocks {
 	customer := v.CustomerOf(p.Contract)
-	return slices.Concat(v.BlocksOn(customer, p.LoginDomain, accounts.NameHash(user)), v.BlocksOnUser(customer, signIn))
+	return slices.Concat(v.BlocksOn(customer, p.LoginDomain, person.Hash(user)), v.BlocksOnUser(customer, signIn))
 }
 
 // accessEnds checks the end that a checkout, claim or renewal has promised. Only a borrow that was granted before the
@@ -496,7 +497,7 @@ func (x *mixedStep) couldUse(t *seats.Ticket, p *seats.Pool, id string) bool {
 func (x *mixedStep) hasLargerBorrow() bool {
 	return x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {
 		return l.Borrow && l.Product == x.ask.Product && l.Count() > x.ask.Count &&
-			seats.LoginOf(l.User) == seats.LoginOf(x.ask.User)
+			person.Login(l.User) == person.Login(x.ask.User)
 	})
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
@@ -32,7 +33,7 @@ func (m *mixedRun) observe(t *rapid.T, server string) {
 	}
 	for _, l := range m.State.LeaseTable.Rows.Values() {
 		if l.Pool == seats.MonitoredPoolName(server, "rig") && len(l.StatusLines()) == 0 {
-			add(seats.LoginOf(l.User), Pick(t, "machine", l.Client, "h7"))
+			add(person.Login(l.User), Pick(t, "machine", l.Client, "h7"))
 		}
 	}
 	if OneIn(t, 2, "somebody comes") {

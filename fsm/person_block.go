@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -81,7 +82,7 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 
 // blockKey returns the key in BlockTable for one spelling of the name.
 func (b *blockPass) blockKey(name string) string {
-	return accounts.BlockKey(b.customer, accounts.NameHash(name))
+	return accounts.BlockKey(b.customer, person.Hash(name))
 }
 
 // addBlock stores a block and enforces it. old is the person's present block, or nil. If that is in force already, the
@@ -162,7 +163,7 @@ func (b *blockPass) storeBlockRecords(user string, record *fsmpb.BlockRecord, ol
 		next := store.Clone(record)
 		next.Customer = b.customer
 		next.User = user
-		next.Hash = accounts.NameHash(name)
+		next.Hash = person.Hash(name)
 		next.Respelled = name != user
 		next.ByOperator = old != nil && old.ByOperator || b.contracts().SentByOperator()
 		b.accounts().SetBlock(next)
@@ -271,8 +272,8 @@ func (b *blockPass) enforcesBlock(block *accounts.Block) bool {
 // loginMatches is a quick filter before the exact check in covers. It compares only logins, the part of a name before
 // any "@". If it returns false, none of the pass's blocks applies to the user.
 func (b *blockPass) loginMatches(user string) bool {
-	login := seats.LoginOf(plain.Lower(user))
-	sameLogin := func(name string) bool { return seats.LoginOf(name) == login }
+	login := person.Login(plain.Lower(user))
+	sameLogin := func(name string) bool { return person.Login(name) == login }
 	return b.spellings == nil || slices.ContainsFunc(b.spellings, sameLogin)
 }
 
@@ -407,7 +408,7 @@ func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) 
 		return slices.Collect(b.InstanceAccounts(serial))
 	}
 	for _, name := range b.spellings {
-		prefix := accounts.AccountKey(serial, seats.LoginOf(name))
+		prefix := accounts.AccountKey(serial, person.Login(name))
 		list = slices.AppendSeq(list, store.RowsWithPrefix(b.AccountTable, prefix))
 		list = slices.AppendSeq(list, b.FindAccounts(serial, accounts.WithEmail, name, 0))
 	}

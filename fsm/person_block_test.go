@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -36,7 +37,7 @@ func TestBlocksAreBounded(t *testing.T) {
 		r := SmallReplica(t, pool)
 		customer := map[int]string{2000: r.State.CustomerOf(pool.Contract)}[limit]
 		for i := range limit - 1 {
-			r.Accounts().SetBlock(&fsmpb.BlockRecord{Customer: customer, Hash: accounts.NameHash(fmt.Sprint(i))})
+			r.Accounts().SetBlock(&fsmpb.BlockRecord{Customer: customer, Hash: person.Hash(fmt.Sprint(i))})
 		}
 		block := func(user string, spellings int) *fsmpb.Body {
 			users := slices.Repeat([]string{user}, spellings)

@@ -2,8 +2,6 @@ package accounts
 
 import (
 	"cmp"
-	"crypto/sha256"
-	"encoding/hex"
 	"fmt"
 	"math"
 	"slices"
@@ -12,8 +10,8 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/store"
 )
@@ -67,34 +65,14 @@ func (list Blocks) AccessEndsMs() int64 {
 	return ms
 }
 
-// hashLen is the length of the hash of a customer, a login or a domain, in hex digits.
-const hashLen = 20
-
-func hashOf(text string) string {
-	hash := hashDigits(text)
-	return string(hash[:])
-}
-
-func hashDigits(text string) (digits [hashLen]byte) {
-	sum := sha256.Sum256([]byte(text))
-	hex.Encode(digits[:], sum[:hashLen/2])
-	return digits
-}
-
 // clusterDigits begins the keys of the blocks for the whole cluster.
-var clusterDigits = hashDigits("")
-
-// NameHash returns the hash of a user's login, followed by that of the domain if the name is an e-mail address.
-func NameHash(user string) string {
-	login, domain, isAddress := strings.Cut(plain.Lower(user), "@")
-	if !isAddress {
-		return hashOf(login)
-	}
-	return hashOf(login) + hashOf(domain)
-}
+var clusterDigits = person.Digits("")
 
 // BlockKey returns a key of BlockTable. With an empty hash, it returns the prefix of a customer's keys.
-func BlockKey(customer, hash string) string { return hashOf(customer) + hash }
+func BlockKey(customer, hash string) string {
+	digits := person.Digits(customer)
+	return string(digits[:]) + hash
+}
 
 // SetBlock stores a block.
 func (s *State) SetBlock(r *fsmpb.BlockRecord) {
@@ -133,7 +111,7 @@ func (t *Tables) NextBlockMs() (ms int64, ok bool) {
 
 // LoadBlock validates and stores a block from a snapshot.
 func (s *State) LoadBlock(r *fsmpb.BlockRecord) error {
-	if len(r.Hash) < hashLen {
+	if len(r.Hash) < person.HashLen {
 		return store.Damaged(fmt.Errorf("a block has a hash of %d bytes", len(r.Hash)))
 	}
 	s.SetBlock(r)
@@ -153,21 +131,19 @@ func (t *Tables) Blocks(after string, limit int) []*Block {
 	return lists.UpTo(limit, lists.Where(store.RowsWhile(t.BlockTable, from, inView), isMainSpelling))
 }
 
-// BlocksOn returns the blocks that match a NameHash: first those for the whole cluster, and then the customer's, unless
-// customer is "". As in an access rule, a login stands for its address at loginDomain, or at any domain if loginDomain
-// is empty (rule W1).
-func (t *Tables) BlocksOn(customer, loginDomain, hash string) (list Blocks) {
+// BlocksOn returns the blocks that match a person.Hash: first those for the whole cluster, and then the customer's,
+// unless customer is "". override is the login domain of a pool or an account, if it has its own (rule W1).
+func (t *Tables) BlocksOn(customer string, override person.Domain, hash string) (list Blocks) {
 	owners := []string{"", customer}
 	if customer == "" {
 		owners = owners[:1]
 	}
-	loginHash := hash[:min(len(hash), hashLen)]
 	for _, owner := range owners {
-		for b := range store.RowsWithPrefix(t.BlockTable, BlockKey(owner, loginHash)) {
-			// Where a vendor hosts several customers, a cluster-wide block on jdoe@vendor.example must not block a
-			// customer's unrelated jdoe (rule M7).
-			anyDomain := loginDomain == "" && (owner == customer || !t.QuotasApplyTo(customer, roles.Scope{}))
-			if b.Hash == hash || isLoginAndAddress(hash, b.Hash, loginDomain, anyDomain) {
+		for b := range store.RowsWithPrefix(t.BlockTable, BlockKey(owner, person.LoginHash(hash))) {
+			matchesUnder := func(domain string) bool {
+				return t.blockMatches(b, person.Domain(domain), customer, override, hash)
+			}
+			if matchesUnder(string(t.LoginDomainOf(owner))) || slices.ContainsFunc(b.FormerDomains, matchesUnder) {
 				list = append(list, b)
 			}
 		}
@@ -175,11 +151,20 @@ func (t *Tables) BlocksOn(customer, loginDomain, hash string) (list Blocks) {
 	return list
 }
 
-// isLoginAndAddress takes the hashes of two names with the same login. It reports whether one is the bare login, such
-// as jdoe, and the other is its address at an accepted domain.
-func isLoginAndAddress(a, b, domain string, anyDomain bool) bool {
-	login, address := min(a, b), max(a, b) // a login's hash is a prefix of its address's
-	return len(login) <= hashLen && (anyDomain || address == login+hashOf(domain))
+// blockMatches reports whether a block matches a customer's user, if the block's owner has the given login domain.
+func (t *Tables) blockMatches(b *Block, domain person.Domain, customer string, override person.Domain, hash string) bool {
+	userDomain := cmp.Or(override, domain)
+	if b.Customer != customer && t.IsHosted(customer) {
+		userDomain = cmp.Or(override, t.LoginDomainOf(customer))
+	}
+	blocked, user := cmp.Or(domain, userDomain).AddressHash(b.Hash), userDomain.AddressHash(hash)
+
+	// Where a vendor hosts several customers, a cluster-wide block on jdoe@vendor.example must not block a customer's
+	// unrelated jdoe (rule M7).
+	if b.Customer != customer && t.QuotasApplyTo(customer, roles.Scope{}) {
+		return blocked == user
+	}
+	return person.HashesMatch(blocked, user)
 }
 
 // BlocksOnUser returns a user's blocks in the whole cluster and at a customer, outside any pool.
@@ -187,7 +172,7 @@ func (t *Tables) BlocksOnUser(customer, user string) Blocks {
 	if t.BlockTable.Len() == 0 {
 		return nil
 	}
-	return t.BlocksOn(customer, "", NameHash(user))
+	return t.BlocksOn(customer, "", person.Hash(user))
 }
 
 // IsBlockedAtCustomer reports whether a user is blocked in the whole cluster or at a customer.
@@ -218,13 +203,13 @@ func (t *Tables) BlocksOnSeat(p *fsmpb.Pool, user, signIn string) Blocks {
 	if !t.hasBlockOnLogin(customer, user, signIn) {
 		return nil
 	}
-	list := t.BlocksOn(customer, p.LoginDomain, NameHash(user))
+	list := t.BlocksOn(customer, person.Domain(p.LoginDomain), person.Hash(user))
 	if signIn == "" {
 		return list
 	}
-	hash := NameHash(signIn)
+	hash := person.Hash(signIn)
 	if p.LoginDomain != "" {
-		list = append(list, t.BlocksOn(customer, p.LoginDomain, hash)...)
+		list = append(list, t.BlocksOn(customer, person.Domain(p.LoginDomain), hash)...)
 	}
 	return append(list, t.BlocksOn(customer, "", hash)...)
 }
@@ -233,20 +218,19 @@ func (t *Tables) BlocksOnSeat(p *fsmpb.Pool, user, signIn string) Blocks {
 // domain. It is a shortcut for the usual case of every renewal, with as few hashes and allocations as possible. The
 // table must not be empty.
 func (t *Tables) hasBlockOnLogin(customer string, names ...string) (found bool) {
-	owners := [][hashLen]byte{clusterDigits, {}}
+	owners := [][person.HashLen]byte{clusterDigits, {}}
 	_, first, _ := t.BlockTable.Rows.Min()
 	_, last, _ := t.BlockTable.Rows.Max()
 	if first.Customer == "" && last.Customer == "" {
 		owners = owners[:1] // the keys are sorted by owner, so no customer has a block
 	} else {
-		owners[1] = hashDigits(customer)
+		owners[1] = person.Digits(customer)
 	}
 	for _, name := range names {
 		if name == "" {
 			continue
 		}
-		login, _, _ := strings.Cut(plain.Lower(name), "@")
-		digits := hashDigits(login)
+		digits := person.Digits(person.Login(plain.Lower(name)))
 		for _, owner := range owners {
 			prefix := string(owner[:]) + string(digits[:])
 			t.BlockTable.Rows.Ascend(prefix, func(key string, _ *Block) bool {
@@ -256,98 +240,4 @@ func (t *Tables) hasBlockOnLogin(customer string, names ...string) (found bool) 
 		}
 	}
 	return found
-}
-
-// A block takes the licenses of the person's accounts. Take the account "jdoe" with the address john@example.com:
-//
-//	a block on          applies
-//	john@example.com    yes, that is its address
-//	john                no, that may be somebody else's login
-//	jdoe                yes, that is its name
-//	jdoe@example.com    yes, that is its name at its own domain
-//	jdoe@other.example  no, that is a namesake
-
-// BlocksOnAccount returns the blocks on an account's person, and the NameHash under which they are blocked, or "". It
-// tries the hash under which the account was blocked before, which outlasts a renaming, then the account's e-mail
-// address, and then its name. Of these, it returns the first that has a block in force, or else the one whose block
-// starts first.
-func (t *Tables) BlocksOnAccount(i *Instance, a *Account) (list Blocks, nameHash string) {
-	if t.BlockTable.Len() == 0 {
-		return nil, ""
-	}
-	// Equal names always match. In addition, a login x matches the address x@loginDomain. An empty loginDomain leaves
-	// the domain to BlocksOn, which normally accepts any.
-	try := func(loginDomain, hash string) {
-		found := t.BlocksOn(t.CustomerOf(i.Contract), loginDomain, hash)
-		startsEarlier := found.InForce(t.Now.WallMs) || found.AccessEndsMs() < list.AccessEndsMs()
-		if startsEarlier && !list.InForce(t.Now.WallMs) {
-			nameHash = hash
-		}
-		list = append(list, found...)
-	}
-	// A block that matched the account before still applies, whatever its name and domain are now.
-	if a.blockedNameHash != "" {
-		try("", a.blockedNameHash)
-	}
-	// The address must match exactly (the table's first two lines), so pass a domain that no address has.
-	address := t.unsharedAddress(i, a)
-	if address != "" {
-		try("@", NameHash(address))
-	}
-	// The name matches at the account's own domain (the last three lines). Without an address, the domain is "".
-	_, accountDomain, _ := strings.Cut(address, "@")
-	try(accountDomain, NameHash(a.Name))
-	return list, nameHash
-}
-
-// AccountAccessEndsMs is Blocks.AccessEndsMs for a stored account. It costs nothing if no block has matched that.
-func (t *Tables) AccountAccessEndsMs(a *Account) int64 {
-	if a.blockedNameHash == "" {
-		return NoEnd
-	}
-	i, _ := t.InstanceTable.Get(a.Serial)
-	list, _ := t.BlocksOnAccount(i, a)
-	return list.AccessEndsMs()
-}
-
-// unsharedAddress returns an account's main e-mail address, unless another account has it too. Its other addresses
-// don't count, because a colleague often takes over the mail of somebody who has left.
-func (t *Tables) unsharedAddress(i *Instance, a *Account) string {
-	emails := a.Profile.GetEmails()
-	if len(emails) == 0 {
-		return ""
-	}
-	address := mainAddress(emails)
-	for other := range t.FindAccounts(i.Serial, WithEmail, address, 0) {
-		if other.key() != a.key() && mainAddress(other.Profile.Emails) == address {
-			return ""
-		}
-	}
-	return address
-}
-
-// mainAddress returns the primary address, or else the first one, in lower case.
-func mainAddress(emails []*fsmpb.Email) string {
-	primary := slices.IndexFunc(emails, (*fsmpb.Email).GetPrimary)
-	return plain.Lower(emails[max(primary, 0)].Value)
-}
-
-// blockedPersonRefusal refuses to give a license to a blocked person's account, which needn't be stored yet.
-func (t *Tables) blockedPersonRefusal(i *Instance, a *Account) *fsmpb.Refusal {
-	if list, _ := t.BlocksOnAccount(i, a); !list.InForce(t.Now.WallMs) {
-		return nil
-	}
-	return refusals.New(refusals.PersonBlocked, "serial", i.Serial, "user", a.Name)
-}
-
-// ApplyBlock applies a person's blocks to their account. It only has to store the account again, because
-// storeAndCountAccount looks for matching blocks. One that is in force marks the account as BlockedByAdmin. A scheduled
-// one only leaves its hash, so that it finds the account after a renaming.
-func (s *State) ApplyBlock(a *Account) {
-	i, _ := s.InstanceTable.Get(a.Serial)
-	next := store.Edit(a)
-	if a.Blocked != BlockedByAdmin && s.blockedPersonRefusal(i, a) != nil {
-		next.ChangedMs = s.Now.WallMs
-	}
-	s.storeAndCountAccount(i, a, next)
 }

@@ -35,6 +35,8 @@ type Settings struct {
 	MissedPerThousand, JobWaitMinutes uint64
 	// Currency is the currency of the prices.
 	Currency string
+	// LoginDomain is the company's login domain, or "" (rule W1).
+	LoginDomain string
 }
 
 // DefaultSettings apply until an operator changes them. With these limits, the remembered requests
@@ -112,6 +114,7 @@ func (x Settings) Proto() *fsmpb.Settings {
 		JobWaitMinutes:    nilIfDefault(x.JobWaitMinutes, defaults.JobWaitMinutes),
 		OperatorAddress:   nilIfDefault(x.OperatorAddress, ""),
 		Currency:          nilIfDefault(x.Currency, defaults.Currency),
+		LoginDomain:       nilIfDefault(x.LoginDomain, ""),
 	}
 }
 
@@ -161,6 +164,7 @@ func (x Settings) overriddenBy(p *fsmpb.Settings) Settings {
 		JobWaitMinutes:    lists.ValueOr(p.JobWaitMinutes, x.JobWaitMinutes),
 		OperatorAddress:   lists.ValueOr(p.OperatorAddress, x.OperatorAddress),
 		Currency:          lists.ValueOr(p.Currency, x.Currency),
+		LoginDomain:       plain.Lower(lists.ValueOr(p.LoginDomain, x.LoginDomain)),
 	}
 }
 

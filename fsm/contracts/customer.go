@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -290,6 +291,14 @@ func (t *Tables) IsHosted(id string) bool {
 	}
 	_, hosted := t.CustomerTable.Get(id)
 	return hosted
+}
+
+// LoginDomainOf returns the login domain of a hosted customer, and the cluster's for anybody else (rule W1).
+func (t *Tables) LoginDomainOf(customer string) person.Domain {
+	if x, hosted := t.CustomerTable.Get(customer); hosted {
+		return person.Domain(x.LoginDomain)
+	}
+	return person.Domain(t.Meta.Settings.LoginDomain)
 }
 
 // HostsSeveralCustomers reports whether the cluster hosts more than one customer.

@@ -89,7 +89,9 @@ type ChangeCustomer struct {
 	// Without this, a removed customer stays removed.
 	Returns bool `protobuf:"varint,7,opt,name=returns,proto3" json:"returns,omitempty"`
 	// When the event happened that causes a suspension or resumption, or 0 for now (rule M8).
-	EventMs       int64 `protobuf:"varint,8,opt,name=event_ms,json=eventMs,proto3" json:"event_ms,omitempty"`
+	EventMs int64 `protobuf:"varint,8,opt,name=event_ms,json=eventMs,proto3" json:"event_ms,omitempty"`
+	// It needs revision 9 of the rules.
+	LoginDomain   *string `protobuf:"bytes,9,opt,name=login_domain,json=loginDomain,proto3,oneof" json:"login_domain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -180,6 +182,13 @@ func (x *ChangeCustomer) GetEventMs() int64 {
 	return 0
 }
 
+func (x *ChangeCustomer) GetLoginDomain() string {
+	if x != nil && x.LoginDomain != nil {
+		return *x.LoginDomain
+	}
+	return ""
+}
+
 // CustomerRecord is a hosted customer.
 type CustomerRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -198,7 +207,8 @@ type CustomerRecord struct {
 	// The time of the latest event that has suspended or resumed the customer.
 	EventMs int64 `protobuf:"varint,9,opt,name=event_ms,json=eventMs,proto3" json:"event_ms,omitempty"`
 	// Only in an outcome: the command changed nothing, because a later event had overtaken it.
-	EventIgnored  bool `protobuf:"varint,10,opt,name=event_ignored,json=eventIgnored,proto3" json:"event_ignored,omitempty"`
+	EventIgnored  bool   `protobuf:"varint,10,opt,name=event_ignored,json=eventIgnored,proto3" json:"event_ignored,omitempty"`
+	LoginDomain   string `protobuf:"bytes,11,opt,name=login_domain,json=loginDomain,proto3" json:"login_domain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -301,6 +311,13 @@ func (x *CustomerRecord) GetEventIgnored() bool {
 		return x.EventIgnored
 	}
 	return false
+}
+
+func (x *CustomerRecord) GetLoginDomain() string {
+	if x != nil {
+		return x.LoginDomain
+	}
+	return ""
 }
 
 // Order is what a hosted customer's order asks of the pool for its seats. All fields are optional.
@@ -456,7 +473,7 @@ var File_fsm_fsmpb_customer_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\n" +
-	"\x18fsm/fsmpb/customer.proto\x12\flicet.fsm.v1\"\xb1\x02\n" +
+	"\x18fsm/fsmpb/customer.proto\x12\flicet.fsm.v1\"\xea\x02\n" +
 	"\x0eChangeCustomer\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x17\n" +
 	"\x04name\x18\x02 \x01(\tH\x00R\x04name\x88\x01\x01\x12\x1d\n" +
@@ -465,11 +482,13 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\x05state\x18\x05 \x01(\rR\x05state\x12\x18\n" +
 	"\acontact\x18\x06 \x01(\tR\acontact\x12\x18\n" +
 	"\areturns\x18\a \x01(\bR\areturns\x12\x19\n" +
-	"\bevent_ms\x18\b \x01(\x03R\aeventMsB\a\n" +
+	"\bevent_ms\x18\b \x01(\x03R\aeventMs\x12&\n" +
+	"\flogin_domain\x18\t \x01(\tH\x03R\vloginDomain\x88\x01\x01B\a\n" +
 	"\x05_nameB\n" +
 	"\n" +
 	"\b_addressB\x18\n" +
-	"\x16_recommend_fewer_seats\"\xdb\x02\n" +
+	"\x16_recommend_fewer_seatsB\x0f\n" +
+	"\r_login_domain\"\xfe\x02\n" +
 	"\x0eCustomerRecord\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -483,7 +502,8 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"returnedMs\x12\x19\n" +
 	"\bevent_ms\x18\t \x01(\x03R\aeventMs\x12#\n" +
 	"\revent_ignored\x18\n" +
-	" \x01(\bR\feventIgnored\"\x87\x01\n" +
+	" \x01(\bR\feventIgnored\x12!\n" +
+	"\flogin_domain\x18\v \x01(\tR\vloginDomain\"\x87\x01\n" +
 	"\x05Order\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +

@@ -48,6 +48,13 @@ func (m *ChangeCustomer) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.LoginDomain != nil {
+		i -= len(*m.LoginDomain)
+		copy(dAtA[i:], *m.LoginDomain)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(*m.LoginDomain)))
+		i--
+		dAtA[i] = 0x4a
+	}
 	if m.EventMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.EventMs))
 		i--
@@ -138,6 +145,13 @@ func (m *CustomerRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) 
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.LoginDomain) > 0 {
+		i -= len(m.LoginDomain)
+		copy(dAtA[i:], m.LoginDomain)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.LoginDomain)))
+		i--
+		dAtA[i] = 0x5a
 	}
 	if m.EventIgnored {
 		i--
@@ -368,6 +382,10 @@ func (m *ChangeCustomer) SizeVT() (n int) {
 	if m.EventMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.EventMs))
 	}
+	if m.LoginDomain != nil {
+		l = len(*m.LoginDomain)
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -411,6 +429,10 @@ func (m *CustomerRecord) SizeVT() (n int) {
 	}
 	if m.EventIgnored {
 		n += 2
+	}
+	l = len(m.LoginDomain)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -706,6 +728,39 @@ func (m *ChangeCustomer) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 9:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LoginDomain", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			s := string(dAtA[iNdEx:postIndex])
+			m.LoginDomain = &s
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -1001,6 +1056,38 @@ func (m *CustomerRecord) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.EventIgnored = bool(v != 0)
+		case 11:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field LoginDomain", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.LoginDomain = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

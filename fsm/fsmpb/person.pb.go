@@ -313,7 +313,9 @@ type BlockRecord struct {
 	// The hash is that of another spelling of user.
 	Respelled bool `protobuf:"varint,6,opt,name=respelled,proto3" json:"respelled,omitempty"`
 	// The wall time for which the block was scheduled, if any. It stays afterwards, in case the clock is set back.
-	StartsMs      int64 `protobuf:"varint,7,opt,name=starts_ms,json=startsMs,proto3" json:"starts_ms,omitempty"`
+	StartsMs int64 `protobuf:"varint,7,opt,name=starts_ms,json=startsMs,proto3" json:"starts_ms,omitempty"`
+	// The earlier login domains of the block's owner, under which it still applies. "" stands for none.
+	FormerDomains []string `protobuf:"bytes,8,rep,name=former_domains,json=formerDomains,proto3" json:"former_domains,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -395,6 +397,13 @@ func (x *BlockRecord) GetStartsMs() int64 {
 		return x.StartsMs
 	}
 	return 0
+}
+
+func (x *BlockRecord) GetFormerDomains() []string {
+	if x != nil {
+		return x.FormerDomains
+	}
+	return nil
 }
 
 // ForgetPerson erases a person's name (rule R4).
@@ -934,7 +943,7 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\x10former_starts_ms\x18\n" +
 	" \x01(\x03R\x0eformerStartsMs\x12\x12\n" +
 	"\x04user\x18\v \x01(\tR\x04user\x12\x1a\n" +
-	"\bcustomer\x18\f \x01(\tR\bcustomer\"\xc8\x01\n" +
+	"\bcustomer\x18\f \x01(\tR\bcustomer\"\xef\x01\n" +
 	"\vBlockRecord\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\tR\x04hash\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1a\n" +
@@ -943,7 +952,8 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\vby_operator\x18\x05 \x01(\bR\n" +
 	"byOperator\x12\x1c\n" +
 	"\trespelled\x18\x06 \x01(\bR\trespelled\x12\x1b\n" +
-	"\tstarts_ms\x18\a \x01(\x03R\bstartsMs\"l\n" +
+	"\tstarts_ms\x18\a \x01(\x03R\bstartsMs\x12%\n" +
+	"\x0eformer_domains\x18\b \x03(\tR\rformerDomains\"l\n" +
 	"\fForgetPerson\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\x120\n" +

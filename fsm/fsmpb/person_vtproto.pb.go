@@ -322,6 +322,15 @@ func (m *BlockRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.FormerDomains) > 0 {
+		for iNdEx := len(m.FormerDomains) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.FormerDomains[iNdEx])
+			copy(dAtA[i:], m.FormerDomains[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.FormerDomains[iNdEx])))
+			i--
+			dAtA[i] = 0x42
+		}
+	}
 	if m.StartsMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.StartsMs))
 		i--
@@ -993,6 +1002,12 @@ func (m *BlockRecord) SizeVT() (n int) {
 	}
 	if m.StartsMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.StartsMs))
+	}
+	if len(m.FormerDomains) > 0 {
+		for _, s := range m.FormerDomains {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -2190,6 +2205,38 @@ func (m *BlockRecord) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 8:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerDomains", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.FormerDomains = append(m.FormerDomains, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

@@ -1564,7 +1564,9 @@ type PoolRecord struct {
 	// True while the size of a following pool includes seats that are in use, but no longer granted.
 	Oversized bool `protobuf:"varint,53,opt,name=oversized,proto3" json:"oversized,omitempty"`
 	// The size before the command. Only Outcome.followed has it.
-	FormerSize    uint64 `protobuf:"varint,54,opt,name=former_size,json=formerSize,proto3" json:"former_size,omitempty"`
+	FormerSize uint64 `protobuf:"varint,54,opt,name=former_size,json=formerSize,proto3" json:"former_size,omitempty"`
+	// The login domain of the cluster or the hosted customer, which applies unless the pool has its own (rule W1).
+	CompanyDomain string `protobuf:"bytes,55,opt,name=company_domain,json=companyDomain,proto3" json:"company_domain,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1681,6 +1683,13 @@ func (x *PoolRecord) GetFormerSize() uint64 {
 		return x.FormerSize
 	}
 	return 0
+}
+
+func (x *PoolRecord) GetCompanyDomain() string {
+	if x != nil {
+		return x.CompanyDomain
+	}
+	return ""
 }
 
 // FormerPoolRecord keeps the name of a deleted pool for its owner (rule M2).
@@ -2261,7 +2270,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x18\n" +
 	"\aoffered\x18\x03 \x01(\x04R\aoffered\x12\x1a\n" +
 	"\bborrowed\x18\x04 \x01(\x04R\bborrowed\x12\x18\n" +
-	"\awaiting\x18\x05 \x01(\x04R\awaiting\"\x85\x03\n" +
+	"\awaiting\x18\x05 \x01(\x04R\awaiting\"\xac\x03\n" +
 	"\n" +
 	"PoolRecord\x12&\n" +
 	"\x04pool\x18\x01 \x01(\v2\x12.licet.fsm.v1.PoolR\x04pool\x12\x16\n" +
@@ -2277,7 +2286,8 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x0eprivate_groups\x184 \x03(\tR\rprivateGroups\x12\x1c\n" +
 	"\toversized\x185 \x01(\bR\toversized\x12\x1f\n" +
 	"\vformer_size\x186 \x01(\x04R\n" +
-	"formerSize\"\x80\x01\n" +
+	"formerSize\x12%\n" +
+	"\x0ecompany_domain\x187 \x01(\tR\rcompanyDomain\"\x80\x01\n" +
 	"\x10FormerPoolRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bcustomer\x18\x02 \x01(\tR\bcustomer\x12\x12\n" +

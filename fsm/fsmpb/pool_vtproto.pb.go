@@ -1479,6 +1479,15 @@ func (m *PoolRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.CompanyDomain) > 0 {
+		i -= len(m.CompanyDomain)
+		copy(dAtA[i:], m.CompanyDomain)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.CompanyDomain)))
+		i--
+		dAtA[i] = 0x3
+		i--
+		dAtA[i] = 0xba
+	}
 	if m.FormerSize != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.FormerSize))
 		i--
@@ -2634,6 +2643,10 @@ func (m *PoolRecord) SizeVT() (n int) {
 	}
 	if m.FormerSize != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.FormerSize))
+	}
+	l = len(m.CompanyDomain)
+	if l > 0 {
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -6977,6 +6990,38 @@ func (m *PoolRecord) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 55:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field CompanyDomain", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.CompanyDomain = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

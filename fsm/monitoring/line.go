@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -275,7 +276,7 @@ func matchByUserAndPlace(jobs []*job, lines []*statusLine, place func(host strin
 	unmatchedJobs := map[origin][]*job{}
 	for _, j := range jobs {
 		if j.unmatchedSeats > 0 && !j.Lingering {
-			key := origin{seats.LoginOf(j.User), place(j.requester.Machine())}
+			key := origin{person.Login(j.User), place(j.requester.Machine())}
 			unmatchedJobs[key] = append(unmatchedJobs[key], j)
 		}
 	}
@@ -286,7 +287,7 @@ func matchByUserAndPlace(jobs []*job, lines []*statusLine, place func(host strin
 		user := plain.Lower(line.User)
 		following := plain.Lower(cmp.Or(line.Words, line.Client))
 		for _, word := range strings.SplitN(following, " ", maxNameWords+1) {
-			key := origin{seats.LoginOf(user), place(word)}
+			key := origin{person.Login(user), place(word)}
 			if candidates := unmatchedJobs[key]; len(candidates) > 0 {
 				unmatchedJobs[key] = matchJobsOfUser(candidates, user, line)
 			}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -219,7 +220,7 @@ func matchLeasesWithEvents(log []*fsmpb.LogEvent, steps []logStep, ending []*sea
 func pairShortCheckouts(log []*fsmpb.LogEvent, steps []logStep, jobLogins map[uint64]bool) {
 	unpaired := map[logHolder][]int{}
 	for i, e := range log {
-		isJob := len(jobLogins) > 0 && jobLogins[store.Hash64(seats.LoginOf(e.User))]
+		isJob := len(jobLogins) > 0 && jobLogins[store.Hash64(person.Login(e.User))]
 		if steps[i] != (logStep{}) || e.Seats == 0 || isJob {
 			continue
 		}
@@ -244,7 +245,7 @@ func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
 	}
 	for _, l := range s.LeasesByAge(p) {
 		if !l.IsExternal() {
-			logins[store.Hash64(seats.LoginOf(l.User))] = true
+			logins[store.Hash64(person.Login(l.User))] = true
 		}
 	}
 	return logins

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -37,7 +38,7 @@ func (d *Denial) Message(*store.Encoder) (store.RecordKind, store.Message) {
 // Person returns the name under which the denial is listed: without the pool's login domain (rule W1).
 func (d *Denial) Person() string {
 	if d.AtLoginDomain {
-		return LoginOf(d.User)
+		return person.Login(d.User)
 	}
 	return d.User
 }

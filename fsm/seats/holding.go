@@ -10,6 +10,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
@@ -260,7 +261,7 @@ func HoldingKey(r *fsmpb.LeaseRecord) string {
 	case r.Seat == string(signed.SeatMachine):
 		return seatKey(r.Pool, r.Product, "", r.Machine, r.Count)
 	case r.ByLogin:
-		return seatKey(r.Pool, r.Product, LoginOf(r.User), r.Machine, r.Count)
+		return seatKey(r.Pool, r.Product, person.Login(r.User), r.Machine, r.Count)
 	}
 	return seatKey(r.Pool, r.Product, r.User, r.Machine, r.Count)
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
@@ -26,7 +27,7 @@ func (t *Ticket) IsInvited() bool { return t != nil && t.Offered && t.Held.Count
 // placeOf returns the hash under which indexes list a holding and the tickets that might join it. Different holdings
 // can have the same place. A project has its name in place of the product.
 func placeOf(product, user, machine string, count uint64) uint64 {
-	return store.Hash64(product+"\x00"+LoginOf(user)+"\x00"+machine) + count
+	return store.Hash64(product+"\x00"+person.Login(user)+"\x00"+machine) + count
 }
 
 func (x *Holding) place() uint64 {

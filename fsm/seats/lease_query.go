@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -76,7 +77,7 @@ type leaseNameKey struct{ hash, id uint64 }
 // newLeaseNameKey needs no strong hash. An attacker could slow a search down with colliding names, but could do the
 // same by checking out many leases under the name itself.
 func newLeaseNameKey(name string, id uint64) leaseNameKey {
-	return leaseNameKey{store.QuickHash(LoginOf(name)), id}
+	return leaseNameKey{store.QuickHash(person.Login(name)), id}
 }
 
 // idsPerRun is the length of a run, which is a block of consecutive lease ids. The index is sorted by run, then by

@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -25,7 +26,7 @@ func TestLeasesWithCrossesRuns(t *testing.T) {
 		}
 		who := user.Draw(t, "who")
 		after := rapid.SampledFrom(append(s.LeaseTable.Rows.Keys(), 0, idsPerRun-1, idsPerRun)).Draw(t, "after")
-		unwanted := func(l *Lease) bool { return LoginOf(l.User) != LoginOf(who) || l.ID <= after }
+		unwanted := func(l *Lease) bool { return person.Login(l.User) != person.Login(who) || l.ID <= after }
 		want := slices.DeleteFunc(s.LeaseTable.Rows.Values(), unwanted)
 		if got := slices.Collect(s.leasesByLogin(who, after)); !slices.Equal(got, want) {
 			t.Fatalf("it found %d leases of the login instead of %d, or others", len(got), len(want))

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -84,7 +85,7 @@ func TestCustomerBlocksSignIn(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
 	block(r, "bob")
 	for i := range 8 {
-		r.Accounts().SetBlock(&fsmpb.BlockRecord{Customer: fmt.Sprint(i), Hash: accounts.NameHash(annsAccount)})
+		r.Accounts().SetBlock(&fsmpb.BlockRecord{Customer: fmt.Sprint(i), Hash: person.Hash(annsAccount)})
 	}
 	Equal(t, "her lease", asAnn(r, "", smithAsks(1)).GetLease().GetLease().GetId(), 1)
 	own := &fsmpb.BlockPerson{User: annsAccount, Customer: r.State.CustomerOf("acme")}
@@ -162,7 +163,7 @@ func TestBlockFollowsTheLoginDomain(t *testing.T) {
 func TestIsolatedNodeDeniesBlockedSignIn(t *testing.T) {
 	r := standbyReplica(t)
 	lease := r.MustVia(AtLyon, smithAsks(1)).GetLease().Lease.Id
-	r.Accounts().SetBlock(&fsmpb.BlockRecord{Hash: accounts.NameHash(annsAccount)})
+	r.Accounts().SetBlock(&fsmpb.BlockRecord{Hash: person.Hash(annsAccount)})
 	origin, ask := &fsmpb.Command{ActorName: annsAccount}, smithAsks(1).GetCheckout()
 	_, denial := r.State.View().StandbyRequests(AtLyon, origin, ask, nil)
 	Equal(t, "a standby seat", denial.GetCode(), string(refusals.PersonBlocked))

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -216,6 +217,8 @@ type Pool struct {
 	Stock      *fsmpb.Stock // nil for a simple pool, which has one contract and no units (rules U1, U2)
 	Monitoring *fsmpb.Watch // nil unless the pool mirrors another server (rule O1)
 	Oversized  bool         // it follows its contracts and should shrink, but the seats are still in use
+	// CompanyDomain is the login domain of the pool's company, by which its seats are counted. Use Domain.
+	CompanyDomain person.Domain
 	// privateGroups lists, sorted, the definition's groups that can only mean the customer's own (rule M3).
 	privateGroups  []string
 	lookup         poolLookup // SetPool derives it from the definition
@@ -234,6 +237,7 @@ func (p *Pool) Proto() *fsmpb.PoolRecord {
 		Pool: p.Pool, Id: p.ID, Revision: p.Revision, CreatedMs: p.CreatedMs,
 		Active: p.Active, Ended: p.Ended, Deleting: p.Deleting,
 		Stock: p.Stock, Watch: p.Monitoring, PrivateGroups: p.privateGroups, Oversized: p.Oversized,
+		CompanyDomain: string(p.CompanyDomain),
 	}
 }
 
@@ -370,7 +374,7 @@ func (s *State) ReplacePool(old, next *Pool) {
 	}
 	s.storePool(next)
 	s.indexPool(store.Add, next)
-	if old.Pool != next.Pool {
+	if old.Pool != next.Pool || old.Domain() != next.Domain() {
 		s.reassignLanes(next)
 	}
 	if firstContractChanged && !hasStock {

@@ -96,15 +96,6 @@ func checkDomain(field, domain string) error {
 	return nil
 }
 
-// domainOf returns the domain of an e-mail address, or "". The local part may contain an @.
-func domainOf(user string) string {
-	at := strings.LastIndexByte(user, '@')
-	if at < 0 {
-		return ""
-	}
-	return strings.TrimSuffix(user[at+1:], ".")
-}
-
 func matchDomain(list []string, domain string) bool {
 	if domain == "" || len(list) == 0 {
 		return false

@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
 )
@@ -213,6 +214,7 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 		Stock:         r.Stock,
 		Monitoring:    r.Watch,
 		Oversized:     r.Oversized,
+		CompanyDomain: person.Domain(r.CompanyDomain),
 		privateGroups: r.PrivateGroups,
 	}
 	if _, ok := s.ContractTable.Get(p.GetContract()); !ok {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -269,50 +270,30 @@ func (r *Requester) Matches(w Who) bool {
 		r.onMachine(w.Machines) || r.inNetwork(w.networks)
 }
 
-func (r *Requester) emailAddress() string {
-	if r.Pool.LoginDomain == "" || strings.Contains(r.User, "@") {
-		return r.User
-	}
-	return r.User + "@" + r.Pool.LoginDomain
-}
+func (r *Requester) emailAddress() string { return r.Pool.Domain().Address(r.User) }
 
-// personIn returns the name by which a pool identifies a user: without the pool's login domain (rule W1).
+// Domain returns the login domain that applies in the pool: its own, or else its company's (rule W1).
+func (p *Pool) Domain() person.Domain { return cmp.Or(person.Domain(p.LoginDomain), p.CompanyDomain) }
+
+// personIn returns the name by which a pool identifies a user (rule W1).
 func (t *Tables) personIn(p *Pool, user string) string {
-	login, domain, _ := strings.Cut(user, "@")
-	if login != "" && domain == p.LoginDomain && domain != "" && t.HasRule(rules.LoginIsThePerson) {
-		return login
+	if !t.HasRule(rules.LoginIsThePerson) {
+		return user
 	}
-	return user
-}
-
-// LoginOf returns the part of a user's name before the first @.
-func LoginOf(user string) string {
-	login, _, _ := strings.Cut(user, "@")
-	return login
+	return p.Domain().Key(user)
 }
 
 // loginHash is the key by which indexes find a person's rows under both the login and the e-mail address.
-func loginHash(user string) uint64 { return store.Hash64(LoginOf(user)) }
+func loginHash(user string) uint64 { return store.Hash64(person.Login(user)) }
 
-func (r *Requester) domain() string { return domainOf(r.emailAddress()) }
+func (r *Requester) domain() string { return person.DomainOf(r.emailAddress()) }
 
-// IsOneOf reports whether a list has the user. A login stands for its address at the pool's login
-// domain, or at any domain if the pool has none.
+// IsOneOf reports whether a sorted list has the user (rule W1).
 func (r *Requester) IsOneOf(users []string) bool {
-	if sortedContains(users, r.User) {
-		return true
+	if !r.LoginsMatchEmails {
+		return sortedContains(users, r.User)
 	}
-	if len(users) == 0 || !r.LoginsMatchEmails {
-		return false
-	}
-	loginDomain := r.Pool.LoginDomain
-	if at := strings.LastIndexByte(r.User, '@'); at >= 0 {
-		return (loginDomain == "" || loginDomain == domainOf(r.User)) && sortedContains(users, r.User[:at])
-	}
-	if loginDomain != "" {
-		return sortedContains(users, r.emailAddress())
-	}
-	return anyHasPrefix(users, r.User+"@")
+	return r.Pool.Domain().Lists(users, r.User)
 }
 
 func anyHasPrefix(sorted []string, prefix string) bool {
@@ -423,15 +404,11 @@ func (p *Pool) People() (list []string) {
 	return list
 }
 
-// GroupsOf returns the names of the groups that list any spelling of a person's name (rule N1). The login "ann"
-// matches the address ann@ at any domain, as it does in a pool without a login domain (rule W1).
+// GroupsOf returns the names of the groups that list any spelling of a person's name (rules N1, W1).
 func (t *Tables) GroupsOf(spellings []string) (list []string) {
-	poolWithoutDomain := &Pool{Pool: new(fsmpb.Pool)}
+	domain := t.LoginDomainOf(t.OnlyCustomer)
 	for _, g := range t.Groups("", math.MaxInt) {
-		isMember := func(user string) bool {
-			requester := &Requester{Pool: poolWithoutDomain, User: user, LoginsMatchEmails: true}
-			return requester.IsOneOf(g.Members.GetUsers())
-		}
+		isMember := func(user string) bool { return domain.Lists(g.Members.GetUsers(), user) }
 		if slices.ContainsFunc(spellings, isMember) {
 			list = append(list, g.Name)
 		}

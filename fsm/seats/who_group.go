@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -45,7 +46,7 @@ func newLoginFilter(users []string) loginFilter {
 	const usersPerWord = 4
 	filter := make(loginFilter, 1+len(users)/usersPerWord)
 	for _, user := range users {
-		word, mask := filter.bitsOf(store.QuickHash(LoginOf(user)))
+		word, mask := filter.bitsOf(store.QuickHash(person.Login(user)))
 		*word |= mask
 	}
 	return filter
@@ -59,7 +60,7 @@ func (f loginFilter) bitsOf(hash uint64) (word *uint64, mask uint64) {
 // lists reports whether a stored group has a requester as a member.
 func (g *Group) lists(r *Requester) bool {
 	if r.filterHash == 0 {
-		r.filterHash = store.QuickHash(LoginOf(r.User))
+		r.filterHash = store.QuickHash(person.Login(r.User))
 	}
 	word, mask := g.logins.bitsOf(r.filterHash)
 	return *word&mask == mask && r.IsOneOf(g.Members.GetUsers()) ||
@@ -410,7 +411,7 @@ func (t *Tables) poolsUsedBy(members Who, pools []*Pool) []*Pool {
 	}
 
 	used := map[uint64]bool{}
-	for _, login := range lists.SortedSet(lists.Map(members.Users, LoginOf)) {
+	for _, login := range lists.SortedSet(lists.Map(members.Users, person.Login)) {
 		if len(t.poolsWithTicketsOf(login)) > 0 {
 			return pools // a ticket that named no pool may enter any of them
 		}

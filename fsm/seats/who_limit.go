@@ -344,7 +344,7 @@ func CountsAlike(old, next *Pool) bool {
 	if len(old.Limits)+len(next.Limits) == 0 {
 		return true
 	}
-	return old.LoginDomain == next.LoginDomain && old.TrustsCaller() == next.TrustsCaller() &&
+	return old.Domain() == next.Domain() && old.TrustsCaller() == next.TrustsCaller() &&
 		slices.EqualFunc(old.Limits, next.Limits, func(a, b *fsmpb.Limit) bool { return proto.Equal(a, b) })
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
@@ -145,7 +146,7 @@ func (b *bill) payersOf(checkout *fsmpb.Checkout, trustsCaller bool) []string {
 // too: Unix, for example, names a group after each user.
 func (b *bill) nameOf(payer, user string, namesHidden bool) (name string, needsPseudonym bool) {
 	isPerson := user != "" && (b.question.GroupBy == "reservation" ||
-		strings.EqualFold(payer, user) || (payer != "" && strings.EqualFold(payer, seats.LoginOf(user))))
+		strings.EqualFold(payer, user) || (payer != "" && strings.EqualFold(payer, person.Login(user))))
 	if isPerson && namesHidden {
 		b.hasPseudonyms = true
 		return user, true

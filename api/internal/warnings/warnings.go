@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/roles"
@@ -148,7 +149,7 @@ func AfterScheduling(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockCha
 // hasSeatOrIsListed reports whether a lease, a group or a pool's lists have a user's name, login or address.
 func hasSeatOrIsListed(v *fsm.View, name string) bool {
 	isPerson := func(user string) bool {
-		return user == name || user == seats.LoginOf(name) || seats.LoginOf(user) == name
+		return user == name || user == person.Login(name) || person.Login(user) == name
 	}
 	inRule := func(r *fsmpb.Restriction) bool { return slices.ContainsFunc(restrictedUsers(r), isPerson) }
 	inPool := func(p *seats.Pool) bool { return slices.ContainsFunc(seats.RestrictionsOf(p.Pool), inRule) }
@@ -233,7 +234,7 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list Sent
 	list.addIf(coversAllCustomers && !v.IsOnePerson(name), ambiguousLogin)
 	isAlsoBlocked := func(other string) bool {
 		// A block of ann@example.com also covers the login ann, and the other way round.
-		return other == seats.LoginOf(name) || seats.LoginOf(other) == name ||
+		return other == person.Login(name) || person.Login(other) == name ||
 			v.IsBlockedAtCustomer(v.Customer(), other)
 	}
 	list.addIfAny(slices.DeleteFunc(v.OtherNames(spellings), isAlsoBlocked),
@@ -266,7 +267,7 @@ func Namesakes(v *fsm.View, login string) (list Sentences) {
 
 // relatedTokens names the tokens that a block doesn't revoke, although the person may know their secrets.
 func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
-	search := &traces.Search{View: v, Spellings: []string{seats.LoginOf(name)}}
+	search := &traces.Search{View: v, Spellings: []string{person.Login(name)}}
 	namedAfterPerson := search.TokenNames()
 	for _, token := range v.Tokens(0, math.MaxInt) {
 		// The block has revoked the person's own tokens, so whatever one of those created is the person's work.
@@ -288,7 +289,7 @@ func AfterUnblock(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange
 		"Use `licet account unblock`.")
 	if out.FormerStart != nil {
 		// The block was only scheduled, so it has ended nothing.
-		nameHash := accounts.NameHash(out.Name)
+		nameHash := person.Hash(out.Name)
 		isOther := func(b *accounts.Block) bool { return b.Key() != accounts.BlockKey(v.Customer(), nameHash) }
 		list.addIf(!slices.ContainsFunc(v.BlocksOnUser(v.Customer(), out.Name), isOther),
 			"%s is no longer due to be blocked, so any access that they have now has no end.", out.Name)
