@@ -37,6 +37,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/limits"
 	"github.com/licet/licet/api/internal/waiters"
+	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -283,9 +284,16 @@ func (s *service) updateSettings(c *call) (any, error) {
 	if len(c.form.Fields) == 0 {
 		c.form.Rejectf("body", "at least one setting is required")
 	}
-	outcome, err := s.submit(c, &fsmpb.PutSettings{Settings: changes})
+	command := &fsmpb.PutSettings{Settings: changes}
+	former := s.Node.View().LoginDomainOf("")
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}
-	return convert.Settings(base.SettingsFromProto(outcome.GetSettings())), nil
+
+	out := convert.Settings(base.SettingsFromProto(outcome.GetSettings()))
+	if changes.LoginDomain != nil {
+		out.Warnings = warnings.AfterDomainChange(s.viewWithChange(c, command, outcome), former).OrNil()
+	}
+	return out, nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -481,12 +482,15 @@ func (c *call) verifiedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []strin
 	if len(caller.Groups) == 0 {
 		return caller.Scope.Groups
 	}
-	person := names.Key(caller.Person)
-	login, _, _ := strings.Cut(person, "@")
-	isForOtherUser := func(checkout *fsmpb.Checkout) bool {
-		return names.Key(checkout.User) != person && names.Key(checkout.User) != login
+	signIn := names.Key(caller.Person)
+	login := person.Login(signIn)
+	// A login domain says whose login this is, unless the identity provider does.
+	ownsLogin := v.LoginDomainOf(c.customer) == "" || slices.Contains(caller.Users, login)
+	isForOtherUser := func(x *fsmpb.Checkout) bool {
+		ask := &fsmpb.Checkout{User: names.Key(x.User), Pool: x.Pool, Product: x.Product, Choice: x.Choice}
+		return (ask.User != login || !ownsLogin) && !v.IsRequestFor(signIn, ask)
 	}
-	if person != "" && slices.ContainsFunc(checkouts, isForOtherUser) {
+	if signIn != "" && slices.ContainsFunc(checkouts, isForOtherUser) {
 		return nil
 	}
 	if len(caller.Groups) <= roles.MaxRequestGroups {

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
@@ -114,8 +115,11 @@ func (s *service) updateCustomer(c *call) (any, error) {
 	if form.Has("recommend_fewer_seats") {
 		command.RecommendFewerSeats = new(form.Bool("recommend_fewer_seats"))
 	}
+	if form.Has("login_domain") {
+		command.LoginDomain = new(form.Text("login_domain", seats.CheckLoginDomain))
+	}
 	if len(form.Fields) == 0 {
-		form.Rejectf("body", "at least one of name, contact_address and recommend_fewer_seats is required")
+		form.Rejectf("body", "at least one of name, contact_address, login_domain and recommend_fewer_seats is required")
 	}
 	return s.changeCustomer(c, command)
 }
@@ -146,6 +150,7 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, e
 		}
 	}
 	command.Customer = c.customer
+	former := s.Node.View().LoginDomainOf(c.customer)
 	body := bodyOf(command)
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
@@ -156,7 +161,11 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, e
 		// A dry run has changed nothing, so apply the command to a copy of the view to describe its result.
 		v = v.After(&fsmpb.Command{Actor: c.actor, RequestId: c.requestID}, body, s.nowMs())
 	}
-	return s.convertCustomer(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()}), nil
+	out := s.convertCustomer(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()})
+	if command.LoginDomain != nil {
+		out.Warnings = warnings.AfterDomainChange(v.ForCustomer(c.customer), former).OrNil()
+	}
+	return out, nil
 }
 
 var customerStates = map[fsmpb.CustomerState]apiv1.CustomerState{
@@ -220,6 +229,7 @@ func (s *service) convertCustomer(v *fsm.View, customer *contracts.Customer) api
 		Name:                customer.Name,
 		ContactAddress:      v.CustomerContact(customer),
 		RecommendFewerSeats: customer.RecommendFewerSeats,
+		LoginDomain:         customer.LoginDomain,
 		State:               customerStates[customer.State],
 		StateSince:          convert.OptionalTime(customer.ChangedMs),
 		Revision:            customer.Revision(),

@@ -9909,6 +9909,11 @@ components:
         event_ignored: {type: boolean, description: "True if this suspension or resumption changed nothing, because a later event had overtaken it.", x-go-type-skip-optional-pointer: true}
         vendor_contact: {type: string, description: Whom the users of a suspended customer are told to contact., x-go-type-skip-optional-pointer: true}
         recommend_fewer_seats: {type: boolean, description: "True if recommendations may suggest giving up the customer's seats.", x-go-type-skip-optional-pointer: true}
+        login_domain: {type: string, description: "The e-mail domain of the customer's logins (rule W1).", x-go-type-skip-optional-pointer: true}
+        warnings:
+          type: array
+          items: {type: string}
+          description: After a change of `login_domain`, sentences about the rules whose meaning has changed.
         open_requests: {type: integer, format: uint64, minimum: 0, description: "The number of the customer's open license requests.", x-go-type-skip-optional-pointer: true}
         revision: {$ref: "#/components/schemas/Revision"}
         due: {type: string, format: date-time, description: "The next time that a contract expires, taking imported renewals into account, or that a pool reaches its `valid_until`. If `ended` is true, the last such time."}
@@ -9932,6 +9937,7 @@ components:
         name: {type: string, minLength: 1, maxLength: 200, description: "The new name. Further contracts can have either this name or the customer's id as their customer."}
         contact_address: {type: string, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "The e-mail address for the customer's notifications. An empty string restores the addresses in its contracts."}
         recommend_fewer_seats: {type: boolean, description: "Whether recommendations may suggest giving up the customer's seats."}
+        login_domain: {type: string, maxLength: 253, description: "The e-mail domain of the customer's logins (rule W1). An empty string removes it."}
       example: {name: Acme Group}
     CustomerSuspension:
       type: object
@@ -11632,7 +11638,7 @@ components:
           description: Up to 1,000 limits on how many seats certain users, machines or groups can have at once. By default, there are no limits.
           x-go-type-skip-optional-pointer: true
         trust_caller_groups: {type: boolean, description: "If true, the pool trusts the groups that a client sends with its request. Otherwise, only the groups stored in the cluster and the groups in the caller's token or sign-in count. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule W2)."}
-        login_domain: {type: string, minLength: 1, maxLength: 254, description: "The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the address `ann@acme.example` as the same user. By default there is no login domain, and `ann` in one of the pool's lists matches `ann` at any domain (rule W1).", x-go-type-skip-optional-pointer: true}
+        login_domain: {type: string, minLength: 1, maxLength: 254, description: "The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the address `ann@acme.example` as the same user. It defaults to the login domain of the cluster or the hosted customer. Without any, `ann` in one of the pool's lists matches `ann` at any domain (rule W1).", x-go-type-skip-optional-pointer: true}
         queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The maximum number of requests that can wait in the pool's queue. 0 turns the queue off. The default is 1,000 for a pool file, `licet pool create` and the console, and 0 in the HTTP API.", x-go-type-skip-optional-pointer: true}
         queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The maximum number of requests that one user can have in the queue. The default, 0, means that only `queue_limit` applies (rule Q5).", x-go-type-skip-optional-pointer: true}
         pass_for: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "How long smaller requests may overtake a queued request that needs more seats than are free, in seconds. Once a request has waited this long, nobody overtakes it. The default, 0, serves the queue strictly in order (rule Q6).", x-go-type-skip-optional-pointer: true}
@@ -11697,7 +11703,7 @@ components:
           description: Up to 1,000 limits on how many seats certain users, machines or groups can have at once. By default, there are no limits.
           x-go-type-skip-optional-pointer: true
         trust_caller_groups: {type: boolean, description: "If true, the pool trusts the groups that a client sends with its request. Otherwise, only the groups stored in the cluster and the groups in the caller's token or sign-in count. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule W2)."}
-        login_domain: {type: string, minLength: 1, maxLength: 254, description: "The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the address `ann@acme.example` as the same user. By default there is no login domain, and `ann` in one of the pool's lists matches `ann` at any domain (rule W1).", x-go-type-skip-optional-pointer: true}
+        login_domain: {type: string, minLength: 1, maxLength: 254, description: "The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the address `ann@acme.example` as the same user. It defaults to the login domain of the cluster or the hosted customer. Without any, `ann` in one of the pool's lists matches `ann` at any domain (rule W1).", x-go-type-skip-optional-pointer: true}
         queue_limit: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The maximum number of requests that can wait in the pool's queue. 0 turns the queue off. The default is 1,000 for a pool file, `licet pool create` and the console, and 0 in the HTTP API.", x-go-type-skip-optional-pointer: true}
         queue_limit_each: {type: integer, format: uint32, minimum: 0, maximum: 10000, description: "The maximum number of requests that one user can have in the queue. The default, 0, means that only `queue_limit` applies (rule Q5).", x-go-type-skip-optional-pointer: true}
         pass_for: {type: integer, format: uint32, minimum: 0, maximum: 2592000, description: "How long smaller requests may overtake a queued request that needs more seats than are free, in seconds. Once a request has waited this long, nobody overtakes it. The default, 0, serves the queue strictly in order (rule Q6).", x-go-type-skip-optional-pointer: true}
@@ -11798,6 +11804,7 @@ components:
       properties:
         definition: {$ref: "#/components/schemas/PoolDefinition"}
         revision: {description: "The pool's revision, for `If-Match` (rule E4). It is the number of the audit entry that last changed the definition, or 0 if that change was made by a version of licet without revisions.", type: integer, format: uint64, minimum: 0}
+        company_domain: {type: string, description: "The login domain of the cluster or the hosted customer, which `login_domain` overrides.", x-go-type-skip-optional-pointer: true}
         state: {$ref: "#/components/schemas/PoolState"}
         created: {type: string, format: date-time}
         ends: {type: string, format: date-time, description: "The latest time at which the pool's leases expire (rules C5, P3). Omitted in responses to writes."}
@@ -12301,6 +12308,11 @@ components:
         request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1)."}
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1)."}
         request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: "The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1)."}
+        login_domain: {type: string, description: "Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).", x-go-type-skip-optional-pointer: true}
+        warnings:
+          type: array
+          items: {type: string}
+          description: After a change of `login_domain`, sentences about the rules whose meaning has changed.
       example: {request_ttl_seconds: 3600, request_limit: 250000, request_bytes: 268435456, usage_hours: 744, usage_limit: 250000, warn_percent: 80, alarm_percent: 95, offline_hours: 168, operator_address: ops@acme.example}
     SettingsChange:
       type: object
@@ -12322,6 +12334,7 @@ components:
         request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1)."}
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1)."}
         request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: "The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1)."}
+        login_domain: {type: string, description: "Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).", maxLength: 253}
       example: {request_ttl_seconds: 7200}
     Exposure:
       type: object

@@ -206,6 +206,10 @@ func (s *State) decide(o *fsmpb.Outcome, body *fsmpb.Body) {
 	if handler := kindFor(body).decide; handler != nil {
 		handler(s, o, body)
 	}
+	if s.NewlyHosted != "" {
+		s.applyLoginDomain(s.NewlyHosted)
+		s.NewlyHosted = ""
+	}
 	s.resizeFollowingPools()
 	s.seats().FinishCommand(o, body)
 	// Serving the queues can end a lease that kept a following pool from shrinking, so repeat both steps.

@@ -6,6 +6,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
@@ -179,17 +180,18 @@ func (v *View) authoriseClient(p roles.Principal, t target) (AuthResult, string)
 	if t.poolChoice == nil && (!exists || !v.ScopeCoversPool(p.Scope, pool)) {
 		return Denied, "the caller has no access to this pool"
 	}
-	return authoriseClientForUser(p, t, user)
+	t.pool = pool
+	return v.authoriseClientForUser(p, t, user)
 }
 
 // authoriseClientForUser checks that a client may act for the user of a request, lease or ticket.
-func authoriseClientForUser(p roles.Principal, t target, user string) (AuthResult, string) {
+func (v *View) authoriseClientForUser(p roles.Principal, t target, user string) (AuthResult, string) {
 	limitedToUser := p.Scope.User != ""
 	switch {
 	case user == seats.UnnamedUser && t.needsHandle && t.right == roles.MayHaveSeats:
 		// A node has granted this seat during a network partition, and the cluster may not know yet to whom (rule S10).
 		return Granted, ""
-	case limitedToUser && user != "" && !isOwnUser(p, user):
+	case limitedToUser && user != "" && !v.isOwnUser(p, t, plain.Lower(user)):
 		return Denied, "the caller is limited to a different user"
 	case t.right == roles.MayEndSeats && !limitedToUser:
 		return Denied, "releasing a seat without its handle requires a token for that user"
@@ -197,10 +199,28 @@ func authoriseClientForUser(p roles.Principal, t target, user string) (AuthResul
 	return Granted, ""
 }
 
-// isOwnUser reports whether user is one of the spellings of the principal's user.
-func isOwnUser(p roles.Principal, user string) bool {
-	user = plain.Lower(user)
-	return user == plain.Lower(p.Scope.User) || slices.Contains(p.Users, user)
+// isOwnUser reports whether the user of a target is the principal's user.
+func (v *View) isOwnUser(p roles.Principal, t target, user string) bool {
+	own := plain.Lower(p.Scope.User)
+	return user == own || slices.Contains(p.Users, user) ||
+		v.IsRequestFor(own, &fsmpb.Checkout{User: user, Pool: t.pool, Product: t.product, Choice: t.poolChoice})
+}
+
+// IsRequestFor reports whether a request's user is certainly the named person, in each pool that could serve it
+// (rule W1). Both names must be in lower case.
+func (v *View) IsRequestFor(name string, ask *fsmpb.Checkout) bool {
+	if name == ask.User || person.Login(name) != person.Login(ask.User) {
+		return name == ask.User
+	}
+
+	pools := []string{ask.Pool}
+	if ask.Choice != nil {
+		pools = v.CandidatePoolNames(ask)
+	}
+	return len(pools) > 0 && !slices.ContainsFunc(pools, func(pool string) bool {
+		p := v.PoolDefinition(pool)
+		return p == nil || !p.Domain().Same(p.CompanyDomain.Address(name), ask.User)
+	})
 }
 
 // authoriseVendor limits a vendor to its own contracts, requests and keys (rule V2).
@@ -334,8 +354,9 @@ type target struct {
 	leaseID, ticketID uint64
 	// user is the person for whom a seat is requested or borrowed.
 	user string
-	// poolChoice stands in place of pool if licet is to choose one.
+	// poolChoice and product stand in place of pool if licet is to choose one.
 	poolChoice *fsmpb.Choice
+	product    string
 	// needsHandle is true if the command has no effect without the handle, a secret that only the holder of a lease or
 	// ticket has. Such a command may name a lease or ticket that does not exist.
 	needsHandle bool
@@ -436,7 +457,7 @@ func poolDefinitionTarget(_ *View, cmd *fsmpb.PutPool) target {
 }
 
 func checkoutTarget(_ *View, cmd *fsmpb.Checkout) target {
-	return target{pool: cmd.GetPool(), user: cmd.GetUser(), poolChoice: cmd.GetChoice()}
+	return target{pool: cmd.GetPool(), user: cmd.GetUser(), poolChoice: cmd.GetChoice(), product: cmd.GetProduct()}
 }
 
 // projectTarget is for switching a project's seat to another product. The command includes the handle of one of the

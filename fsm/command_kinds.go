@@ -155,7 +155,7 @@ func init() {
 	register((*body).GetTestNotice, (*notices.State).AddTestNotice).requires(roles.MayAdminister, nil)
 
 	// The cluster.
-	register((*body).GetPutSettings, (*base.State).PutSettings).requires(roles.MayAdminister, nil).
+	register((*body).GetPutSettings, (*State).putSettings).requires(roles.MayAdminister, nil).
 		minRulesFunc(rulesForSettings).checksRevision(replacedSettings).recordsDiff(settingsVersion)
 	register((*body).GetSetClock, (*State).setClock).requires(roles.MayAdminister, nil)
 	registerRaw((*body).GetNoteSetback, (*base.State).RecordDataRollback).requires(roles.MaySelf, nil)

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -49,7 +50,8 @@ func (s *State) createCustomerRecords() {
 
 // changeCustomer changes a customer's record (rules M1, M8, M9).
 func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.Refusal) {
-	if err := cmp.Or(contracts.CheckCustomerChange(cmd), s.CheckEventTime(cmd)); err != nil {
+	domainErr := seats.CheckLoginDomain("login_domain", cmd.GetLoginDomain())
+	if err := cmp.Or(contracts.CheckCustomerChange(cmd), s.CheckEventTime(cmd), domainErr); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	old, refusal := s.FindCustomer(cmd.Customer)
@@ -60,6 +62,7 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 	next.Name = lists.ValueOr(cmd.Name, old.Name)
 	next.Address = lists.ValueOr(cmd.Address, old.Address)
 	next.RecommendFewerSeats = lists.ValueOr(cmd.RecommendFewerSeats, old.RecommendFewerSeats)
+	next.LoginDomain = plain.Lower(lists.ValueOr(cmd.LoginDomain, old.LoginDomain))
 	next.State = cmp.Or(contracts.RequestedState(cmd), old.State)
 	switch {
 	case old.State == contracts.Removed && next.State != contracts.Removed && !cmd.Returns:
@@ -80,6 +83,7 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 		next.EventMs = eventMs
 	}
 	s.storeCustomer(old, next, cmd.Contact)
+	s.leaveLoginDomain(next.Customer, person.Domain(old.LoginDomain))
 	return &fsmpb.Outcome_Customer{Customer: next}, nil
 }
 

@@ -58,8 +58,7 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 	}
 	pass := &blockPass{State: s, customer: cmd.Customer, result: new(fsmpb.BlockChanged)}
 	pass.spellings = seats.NormaliseList(append([]string{cmd.User}, cmd.Users...))
-	user := plain.Lower(cmd.User)
-	old, _ := s.BlockTable.Get(pass.blockKey(user))
+	user, old := pass.findBlock(plain.Lower(cmd.User))
 	if old != nil && old.Scheduled() {
 		pass.result.FormerStartsMs = old.StartsMs
 	}
@@ -78,6 +77,27 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusal
 	}
 	return &fsmpb.Outcome_Block{Block: pass.result}, nil
+}
+
+// findBlock returns a person's block, or nil, and the name under which it is stored. With a login domain, that may be
+// their address in place of their login, or the other way round. The pass then continues under that name.
+func (b *blockPass) findBlock(user string) (string, *accounts.Block) {
+	domain := b.LoginDomainOf(b.customer)
+	asGiven := func(name string) string { return name }
+	for _, spell := range []func(string) string{asGiven, domain.Key, domain.Address} {
+		if block, ok := b.BlockTable.Get(b.blockKey(spell(user))); ok {
+			b.spellings = lists.Map(b.spellings, spell)
+			return spell(user), block
+		}
+	}
+	return user, nil
+}
+
+// BlockedAccounts returns the named users whom a stored block on a person reaches. The first spelling is the main one.
+func (v *View) BlockedAccounts(spellings []string) []*accounts.Account {
+	pass := &blockPass{State: v.Fork(), customer: v.OnlyCustomer, spellings: spellings, result: new(fsmpb.BlockChanged)}
+	pass.findBlock(spellings[0])
+	return pass.coveredAccounts()
 }
 
 // blockKey returns the key in BlockTable for one spelling of the name.
@@ -165,6 +185,9 @@ func (b *blockPass) storeBlockRecords(user string, record *fsmpb.BlockRecord, ol
 		next.User = user
 		next.Hash = person.Hash(name)
 		next.Respelled = name != user
+		if old != nil {
+			next.FormerDomains = old.FormerDomains
+		}
 		next.ByOperator = old != nil && old.ByOperator || b.contracts().SentByOperator()
 		b.accounts().SetBlock(next)
 	}
@@ -366,16 +389,9 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 	next.Pool = store.Clone(p.Pool)
 	next.Revision = s.Counters.LastAuditRow + 1 // the number of this command's audit row
 	seats.Unreserve(next.Pool, isLeaving)
-	s.seats().ReplacePool(p, next)
-	// Match the pool's limits and queue against the new definition.
-	s.seats().RematchGroups([]*seats.Pool{next}, new(fsmpb.PoolChanged))
+	s.replaceAccessRules(next)
 	// If licet manages the pool's size, have that size checked again.
 	s.seats().SchedulePoolUpdate(seats.FollowMark{Pool: p.Name})
-	// Usage reports need each definition that a pool has had. The audit entry's list of resized pools carries this one,
-	// although the size is unchanged.
-	record := next.Proto()
-	record.FormerSize = p.Size
-	s.seats().Recorder.AddResizedPool(record)
 	return true
 }
 
@@ -416,13 +432,9 @@ func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) 
 	return slices.Compact(list)
 }
 
-// ownsToken reports whether a token belongs to the blocked person. If an administrator's token of the pass's customer
-// names neither a person nor a user, the token's own name is taken as its owner's login.
+// ownsToken reports whether a token belongs to the blocked person.
 func (b *blockPass) ownsToken(token *tokens.Token) bool {
-	owner := cmp.Or(token.Person, token.Scope.User)
-	if owner == "" && tokens.CheckPersonRole(token.Role) == nil && token.Scope.Customer == b.customer {
-		owner = token.Name
-	}
+	owner := ownerOf(token, b.customer)
 	return b.loginMatches(owner) && b.covers(b.locationOfToken(token).Customer, owner)
 }
 

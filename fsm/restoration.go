@@ -159,6 +159,7 @@ func (s *State) TakeOverFrom(present *View, r Restoration) error {
 		backupRow = 0
 	}
 	s.continueTrail(present)
+	s.applyLoginDomain("")
 	if keepsPurchases {
 		pooling.KeepSales(s.seats(), &present.Tables)
 	}
@@ -261,6 +262,10 @@ func (s *State) mergeIdentity(present *View, currentKey ed25519.PublicKey) error
 		// The present audit trail continues, so its privacy settings stay too.
 		merged.Settings.RetentionDays = present.Meta.Settings.RetentionDays
 		merged.Settings.PseudonymDays = present.Meta.Settings.PseudonymDays
+	}
+	if merged.ClusterID == s.Meta.ClusterID && present.Counters.LastAuditRow >= s.Counters.LastAuditRow {
+		// The present blocks, tokens and leases stay, and so must the meaning of their names.
+		merged.Settings.LoginDomain = present.Meta.Settings.LoginDomain
 	}
 	merged.Rules = max(merged.Rules, s.Meta.Rules)
 	if rules.MetersHaveDetails.In(merged.Rules) {

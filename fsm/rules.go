@@ -26,6 +26,8 @@ func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 	switch settings := cmd.GetSettings(); {
 	case settings == nil:
 		return 0
+	case settings.LoginDomain != nil:
+		return uint32(rules.CompaniesHaveLoginDomains)
 	case settings.MissedPerThousand != nil || settings.JobWaitMinutes != nil || settings.Currency != nil ||
 		len(settings.Prices) > 0:
 		return rules.Revision5
@@ -54,6 +56,9 @@ func rulesForPutPools(cmd *fsmpb.PutPools) uint32 {
 }
 
 func rulesForCustomer(cmd *fsmpb.ChangeCustomer) uint32 {
+	if cmd != nil && cmd.LoginDomain != nil {
+		return uint32(rules.CompaniesHaveLoginDomains)
+	}
 	if cmd.GetEventMs() != 0 {
 		return uint32(rules.SuspensionsHaveTimes)
 	}

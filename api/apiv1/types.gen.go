@@ -2049,8 +2049,11 @@ type Customer struct {
 	ID string `json:"id,omitempty"`
 
 	// Lapsed True if `pool` was sold for a limited time and has expired in the last 30 days, while the customer has other licenses. `due` is then in the past.
-	Lapsed bool   `json:"lapsed,omitempty"`
-	Name   string `json:"name"`
+	Lapsed bool `json:"lapsed,omitempty"`
+
+	// LoginDomain The e-mail domain of the customer's logins (rule W1).
+	LoginDomain string `json:"login_domain,omitempty"`
+	Name        string `json:"name"`
 
 	// OpenRequests The number of the customer's open license requests.
 	OpenRequests uint64 `json:"open_requests,omitempty"`
@@ -2084,6 +2087,9 @@ type Customer struct {
 
 	// VendorContact Whom the users of a suspended customer are told to contact.
 	VendorContact string `json:"vendor_contact,omitempty"`
+
+	// Warnings After a change of `login_domain`, sentences about the rules whose meaning has changed.
+	Warnings *[]string `json:"warnings,omitempty"`
 }
 
 // CustomerExport defines model for CustomerExport.
@@ -2241,6 +2247,9 @@ type CustomerSuspension struct {
 type CustomerUpdate struct {
 	// ContactAddress The e-mail address for the customer's notifications. An empty string restores the addresses in its contracts.
 	ContactAddress *string `json:"contact_address,omitempty"`
+
+	// LoginDomain The e-mail domain of the customer's logins (rule W1). An empty string removes it.
+	LoginDomain *string `json:"login_domain,omitempty"`
 
 	// Name The new name. Further contracts can have either this name or the customer's id as their customer.
 	Name *string `json:"name,omitempty"`
@@ -4006,7 +4015,9 @@ type PersonSummary struct {
 //
 // Example: {"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"ends":"2027-01-14T00:00:00Z","revision":1742,"state":"active","use":{"offered":1,"products":{"cad":{"borrowed":0,"offered":1,"used":2,"waiting":0}},"used":2,"waiting":0}}
 type Pool struct {
-	Created time.Time `json:"created"`
+	// CompanyDomain The login domain of the cluster or the hosted customer, which `login_domain` overrides.
+	CompanyDomain string    `json:"company_domain,omitempty"`
+	Created       time.Time `json:"created"`
 
 	// Definition The definition of a pool: how many seats it has, of which products, and who may use them (rules P1 to P7). Durations are in seconds. In a pool file, you can also write them with a unit, such as `90s`, `30m`, `4h` or `7d`.
 	//
@@ -4163,7 +4174,7 @@ type PoolDefinition struct {
 	// Linger How long a seat stays reserved for its user after check-in, in seconds. The default, 0, frees the seat at once.
 	Linger uint32 `json:"linger,omitempty"`
 
-	// LoginDomain The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the address `ann@acme.example` as the same user. By default there is no login domain, and `ann` in one of the pool's lists matches `ann` at any domain (rule W1).
+	// LoginDomain The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the address `ann@acme.example` as the same user. It defaults to the login domain of the cluster or the hosted customer. Without any, `ann` in one of the pool's lists matches `ann` at any domain (rule W1).
 	LoginDomain string `json:"login_domain,omitempty"`
 
 	// MailOffers If true, licet e-mails users when it offers them a seat, provided that their user name is an e-mail address. This requires an `offer_ttl` of at least 600 seconds. Defaults to false.
@@ -5097,6 +5108,9 @@ type Settings struct {
 	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
 	JobWaitMinutes uint64 `json:"job_wait_minutes"`
 
+	// LoginDomain Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).
+	LoginDomain string `json:"login_domain,omitempty"`
+
 	// MissedPerThousand The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.
 	MissedPerThousand uint64 `json:"missed_per_thousand"`
 
@@ -5129,6 +5143,9 @@ type Settings struct {
 
 	// WarnPercent The usage of an area or pool, in percent, at which the contract's contact address gets a first warning. Defaults to 80.
 	WarnPercent uint64 `json:"warn_percent"`
+
+	// Warnings After a change of `login_domain`, sentences about the rules whose meaning has changed.
+	Warnings *[]string `json:"warnings,omitempty"`
 }
 
 // SettingsChange Changes to the cluster-wide settings. Omitted settings stay as they are.
@@ -5143,6 +5160,9 @@ type SettingsChange struct {
 
 	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
 	JobWaitMinutes *uint64 `json:"job_wait_minutes,omitempty"`
+
+	// LoginDomain Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).
+	LoginDomain *string `json:"login_domain,omitempty"`
 
 	// MissedPerThousand The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.
 	MissedPerThousand *uint64 `json:"missed_per_thousand,omitempty"`

@@ -205,6 +205,8 @@ schemas:
         description: "True if this suspension or resumption changed nothing, because a later event had overtaken it."}
       vendor_contact: {type: string, description: Whom the users of a suspended customer are told to contact.}
       recommend_fewer_seats: {type: boolean, description: "True if recommendations may suggest giving up the customer's seats."}
+      login_domain: {type: string, description: "The e-mail domain of the customer's logins (rule W1)."}
+      warnings: {like: Settings, pointer: true}
       open_requests: {type: integer, format: uint64, minimum: 0, description: The number of the customer's open license requests.}
       revision: Revision
       due:
@@ -256,6 +258,8 @@ schemas:
           The e-mail address for the customer's notifications. An empty string restores the addresses in its contracts.
       recommend_fewer_seats: {type: boolean, pointer: true,
         description: "Whether recommendations may suggest giving up the customer's seats."}
+      login_domain: {type: string, maxLength: 253, pointer: true,
+        description: "The e-mail domain of the customer's logins (rule W1). An empty string removes it."}
     example: {name: Acme Group}
 
   CustomerSuspension:

@@ -677,8 +677,8 @@ schemas:
         kind: Line
         description: >-
           The e-mail domain of your users' login names. With `acme.example`, licet treats the login `ann` and the
-          address `ann@acme.example` as the same user. By default there is no login domain, and `ann` in one of the
-          pool's lists matches `ann` at any domain (rule W1).
+          address `ann@acme.example` as the same user. It defaults to the login domain of the cluster or the hosted
+          customer. Without any, `ann` in one of the pool's lists matches `ann` at any domain (rule W1).
         flag: treat the login ann as the user ann@`DOMAIN`; an empty DOMAIN removes the setting
       queue_limit:
         type: integer
@@ -1111,6 +1111,8 @@ schemas:
         type: integer
         format: uint64
         minimum: 0
+      company_domain: {type: string,
+        description: "The login domain of the cluster or the hosted customer, which `login_domain` overrides."}
       state: PoolState
       created: {type: string, format: date-time}
       ends: {type: string, format: date-time,

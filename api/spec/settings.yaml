@@ -226,6 +226,15 @@ schemas:
         description: The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1).
         flag: maximum total size of the request outcomes that the cluster remembers
         label: Memory for remembered requests
+      login_domain:
+        type: string
+        description: >-
+          Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other
+          address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).
+        flag: your company's e-mail domain, so that the login ann means ann@DOMAIN and nobody else; empty for none
+        label: Login domain
+      warnings: {type: array, items: {type: string}, pointer: true,
+        description: "After a change of `login_domain`, sentences about the rules whose meaning has changed."}
     example: {request_ttl_seconds: 3600, request_limit: 250000, request_bytes: 268435456, usage_hours: 744, usage_limit: 250000, warn_percent: 80, alarm_percent: 95, offline_hours: 168, operator_address: ops@acme.example}
 
   SettingsChange:
@@ -253,4 +262,5 @@ schemas:
       request_ttl_seconds: {like: Settings, pointer: true}
       request_limit: {like: Settings, pointer: true}
       request_bytes: {like: Settings, pointer: true}
+      login_domain: {like: Settings, maxLength: 253, pointer: true}
     example: {request_ttl_seconds: 7200}

@@ -94,6 +94,8 @@ type Current struct {
 	AccountCountsBefore []AccountsBefore
 	// RevisedContracts lists the contracts that the command replaces with another revision.
 	RevisedContracts []string
+	// NewlyHosted is a customer whose pools must give up the cluster's login domain, or "".
+	NewlyHosted string
 }
 
 // AccountsBefore holds a contract's numbers of active named users, by area, before the current command.

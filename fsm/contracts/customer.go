@@ -269,12 +269,13 @@ func (x *Customer) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	return store.KindCustomer, x.CustomerRecord
 }
 
-// Revision returns a number that changes whenever Name, Address or RecommendFewerSeats does.
+// Revision returns a number that changes with the customer's name and settings.
 func (x *Customer) Revision() uint64 {
 	return store.RevisionOf(&fsmpb.CustomerRecord{
 		Name:                x.Name,
 		Address:             x.Address,
 		RecommendFewerSeats: x.RecommendFewerSeats,
+		LoginDomain:         x.LoginDomain,
 	})
 }
 
@@ -291,6 +292,14 @@ func (t *Tables) IsHosted(id string) bool {
 	}
 	_, hosted := t.CustomerTable.Get(id)
 	return hosted
+}
+
+// CompanyOf returns the id of a hosted customer, or "" for any other, whose contracts are the cluster owner's.
+func (t *Tables) CompanyOf(customer string) string {
+	if t.IsHosted(customer) {
+		return customer
+	}
+	return ""
 }
 
 // LoginDomainOf returns the login domain of a hosted customer, and the cluster's for anybody else (rule W1).
@@ -381,6 +390,7 @@ func (s *State) AssignCustomer(old, next *Contract) {
 func (s *State) EnsureCustomerRecord(id string) {
 	if s.HasRule(rules.CustomersHaveRecords) && s.hasTokenOrGroup(id) && !s.IsHosted(id) {
 		s.SetCustomer(NewCustomer(id))
+		s.NewlyHosted = id
 	}
 }
 

@@ -366,6 +366,8 @@ const (
 
 // The changes of Revision9.
 const (
+	// CompaniesHaveLoginDomains adds a login domain to the cluster's settings and to hosted customers (W1).
+	CompaniesHaveLoginDomains Change = Revision9
 	// LimitsFitLargeCustomers raises the limits on a pool's contracts and products, a contract's products and size, the
 	// members of groups, and the tokens of hosted customers (C1, M6, U1, W2).
 	LimitsFitLargeCustomers Change = Revision9

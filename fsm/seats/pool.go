@@ -358,10 +358,9 @@ func countAndListID[T any](list *[]T, total *uint64, id T) {
 
 // ReplacePool stores next in place of old, which may be nil, and updates what is derived from the definition.
 func (s *State) ReplacePool(old, next *Pool) {
+	next.CompanyDomain = s.LoginDomainOf(s.CustomerOf(next.Contract))
 	if old == nil {
-		s.storePool(next)
-		s.indexPool(store.Add, next)
-		s.markRedefined(next, next) // it frees nothing for other pools
+		s.addPool(next)
 		return
 	}
 
@@ -383,6 +382,12 @@ func (s *State) ReplacePool(old, next *Pool) {
 	if !CountsAlike(old, next) && !s.skipsRecount(old, next) {
 		s.RecountLimits(next)
 	}
+}
+
+func (s *State) addPool(p *Pool) {
+	s.storePool(p)
+	s.indexPool(store.Add, p)
+	s.markRedefined(p, p) // it frees nothing for other pools
 }
 
 // SetPool stores a pool without reindexing it. Use ReplacePool if the definition has changed.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
@@ -186,9 +185,7 @@ func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
 		return nil, err
 	}
 	p.LoginDomain = plain.Lower(p.LoginDomain)
-	isDomain := checkDomain("", p.LoginDomain) == nil && !strings.HasPrefix(p.LoginDomain, "*")
-	domainErr := plain.ErrorIf(p.LoginDomain != "" && !isDomain,
-		"login_domain: %.80q is not a domain, such as example.org", p.LoginDomain)
+	domainErr := CheckLoginDomain("login_domain", p.LoginDomain)
 	var restrictionErr error
 	p.Restriction, restrictionErr = normalRestriction("restriction", p.Restriction)
 	return p, cmp.Or(restrictionErr, domainErr, normaliseProducts(p), normaliseLimits(p))

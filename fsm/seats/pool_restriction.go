@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -32,6 +33,15 @@ func excluded(r *fsmpb.Restriction) Who {
 		r.GetExcludeUsers(), r.GetExcludeDomains(), r.GetExcludeGroups(),
 		r.GetExcludeMachines(), r.GetExcludeNetworks(),
 	}
+}
+
+// Excluded returns the users and groups that any of a pool's restrictions excludes.
+func Excluded(p *fsmpb.Pool) (w Who) {
+	for _, r := range RestrictionsOf(p) {
+		w.Users = append(append(w.Users, r.GetExcludeUsers()...), r.GetExcludeEmails()...)
+		w.Groups = append(w.Groups, r.GetExcludeGroups()...)
+	}
+	return Who{Users: lists.SortedSet(w.Users), Groups: lists.SortedSet(w.Groups)}
 }
 
 // normalRestriction validates a restriction, and returns a normalised copy, or nil if it is empty (rule P5).
@@ -94,6 +104,19 @@ func checkDomain(field, domain string) error {
 		return fmt.Errorf("%s: %.80q is not a domain (example.org, or *.example.org for its subdomains)", field, domain)
 	}
 	return nil
+}
+
+// CheckLoginDomain accepts a domain in any case, or "" for none.
+func CheckLoginDomain(field, domain string) error {
+	isDomain := checkDomain(field, plain.Lower(domain)) == nil && !strings.HasPrefix(domain, "*")
+	return plain.ErrorIf(domain != "" && !isDomain, "%s: %.80q is not a domain, such as example.org", field, domain)
+}
+
+// TellsApart reports whether one of the pool's rules names only one of two domains.
+func (p *Pool) TellsApart(a, b person.Domain) bool {
+	return slices.ContainsFunc(WhosOf(p.Pool), func(w Who) bool {
+		return matchDomain(w.domains, string(a)) != matchDomain(w.domains, string(b))
+	})
 }
 
 func matchDomain(list []string, domain string) bool {

@@ -231,7 +231,7 @@ func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
 	if s.UseOf(p) != nil || p.ID == 0 || p.ID > s.Counters.LastPool { // every stored pool has seat counts under its id
 		return store.Damaged(fmt.Errorf("pool %s has the number %d, which is 0 or already in use", p.Name, p.ID))
 	}
-	s.ReplacePool(nil, p)
+	s.addPool(p)
 	return nil
 }
 

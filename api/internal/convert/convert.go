@@ -167,6 +167,7 @@ func Settings(settings base.Settings) apiv1.Settings {
 		MissedPerThousand: settings.MissedPerThousand,
 		JobWaitMinutes:    settings.JobWaitMinutes,
 		Currency:          settings.Currency,
+		LoginDomain:       settings.LoginDomain,
 	}
 }
 

@@ -39,6 +39,8 @@ func poolWithOutlook(status seats.PoolStatus, outlook pooling.Outlook) apiv1.Poo
 		Revision:  status.Revision,
 		Stock:     status.Stock,
 		Watch:     status.Monitoring,
+
+		CompanyDomain: string(status.CompanyDomain),
 	}
 	out := Pool(record, status.Use)
 	if out.Watch != nil {
@@ -103,6 +105,7 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	convertDefinition(reflect.ValueOf(record.GetPool()).Elem(), reflect.ValueOf(&out.Definition).Elem())
 	pool := seats.Pool{Pool: record.GetPool()}
 	out.Definition.TrustCallerGroups = new(pool.TrustsCaller())
+	out.CompanyDomain = record.GetCompanyDomain()
 	out.Watch = monitoringOf(record.GetWatch())
 	// In a pool of units, the stock names them, and says how many a seat of each product costs.
 	out.Units = record.GetStock().GetUnits()

@@ -40,6 +40,14 @@ func (s *Sentences) addIf(applies bool, format string, args ...any) {
 	}
 }
 
+// OrNil returns the sentences for a type of the API that has to stay comparable, and so can't have a slice.
+func (s Sentences) OrNil() *[]string {
+	if len(s) == 0 {
+		return nil
+	}
+	return new([]string(s))
+}
+
 // addIfAny adds a sentence in which %s stands for the items of a list, if there are any.
 func (s *Sentences) addIfAny(items []string, format string) {
 	s.addIf(len(items) > 0, format, strings.Join(convert.SortedSet(items), ", "))

@@ -41,6 +41,7 @@ func CustomerColumns() Table[customer] {
 			return unlessZero(x.OpenRequests)
 		}},
 		{"recommend fewer seats", inDetails, "", func(x customer) any { return x.RecommendFewerSeats }},
+		{"login domain", inDetails, "", func(x customer) any { return x.LoginDomain }},
 	}
 }
 
@@ -66,6 +67,7 @@ func CustomerChanges(before, after customer) []Change {
 			Name:                &x.Name,
 			ContactAddress:      &x.ContactAddress,
 			RecommendFewerSeats: &x.RecommendFewerSeats,
+			LoginDomain:         &x.LoginDomain,
 		}
 	}
 	return Changes(fields(before), fields(after))

@@ -146,6 +146,7 @@ var SettingsChangeFields = Fields{
 	{Name: "request_ttl_seconds", Kind: KindNumber, Min: 60, Max: 604800, Flag: "how long the cluster remembers the outcome of a request, for safe retries", Label: "Requests are remembered for"},
 	{Name: "request_limit", Kind: KindNumber, Min: 1000, Max: 10000000, Flag: "maximum number of request outcomes that the cluster remembers", Label: "Maximum remembered requests"},
 	{Name: "request_bytes", Kind: KindNumber, Min: 1048576, Max: 17179869184, Flag: "maximum total size of the request outcomes that the cluster remembers", Label: "Memory for remembered requests"},
+	{Name: "login_domain", Kind: KindNote, Min: 0, Max: 253, Flag: "your company's e-mail domain, so that the login ann means ann@DOMAIN and nobody else; empty for none", Label: "Login domain"},
 }
 
 // FieldWords has what the audit trail calls a field, by the field's name.

@@ -92,7 +92,7 @@ var basePoolColumns = Table[pool]{
 			x.Use.Waiting, x.Definition.QueueLimit, x.Definition.OfferTTL, x.Definition.TicketTTL)
 	}},
 	{"restriction", inDetails, "", func(x pool) any { return formatRestriction(x.Definition.Restriction) }},
-	{"login domain", inDetails, "", func(x pool) any { return x.Definition.LoginDomain }},
+	{"login domain", inDetails, "", func(x pool) any { return cmp.Or(x.Definition.LoginDomain, x.CompanyDomain) }},
 	{"groups|", inDetails, "", callerGroups("it believes the caller", "it doesn't believe the caller")},
 	{"|groups sent by clients", inDetails, "", callerGroups("trusted", "ignored")},
 	{"in use", inDetails, "", func(x pool) any {

@@ -80,12 +80,13 @@ func Customer() *cli.Command {
 
 func customerUpdateVerb() command.Verb {
 	return command.Verb{
-		Name: "update", Usage: "rename a customer, or change its contact address", Args: []string{"CUSTOMER"},
+		Name: "update", Usage: "rename a customer, or change its settings", Args: []string{"CUSTOMER"},
 		Run: customerUpdate, BriefInPipes: true,
 		Flags: command.ReplaceFlags(
 			command.StringFlag("name", "rename the customer to `NAME`"),
 			command.StringFlag("contact-address",
 				"send the customer's notifications to `ADDRESS`; '' restores the address in its contracts"),
+			command.StringFlag("login-domain", "let the customer's login ann mean ann@`DOMAIN`; '' removes the setting"),
 			command.BoolFlag("recommend-fewer-seats",
 				"let recommendations suggest giving up seats; turn it off with --recommend-fewer-seats=false")),
 		About: "After a rename, the customer's tokens and connections keep working. Further contracts can have\n" +
@@ -118,10 +119,11 @@ func customerUpdate(s *command.Session) error {
 	change := apiv1.CustomerUpdate{
 		Name:                command.IfSet(s, "name", s.String),
 		ContactAddress:      command.IfSet(s, "contact-address", s.String),
+		LoginDomain:         command.IfSet(s, "login-domain", s.String),
 		RecommendFewerSeats: command.IfSet(s, "recommend-fewer-seats", s.Bool),
 	}
 	if change == (apiv1.CustomerUpdate{}) {
-		return s.Usagef("give at least one of --name, --contact-address and --recommend-fewer-seats")
+		return s.Usagef("give at least one of --name, --contact-address, --login-domain and --recommend-fewer-seats")
 	}
 	before, err := command.Query1(s, (*client.Client).Customer, s.Args[0]).BeforeUpdate()
 	if err != nil {
@@ -130,6 +132,9 @@ func customerUpdate(s *command.Session) error {
 	request := command.Change2(s, (*client.Client).UpdateCustomer, s.Args[0], change)
 	return request.Print(func(p *command.Page, customer apiv1.Customer) {
 		p.ConfirmUpdate("customer "+before.Name, noun.CustomerChanges(before, customer))
+		if customer.Warnings != nil {
+			s.PrintWarnings(*customer.Warnings)
+		}
 	})
 }
 

@@ -79,9 +79,16 @@ func settingsSet(s *command.Session) error {
 		return err
 	}
 	request := command.Change1(s, (*client.Client).UpdateSettings, change)
-	return request.Print(command.BriefOrDetailed(func(p *command.Page, settings apiv1.Settings) {
+	show := command.BriefOrDetailed(func(p *command.Page, settings apiv1.Settings) {
+		settings.Warnings = nil
 		p.ConfirmUpdate("the cluster", noun.Changes(before, settings))
-	}, showSettings))
+	}, showSettings)
+	return request.Print(func(p *command.Page, settings apiv1.Settings) {
+		show(p, settings)
+		if settings.Warnings != nil {
+			s.PrintWarnings(*settings.Warnings)
+		}
+	})
 }
 
 func showSettings(p *command.Page, settings apiv1.Settings) {

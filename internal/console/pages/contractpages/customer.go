@@ -133,6 +133,7 @@ func CustomerPage(req *web.Request, customer apiv1.Customer) (*ui.Page, error) {
 	facts := page.AddTable("Details", "")
 	facts.AddFact("Id", customer.ID)
 	facts.AddFact("Contact address", customer.ContactAddress)
+	facts.AddFact("Login domain", customer.LoginDomain)
 	fewerSeats := "hidden"
 	if customer.RecommendFewerSeats {
 		fewerSeats = "allowed"
@@ -288,6 +289,8 @@ func EditCustomerForm(req *web.Request, initial apiv1.Customer) (*ui.Form, error
 		SetHint("Further contracts can have this name, or the customer's id: " + customer.ID)
 	form.AddText("contact_address", "Contact address", &customer.ContactAddress).
 		SetHint("It receives the customer's notifications. Leave it empty to use the addresses in the contracts.")
+	form.AddText("login_domain", "Login domain", &customer.LoginDomain).
+		SetHint("With acme.example, the customer's login ann means ann@acme.example and nobody else.")
 	form.AddCheckbox("recommend_fewer_seats", "Recommendations may suggest giving up seats",
 		&customer.RecommendFewerSeats)
 	form.Apply = func(ctx context.Context) (string, error) {
@@ -295,6 +298,9 @@ func EditCustomerForm(req *web.Request, initial apiv1.Customer) (*ui.Form, error
 		// Send the address only if it was edited, because a saved address overrides the contracts' addresses.
 		if customer.ContactAddress != initial.ContactAddress {
 			change.ContactAddress = &customer.ContactAddress
+		}
+		if customer.LoginDomain != initial.LoginDomain {
+			change.LoginDomain = &customer.LoginDomain
 		}
 		_, err := req.Client.UpdateCustomer(ctx, customer.ID, change)
 		return "The customer was saved.", err

@@ -1,0 +1,94 @@
+package warnings
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// AfterDomainChange names the rules whose meaning has changed with a company's login domain (rule W1). v must include
+// the change, and be limited to the company.
+func AfterDomainChange(v *fsm.View, former person.Domain) (list Sentences) {
+	domain := v.LoginDomainOf(v.Customer())
+	if domain == former {
+		return nil
+	}
+	inherits := func(p *seats.Pool) bool {
+		return p.LoginDomain == "" && v.CompanyOf(v.CustomerOf(p.Contract)) == v.Customer()
+	}
+	rules := slices.DeleteFunc(v.Listings(), func(l fsm.Listing) bool {
+		return l.Kind == fsm.InToken || l.Kind == fsm.InPool && !inherits(v.PoolDefinition(l.Name))
+	})
+	isLogin := func(name string) bool { return !person.IsAddress(name) }
+	hasLoginOnlyAt := func(at, notAt person.Domain) func(string) bool {
+		return func(name string) bool {
+			return at.Matches(name, person.Login(name)) && !notAt.Matches(name, person.Login(name))
+		}
+	}
+
+	meaning := "only their addresses at " + string(domain)
+	if domain == "" {
+		meaning = "their addresses at any domain"
+	}
+	list.addIfAny(entriesWhere(rules, isLogin), "These logins stand for "+meaning+" from now on: %s.")
+	list.addIfAny(entriesWhere(rules, hasLoginOnlyAt(former, domain)),
+		"These addresses no longer stand for their logins: %s. Add the login of anybody who works under it.")
+	list.addIfAny(entriesWhere(rules, hasLoginOnlyAt(domain, former)),
+		"These addresses also stand for their logins from now on: %s.")
+	list.addIfAny(poolsWhere(v, func(p *seats.Pool) bool { return inherits(p) && p.TellsApart(former, domain) }),
+		"The rules for domains in pool %s treat users who work under a login differently from now on.")
+
+	var wide []string
+	for _, b := range v.Blocks("", math.MaxInt) {
+		if v.CompanyOf(b.Customer) == v.Customer() && (isLogin(b.User) || hasLoginOnlyAt(former, domain)(b.User)) {
+			wide = append(wide, b.User)
+		}
+	}
+	list.addIf(len(wide) > 0 && domain != "", "The blocks of %s still reach every login and address that they did. "+
+		"To narrow one, lift it and block the person again.", humanize.AbbreviateList(convert.SortedSet(wide)))
+	return list
+}
+
+// entriesWhere describes the listings that have such names, as in "group design (ann, bob)".
+func entriesWhere(listings []fsm.Listing, passes func(name string) bool) (list []string) {
+	for _, l := range listings {
+		found := slices.DeleteFunc(slices.Clone(l.People), func(name string) bool { return !passes(name) })
+		if len(found) > 0 {
+			list = append(list, fmt.Sprintf("%s (%s)", l, humanize.AbbreviateList(found)))
+		}
+	}
+	return list
+}
+
+// setLoginDomain is the advice for a name that may stand for several people.
+func setLoginDomain(company string) string {
+	if company != "" {
+		return "an operator can set the customer's login domain. They use `licet customer update --login-domain`."
+	}
+	return "set your company's login domain. Use `licet settings set login_domain=DOMAIN`."
+}
+
+// excludedLogins names the logins that a changed pool excludes together with an address, for lack of a login domain.
+func excludedLogins(v *fsm.View, before, after *fsmpb.Pool) (list Sentences) {
+	pool := v.PoolDefinition(after.GetName())
+	if before == nil || pool == nil || pool.Domain() != "" {
+		return nil
+	}
+
+	var logins []string
+	for _, name := range seats.Excluded(after).Without(seats.Excluded(before)).Users {
+		if person.IsAddress(name) {
+			logins = append(logins, person.Login(name))
+		}
+	}
+	list.addIf(len(logins) > 0, "The new rule also applies to the login %s. If that is somebody else's, %s",
+		humanize.AbbreviateList(logins), setLoginDomain(v.CompanyOf(v.CustomerOf(pool.Contract))))
+	return list
+}
