@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/spelling"
+	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
@@ -93,6 +94,7 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (any, error) {
 		Missing:      append([]string{}, synced.GetMissing()...),
 		MissingTotal: synced.GetMissingTotal(),
 		Renamed:      synced.GetRenamed(),
+		Warnings:     warnings.AfterSync(s.Node.View(), c.principal, command.Serial, synced.GetRenames()),
 	}
 	for i, code := range synced.GetResults() {
 		result := fsmpb.SyncResult(code)

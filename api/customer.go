@@ -106,17 +106,19 @@ func (s *service) updateCustomer(c *call) (any, error) {
 	if form.Has("name") {
 		command.Name = new(strings.TrimSpace(form.Text("name", contracts.CheckCustomerName)))
 	}
-	if form.Has("contact_address") {
-		command.Address = new("") // an empty value removes the address, and is not validated
-		if address, _ := form.Value("contact_address"); address != "" {
-			command.Address = new(form.Text("contact_address", signed.CheckEmail))
+	removable := func(field string, check func(field, text string) error) *string {
+		if !form.Has(field) {
+			return nil
 		}
+		if text, _ := form.Value(field); text == "" {
+			return new("") // an empty value removes the setting, and is not validated
+		}
+		return new(form.Text(field, check))
 	}
+	command.Address = removable("contact_address", signed.CheckEmail)
+	command.LoginDomain = removable("login_domain", seats.CheckLoginDomain)
 	if form.Has("recommend_fewer_seats") {
 		command.RecommendFewerSeats = new(form.Bool("recommend_fewer_seats"))
-	}
-	if form.Has("login_domain") {
-		command.LoginDomain = new(form.Text("login_domain", seats.CheckLoginDomain))
 	}
 	if len(form.Fields) == 0 {
 		form.Rejectf("body", "at least one of name, contact_address, login_domain and recommend_fewer_seats is required")

@@ -59,6 +59,7 @@ func (s *service) deleteGroup(c *call) (any, error) {
 func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (any, error) {
 	command.Customer = c.customer
 	command.Group = names.Person(c.PathValue("group"))
+	list := warnings.NewlyHosted(s.Node.View(), c.customer)
 	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
@@ -73,6 +74,6 @@ func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (any, error) 
 		RemovedTotal: result.GetRemovedTotal(),
 		Tickets:      append([]uint64{}, result.GetTickets()...),
 		TicketsTotal: result.GetTicketsTotal(),
-		Warnings:     warnings.AfterGroupChange(s.viewWithChange(c, command, outcome), c.principal, result),
+		Warnings:     append(list, warnings.AfterGroupChange(s.viewWithChange(c, command, outcome), c.principal, result)...),
 	}, nil
 }

@@ -5718,6 +5718,59 @@ paths:
         "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/people/rename:
+    post:
+      operationId: renamePerson
+      tags: [people]
+      summary: Gives a person a new name in access rules, groups, tokens, instances and blocks (rule R9).
+      description: Blocks and exclusions also keep the old name. Without `customer`, no hosted customer's objects change. A repeated request changes nothing.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden, person_blocked]
+        "409": [block_limit_reached, block_of_self, customer_limit_reached, group_limit_reached, last_operator_token, person_exists, person_has_role, rename_needs_operator]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "501": [unsupported]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/OfCustomer"}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/PersonRename"}
+      responses:
+        "200":
+          description: What has the new name.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PersonRenamed"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/people/blocked:
     get:
       operationId: listBlocks
@@ -8757,6 +8810,11 @@ components:
           type: array
           items: {type: integer, format: uint32, minimum: 0}
           x-go-type-skip-optional-pointer: true
+        warnings:
+          type: array
+          items: {type: string}
+          description: Sentences about what still has a renamed user's old name.
+          x-go-type-skip-optional-pointer: true
       example:
         results: [unchanged, created_blocked]
         active: {primary: 15}
@@ -11286,6 +11344,16 @@ components:
           items: {type: string}
           description: The names of the instances in which the person is blocked as a named user.
           x-go-type-skip-optional-pointer: true
+        named_users:
+          type: array
+          items: {type: string}
+          description: The names that the person has in those instances.
+          x-go-type-skip-optional-pointer: true
+        other_names:
+          type: array
+          items: {type: string}
+          description: The other logins and addresses that the block reaches, as far as licet knows them.
+          x-go-type-skip-optional-pointer: true
         tokens:
           type: array
           items: {type: string}
@@ -11311,6 +11379,50 @@ components:
         name: zoe@acme.example
         leases: 1
         tickets: 0
+        pools: [design]
+    PersonRename:
+      type: object
+      additionalProperties: false
+      required: [name, new_name]
+      properties:
+        name: {type: string, minLength: 1, maxLength: 254, description: The old login or e-mail address.}
+        new_name: {type: string, minLength: 1, maxLength: 254}
+        same_person: {type: boolean, description: "Confirms that whatever has the new name already is this person's.", x-go-type-skip-optional-pointer: true}
+      example: {name: ann.lee@acme.example, new_name: ann.roy@acme.example}
+    PersonRenamed:
+      type: object
+      additionalProperties: false
+      description: The names of the objects that a rename has changed. Each list has up to 1,000 entries.
+      required: [name, new_name]
+      properties:
+        name: {type: string}
+        new_name: {type: string}
+        pools:
+          type: array
+          items: {type: string}
+          x-go-type-skip-optional-pointer: true
+        groups:
+          type: array
+          items: {type: string}
+          x-go-type-skip-optional-pointer: true
+        tokens:
+          type: array
+          items: {type: string}
+          x-go-type-skip-optional-pointer: true
+        instances:
+          type: array
+          items: {type: string}
+          x-go-type-skip-optional-pointer: true
+        blocked: {type: boolean, description: "True if the new name has got the old one's block or last day.", x-go-type-skip-optional-pointer: true}
+        tickets: {type: integer, format: uint64, minimum: 0, description: The number of tickets that have ended., x-go-type-skip-optional-pointer: true}
+        warnings:
+          type: array
+          items: {type: string}
+          description: Sentences about what keeps working, and about what is left for you to do.
+          x-go-type-skip-optional-pointer: true
+      example:
+        name: ann.lee@acme.example
+        new_name: ann.roy@acme.example
         pools: [design]
     Found:
       type: object
@@ -12058,7 +12170,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line number in the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: The error code that says why the row was rejected.}
-    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_blocked, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false

@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"strings"
 	"time"
@@ -14,13 +13,22 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
 
-var errDomainBlock = errors.New("a block is for one person; to exclude a domain, use a pool's access rules")
+// checkOnePerson accepts a login or an address, but neither a pasted list nor a domain.
+func checkOnePerson(field, name string) error {
+	if err := request.CheckPerson(field, name); err != nil {
+		return err
+	}
+	name = names.Key(name)
+	return cmp.Or(accountlist.CheckPasted(name), plain.ErrorIf(person.Login(name) == "" || strings.HasPrefix(name, "*"),
+		"%s: it must be one person's; for a domain, use a pool's access rules", field))
+}
 
 // blockPerson blocks a person in all pools and instances, or in those of one customer (rule R7).
 func (s *service) blockPerson(c *call) (any, error) { return s.changeBlock(c, false) }
@@ -28,7 +36,7 @@ func (s *service) blockPerson(c *call) (any, error) { return s.changeBlock(c, fa
 func (s *service) unblockPerson(c *call) (any, error) { return s.changeBlock(c, true) }
 
 func (s *service) changeBlock(c *call, unblock bool) (any, error) {
-	name := names.Key(c.form.Text("name", request.CheckPerson))
+	name := names.Key(c.form.Text("name", checkOnePerson))
 	var startsMs int64
 	if c.query.Values.Has("starts") {
 		startsMs = max(1, c.query.Time("starts", time.Time{}).UnixMilli()) // 0 would mean at once
@@ -42,35 +50,33 @@ func (s *service) changeBlock(c *call, unblock bool) (any, error) {
 			return nil, err
 		}
 	}
-	if err := request.Malformed(request.FaultsOf("name", accountlist.CheckPasted(name))); err != nil {
-		return nil, err
-	}
-	if strings.HasPrefix(name, "@") || strings.HasPrefix(name, "*") {
-		return nil, request.Malformed(request.FaultsOf("name", errDomainBlock))
-	}
-	// Look for other people with this login first, because the block ends the leases that reveal them.
-	namesakes := warnings.Namesakes(s.Node.View().ForCustomer(c.customer), name)
+
 	// Older versions stored names without normalising them. The first spelling is name itself.
-	outcome, err := s.submit(c, &fsmpb.BlockPerson{
+	command := &fsmpb.BlockPerson{
 		User: name, Users: names.Spellings(name)[1:], Customer: c.customer, Lift: unblock, StartsMs: startsMs,
-	})
+	}
+	before := s.Node.View().ForCustomer(c.customer) // the block ends the leases that reveal namesakes
+	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, err
 	}
+
 	v := s.viewAfter(c, outcome).ForCustomer(c.customer)
 	change := outcome.GetBlock()
 	out := convertBlockChange(v, name, change)
-	switch {
-	case unblock:
+	if unblock {
 		out.Warnings = warnings.AfterUnblock(v, change, out)
-	case startsMs != 0 && !change.GetAlready():
-		out.Starts = convert.OptionalTime(startsMs)
-		out.Warnings = slices.Concat(namesakes, warnings.AfterScheduling(v, change, out, s.Node.Wall()))
-	default:
-		out.AtRisk = s.seatsAtRisk(c, outcome)
-		out.Warnings = slices.Concat(namesakes, warnings.OfflineAccess(v, change, out, s.Node.Wall()),
-			warnings.AfterBlock(v, change, name))
+		return out, nil
 	}
+	warnings.AddReach(&out, before, s.viewWithChange(c, command, outcome).ForCustomer(c.customer))
+	if startsMs != 0 && !change.GetAlready() {
+		out.Starts = convert.OptionalTime(startsMs)
+		out.Warnings = append(out.Warnings, warnings.AfterScheduling(v, change, out, s.Node.Wall())...)
+		return out, nil
+	}
+	out.AtRisk = s.seatsAtRisk(c, outcome)
+	out.Warnings = slices.Concat(out.Warnings, warnings.OfflineAccess(v, change, out, s.Node.Wall()),
+		warnings.AfterBlock(v, change, name))
 	return out, nil
 }
 
@@ -83,16 +89,8 @@ func convertBlockChange(v *fsm.View, name string, change *fsmpb.BlockChanged) ap
 		Tickets:     change.GetTickets(),
 		Pools:       change.GetUnreserved(),
 		FormerStart: convert.OptionalTime(change.GetFormerStartsMs()),
-	}
-	for _, serial := range change.GetInstances() {
-		if instance, refusal := v.Instance(serial); refusal == nil {
-			out.Instances = append(out.Instances, instance.Name)
-		}
-	}
-	for _, id := range change.GetTokens() {
-		if token := v.TokenEvenIfRevoked(id); token != nil {
-			out.Tokens = append(out.Tokens, token.Name)
-		}
+		Instances:   instanceNames(v, change.GetInstances()),
+		Tokens:      tokenNames(v, change.GetTokens()),
 	}
 	for _, id := range change.GetKeptLeases() {
 		if lease, refusal := v.Lease(id); refusal == nil {
@@ -100,6 +98,24 @@ func convertBlockChange(v *fsm.View, name string, change *fsmpb.BlockChanged) ap
 		}
 	}
 	return out
+}
+
+func instanceNames(v *fsm.View, serials []uint64) (list []string) {
+	for _, serial := range serials {
+		if instance, refusal := v.Instance(serial); refusal == nil {
+			list = append(list, instance.Name)
+		}
+	}
+	return list
+}
+
+func tokenNames(v *fsm.View, ids []uint64) (list []string) {
+	for _, id := range ids {
+		if token := v.TokenEvenIfRevoked(id); token != nil {
+			list = append(list, token.Name)
+		}
+	}
+	return list
 }
 
 func (s *service) listBlocks(c *call) (any, error) {

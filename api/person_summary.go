@@ -45,7 +45,6 @@ func (s *service) getPerson(c *call) (any, error) {
 		return nil, p
 	}
 	person.Name = names.Key(name)
-	person.addBlockedName()
 	person.Since = person.historyStart(person.isCaller)
 	if !person.isCaller {
 		s.recordTrailAccess(c)
@@ -53,6 +52,7 @@ func (s *service) getPerson(c *call) (any, error) {
 	if err := person.addEvents(before); err != nil {
 		return nil, err
 	}
+	person.addBlockedName()
 	person.addSeats()
 	person.addAccounts()
 	person.addPredictions(product)
@@ -65,6 +65,9 @@ func (s *service) getPerson(c *call) (any, error) {
 // addBlockedName adds the login or address under which an administrator has blocked the person, or will.
 func (s *summary) addBlockedName() {
 	blocks := s.view.BlocksOnUser(s.call.customer, s.Name)
+	if !s.isCaller && len(s.recentCheckouts) == 0 {
+		blocks = s.view.ForCustomer(s.call.customer).VisibleBlocks(s.Name)
+	}
 	for _, block := range blocks {
 		name := block.User
 		if base.IsErased(name) { // the block still matches by its hash

@@ -67,7 +67,7 @@ var access = map[string]string{
 	"declareDark": "o", "getExposure": "oa", "listPrices": "oa", "putPrice": "o", "observeServer": "ow",
 	"getLogCursor": "ow",
 	"limitToken":   "ou", "listShares": "osua", "putShare": "o", "removeShare": "o", "showPerson": "oa",
-	"blockPerson": "ou", "unblockPerson": "ou", "listBlocks": "oua",
+	"renamePerson": "ou", "blockPerson": "ou", "unblockPerson": "ou", "listBlocks": "oua",
 	"forgetPerson": "ou", "getReport": "osuar",
 	"listTokens": "oua", "getToken": "oua", "createToken": "ou", "bootstrapTokens": "o", "revokeToken": "ou",
 	"listContracts": "ouav", "getContract": "ouav", "getContractTotals": "ouav", "getContractUsage": "ouav",
@@ -99,7 +99,7 @@ var access = map[string]string{
 
 // unscoped lists the operations that a role may use regardless of its scope.
 var unscoped = []string{
-	"forgetPerson", "blockPerson", "unblockPerson", "listBlocks",
+	"forgetPerson", "renamePerson", "blockPerson", "unblockPerson", "listBlocks",
 	"listEndpoints", "getStatus", "getKeys", "getPrincipal",
 }
 

@@ -132,6 +132,7 @@ var routes = []route{
 	{method: "GET", path: "/v1/person", kind: read, right: roles.MayListSeats, personal: true, params: []string{"name", "product", "before", "consistency", "min_index"}, handle: (*service).getPerson},
 	{method: "POST", path: "/v1/people/block", kind: write, right: roles.MayBlockPeople, body: requiredBody, params: []string{"customer", "starts", "dry_run"}, handle: (*service).blockPerson},
 	{method: "POST", path: "/v1/people/unblock", kind: write, right: roles.MayBlockPeople, body: requiredBody, params: []string{"customer", "dry_run"}, handle: (*service).unblockPerson},
+	{method: "POST", path: "/v1/people/rename", kind: write, right: roles.MayBlockPeople, body: requiredBody, params: []string{"customer", "dry_run"}, handle: (*service).renamePerson},
 	{method: "GET", path: "/v1/people/blocked", kind: read, right: roles.MayReadGroups, params: []string{"after", "limit", "customer", "consistency", "min_index"}, handle: (*service).listBlocks},
 	{method: "GET", path: "/v1/pools", kind: read, right: roles.MayList, params: []string{"contract", "customer", "search", "full", "after", "limit", "consistency", "min_index"}, handle: (*service).listPools},
 	{method: "POST", path: "/v1/pools", kind: write, large: true, right: roles.MayManagePools, body: requiredBody, params: []string{"dry_run"}, handle: (*service).createPool},

@@ -175,6 +175,7 @@ var samples = map[string]request{
 
 	"blockPerson":   {method: "POST", path: "/v1/people/block", body: `{"name":"zoe@acme.example"}`},
 	"unblockPerson": {method: "POST", path: "/v1/people/unblock", body: `{"name":"left@acme.example"}`},
+	"renamePerson":  {method: "POST", path: "/v1/people/rename", body: `{"name":"lee","new_name":"roy"}`},
 	"listBlocks":    {method: "GET", path: "/v1/people/blocked?after=0&limit=10"},
 
 	"listTokens": {method: "GET", path: "/v1/tokens?after=0&limit=10"},

@@ -188,11 +188,15 @@ func (s *service) createToken(c *call) (any, error) {
 	if err := s.bindTokenToVendor(c, command); err != nil {
 		return nil, err
 	}
+	before := s.Node.View()
 	token, err := s.commitNewToken(c, command, asKey)
 	if err != nil {
 		return nil, err
 	}
 	token.Warnings = warnings.AfterCreateToken(s.Node.View(), c.principal, token, command.ExpiryMs != requestedMs)
+	if token.Site == "" {
+		token.Warnings = append(token.Warnings, warnings.NewlyHosted(before, token.Customer)...)
+	}
 	return token, nil
 }
 

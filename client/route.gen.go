@@ -123,6 +123,7 @@ const (
 	routeGetPerson          route = "GET /v1/person"
 	routeBlockPerson        route = "POST /v1/people/block"
 	routeUnblockPerson      route = "POST /v1/people/unblock"
+	routeRenamePerson       route = "POST /v1/people/rename"
 	routeListBlocks         route = "GET /v1/people/blocked"
 	routeListPools          route = "GET /v1/pools"
 	routeCreatePool         route = "POST /v1/pools"
@@ -605,6 +606,11 @@ func (c *Client) LogCursor(ctx context.Context, server string, options ...ReadOp
 // UnblockPerson lifts or cancels a person's block, but doesn't give back their tokens, reservations or named-user licenses.
 func (c *Client) UnblockPerson(ctx context.Context, name string) (*Answer[apiv1.BlockChange], error) {
 	return call[apiv1.BlockChange](ctx, c, routeUnblockPerson.write(ctx).with(apiv1.PersonName{Name: name}).ofCustomer(ctx))
+}
+
+// RenamePerson gives a person a new name in access rules, groups, tokens, instances and blocks (rule R9).
+func (c *Client) RenamePerson(ctx context.Context, rename apiv1.PersonRename) (*Answer[apiv1.PersonRenamed], error) {
+	return call[apiv1.PersonRenamed](ctx, c, routeRenamePerson.write(ctx).with(rename).ofCustomer(ctx))
 }
 
 // Blocks lists one page of the people who are or will be blocked (rule R7). after is the previous page's Next,

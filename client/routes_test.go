@@ -146,6 +146,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.RenameVendor(ctx, "first", "themis")), second(c.RemoveVendor(ctx, "north")),
 		second(c.Shares(ctx, "acme", read...)), second(c.PutShare(ctx, "acme", "lyon", apiv1.ShareChange{})),
 		second(c.RemoveShare(ctx, "acme", "lyon")),
+		second(c.RenamePerson(ctx, apiv1.PersonRename{Name: "lee", NewName: "roy"})),
 		second(c.BlockPerson(ctx, "ann")), second(c.UnblockPerson(ctx, "ann")), second(c.Blocks(ctx, "0", read...)),
 		second(c.Person(ctx, "ann", io.Discard, read...)), second(c.ForgetPerson(ctx, "ann")),
 		second(c.Denials(ctx, client.DenialQuery{Pool: "design", Unserved: true, Limit: 5}, read...)),

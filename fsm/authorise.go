@@ -48,6 +48,9 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 	if moves := body.GetMoveSeats(); moves != nil {
 		return v.authoriseMoves(p, moves)
 	}
+	if rename := body.GetRenamePerson(); rename != nil {
+		return v.authoriseRename(p, rename)
+	}
 	if outlivesToken(p, body) {
 		return Denied, "a token that expires can't export a private key, or create a token that outlives it"
 	}
@@ -202,8 +205,15 @@ func (v *View) authoriseClientForUser(p roles.Principal, t target, user string) 
 // isOwnUser reports whether the user of a target is the principal's user.
 func (v *View) isOwnUser(p roles.Principal, t target, user string) bool {
 	own := plain.Lower(p.Scope.User)
-	return user == own || slices.Contains(p.Users, user) ||
+	return user == own || slices.Contains(p.Users, user) || v.isFormerUser(p, t, user) ||
 		v.IsRequestFor(own, &fsmpb.Checkout{User: user, Pool: t.pool, Product: t.product, Choice: t.poolChoice})
+}
+
+// isFormerUser reports whether a target is a seat that the principal got before its user was renamed (rule R9).
+func (v *View) isFormerUser(p roles.Principal, t target, user string) bool {
+	token, pool := v.TokenOfActor(p.Actor()), v.PoolDefinition(t.pool)
+	wasUser := func(name string) bool { return slices.Contains(token.FormerUsers, person.Hash(name)) }
+	return t.needsHandle && token != nil && pool != nil && slices.ContainsFunc(pool.Domain().Spellings(user), wasUser)
 }
 
 // IsRequestFor reports whether a request's user is certainly the named person, in each pool that could serve it
@@ -477,17 +487,17 @@ func heldTicketTarget[C interface{ GetTicket() uint64 }](_ *View, cmd C) target 
 }
 
 // borrowTarget returns the pool and the user of a borrow token. That is no API token, but the signed proof of a seat
-// that was borrowed for offline use.
+// that was borrowed for offline use, which serves as its handle.
 func borrowTarget[C interface{ GetToken() string }](v *View, cmd C) target {
 	b, err := signed.VerifyBorrow(cmd.GetToken(), v.Meta.SigningKeys)
 	if err != nil {
 		return invalidDocumentTarget()
 	}
 	if v.PoolDefinition(b.Pool) == nil {
-		// The pool was deleted, or lost in a restore, so no scope covers it. The signed token serves as the handle.
+		// The pool was deleted, or lost in a restore, so no scope covers it.
 		return target{needsHandle: true}
 	}
-	return target{pool: b.Pool, user: b.User}
+	return target{pool: b.Pool, user: b.User, needsHandle: true}
 }
 
 func groupTarget(_ *View, cmd *fsmpb.ChangeGroup) target { return target{customer: cmd.GetCustomer()} }

@@ -145,6 +145,8 @@ func init() {
 		requires(roles.MayForget, personTarget).minRulesFunc(rulesForForgetting)
 	register((*body).GetBlockPerson, (*State).blockPerson).
 		requires(roles.MayBlockPeople, blockTarget).minRulesFunc(rulesForBlock)
+	// View.Authorise authorises a RenamePerson by what it would change.
+	register((*body).GetRenamePerson, (*State).renamePerson).minRules(rules.Revision9)
 
 	// Notifications.
 	register((*body).GetPutWebhook, (*notices.State).PutWebhook).minRulesFunc(notices.RulesForWebhook).

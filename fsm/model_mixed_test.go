@@ -293,7 +293,19 @@ func (m *mixedRun) touchTicket(t *rapid.T) {
 // administer draws one of the rarer commands that touch many rows at once.
 func (m *mixedRun) administer(t *rapid.T) {
 	switch Pick(t, "what", "group", "move", "group", "forget", "dark", "clock", "restore", "group", "price", "suspend",
-		"resume", "resume", "apply", "block", "unblock", "schedule", "schedule") {
+		"resume", "resume", "apply", "block", "unblock", "schedule", "schedule", "domain", "domain", "rename") {
+	case "domain":
+		domain := new(Pick(t, "login domain", "x.org", "z.org", ""))
+		if OneIn(t, 3, "of the customer") {
+			m.step(CustomerBody(&fsmpb.ChangeCustomer{Customer: "ACME", LoginDomain: domain}))
+		} else {
+			m.step(LoginDomainBody(*domain))
+		}
+	case "rename":
+		people := rapid.Permutation([]string{"ann@x.org", "bob", "ann", "dan@x.org"}).Draw(t, "old and new name")
+		m.step(RenamePersonBody(&fsmpb.RenamePerson{
+			User: people[0], NewName: people[1], Customer: Pick(t, "customer", "", "ACME"), SamePerson: true,
+		}))
 	case "schedule":
 		wait := Pick(t, "wait", 0, time.Millisecond, 30*time.Second, 10*time.Minute, 36*time.Hour)
 		m.step(BlockFromBody(Pick(t, "person", "ann@x.org", "bob"), m.Now.Add(wait)))

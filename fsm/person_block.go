@@ -40,14 +40,12 @@ const (
 // blockPerson blocks a person now or from a date, or lifts the block (rules R7, R8).
 func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusal) {
 	err := cmp.Or(
-		plain.CheckLine("name", cmd.User),
-		plain.ErrorIf(base.IsErased(cmd.User), "name: it stands for an erased name; use the person's real name"),
-		plain.CheckRange("number of spellings", uint64(len(cmd.Users)), 0, maxSpellings),
-		plain.CheckEach("spellings", cmd.Users, plain.CheckLine),
+		checkPersonName(cmd.User, cmd.Users),
 		plain.ErrorIf(cmd.StartsMs < 0 || cmd.StartsMs > base.MaxDateMs, "starts: it is not between 1970 and 9900"),
-		plain.ErrorIf(cmd.StartsMs != 0 && cmd.Lift, "starts: a block can only be lifted at once"),
-		plain.ErrorIf(cmd.Customer != "" && !cmd.Lift && len(s.CustomerContracts(cmd.Customer)) == 0,
-			"customer: no contract has the customer %.80q", cmd.Customer))
+		plain.ErrorIf(cmd.StartsMs != 0 && cmd.Lift, "starts: a block can only be lifted at once"))
+	if !cmd.Lift {
+		err = cmp.Or(err, s.checkCustomerExists(cmd.Customer))
+	}
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
@@ -77,6 +75,26 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusal
 	}
 	return &fsmpb.Outcome_Block{Block: pass.result}, nil
+}
+
+func checkPersonName(name string, spellings []string) error {
+	return cmp.Or(
+		plain.CheckLine("name", name),
+		plain.ErrorIf(base.IsErased(name), "name: it stands for an erased name; use the person's real name"),
+		plain.CheckRange("number of spellings", uint64(len(spellings)), 0, maxSpellings),
+		plain.CheckEach("spellings", spellings, plain.CheckLine),
+	)
+}
+
+func (t *tables) checkCustomerExists(customer string) error {
+	return plain.ErrorIf(customer != "" && len(t.CustomerContracts(customer)) == 0,
+		"customer: no contract has the customer %.80q", customer)
+}
+
+// blocksOnFormerNames returns the blocks that a rename has tied to that of a person's present name (rule R9).
+func (b *blockPass) blocksOnFormerNames(hash string) []*accounts.Block {
+	isFormer := func(x *accounts.Block) bool { return x.RenamedTo == hash && x.Hash != hash && !b.needsOperator(x) }
+	return slices.Collect(lists.Where(store.RowsWithPrefix(b.BlockTable, accounts.BlockKey(b.customer, "")), isFormer))
 }
 
 // findBlock returns a person's block, or nil, and the name under which it is stored. With a login domain, that may be
@@ -191,6 +209,18 @@ func (b *blockPass) storeBlockRecords(user string, record *fsmpb.BlockRecord, ol
 		next.ByOperator = old != nil && old.ByOperator || b.contracts().SentByOperator()
 		b.accounts().SetBlock(next)
 	}
+	if old == nil {
+		return
+	}
+
+	for _, former := range b.blocksOnFormerNames(old.Hash) {
+		if former.Scheduled() {
+			next := store.Clone(former.BlockRecord)
+			next.SinceMs, next.StartsMs = record.SinceMs, record.StartsMs
+			b.accounts().SetBlock(next)
+		}
+		b.spellings = append(b.spellings, former.User)
+	}
 }
 
 // needsOperator reports whether the sender is a customer, and so may neither lift nor postpone an operator's block.
@@ -221,6 +251,9 @@ func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 func (b *blockPass) liftBlock(user string, old *accounts.Block) *fsmpb.Refusal {
 	if old == nil || b.needsOperator(old) { // a customer gets the same answer as if there were no block
 		return refusals.New(refusals.BlockNotFound, "user", user, "customer", b.customer)
+	}
+	for _, former := range b.blocksOnFormerNames(old.Hash) {
+		b.spellings = append(b.spellings, former.User)
 	}
 	// Only fill in result.Instances, which tells the administrator where accounts stay blocked. blockAccounts finds the
 	// accounts through the block records, so it must run before they are deleted. It blocks nothing new.

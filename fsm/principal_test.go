@@ -40,7 +40,7 @@ var mayPropose = map[string]string{
 	"checkout": "osc", "renew": "osc", "check_in": "osc", "convert_project": "osc", "keep_ticket": "osc",
 	"claim_offer": "osc", "leave_queue": "osc", "bulk": "osc", "put_pools": "os",
 	// Any caller may report a setback or leave an audit row for a read.
-	"block_person": "o",
+	"block_person": "o", "rename_person": "o",
 	"note_setback": "osaicv", "note_access": "osaicv", "put_share": "o", "limit_token": "o", "forget_person": "o",
 	"change_group": "o", "declare_dark": "o", "set_clock": "o", "block_dormant": "osi", "put_dormancy_rule": "osi", "exempt_account": "osi",
 	// Authorise lets an invalid license key or borrow token pass, because the state machine refuses it.

@@ -191,6 +191,7 @@ const (
 	CodeOutcomeUnknown         Code = "outcome_unknown"
 	CodeOverloaded             Code = "overloaded"
 	CodePersonBlocked          Code = "person_blocked"
+	CodePersonExists           Code = "person_exists"
 	CodePersonHasRole          Code = "person_has_role"
 	CodePersonHasSeats         Code = "person_has_seats"
 	CodePoolChanged            Code = "pool_changed"
@@ -218,6 +219,7 @@ const (
 	CodeQueueFull              Code = "queue_full"
 	CodeRateLimited            Code = "rate_limited"
 	CodeReleaseNotCovered      Code = "release_not_covered"
+	CodeRenameNeedsOperator    Code = "rename_needs_operator"
 	CodeReportMissing          Code = "report_missing"
 	CodeRequestClosed          Code = "request_closed"
 	CodeRequestLimitReached    Code = "request_limit_reached"
@@ -467,6 +469,8 @@ func (e Code) Valid() bool {
 		return true
 	case CodePersonBlocked:
 		return true
+	case CodePersonExists:
+		return true
 	case CodePersonHasRole:
 		return true
 	case CodePersonHasSeats:
@@ -520,6 +524,8 @@ func (e Code) Valid() bool {
 	case CodeRateLimited:
 		return true
 	case CodeReleaseNotCovered:
+		return true
+	case CodeRenameNeedsOperator:
 		return true
 	case CodeReportMissing:
 		return true
@@ -1490,6 +1496,12 @@ type BlockChange struct {
 	// Leases The number of revoked leases.
 	Leases uint64 `json:"leases"`
 	Name   string `json:"name"`
+
+	// NamedUsers The names that the person has in those instances.
+	NamedUsers []string `json:"named_users,omitempty"`
+
+	// OtherNames The other logins and addresses that the block reaches, as far as licet knows them.
+	OtherNames []string `json:"other_names,omitempty"`
 
 	// Pools The pools that had a reservation for the person.
 	Pools []string `json:"pools,omitempty"`
@@ -3966,6 +3978,36 @@ type PersonRecord struct {
 	Time *time.Time `json:"time,omitempty"`
 }
 
+// PersonRename Example: {"name":"ann.lee@acme.example","new_name":"ann.roy@acme.example"}
+type PersonRename struct {
+	// Name The old login or e-mail address.
+	Name    string `json:"name"`
+	NewName string `json:"new_name"`
+
+	// SamePerson Confirms that whatever has the new name already is this person's.
+	SamePerson bool `json:"same_person,omitempty"`
+}
+
+// PersonRenamed The names of the objects that a rename has changed. Each list has up to 1,000 entries.
+//
+// Example: {"name":"ann.lee@acme.example","new_name":"ann.roy@acme.example","pools":["design"]}
+type PersonRenamed struct {
+	// Blocked True if the new name has got the old one's block or last day.
+	Blocked   bool     `json:"blocked,omitempty"`
+	Groups    []string `json:"groups,omitempty"`
+	Instances []string `json:"instances,omitempty"`
+	Name      string   `json:"name"`
+	NewName   string   `json:"new_name"`
+	Pools     []string `json:"pools,omitempty"`
+
+	// Tickets The number of tickets that have ended.
+	Tickets uint64   `json:"tickets,omitempty"`
+	Tokens  []string `json:"tokens,omitempty"`
+
+	// Warnings Sentences about what keeps working, and about what is left for you to do.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
 // PersonSummary Example: {"chances":[],"events":[],"leases":[],"more":false,"name":"ann@acme.example","since":"2026-05-01T12:00:00Z","tickets":[]}
 type PersonSummary struct {
 	// Accounts The person's named-user records, in the instances that you may read.
@@ -5454,6 +5496,9 @@ type Synced struct {
 
 	// Results The result for each user, in the order of the list.
 	Results []SyncResult `json:"results"`
+
+	// Warnings Sentences about what still has a renamed user's old name.
+	Warnings []string `json:"warnings,omitempty"`
 }
 
 // TakenBackup A backup that somebody downloaded.
@@ -7999,6 +8044,21 @@ type ForgetPersonParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// RenamePersonParams defines parameters for RenamePerson.
+type RenamePersonParams struct {
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ShowPersonParams defines parameters for ShowPerson.
 type ShowPersonParams struct {
 	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
@@ -8883,6 +8943,9 @@ type BlockPersonJSONRequestBody = PersonName
 
 // ForgetPersonJSONRequestBody defines body for ForgetPerson for application/json ContentType.
 type ForgetPersonJSONRequestBody = PersonName
+
+// RenamePersonJSONRequestBody defines body for RenamePerson for application/json ContentType.
+type RenamePersonJSONRequestBody = PersonRename
 
 // ShowPersonJSONRequestBody defines body for ShowPerson for application/json ContentType.
 type ShowPersonJSONRequestBody = PersonName

@@ -648,4 +648,5 @@ schemas:
           The zero-based positions in the list of the users who were renamed. `results` says what else happened to them.
         type: array
         items: {type: integer, format: uint32, minimum: 0}
+      warnings: {type: array, items: {type: string}, description: Sentences about what still has a renamed user's old name.}
     example: {results: [unchanged, created_blocked], active: {primary: 15}, blocked: {primary: 1}, missing: [], missing_total: 0}

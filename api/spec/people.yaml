@@ -91,6 +91,21 @@ routes:
     problems: [block_not_found, unsupported]
     client: UnblockPerson(name string)
 
+  - route: POST /v1/people/rename
+    operationId: renamePerson
+    kinds: [write, MayBlockPeople]
+    summary: Gives a person a new name in access rules, groups, tokens, instances and blocks (rule R9).
+    description: >-
+      Blocks and exclusions also keep the old name. Without `customer`, no hosted customer's objects change. A repeated
+      request changes nothing.
+    parameters: [OfCustomer]
+    body: {schema: PersonRename}
+    responses:
+      200: {description: What has the new name., schema: PersonRenamed}
+    problems: [person_exists, rename_needs_operator, person_has_role, person_blocked, block_of_self,
+      last_operator_token, block_limit_reached, group_limit_reached, customer_limit_reached, invalid, unsupported]
+    client: RenamePerson(rename apiv1.PersonRename)
+
   - route: GET /v1/people/blocked
     operationId: listBlocks
     kinds: [read, MayReadGroups]
@@ -141,6 +156,9 @@ schemas:
       tickets: {type: integer, format: uint64, minimum: 0, description: The number of cancelled tickets and offers.}
       instances: {type: array, items: {type: string},
         description: The names of the instances in which the person is blocked as a named user.}
+      named_users: {type: array, items: {type: string}, description: The names that the person has in those instances.}
+      other_names: {type: array, items: {type: string},
+        description: "The other logins and addresses that the block reaches, as far as licet knows them."}
       tokens: {type: array, items: {type: string}, description: The names of the revoked tokens.}
       pools: {type: array, items: {type: string}, description: The pools that had a reservation for the person.}
       kept_leases: {type: array, items: Lease,
@@ -149,6 +167,29 @@ schemas:
       warnings: {type: array, items: {type: string},
         description: "Sentences about what keeps working, and about what is left for you to do."}
     example: {name: zoe@acme.example, leases: 1, tickets: 0, pools: [design]}
+
+  PersonRename:
+    required: [name, new_name]
+    properties:
+      name: {type: string, minLength: 1, maxLength: 254, description: The old login or e-mail address.}
+      new_name: {type: string, minLength: 1, maxLength: 254}
+      same_person: {type: boolean, description: Confirms that whatever has the new name already is this person's.}
+    example: {name: ann.lee@acme.example, new_name: ann.roy@acme.example}
+
+  PersonRenamed:
+    description: The names of the objects that a rename has changed. Each list has up to 1,000 entries.
+    required: [name, new_name]
+    properties:
+      name: {type: string}
+      new_name: {type: string}
+      pools: {type: array, items: {type: string}}
+      groups: {type: array, items: {type: string}}
+      tokens: {type: array, items: {type: string}}
+      instances: {type: array, items: {type: string}}
+      blocked: {type: boolean, description: True if the new name has got the old one's block or last day.}
+      tickets: {type: integer, format: uint64, minimum: 0, description: The number of tickets that have ended.}
+      warnings: {like: BlockChange}
+    example: {name: ann.lee@acme.example, new_name: ann.roy@acme.example, pools: [design]}
 
   Found:
     description: Search results. Each list has at most 25 entries, best match first.

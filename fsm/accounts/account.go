@@ -226,11 +226,6 @@ func (t *Tables) InstanceAccounts(serial uint64) iter.Seq[*Account] {
 	return store.RowsWithPrefix(t.AccountTable, AccountKey(serial, ""))
 }
 
-// AddressesOfLogin yields the accounts of an instance that are named "login@DOMAIN", with any domain.
-func (t *Tables) AddressesOfLogin(serial uint64, login string) iter.Seq[*Account] {
-	return store.RowsWithPrefix(t.AccountTable, AccountKey(serial, login+"@"))
-}
-
 // A command's ScimArea is the area whose SCIM address an identity provider has called (see provision.go). It is empty
 // for all other callers.
 

@@ -353,6 +353,7 @@ type Body struct {
 	//	*Body_NoteAccess
 	//	*Body_ForgetPerson
 	//	*Body_SetClock
+	//	*Body_RenamePerson
 	//	*Body_BlockDormant
 	//	*Body_PutDormancyRule
 	//	*Body_ExemptAccount
@@ -1041,6 +1042,15 @@ func (x *Body) GetSetClock() *SetClock {
 	return nil
 }
 
+func (x *Body) GetRenamePerson() *RenamePerson {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_RenamePerson); ok {
+			return x.RenamePerson
+		}
+	}
+	return nil
+}
+
 func (x *Body) GetBlockDormant() *BlockDormant {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_BlockDormant); ok {
@@ -1392,6 +1402,10 @@ type Body_SetClock struct {
 	SetClock *SetClock `protobuf:"bytes,104,opt,name=set_clock,json=setClock,proto3,oneof"`
 }
 
+type Body_RenamePerson struct {
+	RenamePerson *RenamePerson `protobuf:"bytes,105,opt,name=rename_person,json=renamePerson,proto3,oneof"`
+}
+
 type Body_BlockDormant struct {
 	BlockDormant *BlockDormant `protobuf:"bytes,110,opt,name=block_dormant,json=blockDormant,proto3,oneof"`
 }
@@ -1561,6 +1575,8 @@ func (*Body_NoteAccess) isBody_Kind() {}
 func (*Body_ForgetPerson) isBody_Kind() {}
 
 func (*Body_SetClock) isBody_Kind() {}
+
+func (*Body_RenamePerson) isBody_Kind() {}
 
 func (*Body_BlockDormant) isBody_Kind() {}
 
@@ -2680,6 +2696,7 @@ type Outcome struct {
 	//	*Outcome_Observed
 	//	*Outcome_Borrow
 	//	*Outcome_Block
+	//	*Outcome_Renamed
 	//	*Outcome_Group
 	//	*Outcome_Dark
 	//	*Outcome_StandbyKept
@@ -3014,6 +3031,15 @@ func (x *Outcome) GetBlock() *BlockChanged {
 	return nil
 }
 
+func (x *Outcome) GetRenamed() *PersonRenamed {
+	if x != nil {
+		if x, ok := x.Result.(*Outcome_Renamed); ok {
+			return x.Renamed
+		}
+	}
+	return nil
+}
+
 func (x *Outcome) GetGroup() *GroupChanged {
 	if x != nil {
 		if x, ok := x.Result.(*Outcome_Group); ok {
@@ -3238,6 +3264,10 @@ type Outcome_Block struct {
 	Block *BlockChanged `protobuf:"bytes,47,opt,name=block,proto3,oneof"`
 }
 
+type Outcome_Renamed struct {
+	Renamed *PersonRenamed `protobuf:"bytes,48,opt,name=renamed,proto3,oneof"`
+}
+
 type Outcome_Group struct {
 	Group *GroupChanged `protobuf:"bytes,160,opt,name=group,proto3,oneof"`
 }
@@ -3339,6 +3369,8 @@ func (*Outcome_Observed) isOutcome_Result() {}
 func (*Outcome_Borrow) isOutcome_Result() {}
 
 func (*Outcome_Block) isOutcome_Result() {}
+
+func (*Outcome_Renamed) isOutcome_Result() {}
 
 func (*Outcome_Group) isOutcome_Result() {}
 
@@ -6566,7 +6598,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04site\x18\f \x01(\tR\x04site\x12\x1d\n" +
 	"\n" +
-	"may_recall\x18\r \x01(\bR\tmayRecall\"\xbb(\n" +
+	"may_recall\x18\r \x01(\bR\tmayRecall\"\xfe(\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -6655,6 +6687,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"noteAccess\x12A\n" +
 	"\rforget_person\x18g \x01(\v2\x1a.licet.fsm.v1.ForgetPersonH\x00R\fforgetPerson\x125\n" +
 	"\tset_clock\x18h \x01(\v2\x16.licet.fsm.v1.SetClockH\x00R\bsetClock\x12A\n" +
+	"\rrename_person\x18i \x01(\v2\x1a.licet.fsm.v1.RenamePersonH\x00R\frenamePerson\x12A\n" +
 	"\rblock_dormant\x18n \x01(\v2\x1a.licet.fsm.v1.BlockDormantH\x00R\fblockDormant\x12K\n" +
 	"\x11put_dormancy_rule\x18o \x01(\v2\x1d.licet.fsm.v1.PutDormancyRuleH\x00R\x0fputDormancyRule\x12D\n" +
 	"\x0eexempt_account\x18p \x01(\v2\x1b.licet.fsm.v1.ExemptAccountH\x00R\rexemptAccount\x12?\n" +
@@ -6751,7 +6784,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x14_missed_per_thousandB\x13\n" +
 	"\x11_job_wait_minutesB\v\n" +
 	"\t_currencyB\x0f\n" +
-	"\r_login_domain\"\xd4\x14\n" +
+	"\r_login_domain\"\x8d\x15\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -6789,7 +6822,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\aproject\x18, \x01(\v2\x1b.licet.fsm.v1.ProjectStatusH\x00R\aproject\x124\n" +
 	"\bobserved\x18- \x01(\v2\x16.licet.fsm.v1.ObservedH\x00R\bobserved\x124\n" +
 	"\x06borrow\x18. \x01(\v2\x1a.licet.fsm.v1.BorrowStatusH\x00R\x06borrow\x122\n" +
-	"\x05block\x18/ \x01(\v2\x1a.licet.fsm.v1.BlockChangedH\x00R\x05block\x123\n" +
+	"\x05block\x18/ \x01(\v2\x1a.licet.fsm.v1.BlockChangedH\x00R\x05block\x127\n" +
+	"\arenamed\x180 \x01(\v2\x1b.licet.fsm.v1.PersonRenamedH\x00R\arenamed\x123\n" +
 	"\x05group\x18\xa0\x01 \x01(\v2\x1a.licet.fsm.v1.GroupChangedH\x00R\x05group\x12-\n" +
 	"\x04dark\x18\x8c\x01 \x01(\v2\x16.licet.fsm.v1.DarkSiteH\x00R\x04dark\x12@\n" +
 	"\fstandby_kept\x18\xdc\x01 \x01(\v2\x1a.licet.fsm.v1.AnchorStatusH\x00R\vstandbyKept\x12K\n" +
@@ -7215,75 +7249,77 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*NoteAccess)(nil),            // 96: licet.fsm.v1.NoteAccess
 	(*ForgetPerson)(nil),          // 97: licet.fsm.v1.ForgetPerson
 	(*SetClock)(nil),              // 98: licet.fsm.v1.SetClock
-	(*BlockDormant)(nil),          // 99: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 100: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 101: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 102: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 103: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 104: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 105: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 106: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 107: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 108: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 109: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 110: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 111: licet.fsm.v1.RiskRecord
-	(*AccountStatus)(nil),         // 112: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 113: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 114: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 115: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 116: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 117: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 118: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 119: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 120: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 121: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 122: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 123: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 124: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 125: licet.fsm.v1.BlockChanged
-	(*GroupChanged)(nil),          // 126: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 127: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 128: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 129: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 130: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 131: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 132: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 133: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 134: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 135: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 136: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 137: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 138: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 139: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 140: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 141: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 142: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 143: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 144: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 145: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 146: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 147: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 148: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 149: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 150: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 151: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 152: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 153: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 154: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 155: licet.fsm.v1.BlockRecord
-	(*ToldRecord)(nil),            // 156: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 157: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 158: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 159: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 160: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 161: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 162: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 163: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 164: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 165: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 166: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 167: licet.fsm.v1.Sale
+	(*RenamePerson)(nil),          // 99: licet.fsm.v1.RenamePerson
+	(*BlockDormant)(nil),          // 100: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 101: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 102: licet.fsm.v1.ExemptAccount
+	(*AdmitVendor)(nil),           // 103: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 104: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 105: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 106: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 107: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 108: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 109: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 110: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 111: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 112: licet.fsm.v1.RiskRecord
+	(*AccountStatus)(nil),         // 113: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 114: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 115: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 116: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 117: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 118: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 119: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 120: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 121: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 122: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 123: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 124: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 125: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 126: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 127: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 128: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 129: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 130: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 131: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 132: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 133: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 134: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 135: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 136: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 137: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 138: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 139: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 140: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 141: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 142: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 143: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 144: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 145: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 146: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 147: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 148: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 149: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 150: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 151: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 152: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 153: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 154: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 155: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 156: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 157: licet.fsm.v1.BlockRecord
+	(*ToldRecord)(nil),            // 158: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 159: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 160: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 161: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 162: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 163: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 164: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 165: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 166: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 167: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 168: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 169: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -7358,154 +7394,156 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	96,  // 69: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
 	97,  // 70: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
 	98,  // 71: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	99,  // 72: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	100, // 73: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	101, // 74: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	102, // 75: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	103, // 76: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	104, // 77: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	105, // 78: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
-	2,   // 79: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	106, // 80: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	18,  // 81: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	107, // 82: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	108, // 83: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	108, // 84: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	108, // 85: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	108, // 86: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	23,  // 87: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	109, // 88: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	61,  // 89: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	20,  // 90: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	20,  // 91: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	110, // 92: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	110, // 93: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	111, // 94: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
-	25,  // 95: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	26,  // 96: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	18,  // 97: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	27,  // 98: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	22,  // 99: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	112, // 100: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	113, // 101: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	114, // 102: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	115, // 103: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	116, // 104: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	117, // 105: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	118, // 106: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	119, // 107: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	120, // 108: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	121, // 109: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	122, // 110: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	123, // 111: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	124, // 112: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	125, // 113: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	126, // 114: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	127, // 115: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	128, // 116: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	129, // 117: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	130, // 118: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	131, // 119: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	132, // 120: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	133, // 121: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	134, // 122: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	135, // 123: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	136, // 124: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	137, // 125: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	138, // 126: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	139, // 127: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	140, // 128: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	141, // 129: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	110, // 130: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	38,  // 131: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	142, // 132: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	18,  // 133: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	21,  // 134: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	117, // 135: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	136, // 136: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	130, // 137: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	134, // 138: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	108, // 139: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	108, // 140: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	19,  // 141: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	24,  // 142: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	108, // 143: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	38,  // 144: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	108, // 145: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	108, // 146: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	108, // 147: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	139, // 148: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	139, // 149: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	139, // 150: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	125, // 151: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
-	29,  // 152: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	34,  // 153: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	38,  // 154: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	40,  // 155: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	33,  // 156: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	142, // 157: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	143, // 158: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	116, // 159: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	144, // 160: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	145, // 161: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	135, // 162: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	110, // 163: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	146, // 164: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	147, // 165: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	148, // 166: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	149, // 167: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	150, // 168: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	151, // 169: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	152, // 170: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	153, // 171: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	154, // 172: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	155, // 173: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	130, // 174: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	133, // 175: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	134, // 176: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	156, // 177: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	42,  // 178: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	157, // 179: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	158, // 180: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	136, // 181: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	130, // 182: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	159, // 183: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	160, // 184: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	161, // 185: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	162, // 186: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	34,  // 187: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	141, // 188: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	18,  // 189: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	163, // 190: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	32,  // 191: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	164, // 192: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	165, // 193: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	30,  // 194: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	31,  // 195: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	34,  // 196: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	166, // 197: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	37,  // 198: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	34,  // 199: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	35,  // 200: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	108, // 201: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	107, // 202: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	167, // 203: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	108, // 204: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	36,  // 205: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	36,  // 206: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	108, // 207: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	108, // 208: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	108, // 209: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	108, // 210: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	108, // 211: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	39,  // 212: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	108, // 213: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	23,  // 214: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	215, // [215:215] is the sub-list for method output_type
-	215, // [215:215] is the sub-list for method input_type
-	215, // [215:215] is the sub-list for extension type_name
-	215, // [215:215] is the sub-list for extension extendee
-	0,   // [0:215] is the sub-list for field type_name
+	99,  // 72: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
+	100, // 73: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	101, // 74: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	102, // 75: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	103, // 76: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	104, // 77: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	105, // 78: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	106, // 79: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	2,   // 80: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	107, // 81: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	18,  // 82: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	108, // 83: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	109, // 84: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	109, // 85: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	109, // 86: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	109, // 87: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	23,  // 88: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	110, // 89: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	61,  // 90: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	20,  // 91: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	20,  // 92: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	111, // 93: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	111, // 94: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	112, // 95: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	25,  // 96: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	26,  // 97: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	18,  // 98: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	27,  // 99: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	22,  // 100: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	113, // 101: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	114, // 102: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	115, // 103: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	116, // 104: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	117, // 105: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	118, // 106: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	119, // 107: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	120, // 108: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	121, // 109: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	122, // 110: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	123, // 111: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	124, // 112: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	125, // 113: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	126, // 114: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	127, // 115: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	128, // 116: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	129, // 117: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	130, // 118: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	131, // 119: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	132, // 120: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	133, // 121: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	134, // 122: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	135, // 123: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	136, // 124: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	137, // 125: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	138, // 126: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	139, // 127: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	140, // 128: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	141, // 129: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	142, // 130: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	143, // 131: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	111, // 132: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	38,  // 133: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	144, // 134: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	18,  // 135: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	21,  // 136: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	118, // 137: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	138, // 138: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	132, // 139: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	136, // 140: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	109, // 141: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	109, // 142: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	19,  // 143: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	24,  // 144: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	109, // 145: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	38,  // 146: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	109, // 147: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	109, // 148: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	109, // 149: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	141, // 150: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	141, // 151: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	141, // 152: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	126, // 153: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	29,  // 154: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	34,  // 155: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	38,  // 156: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	40,  // 157: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	33,  // 158: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	144, // 159: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	145, // 160: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	117, // 161: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	146, // 162: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	147, // 163: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	137, // 164: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	111, // 165: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	148, // 166: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	149, // 167: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	150, // 168: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	151, // 169: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	152, // 170: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	153, // 171: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	154, // 172: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	155, // 173: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	156, // 174: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	157, // 175: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	132, // 176: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	135, // 177: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	136, // 178: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	158, // 179: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	42,  // 180: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	159, // 181: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	160, // 182: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	138, // 183: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	132, // 184: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	161, // 185: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	162, // 186: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	163, // 187: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	164, // 188: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	34,  // 189: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	143, // 190: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	18,  // 191: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	165, // 192: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	32,  // 193: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	166, // 194: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	167, // 195: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	30,  // 196: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	31,  // 197: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	34,  // 198: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	168, // 199: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	37,  // 200: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	34,  // 201: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	35,  // 202: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	109, // 203: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	108, // 204: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	169, // 205: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	109, // 206: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	36,  // 207: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	36,  // 208: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	109, // 209: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	109, // 210: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	109, // 211: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	109, // 212: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	109, // 213: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	39,  // 214: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	109, // 215: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	23,  // 216: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	217, // [217:217] is the sub-list for method output_type
+	217, // [217:217] is the sub-list for method input_type
+	217, // [217:217] is the sub-list for extension type_name
+	217, // [217:217] is the sub-list for extension extendee
+	0,   // [0:217] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -7603,6 +7641,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_NoteAccess)(nil),
 		(*Body_ForgetPerson)(nil),
 		(*Body_SetClock)(nil),
+		(*Body_RenamePerson)(nil),
 		(*Body_BlockDormant)(nil),
 		(*Body_PutDormancyRule)(nil),
 		(*Body_ExemptAccount)(nil),
@@ -7633,6 +7672,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Observed)(nil),
 		(*Outcome_Borrow)(nil),
 		(*Outcome_Block)(nil),
+		(*Outcome_Renamed)(nil),
 		(*Outcome_Group)(nil),
 		(*Outcome_Dark)(nil),
 		(*Outcome_StandbyKept)(nil),

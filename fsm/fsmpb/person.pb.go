@@ -316,6 +316,8 @@ type BlockRecord struct {
 	StartsMs int64 `protobuf:"varint,7,opt,name=starts_ms,json=startsMs,proto3" json:"starts_ms,omitempty"`
 	// The earlier login domains of the block's owner, under which it still applies. "" stands for none.
 	FormerDomains []string `protobuf:"bytes,8,rep,name=former_domains,json=formerDomains,proto3" json:"former_domains,omitempty"`
+	// The hash of the person's present name, if they have been renamed. That name's block is moved and lifted with this.
+	RenamedTo     string `protobuf:"bytes,9,opt,name=renamed_to,json=renamedTo,proto3" json:"renamed_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -406,6 +408,204 @@ func (x *BlockRecord) GetFormerDomains() []string {
 	return nil
 }
 
+func (x *BlockRecord) GetRenamedTo() string {
+	if x != nil {
+		return x.RenamedTo
+	}
+	return ""
+}
+
+// RenamePerson gives a person a new name (rule R9). It needs revision 9 of the rules.
+type RenamePerson struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	User  string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	// Other spellings of the old name (rule N1).
+	Users   []string `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
+	NewName string   `protobuf:"bytes,3,opt,name=new_name,json=newName,proto3" json:"new_name,omitempty"`
+	// If set, this customer's person is meant.
+	Customer string `protobuf:"bytes,4,opt,name=customer,proto3" json:"customer,omitempty"`
+	// Whatever has the new name already is this person's too.
+	SamePerson    bool `protobuf:"varint,5,opt,name=same_person,json=samePerson,proto3" json:"same_person,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenamePerson) Reset() {
+	*x = RenamePerson{}
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenamePerson) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenamePerson) ProtoMessage() {}
+
+func (x *RenamePerson) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenamePerson.ProtoReflect.Descriptor instead.
+func (*RenamePerson) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *RenamePerson) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *RenamePerson) GetUsers() []string {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *RenamePerson) GetNewName() string {
+	if x != nil {
+		return x.NewName
+	}
+	return ""
+}
+
+func (x *RenamePerson) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *RenamePerson) GetSamePerson() bool {
+	if x != nil {
+		return x.SamePerson
+	}
+	return false
+}
+
+// PersonRenamed says what a RenamePerson has changed. Each list has up to 1,000 entries.
+type PersonRenamed struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	User      string                 `protobuf:"bytes,1,opt,name=user,proto3" json:"user,omitempty"`
+	NewName   string                 `protobuf:"bytes,2,opt,name=new_name,json=newName,proto3" json:"new_name,omitempty"`
+	Customer  string                 `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
+	Pools     []string               `protobuf:"bytes,4,rep,name=pools,proto3" json:"pools,omitempty"`
+	Groups    []string               `protobuf:"bytes,5,rep,name=groups,proto3" json:"groups,omitempty"`
+	Tokens    []uint64               `protobuf:"varint,6,rep,packed,name=tokens,proto3" json:"tokens,omitempty"`
+	Instances []uint64               `protobuf:"varint,7,rep,packed,name=instances,proto3" json:"instances,omitempty"`
+	// The new name has got the old one's block.
+	Blocked bool `protobuf:"varint,8,opt,name=blocked,proto3" json:"blocked,omitempty"`
+	// The number of tickets that could no longer be served.
+	Tickets       uint64 `protobuf:"varint,9,opt,name=tickets,proto3" json:"tickets,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PersonRenamed) Reset() {
+	*x = PersonRenamed{}
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PersonRenamed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PersonRenamed) ProtoMessage() {}
+
+func (x *PersonRenamed) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PersonRenamed.ProtoReflect.Descriptor instead.
+func (*PersonRenamed) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *PersonRenamed) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *PersonRenamed) GetNewName() string {
+	if x != nil {
+		return x.NewName
+	}
+	return ""
+}
+
+func (x *PersonRenamed) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *PersonRenamed) GetPools() []string {
+	if x != nil {
+		return x.Pools
+	}
+	return nil
+}
+
+func (x *PersonRenamed) GetGroups() []string {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *PersonRenamed) GetTokens() []uint64 {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+func (x *PersonRenamed) GetInstances() []uint64 {
+	if x != nil {
+		return x.Instances
+	}
+	return nil
+}
+
+func (x *PersonRenamed) GetBlocked() bool {
+	if x != nil {
+		return x.Blocked
+	}
+	return false
+}
+
+func (x *PersonRenamed) GetTickets() uint64 {
+	if x != nil {
+		return x.Tickets
+	}
+	return 0
+}
+
 // ForgetPerson erases a person's name (rule R4).
 type ForgetPerson struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -422,7 +622,7 @@ type ForgetPerson struct {
 
 func (x *ForgetPerson) Reset() {
 	*x = ForgetPerson{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -434,7 +634,7 @@ func (x *ForgetPerson) String() string {
 func (*ForgetPerson) ProtoMessage() {}
 
 func (x *ForgetPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -447,7 +647,7 @@ func (x *ForgetPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetPerson.ProtoReflect.Descriptor instead.
 func (*ForgetPerson) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *ForgetPerson) GetMarks() [][]byte {
@@ -490,7 +690,7 @@ type Belongings struct {
 
 func (x *Belongings) Reset() {
 	*x = Belongings{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -502,7 +702,7 @@ func (x *Belongings) String() string {
 func (*Belongings) ProtoMessage() {}
 
 func (x *Belongings) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -515,7 +715,7 @@ func (x *Belongings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Belongings.ProtoReflect.Descriptor instead.
 func (*Belongings) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Belongings) GetCustomer() string {
@@ -580,7 +780,7 @@ type Tenure struct {
 
 func (x *Tenure) Reset() {
 	*x = Tenure{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -592,7 +792,7 @@ func (x *Tenure) String() string {
 func (*Tenure) ProtoMessage() {}
 
 func (x *Tenure) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -605,7 +805,7 @@ func (x *Tenure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenure.ProtoReflect.Descriptor instead.
 func (*Tenure) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Tenure) GetPool() string {
@@ -643,7 +843,7 @@ type PersonForgotten struct {
 
 func (x *PersonForgotten) Reset() {
 	*x = PersonForgotten{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +855,7 @@ func (x *PersonForgotten) String() string {
 func (*PersonForgotten) ProtoMessage() {}
 
 func (x *PersonForgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +868,7 @@ func (x *PersonForgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonForgotten.ProtoReflect.Descriptor instead.
 func (*PersonForgotten) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{7}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *PersonForgotten) GetRecords() uint64 {
@@ -708,7 +908,7 @@ type ForgottenRecord struct {
 
 func (x *ForgottenRecord) Reset() {
 	*x = ForgottenRecord{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -720,7 +920,7 @@ func (x *ForgottenRecord) String() string {
 func (*ForgottenRecord) ProtoMessage() {}
 
 func (x *ForgottenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -733,7 +933,7 @@ func (x *ForgottenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgottenRecord.ProtoReflect.Descriptor instead.
 func (*ForgottenRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ForgottenRecord) GetRow() uint64 {
@@ -784,7 +984,7 @@ type BackupRecord struct {
 
 func (x *BackupRecord) Reset() {
 	*x = BackupRecord{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -796,7 +996,7 @@ func (x *BackupRecord) String() string {
 func (*BackupRecord) ProtoMessage() {}
 
 func (x *BackupRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -809,7 +1009,7 @@ func (x *BackupRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRecord.ProtoReflect.Descriptor instead.
 func (*BackupRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *BackupRecord) GetRow() uint64 {
@@ -856,7 +1056,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -868,7 +1068,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -881,7 +1081,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{10}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Erasure) GetRunning() bool {
@@ -943,7 +1143,7 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\x10former_starts_ms\x18\n" +
 	" \x01(\x03R\x0eformerStartsMs\x12\x12\n" +
 	"\x04user\x18\v \x01(\tR\x04user\x12\x1a\n" +
-	"\bcustomer\x18\f \x01(\tR\bcustomer\"\xef\x01\n" +
+	"\bcustomer\x18\f \x01(\tR\bcustomer\"\x8e\x02\n" +
 	"\vBlockRecord\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\tR\x04hash\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1a\n" +
@@ -953,7 +1153,26 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"byOperator\x12\x1c\n" +
 	"\trespelled\x18\x06 \x01(\bR\trespelled\x12\x1b\n" +
 	"\tstarts_ms\x18\a \x01(\x03R\bstartsMs\x12%\n" +
-	"\x0eformer_domains\x18\b \x03(\tR\rformerDomains\"l\n" +
+	"\x0eformer_domains\x18\b \x03(\tR\rformerDomains\x12\x1d\n" +
+	"\n" +
+	"renamed_to\x18\t \x01(\tR\trenamedTo\"\x90\x01\n" +
+	"\fRenamePerson\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x14\n" +
+	"\x05users\x18\x02 \x03(\tR\x05users\x12\x19\n" +
+	"\bnew_name\x18\x03 \x01(\tR\anewName\x12\x1a\n" +
+	"\bcustomer\x18\x04 \x01(\tR\bcustomer\x12\x1f\n" +
+	"\vsame_person\x18\x05 \x01(\bR\n" +
+	"samePerson\"\xf2\x01\n" +
+	"\rPersonRenamed\x12\x12\n" +
+	"\x04user\x18\x01 \x01(\tR\x04user\x12\x19\n" +
+	"\bnew_name\x18\x02 \x01(\tR\anewName\x12\x1a\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\x12\x14\n" +
+	"\x05pools\x18\x04 \x03(\tR\x05pools\x12\x16\n" +
+	"\x06groups\x18\x05 \x03(\tR\x06groups\x12\x16\n" +
+	"\x06tokens\x18\x06 \x03(\x04R\x06tokens\x12\x1c\n" +
+	"\tinstances\x18\a \x03(\x04R\tinstances\x12\x18\n" +
+	"\ablocked\x18\b \x01(\bR\ablocked\x12\x18\n" +
+	"\atickets\x18\t \x01(\x04R\atickets\"l\n" +
 	"\fForgetPerson\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\x120\n" +
@@ -1006,24 +1225,26 @@ func file_fsm_fsmpb_person_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_person_proto_rawDescData
 }
 
-var file_fsm_fsmpb_person_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
+var file_fsm_fsmpb_person_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_fsm_fsmpb_person_proto_goTypes = []any{
 	(*NoteAccess)(nil),      // 0: licet.fsm.v1.NoteAccess
 	(*BlockPerson)(nil),     // 1: licet.fsm.v1.BlockPerson
 	(*BlockChanged)(nil),    // 2: licet.fsm.v1.BlockChanged
 	(*BlockRecord)(nil),     // 3: licet.fsm.v1.BlockRecord
-	(*ForgetPerson)(nil),    // 4: licet.fsm.v1.ForgetPerson
-	(*Belongings)(nil),      // 5: licet.fsm.v1.Belongings
-	(*Tenure)(nil),          // 6: licet.fsm.v1.Tenure
-	(*PersonForgotten)(nil), // 7: licet.fsm.v1.PersonForgotten
-	(*ForgottenRecord)(nil), // 8: licet.fsm.v1.ForgottenRecord
-	(*BackupRecord)(nil),    // 9: licet.fsm.v1.BackupRecord
-	(*Erasure)(nil),         // 10: licet.fsm.v1.Erasure
+	(*RenamePerson)(nil),    // 4: licet.fsm.v1.RenamePerson
+	(*PersonRenamed)(nil),   // 5: licet.fsm.v1.PersonRenamed
+	(*ForgetPerson)(nil),    // 6: licet.fsm.v1.ForgetPerson
+	(*Belongings)(nil),      // 7: licet.fsm.v1.Belongings
+	(*Tenure)(nil),          // 8: licet.fsm.v1.Tenure
+	(*PersonForgotten)(nil), // 9: licet.fsm.v1.PersonForgotten
+	(*ForgottenRecord)(nil), // 10: licet.fsm.v1.ForgottenRecord
+	(*BackupRecord)(nil),    // 11: licet.fsm.v1.BackupRecord
+	(*Erasure)(nil),         // 12: licet.fsm.v1.Erasure
 }
 var file_fsm_fsmpb_person_proto_depIdxs = []int32{
-	5, // 0: licet.fsm.v1.ForgetPerson.within:type_name -> licet.fsm.v1.Belongings
-	6, // 1: licet.fsm.v1.Belongings.pools:type_name -> licet.fsm.v1.Tenure
-	5, // 2: licet.fsm.v1.ForgottenRecord.within:type_name -> licet.fsm.v1.Belongings
+	7, // 0: licet.fsm.v1.ForgetPerson.within:type_name -> licet.fsm.v1.Belongings
+	8, // 1: licet.fsm.v1.Belongings.pools:type_name -> licet.fsm.v1.Tenure
+	7, // 2: licet.fsm.v1.ForgottenRecord.within:type_name -> licet.fsm.v1.Belongings
 	3, // [3:3] is the sub-list for method output_type
 	3, // [3:3] is the sub-list for method input_type
 	3, // [3:3] is the sub-list for extension type_name
@@ -1042,7 +1263,7 @@ func file_fsm_fsmpb_person_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_person_proto_rawDesc), len(file_fsm_fsmpb_person_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   11,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -384,7 +384,9 @@ type TokenRecord struct {
 	Person       string `protobuf:"bytes,13,opt,name=person,proto3" json:"person,omitempty"`
 	MaxHeadStart uint32 `protobuf:"varint,14,opt,name=max_head_start,json=maxHeadStart,proto3" json:"max_head_start,omitempty"`
 	// How often its pools were changed.
-	PoolChanges   uint64 `protobuf:"varint,15,opt,name=pool_changes,json=poolChanges,proto3" json:"pool_changes,omitempty"`
+	PoolChanges uint64 `protobuf:"varint,15,opt,name=pool_changes,json=poolChanges,proto3" json:"pool_changes,omitempty"`
+	// The hashes of the earlier names of its user, the latest first (rule R9).
+	FormerUsers   []string `protobuf:"bytes,16,rep,name=former_users,json=formerUsers,proto3" json:"former_users,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -524,6 +526,13 @@ func (x *TokenRecord) GetPoolChanges() uint64 {
 	return 0
 }
 
+func (x *TokenRecord) GetFormerUsers() []string {
+	if x != nil {
+		return x.FormerUsers
+	}
+	return nil
+}
+
 // LimitToken changes the limits and pools of a client token. An absent field keeps its value.
 type LimitToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -635,7 +644,7 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\x04only\x18\a \x01(\tR\x04only\x12\x14\n" +
 	"\x05names\x18\b \x01(\bR\x05names\x12\x16\n" +
 	"\x06groups\x18< \x03(\tR\x06groups\x12\x17\n" +
-	"\x06vendor\x18\xb4\x01 \x01(\tR\x06vendor\"\xb4\x03\n" +
+	"\x06vendor\x18\xb4\x01 \x01(\tR\x06vendor\"\xd7\x03\n" +
 	"\vTokenRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -656,7 +665,8 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"revoked_ms\x18\f \x01(\x03R\trevokedMs\x12\x16\n" +
 	"\x06person\x18\r \x01(\tR\x06person\x12$\n" +
 	"\x0emax_head_start\x18\x0e \x01(\rR\fmaxHeadStart\x12!\n" +
-	"\fpool_changes\x18\x0f \x01(\x04R\vpoolChanges\"\xdf\x01\n" +
+	"\fpool_changes\x18\x0f \x01(\x04R\vpoolChanges\x12!\n" +
+	"\fformer_users\x18\x10 \x03(\tR\vformerUsers\"\xdf\x01\n" +
 	"\n" +
 	"LimitToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\x04R\x05token\x12\"\n" +

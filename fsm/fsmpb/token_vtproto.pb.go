@@ -355,6 +355,17 @@ func (m *TokenRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.FormerUsers) > 0 {
+		for iNdEx := len(m.FormerUsers) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.FormerUsers[iNdEx])
+			copy(dAtA[i:], m.FormerUsers[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.FormerUsers[iNdEx])))
+			i--
+			dAtA[i] = 0x1
+			i--
+			dAtA[i] = 0x82
+		}
+	}
 	if m.PoolChanges != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.PoolChanges))
 		i--
@@ -692,6 +703,12 @@ func (m *TokenRecord) SizeVT() (n int) {
 	}
 	if m.PoolChanges != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.PoolChanges))
+	}
+	if len(m.FormerUsers) > 0 {
+		for _, s := range m.FormerUsers {
+			l = len(s)
+			n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1967,6 +1984,38 @@ func (m *TokenRecord) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 16:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field FormerUsers", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.FormerUsers = append(m.FormerUsers, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

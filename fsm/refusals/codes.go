@@ -514,6 +514,12 @@ var (
 		"{user} is already blocked from {since}.",
 		"To let them work for longer, lift the block with `licet person unblock`, and then set the date. "+
 			"Only an operator can lift an operator's block.")
+	PersonExists = newCode("person_exists", 409,
+		"The name {user} is in use already, in {what}, so it may be somebody else's.",
+		"Check the new name. If both names are the same person's, confirm that with `--same-person`.")
+	RenameNeedsOperator = newCode("rename_needs_operator", 409,
+		"An operator has blocked {user} in the whole cluster, or set their last day, and the new name would escape that.",
+		"Ask an operator to block the new name too, and then repeat the rename.")
 	BlockOfSelf = newCode("block_of_self", 409,
 		"You can't block {user}, because you are signed in as that person.",
 		"Ask another administrator to do it.")

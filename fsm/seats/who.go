@@ -404,6 +404,33 @@ func (p *Pool) People() (list []string) {
 	return list
 }
 
+// EditUsers replaces each list of users in a definition, and checks the result. edit returns a sorted list.
+func EditUsers(p *fsmpb.Pool, edit func(users []string, excludes bool) []string) (err error) {
+	editBoth := func(users, emails *[]string, excludes bool) {
+		*users, *emails = edit(*users, excludes), edit(*emails, excludes)
+		logins := slices.DeleteFunc(slices.Clone(*emails), person.IsAddress)
+		*users, *emails = lists.Union(*users, logins), lists.Difference(*emails, logins)
+	}
+	for _, r := range RestrictionsOf(p) {
+		if r != nil {
+			editBoth(&r.IncludeUsers, &r.IncludeEmails, false)
+			editBoth(&r.ExcludeUsers, &r.ExcludeEmails, true)
+			_, invalid := normalRestriction("pool "+p.Name+": restriction", r)
+			err = cmp.Or(err, invalid)
+		}
+	}
+
+	for _, x := range p.Limits {
+		x.Users = edit(x.Users, false)
+	}
+	for _, x := range p.Products {
+		for _, r := range x.Reservations {
+			r.Users = edit(r.Users, false)
+		}
+	}
+	return err
+}
+
 // GroupsOf returns the names of the groups that list any spelling of a person's name (rules N1, W1).
 func (t *Tables) GroupsOf(spellings []string) (list []string) {
 	domain := t.LoginDomainOf(t.OnlyCustomer)

@@ -325,10 +325,13 @@ func Decisions(w *trail.Write) ([]Decision, error) {
 	return list, nil
 }
 
-// Renames returns the accounts that a decision renamed.
+// Renames returns the accounts or the person that a decision renamed.
 func Renames(d Decision) []*fsmpb.RenameAccount {
 	if r := d.Body.GetRenameAccount(); r != nil && d.Outcome.Refusal == nil {
 		return []*fsmpb.RenameAccount{r}
+	}
+	if r := d.Outcome.GetRenamed(); fsm.HasRenamed(r) {
+		return []*fsmpb.RenameAccount{{Name: r.User, NewName: r.NewName}}
 	}
 	return d.Outcome.GetSynced().GetRenames()
 }

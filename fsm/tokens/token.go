@@ -58,6 +58,8 @@ type Token struct {
 	// PoolChanges counts the changes to Scope.Pools. Revision covers this count instead of the pools, so that
 	// a token whose pools never changed has the same revision as in earlier releases.
 	PoolChanges uint64
+	// FormerUsers has the person.Hash of earlier names of Scope.User, whose seats the token can keep (rule R9).
+	FormerUsers []string
 	store.Hashed
 }
 
@@ -87,6 +89,7 @@ func (t *Token) Proto() *fsmpb.TokenRecord {
 		Person:       t.Person,
 		MaxHeadStart: t.MaxPriority,
 		PoolChanges:  t.PoolChanges,
+		FormerUsers:  t.FormerUsers,
 	}
 }
 
@@ -107,6 +110,7 @@ func TokenFromProto(p *fsmpb.TokenRecord) *Token {
 		Person:      p.GetPerson(),
 		MaxPriority: p.GetMaxHeadStart(),
 		PoolChanges: p.GetPoolChanges(),
+		FormerUsers: p.GetFormerUsers(),
 	}
 	copy(x.Hash[:], p.GetHash())
 	return x
@@ -185,6 +189,7 @@ func (t *Tables) LastToken() uint64 { return t.Counters.LastToken }
 func TokenResult(x *Token) *fsmpb.Outcome_Token {
 	p := x.Proto()
 	p.Hash = nil
+	p.FormerUsers = nil
 	return &fsmpb.Outcome_Token{Token: p}
 }
 

@@ -208,6 +208,7 @@ var routes = []route{
 	{path: "/new/role", right: roles.MayAdminister, form: clusterpages.AssignRoleForm},
 	{path: "/people/{name}/block", right: roles.MayBlockPeople, form: peoplepages.BlockForm},
 	{path: "/people/{name}/end", right: roles.MayBlockPeople, form: peoplepages.EndAccessForm},
+	{path: "/people/{name}/rename", right: roles.MayBlockPeople, form: peoplepages.RenameForm},
 	{path: "/people/{name}/unblock", right: roles.MayBlockPeople, form: peoplepages.UnblockForm},
 	{path: "/people/{name}/forget", right: roles.MayForget, form: peoplepages.EraseForm},
 	{path: "/cluster/webhooks", right: roles.MayRead, page: clusterpages.WebhooksPage},

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -386,10 +385,3 @@ func FormatExpiry(expiry time.Time) string {
 
 // ShortDigest abbreviates the digest of a node's state.
 func ShortDigest(digest string) string { return digest[:min(12, len(digest))] }
-
-func quoteForShell(text string) string {
-	if strings.ContainsAny(text, " '\"\\$`!*?&|;<>()[]{}~#") {
-		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-	}
-	return text
-}

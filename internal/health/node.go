@@ -229,7 +229,7 @@ func (r *Report) checkDuplicateUsers(ctx context.Context, c *client.Client, inst
 	maps.DeleteFunc(people, func(_ string, accounts []string) bool { return len(accounts) == 1 })
 	for _, name := range slices.Sorted(maps.Keys(people)) {
 		// Each run of the command merges two accounts. The normalised name serves as both the old and the new name.
-		command := fmt.Sprintf("`licet account rename %d %s %[2]s --merge`", instance.Serial, quoteForShell(name))
+		command := fmt.Sprintf("`licet account rename %d %s %[2]s --merge`", instance.Serial, humanize.ShellQuote(name))
 		if merges := len(people[name]) - 1; merges > 1 {
 			command += fmt.Sprintf(" (%d times)", merges)
 		}

@@ -252,3 +252,11 @@ func FormatElapsed(d time.Duration) string {
 	}
 	return fmt.Sprintf("%d s", max(0, d/time.Second))
 }
+
+// ShellQuote quotes a text for a suggested command, if a shell would interpret it.
+func ShellQuote(text string) string {
+	if strings.ContainsAny(text, " '\"\\$`!*?&|;<>()[]{}~#") {
+		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	}
+	return text
+}

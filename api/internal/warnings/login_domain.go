@@ -92,3 +92,13 @@ func excludedLogins(v *fsm.View, before, after *fsmpb.Pool) (list Sentences) {
 		humanize.AbbreviateList(logins), setLoginDomain(v.CompanyOf(v.CustomerOf(pool.Contract))))
 	return list
 }
+
+// NewlyHosted warns if a customer's first token or group takes the cluster's login domain from its pools. v is the
+// state before the change.
+func NewlyHosted(v *fsm.View, customer string) (list Sentences) {
+	domain := v.LoginDomainOf("")
+	list.addIf(domain != "" && !v.IsHosted(customer) && len(v.CustomerPools(customer)) > 0,
+		"This makes %s a hosted customer, so its pools lose the cluster's login domain. To keep it, use "+
+			"`licet customer update %s --login-domain %s`.", customer, humanize.ShellQuote(customer), domain)
+	return list
+}

@@ -6,6 +6,7 @@
 package warnings
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -140,10 +141,11 @@ const timeLayout = "2006-01-02 15:04 MST"
 // AfterScheduling says what will keep working beyond the start of a scheduled block, because licet has granted it
 // already (rule R8).
 func AfterScheduling(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange, now time.Time) (list Sentences) {
-	list.addIf(change.GetStillBlocked(), "Another block ends the access of %s earlier: an operator's, or that of "+
-		"their login or address.", out.Name)
+	list.addIf(hasOtherBlock(v, change, out.Name),
+		"Another block ends the access of %s earlier: an operator's, or that of "+
+			"their login or address.", out.Name)
 	// A mistyped name would go unnoticed until after the date.
-	list.addIf(len(out.Instances)+len(out.Tokens) == 0 && !hasSeatOrIsListed(v, out.Name),
+	list.addIf(len(out.Instances)+len(out.Tokens) == 0 && !v.KnowsPerson(out.Name),
 		"Nobody with this name has a seat, a named-user license or a token at present, and no pool or group lists "+
 			"them. If you expected otherwise, check the spelling.")
 	list.addKeptLeases(out.KeptLeases)
@@ -152,18 +154,6 @@ func AfterScheduling(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockCha
 	list.addIfAny(unmanagedSystems(v), "licet doesn't decide who can use %s. End the person's access there too.")
 	list.addIf(v.Customer() == "" && !v.IsOnePerson(out.Name), ambiguousLogin)
 	return list
-}
-
-// hasSeatOrIsListed reports whether a lease, a group or a pool's lists have a user's name, login or address.
-func hasSeatOrIsListed(v *fsm.View, name string) bool {
-	isPerson := func(user string) bool {
-		return user == name || user == person.Login(name) || person.Login(user) == name
-	}
-	inRule := func(r *fsmpb.Restriction) bool { return slices.ContainsFunc(restrictedUsers(r), isPerson) }
-	inPool := func(p *seats.Pool) bool { return slices.ContainsFunc(seats.RestrictionsOf(p.Pool), inRule) }
-	inGroup := func(g *seats.Group) bool { return slices.ContainsFunc(g.Who().Users, isPerson) }
-	return poolsWhere(v, inPool) != nil || slices.ContainsFunc(v.Groups("", math.MaxInt), inGroup) ||
-		len(v.Leases(seats.LeaseFilter{Selects: func(l *seats.Lease) bool { return isPerson(l.User) }, Limit: 1})) > 0
 }
 
 const ambiguousLogin = "This login may be a different person's at each hosted customer. " +
@@ -240,37 +230,52 @@ func AfterBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) (list Sent
 	list.addIf(changedNothing && coversAllCustomers && v.StandbyCount() > 0,
 		"If an isolated site has given them a standby seat, the block ends it when the link is back.")
 	list.addIf(coversAllCustomers && !v.IsOnePerson(name), ambiguousLogin)
-	isAlsoBlocked := func(other string) bool {
-		// A block of ann@example.com also covers the login ann, and the other way round.
-		return other == person.Login(name) || person.Login(other) == name ||
-			v.IsBlockedAtCustomer(v.Customer(), other)
-	}
-	list.addIfAny(slices.DeleteFunc(v.OtherNames(spellings), isAlsoBlocked),
-		"Their user records also have these names, which you may want to block too: %s.")
 	list.addIfAny(related, "These tokens keep working, but are named after the person or "+
 		"were created by them: %s. Revoke any whose secret they know.")
 	return append(list, groupWarnings(v, spellings)...)
 }
 
-// Namesakes warns if a login such as "ann" matches several e-mail addresses, which may belong to different people.
-func Namesakes(v *fsm.View, login string) (list Sentences) {
-	if strings.Contains(login, "@") {
-		return nil
+// AddReach adds to a block's response whom it reaches under other names, and warns where that may be too many or too
+// few. before and after are the states without and with the block.
+func AddReach(out *apiv1.BlockChange, before, after *fsm.View) {
+	name, customer := out.Name, after.Customer()
+	domain := after.LoginDomainOf(customer)
+	for _, a := range after.BlockedAccounts(names.Spellings(name)) {
+		out.NamedUsers = append(out.NamedUsers, a.Name)
 	}
-	var found []string
-	isAddress := func(user string) bool { return strings.HasPrefix(user, login+"@") }
-	for _, x := range v.Leases(seats.LeaseFilter{MatchesUserOrHost: isAddress, Limit: math.MaxInt}) {
-		found = append(found, x.Lease.User)
-	}
-	for _, i := range v.ListedInstances() {
-		for a := range v.AddressesOfLogin(i.Serial, login) {
-			found = append(found, names.Key(a.Name))
+	slices.Sort(out.NamedUsers)
+	out.NamedUsers = slices.Compact(out.NamedUsers)
+
+	hashes := convert.List(domain.Spellings(name), person.Hash)
+	isThisBlock := func(b *accounts.Block) bool { return b.Customer == customer && slices.Contains(hashes, b.Hash) }
+	implied := fsm.Listing{Company: customer, People: []string{person.Login(name), domain.Address(name)}}
+	var missed []string
+	for _, l := range slices.Concat(before.Listings(), before.UsesOfLogin(name), []fsm.Listing{implied}) {
+		for _, user := range l.People {
+			switch {
+			case person.Login(user) != person.Login(name):
+			case slices.ContainsFunc(after.BlocksOn(cmp.Or(customer, l.Company), l.Domain, person.Hash(user)), isThisBlock):
+				out.OtherNames = append(out.OtherNames, user)
+			case user == name:
+				missed = append(missed, fmt.Sprintf("%s (%s)", l, l.Domain.Address(user)))
+			}
 		}
 	}
-	found = convert.SortedSet(found)
-	list.addIf(len(found) > 1, "The login %s can stand for each of %s. If these are different people, block only the "+
-		"leaver's address instead.", login, humanize.AbbreviateList(found))
-	return list
+	out.OtherNames = slices.DeleteFunc(convert.SortedSet(out.OtherNames), func(x string) bool { return x == name })
+
+	var list Sentences
+	list.addIf(domain == "" && len(out.OtherNames) > 1, "The login %s can stand for each of %s. If these are different "+
+		"people, block only the leaver's address instead.", name, humanize.AbbreviateList(out.OtherNames))
+	list.addIfAny(missed, "This login is somebody else's in %s, so the block doesn't apply there.")
+	isBlocked := func(other string) bool { return len(after.BlocksOnUser(customer, other)) > 0 }
+	list.addIfAny(slices.DeleteFunc(after.OtherNames(names.Spellings(name)), isBlocked),
+		"Their user records also have these names, which you may want to block too: %s.")
+	out.Warnings = slices.Concat(list, formerNames(after, name))
+}
+
+// hasOtherBlock reports whether the caller may learn that a block besides the changed one applies to a name.
+func hasOtherBlock(v *fsm.View, change *fsmpb.BlockChanged, name string) bool {
+	return change.GetStillBlocked() && len(v.VisibleBlocks(name)) == len(v.BlocksOnUser(v.Customer(), name))
 }
 
 // relatedTokens names the tokens that a block doesn't revoke, although the person may know their secrets.
@@ -291,15 +296,16 @@ func relatedTokens(v *fsm.View, revoked []uint64, name string) (list []string) {
 
 // AfterUnblock says what lifting a block doesn't restore.
 func AfterUnblock(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange) (list Sentences) {
-	list.addIf(change.GetStillBlocked(), "Another block still applies to %s: an operator's, or that of their login or address.",
+	list.addIf(hasOtherBlock(v, change, out.Name),
+		"Another block still applies to %s: an operator's, or that of their login or address.",
 		out.Name)
 	list.addIfAny(out.Instances, "They stay blocked as a named user on %s until you unblock them there. "+
 		"Use `licet account unblock`.")
 	if out.FormerStart != nil {
 		// The block was only scheduled, so it has ended nothing.
-		nameHash := person.Hash(out.Name)
-		isOther := func(b *accounts.Block) bool { return b.Key() != accounts.BlockKey(v.Customer(), nameHash) }
-		list.addIf(!slices.ContainsFunc(v.BlocksOnUser(v.Customer(), out.Name), isOther),
+		hashes := convert.List(v.LoginDomainOf(v.Customer()).Spellings(out.Name), person.Hash)
+		isOther := func(b *accounts.Block) bool { return b.Customer != v.Customer() || !slices.Contains(hashes, b.Hash) }
+		list.addIf(!slices.ContainsFunc(v.VisibleBlocks(out.Name), isOther),
 			"%s is no longer due to be blocked, so any access that they have now has no end.", out.Name)
 		return list
 	}
@@ -321,7 +327,8 @@ func usersIncludePerson(users, spellings []string) bool {
 func groupsIncludePerson(v *fsm.View, p *seats.Pool, groups, spellings []string) bool {
 	return slices.ContainsFunc(groups, func(name string) bool {
 		group := v.GroupIn(p, name)
-		return group != nil && usersIncludePerson(group.Who().Users, spellings)
+		isVisible := group != nil && (v.Customer() == "" || group.Customer == v.Customer())
+		return isVisible && usersIncludePerson(group.Who().Users, spellings)
 	})
 }
 
@@ -336,9 +343,9 @@ func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
 // AfterErasure says how erasing a name changes who gets a seat or a license (rule R4).
 func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 	name := names.Key(spellings[0])
-	list.addIf(v.IsBlockedAtCustomer(v.Customer(), name),
+	list.addIf(v.VisibleBlocks(name).InForce(v.Now.WallMs),
 		"The person stays blocked, because licet keeps a hash of the name.")
-	endsMs := v.BlocksOnUser(v.Customer(), name).AccessEndsMs()
+	endsMs := v.VisibleBlocks(name).AccessEndsMs()
 	list.addIf(endsMs != accounts.NoEnd,
 		"The person's access still ends at %s, because licet keeps a hash of the name.",
 		convert.Time(endsMs).Format(timeLayout))

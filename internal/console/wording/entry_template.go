@@ -192,6 +192,11 @@ var entryTemplates = []entryTemplate{
 		object: "{person:user} in all pools and instances[ of customer {customer}][; leases revoked: {result.leases}]" +
 			"[; tokens revoked: {count:result.tokens}][; reservations ended in: {result.unreserved}]",
 	},
+	{
+		kind: "rename_person", verb: "renamed/rename",
+		object: "{person:user} to {person:new_name}[ at customer {customer}][; pools: {result.pools}]" +
+			"[; groups: {result.groups}][; tokens: {count:result.tokens}]",
+	},
 	{kind: "forget_person", verb: "erased/erase", object: "a person's data"},
 
 	{

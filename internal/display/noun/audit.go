@@ -188,28 +188,55 @@ var BlockColumns = Table[apiv1.Block]{
 	}},
 }
 
+// RenameEffects is BlockEffects for a rename.
+func RenameEffects(x apiv1.PersonRenamed, report func(verb, object string)) {
+	for _, part := range []struct {
+		kind  string
+		names []string
+	}{{"the rules of pool", x.Pools}, {"group", x.Groups}, {"token", x.Tokens}, {"instance", x.Instances}} {
+		if len(part.names) > 0 {
+			report("rename", x.Name+" to "+x.NewName+" in "+part.kind+" "+strings.Join(part.names, ", "))
+		}
+	}
+	if x.Blocked {
+		report("extend", "the block of "+x.Name+" to "+x.NewName)
+	}
+	if x.Tickets > 0 {
+		report("remove", humanize.Plural(x.Tickets, "queued request")+" that the rules no longer allow")
+	}
+}
+
 // BlockEffects calls report for each effect of blocking a user, such as ("remove", "2 queued requests").
 // The verb is separate, so that the caller can choose its tense.
 func BlockEffects(change apiv1.BlockChange, formatTime func(time.Time) string, report func(verb, object string)) {
 	whom := humanize.JoinNonEmpty(" of customer ", change.Name+" in all pools and instances", change.Customer)
-	if change.Starts != nil {
-		report("schedule", "a block of "+whom+" from "+formatTime(*change.Starts))
-		if change.FormerStart != nil && !change.FormerStart.Equal(*change.Starts) {
-			report("replace", "the previous date, "+formatTime(*change.FormerStart))
-		}
-		return
-	}
 	reportIf := func(applies bool, verb, object string) {
 		if applies {
 			report(verb, object)
 		}
 	}
+	others := "whoever works as " + strings.Join(change.OtherNames, ", ")
+	users := "their named-user license on " + strings.Join(change.Instances, ", ")
+	users = humanize.JoinNonEmpty(", as ", users, strings.Join(change.NamedUsers, ", "))
+	tokens := humanize.Plural(len(change.Tokens), "token") + ": " + strings.Join(change.Tokens, ", ")
+
+	if change.Starts != nil {
+		report("schedule", "a block of "+whom+" from "+formatTime(*change.Starts))
+		reportIf(len(change.OtherNames) > 0, "schedule", "the same for "+others)
+		reportIf(len(change.Instances) > 0, "schedule", "the end of "+users)
+		reportIf(len(change.Tokens) > 0, "schedule", "the revocation of "+tokens)
+		if change.FormerStart != nil && !change.FormerStart.Equal(*change.Starts) {
+			report("replace", "the previous date, "+formatTime(*change.FormerStart))
+		}
+		return
+	}
+
 	report("block", whom)
+	reportIf(len(change.OtherNames) > 0, "block", others+" too")
 	leases := humanize.Plural(change.Leases, "lease")
 	reportIf(change.Leases > 0, "revoke", leases+"; a running program stops at its next renewal")
 	reportIf(change.Tickets > 0, "remove", humanize.Plural(change.Tickets, "queued request"))
-	reportIf(len(change.Instances) > 0, "block", "their named-user license on "+strings.Join(change.Instances, ", "))
-	tokens := humanize.Plural(len(change.Tokens), "token")
-	reportIf(len(change.Tokens) > 0, "revoke", tokens+": "+strings.Join(change.Tokens, ", "))
+	reportIf(len(change.Instances) > 0, "block", users)
+	reportIf(len(change.Tokens) > 0, "revoke", tokens)
 	reportIf(len(change.Pools) > 0, "remove", "them from the reservations of pool "+strings.Join(change.Pools, ", "))
 }

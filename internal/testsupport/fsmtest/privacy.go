@@ -39,3 +39,14 @@ func (r *Replica) FinishErasure() (steps int) {
 	}
 	return steps
 }
+
+// RenamePersonBody wraps a RenamePerson command.
+func RenamePersonBody(cmd *fsmpb.RenamePerson) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_RenamePerson{RenamePerson: cmd}}
+}
+
+// LoginDomainBody sets the cluster's login domain.
+func LoginDomainBody(domain string) *fsmpb.Body {
+	cmd := &fsmpb.PutSettings{Settings: &fsmpb.Settings{LoginDomain: &domain}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: cmd}}
+}

@@ -96,6 +96,7 @@ func accountSync(s *command.Session) error {
 	if err != nil {
 		return err
 	}
+	defer s.PrintWarnings(answer.Value.Warnings)
 	answer.Raw = withColumns(answer.Raw, file) // the JSON output also says which of the file's columns were read
 	return command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.Synced) { showSync(p, list, result) })
 }

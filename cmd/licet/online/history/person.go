@@ -19,7 +19,7 @@ import (
 
 // Person is `licet person`.
 func Person() *cli.Command {
-	return command.Group("person", "end somebody's access now or on a date, or show or erase their data",
+	return command.Group("person", "end somebody's access, rename them, or show or erase their data",
 		command.Verb{
 			Name:  "block",
 			Usage: "end somebody's access to all pools and instances, now or on a date",
@@ -31,7 +31,8 @@ func Person() *cli.Command {
 			BriefInPipes: true,
 			About: "This ends the person's seats, queued requests and reservations, blocks them as a named user, revokes\n" +
 				"their personal tokens, and rejects their company sign-in. It says what keeps working offline.\n" +
-				"NAME is an e-mail address or a login, and each also stands for the other. Try --dry-run first.\n" +
+				"NAME is an e-mail address or a login. A login stands for its address at the setting login_domain, or\n" +
+				"else at any domain, and the other way round. Try --dry-run first to see whom the block reaches.\n" +
 				"With --after, all this happens at that time, and nothing that they borrow until then lasts longer.\n" +
 				"Repeat the command to move the date, or cancel it with `licet person unblock`.\n" +
 				"To let a contractor use one product until then, run `licet pool update POOL --guest NAME=PRODUCT`.",
@@ -44,6 +45,7 @@ func Person() *cli.Command {
 			Name: "blocked", Usage: "list the people who are blocked, or will be",
 			Flags: command.ViewFlags(), Run: personBlocked, BriefInPipes: true,
 		}.WithCustomerFlag().Command(),
+		personRenameVerb().WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "show", Usage: "export all data that is stored about a person, as JSON", Args: []string{"NAME"},
 			Run:   personShow,
@@ -219,6 +221,26 @@ func personUnblock(s *command.Session) error {
 			p.Confirm("lift", "the block of %s", change.Name)
 		}
 		printWarnings(p, change.Warnings)
+	})
+}
+
+func personRenameVerb() command.Verb {
+	return command.Verb{
+		Name: "rename", Usage: "give somebody a new login or address everywhere", Args: []string{"NAME", "NEW-NAME"},
+		Flags: command.WriteFlags(
+			command.BoolFlag("same-person", "confirm that whatever has the new name already is this person's")),
+		Run: personRename, BriefInPipes: true,
+		About: "This changes access rules, reservations, limits, groups, tokens and named users in one step. Blocks and\n" +
+			"exclusions apply to both names afterwards. Running programs keep their seats.",
+	}
+}
+
+func personRename(s *command.Session) error {
+	rename := apiv1.PersonRename{Name: s.Args[0], NewName: s.Args[1], SamePerson: s.Bool("same-person")}
+	request := command.Change1(s, (*client.Client).RenamePerson, rename)
+	return request.Print(func(p *command.Page, result apiv1.PersonRenamed) {
+		noun.RenameEffects(result, func(verb, what string) { p.Confirm(verb, "%s", what) })
+		printWarnings(p, result.Warnings)
 	})
 }
 

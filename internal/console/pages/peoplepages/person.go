@@ -83,7 +83,8 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	if view.BlockedFrom != nil && view.BlockedAs == "" {
 		view.page.AddNote("warn", nil, "The access of %s ends on %s.", view.Name, req.FormatTime(*view.BlockedFrom))
 	}
-	view.page.Actions = view.blockButtons()
+	rename := view.LinkIf(roles.MayBlockPeople, "Rename", ui.PersonPath(view.Name)+"/rename")
+	view.page.Actions = append(view.blockButtons(), rename...)
 	last := view.page.Sections[len(view.page.Sections)-1]
 	last.Actions = append(last.Actions, view.adminLinks()...)
 	return view.page, nil
@@ -346,6 +347,26 @@ func UnblockForm(req *web.Request) (*ui.Form, error) {
 			return nil, err
 		}
 		return []string{"Their access will no longer end on " + req.FormatTime(*resp.Value.FormerStart) + "."}, nil
+	})
+	return form, nil
+}
+
+// RenameForm gives a person a new name (rule R9).
+func RenameForm(req *web.Request) (*ui.Form, error) {
+	rename := apiv1.PersonRename{Name: req.HTTP.PathValue("name")}
+	form := ui.NewForm("Rename "+rename.Name, "Rename this person", ui.PersonPath(rename.Name))
+	form.Lead = "Their access rules, groups, tokens and named-user licenses move to the new name. " +
+		"Blocks and exclusions apply to both names."
+	form.AddText("new_name", "New login or address", &rename.NewName).Require().ShowErrors(apiv1.CodePersonExists)
+	form.AddCheckbox("same_person", "This person already uses the new name", &rename.SamePerson)
+	form.PreviewAndApply("Renamed "+rename.Name+".", func(ctx context.Context) (lines []string, err error) {
+		resp, err := req.Client.RenamePerson(ctx, rename)
+		if err != nil {
+			return nil, err
+		}
+		form.SuccessURL = ui.PersonPath(resp.Value.NewName)
+		noun.RenameEffects(resp.Value, func(verb, what string) { lines = append(lines, "licet will "+verb+" "+what+".") })
+		return lines, nil
 	})
 	return form, nil
 }

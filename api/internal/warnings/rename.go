@@ -1,0 +1,111 @@
+package warnings
+
+import (
+	"slices"
+
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
+)
+
+// leftBehind returns a company's listings that match a person's old name, but not their new one.
+func leftBehind(listings []fsm.Listing, company, oldName, newName string) (list []fsm.Listing) {
+	for _, l := range listings {
+		if l.Company == company && l.Domain.Lists(l.People, oldName) && !l.Domain.Lists(l.People, newName) {
+			list = append(list, l)
+		}
+	}
+	return list
+}
+
+// AfterRename says what a rename leaves to do (rule R9). v must include the change.
+func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (list Sentences) {
+	oldName, newName := x.GetUser(), x.GetNewName()
+	domain, company := v.LoginDomainOf(v.Customer()), v.CompanyOf(v.Customer())
+	unchanged := !fsm.HasRenamed(x)
+	list.addIf(unchanged, "There is nothing to rename for %s. Unless they are renamed already, check the spelling.", oldName)
+	list.addIf(unchanged && v.Customer() == "" && v.CustomerTable.Len() > 0,
+		"A hosted customer's user is renamed only for that customer. Use `--customer`.")
+
+	var seats, rest []string
+	for _, l := range leftBehind(slices.Concat(v.Listings(), v.UsesOfLogin(oldName)), company, oldName, newName) {
+		if l.Kind == fsm.InSeat {
+			seats = append(seats, l.Name)
+		} else {
+			matches := func(name string) bool { return l.Domain.Matches(name, oldName) }
+			rest = append(rest, entriesWhere([]fsm.Listing{l}, matches)...)
+		}
+	}
+	list.addIfAny(rest, "These names may be somebody else's, so they stay: %s. Change any that are this person's.")
+	list.addIfAny(seats, "Their seats and queued requests in pool %s keep the old name until they end.")
+	list.addIf(!x.GetBlocked() && v.VisibleBlocks(newName).InForce(v.Now.WallMs),
+		"%s is blocked, so the renamed tokens and reservations end.", newName)
+	list.addIf(len(x.GetTokens()) > 0 && domain.Same(names.Key(caller.Person), oldName),
+		"This is your own account. You have your role only when you sign in under the new name.")
+	return list
+}
+
+// maxRenamesNamed is how many of a sync's renamed users get a warning of their own.
+const maxRenamesNamed = 50
+
+// AfterSync says what still has the old names of the users whom a sync has renamed. A sync doesn't change those
+// objects, and names them only to a caller who could.
+func AfterSync(v *fsm.View, caller roles.Principal, serial uint64, renames []*fsmpb.RenameAccount) (list Sentences) {
+	instance, refusal := v.Instance(serial)
+	if refusal != nil || len(renames) == 0 {
+		return nil
+	}
+	company := v.CompanyOf(v.CustomerOf(instance.Contract))
+	v = v.ForCustomer(company)
+	listings := v.Listings()
+
+	affected := 0
+	for _, r := range renames {
+		oldName, newName := names.Key(r.Name), names.Key(r.NewName)
+		places := convert.List(leftBehind(listings, company, oldName, newName), fsm.Listing.String)
+		if len(v.BlocksOnUser(company, oldName)) > len(v.BlocksOnUser(company, newName)) {
+			places = append(places, "a block")
+		}
+		if len(places) == 0 {
+			continue
+		}
+		if caller.DenialReason(roles.MayBlockPeople) != "" || caller.Scoped() && company == "" {
+			places = []string{"rules, groups, tokens or blocks that an administrator manages"}
+		}
+		affected++
+		list.addIf(affected <= maxRenamesNamed, "The old name of %s is still in %s. Use `%s`.",
+			newName, humanize.AbbreviateList(places), renameCommand(company, oldName, newName))
+	}
+	list.addIf(affected > maxRenamesNamed, "The old names of %d more users are still in use too. "+
+		"The sync's audit entry lists the renamed users.", affected-maxRenamesNamed)
+	return list
+}
+
+// formerNames says what a block misses, because it is still under an earlier name of the person.
+func formerNames(v *fsm.View, name string) (list Sentences) {
+	company := v.CompanyOf(v.Customer())
+	for _, former := range convert.SortedSet(v.FormerNames(v.LoginDomainOf(company).Spellings(names.Spellings(name)...))) {
+		if v.HasAccount(former) || len(v.BlocksOnUser(v.Customer(), former)) > 0 {
+			continue
+		}
+		found := leftBehind(slices.Concat(v.Listings(), v.UsesOfLogin(former)), company, former, name)
+		where := ""
+		if len(found) > 0 {
+			where = ", which is still in " + humanize.AbbreviateList(convert.SortedSet(convert.List(found, fsm.Listing.String)))
+		}
+		list.addIf(true, "The block doesn't reach their former name %s%s. Block that name too, unless it is somebody "+
+			"else's now.", former, where)
+	}
+	return list
+}
+
+func renameCommand(company, oldName, newName string) string {
+	command := "licet person rename " + humanize.ShellQuote(oldName) + " " + humanize.ShellQuote(newName)
+	if company != "" {
+		command += " --customer " + humanize.ShellQuote(company)
+	}
+	return command
+}
