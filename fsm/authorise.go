@@ -48,9 +48,6 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 	if moves := body.GetMoveSeats(); moves != nil {
 		return v.authoriseMoves(p, moves)
 	}
-	if rename := body.GetRenamePerson(); rename != nil {
-		return v.authoriseRename(p, rename)
-	}
 	if outlivesToken(p, body) {
 		return Denied, "a token that expires can't export a private key, or create a token that outlives it"
 	}
@@ -58,7 +55,11 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 	if p.Scope.Only == roles.OnlyShop && shopMaySend(body) {
 		return Granted, ""
 	}
-	return v.authoriseTarget(p, targetOf(body, v))
+	result, reason := v.authoriseTarget(p, targetOf(body, v))
+	if rename := body.GetRenamePerson(); rename != nil && result == Granted {
+		return v.authoriseRename(p, rename)
+	}
+	return result, reason
 }
 
 // authoriseItems grants a command with several items only if it grants each of them.
@@ -500,7 +501,9 @@ func borrowTarget[C interface{ GetToken() string }](v *View, cmd C) target {
 	return target{pool: b.Pool, user: b.User, needsHandle: true}
 }
 
-func groupTarget(_ *View, cmd *fsmpb.ChangeGroup) target { return target{customer: cmd.GetCustomer()} }
+func customerTarget[C interface{ GetCustomer() string }](_ *View, cmd C) target {
+	return target{customer: cmd.GetCustomer()}
+}
 
 func newTokenTarget(_ *View, cmd *fsmpb.CreateToken) target {
 	scope := roles.ScopeFromProto(cmd.GetScope())
@@ -529,5 +532,3 @@ func limitTokenTarget(v *View, cmd *fsmpb.LimitToken) target {
 func personTarget(_ *View, cmd *fsmpb.ForgetPerson) target {
 	return target{customer: cmd.GetWithin().GetCustomer()}
 }
-
-func blockTarget(_ *View, cmd *fsmpb.BlockPerson) target { return target{customer: cmd.GetCustomer()} }

@@ -101,7 +101,7 @@ func init() {
 	register((*body).GetPutPools, (*seats.State).PutPools).minRulesFunc(rulesForPutPools)
 	register((*body).GetMoveSeats, (*seats.State).MoveSeats).minRules(rules.Revision4)
 	register((*body).GetChangeGroup, (*seats.State).ChangeGroup).
-		requires(roles.MayManageGroups, groupTarget).minRulesFunc(rulesForGroup).checksRevision(replacedGroup)
+		requires(roles.MayManageGroups, customerTarget).minRulesFunc(rulesForGroup).checksRevision(replacedGroup)
 	register((*body).GetPutShare, (*State).putSiteQuota).requires(roles.MayAdminister, nil).
 		minRules(rules.Revision3).checksRevision(replacedSiteQuota).recordsDiff(siteQuotaVersion)
 	register((*body).GetDeclareDark, (*seats.State).MarkSiteDown).
@@ -144,9 +144,9 @@ func init() {
 	register((*body).GetForgetPerson, (*State).forgetPerson).
 		requires(roles.MayForget, personTarget).minRulesFunc(rulesForForgetting)
 	register((*body).GetBlockPerson, (*State).blockPerson).
-		requires(roles.MayBlockPeople, blockTarget).minRulesFunc(rulesForBlock)
-	// View.Authorise authorises a RenamePerson by what it would change.
-	register((*body).GetRenamePerson, (*State).renamePerson).minRules(rules.Revision9)
+		requires(roles.MayBlockPeople, customerTarget).minRulesFunc(rulesForBlock)
+	register((*body).GetRenamePerson, (*State).renamePerson).
+		requires(roles.MayBlockPeople, customerTarget).minRules(rules.Revision9)
 
 	// Notifications.
 	register((*body).GetPutWebhook, (*notices.State).PutWebhook).minRulesFunc(notices.RulesForWebhook).

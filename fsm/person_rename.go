@@ -89,11 +89,6 @@ func (r *renaming) tokens() []*tokens.Token {
 // authoriseRename denies a rename that would change a token which the principal could not have created. Whoever may
 // block a company's people may also change its pools, groups and named users.
 func (v *View) authoriseRename(p roles.Principal, cmd *fsmpb.RenamePerson) (AuthResult, string) {
-	result, reason := v.authoriseTarget(p, target{right: roles.MayBlockPeople, customer: cmd.Customer})
-	if result != Granted {
-		return result, reason
-	}
-
 	for _, x := range v.renamingOf(cmd).tokens() {
 		t := target{right: roles.MayManageTokens, customer: x.Scope.Customer}
 		if x.Person != "" {

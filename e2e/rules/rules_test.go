@@ -123,7 +123,6 @@ var elsewhere = map[string]string{
 	"M8":                     "TestSuspension", "M9": "TestRemoval", "M10": "TestShopToken", "M11": "TestFurtherOrdersJoinThePool",
 	"U3": "TestPurchaseTakesOverFromTheTrial", "customer_suspended": "TestSuspension", "customer_removed": "TestRemoval",
 	"customer_not_found": "TestRenamedCustomer", "customer_name_taken": "TestRenamedCustomer",
-	"R9": "TestRenameKeepsEverybodysAccess", "person_exists": "TestRenameIsRefused",
 	"rename_needs_operator": "TestRenameIsRefused",
 	"block_of_self":         "TestBlockedAdministrator", "block_limit_reached": "TestBlocksAreBounded",
 	// Nor for cuts.

@@ -138,6 +138,8 @@ func vocabulary() []word {
 		does("from ADDRESS", "a proxy says that requests come from there from now on", (*p).cmdFrom),
 		sends("person block NAME [TIME]", "block a login or an address everywhere, now or later", (*p).blockPerson),
 		sends("person unblock NAME", "lift that block", (*p).unblockPerson),
+		sends("person rename NAME NEW [same]", "give a person a new name", (*p).renamePerson),
+		sends("login-domain DOMAIN", "set the cluster's login domain", (*p).setLoginDomain),
 		sends("group set GROUP MEMBER...", "create a group, or replace its members", changeGroup("set")),
 		sends("group add GROUP MEMBER...", "add members", changeGroup("add")),
 		sends("group remove GROUP MEMBER...", "remove members", changeGroup("remove")),

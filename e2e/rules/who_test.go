@@ -97,3 +97,15 @@ func changeGroup(verb string) writer {
 		}
 	}
 }
+
+func (*player) renamePerson(_ *testscript.TestScript, args []string) send {
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.RenamePerson(ctx, apiv1.PersonRename{Name: args[0], NewName: args[1], SamePerson: len(args) > 2}))
+	}
+}
+
+func (*player) setLoginDomain(_ *testscript.TestScript, args []string) send {
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.UpdateSettings(ctx, apiv1.SettingsChange{LoginDomain: &args[0]}))
+	}
+}

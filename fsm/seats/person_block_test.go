@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
