@@ -46,12 +46,14 @@ func (s *service) listAccounts(c *call) (any, error) {
 	if _, refusal := v.Accounts(serial, "", 0); refusal != nil { // only checks that the instance exists
 		return nil, problems.FromRefusal(refusal)
 	}
+	instance, _ := v.InstanceTable.Get(serial)
+	domain := v.LoginDomainOf(v.CustomerOf(instance.Contract))
 	toAPI := func(x *accounts.Account) apiv1.Account { return s.accountWithLogin(v, x) }
 	page := apiv1.AccountList{Accounts: []apiv1.Account{}}
 	if waitingArea != "" {
 		// These accounts are blocked until a license is free in the area (rule A3).
 		for account := range v.FindAccounts(serial, accounts.WaitingIn, waitingArea, 0) {
-			if matches(account.Name) && dormantDays == 0 { // dormant_days selects only active accounts
+			if matches(domain.Address(account.Name)) && dormantDays == 0 { // dormant_days selects only active accounts
 				page.Accounts = append(page.Accounts, toAPI(account))
 			}
 			if len(page.Accounts) == limit {
@@ -66,7 +68,7 @@ func (s *service) listAccounts(c *call) (any, error) {
 		return list
 	}
 	wanted := func(x *accounts.Account) bool {
-		return matches(x.Name) && (dormantDays == 0 || x.IdleFor(dormantDays, now))
+		return matches(domain.Address(x.Name)) && (dormantDays == 0 || x.IdleFor(dormantDays, now))
 	}
 	found := fetchMatching(c.ctx, after, limit, fetch, func(x *accounts.Account) string { return x.Name }, wanted)
 	page.Accounts, page.Next, err = buildPage(c.ctx, found, limit, toAPI,

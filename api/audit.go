@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit/auditdir"
@@ -169,6 +170,7 @@ type subjectFilter struct {
 	pool, user      string
 	lease           uint64
 	withoutRenewals bool
+	view            *fsm.View
 }
 
 func (f subjectFilter) matches(entry *trail.Write) bool {
@@ -184,7 +186,7 @@ func (f subjectFilter) matches(entry *trail.Write) bool {
 
 func (f subjectFilter) matchesReference(ref subject.Reference) bool {
 	return (f.pool == "" || ref.Pool == f.pool) &&
-		(f.user == "" || names.Key(ref.User) == f.user) &&
+		(f.user == "" || f.view.IsPersonIn(ref.Pool, names.Key(ref.User), f.user)) &&
 		(f.lease == 0 || ref.Lease == f.lease)
 }
 
@@ -247,19 +249,35 @@ func (s *service) beginScan(c *call, v *fsm.View, scan *auditScan, yield func() 
 	scan.oldestStateSeq = v.OldestWrite()
 	scan.newestSeq = newestAuditSeq(v)
 	scan.view = v
+	if scan.subject.user != "" { // an empty filter must stay the zero value
+		scan.subject.view = v
+	}
 	// "refused" stands for every error code and is not in the index, so it becomes an empty term, like an unset filter.
 	filter := &scan.filter
 	outcome := strings.TrimPrefix(filter.outcome, "refused")
-	terms := []string{filter.requestID, filter.kind, filter.actor, outcome, scan.subject.pool, scan.subject.user}
+	terms := []string{filter.requestID, filter.kind, filter.actor, outcome, scan.subject.pool}
 	if scan.subject.lease != 0 {
 		terms = append(terms, auditfile.LeaseTerm(scan.subject.lease))
 	}
 	scan.indexSearch = s.Node.TrailIndex().Search(terms...)
+	scan.indexSearch.RequireAny(searchTerms(v, scan.subject.user))
 	scan.yield = yield
 	scan.readEntries = func(after uint64, limit int) ([]*trail.Write, error) {
 		entries, err := s.Node.Trail(c.ctx, v, after, limit)
 		return entries, cmp.Or(err, yield())
 	}
+}
+
+// searchTerms returns the names under which the audit trail may have a user.
+func searchTerms(v *fsm.View, user string) []string {
+	if user == "" {
+		return nil
+	}
+	if person.IsAddress(user) {
+		return []string{user, person.Login(user)}
+	}
+	domains := append(v.PoolDomains(), v.DomainIn(""), "")
+	return convert.List(domains, func(d person.Domain) string { return d.Address(user) })
 }
 
 func (s *auditScan) shouldContinue() bool {

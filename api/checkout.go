@@ -273,7 +273,7 @@ func (s *service) describeOwnHosts(c *call, user string, code apiv1.Code, facts 
 	}
 	v, pool := s.Node.View(), facts["pool"].String()
 	viewer := s.visibilityOf(c, v)
-	mayBeUser := viewer.callerName == "" || viewer.isCallerName(user)
+	mayBeUser := viewer.callerName == "" || viewer.isCallerIn(pool, user)
 	mayList := viewer.seesOtherPeople && viewer.coversPool(pool)
 	if !mayBeUser && !mayList {
 		return ""

@@ -4,11 +4,13 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // unavoidableDenials are the classes of denial, besides a lack of seats, that no change of the request avoids.
@@ -17,6 +19,7 @@ const unavoidableDenials = refusals.NotNow | refusals.NotYet | refusals.NotForYo
 // listDenials lists who was denied a seat in the last 24 hours, newest first (rule K16).
 func (s *service) listDenials(c *call) (any, error) {
 	pool := c.query.Name("pool")
+	user := names.Key(c.query.Text("user", request.CheckPerson))
 	onlyUnserved := c.query.Bool("unserved")
 	limit := c.query.PageSize()
 	v, err := s.readView(c)
@@ -29,12 +32,12 @@ func (s *service) listDenials(c *call) (any, error) {
 	type personKey struct{ customer, name, host string } // only a hosted customer's people have a customer
 	unservedPeople, lockedOutPeople := map[personKey]bool{}, map[personKey]bool{}
 	for _, denial := range v.RecentDenials(nowMs) {
-		if pool != "" && denial.Pool != pool || !viewer.seesDenial(denial) {
+		if pool != "" && denial.Pool != pool || !viewer.seesDenial(denial) || !viewer.findsDenial(user, denial) {
 			continue
 		}
 		unserved := denialNeedsAttention(denial, nowMs)
 		if unserved {
-			person := personKey{name: denial.Person(), host: denial.Machine}
+			person := personKey{name: v.DomainIn(denial.Pool).Key(denial.Person()), host: denial.Machine}
 			if v.IsHosted(denial.Customer) {
 				person.customer = denial.Customer
 			}
@@ -86,6 +89,17 @@ func (v *visibility) seesDenial(d *seats.Denial) bool {
 	return v.coversPool(d.Pool) && !v.predatesPool(d.Pool, d.LastMs)
 }
 
+// seesDeniedUser follows rule R5. The list covers only one day, so only a PseudonymDays of 0 hides any names.
+func (v *visibility) seesDeniedUser(d *seats.Denial) bool {
+	return v.view.Settings().PseudonymDays != 0 || v.hasRight(roles.MayRead) || v.isCallerIn(d.Pool, d.User)
+}
+
+// findsDenial applies the optional filter by user, which must not reveal a hidden name.
+func (v *visibility) findsDenial(user string, d *seats.Denial) bool {
+	return user == "" || v.seesDeniedUser(d) &&
+		(v.view.IsPersonIn(d.Pool, d.User, user) || v.view.DomainIn(d.Pool).Finds(user, d.User))
+}
+
 // convertDenial converts a denial for the API. It leaves out the person if the caller may not see names.
 func (v *visibility) convertDenial(denial *seats.Denial) apiv1.Denial {
 	out := apiv1.Denial{
@@ -98,8 +112,7 @@ func (v *visibility) convertDenial(denial *seats.Denial) apiv1.Denial {
 		Served:  convert.OptionalTime(denial.ServedMs),
 		Queued:  denial.Queued,
 	}
-	// The list covers only one day, so only a PseudonymDays of 0 hides any names (rule R5).
-	if v.view.Settings().PseudonymDays == 0 && !v.hasRight(roles.MayRead) && !v.isCallerName(denial.User) {
+	if !v.seesDeniedUser(denial) {
 		return out
 	}
 	out.User, out.Client = denial.User, denial.Client

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
@@ -44,21 +45,21 @@ func (f *eventFilter) matches(entry *trail.Write, seen *seatOwners) (bool, error
 	matches := false
 	for _, ref := range subject.SeatReferences(decisions) {
 		seen.remember(ref)
-		matches = matches || f.matchesReference(seen.addOwner(ref))
+		matches = matches || f.matchesReference(seen.viewAfterBatch, seen.addOwner(ref))
 	}
 	return matches, err
 }
 
 // matchesReference reports whether a reference passes the filter. A change to a lease or ticket passes if its
 // pool is no longer known, because a reader that counts seats must not miss a freed one.
-func (f *eventFilter) matchesReference(ref subject.Reference) bool {
+func (f *eventFilter) matchesReference(v *fsm.View, ref subject.Reference) bool {
 	if f.ticket != 0 && ref.Ticket != f.ticket {
 		return false
 	}
 	if isOwnerUnknown(ref) {
 		return true
 	}
-	return (f.pool == "" || ref.Pool == f.pool) && (f.user == "" || names.Key(ref.User) == f.user)
+	return (f.pool == "" || ref.Pool == f.pool) && (f.user == "" || v.IsPersonIn(ref.Pool, names.Key(ref.User), f.user))
 }
 
 func hasSeatID(ref subject.Reference) bool { return ref.Lease != 0 || ref.Ticket != 0 }
@@ -73,7 +74,7 @@ func (f *eventFilter) topics() []waiters.Topic {
 	case f.ticket != 0:
 		return []waiters.Topic{{Ticket: f.ticket}}
 	case f.user != "":
-		return []waiters.Topic{{Field: "user", Value: f.user}, {Field: "unknown owner"}}
+		return []waiters.Topic{{Field: "user", Value: person.Login(f.user)}, {Field: "unknown owner"}}
 	case f.pool != "":
 		return []waiters.Topic{{Field: "pool", Value: f.pool}, {Field: "unknown owner"}}
 	case f.actor != "":
@@ -110,7 +111,7 @@ func visitTopics(before, after *fsm.View, visit func(waiters.Topic)) bool {
 		for _, ref := range subject.SeatReferences(decisions) {
 			ref = owners.addOwner(ref)
 			visit(waiters.Topic{Ticket: ref.Ticket})
-			field("user", names.Key(ref.User))
+			field("user", person.Login(names.Key(ref.User)))
 			field("pool", ref.Pool)
 			if isOwnerUnknown(ref) {
 				field("unknown owner", "")

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
@@ -67,7 +68,8 @@ func (s *service) find(c *call) (any, error) {
 
 // matchPerson adds a person to the results and returns their entry, or nil if they are not among the best matches.
 // The person also matches if otherText does, which can be their full name, for example.
-func (s *nameSearch) matchPerson(name, otherText string) *apiv1.FoundPerson {
+func (s *nameSearch) matchPerson(domain person.Domain, name, otherText string) *apiv1.FoundPerson {
+	name = domain.Address(name)
 	rank, found := s.pattern.Rank(name)
 	if !found && otherText != "" {
 		found = s.pattern.Matches(otherText) // rank stays at its worst value, because the name didn't match
@@ -81,32 +83,33 @@ func (s *nameSearch) matchPerson(name, otherText string) *apiv1.FoundPerson {
 // matchRequester records the host and the user of a lease or request if they match and the caller may see them.
 // It returns the user's entry, or nil.
 func (s *nameSearch) matchRequester(user, host, pool string) *apiv1.FoundPerson {
+	domain := s.view.DomainIn(pool)
 	rank, hostMatches := s.pattern.Rank(host)
-	matches := hostMatches || s.pattern.Matches(user)
-	if !matches || !s.seesSeats(s.isCallerName(user), pool) {
+	matches := hostMatches || s.pattern.Matches(domain.Address(user))
+	if !matches || !s.seesSeats(s.isCallerIn(pool, user), pool) {
 		return nil
 	}
 	if hostMatches && !auditindex.IsErasedName(user) {
 		if users := s.hosts.findOrInsert(rank, plain.Lower(host)); users != nil {
-			users.findOrInsert(0, names.Key(user)) // a host's users all have the same rank
+			users.findOrInsert(0, domain.Address(names.Key(user))) // a host's users all have the same rank
 		}
 	}
-	return s.matchPerson(user, "")
+	return s.matchPerson(domain, user, "")
 }
 
 func (s *nameSearch) searchSeats() {
 	visit := func(x seats.SeatUser) {
-		person := s.matchRequester(x.User, x.Client, x.Pool)
+		found := s.matchRequester(x.User, x.Client, x.Pool)
 		switch {
-		case person == nil:
+		case found == nil:
 		case x.Waits:
-			person.Tickets++
+			found.Tickets++
 		default:
-			person.Leases++
+			found.Leases++
 		}
 	}
 	if s.callerName != "" {
-		s.matchPerson(s.callerName, "") // callers can find themselves even if they have no seat
+		s.matchPerson(s.view.DomainIn(""), s.callerName, "") // callers can find themselves even if they have no seat
 	}
 	if s.seesOtherPeople {
 		s.view.SeatUsers(visit)
@@ -131,13 +134,13 @@ func (s *nameSearch) searchHistory() {
 	othersSinceMs := s.historyStart(false).UnixMilli()
 	ownSinceMs := s.historyStart(true).UnixMilli()
 	visit := func(requester auditindex.Requester, ms int64) {
-		tooOldToSee := ms < ownSinceMs || ms < othersSinceMs && !s.isCallerName(requester.User)
+		tooOldToSee := ms < ownSinceMs || ms < othersSinceMs && !s.isCallerIn(requester.Pool, requester.User)
 		if tooOldToSee || s.predatesPool(requester.Pool, ms) {
 			return
 		}
-		person := s.matchRequester(requester.User, requester.Host, requester.Pool)
-		if person != nil && (person.LastSeen == nil || person.LastSeen.UnixMilli() < ms) {
-			person.LastSeen = new(convert.Time(ms))
+		found := s.matchRequester(requester.User, requester.Host, requester.Pool)
+		if found != nil && (found.LastSeen == nil || found.LastSeen.UnixMilli() < ms) {
+			found.LastSeen = new(convert.Time(ms))
 		}
 	}
 	indexedSeq := s.Node.TrailIndex().VisitRequesters(s.view.VisiblePoolNames(), visit)
@@ -159,15 +162,16 @@ func (s *nameSearch) searchAccounts() {
 		if !s.seesInstance(instance.Serial) {
 			continue
 		}
+		domain := s.view.LoginDomainOf(s.view.CustomerOf(instance.Contract))
 		list, _ := s.view.Accounts(instance.Serial, "", math.MaxInt) // empty if the instance manages its own users
 		for _, account := range list {
 			otherText := fullName(account)
 			for _, email := range account.Profile.GetEmails() {
 				otherText += " " + email.Value
 			}
-			if person := s.matchPerson(account.Name, otherText); person != nil {
-				person.HasAccount = true
-				person.DisplayName = cmp.Or(person.DisplayName, fullName(account))
+			if found := s.matchPerson(domain, account.Name, otherText); found != nil {
+				found.HasAccount = true
+				found.DisplayName = cmp.Or(found.DisplayName, fullName(account))
 			}
 		}
 	}
@@ -181,14 +185,14 @@ func fullName(a *accounts.Account) string {
 func (s *nameSearch) searchGroups() {
 	if s.hasRight(roles.MayReadGroups) {
 		for _, g := range s.view.Groups("", seats.MaxGroups) {
-			s.matchListedUsers(g.Members.GetUsers())
+			s.matchListedUsers(s.view.LoginDomainOf(g.Customer), g.Members.GetUsers())
 		}
 	}
 }
 
-func (s *nameSearch) matchListedUsers(users []string) {
+func (s *nameSearch) matchListedUsers(domain person.Domain, users []string) {
 	for _, user := range users {
-		if p := s.matchPerson(user, ""); p != nil {
+		if p := s.matchPerson(domain, user, ""); p != nil {
 			p.Listed = true
 		}
 	}
@@ -204,7 +208,7 @@ func (s *nameSearch) searchPools() {
 	for _, pool := range s.view.PoolDefinitions() {
 		inScope := s.coversPool(pool.Name)
 		if inScope && s.hasRight(roles.MayList) {
-			s.matchListedUsers(pool.People())
+			s.matchListedUsers(pool.Domain(), pool.People())
 		}
 		// Callers find a pool if they may see who uses it, may read the pool itself, or may check out its product.
 		seesAllUse := inScope && (s.seesOtherPeople || s.hasRight(roles.MayReport))
@@ -298,8 +302,8 @@ func (s *service) visibilityOf(c *call, v *fsm.View) *visibility {
 
 func (v *visibility) hasRight(right roles.Right) bool { return hasRight(v.call.principal, right) }
 
-func (v *visibility) isCallerName(user string) bool {
-	return v.callerName != "" && names.Key(user) == v.callerName
+func (v *visibility) isCallerIn(pool, user string) bool {
+	return v.callerName != "" && v.view.IsPersonIn(pool, names.Key(user), v.callerName)
 }
 
 // coversPool reports whether a pool belongs to the caller's site and customer. A pool that doesn't exist is

@@ -199,7 +199,7 @@ func (s *service) leaveMyTicket(c *call) (any, error) {
 // client for this user and pool, and the leader authorises the command on that basis.
 func (c *call) actAsOwner(v *fsm.View, lease, ticket uint64) error {
 	pool, user, _ := v.LeaseOrTicketOwner(lease, ticket)
-	if !c.mayManageOwnSeatsIn(v, pool) || names.Key(user) != names.Key(c.personName()) {
+	if !c.mayManageOwnSeatsIn(v, pool) || !v.IsPersonIn(pool, names.Key(user), names.Key(c.personName())) {
 		p := problems.Newf(apiv1.CodeForbidden, "This lease or ticket is not yours: you are %s.", c.personName())
 		p.Next = "Run `licet lease mine` to list your leases and tickets."
 		p.AuthChallenge = problems.ChallengeScope

@@ -1453,6 +1453,10 @@ paths:
           in: query
           description: Limits the report to this product.
           schema: {$ref: "#/components/schemas/Name"}
+        - name: user
+          in: query
+          description: Limits `denials` to this person. It requires `names`.
+          schema: {$ref: "#/components/schemas/Line"}
         - name: vendor
           in: query
           description: Limits the report to this vendor's pools.
@@ -5537,6 +5541,10 @@ paths:
           in: query
           description: Lists only the denials in this pool.
           schema: {$ref: "#/components/schemas/Name"}
+        - name: user
+          in: query
+          description: Lists only the denials of this login or e-mail address.
+          schema: {$ref: "#/components/schemas/Line"}
         - name: unserved
           in: query
           description: Lists only the entries that `people_unserved` counts.

@@ -22,6 +22,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
@@ -277,12 +278,12 @@ func (s *summary) addEvents(before uint64) error {
 	s.Events = []apiv1.PersonEvent{}
 	collector := &eventCollector{
 		summary:       s,
-		mentionFilter: traces.Search{Spellings: s.spellings},
+		mentionFilter: traces.Search{Spellings: convert.List(s.spellings, person.Login)},
 		customerPools: s.view.VisiblePoolNames(),
 	}
 	scan := &auditScan{collector: collector, subject: subjectFilter{user: s.Name}}
 	if collector.customerPools != nil {
-		scan.userEntries = s.Node.TrailIndex().EntriesOfUser(collector.customerPools, s.Name)
+		scan.userEntries = s.Node.TrailIndex().EntriesOfUser(collector.customerPools, searchTerms(s.view, s.Name)...)
 	}
 	// Other scans pause now and then for other requests. This one reads only the blocks of the trail that have the
 	// person's name, so it merely checks for cancellation.
@@ -350,7 +351,7 @@ func (c *eventCollector) isOutsideCustomer(entry *trail.Write) bool {
 // concernsPerson reports whether an event is the person's, and the caller may see it. A caller who is limited to a site
 // or customer must not see events in an earlier pool of the same name, which may have had another owner.
 func (c *eventCollector) concernsPerson(user, pool string, at time.Time) bool {
-	return names.Key(user) == c.Name && c.seesPool(pool) && !c.predatesPool(pool, at.UnixMilli())
+	return c.view.IsPersonIn(pool, names.Key(user), c.Name) && c.seesPool(pool) && !c.predatesPool(pool, at.UnixMilli())
 }
 
 // addExplanation adds why a request was refused, or who ended a seat.

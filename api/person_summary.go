@@ -36,8 +36,12 @@ func (s *service) getPerson(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	person := &summary{visibility: s.visibilityOf(c, v), spellings: names.Spellings(name)}
-	person.isCaller = person.isCallerName(name)
+	person := &summary{visibility: s.visibilityOf(c, v)}
+	person.isCaller = person.isCallerIn("", name)
+	if person.isCaller && names.Key(name) != person.callerName {
+		name = person.callerName // in a pool with another domain, the caller's login is somebody else's
+	}
+	person.spellings = names.Spellings(name)
 	if !person.isCaller && !person.seesOtherPeople {
 		p := problems.Forbidden(c.principal, "the caller may look up only themselves")
 		p.Detail = "You can look up only yourself: you are " + c.personName() + "."

@@ -112,6 +112,7 @@ func (c *call) readReportQuestion() report.Question {
 			To:      query.Time("to", time.Time{}),
 		},
 		ShowRealNames: query.Bool("names"),
+		User:          names.Key(query.Text("user", request.CheckPerson)),
 		Vendor:        query.Name("vendor"),
 		Server:        query.Name("server"),
 	}
@@ -130,6 +131,9 @@ func (c *call) readReportQuestion() report.Question {
 	})
 	if kind == "verdict" && question.Pool != "" { // "verdict" is the report with recommendations
 		query.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
+	}
+	if question.User != "" && (kind != "denials" || !question.ShowRealNames) {
+		query.Reject("user", "user: only the denials report accepts a user, and only with names=true")
 	}
 	if question.Zone != nil && kind != "week" {
 		query.Reject("zone", "zone: only the week report accepts a time zone")

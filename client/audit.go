@@ -143,6 +143,8 @@ type ReportQuestion struct {
 	Vendor string
 	// Server limits the report to the pools of that monitored server.
 	Server string
+	// User limits the "denials" report to one person, and requires Names. Nodes of release 0.7.0 and earlier reject it.
+	User string
 }
 
 // Report runs a report on a node and streams it to w as JSON lines. The node stops working on the
@@ -162,6 +164,7 @@ func (c *Client) Report(
 	r.set("seats", seats)
 	r.set("zone", question.Zone)
 	r.set("vendor", question.Vendor)
+	r.set("user", question.User)
 	r.set("server", question.Server)
 	for name, d := range map[string]time.Duration{"within": question.Within, "idle": question.Idle} {
 		if d != 0 {

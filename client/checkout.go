@@ -230,10 +230,12 @@ type DenialQuery struct {
 	Unserved bool
 	// Limit is at most 1,000.
 	Limit uint64
+	// User selects one person, by login or e-mail address. Nodes of release 0.7.0 and earlier reject it.
+	User string
 }
 
 // Denials lists who was denied a seat in the last 24 hours, newest first (rule K16).
 func (c *Client) Denials(ctx context.Context, q DenialQuery, options ...ReadOption) (*Answer[apiv1.DenialList], error) {
 	r := routeListDenials.read(options).set("pool", q.Pool).set("limit", q.Limit).set("unserved", q.Unserved)
-	return call[apiv1.DenialList](ctx, c, r)
+	return call[apiv1.DenialList](ctx, c, r.set("user", q.User))
 }

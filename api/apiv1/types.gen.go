@@ -7230,6 +7230,9 @@ type ListDenialsParams struct {
 	// Pool Lists only the denials in this pool.
 	Pool *Name `form:"pool,omitempty" json:"pool,omitempty"`
 
+	// User Lists only the denials of this login or e-mail address.
+	User *Line `form:"user,omitempty" json:"user,omitempty"`
+
 	// Unserved Lists only the entries that `people_unserved` counts.
 	Unserved *bool `form:"unserved,omitempty" json:"unserved,omitempty"`
 
@@ -8339,6 +8342,9 @@ type GetReportParams struct {
 
 	// Product Limits the report to this product.
 	Product *Name `form:"product,omitempty" json:"product,omitempty"`
+
+	// User Limits `denials` to this person. It requires `names`.
+	User *Line `form:"user,omitempty" json:"user,omitempty"`
 
 	// Vendor Limits the report to this vendor's pools.
 	Vendor *Name `form:"vendor,omitempty" json:"vendor,omitempty"`

@@ -116,6 +116,7 @@ routes:
         description: Limits the report to this pool. Required for `what-if`, and not allowed for `verdict`.
         schema: Name
       - {name: product, in: query, description: Limits the report to this product., schema: Name}
+      - {name: user, in: query, description: "Limits `denials` to this person. It requires `names`.", schema: Line}
       - {name: vendor, in: query, description: "Limits the report to this vendor's pools.", schema: Name}
       - {name: server, in: query, description: Limits the report to the pools of this monitored server., schema: Name}
       - {name: from, in: query, description: "The start of the period, inclusive.", schema: Time}

@@ -29,6 +29,7 @@ routes:
         in: query
         description: Lists only the denials in this pool.
         schema: Name
+      - {name: user, in: query, description: Lists only the denials of this login or e-mail address., schema: Line}
       - name: unserved
         in: query
         description: Lists only the entries that `people_unserved` counts.

@@ -196,7 +196,7 @@ func (t *Tables) OnlyAccountWithEmail(serial uint64, email string) *Account {
 // the spellings is its name, or is an e-mail address that no other account of the instance has.
 func (t *Tables) AccountsOfPerson(spellings []string) (list []*Account) {
 	for _, i := range t.ListedInstances() {
-		for _, name := range spellings {
+		for _, name := range t.LoginDomainOf(t.CustomerOf(i.Contract)).Spellings(spellings...) {
 			a := t.accountNamed(i.Serial, name)
 			if a == nil {
 				a = t.OnlyAccountWithEmail(i.Serial, name)

@@ -76,6 +76,11 @@ func (d Domain) Spellings(names ...string) []string {
 // Matches reports whether a rule or a search for one name reaches the other.
 func (d Domain) Matches(a, b string) bool { return d.Lists([]string{a}, b) }
 
+// Finds is like Matches, for a search among denials. Without a login domain, an address finds only itself there.
+func (d Domain) Finds(sought, name string) bool {
+	return d.Same(sought, name) || d == "" && sought == Login(name)
+}
+
 // Lists reports whether an entry of a sorted list matches a name.
 func (d Domain) Lists(sorted []string, name string) bool {
 	if len(sorted) == 0 {

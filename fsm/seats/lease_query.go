@@ -226,9 +226,11 @@ type LeaseFilter struct {
 	Selects           func(*Lease) bool
 	InPool            func(string) bool // it is called for every lease that is read
 	Pool, Project     string
-	Users             []string // the spellings of one user's name
+	Users             []string // the spellings of one user's name (rule N1), as a login or as an address
 	After             uint64   // the id after which the list starts
 	Limit             int
+
+	tables *Tables
 }
 
 // matches reports whether the filter selects a lease. It never selects a standby lease, which has no user.
@@ -236,14 +238,40 @@ func (f *LeaseFilter) matches(l *Lease) bool {
 	return (f.InPool == nil || f.InPool(l.Pool)) &&
 		l.ID > f.After && l.Standby() == nil &&
 		(f.Pool == "" || l.Pool == f.Pool) &&
-		(len(f.Users) == 0 || slices.Contains(f.Users, l.User)) &&
+		(len(f.Users) == 0 || f.tables.IsPersonIn(l.Pool, l.User, f.Users...)) &&
 		(f.Project == "" || l.Project() == f.Project) &&
 		(f.Selects == nil || f.Selects(l)) &&
-		(f.MatchesUserOrHost == nil || f.MatchesUserOrHost(l.User) || f.MatchesUserOrHost(l.Client))
+		(f.MatchesUserOrHost == nil || f.MatchesUserOrHost(l.Client) ||
+			f.MatchesUserOrHost(f.tables.DomainIn(l.Pool).Address(l.User)))
+}
+
+// DomainIn returns a pool's login domain, or that of the view's company if there is no such pool (rule W1).
+func (t *Tables) DomainIn(pool string) person.Domain {
+	if p, ok := t.PoolTable.Get(pool); ok {
+		return p.Domain()
+	}
+	return t.LoginDomainOf(t.OnlyCustomer)
+}
+
+// PoolDomains returns the distinct login domains of the view's pools, including "" if a pool has none.
+func (t *Tables) PoolDomains() []person.Domain {
+	return lists.SortedSet(lists.Map(t.PoolDefinitions(), (*Pool).Domain))
+}
+
+// IsPersonIn reports whether a search for any of the names finds a user of a pool (rule R9). The pool may be unknown.
+func (t *Tables) IsPersonIn(pool, user string, names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool {
+		if person.Login(name) != person.Login(user) {
+			return false
+		}
+		p, ok := t.PoolTable.Get(pool)
+		return t.DomainIn(pool).Same(name, user) || ok && p.CompanyDomain.Address(name) == user
+	})
 }
 
 // Leases returns the view's leases that match the filter in id order, including those that linger.
 func (t *Tables) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
+	f.tables = t
 	f.Users = NormaliseList(f.Users)
 	indexedNames := f.Users
 	if len(indexedNames) == 0 && f.Project != "" {
@@ -255,7 +283,7 @@ func (t *Tables) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
 	}
 	var list []*Lease
 	for _, name := range indexedNames {
-		list = append(list, lists.UpTo(f.Limit, lists.Where(t.leasesByName(name, f.After), f.matches))...)
+		list = append(list, lists.UpTo(f.Limit, lists.Where(t.leasesByLogin(name, f.After), f.matches))...)
 	}
 	slices.SortFunc(list, byAge)
 	return lists.Map(lists.UpTo(f.Limit, slices.Values(slices.Compact(list))), t.StatusOfLease)
@@ -298,16 +326,18 @@ func (t *Tables) SeatsOf(users []string, inPool func(pool string) bool, limit in
 		if !inPool(p.Name) || t.OnlyCustomer != "" && t.CustomerOf(p.Contract) != t.OnlyCustomer {
 			continue
 		}
-		for _, user := range f.Users {
+		users := slices.Concat(f.Users, lists.Map(f.Users, p.CompanyDomain.Address))
+		keyOf := func(name string) string { return t.personIn(p, name) }
+		for _, user := range lists.SortedSet(lists.Map(users, keyOf)) {
 			tickets = append(tickets, t.UserTicketStatuses(p, user, limit-len(tickets))...)
 		}
 	}
 	return leases, tickets
 }
 
-// UserTicketStatuses returns up to limit unexpired tickets of a pool that have exactly this user name.
+// UserTicketStatuses returns up to limit unexpired tickets that a person has in a pool.
 func (t *Tables) UserTicketStatuses(p *Pool, user string, limit int) []*fsmpb.TicketStatus {
-	own := func(x *Ticket) bool { return t.ticketAlive(x) && x.Ask.User == user && x.PoolID == p.ID }
+	own := func(x *Ticket) bool { return t.ticketAlive(x) && x.PoolID == p.ID }
 	return lists.Map(lists.UpTo(limit, lists.Where(t.ticketsOfUser(p, user), own)), t.TicketStatus)
 }
 

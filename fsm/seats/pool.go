@@ -332,6 +332,7 @@ func (t *Tables) poolUseProto(p *Pool) *fsmpb.PoolUse {
 
 // FindExcludedHolders lists who keeps seats but could not get them again. It scans the pool, so it is for dry runs.
 func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
+	listed := map[string]bool{}
 	previousUser := ""
 	for _, l := range s.leasesByUser(p) {
 		product := p.Product(l.Product)
@@ -342,10 +343,12 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 			continue
 		}
 		countAndListID(&changed.Leases, &changed.LeasesTotal, l.ID)
-		if l.User != previousUser {
+		key := p.Domain().Key(l.User)
+		if l.User != previousUser && !listed[key] {
 			countAndListID(&changed.Users, &changed.UsersTotal, l.User)
 		}
 		previousUser = l.User
+		listed[key] = s.HasRule(rules.ExcludedHoldersCountOnce)
 	}
 }
 

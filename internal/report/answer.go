@@ -129,16 +129,24 @@ func (s Source) nameAt(what, name string, at time.Time) string {
 }
 
 func (r *reportRun) answerDenials() error {
+	var sent sentNames
 	groupings := map[string]func(*events.Event) string{
-		"user":    func(e *events.Event) string { return r.source.nameAt("person", e.User, e.At) },
+		"user":    func(e *events.Event) string { return r.source.personAt(e.User, sent.shown(e.User), e.At) },
 		"pool":    func(e *events.Event) string { return e.Pool },
 		"product": func(e *events.Event) string { return e.Product },
 		"site":    func(e *events.Event) string { return e.Site },
 		"hour":    func(e *events.Event) string { return humanize.FormatTime(e.At.Truncate(time.Hour)) },
 		"day":     func(e *events.Event) string { return e.At.Format(time.DateOnly) },
 	}
-	counts := &replay.DenialCounter{GroupOf: groupings[r.question.GroupBy]}
+	counts := &replay.DenialCounter{GroupOf: groupings[r.question.GroupBy], User: r.question.User}
 	err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
+		sent = reader.sent
+		if r.question.GroupBy == "user" { // the name of a row depends on the requests of all pools
+			readNames := func(pool string) error { return reader.visitEvents(pool, func(*events.Event) {}) }
+			if err := reader.eachPool(readNames); err != nil {
+				return err
+			}
+		}
 		return reader.eachPool(func(pool string) error {
 			demand, err := reader.readDemand(pool, r.question.Product)
 			return cmp.Or(err, counts.Add(demand, r.Until))
@@ -181,6 +189,7 @@ func (r *reportRun) answerHolders() error {
 		return err
 	}
 	holders := &HolderList{Span: r.question.Span, IdleAfter: r.question.IdleAfter}
+	holders.pools = r.source.pools
 	read := r.readEvents
 	if r.askedByCustomer() && !r.isPastEnd(r.source.Now) {
 		read = r.readCustomerSeats
@@ -198,7 +207,8 @@ func (r *reportRun) answerHolders() error {
 	r.Holders = slices.DeleteFunc(holders.List(r.ledger, r.Until), isHidden)
 	for i := range r.Holders {
 		holder := &r.Holders[i]
-		holder.User = r.source.nameAt("person", holder.User, r.Until)
+		key := holders.keyOf(events.UserKey{Pool: holder.Pool, User: holder.User})
+		holder.User = r.source.personAt(key.User, holder.User, r.Until)
 		holder.Client = r.source.nameAt("machine", holder.Client, r.Until)
 		if holder.OtherHost != "" {
 			holder.OtherHost = r.source.nameAt("machine", holder.OtherHost, r.Until)

@@ -40,6 +40,7 @@ type bill struct {
 	seatMs map[chargeKey]float64
 	// spellings maps each group or cost centre in lower case to its first spelling in alphabetical order.
 	spellings               map[string]string
+	sent                    sentNames
 	hasNames, hasPseudonyms bool
 }
 
@@ -93,6 +94,7 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 	for _, record := range reader.records {
 		namesHiddenOn[record.Date.Unix()] = b.source.nameAt("person", "", core.Later(record.Date, b.From)) != ""
 	}
+	b.sent = reader.sent
 	return reader.eachPool(func(name string) error {
 		seatMs := map[usage]int64{}
 		trustsCaller := true
@@ -163,6 +165,8 @@ func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
 		row := Charge{Payer: cmp.Or(b.spellings[key.payer], key.payer), Product: key.product}
 		if key.needsPseudonym {
 			row.Payer = b.source.nameAt("person", key.payer, b.From)
+		} else if b.question.GroupBy == "user" {
+			row.Payer = b.sent.shown(key.payer)
 		}
 		if b.question.GroupBy == "reservation" {
 			row.Pool = key.pool

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
@@ -27,6 +28,7 @@ type dayReader struct {
 	// productPattern is the question's product with spaces around it, as a page lists its products.
 	productPattern []byte
 	buffer         []byte
+	sent           sentNames
 }
 
 // withDayReader calls read with a reader for one kind of page. Requests are read from a day before the report starts,
@@ -38,6 +40,7 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 	}
 	reader := &dayReader{
 		reportRun:      r,
+		sent:           sentNames{},
 		pageKind:       kind,
 		readFrom:       r.From,
 		productPattern: []byte(" " + r.question.Product + " "),
@@ -98,6 +101,9 @@ func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 	pageDecoder := dayrecord.Decoder{Pool: pool}
 	key := dayrecord.PageKey{Pool: pool, Kind: r.pageKind}
 	site := ""
+	var domain person.Domain
+	resolve := func(event *events.Event) { r.sent.resolve(domain, event) }
+	pageDecoder.Adapt(resolve)
 	visible := r.source.maySee(&fsmpb.Pool{Name: pool}, r.readFrom)
 	for i := range r.records {
 		if err := r.loadPage(i, key); err != nil {
@@ -107,6 +113,11 @@ func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 			if event.Kind == events.PoolDefined {
 				site = event.Definition.Pool.Site
 				visible = r.source.maySee(event.Definition.Pool, event.At)
+				if next := r.source.domainOf(event.Definition); next != domain {
+					domain = next
+					pageDecoder.Adapt(resolve)
+				}
+				event.Definition.Pool.LoginDomain = string(domain) // a replay has no company
 			}
 			event.Site = site
 			// To this user, a pool exists only if it was visible at some time.

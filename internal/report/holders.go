@@ -1,6 +1,7 @@
 package report
 
 import (
+	"maps"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -46,6 +47,14 @@ type HolderList struct {
 	IdleAfter time.Duration
 
 	lastCheckout map[events.UserKey]*events.Event
+	pools        map[string]*fsmpb.PoolRecord
+}
+
+func (h *HolderList) keyOf(key events.UserKey) events.UserKey {
+	if record := h.pools[key.Pool]; record != nil {
+		key.User = addressOf(rulesOf(record).Domain(), key.User)
+	}
+	return key
 }
 
 // Add processes an event. It remembers each user's latest checkout of each product.
@@ -63,10 +72,17 @@ func (h *HolderList) Add(event *events.Event) {
 // List returns the holders at a moment, in the order of their checkouts.
 func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 	list := []Holder{}
+	// Without a node, the login domains are known only now.
+	for key, event := range maps.Clone(h.lastCheckout) {
+		if last := core.Entry(&h.lastCheckout, h.keyOf(key)); event.At.After(last.At) {
+			*last = *event
+		}
+	}
+
 	leases := ledger.SortedLeases()
 	newest := map[events.UserKey]*events.Lease{}
 	for _, lease := range leases {
-		newest[lease.UserKey()] = lease
+		newest[h.keyOf(lease.UserKey())] = lease
 	}
 	// If three sessions share one seat, the list shows 1 for the first and 0 for the other two, so that it adds up to
 	// the seats in use.
@@ -93,7 +109,7 @@ func (h *HolderList) List(ledger *events.Ledger, at time.Time) []Holder {
 				holder.Seats = 0
 			}
 		}
-		h.setIdleness(&holder, lease, newest[lease.UserKey()], at)
+		h.setIdleness(&holder, lease, newest[h.keyOf(lease.UserKey())], at)
 		list = append(list, holder)
 	}
 	return list
@@ -104,7 +120,7 @@ func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at
 	sharesWithNewest := lease.IsSession() && newest.SharedKey == lease.SharedKey
 	latestAt, latestHost := newest.GrantedAt, newest.Host
 	// A recent checkout counts even if its lease has ended. The report may not have read older ones.
-	if last := h.lastCheckout[newest.UserKey()]; last != nil && at.Sub(last.At) <= h.IdleAfter {
+	if last := h.lastCheckout[h.keyOf(newest.UserKey())]; last != nil && at.Sub(last.At) <= h.IdleAfter {
 		latestAt, latestHost = last.At, last.Host
 	}
 	movedToOtherHost := latestHost != lease.Host && latestAt.After(lease.GrantedAt)

@@ -37,6 +37,8 @@ type Question struct {
 	Vendor string
 	// Server chooses the pools of one monitored server.
 	Server string
+	// User limits the report on denials to one person. It is in lower case.
+	User string
 	// GroupBy and SplitBy say how to group the results. Choices lists their values, of which the first is the default.
 	GroupBy, SplitBy string
 	// AllowedWait is how soon a request must get a seat to count as served, and IdleAfter is when a held seat counts as
@@ -67,7 +69,8 @@ func Choices(kind string) (by, per []string) {
 
 // NamesPeople reports whether the answer can have people in it.
 func (q Question) NamesPeople() bool {
-	return q.Kind == "holders" || slices.Contains([]string{"user", "group", "cost-centre", "reservation"}, q.GroupBy)
+	return q.Kind == "holders" || q.User != "" ||
+		slices.Contains([]string{"user", "group", "cost-centre", "reservation"}, q.GroupBy)
 }
 
 // IsPseudonym reports whether a name in an answer only stands for a person (rule R5).

@@ -171,7 +171,7 @@ func groupsIn(trustsCaller bool, verified, claimed []string) []string {
 	return verified
 }
 
-func (p *poolDay) rules() *seats.Pool { return &seats.Pool{Pool: p.definition.Definition.Pool} }
+func (p *poolDay) rules() *seats.Pool { return rulesOf(p.definition.Definition) }
 
 // requester returns a payer as the pool's access rules see them. It can't match a list of groups.
 func (p *poolDay) requester(payer events.Payer) *seats.Requester {

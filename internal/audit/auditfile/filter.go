@@ -49,9 +49,9 @@ func (f Filter) byteOf(bit uint32) *byte {
 	return &f[bit/8%uint32(len(f))] //nolint:gosec // G115: a filter has some megabytes at most
 }
 
-// LacksAny reports whether the block certainly lacks at least one of the terms. An empty filter rules nothing out.
-func (f Filter) LacksAny(probes []Probe) bool {
-	return len(f) > 0 && slices.ContainsFunc(probes, f.lacksTerm)
+// LacksAll reports whether the block certainly has none of the terms. An empty filter rules nothing out.
+func (f Filter) LacksAll(probes []Probe) bool {
+	return len(f) > 0 && !slices.ContainsFunc(probes, func(p Probe) bool { return !f.lacksTerm(p) })
 }
 
 func (f Filter) lacksTerm(p Probe) bool {

@@ -269,8 +269,9 @@ func (x *Index) measureGrowth(
 // A Search keeps one packed file open, so it must be closed. It is not safe for concurrent use.
 type Search struct {
 	index *Index
-	// packProbes and indexProbes are the terms, hashed for the filters of packed files and of the index.
-	packProbes, indexProbes []auditfile.Probe
+	// packProbes and indexProbes are the terms, hashed for the filters of packed files and of the index. An entry
+	// must have one term of each inner list.
+	packProbes, indexProbes [][]auditfile.Probe
 	// knownMatches has the numbers of the entries that the caller already knows to match, in ascending order. They are
 	// read without loading any filters.
 	knownMatches []uint64
@@ -299,11 +300,8 @@ type Part struct {
 func (x *Index) Search(terms ...string) *Search {
 	s := &Search{index: x, fileIndex: -1}
 	for _, term := range terms {
-		// When a person's data is erased, a placeholder replaces their name in the entries. The filters were built
-		// before that and lack the placeholder, so they would wrongly rule those entries out.
-		if term != "" && !IsErasedName(term) {
-			s.packProbes = append(s.packProbes, auditfile.ProbeOf(term))
-			s.indexProbes = append(s.indexProbes, probeFromHash(hashTerm([]byte(term))))
+		if term != "" {
+			s.RequireAny([]string{term})
 		}
 	}
 	x.mu.RLock()
@@ -312,6 +310,22 @@ func (x *Index) Search(terms ...string) *Search {
 	x.mu.RUnlock()
 	s.files, _, _ = auditdir.ListFiles(dir) // reading the entries will report the error
 	return s
+}
+
+// RequireAny narrows the search to the entries with at least one of the terms, if there are any.
+func (s *Search) RequireAny(terms []string) {
+	// When a person's data is erased, a placeholder replaces their name in the entries. The filters were built
+	// before that and lack the placeholder, so they would wrongly rule those entries out.
+	if len(terms) == 0 || slices.ContainsFunc(terms, IsErasedName) {
+		return
+	}
+	var inPack, inIndex []auditfile.Probe
+	for _, term := range terms {
+		inPack = append(inPack, auditfile.ProbeOf(term))
+		inIndex = append(inIndex, probeFromHash(hashTerm([]byte(term))))
+	}
+	s.packProbes = append(s.packProbes, inPack)
+	s.indexProbes = append(s.indexProbes, inIndex)
 }
 
 // Part returns the part that holds the entry with the number seq.
@@ -336,7 +350,7 @@ func (s *Search) Part(seq uint64) Part {
 	return Part{
 		From:    from,
 		To:      (blockNumber + 1) * BlockEntries,
-		CanSkip: s.index.filterByBlock[blockNumber].LacksAny(s.indexProbes),
+		CanSkip: slices.ContainsFunc(s.indexProbes, s.index.filterByBlock[blockNumber].LacksAll),
 	}
 }
 
@@ -353,7 +367,7 @@ func (s *Search) canSkipBlock(block int, seq uint64) bool {
 			s.filters = make([]auditfile.Filter, len(s.packReader.Blocks)) // without them, every block is read
 		}
 	}
-	return s.filters[block].LacksAny(s.packProbes)
+	return slices.ContainsFunc(s.packProbes, s.filters[block].LacksAll)
 }
 
 // selectFile makes file i the current one, and opens it if it is packed. An i of -1 selects no file. If the file can't
@@ -415,8 +429,8 @@ type UserEntries struct {
 	completeAfter, completeUpTo uint64
 }
 
-// EntriesOfUser returns the recent entries of a user, whose name is a names.Key.
-func (x *Index) EntriesOfUser(pools []string, user string) UserEntries {
+// EntriesOfUser returns the recent entries of a user, each of whose spellings is a names.Key.
+func (x *Index) EntriesOfUser(pools []string, spellings ...string) UserEntries {
 	recent := &x.requesters
 	recent.mu.RLock()
 	defer recent.mu.RUnlock()
@@ -428,7 +442,7 @@ func (x *Index) EntriesOfUser(pools []string, user string) UserEntries {
 		found.completeAfter = max(found.completeAfter, recent.evictedUpTo[recent.ownerOf(pool)])
 	}
 	recent.forEach(pools, func(requester Requester, record requesterRecord) {
-		if names.Key(requester.User) != user {
+		if !slices.Contains(spellings, names.Key(requester.User)) {
 			return
 		}
 		found.seqs = append(found.seqs, record.earlierSeqs...)

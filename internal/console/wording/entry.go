@@ -392,8 +392,8 @@ var seatEventTemplates = map[string]string{
 
 // DescribeSeatEvent returns the sentence for an event on the page about its user, so it leaves out their name. actor is
 // who caused the event, if known.
-func (n *Narrator) DescribeSeatEvent(event apiv1.PersonEvent, actor ui.Phrase) ui.Phrase {
-	template := seatTemplateWithoutName(seatTemplate(event.Seat, actor), n.IsSelf(event.Seat.User))
+func (n *Narrator) DescribeSeatEvent(event apiv1.PersonEvent, actor ui.Phrase, isSelf bool) ui.Phrase {
+	template := seatTemplateWithoutName(seatTemplate(event.Seat, actor), isSelf)
 	return n.expandSeatTemplate(template, event, actor)
 }
 

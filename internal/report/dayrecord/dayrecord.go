@@ -248,6 +248,13 @@ func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 type Decoder struct {
 	Pool            string
 	eventsByDetails map[string]*events.Event
+	adapt           func(*events.Event)
+}
+
+// Adapt has a function change the details of all later events, other than definitions.
+func (d *Decoder) Adapt(change func(*events.Event)) {
+	d.adapt = change
+	clear(d.eventsByDetails)
 }
 
 // Decode visits the events of a decompressed page. Each event is valid only during the call.
@@ -269,6 +276,9 @@ func (d *Decoder) Decode(data []byte, date time.Time, visit func(*events.Event))
 			event = &events.Event{Pool: d.Pool}
 			if err := decodeDetails(event, details); err != nil {
 				return err
+			}
+			if d.adapt != nil && event.Checkout != nil {
+				d.adapt(event)
 			}
 			d.eventsByDetails[string(details)] = event
 		}

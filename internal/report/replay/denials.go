@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
@@ -47,6 +48,8 @@ type DenialCount struct {
 type DenialCounter struct {
 	// GroupOf says which group a request belongs to; nil puts all into one.
 	GroupOf func(*events.Event) string
+	// User, if set, is the only person to count.
+	User string
 
 	counts map[denialKey]*DenialCount
 }
@@ -62,7 +65,11 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 	if err := demand.finalise(); err != nil {
 		return err
 	}
+	domain := person.Domain(demand.Definition.GetPool().GetLoginDomain())
 	for _, request := range demand.Requests {
+		if c.User != "" && !domain.Finds(c.User, request.checkout.User) {
+			continue
+		}
 		for i := range len(request.laterAttempts) + 1 {
 			attempt := request.attemptAt(i)
 			if attempt.denialCode == "" || !demand.includesAttempt(attempt) {
@@ -91,7 +98,7 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 		setting:    events.SettingByDenial[attempt.denialCode],
 		isShortage: events.IsShortage(attempt.denialCode),
 	}
-	person := events.PersonOf(attempt.checkout)
+	who := events.PersonOf(attempt.checkout)
 	if attempt.wasQueued {
 		key.reason = Queueing
 	}
@@ -101,7 +108,7 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 			Pool:    demand.Pool,
 			Product: attempt.checkout.Product,
 			Site:    request.site,
-			User:    person.User,
+			User:    who.User,
 		})
 	}
 	count := core.Entry(&c.counts, key)
@@ -114,7 +121,7 @@ func (c *DenialCounter) countAttempt(demand *Demand, request *Request, attempt *
 			people:     map[events.Person]bool{},
 		}
 	}
-	count.people[person] = true
+	count.people[who] = true
 	count.Attempts += 1 + uint64(max(attempt.repeats, 0))
 	count.Users = len(count.people)
 	return count

@@ -4,18 +4,18 @@ import (
 	"encoding/json"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/internal/display/chart"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
+	"github.com/licet/licet/internal/input/names"
 	reports "github.com/licet/licet/internal/report"
-	"github.com/licet/licet/internal/report/replay"
 )
 
 const maxDenials = 1000
@@ -61,22 +61,22 @@ func denials(s *command.Session) error {
 	return reportAction("denials", summariseDenials)(s)
 }
 
-// matchesUserFlag reports whether --user is absent or names a user. The login "ann" also matches "ann@example.com".
-func matchesUserFlag(s *command.Session, name string) bool {
-	user := strings.ToLower(s.String("user"))
-	return user == "" || name == user || strings.HasPrefix(name, user+"@")
-}
-
 func listDenials(s *command.Session) error {
-	query := client.DenialQuery{Pool: s.String("pool"), Unserved: s.Bool("unserved"), Limit: maxDenials}
+	user := names.Key(s.String("user"))
+	query := client.DenialQuery{Pool: s.String("pool"), User: user, Unserved: s.Bool("unserved"), Limit: maxDenials}
 	answer, err := command.Query1(s, (*client.Client).Denials, query).Send()
+	isOlderNode := user != "" && client.CodeOf(err) == apiv1.CodeBadRequest // it can't select a user
+	if isOlderNode {
+		query.User = ""
+		answer, err = command.Query1(s, (*client.Client).Denials, query).Send()
+	}
 	if err != nil {
 		return err
 	}
 	missing := noun.MissingDenialsNote(answer.Value)
 	if product := s.String("product"); product != "" || s.IsSet("user") {
 		answer.Value.Denials = slices.DeleteFunc(answer.Value.Denials, func(x apiv1.Denial) bool {
-			return !matchesUserFlag(s, x.User) || product != "" && x.Product != product
+			return isOlderNode && !person.Domain("").Finds(user, x.User) || product != "" && x.Product != product
 		})
 		// The JSON output prints Raw. The API's totals are left out, because they would count the other denials too.
 		filtered := map[string]any{"denials": answer.Value.Denials}
@@ -101,9 +101,6 @@ func summariseDenials(s *command.Session, query reports.Question, report *report
 	if s.IsSet("from") && !s.Bool("summary") {
 		defer s.Note("This is a summary. Without --from, `licet denials` lists each denial of the last 24 hours.")
 	}
-	// --user implies --by user, so Group is then a user's name.
-	isOtherUser := func(count *replay.DenialCount) bool { return !matchesUserFlag(s, count.Group) }
-	report.Denials = slices.DeleteFunc(report.Denials, isOtherUser)
 	if err := saveChart(s, chart.Denials(report.Denials, query.GroupBy).Picture(), report.Notes); err != nil {
 		return err
 	}

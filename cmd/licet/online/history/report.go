@@ -21,6 +21,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 	reports "github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/remote"
@@ -249,6 +250,7 @@ func applyReportUserFlag(s *command.Session, query *reports.Question) error {
 	if s.String("user") == "" || s.IsSet("by") && query.GroupBy != "user" {
 		return s.Usagef("--user needs a name, and can only be combined with --by user")
 	}
+	query.User = names.Key(s.String("user"))
 	query.GroupBy = "user"
 	query.ShowRealNames = true
 	return nil

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -16,6 +15,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
@@ -93,7 +93,7 @@ func leaseList(s *command.Session) error {
 // otherSpellingOfUser returns a user who has a seat and the same login as --user, such as ann@example.com for ann. It
 // returns "" if there is none, or if the caller may not list all leases.
 func otherSpellingOfUser(s *command.Session) string {
-	typed := names.Person(s.String("user"))
+	typed := names.Key(s.String("user"))
 	if typed == "" {
 		return ""
 	}
@@ -102,7 +102,7 @@ func otherSpellingOfUser(s *command.Session) string {
 		return ""
 	}
 	for _, lease := range all.Value.Leases {
-		if strings.HasPrefix(lease.User, typed+"@") || strings.HasPrefix(typed, lease.User+"@") {
+		if lease.User != typed && person.Domain("").Matches(typed, lease.User) {
 			return lease.User
 		}
 	}

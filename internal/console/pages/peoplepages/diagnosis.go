@@ -126,7 +126,7 @@ func (v *personView) describeDenialOrLoss(event apiv1.PersonEvent) *ui.Callout {
 		callout.Text = wording.ExplainDenial(v.Request, denial)
 	} else {
 		callout.Title = v.address("You", v.Name) + " lost a seat of " + event.Seat.Product + when
-		callout.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By)).String()
+		callout.Text = v.DescribeSeatEvent(event, ui.PlainPhrase(event.By), v.viewingSelf).String()
 	}
 	switch chance, known := v.predictionFor(event.Seat.Product); {
 	case known && chance.Granted:

@@ -188,7 +188,7 @@ func (v *personView) addHistoryTable() {
 		if strings.Contains(event.By, "@") {
 			actor = ui.Phrase{v.PersonLink(event.By)}
 		}
-		table.AddRow(when, v.DescribeSeatEvent(event, actor).Cell())
+		table.AddRow(when, v.DescribeSeatEvent(event, actor, v.viewingSelf).Cell())
 	}
 	if v.Query.Has("before") {
 		table.Empty = "Nothing else since " + since + "."

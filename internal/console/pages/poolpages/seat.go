@@ -6,10 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/console/ui"
@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // SeatsPage is where a help desk finds a stuck seat.
@@ -120,10 +121,10 @@ func CountWaitingPeople(req *web.Request, product string, pools ...apiv1.Pool) (
 		if err != nil {
 			return 0, err
 		}
+		domain := person.Domain(cmp.Or(pool.Definition.LoginDomain, pool.CompanyDomain))
 		for _, ticket := range tickets {
 			if ticket.State == apiv1.TicketStateWaiting && (product == "" || ticket.Product == product) {
-				// The login ann and the address ann@LoginDomain are the same person.
-				people[strings.TrimSuffix(strings.ToLower(ticket.User), "@"+pool.Definition.LoginDomain)] = true
+				people[domain.Address(names.Key(ticket.User))] = true
 			}
 		}
 	}
