@@ -3,6 +3,7 @@ package noun
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"time"
@@ -157,6 +158,32 @@ func MayShareSeats(list []apiv1.Lease) bool {
 	isShareable := func(x lease) bool { return countedPer(x) != "" }
 	first := slices.IndexFunc(list, isShareable)
 	return first >= 0 && slices.ContainsFunc(list[first+1:], isShareable)
+}
+
+// SharedLoginNote names the users whose seats are counted per person, but run on more hosts than one person is likely
+// to use. It is empty if there are none.
+func SharedLoginNote(list []apiv1.Lease) string {
+	const usualHosts = 3
+	hosts := map[string][]string{}
+	for _, x := range list {
+		if x.Seat == "person" && !x.Lingering {
+			key := x.User + " runs " + x.Product
+			hosts[key] = append(hosts[key], x.Client)
+		}
+	}
+
+	var found []string
+	for _, key := range slices.Sorted(maps.Keys(hosts)) {
+		slices.Sort(hosts[key])
+		if n := len(slices.Compact(hosts[key])); n > usualHosts {
+			found = append(found, fmt.Sprintf("%s on %d hosts", key, n))
+		}
+	}
+	if found == nil {
+		return ""
+	}
+	return "In this list, " + humanize.AbbreviateList(found) + ". These seats are counted per person, " +
+		"so if several people share a login, give each their own."
 }
 
 // DescribeSeats describes the seats of a lease or a ticket, as in "cad, project bridge (2 seats)".

@@ -265,6 +265,10 @@ func noteTerms(s *command.Session, c *signed.Contract) {
 		if len(c.Terms[name].Values) > 0 {
 			s.Note("programs built with the 0.2.0 client library get seats of %s, but not its custom values", name)
 		}
+		if terms := c.Terms[name]; terms.Seat == signed.SeatPerson && terms.Sessions == 0 {
+			s.Note("%s has `seat: person`, so everybody who shares a login, such as root in containers, shares one "+
+				"seat; set `sessions` to limit that, or use `seat: person_machine`", name)
+		}
 		switch borrow := c.Terms[name].Borrow; {
 		case borrow == nil:
 		case borrow.Moves != nil:

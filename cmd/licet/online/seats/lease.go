@@ -87,6 +87,9 @@ func leaseList(s *command.Session) error {
 			s.Note("sessions of the same user, host or project can share a seat, so COUNT doesn't add up to the " +
 				"seats in use; `licet pool list` shows those")
 		}
+		if note := noun.SharedLoginNote(list.Leases); note != "" {
+			s.Note("%s", note)
+		}
 	})
 }
 

@@ -41,15 +41,18 @@ func addLeaseTable(req *web.Request, page *ui.Page, pool string) {
 		empty = "No seats are in use."
 	}
 	table := page.AddTable("Seats in use", empty, noun.LeaseColumns.Titles("")...)
+	var leases []apiv1.Lease
 	web.FillTable(req, table, "seats", func(after uint64, limit int) (uint64, error) {
 		query := client.LeasePage{Pool: pool, After: after, Limit: limit}
 		list, err := web.Value(req.Client.Leases(req.Ctx, query, req.SearchOption(), web.LocalRead))
+		leases = append(leases, list.Leases...)
 		for _, lease := range list.Leases {
 			req.AddRow(table, noun.LeaseColumns.Values(req.RedactLease(lease), RevokeLink(req, lease)))
 			req.LinkProduct(table, lease.Product)
 		}
 		return list.Next, err
 	})
+	table.Lead = humanize.JoinNonEmpty(" ", table.Lead, noun.SharedLoginNote(leases))
 	if term := req.Query.Get("find"); len(table.Rows) == 0 && term != "" {
 		table.Actions = ui.LinkTo("Search all people", "/people"+ui.QueryString("find", term))
 	}
