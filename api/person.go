@@ -30,12 +30,14 @@ import (
 //
 //	found                                    held in                     erased
 //	the ways to write ann                    spellings                   yes, by cmd.Marks
+//	ann's address at the login domain        search.FormerNames          yes, by cmd.Marks
 //	a former login, asmith                   search.FormerNames          yes, by cmd.Marks
 //	the host ann-pc, and Ann's tokens        search.Hosts, TokenNames    yes, by cmd.Words
+//	the limit cad-ann                        search.RuleNames            yes, by cmd.RuleNames
 //	a former login that is in use again      search.SkippedNames         no, only reported
 //	the e-mail address in Ann's account      v.OtherNames                no, only reported
 //
-// search.Spellings covers the first two rows.
+// search.Spellings covers the first three rows.
 //
 // Each hosted customer may have a different ann. If c.customer is set, the erasure is limited to that customer's
 // pools, instances and other objects, called their belongings.
@@ -166,6 +168,9 @@ func (s *service) buildErasure(
 	if canEraseTraces(v) {
 		cmd.Words = trail.WordMarks(search.TextsToErase())
 	}
+	if v.HasRule(rules.ForgettingRenamesRules) {
+		cmd.RuleNames = convert.List(search.RuleNames(), trail.RuleMark)
+	}
 	describeErasedTraces(v, search, spellings, out)
 	return cmd, nil
 }
@@ -186,11 +191,14 @@ func describeErasedTraces(v *fsm.View, search *traces.Search, spellings []string
 		out.AlsoErased = convert.SortedSet(search.FormerNames)
 		out.NotErased = convert.SortedSet(hostsAndTokens)
 	}
+	if v.HasRule(rules.ForgettingRenamesRules) {
+		out.AlsoErased = convert.SortedSet(append(out.AlsoErased, search.RuleNames()...))
+	}
 	out.AlsoErased = slices.DeleteFunc(out.AlsoErased, func(x string) bool { return slices.Contains(spellings, x) })
 	noteKeptHosts(v, search.Hosts(), out)
-	out.Warnings = warnings.AfterErasure(v, search.Spellings)
+	out.Warnings = warnings.AfterErasure(v, search)
 	// OtherNames may be the person's too, but are not erased. An example is a former name that is in use again.
-	otherNames := convert.SortedSet(slices.Concat(out.OtherNames, search.SkippedNames))
+	otherNames := convert.SortedSet(slices.Concat(search.OtherNames, search.SkippedNames))
 	out.OtherNames = slices.DeleteFunc(otherNames, search.IsPerson)
 }
 

@@ -67,7 +67,7 @@ func (s *service) showPerson(c *call) (any, error) {
 // preparePersonFile searches the audit trail for the names under which a person appears. Errors go to stream.err.
 func (s *service) preparePersonFile(c *call, v *fsm.View, stream *trailStream, name string) *personFile {
 	spellings := names.Spellings(name)
-	search := &traces.Search{View: v}
+	search := &traces.Search{View: v, IncludesOtherNames: true}
 	yield := stream.yieldWithSpaces
 	if c.customer != "" {
 		// Find out what has belonged to the customer over time, and limit the search to that.
@@ -75,8 +75,7 @@ func (s *service) preparePersonFile(c *call, v *fsm.View, stream *trailStream, n
 		stream.err = s.readOwnerHistory(c, v, owners, yield)
 		search.Belongings = owners.Belongings(c.customer)
 	}
-	allNames := slices.Concat(spellings, v.OtherNames(spellings))
-	err := search.Run(stream.auditDir, allNames, func() bool { return yield() == nil })
+	err := search.Run(stream.auditDir, spellings, func() bool { return yield() == nil })
 	stream.err = cmp.Or(stream.err, err)
 	file := &personFile{
 		trailStream: stream,

@@ -26,6 +26,7 @@ import (
 //
 //   - Marks: hashes of the spellings of the name.
 //   - Words: hashes of the names of the person's machines and tokens, which are erased from free text.
+//   - RuleNames: hashes of the names of the reservations and limits that are named after the person.
 //   - Within: if set, it limits the erasure to one hosted customer.
 //
 // ForgottenTable keeps a record of each such command, under the number of the command's row in the audit trail.
@@ -33,7 +34,7 @@ import (
 const (
 	// maxForgotten limits the records of people who were forgotten at an operator's request.
 	maxForgotten = 100_000
-	// maxMarks is the maximum length of both Marks and Words in one ForgetPerson.
+	// maxMarks is the maximum length of each list of marks in one ForgetPerson.
 	maxMarks = 256
 	// formerMaxMarks is the bound before rules.ForgettingErasesWords.
 	formerMaxMarks = 64
@@ -45,10 +46,11 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusals.BadInput(err)
 	}
 	person := &trail.Forgotten{ForgottenRecord: &fsmpb.ForgottenRecord{
-		Row:    s.Counters.LastAuditRow + 1, // the audit row that this command will get
-		Marks:  cmd.Marks,
-		Words:  cmd.Words,
-		Within: cmd.Within,
+		Row:       s.Counters.LastAuditRow + 1, // the audit row that this command will get
+		Marks:     cmd.Marks,
+		Words:     cmd.Words,
+		Within:    cmd.Within,
+		RuleNames: cmd.RuleNames,
 	}}
 	if s.Command.GetCustomer() != "" {
 		// AskedMs marks the record as requested by the customer, so that it counts against their quota.
@@ -75,8 +77,8 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 func checkMarks(cmd *fsmpb.ForgetPerson, limit int) error {
 	const size = len(trail.Mark{})
 	wrongSize := func(mark []byte) bool { return len(mark) != size }
-	wrongCount := len(cmd.Marks) == 0 || len(cmd.Marks) > limit || len(cmd.Words) > limit
-	if wrongCount || slices.ContainsFunc(cmd.Marks, wrongSize) || slices.ContainsFunc(cmd.Words, wrongSize) {
+	wrongCount := len(cmd.Marks) == 0 || max(len(cmd.Marks), len(cmd.Words), len(cmd.RuleNames)) > limit
+	if wrongCount || slices.ContainsFunc(slices.Concat(cmd.Marks, cmd.Words, cmd.RuleNames), wrongSize) {
 		return fmt.Errorf("marks: the list must have 1 to %d entries of %d bytes each", limit, size)
 	}
 	return nil
@@ -151,7 +153,7 @@ func (v *View) EarlierForgetCommand(actor, requestID string) *fsmpb.ForgetPerson
 	// An unknown request id gives row 0, which has no record.
 	row, _ := v.RequestIndex.Get(trail.RequestKey(actor, requestID))
 	if x, ok := v.ForgottenTable.Get(row); ok {
-		return &fsmpb.ForgetPerson{Marks: x.Marks, Words: x.Words, Within: x.Within}
+		return &fsmpb.ForgetPerson{Marks: x.Marks, Words: x.Words, Within: x.Within, RuleNames: x.RuleNames}
 	}
 	return nil
 }

@@ -342,7 +342,11 @@ func (f *erasurePass) eraseInPools() {
 			next := store.Edit(p)
 			next.Pool = spec
 			next.Revision = f.Counters.LastAuditRow + 1 // the audit row of the current command
-			f.seats().SetPool(next)
+			if f.HasRule(rules.ForgettingRenamesRules) {
+				f.seats().ReplacePool(p, next) // seats are counted under the names of reservations and limits
+			} else {
+				f.seats().SetPool(next)
+			}
 			if f.HasRule(rules.LeaversLoseReservations) {
 				f.freeReservations(next, base.IsErased)
 			}

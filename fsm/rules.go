@@ -104,6 +104,9 @@ func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 }
 
 func rulesForForgetting(cmd *fsmpb.ForgetPerson) uint32 {
+	if len(cmd.GetRuleNames()) > 0 {
+		return uint32(rules.ForgettingRenamesRules)
+	}
 	if cmd.GetWithin() != nil {
 		return rules.Revision5
 	}

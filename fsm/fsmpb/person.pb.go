@@ -615,7 +615,9 @@ type ForgetPerson struct {
 	// tokens, and never stand for a user.
 	Words [][]byte `protobuf:"bytes,2,rep,name=words,proto3" json:"words,omitempty"`
 	// If present, only this customer's person is meant. It needs revision 5 of the rules.
-	Within        *Belongings `protobuf:"bytes,3,opt,name=within,proto3" json:"within,omitempty"`
+	Within *Belongings `protobuf:"bytes,3,opt,name=within,proto3" json:"within,omitempty"`
+	// Marks of the reservations and limits that are named after the person. It needs revision 9 of the rules.
+	RuleNames     [][]byte `protobuf:"bytes,4,rep,name=rule_names,json=ruleNames,proto3" json:"rule_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -667,6 +669,13 @@ func (x *ForgetPerson) GetWords() [][]byte {
 func (x *ForgetPerson) GetWithin() *Belongings {
 	if x != nil {
 		return x.Within
+	}
+	return nil
+}
+
+func (x *ForgetPerson) GetRuleNames() [][]byte {
+	if x != nil {
+		return x.RuleNames
 	}
 	return nil
 }
@@ -901,7 +910,8 @@ type ForgottenRecord struct {
 	Words  [][]byte               `protobuf:"bytes,3,rep,name=words,proto3" json:"words,omitempty"`
 	Within *Belongings            `protobuf:"bytes,4,opt,name=within,proto3" json:"within,omitempty"`
 	// When the customer's own administrator asked for it, or 0 if an operator did.
-	AskedMs       int64 `protobuf:"varint,5,opt,name=asked_ms,json=askedMs,proto3" json:"asked_ms,omitempty"`
+	AskedMs       int64    `protobuf:"varint,5,opt,name=asked_ms,json=askedMs,proto3" json:"asked_ms,omitempty"`
+	RuleNames     [][]byte `protobuf:"bytes,6,rep,name=rule_names,json=ruleNames,proto3" json:"rule_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -969,6 +979,13 @@ func (x *ForgottenRecord) GetAskedMs() int64 {
 		return x.AskedMs
 	}
 	return 0
+}
+
+func (x *ForgottenRecord) GetRuleNames() [][]byte {
+	if x != nil {
+		return x.RuleNames
+	}
+	return nil
 }
 
 // BackupRecord records that somebody took a backup.
@@ -1172,11 +1189,13 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\x06tokens\x18\x06 \x03(\x04R\x06tokens\x12\x1c\n" +
 	"\tinstances\x18\a \x03(\x04R\tinstances\x12\x18\n" +
 	"\ablocked\x18\b \x01(\bR\ablocked\x12\x18\n" +
-	"\atickets\x18\t \x01(\x04R\atickets\"l\n" +
+	"\atickets\x18\t \x01(\x04R\atickets\"\x8b\x01\n" +
 	"\fForgetPerson\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\x120\n" +
-	"\x06within\x18\x03 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x06within\"\xe0\x01\n" +
+	"\x06within\x18\x03 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x06within\x12\x1d\n" +
+	"\n" +
+	"rule_names\x18\x04 \x03(\fR\truleNames\"\xe0\x01\n" +
 	"\n" +
 	"Belongings\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x1c\n" +
@@ -1195,13 +1214,15 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\x0fPersonForgotten\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x10\n" +
 	"\x03row\x18\x02 \x01(\x04R\x03row\x12\x1a\n" +
-	"\bcustomer\x18\x03 \x01(\tR\bcustomer\"\x9c\x01\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\"\xbb\x01\n" +
 	"\x0fForgottenRecord\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\x04R\x03row\x12\x14\n" +
 	"\x05marks\x18\x02 \x03(\fR\x05marks\x12\x14\n" +
 	"\x05words\x18\x03 \x03(\fR\x05words\x120\n" +
 	"\x06within\x18\x04 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x06within\x12\x19\n" +
-	"\basked_ms\x18\x05 \x01(\x03R\aaskedMs\"c\n" +
+	"\basked_ms\x18\x05 \x01(\x03R\aaskedMs\x12\x1d\n" +
+	"\n" +
+	"rule_names\x18\x06 \x03(\fR\truleNames\"c\n" +
 	"\fBackupRecord\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\x04R\x03row\x12\x17\n" +
 	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x14\n" +

@@ -622,6 +622,15 @@ func (m *ForgetPerson) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if len(m.RuleNames) > 0 {
+		for iNdEx := len(m.RuleNames) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.RuleNames[iNdEx])
+			copy(dAtA[i:], m.RuleNames[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.RuleNames[iNdEx])))
+			i--
+			dAtA[i] = 0x22
+		}
+	}
 	if m.Within != nil {
 		size, err := m.Within.MarshalToSizedBufferVTStrict(dAtA[:i])
 		if err != nil {
@@ -912,6 +921,15 @@ func (m *ForgottenRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error)
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if len(m.RuleNames) > 0 {
+		for iNdEx := len(m.RuleNames) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.RuleNames[iNdEx])
+			copy(dAtA[i:], m.RuleNames[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.RuleNames[iNdEx])))
+			i--
+			dAtA[i] = 0x32
+		}
 	}
 	if m.AskedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AskedMs))
@@ -1331,6 +1349,12 @@ func (m *ForgetPerson) SizeVT() (n int) {
 		l = m.Within.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if len(m.RuleNames) > 0 {
+		for _, b := range m.RuleNames {
+			l = len(b)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -1455,6 +1479,12 @@ func (m *ForgottenRecord) SizeVT() (n int) {
 	}
 	if m.AskedMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.AskedMs))
+	}
+	if len(m.RuleNames) > 0 {
+		for _, b := range m.RuleNames {
+			l = len(b)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	n += len(m.unknownFields)
 	return n
@@ -3317,6 +3347,38 @@ func (m *ForgetPerson) UnmarshalVT(dAtA []byte) error {
 				return err
 			}
 			iNdEx = postIndex
+		case 4:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RuleNames", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.RuleNames = append(m.RuleNames, make([]byte, postIndex-iNdEx))
+			copy(m.RuleNames[len(m.RuleNames)-1], dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -4157,6 +4219,38 @@ func (m *ForgottenRecord) UnmarshalVT(dAtA []byte) error {
 					break
 				}
 			}
+		case 6:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field RuleNames", wireType)
+			}
+			var byteLen int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				byteLen |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			if byteLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + byteLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.RuleNames = append(m.RuleNames, make([]byte, postIndex-iNdEx))
+			copy(m.RuleNames[len(m.RuleNames)-1], dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

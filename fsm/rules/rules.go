@@ -376,8 +376,10 @@ const (
 	PoolsChangeOnce Change = Revision9
 	// HoldersLearnOfEachEnd tells a holder that their contract has ended, even if their pool has others (C5).
 	HoldersLearnOfEachEnd Change = Revision9
-	// ExcludedHoldersCountOnce lists a person once among those whom a change of a pool would exclude (R9).
+	// ExcludedHoldersCountOnce lists a person once among those whom a change of a pool would exclude (R6).
 	ExcludedHoldersCountOnce Change = Revision9
+	// ForgettingRenamesRules erases the names of the reservations and limits that are named after a person (R4).
+	ForgettingRenamesRules Change = Revision9
 	// CommandsReachFewTickets has a command look only at the tickets and leases that it can affect (Q10, U4).
 	CommandsReachFewTickets Change = Revision9
 )

@@ -258,7 +258,7 @@ func (t *Tables) PoolDomains() []person.Domain {
 	return lists.SortedSet(lists.Map(t.PoolDefinitions(), (*Pool).Domain))
 }
 
-// IsPersonIn reports whether a search for any of the names finds a user of a pool (rule R9). The pool may be unknown.
+// IsPersonIn reports whether a search for any of the names finds a user of a pool (rule R6). The pool may be unknown.
 func (t *Tables) IsPersonIn(pool, user string, names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool {
 		if person.Login(name) != person.Login(user) {

@@ -29,6 +29,9 @@ import (
 type Eraser struct {
 	// names holds the marks of people's names, and words those of their hosts, tokens and actors.
 	names, words markSet
+	// ruleNames holds the marks of reservations and limits, and ruleMarksByRow has them in each command's order.
+	ruleNames      markSet
+	ruleMarksByRow map[uint64][][]byte
 	// LastForgettingRow is the latest audit row that forgot somebody, or 0.
 	LastForgettingRow uint64
 	// markedLengths says which lengths the marked texts have, modulo 256. Texts of other lengths needn't be hashed.
@@ -54,10 +57,15 @@ func newMarkSet() markSet {
 
 // NewEraser returns an Eraser for the given people, who must be in the order of their audit rows.
 func NewEraser(people ...*Forgotten) *Eraser {
-	e := &Eraser{names: newMarkSet(), words: newMarkSet(), poolTransfers: map[string]uint64{}}
+	e := &Eraser{
+		names: newMarkSet(), words: newMarkSet(), ruleNames: newMarkSet(),
+		ruleMarksByRow: map[uint64][][]byte{}, poolTransfers: map[string]uint64{},
+	}
 	for _, person := range people {
 		e.add(e.names, person, person.Marks)
 		e.add(e.words, person, person.Words)
+		e.add(e.ruleNames, person, person.RuleNames)
+		e.ruleMarksByRow[person.Row] = person.RuleNames
 		for _, tenure := range person.Within.GetPools() {
 			e.poolTransfers[tenure.Pool] = max(e.poolTransfers[tenure.Pool], tenure.From, tenure.Before)
 		}
@@ -185,8 +193,21 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 		return base.ErasedName
 	case kind == proseField:
 		return e.EraseProse(text, at)
+	case kind == ruleNameField, kind == labelField: // a denial names its limit in a label
+		return e.eraseRuleName(text, at)
 	}
 	return text
+}
+
+// eraseRuleName replaces a forgotten name of a reservation or a limit. Different names stay different.
+func (e *Eraser) eraseRuleName(name string, at *Location) string {
+	mark := RuleMark(name)
+	row := e.findForgettingRow(e.ruleNames, Mark(mark), at)
+	if row == 0 {
+		return name
+	}
+	i := slices.IndexFunc(e.ruleMarksByRow[row], func(x []byte) bool { return slices.Equal(x, mark) })
+	return fmt.Sprintf("%s-%d-%d", base.ErasedName, row, i+1)
 }
 
 // EraseOutcome erases from o the people who were forgotten after the given row. It reports whether o changed.
@@ -425,6 +446,12 @@ func WordMarks(words []string) [][]byte {
 		mark := markOf(word)
 		return mark[:]
 	})
+}
+
+// RuleMark returns the mark of a reservation's or a limit's name, in which case matters.
+func RuleMark(name string) []byte {
+	mark := markOf(fmt.Sprintf("%x", name))
+	return mark[:]
 }
 
 // withoutHash turns "oidc-ann-HASH" into "oidc-ann".

@@ -29,6 +29,8 @@ const (
 	// groupNameField marks the name of a group, which may be named after a person. It is erased only if the command
 	// that erases the person lists it among the further words to remove (ForgetPerson.Words).
 	groupNameField
+	// ruleNameField marks the name of a reservation or a limit. It is erased only if ForgetPerson.RuleNames lists it.
+	ruleNameField
 )
 
 // personalFields lists every field that can name a person, as FIELD (in any message) or MESSAGE.FIELD. A Fact is a
@@ -91,6 +93,10 @@ var personalFields = map[string]personalKind{
 
 	"Checkout.groups":    groupNameField,
 	"LeaseRecord.groups": groupNameField,
+
+	"reservation":      ruleNameField,
+	"Reservation.name": ruleNameField,
+	"Limit.name":       ruleNameField,
 }
 
 // companionFields lists the fields that could still identify a person after the name in the same message is erased.

@@ -324,3 +324,68 @@ func TestSeatHoursOfALargeGroup(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+// R6
+func TestALoginDomainAppliesToThePast(t *testing.T) {
+	t.Parallel()
+	r := reporttest.NewCompany(t)
+	r.PutLyon(&fsmpb.Pool{Size: 4})
+	for i, user := range []string{"kim", "kim@x.org", "kim@guest.org", "bob", "kim", "kim@x.org", "kim@guest.org"} {
+		host := fmt.Sprint("pc", i)
+		r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lyon", Product: "cad", User: user, Client: host}))
+	}
+	day := storeOneDay(t, r)
+	if got, _ := charged(t, r.Source(), "user", day); got != "bob=24 kim=24 kim@guest.org=24 kim@x.org=24" {
+		t.Errorf("without a domain: %s", got)
+	}
+
+	put := &fsmpb.PutSettings{Settings: &fsmpb.Settings{LoginDomain: new("x.org")}}
+	r.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: put}})
+	r.Flush()
+	s := r.Source()
+	s.State = r.State.View()
+	if got, a := charged(t, s, "user", day); got != "bob=24 kim@guest.org=24 kim@x.org=48" || a.Rows != 0 {
+		t.Errorf("with a domain: %s, from %d audit entries", got, a.Rows)
+	}
+	for _, source := range []report.Source{s, r.Source()} {
+		question := report.Question{Kind: "denials", GroupBy: "user", User: "kim"}
+		denials := reporttest.MustAnswer(t, source, question).Denials
+		if len(denials) != 1 || denials[0].Attempts != 2 {
+			t.Errorf("kim's denials are %v, want one row with two", denials)
+		}
+	}
+	s.DisplayName = func(_, name string, _ time.Time) string { return fmt.Sprint(len(name)) }
+	if x := reporttest.MustAnswer(t, s, report.Question{Kind: "holders"}).Holders; x[0].User != x[1].User {
+		t.Errorf("kim has two pseudonyms in %+v", x)
+	}
+}
+
+func storeOneDay(t *testing.T, r reporttest.Recorder) core.Span {
+	t.Helper()
+	for range 5 {
+		r.Wait(10 * time.Hour)
+		r.Do(reporttest.Activate("lyon", true))
+		r.Flush()
+	}
+	if err := report.UpdateDayRecords(r.Source()); err != nil {
+		t.Fatal(err)
+	}
+	return core.Span{From: reporttest.Epoch.Add(16 * time.Hour), To: reporttest.Epoch.Add(40 * time.Hour)}
+}
+
+// R4
+func TestDayRecordsLoseAReservationsName(t *testing.T) {
+	t.Parallel()
+	r := reporttest.NewCompany(t)
+	hers := []*fsmpb.Reservation{{Name: "zoe", Seats: 1, Users: []string{"zoe"}}}
+	r.PutPool(&fsmpb.Pool{Name: "lyon", Size: 2, Products: []*fsmpb.PoolProduct{{Name: "cad", Reservations: hers}}})
+	day := storeOneDay(t, r)
+	record := &fsmpb.ForgottenRecord{Row: 99, RuleNames: [][]byte{trail.RuleMark("zoe")}}
+	eraser := trail.NewEraser(&trail.Forgotten{ForgottenRecord: record})
+	if err := report.EraseDayRecords(r.Files.Dir, eraser, 0, t.Context().Err); err != nil {
+		t.Fatal(err)
+	}
+	if got, _ := charged(t, r.Source(), "reservation", day); got != "forgotten-99-1=0" {
+		t.Errorf("the reservations are %s", got)
+	}
+}

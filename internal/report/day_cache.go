@@ -10,6 +10,8 @@ import (
 
 	lru "github.com/hashicorp/golang-lru/v2"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/trail"
@@ -343,7 +345,8 @@ func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, pauseOrSt
 		hadName := false
 		err := new(dayrecord.Decoder).Decode(encoded, record.Date, func(event *events.Event) {
 			// erase changes the message, and reports whether it had a forgotten name.
-			if erase(event.Checkout) || erase(event.Definition) {
+			renamed := eraseReservationName(event, erase)
+			if erase(event.Checkout) || erase(event.Definition) || renamed {
 				hadName = true
 				changed = true
 			}
@@ -363,4 +366,17 @@ func eraseDayRecord(path string, eraser *trail.Eraser, beforeMs int64, pauseOrSt
 		return nil
 	}
 	return record.Write(path)
+}
+
+// eraseReservationName handles the seat time of a reservation, which has the reservation's name in place of a group.
+func eraseReservationName(event *events.Event, erase func(proto.Message) bool) (changed bool) {
+	if event.Kind != events.SeatsReserved && event.Kind != events.ReservationUsed {
+		return false
+	}
+	for i, name := range event.Checkout.VouchedGroups {
+		reservation := &fsmpb.Reservation{Name: name}
+		changed = erase(reservation) || changed
+		event.Checkout.VouchedGroups[i] = reservation.Name
+	}
+	return changed
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/internal/report/events"
 )
 
-// A report counts each person under their address (rule R9). Day records keep the names as they were sent, so a login
+// A report counts each person under their address (rule R6). Day records keep the names as they were sent, so a login
 // domain that is set today also applies to the past.
 
 func rulesOf(record *fsmpb.PoolRecord) *seats.Pool {

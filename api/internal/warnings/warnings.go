@@ -341,8 +341,15 @@ func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
 }
 
 // AfterErasure says how erasing a name changes who gets a seat or a license (rule R4).
-func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
+func AfterErasure(v *fsm.View, search *traces.Search) (list Sentences) {
+	spellings := search.Spellings
 	name := names.Key(spellings[0])
+	list.addIf(search.SharesLogin, "The login may be somebody else's where another login domain applies, and is "+
+		"erased there too. To avoid that, erase the person's e-mail address instead.")
+	if !v.HasRule(rules.ForgettingRenamesRules) {
+		list.addIfAny(search.RuleNames(), "The upgrade is not finalised yet, so these reservations and limits keep "+
+			"their names: %s. Erase the person again afterwards.")
+	}
 	list.addIf(v.VisibleBlocks(name).InForce(v.Now.WallMs),
 		"The person stays blocked, because licet keeps a hash of the name.")
 	endsMs := v.VisibleBlocks(name).AccessEndsMs()
@@ -358,7 +365,10 @@ func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 		return !v.IsBlockedInPool(p.Pool, name) && slices.ContainsFunc(seats.RestrictionsOf(p.Pool), excludes)
 	}
 	list.addIfAny(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
-	instances := instancesUnblockedByErasure(v, name)
+	var instances []string
+	for _, user := range spellings {
+		instances = convert.SortedSet(append(instances, instancesUnblockedByErasure(v, user)...))
+	}
 	list.addIfAny(instances, "Erasing the name ends their block on %s, so a sync can add them again."+blockFirst)
 	reserves := func(p *seats.Pool) bool { return usersIncludePerson(seats.Reserved(p.Pool).Users, spellings) }
 	effect := "Erasing the name ends their reservation in pool %s."

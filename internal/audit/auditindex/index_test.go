@@ -102,6 +102,14 @@ func TestSearchAfterErasing(t *testing.T) {
 		}
 		return all, named
 	}
+	for user, canSkip := range map[string]bool{"script": false, "nobody": true} {
+		search := index.Search()
+		search.RequireAny([]string{user + "@x.org", user})
+		if search.Part(1).CanSkip != canSkip {
+			t.Errorf("a search for either spelling of %s: want CanSkip %t", user, canSkip)
+		}
+		search.Close()
+	}
 	before, named := count()
 	_, err := audit.Erase(options.Dir, audit.Erasure{
 		NameEraser:  trail.EraserOf([]string{"script"}, nil),

@@ -11,9 +11,11 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -124,9 +126,10 @@ func printRemainingNames(p *command.Page, name string, result apiv1.PersonForgot
 		p.SafeLine("\nThe person is also known by other names. Run this command for each, "+
 			"unless it is somebody else's: %s", strings.Join(result.OtherNames, ", "))
 	}
-	// Erasing an e-mail address doesn't erase the matching login, although blocking covers both.
-	login, _, isAddress := strings.Cut(name, "@")
-	if p.Brief && isAddress && !slices.Contains(slices.Concat(result.AlsoErased, result.OtherNames), login) {
+	// Without a login domain, erasing an address doesn't erase the matching login, although blocking covers both.
+	login := person.Login(names.Key(name))
+	listed := slices.Concat(result.AlsoErased, result.OtherNames)
+	if p.Brief && person.IsAddress(name) && !slices.Contains(listed, login) {
 		p.SafeLine("\nIf the person also used a login such as %s, run this command for it too.", login)
 	}
 	if len(result.NotErased) > 0 {
