@@ -251,6 +251,7 @@ func readAccounts(file []byte, options accountlist.Options) ([]*fsmpb.ListedAcco
 			Name:       names.Person(account.Name),
 			Area:       account.Area,
 			Blocked:    account.Blocked,
+			Inactive:   account.Inactive,
 			ExternalId: account.ExternalID,
 			Line:       uint32(account.Line), //nolint:gosec // G115: a body has far fewer than 2^32 lines
 		}

@@ -232,7 +232,7 @@ paths:
       operationId: changeAccount
       tags: [accounts]
       summary: Blocks, unblocks, moves or renames a named user, or exempts them from being blocked as dormant.
-      description: Blocking keeps the user's data and frees their license. Unblocking a user, or moving an active user to another area, needs a free license. A renamed user keeps their state and license (rules A1, A2, A4, A9).
+      description: Blocking keeps the user's data and frees their license. Unblocking a user, or moving an active user to another area, needs a free license. A renamed user keeps their state and license (rules A1, A2, A4, A9). If an administrator has blocked a user whom the directory no longer lists, unblocking changes the reason to `directory`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -7724,7 +7724,7 @@ components:
     BlockMissing:
       name: block_missing
       in: query
-      description: Blocks the active and dormant users who are missing from the list, in each area that the list covers. The value is the maximum number of users to block. If more are missing, nothing is changed and the request fails with `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
+      description: Blocks the users who are missing from the list, in each area that the list covers. The value is the maximum number of active and dormant users to block. If more are missing, nothing is changed and the request fails with `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
       schema: {type: integer, format: uint32, minimum: 1, maximum: 1000000000}
     ListArea:
       name: area
@@ -8612,7 +8612,7 @@ components:
         reason:
           type: string
           enum: [admin, limit, directory]
-          description: "Why the user is blocked. `admin`: an administrator blocked them. `limit`: no license was free. `directory`: they were missing from a sync."
+          description: "Why the user is blocked. `admin`: an administrator blocked them. `limit`: no license was free. `directory`: they were missing from a sync, or inactive in an import."
           x-go-type: string
           x-go-type-skip-optional-pointer: true
         dormant: {type: boolean, description: "True if the user was blocked for not logging in, and only until their next login. `reason` is then `admin` (rule A9).", x-go-type-skip-optional-pointer: true}
@@ -8729,6 +8729,7 @@ components:
         name: {$ref: "#/components/schemas/AccountName"}
         area: {$ref: "#/components/schemas/Name"}
         state: {$ref: "#/components/schemas/AccountState"}
+        inactive: {type: boolean, description: "With the state `blocked`: the directory has the user as inactive, so a later sync can activate them.", x-go-type-skip-optional-pointer: true}
         line: {type: integer, format: uint32, minimum: 1, maximum: 1000000000, x-go-type: uint32, description: "The user's line number in your file, for error messages.", x-go-type-skip-optional-pointer: true}
         external_id: {type: string, minLength: 1, maxLength: 254, description: "The user's permanent id in the directory. A sync uses it to recognise a user whose name has changed.", x-go-type-skip-optional-pointer: true}
     SyncList:

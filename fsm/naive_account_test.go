@@ -3,6 +3,7 @@ package fsm_test
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -22,6 +23,8 @@ type naiveAccount struct {
 	// got a seat.
 	created, seen int64
 	loggedIn      bool
+	// gone is set if an administrator has blocked the account, and the directory lacks it too.
+	gone bool
 }
 
 // another reports whether a row has a different permanent id, and so names a different person (A3).
@@ -105,6 +108,7 @@ func (n *naive) block(a *naiveAccount, why fsmpb.BlockReason) {
 		n.blockingsEver++
 		a.since = n.blockingsEver
 	}
+	a.gone = why == accounts.BlockedByAdmin && (a.gone || a.blocked == accounts.BlockedByDirectory)
 	a.blocked = why
 }
 
@@ -169,6 +173,9 @@ func (n *naive) unblockAccount(out *fsmpb.Outcome, cmd *fsmpb.UnblockAccount) {
 	switch i, a := n.account(out, cmd.Serial, cmd.Name); {
 	case a == nil:
 	case a.blocked == accounts.NotBlocked:
+		out.Result = i.accountResult(*a)
+	case a.gone:
+		n.block(a, accounts.BlockedByDirectory)
 		out.Result = i.accountResult(*a)
 	case i.full(a.area) && cmd.Wait:
 		n.stop(i, a.area)
@@ -266,6 +273,11 @@ func oneOf(into, from naiveAccount) naiveAccount {
 	if into.profile+into.id == "" {
 		stays.profile, stays.id = from.profile, from.id
 	}
+	stays.gone = into.gone
+	if stays.profile+stays.id != into.profile+into.id {
+		stays.gone = from.gone
+	}
+	stays.gone = stays.gone && stays.blocked == accounts.BlockedByAdmin
 	stays.loggedIn = into.loggedIn || from.loggedIn
 	stays.created, stays.seen = min(into.created, from.created), max(into.seen, from.seen)
 	return stays
@@ -324,10 +336,13 @@ func (n *naive) syncAccounts(out *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
 	list, done := cmd.Accounts, new(fsmpb.SyncDone)
 	var stopped, left []string
 	if cmd.BlockMissing > 0 {
-		done.Missing = i.missing(list)
-		if len(done.Missing) > int(cmd.BlockMissing) {
+		if len(i.missing(list, accounts.NotBlocked, accounts.BlockedAsDormant)) > int(cmd.BlockMissing) {
 			out.Refusal = refusals.New(refusals.TooManyMissing)
 			return
+		}
+		done.Missing = i.missing(list, accounts.NotBlocked, accounts.BlockedAsDormant, accounts.BlockedByLimit)
+		for _, name := range i.missing(list, accounts.BlockedByAdmin) {
+			i.find(name).gone = true
 		}
 	}
 	for _, name := range done.Missing {
@@ -341,31 +356,31 @@ func (n *naive) syncAccounts(out *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
 		case a == nil:
 			results[at] = "new"
 		case a.blocked == accounts.BlockedByAdmin:
-			a.area, results[at] = row.Area, "admin_blocked"
+			a.area, a.gone, results[at] = row.Area, false, "admin_blocked"
 		case a.blocked == accounts.BlockedAsDormant:
 			a.area, results[at] = row.Area, "dormant"
+		case a.blocked == accounts.BlockedByDirectory:
+			a.area, results[at] = row.Area, "back"
 		case a.blocked != accounts.NotBlocked:
-			n.block(a, accounts.BlockedByLimit)
 			a.area, results[at] = row.Area, "still_blocked"
 		case a.area == row.Area:
 			results[at] = "unchanged"
 		}
 	}
 	n.activate(i, list, results)
-	for at, row := range list {
-		switch a := i.find(row.Name); {
-		case results[at] != "":
-		case i.full(row.Area):
-			results[at], stopped = "not_moved", append(stopped, row.Area)
-		default:
-			left = append(left, a.area)
-			a.area, results[at] = row.Area, "moved"
-		}
-	}
+	left = append(left, i.move(list, results)...)
 	n.activate(i, list, results)
 	for at, row := range list {
-		if results[at] == "new" {
-			full := i.full(row.Area)
+		switch full := i.full(row.Area); {
+		case results[at] == "":
+			results[at], stopped = "not_moved", append(stopped, row.Area)
+		case results[at] == "back" && full:
+			n.block(i.find(row.Name), accounts.BlockedByLimit)
+			results[at] = "still_blocked"
+		case results[at] == "back":
+			n.seat(i.find(row.Name))
+			results[at] = "activated"
+		case results[at] == "new":
 			n.addAccount(i, row.Name, row.Area, full, accounts.BlockedByLimit)
 			results[at] = map[bool]string{true: "created_blocked", false: "created_active"}[full]
 		}
@@ -382,6 +397,38 @@ func (n *naive) syncAccounts(out *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
 		n.stop(i, area)
 	}
 	out.Result = &fsmpb.Outcome_Synced{Synced: done}
+}
+
+// move moves the accounts without a result, one at a time or in pairs, because the workload has only two areas. It
+// returns the areas that they have left.
+func (i *naiveInstance) move(list []*fsmpb.ListedAccount, results []string) (left []string) {
+	try := func(rows ...int) {
+		for _, at := range rows {
+			area := list[at].Area
+			if results[at] != "" || i.count(area, true) > i.limit(area) || len(rows) == 1 && i.full(area) {
+				return
+			}
+		}
+		for _, at := range rows {
+			a := i.find(list[at].Name)
+			left = append(left, a.area)
+			a.area, results[at] = list[at].Area, "moved"
+		}
+	}
+	for range list {
+		first := map[string]int{}
+		for at, row := range slices.Backward(list) {
+			if results[at] == "" {
+				first[row.Area] = at
+			}
+		}
+		rows := slices.Sorted(maps.Values(first))
+		try(rows...)
+		for _, at := range rows {
+			try(at)
+		}
+	}
+	return left
 }
 
 // identify gives each listed name to the person with the row's permanent id. It returns the areas
@@ -402,7 +449,12 @@ func (n *naive) identify(i *naiveInstance, list []*fsmpb.ListedAccount) (left []
 		case comes:
 			left = append(left, other.area)
 			if !other.another(row) {
+				before := a
 				a = oneOf(a, *other)
+				if before.blocked == accounts.BlockedByAdmin || other.blocked == accounts.BlockedByAdmin {
+					n.block(&a, accounts.BlockedByAdmin)
+					left = append(left, before.area)
+				}
 			}
 			i.drop(other.name)
 		case other.another(row) && other.blocked == accounts.NotBlocked:
@@ -418,15 +470,15 @@ func (n *naive) identify(i *naiveInstance, list []*fsmpb.ListedAccount) (left []
 	return left
 }
 
-// missing returns the active and dormant accounts that are not in the list, in the areas that the
+// missing returns the accounts in some states that are not in the list, in the areas that the
 // list covers.
-func (i *naiveInstance) missing(list []*fsmpb.ListedAccount) (names []string) {
+func (i *naiveInstance) missing(list []*fsmpb.ListedAccount, states ...fsmpb.BlockReason) (names []string) {
 	for _, a := range i.accounts {
 		inArea := slices.ContainsFunc(list, func(row *fsmpb.ListedAccount) bool { return row.Area == a.area })
 		listed := slices.ContainsFunc(list, func(row *fsmpb.ListedAccount) bool {
 			return strings.EqualFold(row.Name, a.name) || a.id != "" && row.ExternalId == a.id
 		})
-		if (a.blocked == accounts.NotBlocked || a.blocked == accounts.BlockedAsDormant) && inArea && !listed {
+		if slices.Contains(states, a.blocked) && inArea && !listed {
 			names = append(names, a.name)
 		}
 	}

@@ -205,6 +205,7 @@ func (b *blockPass) storeBlockRecords(user string, record *fsmpb.BlockRecord, ol
 		next.Respelled = name != user
 		if old != nil {
 			next.FormerDomains = old.FormerDomains
+			next.PersonIds = old.PersonIds
 		}
 		next.ByOperator = old != nil && old.ByOperator || b.contracts().SentByOperator()
 		b.accounts().SetBlock(next)
@@ -247,7 +248,7 @@ func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	return nil
 }
 
-// liftBlock deletes a block. The person's accounts stay blocked, because the directory may have disabled them since.
+// liftBlock deletes a block. The person's accounts stay blocked until the directory lists them again.
 func (b *blockPass) liftBlock(user string, old *accounts.Block) *fsmpb.Refusal {
 	if old == nil || b.needsOperator(old) { // a customer gets the same answer as if there were no block
 		return refusals.New(refusals.BlockNotFound, "user", user, "customer", b.customer)
@@ -258,10 +259,11 @@ func (b *blockPass) liftBlock(user string, old *accounts.Block) *fsmpb.Refusal {
 	// Only fill in result.Instances, which tells the administrator where accounts stay blocked. blockAccounts finds the
 	// accounts through the block records, so it must run before they are deleted. It blocks nothing new.
 	var marked []*accounts.Account
-	if old.Scheduled() {
-		marked = b.coveredAccounts()
-	} else {
+	if !old.Scheduled() {
 		b.blockAccounts()
+	}
+	if old.Scheduled() || b.HasRule(rules.DirectoriesDecide) {
+		marked = b.coveredAccounts()
 	}
 	for _, name := range b.spellings {
 		b.accounts().DeleteBlock(b.blockKey(name))
@@ -430,7 +432,11 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 
 // blockAccounts applies the pass's blocks to the accounts that they cover, and lists their instances in the result.
 func (b *blockPass) blockAccounts() {
-	for _, a := range b.coveredAccounts() {
+	covered := b.coveredAccounts()
+	for _, name := range b.spellings {
+		b.accounts().IdentifyBlocked(b.blockKey(name), covered)
+	}
+	for _, a := range covered {
 		b.accounts().ApplyBlock(a)
 		addIfRoom(&b.result.Instances, a.Serial)
 	}
@@ -450,16 +456,20 @@ func (b *blockPass) coveredAccounts() (list []*accounts.Account) {
 }
 
 // candidateAccounts returns the accounts of an instance that the pass may cover, each once: those whose name begins
-// with the person's login, and those with the person's e-mail address.
+// with the person's login, those with the person's e-mail address, and those that were blocked under that login.
 func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) {
 	mayBeRenamed := b.result.FormerStartsMs != 0 // since the block was scheduled
 	if b.spellings == nil || mayBeRenamed {
 		return slices.Collect(b.InstanceAccounts(serial))
 	}
-	for _, name := range b.spellings {
+	for _, name := range b.LoginDomainOf(b.customer).Spellings(b.spellings...) {
 		prefix := accounts.AccountKey(serial, person.Login(name))
 		list = slices.AppendSeq(list, store.RowsWithPrefix(b.AccountTable, prefix))
 		list = slices.AppendSeq(list, b.FindAccounts(serial, accounts.WithEmail, name, 0))
+		if b.HasRule(rules.DirectoriesDecide) {
+			login := person.Hash(person.Login(name))
+			list = slices.AppendSeq(list, b.FindAccounts(serial, accounts.BlockedAsLogin, login, 0))
+		}
 	}
 	slices.SortFunc(list, func(x, y *accounts.Account) int { return cmp.Compare(x.Name, y.Name) })
 	return slices.Compact(list)

@@ -311,7 +311,7 @@ func (v *View) OtherNames(spellings []string) (others []string) {
 	return slices.DeleteFunc(lists.SortedSet(others), alreadyKnown)
 }
 
-// FormerNames returns the names under which the person's accounts were created, in lower case.
+// FormerNames returns the first name and the last few names that the person's accounts had, sorted and in lower case.
 func (v *View) FormerNames(spellings []string) (former []string) {
 	for _, i := range v.ListedInstances() {
 		for _, name := range spellings {
@@ -323,9 +323,11 @@ func (v *View) FormerNames(spellings []string) (former []string) {
 			if original := base.NameInDirectoryID(a.FixedDirectoryID); original != "" {
 				former = append(former, plain.Lower(original))
 			}
+			former = append(former, a.FormerNames...)
 		}
 	}
-	return former
+	isCurrent := func(name string) bool { return slices.Contains(spellings, name) }
+	return slices.DeleteFunc(lists.SortedSet(former), isCurrent)
 }
 
 // HasAccount reports whether any instance of the view has an account of that name.

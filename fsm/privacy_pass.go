@@ -221,7 +221,7 @@ func (f *erasurePass) eraseInAccounts() {
 				f.accounts().SubtractAccountCounts(i, accounts.CountsOf(account))
 				f.accounts().EndEpisodeIfLicenseFree(i, account.Area) // a free license ends any series of denials
 			}
-		case account.Profile != nil || account.FixedDirectoryID != "":
+		case account.Profile != nil || account.FixedDirectoryID != "" || len(account.FormerNames) > 0:
 			f.eraseInAccountProfile(account)
 		}
 	}
@@ -233,6 +233,7 @@ func (f *erasurePass) eraseInAccountProfile(account *accounts.Account) {
 	erase(f, account.Proto(), func(r *fsmpb.AccountRecord) {
 		next := store.Edit(account)
 		next.Profile = r.Profile
+		next.FormerNames = slices.DeleteFunc(r.FormerNames, base.IsErased)
 		if r.Id != account.FixedDirectoryID {
 			// The former name is one of those to erase. Make up a unique id from the erasure's audit row and a running
 			// number. No normal id contains a dot.

@@ -1182,7 +1182,7 @@ type Account struct {
 	// Name The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).
 	Name AccountName `json:"name"`
 
-	// Reason Why the user is blocked. `admin`: an administrator blocked them. `limit`: no license was free. `directory`: they were missing from a sync.
+	// Reason Why the user is blocked. `admin`: an administrator blocked them. `limit`: no license was free. `directory`: they were missing from a sync, or inactive in an import.
 	Reason string `json:"reason,omitempty"`
 
 	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
@@ -5401,6 +5401,9 @@ type StagedAccount struct {
 	// ExternalID The user's permanent id in the directory. A sync uses it to recognise a user whose name has changed.
 	ExternalID string `json:"external_id,omitempty"`
 
+	// Inactive With the state `blocked`: the directory has the user as inactive, so a later sync can activate them.
+	Inactive bool `json:"inactive,omitempty"`
+
 	// Line The user's line number in your file, for error messages.
 	Line uint32 `json:"line,omitempty"`
 
@@ -7716,7 +7719,7 @@ type StageAccountsParams struct {
 
 // SyncAccountsParams defines parameters for SyncAccounts.
 type SyncAccountsParams struct {
-	// BlockMissing Blocks the active and dormant users who are missing from the list, in each area that the list covers. The value is the maximum number of users to block. If more are missing, nothing is changed and the request fails with `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
+	// BlockMissing Blocks the users who are missing from the list, in each area that the list covers. The value is the maximum number of active and dormant users to block. If more are missing, nothing is changed and the request fails with `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
 	BlockMissing *BlockMissing `form:"block_missing,omitempty" json:"block_missing,omitempty"`
 
 	// Areas A comma-separated list of additional areas in which the directory no longer has any active users. `block_missing` applies to these areas too. With this parameter, the list of users may be empty.
@@ -7737,7 +7740,7 @@ type SyncAccountsParams struct {
 
 // SyncStagedParams defines parameters for SyncStaged.
 type SyncStagedParams struct {
-	// BlockMissing Blocks the active and dormant users who are missing from the list, in each area that the list covers. The value is the maximum number of users to block. If more are missing, nothing is changed and the request fails with `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
+	// BlockMissing Blocks the users who are missing from the list, in each area that the list covers. The value is the maximum number of active and dormant users to block. If more are missing, nothing is changed and the request fails with `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
 	BlockMissing *BlockMissing `form:"block_missing,omitempty" json:"block_missing,omitempty"`
 
 	// Areas A comma-separated list of additional areas in which the directory no longer has any active users. `block_missing` applies to these areas too. With this parameter, the list of users may be empty.

@@ -128,7 +128,7 @@ func (r *Request) updateUser(read func(object, *fsmpb.Profile) (*userChange, err
 		return nil, err
 	}
 	existing := dir.findByExternalID(requested)
-	if existing != nil && requested.externalID() != account.Profile.GetExternalId() {
+	if existing != nil && existing != account && requested.externalID() != account.Profile.GetExternalId() {
 		if !requested.deactivates() {
 			return nil, duplicateIDError(existing)
 		}

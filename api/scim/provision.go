@@ -138,7 +138,8 @@ func (d *directory) activeIsUnchanged(a *accounts.Account, active bool) bool {
 		wouldAssignArea := !a.AssignedTo(d.area) && d.providerArea() != ""
 		return a.Enabled() && !wouldAssignArea
 	}
-	return a.Blocked == accounts.BlockedByAdmin && !a.AssignedTo(d.area)
+	isRecorded := a.Inactive() || !d.view.HasRule(rules.DirectoriesDecide)
+	return isRecorded && a.Blocked == accounts.BlockedByAdmin && !a.AssignedTo(d.area)
 }
 
 // unblockAccount activates an account. If no license is free, the account waits for one and there is no error
@@ -243,11 +244,14 @@ func (d *directory) activateWaiting() error {
 	if len(list) == 0 {
 		return nil
 	}
-	outcome, err := d.Cluster.RunExtraCommand(ulid.Make().String(), d.syncCommand(list))
+	// The provider may deactivate one of these users before the command is applied.
+	body := d.syncCommand(list)
+	body.GetSyncAccounts().OnlyWaiting = d.view.HasRule(rules.DirectoriesDecide)
+	outcome, err := d.Cluster.RunExtraCommand(ulid.Make().String(), body)
 	if err != nil {
 		return err
 	}
-	// If somebody deleted an account after this node had listed it, the sync has created it again.
+	// Without OnlyWaiting, the sync has created any account again that somebody has just deleted.
 	for i, result := range outcome.GetSynced().GetResults() {
 		if !wasCreated(result) {
 			continue

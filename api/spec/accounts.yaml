@@ -43,7 +43,8 @@ routes:
     summary: Blocks, unblocks, moves or renames a named user, or exempts them from being blocked as dormant.
     description: >-
       Blocking keeps the user's data and frees their license. Unblocking a user, or moving an active user to another
-      area, needs a free license. A renamed user keeps their state and license (rules A1, A2, A4, A9).
+      area, needs a free license. A renamed user keeps their state and license (rules A1, A2, A4, A9). If an
+      administrator has blocked a user whom the directory no longer lists, unblocking changes the reason to `directory`.
     parameters: [Serial, AccountName]
     body: {schema: AccountChange}
     responses:
@@ -266,8 +267,8 @@ parameters:
     name: block_missing
     in: query
     description: >-
-      Blocks the active and dormant users who are missing from the list, in each area that the list covers. The value is
-      the maximum number of users to block. If more are missing, nothing is changed and the request fails with
+      Blocks the users who are missing from the list, in each area that the list covers. The value is the maximum
+      number of active and dormant users to block. If more are missing, nothing is changed and the request fails with
       `too_many_missing`. The users stay blocked with the reason `directory` until a sync lists them again.
     schema: {type: integer, format: uint32, minimum: 1, maximum: 1000000000}
   ListArea:
@@ -434,7 +435,7 @@ schemas:
         enum: [admin, limit, directory]
         description: >-
           Why the user is blocked. `admin`: an administrator blocked them. `limit`: no license was free. `directory`:
-          they were missing from a sync.
+          they were missing from a sync, or inactive in an import.
         x-go-type: string
       dormant:
         type: boolean
@@ -558,6 +559,8 @@ schemas:
       name: AccountName
       area: Name
       state: AccountState
+      inactive: {type: boolean,
+        description: "With the state `blocked`: the directory has the user as inactive, so a later sync can activate them."}
       line: {type: integer, format: uint32, minimum: 1, maximum: 1000000000, x-go-type: uint32,
         description: "The user's line number in your file, for error messages."}
       external_id: {type: string, minLength: 1, maxLength: 254,

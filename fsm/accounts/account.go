@@ -24,7 +24,8 @@ const MaxAccountName = 254
 const (
 	// NotBlocked marks an active account.
 	NotBlocked = fsmpb.BlockReason_BLOCK_REASON_UNSPECIFIED
-	// BlockedByAdmin means that an administrator blocked the account. A sync never unblocks it.
+	// BlockedByAdmin means that an administrator blocked the account or its person, or that an identity provider
+	// deactivated it; see account_state.go.
 	BlockedByAdmin = fsmpb.BlockReason_BLOCK_REASON_ADMIN
 	// BlockedByLimit means that the account waits for a free license (rule A3).
 	BlockedByLimit = fsmpb.BlockReason_BLOCK_REASON_LIMIT
@@ -43,6 +44,10 @@ type Account struct {
 	Name, Area string
 	// Blocked says why the account is blocked. It is NotBlocked for an active account.
 	Blocked fsmpb.BlockReason
+	// These hold the facts behind BlockedByAdmin; see account_state.go.
+	blockedByHand, inactive, originKnown bool
+	// waitsAfterTrial is true while the account waits for a license because a trial has ended (rule A11).
+	waitsAfterTrial bool
 	// BlockedSeq orders accounts by when they were blocked (rule A3). It is 0 for an active account.
 	BlockedSeq uint64
 	// CreatedMs and ChangedMs are wall clock milliseconds.
@@ -64,11 +69,8 @@ type Account struct {
 	// scimListedAreas and scimEnabledAreas hold the areas in which an identity provider has listed and enabled the
 	// account; see provision.go.
 	scimListedAreas, scimEnabledAreas []string
-	// blockedByHand is true if an administrator blocked the account, and false if an identity provider deactivated it.
-	// Blocked is BlockedByAdmin in both cases.
-	blockedByHand bool
-	// waitsAfterTrial is true while the account waits for a license because a trial has ended (rule A11).
-	waitsAfterTrial bool
+	// FormerNames holds the last few names before this one, in lower case, latest last.
+	FormerNames []string
 	store.Hashed
 }
 
@@ -107,6 +109,9 @@ func (a *Account) Proto() *fsmpb.AccountRecord {
 		ScimAreas:     a.scimListedAreas,
 		EnabledIn:     a.scimEnabledAreas,
 		BlockedByHand: a.blockedByHand,
+		Inactive:      a.inactive,
+		OriginKnown:   a.originKnown,
+		FormerNames:   a.FormerNames,
 		AfterTrial:    a.waitsAfterTrial,
 		LoginMs:       a.LastLoginDayMs,
 		ActivatedMs:   a.ActivatedMs,
@@ -130,6 +135,9 @@ func AccountFromProto(r *fsmpb.AccountRecord) *Account {
 		scimListedAreas:  r.GetScimAreas(),
 		scimEnabledAreas: r.GetEnabledIn(),
 		blockedByHand:    r.GetBlockedByHand(),
+		inactive:         r.GetInactive(),
+		originKnown:      r.GetOriginKnown(),
+		FormerNames:      r.GetFormerNames(),
 		waitsAfterTrial:  r.GetAfterTrial(),
 		LastLoginDayMs:   r.GetLoginMs(),
 		ActivatedMs:      r.GetActivatedMs(),
@@ -248,7 +256,8 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	if cmd.Blocked {
-		return s.accountResult(i, s.NewAccount(i, cmd.Name, cmd.Area, BlockedByAdmin)), nil
+		entry := &fsmpb.ListedAccount{Name: cmd.Name, Area: cmd.Area, Blocked: true, Inactive: cmd.ScimArea != ""}
+		return s.accountResult(i, s.newListedAccount(i, entry, BlockedByAdmin)), nil
 	}
 	if cmd.ScimArea != "" {
 		// Create the account as blocked. enableInArea then activates it, or lets it wait for a license.
@@ -281,7 +290,8 @@ func (s *State) BlockAccount(cmd *fsmpb.BlockAccount) (fsmpb.Result, *fsmpb.Refu
 }
 
 // UnblockAccount activates an account if a license is free (rule A2). If none is free and cmd.Wait is set,
-// the account waits for one.
+// the account waits for one. If the directory has dropped the user since an administrator blocked them, the command
+// only lifts that block (rule A1).
 func (s *State) UnblockAccount(cmd *fsmpb.UnblockAccount) (fsmpb.Result, *fsmpb.Refusal) {
 	i, a, refusal := s.findInstanceAndAccount(cmd.Serial, cmd.Name)
 	if refusal != nil {
@@ -296,6 +306,9 @@ func (s *State) UnblockAccount(cmd *fsmpb.UnblockAccount) (fsmpb.Result, *fsmpb.
 	}
 	if a.Active() {
 		return s.accountResult(i, a), nil
+	}
+	if a.inactive && a.blockedByHand {
+		return s.accountResult(i, s.changeAccount(i, a, a.Area, BlockedByDirectory)), nil
 	}
 	refusal = s.denyUnlessActivatable(i, a.Area)
 	switch {
@@ -349,7 +362,7 @@ func (s *State) DeleteAccount(cmd *fsmpb.DeleteAccount) (fsmpb.Result, *fsmpb.Re
 	// otherAreas is always empty for a command without a ScimArea.
 	if otherAreas := a.AreasEnabledBesides(cmd.ScimArea); len(otherAreas) > 0 {
 		// The identity provider still has the user enabled in another area, so the account only leaves this one.
-		a = s.setScimAreas(i, a, withoutArea(a.scimListedAreas, cmd.ScimArea), otherAreas)
+		a = s.setScimAreas(i, a, without(a.scimListedAreas, cmd.ScimArea), otherAreas)
 		a = s.leaveArea(i, a, cmd.ScimArea)
 		return s.accountResult(i, a), nil
 	}
@@ -456,6 +469,9 @@ func (s *State) accountResult(i *Instance, a *Account) *fsmpb.Outcome_Account {
 	record.Profile = nil
 	record.BlockedAs = ""
 	record.BlockedByHand = false
+	record.Inactive = false
+	record.OriginKnown = false
+	record.FormerNames = nil
 	record.AfterTrial = false
 	record.LoginMs = 0
 	record.ActivatedMs = 0
@@ -484,6 +500,9 @@ func (s *State) newListedAccount(i *Instance, entry *fsmpb.ListedAccount, blocke
 		a.CreatedMs++
 	}
 	s.setBlockReason(a, blocked)
+	if entry.Blocked && a.originKnown {
+		a.inactive, a.blockedByHand = entry.Inactive, !entry.Inactive
+	}
 	s.storeAndCountAccount(i, nil, a)
 	return a
 }
@@ -501,36 +520,13 @@ func (s *State) changeAccount(i *Instance, a *Account, area string, blocked fsmp
 	return next
 }
 
-// setBlockReason blocks or unblocks an account, which must be new or a copy. Waiting accounts get free licenses in the
-// order of BlockedSeq. An account goes to the end of that order when it becomes blocked, and again when its reason
-// changes to BlockedByLimit. Any other change of the reason keeps its position (rule A3).
-func (s *State) setBlockReason(a *Account, reason fsmpb.BlockReason) {
-	// Earlier revisions of the rules neither record the activation nor move an account to the end.
-	tracksChanges := a.Blocked != reason && s.HasRule(rules.ReturningPeopleWait)
-	switch {
-	case reason == NotBlocked:
-		a.BlockedSeq = 0
-		if tracksChanges {
-			a.ActivatedMs = s.Now.WallMs
-		}
-	case a.BlockedSeq == 0, reason == BlockedByLimit && tracksChanges:
-		s.Counters.LastBlockedSeq++
-		a.BlockedSeq = s.Counters.LastBlockedSeq
-	}
-	a.Blocked = reason
-	// Each of these flags adds a detail to one reason, and is cleared with that reason.
-	if reason != BlockedByAdmin {
-		a.blockedByHand = false
-	}
-	if reason != BlockedByLimit {
-		a.waitsAfterTrial = false
-	}
-}
-
 // storeAndCountAccount stores next and updates the totals. old is the account that it replaces, or nil. If any entry of
 // the block list matches next, it is stored as blocked, whatever the command asked for (rule R7).
 func (s *State) storeAndCountAccount(i *Instance, old, next *Account) {
 	blocks, nameHash := s.BlocksOnAccount(i, next)
+	if next.blockedNameHash != "" && nameHash == "" && next.isBlockedOnlyAsPerson() {
+		s.setBlockReason(next, BlockedByLimit) // a namesake has given up the blocked name (rule A12)
+	}
 	next.blockedNameHash = nameHash
 	onBlockList := blocks.InForce(s.Now.WallMs)
 	if onBlockList {

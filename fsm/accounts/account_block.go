@@ -1,13 +1,17 @@
 package accounts
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -19,6 +23,9 @@ import (
 //	jdoe                yes, that is its name
 //	jdoe@example.com    yes, that is its name at its own domain
 //	jdoe@other.example  no, that is a namesake
+//
+// With a company login domain, each login means the address at that domain, so a block on john can apply too. Only an
+// account such as "kim" with the address kim@contractor.example stays a person of that other domain.
 
 // BlocksOnAccount returns the blocks on an account's person, and the person.Hash under which they are blocked, or "". It
 // tries the hash under which the account was blocked before, which outlasts a renaming, then the account's e-mail
@@ -28,29 +35,76 @@ func (t *Tables) BlocksOnAccount(i *Instance, a *Account) (list Blocks, nameHash
 	if t.BlockTable.Len() == 0 {
 		return nil, ""
 	}
+	customer := t.CustomerOf(i.Contract)
 	// Equal names always match. In addition, a login x matches the address x@loginDomain. An empty loginDomain means
 	// the company's.
-	try := func(loginDomain person.Domain, hash string) {
-		found := t.BlocksOn(t.CustomerOf(i.Contract), loginDomain, hash)
+	try := func(loginDomain person.Domain, hash string, skip func(*Block) bool) {
+		found := t.BlocksOn(customer, loginDomain, hash)
+		if skip != nil {
+			found = slices.DeleteFunc(found, skip)
+		}
 		startsEarlier := found.InForce(t.Now.WallMs) || found.AccessEndsMs() < list.AccessEndsMs()
 		if startsEarlier && !list.InForce(t.Now.WallMs) {
 			nameHash = hash
 		}
 		list = append(list, found...)
 	}
+
 	// A block that matched the account before still applies, whatever its name and domain are now.
 	if a.blockedNameHash != "" {
-		try("", a.blockedNameHash)
+		try("", a.blockedNameHash, a.isNamesakeOf)
+	}
+	for _, name := range a.FormerNames {
+		try("", person.Hash(name), func(b *Block) bool { return !a.isKnownTo(b) })
 	}
 	// The address must match exactly (the table's first two lines), so pass a domain that no address has.
 	address := t.unsharedAddress(i, a)
 	if address != "" {
-		try("@", person.Hash(address))
+		try("@", person.Hash(address), nil)
 	}
 	// The name matches at the account's own domain (the last three lines). Without an address, the domain is "".
-	_, accountDomain, _ := strings.Cut(address, "@")
-	try(person.Domain(accountDomain), person.Hash(a.Name))
+	login, domain, _ := strings.Cut(address, "@")
+	if address != "" && login != plain.Lower(a.Name) {
+		domain = cmp.Or(string(t.LoginDomainOf(customer)), domain)
+	}
+	try(person.Domain(domain), person.Hash(a.Name), nil)
 	return list, nameHash
+}
+
+// idHash returns the account's entry in BlockRecord.PersonIds.
+func (a *Account) idHash() string {
+	id := a.Profile.GetExternalId()
+	if id == "" || id == base.ErasedName {
+		return ""
+	}
+	return person.Hash(id)
+}
+
+// isKnownTo reports whether the permanent ids show that a block is meant for the account's person.
+func (a *Account) isKnownTo(b *Block) bool {
+	return a.idHash() != "" && slices.Contains(b.PersonIds, a.idHash())
+}
+
+// isNamesakeOf reports whether the permanent ids show that a block is meant for somebody else (rule A12).
+func (a *Account) isNamesakeOf(b *Block) bool {
+	return len(b.PersonIds) > 0 && !slices.Contains(b.PersonIds, "") && a.idHash() != "" && !a.isKnownTo(b)
+}
+
+// maxPersonIDs bounds the ids in a block. Any further ones count as unknown.
+const maxPersonIDs = 16
+
+// IdentifyBlocked records whose accounts the block with a key is meant for (rule A12).
+func (s *State) IdentifyBlocked(key string, covered []*Account) {
+	b, ok := s.BlockTable.Get(key)
+	if !ok || !s.HasRule(rules.DirectoriesDecide) {
+		return
+	}
+	record := store.Clone(b.BlockRecord)
+	record.PersonIds = lists.SortedSet(append(record.PersonIds, lists.Map(covered, (*Account).idHash)...))
+	if len(record.PersonIds) > maxPersonIDs {
+		record.PersonIds = append(record.PersonIds[:maxPersonIDs], "")
+	}
+	s.SetBlock(record)
 }
 
 // AccountAccessEndsMs is Blocks.AccessEndsMs for a stored account. It costs nothing if no block has matched that.
@@ -99,6 +153,9 @@ func (t *Tables) blockedPersonRefusal(i *Instance, a *Account) *fsmpb.Refusal {
 func (s *State) ApplyBlock(a *Account) {
 	i, _ := s.InstanceTable.Get(a.Serial)
 	next := store.Edit(a)
+	if _, hash := s.BlocksOnAccount(i, a); hash == "" {
+		next.blockedNameHash = "" // after a lift, the account stays blocked until the directory lists it again
+	}
 	if a.Blocked != BlockedByAdmin && s.blockedPersonRefusal(i, a) != nil {
 		next.ChangedMs = s.Now.WallMs
 	}

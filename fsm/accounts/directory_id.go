@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -58,6 +59,15 @@ func (t *Tables) AccountByID(serial uint64, id string) (*Account, *fsmpb.Refusal
 // CheckExternalID validates the permanent id that a directory gives a person. The id may be empty.
 func CheckExternalID(field, id string) error { return plain.CheckOptional(plain.CheckLine, field, id) }
 
+// idKey returns the form in which permanent ids are looked up. Tools write a GUID in small letters or in capitals, but
+// where an id mixes both, as Okta's do, the case tells people apart.
+func idKey(id string) string {
+	if strings.ContainsFunc(id, func(r rune) bool { return 'a' <= r && r <= 'z' }) {
+		return id
+	}
+	return plain.Lower(id)
+}
+
 // HasOtherExternalID reports whether the account has a permanent id that differs from id. The two are
 // then different people, even if they have the same name (rule A3).
 func (a *Account) HasOtherExternalID(id string) bool {
@@ -80,11 +90,14 @@ func (t *Tables) duplicateFinder(entries int) func(*fsmpb.ListedAccount) bool {
 	names := make(map[string]bool, entries)
 	ids := map[string]bool{}
 	return func(entry *fsmpb.ListedAccount) bool {
-		name := plain.Lower(entry.Name)
-		duplicate := names[name] || ids[entry.ExternalId]
+		name, id := plain.Lower(entry.Name), entry.ExternalId
+		if t.HasRule(rules.DirectoriesDecide) {
+			id = idKey(id)
+		}
+		duplicate := names[name] || ids[id]
 		names[name] = true
-		if entry.ExternalId != "" && t.HasRule(rules.IdsTellPeopleApart) {
-			ids[entry.ExternalId] = true
+		if id != "" && t.HasRule(rules.IdsTellPeopleApart) {
+			ids[id] = true
 		}
 		return duplicate
 	}
@@ -123,8 +136,10 @@ func (s *State) storeExternalIDs(i *Instance, list []*fsmpb.ListedAccount) {
 func (r *syncRun) collectRenamed() {
 	// Use this map for lookups only. Its iteration order is not deterministic (rule D1).
 	entriesWithID := map[string]int{}
-	for _, entry := range r.list {
-		entriesWithID[entry.ExternalId]++
+	if !r.HasRule(rules.IdsTellPeopleApart) { // later rules have refused such a list
+		for _, entry := range r.list {
+			entriesWithID[entry.ExternalId]++
+		}
 	}
 	for index, entry := range r.list {
 		if entriesWithID[entry.ExternalId] > 1 {
@@ -154,12 +169,12 @@ func (r *syncRun) applyRenames() (indexes []uint32) {
 		next := store.Edit(rename.account)
 		if other := r.accountAt(rename.listIndex); other != nil {
 			if !r.belongsToPredecessor(other, entry) {
-				next = mergeAccounts(rename.account, other)
+				next = r.mergeListed(rename.account, other)
 			}
 			r.dropAndUncountAccount(r.instance, other)
 			lists.AddOnce(&r.vacatedAreas, other.Area)
 		}
-		next.Name = entry.Name
+		r.setName(next, rename.account.Name, entry.Name)
 		next.ChangedMs = r.Now.WallMs
 		next.FixedDirectoryID = rename.account.DirectoryID()
 		r.storeAndCountAccount(r.instance, nil, next)
@@ -169,12 +184,39 @@ func (r *syncRun) applyRenames() (indexes []uint32) {
 	return slices.Compact(indexes)
 }
 
+// mergeListed is like mergeAccounts, but an administrator's block on either account outweighs the other's license.
+func (r *syncRun) mergeListed(renamed, other *Account) *Account {
+	next := mergeAccounts(renamed, other)
+	if (renamed.HasAdminBlock() || other.HasAdminBlock()) && r.HasRule(rules.DirectoriesDecide) {
+		r.setBlockReason(next, BlockedByAdmin)
+		next.blockedByHand = renamed.blockedByHand || other.blockedByHand
+		next.originKnown = next.blockedByHand
+		lists.AddOnce(&r.vacatedAreas, renamed.Area)
+	}
+	return next
+}
+
+// maxFormerNames bounds Account.FormerNames.
+const maxFormerNames = 4
+
+// setName renames a copy of an account, and remembers its former name.
+func (t *Tables) setName(a *Account, former, name string) {
+	a.Name = name
+	if t.HasRule(rules.DirectoriesDecide) {
+		names := without(withLast(a.FormerNames, plain.Lower(former)), plain.Lower(name))
+		a.FormerNames = names[max(0, len(names)-maxFormerNames):]
+	}
+}
+
 // reassignNames handles the names that have passed to a new person: the list has the name of an existing account, but
 // with another permanent id (rule A3). A blocked account is deleted, so that the newcomer starts afresh. An active
 // account loses its profile, exemption and last login, but keeps its license. The reason is that every id changes when
 // a company moves to another directory, and all active users would then lose their licenses to the waiting accounts.
 func (r *syncRun) reassignNames() {
 	for index, entry := range r.list {
+		if entry.ExternalId == "" {
+			continue
+		}
 		a := r.accountAt(index)
 		if a == nil || !r.belongsToPredecessor(a, entry) {
 			continue
@@ -185,6 +227,7 @@ func (r *syncRun) reassignNames() {
 		}
 		next := store.Edit(a)
 		next.Profile = nil
+		next.FormerNames = nil
 		next.ExemptUntilMs = 0
 		next.LastLoginDayMs = 0
 		next.ActivatedMs = r.Now.WallMs
@@ -221,7 +264,7 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 		return nil, refusal
 	}
 	next := store.Edit(account)
-	next.Name = cmd.NewName
+	s.setName(next, account.Name, cmd.NewName)
 	// Keys ignore case, so the lookup finds the account itself if only the case of its name changes.
 	namesake, _ := s.AccountTable.Get(next.key())
 	if namesake != nil && namesake != account {
@@ -246,7 +289,7 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 // the new name.
 func (s *State) mergeIntoNamesake(instance *Instance, renamed, namesake *Account, cmd *fsmpb.RenameAccount) *Account {
 	merged := mergeAccounts(namesake, renamed)
-	merged.Name = cmd.NewName
+	s.setName(merged, renamed.Name, cmd.NewName)
 	merged.ChangedMs = s.Now.WallMs
 	if cmd.KeepId {
 		merged.FixedDirectoryID = directoryAccount(renamed, namesake).DirectoryID()
@@ -282,6 +325,7 @@ func mergeAccounts(into, from *Account) *Account {
 	next.ActivatedMs = max(into.ActivatedMs, from.ActivatedMs)
 	next.ExemptUntilMs = max(into.ExemptUntilMs, from.ExemptUntilMs)
 	next.blockedNameHash = cmp.Or(into.blockedNameHash, from.blockedNameHash)
+	next.FormerNames = slices.Concat(from.FormerNames, into.FormerNames)
 	next.scimListedAreas = inDirectory.scimListedAreas
 	next.scimEnabledAreas = inDirectory.scimEnabledAreas
 	switch {
@@ -297,5 +341,7 @@ func mergeAccounts(into, from *Account) *Account {
 		next.BlockedSeq = min(into.BlockedSeq, from.BlockedSeq)
 	}
 	next.blockedByHand = !next.Active() && (into.blockedByHand || from.blockedByHand)
+	next.inactive = next.Blocked == BlockedByAdmin && inDirectory.inactive
+	next.originKnown = next.Blocked == BlockedByAdmin && !into.HasAdminBlock() && !from.HasAdminBlock()
 	return next
 }

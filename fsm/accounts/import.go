@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -42,6 +43,9 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 		reason := NotBlocked
 		if entry.Blocked {
 			reason = BlockedByAdmin
+			if entry.Inactive && s.HasRule(rules.DirectoriesDecide) {
+				reason = BlockedByDirectory
+			}
 		}
 		if created := s.newListedAccount(i, entry, reason); created.Active() {
 			summary.Active++

@@ -69,7 +69,7 @@ func (a *Account) AreasEnabledBesides(area string) []string {
 	if !a.ListedAt(area) {
 		return nil
 	}
-	return withoutArea(a.scimEnabledAreas, area)
+	return without(a.scimEnabledAreas, area)
 }
 
 // isQueued reports whether the account waits for a license, and gets the next free one without a directory sync (rule
@@ -84,8 +84,8 @@ func (a *Account) isQueued() bool {
 	return a.waitsAfterTrial || len(a.scimListedAreas) > 0 || a.Profile.SizeVT() > idOnly.SizeVT()
 }
 
-func withoutArea(areas []string, area string) []string {
-	return slices.DeleteFunc(slices.Clone(areas), func(x string) bool { return x == area })
+func without(names []string, name string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(x string) bool { return x == name })
 }
 
 // enableInArea applies a provider's activation at an area's SCIM address.
@@ -100,8 +100,9 @@ func (s *State) enableInArea(i *Instance, a *Account, area string) (fsmpb.Result
 	}
 	// Enabling Ann at pro is a move if she isn't assigned to pro yet, and the provider knows her from basic. Enabling
 	// her there again is no move, so it doesn't undo one that an administrator has made since.
-	providerIsMovingUser := !a.AssignedTo(area) && len(withoutArea(a.scimListedAreas, area)) > 0
-	a = s.setScimAreas(i, a, withAreaLast(a.scimListedAreas, area), withAreaLast(a.scimEnabledAreas, area))
+	providerIsMovingUser := !a.AssignedTo(area) && len(without(a.scimListedAreas, area)) > 0
+	a = s.setScimAreas(i, a, withLast(a.scimListedAreas, area), withLast(a.scimEnabledAreas, area))
+	a = s.noteInactive(a, false)
 	// While the new area is full, an active user keeps their license in the old one.
 	if providerIsMovingUser && (!a.Active() || s.freeLicenses(i, area) > 0) {
 		a = s.relocateAccount(i, a, area)
@@ -118,7 +119,7 @@ func (s *State) disableInArea(i *Instance, a *Account, area string) (fsmpb.Resul
 	if refusal := checkArea(i, area); refusal != nil {
 		return nil, refusal
 	}
-	a = s.setScimAreas(i, a, withAreaLast(a.scimListedAreas, area), a.AreasEnabledBesides(area))
+	a = s.setScimAreas(i, a, withLast(a.scimListedAreas, area), a.AreasEnabledBesides(area))
 	return s.accountResult(i, s.leaveArea(i, a, area)), nil
 }
 
@@ -126,7 +127,7 @@ func (s *State) disableInArea(i *Instance, a *Account, area string) (fsmpb.Resul
 func (s *State) leaveArea(i *Instance, a *Account, area string) *Account {
 	switch {
 	case len(a.scimEnabledAreas) == 0:
-		return s.changeAndEndEpisode(i, a, a.Area, BlockedByAdmin)
+		return s.noteInactive(s.changeAndEndEpisode(i, a, a.Area, BlockedByAdmin), true)
 	case a.Area == area:
 		return s.relocateAccount(i, a, a.scimEnabledAreas[len(a.scimEnabledAreas)-1])
 	}
@@ -177,7 +178,5 @@ func (s *State) setScimAreas(i *Instance, a *Account, listed, enabled []string) 
 	return next
 }
 
-// withAreaLast returns a copy of areas in which area is the last element.
-func withAreaLast(areas []string, area string) []string {
-	return append(withoutArea(areas, area), area)
-}
+// withLast returns a copy of names in which name is the last element.
+func withLast(names []string, name string) []string { return append(without(names, name), name) }

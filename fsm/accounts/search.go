@@ -7,7 +7,9 @@ import (
 	"sort"
 
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -25,7 +27,7 @@ const (
 	WaitingIn
 	// WithEmail finds the accounts whose profile has an e-mail address, ignoring case.
 	WithEmail
-	// WithExternalID finds the accounts with a directory's permanent id.
+	// WithExternalID finds the accounts with a directory's permanent id; see idKey.
 	WithExternalID
 	// byIdleTime finds the active accounts, longest without a login first.
 	byIdleTime
@@ -34,6 +36,8 @@ const (
 	// QueuedIn finds those accounts of WaitingIn that get a free license automatically. The others have to wait for the
 	// next directory sync (rule A11).
 	QueuedIn
+	// BlockedAsLogin finds the accounts that a block on a person has matched, by the person.LoginHash of its name.
+	BlockedAsLogin
 )
 
 // searchEntry is an entry in the search index for accounts.
@@ -66,8 +70,11 @@ func (a searchEntry) less(b searchEntry) bool {
 // FindAccounts yields the accounts of an instance that match a term. It jumps over the given number
 // of matches without reading them.
 func (t *Tables) FindAccounts(serial uint64, term Term, text string, skip int) iter.Seq[*Account] {
-	if term == WithEmail {
+	switch term {
+	case WithEmail:
 		text = plain.Lower(text)
+	case WithExternalID:
+		text = idKey(text)
 	}
 	entries := t.accountTerms.Keys
 	from := searchEntry{serial: serial, term: term, text: text}
@@ -114,7 +121,10 @@ func (a *Account) appendSearchEntries(entries []searchEntry, key string) []searc
 		add(withLogin, "", 0)
 	}
 	if id := a.Profile.GetExternalId(); id != "" {
-		add(WithExternalID, id, 0)
+		add(WithExternalID, idKey(id), 0)
+	}
+	if a.blockedNameHash != "" {
+		add(BlockedAsLogin, person.LoginHash(a.blockedNameHash), 0)
 	}
 	for _, email := range a.Profile.GetEmails() {
 		add(WithEmail, plain.Lower(email.Value), 0)
@@ -180,7 +190,11 @@ func (t *Tables) accountsWithExternalID(serial uint64, id string) []*Account {
 	if id == "" {
 		return nil
 	}
-	return slices.Collect(t.FindAccounts(serial, WithExternalID, id, 0))
+	list := slices.Collect(t.FindAccounts(serial, WithExternalID, id, 0))
+	if !t.HasRule(rules.DirectoriesDecide) {
+		return slices.DeleteFunc(list, func(a *Account) bool { return a.Profile.ExternalId != id })
+	}
+	return list
 }
 
 // OnlyAccountWithEmail returns the account of an instance that has an e-mail address. It returns nil if no

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -38,6 +39,12 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 	list, refusal := s.syncedList(i, cmd)
 	if refusal != nil {
 		return nil, refusal
+	}
+	if cmd.OnlyWaiting {
+		list = slices.DeleteFunc(slices.Clone(list), func(entry *fsmpb.ListedAccount) bool {
+			a := s.accountNamed(i.Serial, entry.Name)
+			return a == nil || a.Blocked != BlockedByLimit || a.Area != entry.Area
+		})
 	}
 	run := &syncRun{State: s, instance: i, list: list, ceilings: s.ceilings(i), results: make([]byte, len(list))}
 	run.collectRenamed()
@@ -111,29 +118,28 @@ type syncRun struct {
 	ceilings base.Quantities
 	// results holds a SyncResult for each entry of list.
 	results []byte
-	// waiting holds the listed accounts that were blocked for lack of a license, or were missing in an earlier sync.
+	// waiting holds the listed accounts that were blocked for lack of a license.
 	waiting []listedAccount
 	// moving holds the active accounts that change area.
 	moving []listedAccount
-	// newcomers holds the indexes in list of the entries that have no account yet.
-	newcomers []int
-	// missing holds the accounts to block because they are not in the list. Besides active accounts, it includes those
-	// that could otherwise get a license back: dormant ones, and those that have been waiting since a trial ended.
-	missing []*Account
-	renamed []listedAccount
+	// newcomers holds the entries that have no account yet, and the users who are back in the directory.
+	newcomers []listedAccount
+	// missing holds the accounts to block because they are not in the list, and missingBlocked those that are
+	// BlockedByAdmin already.
+	missing, missingBlocked []*Account
+	renamed                 []listedAccount
 	// fullAreas holds the areas in which somebody got no license, and vacatedAreas those that somebody left.
 	fullAreas, vacatedAreas []string
 }
 
-// listedAccount is an existing account, with the index of its entry in the list.
+// listedAccount is an account, if any, with the index of its entry in the list.
 type listedAccount struct {
 	account   *Account
 	listIndex int
 }
 
-// collectMissing collects the active and dormant accounts that are not in the list. It looks in the list's areas
-// and in the extra areas given. It refuses the sync if more than limit are missing. With a limit of 0, it
-// collects none.
+// collectMissing collects the accounts that are not in the list. It looks in the list's areas and in the extra areas
+// given. It refuses the sync if more than limit of them have or had a license. With a limit of 0, it collects none.
 func (r *syncRun) collectMissing(limit uint32, extraAreas []string) *fsmpb.Refusal {
 	if limit == 0 {
 		return nil
@@ -151,15 +157,23 @@ func (r *syncRun) collectMissing(limit uint32, extraAreas []string) *fsmpb.Refus
 	for _, area := range extraAreas {
 		areas[area] = true
 	}
+
+	var losses uint64
 	for a := range r.InstanceAccounts(r.instance.Serial) {
-		mayUseLicense := a.Active() || a.Dormant() || a.waitsAfterTrial
-		if mayUseLicense && areas[a.Area] && !listed[a.key()] {
+		switch {
+		case a.Inactive() || !areas[a.Area] || listed[a.key()]:
+		case a.Active() || a.Dormant() || a.waitsAfterTrial:
+			losses++
+			r.missing = append(r.missing, a)
+		case a.Blocked == BlockedByAdmin:
+			r.missingBlocked = append(r.missingBlocked, a)
+		case r.HasRule(rules.DirectoriesDecide):
 			r.missing = append(r.missing, a)
 		}
 	}
-	if len(r.missing) > int(limit) {
+	if losses > uint64(limit) {
 		return refusals.New(refusals.TooManyMissing,
-			"serial", r.instance.Serial, "missing", uint64(len(r.missing)), "max", uint64(limit))
+			"serial", r.instance.Serial, "missing", losses, "max", uint64(limit))
 	}
 	return nil
 }
@@ -170,6 +184,9 @@ func (r *syncRun) apply() {
 	for _, a := range r.missing {
 		r.changeAccount(r.instance, a, a.Area, BlockedByDirectory)
 		lists.AddOnce(&r.vacatedAreas, a.Area)
+	}
+	for _, a := range r.missingBlocked {
+		r.noteInactive(a, true)
 	}
 	for index := range r.list {
 		r.applyOrDeferEntry(index)
@@ -185,8 +202,8 @@ func (r *syncRun) apply() {
 		r.setResult(w.listIndex, syncStillBlocked)
 		lists.AddOnce(&r.fullAreas, w.account.Area)
 	}
-	for _, index := range r.newcomers {
-		r.createAccount(index)
+	for _, x := range r.newcomers {
+		r.admit(x)
 	}
 	// Episodes come last, so that a license that was only briefly free does not end one.
 	for _, area := range r.vacatedAreas {
@@ -217,15 +234,16 @@ func (r *syncRun) applyOrDeferEntry(index int) {
 	area := r.list[index].Area
 	switch {
 	case a == nil:
-		r.newcomers = append(r.newcomers, index)
-	case a.Blocked == BlockedByAdmin:
-		r.changeAccount(r.instance, a, area, a.Blocked)
+		r.newcomers = append(r.newcomers, listedAccount{nil, index})
+	case a.HasAdminBlock(), a.Blocked == BlockedByAdmin && r.blockedPersonRefusal(r.instance, a) != nil:
+		r.changeAccount(r.instance, r.noteInactive(a, false), area, a.Blocked)
 		r.setResult(index, syncAdminBlocked)
 	case a.Dormant():
 		r.changeAccount(r.instance, a, area, a.Blocked)
 		r.setResult(index, syncDormant)
+	case !a.Enabled() && r.HasRule(rules.DirectoriesDecide):
+		r.newcomers = append(r.newcomers, listedAccount{a, index})
 	case !a.Active():
-		// An account that is back in the directory waits for a license like any other.
 		a = r.changeAccount(r.instance, a, area, BlockedByLimit)
 		r.waiting = append(r.waiting, listedAccount{a, index})
 	case a.Area != area:
@@ -249,19 +267,18 @@ func (r *syncRun) activateWaiting() {
 	r.waiting = stillWaiting
 }
 
-// moveAccounts moves each active account to its new area if a license is free there. Otherwise the account stays
-// active in its old area.
-func (r *syncRun) moveAccounts() {
-	for _, m := range r.moving {
-		area := r.list[m.listIndex].Area
-		if r.isFull(area) {
-			r.setResult(m.listIndex, syncNotMoved)
-			lists.AddOnce(&r.fullAreas, area)
-			continue
-		}
-		r.changeAccount(r.instance, m.account, area, NotBlocked)
-		lists.AddOnce(&r.vacatedAreas, m.account.Area)
-		r.setResult(m.listIndex, syncMoved)
+// admit gives a license to a new or returning user, or lets them wait behind all others.
+func (r *syncRun) admit(x listedAccount) {
+	switch area := r.list[x.listIndex].Area; {
+	case x.account == nil:
+		r.createAccount(x.listIndex)
+	case r.isFull(area):
+		r.changeAccount(r.instance, x.account, area, BlockedByLimit)
+		r.setResult(x.listIndex, syncStillBlocked)
+		lists.AddOnce(&r.fullAreas, area)
+	default:
+		r.changeAccount(r.instance, x.account, area, NotBlocked)
+		r.setResult(x.listIndex, syncActivated)
 	}
 }
 

@@ -1184,7 +1184,10 @@ type ListedAccount struct {
 	// The line in the source file, for error reports. If 0, reports use the position in the list.
 	Line uint32 `protobuf:"varint,4,opt,name=line,proto3" json:"line,omitempty"`
 	// The directory's permanent id for the person. Optional.
-	ExternalId    string `protobuf:"bytes,5,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
+	ExternalId string `protobuf:"bytes,5,opt,name=external_id,json=externalId,proto3" json:"external_id,omitempty"`
+	// With blocked: the directory has the user as inactive, and no administrator has blocked them.
+	// Nodes set it only under revision 9 of the rules.
+	Inactive      bool `protobuf:"varint,6,opt,name=inactive,proto3" json:"inactive,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1252,6 +1255,13 @@ func (x *ListedAccount) GetExternalId() string {
 		return x.ExternalId
 	}
 	return ""
+}
+
+func (x *ListedAccount) GetInactive() bool {
+	if x != nil {
+		return x.Inactive
+	}
+	return false
 }
 
 // StagedList refers to a list that was uploaded with StageAccounts.
@@ -1516,7 +1526,9 @@ type SyncAccounts struct {
 	// unchanged.
 	BlockMissing uint32 `protobuf:"varint,4,opt,name=block_missing,json=blockMissing,proto3" json:"block_missing,omitempty"`
 	// Further areas that the sync covers, although the list has no account in them.
-	Areas         []string `protobuf:"bytes,5,rep,name=areas,proto3" json:"areas,omitempty"`
+	Areas []string `protobuf:"bytes,5,rep,name=areas,proto3" json:"areas,omitempty"`
+	// Drop the entries whose accounts no longer wait in their area. Nodes set it only under revision 9 of the rules.
+	OnlyWaiting   bool `protobuf:"varint,6,opt,name=only_waiting,json=onlyWaiting,proto3" json:"only_waiting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1584,6 +1596,13 @@ func (x *SyncAccounts) GetAreas() []string {
 		return x.Areas
 	}
 	return nil
+}
+
+func (x *SyncAccounts) GetOnlyWaiting() bool {
+	if x != nil {
+		return x.OnlyWaiting
+	}
+	return false
 }
 
 // OpenLicenseRequest asks for more seats in an area or of a product, or to move seats between areas
@@ -2273,7 +2292,12 @@ type AccountRecord struct {
 	// True if an administrator has blocked the account under revision 7 of the rules, so that SCIM can't unblock it.
 	BlockedByHand bool `protobuf:"varint,16,opt,name=blocked_by_hand,json=blockedByHand,proto3" json:"blocked_by_hand,omitempty"`
 	// True while the account waits for a license because a trial has ended (rule A11).
-	AfterTrial    bool `protobuf:"varint,17,opt,name=after_trial,json=afterTrial,proto3" json:"after_trial,omitempty"`
+	AfterTrial bool `protobuf:"varint,17,opt,name=after_trial,json=afterTrial,proto3" json:"after_trial,omitempty"`
+	// With BLOCK_REASON_ADMIN: the directory has the user as inactive, and blocked_by_hand is reliable (rule A1).
+	Inactive    bool `protobuf:"varint,18,opt,name=inactive,proto3" json:"inactive,omitempty"`
+	OriginKnown bool `protobuf:"varint,19,opt,name=origin_known,json=originKnown,proto3" json:"origin_known,omitempty"`
+	// The last few names before this one, in lower case, latest last.
+	FormerNames   []string `protobuf:"bytes,20,rep,name=former_names,json=formerNames,proto3" json:"former_names,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2425,6 +2449,27 @@ func (x *AccountRecord) GetAfterTrial() bool {
 		return x.AfterTrial
 	}
 	return false
+}
+
+func (x *AccountRecord) GetInactive() bool {
+	if x != nil {
+		return x.Inactive
+	}
+	return false
+}
+
+func (x *AccountRecord) GetOriginKnown() bool {
+	if x != nil {
+		return x.OriginKnown
+	}
+	return false
+}
+
+func (x *AccountRecord) GetFormerNames() []string {
+	if x != nil {
+		return x.FormerNames
+	}
+	return nil
 }
 
 // StageRecord is one part of a staged list.
@@ -3150,14 +3195,15 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\x05value\x18\x01 \x01(\tR\x05value\x12\x12\n" +
 	"\x04type\x18\x02 \x01(\tR\x04type\x12\x18\n" +
 	"\aprimary\x18\x03 \x01(\bR\aprimary\x12\x18\n" +
-	"\adisplay\x18\x04 \x01(\tR\adisplay\"\x86\x01\n" +
+	"\adisplay\x18\x04 \x01(\tR\adisplay\"\xa2\x01\n" +
 	"\rListedAccount\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\x12\x18\n" +
 	"\ablocked\x18\x03 \x01(\bR\ablocked\x12\x12\n" +
 	"\x04line\x18\x04 \x01(\rR\x04line\x12\x1f\n" +
 	"\vexternal_id\x18\x05 \x01(\tR\n" +
-	"externalId\"T\n" +
+	"externalId\x12\x1a\n" +
+	"\binactive\x18\x06 \x01(\bR\binactive\"T\n" +
 	"\n" +
 	"StagedList\x12\x18\n" +
 	"\astaging\x18\x01 \x01(\tR\astaging\x12\x14\n" +
@@ -3175,13 +3221,14 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\n" +
 	"DropStaged\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x18\n" +
-	"\astaging\x18\x02 \x01(\tR\astaging\"\xcc\x01\n" +
+	"\astaging\x18\x02 \x01(\tR\astaging\"\xef\x01\n" +
 	"\fSyncAccounts\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x127\n" +
 	"\baccounts\x18\x02 \x03(\v2\x1b.licet.fsm.v1.ListedAccountR\baccounts\x120\n" +
 	"\x06staged\x18\x03 \x01(\v2\x18.licet.fsm.v1.StagedListR\x06staged\x12#\n" +
 	"\rblock_missing\x18\x04 \x01(\rR\fblockMissing\x12\x14\n" +
-	"\x05areas\x18\x05 \x03(\tR\x05areas\"\x9c\x01\n" +
+	"\x05areas\x18\x05 \x03(\tR\x05areas\x12!\n" +
+	"\fonly_waiting\x18\x06 \x01(\bR\vonlyWaiting\"\x9c\x01\n" +
 	"\x12OpenLicenseRequest\x12\x1a\n" +
 	"\bcontract\x18\x01 \x01(\tR\bcontract\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\x12\x14\n" +
@@ -3235,7 +3282,7 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x1e\n" +
 	"\n" +
 	"overridden\x18\x03 \x01(\bR\n" +
-	"overridden\"\xb0\x04\n" +
+	"overridden\"\x92\x05\n" +
 	"\rAccountRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -3261,7 +3308,10 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"enabled_in\x18\x0f \x03(\tR\tenabledIn\x12&\n" +
 	"\x0fblocked_by_hand\x18\x10 \x01(\bR\rblockedByHand\x12\x1f\n" +
 	"\vafter_trial\x18\x11 \x01(\bR\n" +
-	"afterTrial\"\xa9\x01\n" +
+	"afterTrial\x12\x1a\n" +
+	"\binactive\x18\x12 \x01(\bR\binactive\x12!\n" +
+	"\forigin_known\x18\x13 \x01(\bR\voriginKnown\x12!\n" +
+	"\fformer_names\x18\x14 \x03(\tR\vformerNames\"\xa9\x01\n" +
 	"\vStageRecord\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x18\n" +
 	"\astaging\x18\x02 \x01(\tR\astaging\x12\x12\n" +

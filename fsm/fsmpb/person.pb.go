@@ -308,6 +308,8 @@ type BlockRecord struct {
 	Customer string `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
 	// When the block was enforced, or 0 while it is scheduled.
 	SinceMs int64 `protobuf:"varint,4,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
+	// The hashes of the permanent ids of the person's accounts. "" stands for an unknown id (rule A12).
+	PersonIds []string `protobuf:"bytes,15,rep,name=person_ids,json=personIds,proto3" json:"person_ids,omitempty"`
 	// The customer's own administrators can't lift the block.
 	ByOperator bool `protobuf:"varint,5,opt,name=by_operator,json=byOperator,proto3" json:"by_operator,omitempty"`
 	// The hash is that of another spelling of user.
@@ -378,6 +380,13 @@ func (x *BlockRecord) GetSinceMs() int64 {
 		return x.SinceMs
 	}
 	return 0
+}
+
+func (x *BlockRecord) GetPersonIds() []string {
+	if x != nil {
+		return x.PersonIds
+	}
+	return nil
 }
 
 func (x *BlockRecord) GetByOperator() bool {
@@ -1160,12 +1169,14 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\x10former_starts_ms\x18\n" +
 	" \x01(\x03R\x0eformerStartsMs\x12\x12\n" +
 	"\x04user\x18\v \x01(\tR\x04user\x12\x1a\n" +
-	"\bcustomer\x18\f \x01(\tR\bcustomer\"\x8e\x02\n" +
+	"\bcustomer\x18\f \x01(\tR\bcustomer\"\xad\x02\n" +
 	"\vBlockRecord\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\tR\x04hash\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1a\n" +
 	"\bcustomer\x18\x03 \x01(\tR\bcustomer\x12\x19\n" +
-	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\x1f\n" +
+	"\bsince_ms\x18\x04 \x01(\x03R\asinceMs\x12\x1d\n" +
+	"\n" +
+	"person_ids\x18\x0f \x03(\tR\tpersonIds\x12\x1f\n" +
 	"\vby_operator\x18\x05 \x01(\bR\n" +
 	"byOperator\x12\x1c\n" +
 	"\trespelled\x18\x06 \x01(\bR\trespelled\x12\x1b\n" +

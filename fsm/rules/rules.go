@@ -371,6 +371,9 @@ const (
 	// LimitsFitLargeCustomers raises the limits on a pool's contracts and products, a contract's products and size, the
 	// members of groups, and the tokens of hosted customers (C1, M6, U1, W2).
 	LimitsFitLargeCustomers Change = Revision9
+	// DirectoriesDecide keeps what a directory says about a named user apart from an administrator's block, applies
+	// every list that fits, and tells a blocked person from a later namesake (A1, A3, A12, A13).
+	DirectoriesDecide Change = Revision9
 	// PoolsChangeOnce updates a pool once for all its contracts that end or change at the same moment, and once for all
 	// the new products that are alike (P11, U1).
 	PoolsChangeOnce Change = Revision9

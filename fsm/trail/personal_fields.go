@@ -67,6 +67,7 @@ var personalFields = map[string]personalKind{
 	"Fact.account":          personField,
 
 	"token_name":       labelField,
+	"former_names":     labelField,
 	"external_id":      labelField,
 	"TokenRecord.name": labelField,
 	"Fact.name":        labelField,

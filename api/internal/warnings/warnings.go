@@ -384,8 +384,7 @@ func AfterErasure(v *fsm.View, search *traces.Search) (list Sentences) {
 func instancesUnblockedByErasure(v *fsm.View, name string) (instances []string) {
 	for _, instance := range v.ListedInstances() {
 		for _, account := range spelling.AccountsOf(v, instance.Serial, name) {
-			if account.Blocked == accounts.BlockedByAdmin &&
-				!v.IsBlockedAtCustomer(v.CustomerOf(instance.Contract), name) {
+			if account.HasAdminBlock() && !v.IsBlockedAtCustomer(v.CustomerOf(instance.Contract), name) {
 				instances = append(instances, instance.Name)
 			}
 		}

@@ -37,6 +37,10 @@ func AccountState(x account) Code {
 	return Code{withRemark(state, reason), humanize.JoinNonEmpty(": ", state, explanation)}
 }
 
+// StaysUnlisted follows the name of a user who is still blocked after an administrator's block is lifted.
+const StaysUnlisted = "gets no license, because the directory no longer lists them as active. " +
+	"To override the directory, unblock them again"
+
 // SyncResults returns the result for each user of a sync, with "dormant" for users who are blocked
 // because they haven't logged in for too long.
 func SyncResults(synced apiv1.Synced) []string {

@@ -19,6 +19,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
@@ -43,8 +44,9 @@ type Account struct {
 	Name, Area string
 	// ExternalID is the directory's permanent id of the person; empty if the list has none.
 	ExternalID string
-	// Blocked is set if the list marks the account as inactive.
-	Blocked bool
+	// Blocked is set if the list doesn't mark the account as active. Inactive is then set too, unless the mark stands
+	// for an administrator's block (rule A1).
+	Blocked, Inactive bool
 	// Line is the account's line in the file, or its row in a workbook, counted from 1.
 	Line int
 }
@@ -52,10 +54,30 @@ type Account struct {
 // Record returns the account's cells, in the order of Columns.
 func (a Account) Record() []string {
 	active := "Yes"
-	if a.Blocked {
+	if a.Inactive {
+		active = "inactive"
+	} else if a.Blocked {
 		active = "No"
 	}
 	return []string{a.Name, a.Area, active}
+}
+
+// Staged converts a list for an upload in parts.
+func Staged(list []Account) []apiv1.StagedAccount {
+	out := make([]apiv1.StagedAccount, len(list))
+	for i, a := range list {
+		out[i] = apiv1.StagedAccount{
+			Name:       names.Person(a.Name),
+			Area:       a.Area,
+			ExternalID: a.ExternalID,
+			Inactive:   a.Inactive,
+			Line:       uint32(a.Line), //nolint:gosec // G115: the file's size limits line numbers
+		}
+		if a.Blocked {
+			out[i].State = new(apiv1.AccountStateBlocked)
+		}
+	}
+	return out
 }
 
 // List is the result of reading a file. It has 1 to accounts.MaxListed accounts.
@@ -539,6 +561,7 @@ func (b *listBuilder) parseAccount(r row) (Account, error) {
 	}
 	state, err := b.rowState(r)
 	account.Blocked = state.isBlocked()
+	account.Inactive = account.Blocked && state != stateAdminBlock
 	switch state {
 	case stateEnded:
 		b.pastEndDate.add(r)

@@ -164,7 +164,7 @@ func (b *listBuilder) resolveLocked() {
 	if !b.isOneLogin() && !slices.ContainsFunc(b.accounts, func(a Account) bool { return a.Blocked }) {
 		meaning = "count as inactive"
 		for _, i := range b.lockedIndexes {
-			b.accounts[i].Blocked = true
+			b.accounts[i].Blocked, b.accounts[i].Inactive = true, true
 		}
 	}
 	b.addNote("people who are locked %s: %d, the first in line %d. "+

@@ -75,7 +75,8 @@ func (r *Roster) Recognise(entry Skipped) (users []*apiv1.Account) {
 	}
 	for _, name := range entry.Names {
 		user := r.Named(name)
-		if user != nil && (user.ExternalID == "" || entry.ExternalID == "") && user.Reason != "directory" {
+		isEmployed := user != nil && user.Reason != "directory" && !user.Deactivated
+		if isEmployed && (user.ExternalID == "" || entry.ExternalID == "") {
 			users = append(users, user)
 		}
 	}

@@ -57,9 +57,11 @@ const (
 	// stateEnded means that the account's end date has passed.
 	stateEnded
 	stateInactive
+	// stateAdminBlock is a block in one of licet's own lists, as opposed to a directory's status.
+	stateAdminBlock
 )
 
-func (s accountState) isBlocked() bool { return s == stateEnded || s == stateInactive }
+func (s accountState) isBlocked() bool { return s >= stateEnded }
 
 // maxStateBytes is longer than any word for a state.
 const maxStateBytes = 60
@@ -337,6 +339,8 @@ func (t *table) cellState(c stateColumn, cell string) (accountState, error) {
 			c.title, storedValue(cell), t.stateOptionAdvice(c.column))
 	case active:
 		return stateActive, nil
+	case c.key == "accountstate" && noWords[c.cellWord(cell)], c.cellWord(cell) == "blocked (admin)":
+		return stateAdminBlock, nil
 	case c.activeValues != nil:
 		return stateInactive, nil
 	case c.isEndDate() && c.dates.parseAndLearnOrder(cell) != nil: // the cell is a date, and not a word

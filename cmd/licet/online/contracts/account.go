@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -237,7 +238,11 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 		return err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.AccountChanged], error) {
-		return c.ChangeAccount(ctx, serial, name, change)
+		answer, err := c.ChangeAccount(ctx, serial, name, change)
+		if err == nil && change.State != nil && answer.Value.Account.State != *change.State {
+			s.Note("%s %s", name, noun.StaysUnlisted)
+		}
+		return answer, err
 	}
 	comparedFields := func(x apiv1.Account) any {
 		return map[string]string{
@@ -423,7 +428,16 @@ func importAccounts(
 		apply := func(l apiv1.StagedList) (*client.Answer[apiv1.Imported], error) {
 			return c.ImportStaged(ctx, serial, l)
 		}
-		return stageAndApply(ctx, s, c, serial, toStagedAccounts(list), apply)
+		rows := accountlist.Staged(list)
+		answer, err := stageAndApply(ctx, s, c, serial, rows, apply)
+		if client.CodeOf(err) != apiv1.CodeBadRequest || !strings.Contains(err.Error(), "inactive") {
+			return answer, err
+		}
+		s.Note("the node runs an earlier version of licet, so no sync will activate the inactive users")
+		for i := range rows {
+			rows[i].Inactive = false
+		}
+		return stageAndApply(ctx, s, c, serial, rows, apply)
 	}
 	return command.ChangeFunc(s, send).Send()
 }

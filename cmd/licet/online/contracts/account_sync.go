@@ -75,7 +75,7 @@ func accountSync(s *command.Session) error {
 		return err
 	}
 
-	list := toStagedAccounts(users)
+	list := accountlist.Staged(users)
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
 		options := []client.SyncOption{
 			client.BlockMissing(uint32(maxMissing)), //nolint:gosec // G115: Number has checked the range
@@ -388,22 +388,6 @@ func malformedFileError(name string, faults accountlist.Faults) error {
 		}
 	}
 	return e
-}
-
-func toStagedAccounts(list []accountlist.Account) []apiv1.StagedAccount {
-	out := make([]apiv1.StagedAccount, len(list))
-	for i, account := range list {
-		out[i] = apiv1.StagedAccount{
-			Name:       account.Name,
-			Area:       account.Area,
-			ExternalID: account.ExternalID,
-			Line:       uint32(account.Line), //nolint:gosec // G115: the file's size limits line numbers
-		}
-		if account.Blocked {
-			out[i].State = new(apiv1.AccountStateBlocked)
-		}
-	}
-	return out
 }
 
 // withRejectedRows adds a line for each rejected row to the cluster's error.

@@ -18,7 +18,6 @@ import (
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
-	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/sheet"
 )
 
@@ -131,6 +130,9 @@ func accountForm(req *web.Request, verb, pastTense, effect string, change accoun
 		result, err := web.Value(change(ctx, req.PathID(), name))
 		if err != nil {
 			return nil, err
+		}
+		if result.Account.Reason == "directory" && !result.Deleted {
+			effect = noun.StaysUnlisted
 		}
 		return []string{
 			name + " " + effect + ".",
@@ -396,19 +398,7 @@ func withStagedList[T any](
 	ctx context.Context, req *web.Request, list []accountlist.Account,
 	use func(ctx context.Context, serial uint64, staged apiv1.StagedList) (*client.Answer[T], error),
 ) (result T, err error) {
-	rows := make([]apiv1.StagedAccount, len(list))
-	for i, account := range list {
-		rows[i] = apiv1.StagedAccount{
-			Name:       names.Person(account.Name),
-			Area:       account.Area,
-			ExternalID: account.ExternalID,
-			Line:       uint32(account.Line), //nolint:gosec // G115: the file is bounded
-		}
-		if account.Blocked {
-			rows[i].State = new(apiv1.AccountStateBlocked)
-		}
-	}
-	staged, err := req.Client.Stage(ctx, req.PathID(), rows)
+	staged, err := req.Client.Stage(ctx, req.PathID(), accountlist.Staged(list))
 	// Drop the list even if Stage has failed, because some parts may have arrived. By then, err is the result of the
 	// whole function.
 	defer func() {
