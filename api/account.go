@@ -148,6 +148,23 @@ func (s *service) deleteAccount(c *call) (any, error) {
 	return s.runAccountCommand(c, &fsmpb.DeleteAccount{Serial: c.pathNumber("serial"), Name: c.PathValue("account")})
 }
 
+// moveAccounts moves named users to another instance (rule A13).
+func (s *service) moveAccounts(c *call) (any, error) {
+	const maxSerial = 1<<53 - 1
+	c.form.Require("users")
+	outcome, err := s.submit(c, &fsmpb.TransferAccounts{
+		Serial:       c.pathNumber("serial"),
+		To:           c.form.RequiredNumber("to", maxSerial),
+		Users:        c.form.Texts("users", accounts.MaxTransferred, checkAccountName),
+		Area:         c.form.OptionalName("area"),
+		WithLicenses: c.form.Bool("with_licenses"),
+	})
+	if err != nil {
+		return nil, err
+	}
+	return apiv1.Imported{Active: outcome.GetImported().GetActive(), Blocked: outcome.GetImported().GetBlocked()}, nil
+}
+
 func (s *service) runAccountCommand(c *call, command proto.Message) (apiv1.AccountChanged, error) {
 	outcome, err := s.submit(c, command)
 	if err != nil {

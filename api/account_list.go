@@ -23,7 +23,6 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/accountlist"
 )
@@ -45,18 +44,7 @@ func (s *service) importAccounts(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.adaptToRules(list)
 	return s.runImport(c, &fsmpb.ImportAccounts{Serial: serial, Accounts: list}, parsed)
-}
-
-// adaptToRules turns inactive users into blocked ones until an upgrade is finalised, because older nodes can't read
-// the difference.
-func (s *service) adaptToRules(list []*fsmpb.ListedAccount) {
-	if !s.Node.View().HasRule(rules.DirectoriesDecide) {
-		for _, entry := range list {
-			entry.Inactive = false
-		}
-	}
 }
 
 func (s *service) importStaged(c *call) (any, error) {
@@ -235,7 +223,6 @@ func (s *service) stageAccounts(c *call) (any, error) {
 	name := c.PathValue("staging")
 	part := uint32(c.pathNumber("part")) //nolint:gosec // G115: at most MaxParts
 	list := readAccountList(c.form, 1, readStagedAccount)
-	s.adaptToRules(list)
 	outcome, err := s.submit(c, &fsmpb.StageAccounts{Serial: serial, Staging: name, Part: part, Accounts: list})
 	if err != nil {
 		if p := problems.From(err); p.Code == apiv1.CodeStagingLimitReached && !c.dryRun {

@@ -191,6 +191,11 @@ func (f *fixture) refuseAll(serial, status int, code apiv1.Code) {
 	}
 	f.refuseScim(fmt.Sprintf("/scim/v2/instances/%d/primary", serial), open, status, code)
 	f.do(samplePatch(serial, "bob", `{"state":"active"}`)).want(status).refused(code)
+	from := 2
+	if serial == 2 {
+		from = 1
+	}
+	f.move(from, serial, false, "bob").want(status).refused(code)
 	f.send("POST", at+"/accounts", apiv1.AccountCreation{Name: "new", Area: "primary"}).want(status).refused(code)
 	f.csv(serial, "name,area\nnew,primary\n").want(status).refused(code)
 	f.send("POST", at+"/imports/staged", stagedAs("s", 1)).want(status).refused(code)

@@ -331,6 +331,61 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/instances/{serial}/moves:
+    post:
+      operationId: moveAccounts
+      tags: [accounts]
+      summary: Moves named users to another instance, all or none (rule A13).
+      description: The users keep all their data, including blocks and last days. You must manage both instances.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [account_not_found, area_not_found, instance_not_found]
+        "409": [account_exists, contract_ended, contract_exhausted, contract_not_started, instance_reports, seat_limit_reached, share_exceeded]
+        "410": [instance_removed]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/Serial"}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/AccountMove"}
+      responses:
+        "200":
+          description: The number of users that were added to the other instance.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Imported"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/instances/{serial}/dormant/block:
     post:
       operationId: blockDormant
@@ -8680,6 +8735,22 @@ components:
         exempt_until: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the exemption expires. By default, it never does."}
         merge: {description: "If another user already has the new name, merges the two users. The merged user is active if either of them was, and uses one license.", type: boolean, default: false, x-go-type-skip-optional-pointer: true}
       example: {state: blocked}
+    AccountMove:
+      type: object
+      additionalProperties: false
+      required: [to, users]
+      properties:
+        to: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The other instance's serial number."}
+        users:
+          type: array
+          minItems: 1
+          maxItems: 10000
+          items: {$ref: "#/components/schemas/AccountName"}
+        area: {type: string, minLength: 1, maxLength: 64, description: "The new area. By default, each user keeps theirs.", x-go-type-skip-optional-pointer: true}
+        with_licenses: {type: boolean, description: Also moves a license of the allocation for each active user. Both instances get a new license key., x-go-type-skip-optional-pointer: true}
+      example:
+        to: 2
+        users: [ann@acme.example]
     AccountChanged:
       type: object
       additionalProperties: false

@@ -79,7 +79,7 @@ var access = map[string]string{
 	"createInstance": "osu", "resizeInstance": "osu", "removeInstance": "osu",
 	"listAccounts": "osuai", "getAccount": "osuai", "exportAccounts": "osuai", "createAccount": "osui",
 	"changeAccount": "osui", "deleteAccount": "osui",
-	"blockDormant": "osui", "setDormancyRule": "osui", "removeDormancyRule": "osui",
+	"moveAccounts": "osu", "blockDormant": "osui", "setDormancyRule": "osui", "removeDormancyRule": "osui",
 	"importAccounts": "osui", "importStaged": "osui", "stageAccounts": "osui", "dropStaged": "osui",
 	"syncAccounts": "osui", "syncStaged": "osui", "activate": "osui",
 	"getScimConfig": "osuai", "listScimTypes": "osuai", "listScimSchemas": "osuai", "getScimType": "osuai",

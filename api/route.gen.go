@@ -13,6 +13,7 @@ var routes = []route{
 	{method: "GET", path: "/v1/instances/{serial}/accounts/{account}", kind: read, right: roles.MayReadInstance, scopeParam: "serial", params: []string{"consistency", "min_index"}, handle: (*service).getAccount},
 	{method: "PATCH", path: "/v1/instances/{serial}/accounts/{account}", kind: write, right: roles.MayManageAccounts, scopeParam: "serial", body: requiredBody, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).changeAccount},
 	{method: "DELETE", path: "/v1/instances/{serial}/accounts/{account}", kind: write, right: roles.MayManageAccounts, scopeParam: "serial", params: []string{"dry_run"}, handle: (*service).deleteAccount},
+	{method: "POST", path: "/v1/instances/{serial}/moves", kind: write, right: roles.MayManageInstances, scopeParam: "serial", body: requiredBody, params: []string{"dry_run"}, handle: (*service).moveAccounts},
 	{method: "POST", path: "/v1/instances/{serial}/dormant/block", kind: write, right: roles.MayManageAccounts, scopeParam: "serial", body: requiredBody, params: []string{"dry_run"}, handle: (*service).blockDormant},
 	{method: "PUT", path: "/v1/instances/{serial}/dormant/rule", kind: write, right: roles.MayManageAccounts, scopeParam: "serial", body: requiredBody, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).setDormancyRule},
 	{method: "DELETE", path: "/v1/instances/{serial}/dormant/rule", kind: write, right: roles.MayManageAccounts, scopeParam: "serial", takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).removeDormancyRule},

@@ -197,6 +197,7 @@ var samples = map[string]request{
 	"changeAccount":      {method: "PATCH", path: "/v1/instances/2/accounts/ANN@acme.example", body: `{"state":"blocked"}`},
 	"deleteAccount":      {method: "DELETE", path: "/v1/instances/2/accounts/bob"},
 	"getInstanceTotals":  {method: "GET", path: "/v1/instances/2/totals"},
+	"moveAccounts":       {method: "POST", path: "/v1/instances/2/moves", body: `{"to":1,"users":["bob"]}`},
 	"blockDormant":       {method: "POST", path: "/v1/instances/2/dormant/block", body: `{"days":90}`},
 	"setDormancyRule":    {method: "PUT", path: "/v1/instances/2/dormant/rule", body: `{"days":90}`},
 	"removeDormancyRule": {method: "DELETE", path: "/v1/instances/2/dormant/rule"},

@@ -16,6 +16,7 @@ const (
 	routeGetAccount         route = "GET /v1/instances/{serial}/accounts/{account}"
 	routeChangeAccount      route = "PATCH /v1/instances/{serial}/accounts/{account}"
 	routeDeleteAccount      route = "DELETE /v1/instances/{serial}/accounts/{account}"
+	routeMoveAccounts       route = "POST /v1/instances/{serial}/moves"
 	routeBlockDormant       route = "POST /v1/instances/{serial}/dormant/block"
 	routeSetDormancyRule    route = "PUT /v1/instances/{serial}/dormant/rule"
 	routeRemoveDormancyRule route = "DELETE /v1/instances/{serial}/dormant/rule"
@@ -190,6 +191,11 @@ func (c *Client) ChangeAccount(ctx context.Context, serial uint64, name string, 
 // DeleteAccount deletes a named user permanently (rule A4).
 func (c *Client) DeleteAccount(ctx context.Context, serial uint64, name string) (*Answer[apiv1.AccountChanged], error) {
 	return call[apiv1.AccountChanged](ctx, c, routeDeleteAccount.write(ctx, serial, name))
+}
+
+// MoveAccounts moves named users to another instance, all or none (rule A13).
+func (c *Client) MoveAccounts(ctx context.Context, serial uint64, move apiv1.AccountMove) (*Answer[apiv1.Imported], error) {
+	return call[apiv1.Imported](ctx, c, routeMoveAccounts.write(ctx, serial).with(move))
 }
 
 // BlockDormant blocks the named users that DormantFor lists. Each becomes active again at their next

@@ -232,6 +232,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.AddReported(ctx, 7, "primary")), second(c.ForgetReport(ctx, 7)), second(c.ReplaceInstanceKey(ctx, 7)),
 		second(c.Accounts(ctx, 7, client.AccountPage{}, client.DormantFor(90))),
 		second(c.Accounts(ctx, 7, client.AccountPage{}, client.WaitingIn("primary"))),
+		second(c.MoveAccounts(ctx, 7, apiv1.AccountMove{To: 8, Users: []string{"ann"}})),
 		second(c.BlockDormant(dry, 7, 90)), second(c.SetDormancyRule(ctx, 7, 90)), second(c.RemoveDormancyRule(ctx, 7)),
 		second(c.ExportAccounts(ctx, 7, read...)), second(c.ImportAccounts(ctx, 7, []byte("name,area\nann,primary\n"))),
 		second(c.Stage(dry, 7, []apiv1.StagedAccount{{Name: "ann", Area: "primary", State: &blocked, Line: 2}})),

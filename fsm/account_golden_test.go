@@ -180,3 +180,10 @@ func goldenProviders() []goldenEntry {
 		{"replace_license_key", 0, ReplaceKeyBody(5)},
 	}
 }
+
+// goldenTransfers is part of goldenLog; never change it.
+func goldenTransfers() []goldenEntry {
+	cmd := &fsmpb.TransferAccounts{Serial: 5, To: 1, Users: []string{"gil"}, WithLicenses: true}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_TransferAccounts{TransferAccounts: cmd}}
+	return []goldenEntry{{"transfer_accounts", 0, body}}
+}

@@ -48,6 +48,9 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 	if moves := body.GetMoveSeats(); moves != nil {
 		return v.authoriseMoves(p, moves)
 	}
+	if transfer := body.GetTransferAccounts(); transfer != nil {
+		return v.authoriseTransfer(p, transfer)
+	}
 	if outlivesToken(p, body) {
 		return Denied, "a token that expires can't export a private key, or create a token that outlives it"
 	}

@@ -66,6 +66,8 @@ func init() {
 		requires(roles.MayManageAccounts, instanceTarget)
 	register((*body).GetSyncAccounts, (*accounts.State).SyncAccounts).
 		requires(roles.MayManageAccounts, instanceTarget).checksRevision(replacedAccounts)
+	// View.Authorise authorises both instances of a TransferAccounts.
+	register((*body).GetTransferAccounts, (*State).transferAccounts).minRules(uint32(rules.DirectoriesDecide))
 	register((*body).GetBlockDormant, (*accounts.State).BlockDormant).
 		requires(roles.MayManageAccounts, instanceTarget).minRules(rules.Revision4)
 	register((*body).GetExemptAccount, (*accounts.State).ExemptAccount).

@@ -29,8 +29,8 @@ var mayPropose = map[string]string{
 	"change_vendor_keys": "v", "add_signing_key": "o", "retire_signing_key": "o", "export_signing_key": "o",
 	"admit_vendor": "o", "rename_vendor": "o", "remove_vendor": "o", "change_customer": "o",
 	"stage_restoration": "", "complete_restoration": "",
-	"replace_license_key": "os",
-	"add_reported":        "osi", "forget_report": "osi", "open_license_request": "oi", "close_license_request": "ov",
+	"replace_license_key": "os", "transfer_accounts": "os",
+	"add_reported": "osi", "forget_report": "osi", "open_license_request": "oi", "close_license_request": "ov",
 	"put_webhook": "o", "delete_webhook": "o", "resend_delivery": "o", "test_notice": "o", "post_notices": "", "note_delivery": "",
 	"create_instance": "os", "resize_instance": "os", "remove_instance": "os",
 	"create_account": "osi", "block_account": "osi", "unblock_account": "osi", "move_account": "osi",
@@ -92,6 +92,10 @@ func about(m protoreflect.Message, number uint64, name string) {
 		switch f.Name() {
 		case "serial", "lease", "ticket":
 			m.Set(f, protoreflect.ValueOfUint64(number))
+		case "to":
+			if f.Kind() == protoreflect.Uint64Kind {
+				m.Set(f, protoreflect.ValueOfUint64(1))
+			}
 		case "contract":
 			m.Set(f, protoreflect.ValueOfString(map[string]string{"ours": "acme", "other": "other"}[name]))
 		case "id":

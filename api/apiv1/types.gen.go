@@ -1254,6 +1254,19 @@ type AccountList struct {
 	Next string `json:"next,omitempty"`
 }
 
+// AccountMove Example: {"to":2,"users":["ann@acme.example"]}
+type AccountMove struct {
+	// Area The new area. By default, each user keeps theirs.
+	Area string `json:"area,omitempty"`
+
+	// To The other instance's serial number.
+	To    uint64        `json:"to"`
+	Users []AccountName `json:"users"`
+
+	// WithLicenses Also moves a license of the allocation for each active user. Both instances get a new license key.
+	WithLicenses bool `json:"with_licenses,omitempty"`
+}
+
 // AccountName The name of a named user, which is a login name or an e-mail address. It has 1 to 254 bytes of printable UTF-8, starts with a letter, a digit or an underscore, and contains no slash. Lookups ignore differences in case and similar variations (rule N1).
 type AccountName = string
 
@@ -7666,6 +7679,18 @@ type LogInParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// MoveAccountsParams defines parameters for MoveAccounts.
+type MoveAccountsParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // GetPermitParams defines parameters for GetPermit.
 type GetPermitParams struct {
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
@@ -8919,6 +8944,9 @@ type ImportStagedJSONRequestBody = StagedList
 
 // LogInJSONRequestBody defines body for LogIn for application/json ContentType.
 type LogInJSONRequestBody = LoginQuestion
+
+// MoveAccountsJSONRequestBody defines body for MoveAccounts for application/json ContentType.
+type MoveAccountsJSONRequestBody = AccountMove
 
 // StageAccountsJSONRequestBody defines body for StageAccounts for application/json ContentType.
 type StageAccountsJSONRequestBody = AccountPart

@@ -63,6 +63,19 @@ routes:
     problems: [account_not_found, instance_not_found, instance_reports, instance_removed]
     client: DeleteAccount(serial uint64, name string)
 
+  - route: POST /v1/instances/{serial}/moves
+    operationId: moveAccounts
+    kinds: [write, MayManageInstances, scoped]
+    summary: Moves named users to another instance, all or none (rule A13).
+    description: The users keep all their data, including blocks and last days. You must manage both instances.
+    parameters: [Serial]
+    body: {schema: AccountMove}
+    responses:
+      200: {description: The number of users that were added to the other instance., schema: Imported}
+    problems: [account_not_found, area_not_found, instance_not_found, account_exists, contract_ended, contract_exhausted, contract_not_started,
+      instance_reports, seat_limit_reached, share_exceeded, instance_removed]
+    client: MoveAccounts(serial uint64, move apiv1.AccountMove)
+
   - route: POST /v1/instances/{serial}/dormant/block
     operationId: blockDormant
     kinds: [write, MayManageAccounts, scoped]
@@ -519,6 +532,16 @@ schemas:
         type: boolean
         default: false
     example: {state: blocked}
+
+  AccountMove:
+    required: [to, users]
+    properties:
+      to: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: The other instance's serial number.}
+      users: {type: array, minItems: 1, maxItems: 10000, items: AccountName}
+      area: {type: string, minLength: 1, maxLength: 64, description: "The new area. By default, each user keeps theirs."}
+      with_licenses: {type: boolean,
+        description: Also moves a license of the allocation for each active user. Both instances get a new license key.}
+    example: {to: 2, users: [ann@acme.example]}
 
   AccountChanged:
     description: The result of changing a named user, with the new totals of their area.

@@ -117,13 +117,19 @@ func (s *State) NoteLogin(o *fsmpb.Outcome, cmd *fsmpb.NoteLogin) {
 	}
 	next := store.Edit(a)
 	next.LastLoginDayMs = s.Now.WallMs - s.Now.WallMs%base.DayMs // the start of the day
+	s.startDormancyRule(i)
+	s.SetAccount(next)
+}
+
+// startDormancyRule starts a rule that has waited for the instance's first login, and returns the instance. Call it
+// before storing a login.
+func (s *State) startDormancyRule(i *Instance) *Instance {
 	if i.DormantDays != 0 && !s.dormancyRuleApplies(i) {
-		// The rule for dormant accounts has waited until the application reports logins, so it starts with this one.
 		i = store.Edit(i)
-		i.FirstLoginMs = next.LastLoginDayMs
+		i.FirstLoginMs = s.Now.WallMs - s.Now.WallMs%base.DayMs
 		s.SetInstanceAndDormancy(i)
 	}
-	s.SetAccount(next)
+	return i
 }
 
 // Permit builds the permit that lets an instance and the given accounts work offline from nowMs on (rule I7).

@@ -736,6 +736,85 @@ func (x *MoveAccount) GetArea() string {
 	return ""
 }
 
+// TransferAccounts moves accounts to another instance, all or none (rule A13). Its result is an ImportDone.
+type TransferAccounts struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Serial uint64                 `protobuf:"varint,1,opt,name=serial,proto3" json:"serial,omitempty"`
+	To     uint64                 `protobuf:"varint,2,opt,name=to,proto3" json:"to,omitempty"`
+	Users  []string               `protobuf:"bytes,3,rep,name=users,proto3" json:"users,omitempty"`
+	// If empty, each account keeps its area.
+	Area string `protobuf:"bytes,4,opt,name=area,proto3" json:"area,omitempty"`
+	// Also move a license of the allocation for each active account.
+	WithLicenses  bool `protobuf:"varint,5,opt,name=with_licenses,json=withLicenses,proto3" json:"with_licenses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TransferAccounts) Reset() {
+	*x = TransferAccounts{}
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TransferAccounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TransferAccounts) ProtoMessage() {}
+
+func (x *TransferAccounts) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TransferAccounts.ProtoReflect.Descriptor instead.
+func (*TransferAccounts) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *TransferAccounts) GetSerial() uint64 {
+	if x != nil {
+		return x.Serial
+	}
+	return 0
+}
+
+func (x *TransferAccounts) GetTo() uint64 {
+	if x != nil {
+		return x.To
+	}
+	return 0
+}
+
+func (x *TransferAccounts) GetUsers() []string {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
+func (x *TransferAccounts) GetArea() string {
+	if x != nil {
+		return x.Area
+	}
+	return ""
+}
+
+func (x *TransferAccounts) GetWithLicenses() bool {
+	if x != nil {
+		return x.WithLicenses
+	}
+	return false
+}
+
 // RenameAccount renames an account. The account keeps its state, its seat and its place in the
 // waiting order.
 type RenameAccount struct {
@@ -754,7 +833,7 @@ type RenameAccount struct {
 
 func (x *RenameAccount) Reset() {
 	*x = RenameAccount{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -766,7 +845,7 @@ func (x *RenameAccount) String() string {
 func (*RenameAccount) ProtoMessage() {}
 
 func (x *RenameAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -779,7 +858,7 @@ func (x *RenameAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RenameAccount.ProtoReflect.Descriptor instead.
 func (*RenameAccount) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *RenameAccount) GetSerial() uint64 {
@@ -829,7 +908,7 @@ type NoteLogin struct {
 
 func (x *NoteLogin) Reset() {
 	*x = NoteLogin{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -841,7 +920,7 @@ func (x *NoteLogin) String() string {
 func (*NoteLogin) ProtoMessage() {}
 
 func (x *NoteLogin) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -854,7 +933,7 @@ func (x *NoteLogin) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteLogin.ProtoReflect.Descriptor instead.
 func (*NoteLogin) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NoteLogin) GetSerial() uint64 {
@@ -884,7 +963,7 @@ type DeleteAccount struct {
 
 func (x *DeleteAccount) Reset() {
 	*x = DeleteAccount{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -896,7 +975,7 @@ func (x *DeleteAccount) String() string {
 func (*DeleteAccount) ProtoMessage() {}
 
 func (x *DeleteAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -909,7 +988,7 @@ func (x *DeleteAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DeleteAccount.ProtoReflect.Descriptor instead.
 func (*DeleteAccount) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{10}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *DeleteAccount) GetSerial() uint64 {
@@ -945,7 +1024,7 @@ type PutProfile struct {
 
 func (x *PutProfile) Reset() {
 	*x = PutProfile{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -957,7 +1036,7 @@ func (x *PutProfile) String() string {
 func (*PutProfile) ProtoMessage() {}
 
 func (x *PutProfile) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -970,7 +1049,7 @@ func (x *PutProfile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutProfile.ProtoReflect.Descriptor instead.
 func (*PutProfile) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{11}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PutProfile) GetSerial() uint64 {
@@ -1014,7 +1093,7 @@ type Profile struct {
 
 func (x *Profile) Reset() {
 	*x = Profile{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1026,7 +1105,7 @@ func (x *Profile) String() string {
 func (*Profile) ProtoMessage() {}
 
 func (x *Profile) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1039,7 +1118,7 @@ func (x *Profile) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Profile.ProtoReflect.Descriptor instead.
 func (*Profile) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{12}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Profile) GetExternalId() string {
@@ -1118,7 +1197,7 @@ type Email struct {
 
 func (x *Email) Reset() {
 	*x = Email{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1130,7 +1209,7 @@ func (x *Email) String() string {
 func (*Email) ProtoMessage() {}
 
 func (x *Email) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1143,7 +1222,7 @@ func (x *Email) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Email.ProtoReflect.Descriptor instead.
 func (*Email) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{13}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Email) GetValue() string {
@@ -1194,7 +1273,7 @@ type ListedAccount struct {
 
 func (x *ListedAccount) Reset() {
 	*x = ListedAccount{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1206,7 +1285,7 @@ func (x *ListedAccount) String() string {
 func (*ListedAccount) ProtoMessage() {}
 
 func (x *ListedAccount) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1219,7 +1298,7 @@ func (x *ListedAccount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListedAccount.ProtoReflect.Descriptor instead.
 func (*ListedAccount) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{14}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListedAccount) GetName() string {
@@ -1279,7 +1358,7 @@ type StagedList struct {
 
 func (x *StagedList) Reset() {
 	*x = StagedList{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1291,7 +1370,7 @@ func (x *StagedList) String() string {
 func (*StagedList) ProtoMessage() {}
 
 func (x *StagedList) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1304,7 +1383,7 @@ func (x *StagedList) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagedList.ProtoReflect.Descriptor instead.
 func (*StagedList) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{15}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *StagedList) GetStaging() string {
@@ -1341,7 +1420,7 @@ type ImportAccounts struct {
 
 func (x *ImportAccounts) Reset() {
 	*x = ImportAccounts{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1353,7 +1432,7 @@ func (x *ImportAccounts) String() string {
 func (*ImportAccounts) ProtoMessage() {}
 
 func (x *ImportAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1366,7 +1445,7 @@ func (x *ImportAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportAccounts.ProtoReflect.Descriptor instead.
 func (*ImportAccounts) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{16}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ImportAccounts) GetSerial() uint64 {
@@ -1405,7 +1484,7 @@ type StageAccounts struct {
 
 func (x *StageAccounts) Reset() {
 	*x = StageAccounts{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1417,7 +1496,7 @@ func (x *StageAccounts) String() string {
 func (*StageAccounts) ProtoMessage() {}
 
 func (x *StageAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1430,7 +1509,7 @@ func (x *StageAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageAccounts.ProtoReflect.Descriptor instead.
 func (*StageAccounts) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{17}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *StageAccounts) GetSerial() uint64 {
@@ -1472,7 +1551,7 @@ type DropStaged struct {
 
 func (x *DropStaged) Reset() {
 	*x = DropStaged{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1484,7 +1563,7 @@ func (x *DropStaged) String() string {
 func (*DropStaged) ProtoMessage() {}
 
 func (x *DropStaged) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1497,7 +1576,7 @@ func (x *DropStaged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DropStaged.ProtoReflect.Descriptor instead.
 func (*DropStaged) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{18}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *DropStaged) GetSerial() uint64 {
@@ -1535,7 +1614,7 @@ type SyncAccounts struct {
 
 func (x *SyncAccounts) Reset() {
 	*x = SyncAccounts{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1547,7 +1626,7 @@ func (x *SyncAccounts) String() string {
 func (*SyncAccounts) ProtoMessage() {}
 
 func (x *SyncAccounts) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1560,7 +1639,7 @@ func (x *SyncAccounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncAccounts.ProtoReflect.Descriptor instead.
 func (*SyncAccounts) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{19}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *SyncAccounts) GetSerial() uint64 {
@@ -1623,7 +1702,7 @@ type OpenLicenseRequest struct {
 
 func (x *OpenLicenseRequest) Reset() {
 	*x = OpenLicenseRequest{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1635,7 +1714,7 @@ func (x *OpenLicenseRequest) String() string {
 func (*OpenLicenseRequest) ProtoMessage() {}
 
 func (x *OpenLicenseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1648,7 +1727,7 @@ func (x *OpenLicenseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenLicenseRequest.ProtoReflect.Descriptor instead.
 func (*OpenLicenseRequest) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{20}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *OpenLicenseRequest) GetContract() string {
@@ -1706,7 +1785,7 @@ type CloseLicenseRequest struct {
 
 func (x *CloseLicenseRequest) Reset() {
 	*x = CloseLicenseRequest{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1718,7 +1797,7 @@ func (x *CloseLicenseRequest) String() string {
 func (*CloseLicenseRequest) ProtoMessage() {}
 
 func (x *CloseLicenseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1731,7 +1810,7 @@ func (x *CloseLicenseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CloseLicenseRequest.ProtoReflect.Descriptor instead.
 func (*CloseLicenseRequest) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CloseLicenseRequest) GetId() uint64 {
@@ -1767,7 +1846,7 @@ type SetResponsible struct {
 
 func (x *SetResponsible) Reset() {
 	*x = SetResponsible{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1779,7 +1858,7 @@ func (x *SetResponsible) String() string {
 func (*SetResponsible) ProtoMessage() {}
 
 func (x *SetResponsible) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1792,7 +1871,7 @@ func (x *SetResponsible) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetResponsible.ProtoReflect.Descriptor instead.
 func (*SetResponsible) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{22}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *SetResponsible) GetContract() string {
@@ -1824,7 +1903,7 @@ type AccountStatus struct {
 
 func (x *AccountStatus) Reset() {
 	*x = AccountStatus{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1836,7 +1915,7 @@ func (x *AccountStatus) String() string {
 func (*AccountStatus) ProtoMessage() {}
 
 func (x *AccountStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1849,7 +1928,7 @@ func (x *AccountStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountStatus.ProtoReflect.Descriptor instead.
 func (*AccountStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{23}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *AccountStatus) GetAccount() *AccountRecord {
@@ -1902,7 +1981,7 @@ type ImportDone struct {
 
 func (x *ImportDone) Reset() {
 	*x = ImportDone{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1914,7 +1993,7 @@ func (x *ImportDone) String() string {
 func (*ImportDone) ProtoMessage() {}
 
 func (x *ImportDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1927,7 +2006,7 @@ func (x *ImportDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ImportDone.ProtoReflect.Descriptor instead.
 func (*ImportDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{24}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ImportDone) GetSerial() uint64 {
@@ -1976,7 +2055,7 @@ type RejectedRow struct {
 
 func (x *RejectedRow) Reset() {
 	*x = RejectedRow{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1988,7 +2067,7 @@ func (x *RejectedRow) String() string {
 func (*RejectedRow) ProtoMessage() {}
 
 func (x *RejectedRow) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2001,7 +2080,7 @@ func (x *RejectedRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RejectedRow.ProtoReflect.Descriptor instead.
 func (*RejectedRow) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{25}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RejectedRow) GetLine() uint32 {
@@ -2033,7 +2112,7 @@ type StageDone struct {
 
 func (x *StageDone) Reset() {
 	*x = StageDone{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2045,7 +2124,7 @@ func (x *StageDone) String() string {
 func (*StageDone) ProtoMessage() {}
 
 func (x *StageDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2058,7 +2137,7 @@ func (x *StageDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageDone.ProtoReflect.Descriptor instead.
 func (*StageDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{26}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *StageDone) GetSerial() uint64 {
@@ -2117,7 +2196,7 @@ type SyncDone struct {
 
 func (x *SyncDone) Reset() {
 	*x = SyncDone{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2129,7 +2208,7 @@ func (x *SyncDone) String() string {
 func (*SyncDone) ProtoMessage() {}
 
 func (x *SyncDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2142,7 +2221,7 @@ func (x *SyncDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SyncDone.ProtoReflect.Descriptor instead.
 func (*SyncDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{27}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *SyncDone) GetSerial() uint64 {
@@ -2213,7 +2292,7 @@ type ResponsibleStatus struct {
 
 func (x *ResponsibleStatus) Reset() {
 	*x = ResponsibleStatus{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2225,7 +2304,7 @@ func (x *ResponsibleStatus) String() string {
 func (*ResponsibleStatus) ProtoMessage() {}
 
 func (x *ResponsibleStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2238,7 +2317,7 @@ func (x *ResponsibleStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResponsibleStatus.ProtoReflect.Descriptor instead.
 func (*ResponsibleStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{28}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ResponsibleStatus) GetContract() string {
@@ -2304,7 +2383,7 @@ type AccountRecord struct {
 
 func (x *AccountRecord) Reset() {
 	*x = AccountRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2316,7 +2395,7 @@ func (x *AccountRecord) String() string {
 func (*AccountRecord) ProtoMessage() {}
 
 func (x *AccountRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2329,7 +2408,7 @@ func (x *AccountRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AccountRecord.ProtoReflect.Descriptor instead.
 func (*AccountRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{29}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AccountRecord) GetSerial() uint64 {
@@ -2486,7 +2565,7 @@ type StageRecord struct {
 
 func (x *StageRecord) Reset() {
 	*x = StageRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2498,7 +2577,7 @@ func (x *StageRecord) String() string {
 func (*StageRecord) ProtoMessage() {}
 
 func (x *StageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2511,7 +2590,7 @@ func (x *StageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageRecord.ProtoReflect.Descriptor instead.
 func (*StageRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{30}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *StageRecord) GetSerial() uint64 {
@@ -2575,7 +2654,7 @@ type LicenseRequestRecord struct {
 
 func (x *LicenseRequestRecord) Reset() {
 	*x = LicenseRequestRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2587,7 +2666,7 @@ func (x *LicenseRequestRecord) String() string {
 func (*LicenseRequestRecord) ProtoMessage() {}
 
 func (x *LicenseRequestRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2600,7 +2679,7 @@ func (x *LicenseRequestRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LicenseRequestRecord.ProtoReflect.Descriptor instead.
 func (*LicenseRequestRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{31}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *LicenseRequestRecord) GetId() uint64 {
@@ -2705,7 +2784,7 @@ type ResponsibleRecord struct {
 
 func (x *ResponsibleRecord) Reset() {
 	*x = ResponsibleRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2717,7 +2796,7 @@ func (x *ResponsibleRecord) String() string {
 func (*ResponsibleRecord) ProtoMessage() {}
 
 func (x *ResponsibleRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2730,7 +2809,7 @@ func (x *ResponsibleRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResponsibleRecord.ProtoReflect.Descriptor instead.
 func (*ResponsibleRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{32}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ResponsibleRecord) GetContract() string {
@@ -2767,7 +2846,7 @@ type EpisodeRecord struct {
 
 func (x *EpisodeRecord) Reset() {
 	*x = EpisodeRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2779,7 +2858,7 @@ func (x *EpisodeRecord) String() string {
 func (*EpisodeRecord) ProtoMessage() {}
 
 func (x *EpisodeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2792,7 +2871,7 @@ func (x *EpisodeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EpisodeRecord.ProtoReflect.Descriptor instead.
 func (*EpisodeRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{33}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *EpisodeRecord) GetSerial() uint64 {
@@ -2874,7 +2953,7 @@ type NoticeRecord struct {
 
 func (x *NoticeRecord) Reset() {
 	*x = NoticeRecord{}
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2886,7 +2965,7 @@ func (x *NoticeRecord) String() string {
 func (*NoticeRecord) ProtoMessage() {}
 
 func (x *NoticeRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_account_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_account_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2899,7 +2978,7 @@ func (x *NoticeRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoticeRecord.ProtoReflect.Descriptor instead.
 func (*NoticeRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{34}
+	return file_fsm_fsmpb_account_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *NoticeRecord) GetId() uint64 {
@@ -3158,7 +3237,13 @@ const file_fsm_fsmpb_account_proto_rawDesc = "" +
 	"\vMoveAccount\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
-	"\x04area\x18\x03 \x01(\tR\x04area\"\x85\x01\n" +
+	"\x04area\x18\x03 \x01(\tR\x04area\"\x89\x01\n" +
+	"\x10TransferAccounts\x12\x16\n" +
+	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\x04R\x02to\x12\x14\n" +
+	"\x05users\x18\x03 \x03(\tR\x05users\x12\x12\n" +
+	"\x04area\x18\x04 \x01(\tR\x04area\x12#\n" +
+	"\rwith_licenses\x18\x05 \x01(\bR\fwithLicenses\"\x85\x01\n" +
 	"\rRenameAccount\x12\x16\n" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x19\n" +
@@ -3416,7 +3501,7 @@ func file_fsm_fsmpb_account_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_fsmpb_account_proto_enumTypes = make([]protoimpl.EnumInfo, 3)
-var file_fsm_fsmpb_account_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_fsm_fsmpb_account_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_fsm_fsmpb_account_proto_goTypes = []any{
 	(BlockReason)(0),             // 0: licet.fsm.v1.BlockReason
 	(SyncResult)(0),              // 1: licet.fsm.v1.SyncResult
@@ -3429,51 +3514,52 @@ var file_fsm_fsmpb_account_proto_goTypes = []any{
 	(*ExemptAccount)(nil),        // 8: licet.fsm.v1.ExemptAccount
 	(*DormantAccounts)(nil),      // 9: licet.fsm.v1.DormantAccounts
 	(*MoveAccount)(nil),          // 10: licet.fsm.v1.MoveAccount
-	(*RenameAccount)(nil),        // 11: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),            // 12: licet.fsm.v1.NoteLogin
-	(*DeleteAccount)(nil),        // 13: licet.fsm.v1.DeleteAccount
-	(*PutProfile)(nil),           // 14: licet.fsm.v1.PutProfile
-	(*Profile)(nil),              // 15: licet.fsm.v1.Profile
-	(*Email)(nil),                // 16: licet.fsm.v1.Email
-	(*ListedAccount)(nil),        // 17: licet.fsm.v1.ListedAccount
-	(*StagedList)(nil),           // 18: licet.fsm.v1.StagedList
-	(*ImportAccounts)(nil),       // 19: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),        // 20: licet.fsm.v1.StageAccounts
-	(*DropStaged)(nil),           // 21: licet.fsm.v1.DropStaged
-	(*SyncAccounts)(nil),         // 22: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),   // 23: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),  // 24: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),       // 25: licet.fsm.v1.SetResponsible
-	(*AccountStatus)(nil),        // 26: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),           // 27: licet.fsm.v1.ImportDone
-	(*RejectedRow)(nil),          // 28: licet.fsm.v1.RejectedRow
-	(*StageDone)(nil),            // 29: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),             // 30: licet.fsm.v1.SyncDone
-	(*ResponsibleStatus)(nil),    // 31: licet.fsm.v1.ResponsibleStatus
-	(*AccountRecord)(nil),        // 32: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),          // 33: licet.fsm.v1.StageRecord
-	(*LicenseRequestRecord)(nil), // 34: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleRecord)(nil),    // 35: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),        // 36: licet.fsm.v1.EpisodeRecord
-	(*NoticeRecord)(nil),         // 37: licet.fsm.v1.NoticeRecord
-	(*Quantity)(nil),             // 38: licet.fsm.v1.Quantity
+	(*TransferAccounts)(nil),     // 11: licet.fsm.v1.TransferAccounts
+	(*RenameAccount)(nil),        // 12: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),            // 13: licet.fsm.v1.NoteLogin
+	(*DeleteAccount)(nil),        // 14: licet.fsm.v1.DeleteAccount
+	(*PutProfile)(nil),           // 15: licet.fsm.v1.PutProfile
+	(*Profile)(nil),              // 16: licet.fsm.v1.Profile
+	(*Email)(nil),                // 17: licet.fsm.v1.Email
+	(*ListedAccount)(nil),        // 18: licet.fsm.v1.ListedAccount
+	(*StagedList)(nil),           // 19: licet.fsm.v1.StagedList
+	(*ImportAccounts)(nil),       // 20: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),        // 21: licet.fsm.v1.StageAccounts
+	(*DropStaged)(nil),           // 22: licet.fsm.v1.DropStaged
+	(*SyncAccounts)(nil),         // 23: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),   // 24: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),  // 25: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),       // 26: licet.fsm.v1.SetResponsible
+	(*AccountStatus)(nil),        // 27: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),           // 28: licet.fsm.v1.ImportDone
+	(*RejectedRow)(nil),          // 29: licet.fsm.v1.RejectedRow
+	(*StageDone)(nil),            // 30: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),             // 31: licet.fsm.v1.SyncDone
+	(*ResponsibleStatus)(nil),    // 32: licet.fsm.v1.ResponsibleStatus
+	(*AccountRecord)(nil),        // 33: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),          // 34: licet.fsm.v1.StageRecord
+	(*LicenseRequestRecord)(nil), // 35: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleRecord)(nil),    // 36: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),        // 37: licet.fsm.v1.EpisodeRecord
+	(*NoticeRecord)(nil),         // 38: licet.fsm.v1.NoticeRecord
+	(*Quantity)(nil),             // 39: licet.fsm.v1.Quantity
 }
 var file_fsm_fsmpb_account_proto_depIdxs = []int32{
-	15, // 0: licet.fsm.v1.PutProfile.profile:type_name -> licet.fsm.v1.Profile
-	16, // 1: licet.fsm.v1.Profile.emails:type_name -> licet.fsm.v1.Email
-	17, // 2: licet.fsm.v1.ImportAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
-	18, // 3: licet.fsm.v1.ImportAccounts.staged:type_name -> licet.fsm.v1.StagedList
-	17, // 4: licet.fsm.v1.StageAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
-	17, // 5: licet.fsm.v1.SyncAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
-	18, // 6: licet.fsm.v1.SyncAccounts.staged:type_name -> licet.fsm.v1.StagedList
-	32, // 7: licet.fsm.v1.AccountStatus.account:type_name -> licet.fsm.v1.AccountRecord
-	28, // 8: licet.fsm.v1.ImportDone.rejected:type_name -> licet.fsm.v1.RejectedRow
-	38, // 9: licet.fsm.v1.SyncDone.active:type_name -> licet.fsm.v1.Quantity
-	38, // 10: licet.fsm.v1.SyncDone.blocked:type_name -> licet.fsm.v1.Quantity
-	11, // 11: licet.fsm.v1.SyncDone.renames:type_name -> licet.fsm.v1.RenameAccount
+	16, // 0: licet.fsm.v1.PutProfile.profile:type_name -> licet.fsm.v1.Profile
+	17, // 1: licet.fsm.v1.Profile.emails:type_name -> licet.fsm.v1.Email
+	18, // 2: licet.fsm.v1.ImportAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
+	19, // 3: licet.fsm.v1.ImportAccounts.staged:type_name -> licet.fsm.v1.StagedList
+	18, // 4: licet.fsm.v1.StageAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
+	18, // 5: licet.fsm.v1.SyncAccounts.accounts:type_name -> licet.fsm.v1.ListedAccount
+	19, // 6: licet.fsm.v1.SyncAccounts.staged:type_name -> licet.fsm.v1.StagedList
+	33, // 7: licet.fsm.v1.AccountStatus.account:type_name -> licet.fsm.v1.AccountRecord
+	29, // 8: licet.fsm.v1.ImportDone.rejected:type_name -> licet.fsm.v1.RejectedRow
+	39, // 9: licet.fsm.v1.SyncDone.active:type_name -> licet.fsm.v1.Quantity
+	39, // 10: licet.fsm.v1.SyncDone.blocked:type_name -> licet.fsm.v1.Quantity
+	12, // 11: licet.fsm.v1.SyncDone.renames:type_name -> licet.fsm.v1.RenameAccount
 	0,  // 12: licet.fsm.v1.AccountRecord.blocked:type_name -> licet.fsm.v1.BlockReason
-	15, // 13: licet.fsm.v1.AccountRecord.profile:type_name -> licet.fsm.v1.Profile
-	17, // 14: licet.fsm.v1.StageRecord.accounts:type_name -> licet.fsm.v1.ListedAccount
+	16, // 13: licet.fsm.v1.AccountRecord.profile:type_name -> licet.fsm.v1.Profile
+	18, // 14: licet.fsm.v1.StageRecord.accounts:type_name -> licet.fsm.v1.ListedAccount
 	2,  // 15: licet.fsm.v1.LicenseRequestRecord.state:type_name -> licet.fsm.v1.RequestState
 	2,  // 16: licet.fsm.v1.NoticeRecord.state:type_name -> licet.fsm.v1.RequestState
 	17, // [17:17] is the sub-list for method output_type
@@ -3495,7 +3581,7 @@ func file_fsm_fsmpb_account_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_account_proto_rawDesc), len(file_fsm_fsmpb_account_proto_rawDesc)),
 			NumEnums:      3,
-			NumMessages:   35,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -357,6 +357,7 @@ type Body struct {
 	//	*Body_BlockDormant
 	//	*Body_PutDormancyRule
 	//	*Body_ExemptAccount
+	//	*Body_TransferAccounts
 	//	*Body_AdmitVendor
 	//	*Body_RenameVendor
 	//	*Body_RemoveVendor
@@ -1078,6 +1079,15 @@ func (x *Body) GetExemptAccount() *ExemptAccount {
 	return nil
 }
 
+func (x *Body) GetTransferAccounts() *TransferAccounts {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_TransferAccounts); ok {
+			return x.TransferAccounts
+		}
+	}
+	return nil
+}
+
 func (x *Body) GetAdmitVendor() *AdmitVendor {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_AdmitVendor); ok {
@@ -1418,6 +1428,10 @@ type Body_ExemptAccount struct {
 	ExemptAccount *ExemptAccount `protobuf:"bytes,112,opt,name=exempt_account,json=exemptAccount,proto3,oneof"`
 }
 
+type Body_TransferAccounts struct {
+	TransferAccounts *TransferAccounts `protobuf:"bytes,113,opt,name=transfer_accounts,json=transferAccounts,proto3,oneof"`
+}
+
 type Body_AdmitVendor struct {
 	AdmitVendor *AdmitVendor `protobuf:"bytes,180,opt,name=admit_vendor,json=admitVendor,proto3,oneof"`
 }
@@ -1583,6 +1597,8 @@ func (*Body_BlockDormant) isBody_Kind() {}
 func (*Body_PutDormancyRule) isBody_Kind() {}
 
 func (*Body_ExemptAccount) isBody_Kind() {}
+
+func (*Body_TransferAccounts) isBody_Kind() {}
 
 func (*Body_AdmitVendor) isBody_Kind() {}
 
@@ -6598,7 +6614,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04site\x18\f \x01(\tR\x04site\x12\x1d\n" +
 	"\n" +
-	"may_recall\x18\r \x01(\bR\tmayRecall\"\xfe(\n" +
+	"may_recall\x18\r \x01(\bR\tmayRecall\"\xcd)\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -6690,7 +6706,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\rrename_person\x18i \x01(\v2\x1a.licet.fsm.v1.RenamePersonH\x00R\frenamePerson\x12A\n" +
 	"\rblock_dormant\x18n \x01(\v2\x1a.licet.fsm.v1.BlockDormantH\x00R\fblockDormant\x12K\n" +
 	"\x11put_dormancy_rule\x18o \x01(\v2\x1d.licet.fsm.v1.PutDormancyRuleH\x00R\x0fputDormancyRule\x12D\n" +
-	"\x0eexempt_account\x18p \x01(\v2\x1b.licet.fsm.v1.ExemptAccountH\x00R\rexemptAccount\x12?\n" +
+	"\x0eexempt_account\x18p \x01(\v2\x1b.licet.fsm.v1.ExemptAccountH\x00R\rexemptAccount\x12M\n" +
+	"\x11transfer_accounts\x18q \x01(\v2\x1e.licet.fsm.v1.TransferAccountsH\x00R\x10transferAccounts\x12?\n" +
 	"\fadmit_vendor\x18\xb4\x01 \x01(\v2\x19.licet.fsm.v1.AdmitVendorH\x00R\vadmitVendor\x12B\n" +
 	"\rrename_vendor\x18\xb5\x01 \x01(\v2\x1a.licet.fsm.v1.RenameVendorH\x00R\frenameVendor\x12B\n" +
 	"\rremove_vendor\x18\xb6\x01 \x01(\v2\x1a.licet.fsm.v1.RemoveVendorH\x00R\fremoveVendor\x12H\n" +
@@ -7253,73 +7270,74 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*BlockDormant)(nil),          // 100: licet.fsm.v1.BlockDormant
 	(*PutDormancyRule)(nil),       // 101: licet.fsm.v1.PutDormancyRule
 	(*ExemptAccount)(nil),         // 102: licet.fsm.v1.ExemptAccount
-	(*AdmitVendor)(nil),           // 103: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 104: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 105: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 106: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 107: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 108: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 109: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 110: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 111: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 112: licet.fsm.v1.RiskRecord
-	(*AccountStatus)(nil),         // 113: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 114: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 115: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 116: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 117: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 118: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 119: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 120: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 121: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 122: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 123: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 124: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 125: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 126: licet.fsm.v1.BlockChanged
-	(*PersonRenamed)(nil),         // 127: licet.fsm.v1.PersonRenamed
-	(*GroupChanged)(nil),          // 128: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 129: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 130: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 131: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 132: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 133: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 134: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 135: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 136: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 137: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 138: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 139: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 140: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 141: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 142: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 143: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 144: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 145: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 146: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 147: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 148: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 149: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 150: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 151: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 152: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 153: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 154: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 155: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 156: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 157: licet.fsm.v1.BlockRecord
-	(*ToldRecord)(nil),            // 158: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 159: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 160: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 161: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 162: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 163: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 164: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 165: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 166: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 167: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 168: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 169: licet.fsm.v1.Sale
+	(*TransferAccounts)(nil),      // 103: licet.fsm.v1.TransferAccounts
+	(*AdmitVendor)(nil),           // 104: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 105: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 106: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 107: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 108: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 109: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 110: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 111: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 112: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 113: licet.fsm.v1.RiskRecord
+	(*AccountStatus)(nil),         // 114: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 115: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 116: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 117: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 118: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 119: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 120: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 121: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 122: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 123: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 124: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 125: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 126: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 127: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 128: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 129: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 130: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 131: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 132: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 133: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 134: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 135: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 136: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 137: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 138: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 139: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 140: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 141: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 142: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 143: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 144: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 145: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 146: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 147: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 148: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 149: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 150: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 151: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 152: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 153: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 154: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 155: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 156: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 157: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 158: licet.fsm.v1.BlockRecord
+	(*ToldRecord)(nil),            // 159: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 160: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 161: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 162: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 163: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 164: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 165: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 166: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 167: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 168: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 169: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 170: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -7398,152 +7416,153 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	100, // 73: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
 	101, // 74: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
 	102, // 75: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	103, // 76: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	104, // 77: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	105, // 78: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	106, // 79: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
-	2,   // 80: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	107, // 81: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	18,  // 82: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	108, // 83: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	109, // 84: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	109, // 85: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	109, // 86: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	109, // 87: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	23,  // 88: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	110, // 89: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	61,  // 90: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	20,  // 91: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	20,  // 92: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	111, // 93: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	111, // 94: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	112, // 95: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
-	25,  // 96: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	26,  // 97: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	18,  // 98: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	27,  // 99: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	22,  // 100: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	113, // 101: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	114, // 102: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	115, // 103: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	116, // 104: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	117, // 105: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	118, // 106: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	119, // 107: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	120, // 108: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	121, // 109: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	122, // 110: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	123, // 111: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	124, // 112: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	125, // 113: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	126, // 114: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	127, // 115: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
-	128, // 116: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	129, // 117: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	130, // 118: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	131, // 119: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	132, // 120: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	133, // 121: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	134, // 122: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	135, // 123: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	136, // 124: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	137, // 125: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	138, // 126: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	139, // 127: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	140, // 128: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	141, // 129: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	142, // 130: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	143, // 131: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	111, // 132: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	38,  // 133: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	144, // 134: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	18,  // 135: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	21,  // 136: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	118, // 137: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	138, // 138: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	132, // 139: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	136, // 140: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	109, // 141: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	109, // 142: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	19,  // 143: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	24,  // 144: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	109, // 145: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	38,  // 146: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	109, // 147: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	109, // 148: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	109, // 149: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	141, // 150: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	141, // 151: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	141, // 152: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	126, // 153: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
-	29,  // 154: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	34,  // 155: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	38,  // 156: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	40,  // 157: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	33,  // 158: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	144, // 159: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	145, // 160: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	117, // 161: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	146, // 162: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	147, // 163: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	137, // 164: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	111, // 165: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	148, // 166: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	149, // 167: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	150, // 168: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	151, // 169: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	152, // 170: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	153, // 171: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	154, // 172: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	155, // 173: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	156, // 174: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	157, // 175: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	132, // 176: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	135, // 177: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	136, // 178: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	158, // 179: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	42,  // 180: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	159, // 181: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	160, // 182: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	138, // 183: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	132, // 184: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	161, // 185: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	162, // 186: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	163, // 187: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	164, // 188: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	34,  // 189: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	143, // 190: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	18,  // 191: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	165, // 192: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	32,  // 193: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	166, // 194: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	167, // 195: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	30,  // 196: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	31,  // 197: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	34,  // 198: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	168, // 199: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	37,  // 200: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	34,  // 201: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	35,  // 202: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	109, // 203: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	108, // 204: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	169, // 205: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	109, // 206: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	36,  // 207: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	36,  // 208: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	109, // 209: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	109, // 210: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	109, // 211: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	109, // 212: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	109, // 213: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	39,  // 214: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	109, // 215: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	23,  // 216: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	217, // [217:217] is the sub-list for method output_type
-	217, // [217:217] is the sub-list for method input_type
-	217, // [217:217] is the sub-list for extension type_name
-	217, // [217:217] is the sub-list for extension extendee
-	0,   // [0:217] is the sub-list for field type_name
+	103, // 76: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
+	104, // 77: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	105, // 78: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	106, // 79: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	107, // 80: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	2,   // 81: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	108, // 82: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	18,  // 83: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	109, // 84: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	110, // 85: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	110, // 86: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	110, // 87: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	110, // 88: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	23,  // 89: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	111, // 90: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	61,  // 91: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	20,  // 92: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	20,  // 93: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	112, // 94: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	112, // 95: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	113, // 96: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	25,  // 97: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	26,  // 98: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	18,  // 99: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	27,  // 100: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	22,  // 101: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	114, // 102: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	115, // 103: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	116, // 104: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	117, // 105: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	118, // 106: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	119, // 107: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	120, // 108: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	121, // 109: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	122, // 110: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	123, // 111: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	124, // 112: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	125, // 113: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	126, // 114: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	127, // 115: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	128, // 116: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	129, // 117: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	130, // 118: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	131, // 119: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	132, // 120: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	133, // 121: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	134, // 122: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	135, // 123: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	136, // 124: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	137, // 125: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	138, // 126: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	139, // 127: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	140, // 128: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	141, // 129: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	142, // 130: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	143, // 131: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	144, // 132: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	112, // 133: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	38,  // 134: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	145, // 135: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	18,  // 136: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	21,  // 137: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	119, // 138: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	139, // 139: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	133, // 140: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	137, // 141: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	110, // 142: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	110, // 143: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	19,  // 144: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	24,  // 145: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	110, // 146: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	38,  // 147: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	110, // 148: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	110, // 149: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	110, // 150: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	142, // 151: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	142, // 152: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	142, // 153: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	127, // 154: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	29,  // 155: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	34,  // 156: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	38,  // 157: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	40,  // 158: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	33,  // 159: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	145, // 160: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	146, // 161: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	118, // 162: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	147, // 163: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	148, // 164: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	138, // 165: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	112, // 166: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	149, // 167: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	150, // 168: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	151, // 169: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	152, // 170: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	153, // 171: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	154, // 172: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	155, // 173: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	156, // 174: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	157, // 175: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	158, // 176: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	133, // 177: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	136, // 178: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	137, // 179: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	159, // 180: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	42,  // 181: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	160, // 182: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	161, // 183: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	139, // 184: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	133, // 185: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	162, // 186: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	163, // 187: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	164, // 188: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	165, // 189: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	34,  // 190: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	144, // 191: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	18,  // 192: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	166, // 193: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	32,  // 194: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	167, // 195: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	168, // 196: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	30,  // 197: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	31,  // 198: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	34,  // 199: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	169, // 200: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	37,  // 201: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	34,  // 202: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	35,  // 203: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	110, // 204: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	109, // 205: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	170, // 206: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	110, // 207: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	36,  // 208: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	36,  // 209: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	110, // 210: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	110, // 211: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	110, // 212: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	110, // 213: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	110, // 214: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	39,  // 215: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	110, // 216: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	23,  // 217: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	218, // [218:218] is the sub-list for method output_type
+	218, // [218:218] is the sub-list for method input_type
+	218, // [218:218] is the sub-list for extension type_name
+	218, // [218:218] is the sub-list for extension extendee
+	0,   // [0:218] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -7645,6 +7664,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_BlockDormant)(nil),
 		(*Body_PutDormancyRule)(nil),
 		(*Body_ExemptAccount)(nil),
+		(*Body_TransferAccounts)(nil),
 		(*Body_AdmitVendor)(nil),
 		(*Body_RenameVendor)(nil),
 		(*Body_RemoveVendor)(nil),

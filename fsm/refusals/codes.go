@@ -408,7 +408,8 @@ var (
 		"Instance {serial} has no allocation for area {area}.",
 		"Use one of its areas, or add an allocation for this area with `licet instance update {serial}`.")
 	SeatLimitReached = newCode("seat_limit_reached", 409,
-		"No license is free in area {area} of instance {serial} ({active} of {allocation} in use"+
+		"[asked?There is no room for {asked} more user{asked:s}|No license is free] in area {area} "+
+			"of instance {serial} ({active} of {allocation} in use"+
 			"[blocked?, {blocked} user{blocked:s} blocked])."+
 			"[allocated? Its allocation is {allocated}, but the contracts grant {max} for all instances together.]",
 		"Block or delete users[allocated? in any of the instances|, increase the instance's allocation], "+

@@ -141,6 +141,7 @@ var routes = []route{
 	{path: "/instances/{id}/remove", right: roles.MayManageInstances, form: load(instancepages.RemoveForm)},
 	{path: "/new/instance", right: roles.MayManageInstances, form: instancepages.CreateForm},
 	{path: "/instances/{id}/accounts.xlsx", right: roles.MayReadInstance, page: instancepages.DownloadAccounts},
+	{path: "/instances/{id}/move", right: roles.MayManageInstances, form: load(instancepages.MoveAccountsForm)},
 	{path: "/instances/{id}/add", right: roles.MayManageAccounts, form: load(instancepages.AddAccountForm)},
 	{path: "/instances/{id}/import", right: roles.MayManageAccounts, form: load(instancepages.ImportAccountsForm)},
 	{path: "/instances/{id}/block", right: roles.MayManageAccounts, form: instancepages.BlockAccountForm},

@@ -49,6 +49,11 @@ func dropFieldsDuringUpgrade(v *fsm.View, body *fsmpb.Body) {
 			a.ExternalId = ""
 		}
 	}
+	if !v.HasRule(rules.DirectoriesDecide) {
+		for _, a := range slices.Concat(body.GetImportAccounts().GetAccounts(), body.GetStageAccounts().GetAccounts()) {
+			a.Inactive = false // the user is blocked all the same
+		}
+	}
 	if !v.HasRule(rules.IdleSeatsGoBack) {
 		// No pool takes idle seats back yet, and an older version can't read the field.
 		for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
@@ -383,6 +388,12 @@ func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 	case *fsmpb.Body_MoveAccount:
 		k.MoveAccount.Name = s.spellAccount(k.MoveAccount.Serial, k.MoveAccount.Name)
 		k.MoveAccount.Area = s.spellInstanceArea(k.MoveAccount.Serial, k.MoveAccount.Area)
+	case *fsmpb.Body_TransferAccounts:
+		cmd := k.TransferAccounts
+		cmd.Area = s.spellInstanceArea(cmd.To, cmd.Area)
+		for i, name := range cmd.Users {
+			cmd.Users[i] = s.spellAccount(cmd.Serial, name)
+		}
 	case *fsmpb.Body_ExemptAccount:
 		k.ExemptAccount.Name = s.spellAccount(k.ExemptAccount.Serial, k.ExemptAccount.Name)
 	case *fsmpb.Body_DeleteAccount:

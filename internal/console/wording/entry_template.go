@@ -153,6 +153,10 @@ var entryTemplates = []entryTemplate{
 	{kind: "block_account", verb: "blocked/block", object: theAccount},
 	{kind: "unblock_account", verb: "unblocked/unblock", object: theAccount},
 	{kind: "move_account", verb: "moved/move", object: theAccount},
+	{
+		kind: "transfer_accounts", verb: "moved/move",
+		object: "users from " + theInstance + "[ to instance {to}: {users}]",
+	},
 	{kind: "rename_account", verb: "renamed/rename", object: theAccount + " to {person:new_name}", omitChanges: true},
 	{kind: "delete_account", verb: "deleted/delete", object: theAccount},
 	{kind: "put_profile", verb: "updated/update", object: "the names and addresses of " + theAccount},

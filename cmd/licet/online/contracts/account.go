@@ -1,6 +1,7 @@
 package contracts
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,9 +54,8 @@ func Account() *cli.Command {
 				command.StringFlag("to", "move the users to `INSTANCE`"),
 				command.BoolFlag("with-licenses", "with --to: also move the users' part of the allocation")),
 			About: "An active user needs a free seat in the new area or instance, unless you add --with-licenses.\n" +
-				"--to creates the users in the other instance, all or none, and then deletes them from this one.\n" +
-				"They keep their area and whether they are blocked, but not their last login or an exemption. If a\n" +
-				"directory or an identity provider fills the instances, move the users there instead.",
+				"--to moves all users or none, with all their data, including blocks and last days. If a\n" +
+				"directory or an identity provider fills the instances, move the users there too.",
 		}.Command(),
 		command.Verb{
 			Name: "rename", Usage: "rename a user", Args: []string{"INSTANCE", "NAME", "NEW"},
@@ -141,11 +141,7 @@ func createAccounts(
 		e.Next = "Repeat the command without these names."
 		for _, row := range e.Rows {
 			e.Detail += "\n" + explainRejectedRow(row, list)
-			switch {
-			case row.Code != apiv1.CodeSeatLimitReached:
-			case s.IsSet("to") && !s.IsSet("area"):
-				e.Next = "Add --with-licenses, so that the users take their licenses with them."
-			default:
+			if row.Code == apiv1.CodeSeatLimitReached {
 				e.Next = "`licet instance list` shows each allocation and its active users. If an instance has more " +
 					"users than its allocation, block some there. Otherwise, make room with " +
 					"`licet instance update " + instance + " --allocate NUMBER`."
@@ -167,7 +163,7 @@ func updateAccounts(s *command.Session, change apiv1.AccountChange) error {
 	}
 	users := s.Args[1:]
 	if len(users) > 1 {
-		if _, err := readNamedAccounts(s, serial); err != nil {
+		if err := checkNamedAccounts(s, serial); err != nil {
 			return err
 		}
 	}
@@ -179,24 +175,21 @@ func updateAccounts(s *command.Session, change apiv1.AccountChange) error {
 	return nil
 }
 
-// readNamedAccounts reads the users that the arguments name, for a command that sends several requests. It finds a
-// mistyped name before the first user is changed.
-func readNamedAccounts(s *command.Session, serial uint64) (list []apiv1.Account, err error) {
+// checkNamedAccounts finds a mistyped name before a command that sends several requests changes the first user.
+func checkNamedAccounts(s *command.Session, serial uint64) error {
 	if s.IsSet("request-id") || s.IsSet("if-revision") {
-		return nil, s.Usagef("--request-id and --if-revision apply to one user in one instance; omit them")
+		return s.Usagef("--request-id and --if-revision apply to one user; omit them")
 	}
 	c, err := s.Client()
 	if err != nil {
-		return nil, err
+		return err
 	}
 	for _, name := range s.Args[1:] {
-		answer, err := c.Account(s.Ctx(), serial, name)
-		if err != nil {
-			return nil, err
+		if _, err := c.Account(s.Ctx(), serial, name); err != nil {
+			return err
 		}
-		list = append(list, answer.Value)
 	}
-	return list, nil
+	return nil
 }
 
 func accountUpdate(s *command.Session) error {
@@ -210,9 +203,35 @@ func accountUpdate(s *command.Session) error {
 		return err
 	}
 	if s.IsSet("to") {
-		return moveAccounts(s, s.String("area"))
+		return moveAccounts(s)
 	}
 	return updateAccounts(s, apiv1.AccountChange{Area: new(s.String("area"))})
+}
+
+// moveAccounts moves users to the instance of --to.
+func moveAccounts(s *command.Session) error {
+	if s.IsSet("if-revision") {
+		return s.Usagef("--if-revision applies to one user in one instance; omit it")
+	}
+	from, fromErr := readSerial(s)
+	to, toErr := ResolveSerial(s, s.String("to"))
+	if err := cmp.Or(fromErr, toErr); err != nil {
+		return err
+	}
+
+	move := apiv1.AccountMove{To: to, Users: s.Args[1:], Area: s.String("area"), WithLicenses: s.Bool("with-licenses")}
+	err := command.Change2(s, (*client.Client).MoveAccounts, from, move).Print(func(p *command.Page, x apiv1.Imported) {
+		users := humanize.Plural(x.Active+x.Blocked, "user")
+		p.Confirm("move", "%s from instance %s to %s", users, s.Args[0], s.String("to"))
+		if move.WithLicenses && !p.DryRun {
+			p.Line("`licet instance key` prints each instance's new license key.")
+		}
+	})
+	e, ok := errors.AsType[*client.Error](err)
+	if ok && e.Code == apiv1.CodeSeatLimitReached && !move.WithLicenses && move.Area == "" {
+		e.Next = "Add --with-licenses, so that the users take their licenses with them."
+	}
+	return err
 }
 
 func accountRename(s *command.Session, serial uint64) error {

@@ -59,6 +59,7 @@ func addAccountTable(req *web.Request, page *ui.Page, serial uint64) {
 	page.Actions = slices.Concat(
 		req.LinksIf(roles.MayManageAccounts, ui.Link{Text: "Add a user", URL: instancePath + "/add"},
 			ui.Link{Text: "Import users", URL: instancePath + "/import"}),
+		req.LinksIf(roles.MayManageInstances, ui.Link{Text: "Move users", URL: instancePath + "/move"}),
 		[]ui.Link{
 			{Text: "Dormant users", URL: instancePath + "/dormant"},
 			{Text: "Download the list", URL: instancePath + "/accounts.xlsx"},
@@ -92,6 +93,40 @@ func AddAccountForm(req *web.Request, instance apiv1.Instance) (*ui.Form, error)
 		_, err := req.Client.CreateAccount(ctx, instance.Serial, account)
 		return "User " + account.Name + " was added.", err
 	}
+	return form, nil
+}
+
+// MoveAccountsForm moves named users to another instance of the same contract, or of one that adds up with it.
+func MoveAccountsForm(req *web.Request, instance apiv1.Instance) (*ui.Form, error) {
+	var move apiv1.AccountMove
+	var to string
+	form := ui.NewForm("Move users from "+instance.Name, "Move", ui.Path("instances", instance.Serial))
+	form.Lead = "The users keep all their data, including blocks and last days."
+	form.AddList("users", "Users", &move.Users).Require().ShowErrors(apiv1.CodeAccountNotFound, apiv1.CodeAccountExists)
+	targets := form.AddSelect("to", "To instance", &to).Require()
+	form.AddCheckbox("with_licenses", "Move their licenses too", &move.WithLicenses).
+		ShowErrors(apiv1.CodeSeatLimitReached).SetHint("Both instances then get a new license key.")
+
+	contract, _ := web.Read(req, req.Client.Contract, instance.Contract) // a site's operator may not read it
+	for _, id := range append(contract.AddsUpWith, instance.Contract) {
+		for other, err := range req.Client.AllInstances(req.Ctx, id, web.LocalRead) {
+			if err != nil {
+				return nil, err
+			}
+			if other.Serial != instance.Serial {
+				targets.AddOption(fmt.Sprint(other.Serial), fmt.Sprintf("%s (%s)", other.Name, id))
+			}
+		}
+	}
+	if len(targets.Options) == 0 {
+		targets.SetHint("The contract has no other instance yet. Create one on the contract's page.")
+	}
+
+	form.PreviewAndApply("The users were moved.", func(ctx context.Context) ([]string, error) {
+		move.To, _ = strconv.ParseUint(to, 10, 64) // the API rejects 0
+		moved, err := web.Value(req.Client.MoveAccounts(ctx, instance.Serial, move))
+		return []string{fmt.Sprintf("Users to move: %d active, %d blocked.", moved.Active, moved.Blocked)}, err
+	})
 	return form, nil
 }
 

@@ -3,6 +3,7 @@ package instancepages_test
 import (
 	"encoding/base64"
 	"html"
+	"io"
 	"net/http"
 	"net/url"
 	"testing"
@@ -48,4 +49,23 @@ func TestImportBlocksLeavers(t *testing.T) {
 	form.Set("block_missing", "5")
 	consoletest.WantPage(t, send("POST", "/instances/1/import", form.Encode()), 200,
 		"because they have left: 1.", "Leavers: bob.")
+}
+
+// A13.
+func TestMoveAccounts(t *testing.T) {
+	var asked []byte
+	send := consoletest.SignIn(t, map[string]http.HandlerFunc{
+		"/v1/instances/1":    consoletest.Respond(200, `{"serial":1,"name":"lyon","contract":"acme"}`),
+		"/v1/contracts/acme": consoletest.Respond(200, `{}`),
+		"/v1/instances":      consoletest.Respond(200, `{"instances":[{"serial":1},{"serial":2,"name":"oslo"}]}`),
+		"/v1/instances/1/moves": func(w http.ResponseWriter, r *http.Request) {
+			asked, _ = io.ReadAll(r.Body)
+			consoletest.Respond(200, `{"active":2}`)(w, r)
+		},
+	})
+	consoletest.WantPage(t, send("GET", "/instances/1/move", ""), 200, "oslo (acme)")
+	consoletest.WantPage(t, send("POST", "/instances/1/move", "users=ann,bob&to=2&with_licenses=on"), 200, "2 active")
+	if want := `{"to":2,"users":["ann","bob"],"with_licenses":true}`; string(asked) != want {
+		t.Errorf("request = %s, want %s", asked, want)
+	}
 }
