@@ -151,11 +151,14 @@ func (s *service) deleteAccount(c *call) (any, error) {
 // moveAccounts moves named users to another instance (rule A13).
 func (s *service) moveAccounts(c *call) (any, error) {
 	const maxSerial = 1<<53 - 1
-	c.form.Require("users")
+	users := c.form.Texts("users", accounts.MaxTransferred, checkAccountName)
+	if len(users) == 0 {
+		c.form.Rejectf("users", "users: name at least one user")
+	}
 	outcome, err := s.submit(c, &fsmpb.TransferAccounts{
 		Serial:       c.pathNumber("serial"),
 		To:           c.form.RequiredNumber("to", maxSerial),
-		Users:        c.form.Texts("users", accounts.MaxTransferred, checkAccountName),
+		Users:        users,
 		Area:         c.form.OptionalName("area"),
 		WithLicenses: c.form.Bool("with_licenses"),
 	})

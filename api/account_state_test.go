@@ -104,7 +104,8 @@ func TestRejectedMoves(t *testing.T) {
 	f.send("PATCH", "/v1/instances/2", map[string]string{"site": "lyon"}).want(200)
 	r.usual = f.issue("eve", roles.SiteOperator, roles.Scope{Site: "lyon"})
 	f.do(r).want(403)
-	f.do(request{method: "PUT", path: "/v1/contracts/acme/shares/oslo", body: `{"areas":{"primary":1}}`}).want(200)
+	const quota = `{"areas":{"primary":1},"products":{}}`
+	f.do(request{method: "PUT", path: "/v1/contracts/acme/shares/oslo", body: quota}).want(200)
 	f.move(2, 1, true, "ann").refused(apiv1.CodeShareExceeded)
 	fsmtest.Equal(t, "license key", f.keyOf(2), key)
 	f.putContract("acme", 2, map[string]uint64{"primary": 8})

@@ -149,6 +149,7 @@ func (m *modelRun) compareAccounts(v *fsm.View) {
 			got = append(got, naiveAccount{
 				a.Name, a.Area, a.Blocked, a.BlockedSeq, a.Profile.GetDisplayName(), a.Profile.GetExternalId(),
 				a.CreatedMs / base.DayMs, max(a.LastLoginDayMs, a.ActivatedMs) / base.DayMs, a.LastLoginDayMs != 0,
+				a.Proto().Inactive,
 			})
 		}
 		Equal(m.tb, "accounts", got, slices.SortedFunc(slices.Values(i.accounts), func(a, b naiveAccount) int {

@@ -233,7 +233,7 @@ func (f *erasurePass) eraseInAccountProfile(account *accounts.Account) {
 	erase(f, account.Proto(), func(r *fsmpb.AccountRecord) {
 		next := store.Edit(account)
 		next.Profile = r.Profile
-		next.FormerNames = slices.DeleteFunc(r.FormerNames, base.IsErased)
+		next.FormerNames = slices.DeleteFunc(r.FormerNames, func(name string) bool { return name == base.ErasedName })
 		if r.Id != account.FixedDirectoryID {
 			// The former name is one of those to erase. Make up a unique id from the erasure's audit row and a running
 			// number. No normal id contains a dot.

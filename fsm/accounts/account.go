@@ -394,6 +394,7 @@ func (s *State) PutProfile(cmd *fsmpb.PutProfile) (fsmpb.Result, *fsmpb.Refusal)
 	if size > 0 {
 		next.Profile = cmd.Profile
 	}
+	s.keepIdentified(i, a, next)
 	s.storeAndCountAccount(i, a, next)
 	return s.accountResult(i, next), nil
 }

@@ -107,6 +107,16 @@ func (s *State) IdentifyBlocked(key string, covered []*Account) {
 	s.SetBlock(record)
 }
 
+// keepIdentified runs before next replaces old. The account stays the same person's, even with another permanent id.
+func (s *State) keepIdentified(i *Instance, old, next *Account) {
+	blocks, _ := s.BlocksOnAccount(i, old)
+	for _, b := range blocks {
+		if old.isKnownTo(b) {
+			s.IdentifyBlocked(b.Key(), []*Account{next})
+		}
+	}
+}
+
 // AccountAccessEndsMs is Blocks.AccessEndsMs for a stored account. It costs nothing if no block has matched that.
 func (t *Tables) AccountAccessEndsMs(a *Account) int64 {
 	if a.blockedNameHash == "" {

@@ -294,6 +294,7 @@ func (s *State) mergeIntoNamesake(instance *Instance, renamed, namesake *Account
 	if cmd.KeepId {
 		merged.FixedDirectoryID = directoryAccount(renamed, namesake).DirectoryID()
 	}
+	s.keepIdentified(instance, renamed, merged)
 	s.dropAndUncountAccount(instance, renamed)
 	// DropAccount leaves the totals alone, because storeAndCountAccount subtracts the namesake from them.
 	s.DropAccount(namesake)

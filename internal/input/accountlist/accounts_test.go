@@ -76,7 +76,11 @@ func TestRefusals(t *testing.T) {
 
 // TestWrite: what is written is read again, from the same lines.
 func TestWrite(t *testing.T) {
-	list := []Account{{"ann", "primary", "7, a", false, 3}, {"Chloé, 2", "extranet", "", true, 4}, {"dan", "primary", "", false, 1000}}
+	list := []Account{
+		{"ann", "primary", "7, a", false, false, 3},
+		{"Chloé, 2", "extranet", "", true, false, 4},
+		{"dan", "primary", "", true, true, 1000},
+	}
 	got, err := Read(Write(list), Options{})
 	if err != nil || fmt.Sprint(got.Accounts) != fmt.Sprint(list) {
 		t.Fatalf("reading a written list: got %v, %v; want %v", got, err, list)
