@@ -50,7 +50,7 @@ type employer struct {
 // A1, A3, A10, A12, A13, R7, R8: over the years, no leaver gets in, and nobody else is locked out.
 func TestYearsOfStaffChanges(t *testing.T) {
 	seen := map[string]int{}
-	for seed := range 12 {
+	for seed := range 30 {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			c := &employer{fixture: newFixture(t), Rand: rand.New(rand.NewPCG(uint64(seed), 0)), seen: seen}
 			c.setUp(seed%3, seed%2 == 1)

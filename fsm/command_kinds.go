@@ -67,7 +67,8 @@ func init() {
 	register((*body).GetSyncAccounts, (*accounts.State).SyncAccounts).
 		requires(roles.MayManageAccounts, instanceTarget).checksRevision(replacedAccounts)
 	// View.Authorise authorises both instances of a TransferAccounts.
-	register((*body).GetTransferAccounts, (*State).transferAccounts).minRules(uint32(rules.DirectoriesDecide))
+	register((*body).GetTransferAccounts, (*State).transferAccounts).
+		requires(roles.MayManageInstances, instanceTarget).minRules(uint32(rules.DirectoriesDecide))
 	register((*body).GetBlockDormant, (*accounts.State).BlockDormant).
 		requires(roles.MayManageAccounts, instanceTarget).minRules(rules.Revision4)
 	register((*body).GetExemptAccount, (*accounts.State).ExemptAccount).

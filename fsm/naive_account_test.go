@@ -345,11 +345,11 @@ func (n *naive) syncAccounts(out *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
 			i.find(name).gone = true
 		}
 	}
+	left = append(left, n.identify(i, list)...)
 	for _, name := range done.Missing {
 		n.block(i.find(name), accounts.BlockedByDirectory)
 		left = append(left, i.find(name).area)
 	}
-	left = append(left, n.identify(i, list)...)
 	results := make([]string, len(list))
 	for at, row := range list {
 		switch a := i.find(row.Name); {
