@@ -359,9 +359,8 @@ func (n *naive) syncAccounts(out *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
 			a.area, a.gone, results[at] = row.Area, false, "admin_blocked"
 		case a.blocked == accounts.BlockedAsDormant:
 			a.area, results[at] = row.Area, "dormant"
-		case a.blocked == accounts.BlockedByDirectory:
-			a.area, results[at] = row.Area, "back"
 		case a.blocked != accounts.NotBlocked:
+			n.block(a, accounts.BlockedByLimit)
 			a.area, results[at] = row.Area, "still_blocked"
 		case a.area == row.Area:
 			results[at] = "unchanged"
@@ -374,12 +373,6 @@ func (n *naive) syncAccounts(out *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
 		switch full := i.full(row.Area); {
 		case results[at] == "":
 			results[at], stopped = "not_moved", append(stopped, row.Area)
-		case results[at] == "back" && full:
-			n.block(i.find(row.Name), accounts.BlockedByLimit)
-			results[at] = "still_blocked"
-		case results[at] == "back":
-			n.seat(i.find(row.Name))
-			results[at] = "activated"
 		case results[at] == "new":
 			n.addAccount(i, row.Name, row.Area, full, accounts.BlockedByLimit)
 			results[at] = map[bool]string{true: "created_blocked", false: "created_active"}[full]

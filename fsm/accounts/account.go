@@ -501,7 +501,7 @@ func (s *State) newListedAccount(i *Instance, entry *fsmpb.ListedAccount, blocke
 		a.CreatedMs++
 	}
 	s.setBlockReason(a, blocked)
-	if entry.Blocked && a.originKnown {
+	if entry.Blocked && s.HasRule(rules.DirectoriesDecide) {
 		a.inactive, a.blockedByHand = entry.Inactive, !entry.Inactive
 	}
 	s.storeAndCountAccount(i, nil, a)

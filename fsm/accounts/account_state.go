@@ -24,6 +24,9 @@ func (a *Account) HasAdminBlock() bool {
 	return a.Blocked == BlockedByAdmin && (a.blockedByHand || !a.originKnown)
 }
 
+// hasYetToStart reports whether the account was imported as inactive, and hasn't changed since.
+func (a *Account) hasYetToStart() bool { return a.inactive && a.Blocked == BlockedByDirectory }
+
 func (a *Account) isBlockedOnlyAsPerson() bool {
 	return a.Blocked == BlockedByAdmin && !a.HasAdminBlock() && !a.inactive
 }

@@ -113,20 +113,14 @@ func (t *Tables) hasConflictingAccount(i *Instance, entry *fsmpb.ListedAccount) 
 	return t.HasRule(rules.IdsTellPeopleApart) && len(t.accountsWithExternalID(i.Serial, entry.ExternalId)) > 0
 }
 
-// storeExternalIDs stores the permanent ids from a list. All listed accounts must exist.
-func (s *State) storeExternalIDs(i *Instance, list []*fsmpb.ListedAccount) {
-	for _, entry := range list {
-		if entry.ExternalId == "" {
-			continue
-		}
-		a := s.accountNamed(i.Serial, entry.Name)
-		if a.Profile.GetExternalId() == entry.ExternalId {
-			continue
-		}
+// storeExternalIDs stores the permanent ids that are new to their accounts.
+func (r *syncRun) storeExternalIDs() {
+	for _, index := range r.withNewID {
+		entry, a := r.list[index], r.accountAt(index)
 		next := store.Edit(a)
 		next.Profile = store.Clone(cmp.Or(a.Profile, new(fsmpb.Profile)))
 		next.Profile.ExternalId = entry.ExternalId
-		s.SetAccount(next)
+		r.SetAccount(next)
 	}
 }
 
@@ -218,7 +212,11 @@ func (r *syncRun) reassignNames() {
 			continue
 		}
 		a := r.accountAt(index)
-		if a == nil || !r.belongsToPredecessor(a, entry) {
+		if a == nil || a.Profile.GetExternalId() == entry.ExternalId {
+			continue
+		}
+		r.withNewID = append(r.withNewID, index)
+		if !r.belongsToPredecessor(a, entry) {
 			continue
 		}
 		if !a.Active() {

@@ -59,7 +59,7 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 	renamed := run.applyRenames()
 	run.reassignNames()
 	run.apply()
-	s.storeExternalIDs(i, list)
+	run.storeExternalIDs()
 	s.dropAppliedStaging(i.Serial, cmd.Staged)
 	counts := s.instanceCounts(i)
 	firstMissing := run.missing[:min(len(run.missing), base.NamedAtOnce)]
@@ -118,16 +118,18 @@ type syncRun struct {
 	ceilings base.Quantities
 	// results holds a SyncResult for each entry of list.
 	results []byte
-	// waiting holds the listed accounts that were blocked for lack of a license.
+	// waiting holds the listed accounts that were blocked for lack of a license, or were missing in an earlier sync.
 	waiting []listedAccount
 	// moving holds the active accounts that change area.
 	moving []listedAccount
-	// newcomers holds the entries that have no account yet, and the users who are back in the directory.
+	// newcomers holds the entries that have no account yet, and the users who were imported as inactive.
 	newcomers []listedAccount
 	// missing holds the accounts to block because they are not in the list, and missingBlocked those that are
 	// BlockedByAdmin already.
 	missing, missingBlocked []*Account
 	renamed                 []listedAccount
+	// withNewID holds the indexes in list of the entries whose accounts lack their permanent id.
+	withNewID []int
 	// fullAreas holds the areas in which somebody got no license, and vacatedAreas those that somebody left.
 	fullAreas, vacatedAreas []string
 }
@@ -241,9 +243,10 @@ func (r *syncRun) applyOrDeferEntry(index int) {
 	case a.Dormant():
 		r.changeAccount(r.instance, a, area, a.Blocked)
 		r.setResult(index, syncDormant)
-	case !a.Enabled() && r.HasRule(rules.DirectoriesDecide):
+	case a.hasYetToStart():
 		r.newcomers = append(r.newcomers, listedAccount{a, index})
 	case !a.Active():
+		// An account that is back in the directory waits for a license like any other.
 		a = r.changeAccount(r.instance, a, area, BlockedByLimit)
 		r.waiting = append(r.waiting, listedAccount{a, index})
 	case a.Area != area:
@@ -267,7 +270,7 @@ func (r *syncRun) activateWaiting() {
 	r.waiting = stillWaiting
 }
 
-// admit gives a license to a new or returning user, or lets them wait behind all others.
+// admit gives a license to a newcomer, or lets them wait behind all others.
 func (r *syncRun) admit(x listedAccount) {
 	switch area := r.list[x.listIndex].Area; {
 	case x.account == nil:

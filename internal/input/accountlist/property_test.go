@@ -39,6 +39,7 @@ func TestAnyForm(t *testing.T) {
 				t.Fatalf("line %d follows line %d", a.Line, line)
 			}
 			line, a.Line = a.Line, 0
+			a.Inactive = false // the heading decides this
 			if a != want[i] {
 				t.Fatalf("%+v instead of %+v:\n%s", a, want[i], file)
 			}

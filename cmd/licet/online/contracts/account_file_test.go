@@ -99,7 +99,7 @@ func TestExportAsSaved(t *testing.T) {
 		},
 		{
 			two, "import --area extranet --id-column mail" + settled, command.ExitOK, `permanent id from "mail"`,
-			"bob,extranet,No,bob@acme.example",
+			"bob,extranet,inactive,bob@acme.example",
 		},
 	} {
 		f := commandtest.NewFake(t, 200, test.answer)
