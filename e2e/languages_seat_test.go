@@ -38,6 +38,28 @@ var seatTrials = []trial{
 			a.t.Errorf("%s has the seat", now.User)
 		}
 	}},
+	{name: "term", ownChild: true, only: "c cpp python java csharp node", ttl: 15, run: func(a *application) {
+		lease := a.take()
+		a.send(syscall.SIGTERM, a.child())
+		a.leases(1, lease.Renewals+1)
+		a.do("check", "held")
+		a.do("close", "closed")
+		a.leases(0, 0)
+	}},
+	{name: "term-in-daemon", ownChild: true, forks: true, ttl: 15, run: func(a *application) {
+		lease := a.take()
+		a.do("daemon")
+		<-a.ended
+		a.send(syscall.SIGTERM, a.child())
+		a.leases(1, lease.Renewals+1)
+		a.do("check", "held")
+	}},
+	{name: "term-in-queue", only: "python", run: func(a *application) {
+		a.rival()
+		a.do("wait", "waiting 1")
+		a.send(syscall.SIGTERM, a.child())
+		a.expect("error closed")
+	}},
 	{name: "borrow-own-seat", ttl: 15, run: func(a *application) {
 		a.take()
 		a.rivalWaits()

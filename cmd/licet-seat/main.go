@@ -67,10 +67,10 @@ func keepCommand() *cli.Command {
 			". See docs/internals/pipe-protocol.md.",
 		Run: func(s *command.Session) error {
 			detach()
+			terms := make(chan os.Signal, 1)
+			signal.Notify(terms, syscall.SIGTERM)
 			// Ctrl-C is for the application, which may need its seat to save the user's work.
-			ctx, stop := signal.NotifyContext(context.WithoutCancel(s.Ctx()), syscall.SIGTERM)
-			defer stop()
-			if !keeper.Serve(ctx, s.Args[0], s.In, s.Out) {
+			if !keeper.Serve(context.WithoutCancel(s.Ctx()), terms, s.Args[0], s.In, s.Out) {
 				return command.ProgramExit{Code: command.ExitInternal}
 			}
 			return nil

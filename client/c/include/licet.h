@@ -6,6 +6,9 @@
  * the seat that stays up to date. The seat is released when the process that checked it out closes
  * it, or when all of the processes have exited.
  *
+ * wait() and waitpid(-1, ...) see licet-seat, which runs until licet_close. Wait for your own
+ * children by their process ids, and not until no child is left.
+ *
  * A process that closes all its file descriptors loses its seat. The library does not touch
  * descriptors that the process opens afterwards. A daemon should therefore close its descriptors
  * first, and then check out its seat. */

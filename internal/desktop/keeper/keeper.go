@@ -1,8 +1,8 @@
 // Package keeper holds a seat for an application, as its child process. The two exchange lines of text on a pipe, as
 // docs/internals/pipe-protocol.md describes. Proofs, clocks and retries are thus implemented once for all languages.
 //
-// keeper.go has the protocol, seat.go holds the seat and reports its state, and resource.go deals with shared
-// resources.
+// keeper.go has the protocol, seat.go holds the seat and reports its state, resource.go deals with shared
+// resources, and parent.go finds out whether the application still has its pipe.
 package keeper
 
 import (
@@ -41,18 +41,26 @@ const checkInLimit = closeTimeout - time.Second
 // Serve handles one request, and reports whether it succeeded. It returns when the request is done, or when the
 // application closes its seat or exits.
 //
-// signalled ends when the process gets a signal. Serve then releases the seat, unless it has shared resources: the
-// application may have got the same signal, and needs them while it cleans up.
-func Serve(signalled context.Context, protocol string, in io.Reader, out io.Writer) bool {
+// terms has the process's TERM signals. A service manager sends TERM to every process, and the application then needs
+// its seat to save its work. So TERM releases a seat only if the application can no longer send "close", and never
+// releases shared resources.
+func Serve(ctx context.Context, terms <-chan os.Signal, protocol string, in io.Reader, out io.Writer) bool {
 	k := &keeper{out: newSender(out), store: desktop.Open(os.Getenv), retryRequested: make(chan struct{}, 1)}
-	ctx, stop := context.WithCancel(resume.WithCheckInLimit(context.WithoutCancel(signalled), checkInLimit))
+	ctx, stop := context.WithCancel(resume.WithCheckInLimit(ctx, checkInLimit))
 	defer stop()
-	stopWatchingSignal := context.AfterFunc(signalled, func() {
-		if !k.hasResources() {
-			stop()
+	parentLacksPipe := watchParent(in)
+	go func() {
+		for ctx.Err() == nil {
+			select {
+			case <-ctx.Done():
+			case <-terms:
+				if !k.hadSeat.Load() || !k.hasResources() && parentLacksPipe() {
+					stop()
+				}
+			}
 		}
-	})
-	defer stopWatchingSignal()
+	}()
+
 	result := make(chan line, 1)
 	go func() { result <- k.readAndHandleRequest(ctx, stop, protocol, in) }()
 	finalLine := awaitFinalLine(ctx, result)

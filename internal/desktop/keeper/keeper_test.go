@@ -2,13 +2,13 @@ package keeper
 
 import (
 	"bufio"
-	"context"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -108,19 +108,17 @@ type application struct {
 	t     *testing.T
 	in    *io.PipeWriter
 	lines *bufio.Scanner
+	terms chan<- os.Signal
 }
 
 func startApplication(t *testing.T, protocol, first string) *application {
-	return startApplicationUntil(t.Context(), t, protocol, first)
-}
-
-func startApplicationUntil(signalled context.Context, t *testing.T, protocol, first string) *application {
+	terms := make(chan os.Signal)
 	in, tell := io.Pipe()
 	hear, out := io.Pipe()
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		Serve(signalled, protocol, in, out)
+		Serve(t.Context(), terms, protocol, in, out)
 	}()
 	hangs := time.AfterFunc(time.Minute, func() { _ = hear.Close() })
 	t.Cleanup(func() {
@@ -128,7 +126,7 @@ func startApplicationUntil(signalled context.Context, t *testing.T, protocol, fi
 		_, _ = in.Close(), hear.Close()
 		<-done
 	})
-	a := &application{t, tell, bufio.NewScanner(hear)}
+	a := &application{t, tell, bufio.NewScanner(hear), terms}
 	go a.say(first)
 	return a
 }

@@ -70,7 +70,7 @@ func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Reque
 	if k.wantsActivation {
 		seat, err := k.store.Activate(ctx, c, r)
 		// A program that is running goes on with an ordinary seat if it may no longer borrow.
-		if err == nil || !k.hadSeat || desktop.IsUnanswered(err) {
+		if err == nil || !k.hadSeat.Load() || desktop.IsUnanswered(err) {
 			return k.requireSameResources(seat, err)
 		}
 	}

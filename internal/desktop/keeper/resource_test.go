@@ -1,9 +1,9 @@
 package keeper
 
 import (
-	"context"
 	"fmt"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
@@ -107,19 +107,17 @@ func TestOnlyTheSameResourcesAreRegained(t *testing.T) {
 }
 
 // A cancelled CI job may signal all its processes, and the application then cleans up on its rig.
-func TestSignalReleasesOnlyAVendorsSeat(t *testing.T) {
+func TestSignalWithoutAPipeReleasesOnlyAVendorsSeat(t *testing.T) {
 	n := startNode(t)
-	signalled, signal := context.WithCancel(t.Context())
-	a := startApplicationUntil(signalled, t, Protocol, "take\tproduct=cad")
+	a := startApplication(t, Protocol, "take\tproduct=cad")
 	a.hears("held")
-	signal()
+	a.terms <- syscall.SIGTERM
 	a.hears("closed")
 
 	n.numbers.Store(&[]uint32{2})
-	signalled, signal = context.WithCancel(t.Context())
-	a = startApplicationUntil(signalled, t, Protocol, "take\tproduct=cad")
+	a = startApplication(t, Protocol, "take\tproduct=cad")
 	a.hears("held")
-	signal()
+	a.terms <- syscall.SIGTERM
 	a.hears("held")
 	a.checkReturns(n, 1, 2)
 }

@@ -44,7 +44,7 @@ type keeper struct {
 	firstResourceLease atomic.Pointer[apiv1.Lease]
 	// wantsActivation is true while the application wants an activated seat.
 	wantsActivation bool
-	hadSeat         bool
+	hadSeat         atomic.Bool
 
 	mu sync.Mutex
 	// buildStateLine returns the line that describes the current state. It is a function so that a repeated line has
@@ -77,7 +77,7 @@ func (k *keeper) keepSeat(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	k.hadSeat = true
+	k.hadSeat.Store(true)
 	k.recordFirstLease(held.Lease())
 	for err == nil {
 		cause := k.watchSeat(ctx, held)
