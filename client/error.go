@@ -30,6 +30,9 @@ const (
 	CodeUnproven apiv1.Code = "unproven"
 	// CodeKeyMistyped means that Options.LicenseKey has a typing error. Nothing was sent.
 	CodeKeyMistyped apiv1.Code = "key_mistyped"
+	// CodeDeadlock means that Hold has left the queue, because only the seats of the program's own
+	// `licet run` could serve the request.
+	CodeDeadlock apiv1.Code = "deadlock"
 )
 
 // Error describes a failed call. Any Code other than outcome_unknown means that the call changed

@@ -274,7 +274,8 @@ func (c *Client) checkOutOrWait(
 	ctx = withoutRequestID(ctx)
 	if err == nil && answer.Value.Ticket != nil {
 		w := ticketWaiter{client: c, ticket: *answer.Value.Ticket, spec: specOfCheckout(checkout), onTicket: onTicket}
-		if answer, err = w.waitOrResume(ctx, checkout); err != nil {
+		w.checkout = checkout
+		if answer, err = w.waitOrResume(ctx); err != nil {
 			w.leaveQueue(ctx)
 			w.letHoldersGoFirst(ctx, err)
 		}
@@ -303,6 +304,7 @@ func withoutRequestID(ctx context.Context) context.Context {
 // If the request is queued, Hold waits for an offer and claims it, unless ctx is done first
 // (rules Q2, Q3). While it waits, it calls each onTicket function with the current ticket, on the
 // caller's goroutine: at the start, after each change, and at least three times per ticket TTL.
+// It fails with CodeDeadlock instead of waiting for the seats of an enclosing `licet run`.
 //
 // A request that may queue keeps waiting through a network partition or another outage, even if it
 // starts during one, and queues again if its ticket was dropped in the meantime. It fails only if the
@@ -332,6 +334,7 @@ func (c *Client) Hold(ctx context.Context, checkout apiv1.Checkout, onTicket ...
 	sleep.runWatching(c.clock, func() { lease, sent, err = checkoutClient.obtainLease(ctx, checkout, onTicket) })
 	if err != nil {
 		checkoutClient.newSeatResume.mark.RecordProgramStopped() // leave any resumable lease to the next program
+		c.ExplainDeadlock(ctx, checkout, err)
 		return nil, err
 	}
 	s := c.newSeat(ctx, checkout, lease)

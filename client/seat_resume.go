@@ -161,9 +161,10 @@ func (c *Client) tryResumableLeases(
 
 // waitOrResume waits in the queue for a seat. The queue can't serve an isolated site, so during an outage it tries
 // to resume a lease instead, and leaves the queue if that works.
-func (w *ticketWaiter) waitOrResume(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
+func (w *ticketWaiter) waitOrResume(ctx context.Context) (*Answer[apiv1.CheckoutDone], error) {
 	// This copy of the checkout is only for resuming. It must not get a second ticket, or replace a lease, which would
 	// suspend that lease's mark.
+	checkout := w.checkout
 	checkout.Queue = false
 	checkout.Replaces = nil
 	callerHandler := outageHandler(ctx)

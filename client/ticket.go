@@ -43,6 +43,8 @@ type ticketWaiter struct {
 	ticket   apiv1.Ticket
 	spec     seatSpec
 	onTicket []func(apiv1.Ticket)
+	// checkout is the request, which Await doesn't know.
+	checkout apiv1.Checkout
 	// keepAliveInterval is 0 until the pool's ticket TTL is known.
 	keepAliveInterval time.Duration
 	keepAliveSentAt   time.Duration
@@ -72,7 +74,9 @@ func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], e
 	}
 	w.keepAliveSentAt = w.client.clock()
 	w.updateTicket(w.ticket)
-	w.reportTicket()
+	if err := w.reportTicket(ctx); err != nil {
+		return nil, err
+	}
 	onOutage := outageHandler(ctx)
 	failures := 0
 	for {
@@ -82,7 +86,9 @@ func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], e
 			return w.claimAnswer, nil
 		case err == nil:
 			failures = 0
-			w.reportTicket()
+			if err := w.reportTicket(ctx); err != nil {
+				return nil, err
+			}
 		case !isTemporary(err), ctx.Err() != nil:
 			return nil, err
 		default:
@@ -95,13 +101,18 @@ func (w *ticketWaiter) wait(ctx context.Context) (*Answer[apiv1.CheckoutDone], e
 	}
 }
 
-// reportTicket passes the ticket to the onTicket functions, without its secret handle.
-func (w *ticketWaiter) reportTicket() {
+// reportTicket passes the ticket to the onTicket functions, without its secret handle. It checks for a deadlock first,
+// because the report may make a job release the seats that block it.
+func (w *ticketWaiter) reportTicket(ctx context.Context) error {
+	if err := w.checkDeadlock(ctx); err != nil {
+		return err
+	}
 	shown := w.ticket
 	shown.Handle = ""
 	for _, report := range w.onTicket {
 		report(shown)
 	}
+	return nil
 }
 
 // step makes the next request for the ticket.

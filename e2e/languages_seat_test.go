@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"errors"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -60,6 +61,14 @@ var seatTrials = []trial{
 		a.send(syscall.SIGTERM, a.child())
 		a.expect("error closed")
 	}},
+	{name: "inside-a-job", ownChild: true, only: "c cpp python java csharp node", run: (*application).isDeniedInAJob},
+	{name: "inside-a-borrowed-job", ownChild: true, only: "c", run: func(a *application) {
+		env := append(a.userEnv(), "LICET_CONNECTION="+a.connection)
+		if code, _, errs := runBy(a.t, a.program, env, "borrow", "cad", "--user", a.user, "--days", "1"); code != 0 {
+			a.t.Fatal(errs)
+		}
+		a.isDeniedInAJob()
+	}},
 	{name: "borrow-own-seat", ttl: 15, run: func(a *application) {
 		a.take()
 		a.rivalWaits()
@@ -85,6 +94,21 @@ var seatTrials = []trial{
 		a.do("close", "closed")
 		a.forget("lost ")
 	}},
+}
+
+// isDeniedInAJob runs the application in a job that has the pool's only seat.
+func (a *application) isDeniedInAJob() {
+	a.env = []string{"LICET_CONNECTION=" + a.connection}
+	a.runs(append([]string{a.program, "run", a.pool, "cad", "--user", a.user, "--"}, a.trial...)...)
+	for command, code := range map[string]string{"wait": "deadlock", "take": "pool_full"} {
+		a.do(command)
+		if said := a.expect("error " + code); !strings.Contains(said, "|Start the program without licet run") {
+			a.t.Errorf("%s doesn't blame the job: %s", command, said)
+		}
+	}
+	if left := a.o.open(a.pool); len(left.tickets) > 0 {
+		a.t.Errorf("it is still in the queue: %s", left)
+	}
 }
 
 // rivalWaits has somebody else wait for the seat until the trial ends.

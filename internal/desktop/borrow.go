@@ -406,7 +406,7 @@ func borrowSecondSeat(ctx context.Context, c *client.Client, checkout apiv1.Chec
 // IsSeatShortage reports whether a request was denied because no seat is available to the user at the moment.
 func IsSeatShortage(err error) bool {
 	return hasCode(err, apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeSeatsReserved, apiv1.CodeQuantityReached,
-		apiv1.CodeQueueAhead, apiv1.CodeLimitReached)
+		apiv1.CodeQueueAhead, apiv1.CodeLimitReached, client.CodeDeadlock)
 }
 
 func withNextStep(err error, next string) error {

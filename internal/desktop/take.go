@@ -13,6 +13,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/desktop/enclosing"
 	"github.com/licet/licet/internal/desktop/resume"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/internal/system/roundtrip"
@@ -52,7 +53,7 @@ func (s Store) acquireSeat(ctx context.Context, c *client.Client, r Request) (*S
 		}
 		// If another job is using the borrow, poll for it here, and only now and then ask the cluster for a free seat.
 		// Don't join the cluster's queue, where the job might have to wait until its own user's borrow expires.
-		waitsLocally := r.OnBorrowBusy != nil && r.Checkout.Queue && errors.Is(borrowErr, errBorrowBusy)
+		waitsLocally := r.OnBorrowBusy != nil && r.Checkout.Queue && r.borrowMayBecomeFree(borrowErr)
 		attempt := r
 		attempt.Checkout.Queue = r.Checkout.Queue && !waitsLocally
 		if !waitsLocally || time.Since(lastAttempt) > checkoutRetryInterval {
@@ -72,6 +73,18 @@ func (s Store) acquireSeat(ctx context.Context, c *client.Client, r Request) (*S
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// borrowMayBecomeFree reports whether a borrow is busy, and not because of the jobs that enclose this program.
+func (r Request) borrowMayBecomeFree(borrowErr error) bool {
+	var held uint64
+	for _, outer := range enclosing.Seats() {
+		if outer.Product == r.Checkout.Product && outer.JobRuns() {
+			held += outer.Weight
+		}
+	}
+	full, _ := errors.AsType[borrowFullError](borrowErr) // shared resources have no capacity here
+	return errors.Is(borrowErr, errBorrowBusy) && (held == 0 || held+max(r.Checkout.Count, 1) <= full.capacity)
 }
 
 // isTemporary reports whether a checkout that has failed is worth repeating later.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -20,7 +19,7 @@ import (
 // queue is full" doesn't say why the request had to wait. The denial is changed in place, inside err.
 func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout, err error) error {
 	denial, ok := errors.AsType[*client.Error](err)
-	if !ok {
+	if !ok || c.ExplainDeadlock(s.Ctx(), checkout, err) {
 		return err
 	}
 	advice := denial.Next
@@ -30,14 +29,6 @@ func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout
 	}
 	ctx, cancel := context.WithTimeout(s.Ctx(), queryTimeout)
 	defer cancel()
-	if denial.Status == http.StatusConflict {
-		// An enclosing `licet run` may be holding the very seats that this job needs.
-		if deadlock, ok := errors.AsType[*command.Failure](checkSelfDeadlock(ctx, s, c, checkout, nil)); ok {
-			denial.Detail += "\n" + deadlock.Detail
-			denial.Next = deadlock.Next
-			return err
-		}
-	}
 	improveDenial(ctx, s, c, checkout, denial)
 	return seatrequest.ExplainOlderNode(err)
 }
@@ -130,15 +121,6 @@ func (set *seatSet) timeoutError(waitLimit time.Duration) error {
 		humanize.JoinNonEmpty(": ", fmt.Sprint("no seat became free within ", waitLimit), cause.clause))
 }
 
-// explainCheckout asks the cluster which conditions a checkout meets. It omits the job field, which older nodes
-// reject.
-func explainCheckout(
-	ctx context.Context, c *client.Client, checkout apiv1.Checkout,
-) (*client.Answer[apiv1.Explanation], error) {
-	checkout.Job = ""
-	return c.Explain(ctx, checkout)
-}
-
 // obstacle is the reason why a request gets no seat now. The zero value means that a seat is available.
 type obstacle struct {
 	clause  string // without a capital or a full stop
@@ -146,11 +128,14 @@ type obstacle struct {
 }
 
 func whyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (obstacle, error) {
-	explanation, err := explainCheckout(ctx, c, checkout)
+	checkout.Job = "" // older nodes reject it
+	explanation, err := c.Explain(ctx, checkout)
 	if err != nil {
 		return obstacle{}, err
 	}
-	failed := failedConditions(explanation.Value.Conditions)
+	failed := slices.DeleteFunc(explanation.Value.Conditions, func(c apiv1.Condition) bool {
+		return c.Outcome != apiv1.ConditionOutcomeFails
+	})
 	if len(failed) == 0 || failed[0].Detail == "" {
 		return obstacle{}, nil
 	}
@@ -196,12 +181,6 @@ func failedConditionClause(condition apiv1.Condition) string {
 		return fmt.Sprintf("the free seats of pool %s are held for earlier requests", facts["pool"])
 	}
 	return strings.ToLower(condition.Detail[:1]) + trimFullStop(condition.Detail[1:])
-}
-
-func failedConditions(conditions []apiv1.Condition) []apiv1.Condition {
-	return slices.DeleteFunc(conditions, func(c apiv1.Condition) bool {
-		return c.Outcome != apiv1.ConditionOutcomeFails
-	})
 }
 
 func trimFullStop(sentence string) string { return strings.TrimSuffix(sentence, ".") }

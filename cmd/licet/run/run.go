@@ -30,6 +30,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/desktop/enclosing"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -218,7 +219,7 @@ func variablePrefix(product string) string {
 // Each product gets LICET_OF_PRODUCT_*, and the main product also gets LICET_*. LICET_HELD is for nested jobs.
 func (set *seatSet) environ(inherited []string) []string {
 	environ := slices.Clone(inherited)
-	held := set.session.Getenv(heldVariable)
+	held := set.session.Getenv(enclosing.Variable)
 	for _, req := range set.requests {
 		lease := req.initialLease
 		prefix := variablePrefix(req.checkout.Product)
@@ -228,12 +229,12 @@ func (set *seatSet) environ(inherited []string) []string {
 		if req.checkout.Product == set.mainProduct {
 			environ = seatrequest.WithLease(environ, "LICET_", lease)
 		}
-		// Of the borrowed seats, only shared resources can block a nested job.
-		if !lease.Borrow || lease.SeatNumbers != nil {
-			held = humanize.JoinNonEmpty(",", held, formatOuterSeat(lease))
+		if lease.Borrow {
+			lease.Count, lease.Units = req.checkout.Count, 0 // other programs may use the rest of the borrow
 		}
+		held = humanize.JoinNonEmpty(",", held, enclosing.Format(lease))
 	}
-	return append(seatrequest.WithoutVariables(environ, heldVariable+"="), heldVariable+"="+held)
+	return append(seatrequest.WithoutVariables(environ, enclosing.Variable+"="), enclosing.Variable+"="+held)
 }
 
 const maxProducts = 16

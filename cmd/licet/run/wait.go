@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/desktop/enclosing"
 	"github.com/licet/licet/internal/desktop/resume"
 	"github.com/licet/licet/internal/desktop/rig"
 	"github.com/licet/licet/internal/display/noun"
@@ -235,7 +236,7 @@ func (set *seatSet) checkIn(seat *desktop.Seat) error {
 // acquireSeat checks out a seat, and waits in the queue if necessary. It fails if the job would wait for its own
 // seats.
 func (r *requestRunner) acquireSeat(ctx context.Context, checkout apiv1.Checkout) (*desktop.Seat, error) {
-	ctx, abort := context.WithCancelCause(client.WithOutageHandler(ctx, r.set.onOutage))
+	ctx = enclosing.WithOwnLeases(client.WithOutageHandler(ctx, r.set.onOutage), r.set.leases)
 	// If licet is killed, a later job on this host may take over the lease. That job must wait for KillGrace, by when
 	// this job's program has been stopped. With --on-loss warn, the program keeps running, so no job may take over.
 	ctx = resume.WithDelay(ctx, desktop.KillGrace)
@@ -243,16 +244,9 @@ func (r *requestRunner) acquireSeat(ctx context.Context, checkout apiv1.Checkout
 		ctx = resume.WithDelay(ctx, resume.Never)
 	}
 	defer r.stopQueries()
-	var deadlock error
 	onTicket := func(t apiv1.Ticket) {
 		r.request.queuedPool.Store(&t.Pool)
-		if t.State != apiv1.TicketStateWaiting || deadlock != nil {
-			return
-		}
-		// Check this before sending the update, which may make the job release the seats that block it.
-		deadlock = r.set.checkDeadlock(ctx, checkout)
-		if deadlock != nil {
-			abort(deadlock)
+		if t.State != apiv1.TicketStateWaiting {
 			return
 		}
 		r.send(seatUpdate{ticket: &t})
@@ -272,24 +266,10 @@ func (r *requestRunner) acquireSeat(ctx context.Context, checkout apiv1.Checkout
 			seat, err = r.holdSeat(ctx, compatible, onTicket)
 		}
 	}
-	if deadlock != nil {
-		if seat != nil {
-			_ = r.set.checkIn(seat) // checkIn has reported the error
-		}
-		return nil, deadlock
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == client.CodeDeadlock {
+		return nil, command.Failf(command.ExitRefused, e.Next, "%s", e.Detail) // scripts know it as "refused"
 	}
 	return seat, err
-}
-
-// checkDeadlock is checkSelfDeadlock with the job's current leases.
-func (set *seatSet) checkDeadlock(ctx context.Context, checkout apiv1.Checkout) error {
-	own := set.leases()
-	err := checkSelfDeadlock(ctx, set.session, set.client, checkout, own)
-	if len(set.leases()) < len(own) {
-		// The job has released seats during the check, so the check may have mistaken another job's seats for its own.
-		return nil
-	}
-	return err
 }
 
 // holdSeat checks out a seat. On a desktop, it prefers a seat that is already borrowed.
@@ -305,16 +285,12 @@ func (r *requestRunner) holdSeat(
 		return &desktop.Seat{Seat: seat}, nil
 	}
 	request := desktop.Request{Checkout: checkout, Cluster: r.set.cluster, NoConnectionFile: isOffline(s)}
-	// An enclosing job would never free the borrowed seat, so don't wait for it.
-	holdsProduct := func(o outerSeat) bool { return o.product == checkout.Product && processExists(o.pid) }
-	if !slices.ContainsFunc(parseOuterSeats(s), holdsProduct) {
-		request.OnBorrowBusy = func() {
-			if r.printedPosition == "" { // a borrowed seat has no queue, so say this only once
-				r.printedPosition = "borrowed"
-				s.Note("waiting for your borrowed seat of %s, which another job is using", checkout.Product)
-			}
-			r.send(seatUpdate{ticket: new(apiv1.Ticket)}) // an empty ticket just means "waiting"
+	request.OnBorrowBusy = func() {
+		if r.printedPosition == "" { // a borrowed seat has no queue, so say this only once
+			r.printedPosition = "borrowed"
+			s.Note("waiting for your borrowed seat of %s, which another job is using", checkout.Product)
 		}
+		r.send(seatUpdate{ticket: new(apiv1.Ticket)}) // an empty ticket just means "waiting"
 	}
 	return desktop.Open(s.Getenv).Take(ctx, c, request, onTicket)
 }
@@ -337,7 +313,7 @@ func (set *seatSet) leases() (list []apiv1.Lease) {
 }
 
 const (
-	// queryTimeout limits the queries about a wait. Nothing keeps the ticket alive during the check for a deadlock.
+	// queryTimeout limits the queries about a wait.
 	queryTimeout = 5 * time.Second
 	// holdersInterval is the minimum time between two queries for who holds the seats. Each ticket ahead adds
 	// holdersDelay, so that a long queue sends hardly more queries than a short one.
@@ -460,7 +436,7 @@ func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checko
 			continue
 		case l.Product != checkout.Product:
 			otherProducts = append(otherProducts, l)
-		case checkout.Seat == "" || slices.Contains(resourcesOf(l), checkout.Seat):
+		case checkout.Seat == "" || slices.Contains(rig.NumbersAndNames(l), checkout.Seat):
 			sameProduct = append(sameProduct, l)
 		}
 	}

@@ -29,6 +29,16 @@ func ResourcesOf(l apiv1.Lease) (seats []apiv1.LentSeat) {
 // Name returns a shared resource's name, or its number if it has none.
 func Name(seat apiv1.LentSeat) string { return cmp.Or(seat.Name, fmt.Sprint(seat.Number)) }
 
+// NumbersAndNames returns all that a request can call a lease's shared resources.
+func NumbersAndNames(l apiv1.Lease) []string {
+	var numbers, names []string
+	for _, seat := range ResourcesOf(l) {
+		numbers = append(numbers, fmt.Sprint(seat.Number))
+		names = append(names, Name(seat))
+	}
+	return append(numbers, names...)
+}
+
 // RequestSame returns the request for the seats of an earlier lease. A request can name only one resource, so for a
 // lease with several it only selects the pool. Use CheckSame on the new lease.
 func RequestSame(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {

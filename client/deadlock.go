@@ -1,38 +1,69 @@
-package run
+package client
 
 import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
+	"net/http"
 	"slices"
-	"strings"
-	"syscall"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/client"
-	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/desktop/enclosing"
 )
 
 // A job would wait forever if it needs seats that it holds itself, or that an enclosing `licet run` holds. For example,
-// a script runs with a pool's only seat, and calls `licet run` for that pool.
+// a script runs with a pool's only seat, and starts a program that checks out a seat from that pool.
 //
-// "Own" seats are those that this job has already got, and "outer" seats are those of the enclosing jobs. A weight is
-// how much of a pool a lease takes: its seats, or its units if the pool's products draw on a common supply of units.
+// "Own" seats are those that this job has already got, and "outer" seats are those of the enclosing jobs. Both are
+// measured by enclosing.Weight.
 
-// checkSelfDeadlock returns an error if a request can only be served with seats that this job or an enclosing one
+// deadlockCheckTimeout is short, because nothing keeps the ticket alive during the check.
+const deadlockCheckTimeout = 5 * time.Second
+
+// ExplainDeadlock reports whether a checkout was denied because an enclosing `licet run` holds the seats that it needs.
+// If so, it adds that reason to the *Error in err, once. Hold calls it for you.
+func (c *Client) ExplainDeadlock(ctx context.Context, checkout apiv1.Checkout, err error) bool {
+	denial, ok := errors.AsType[*Error](err)
+	if !ok || denial.Status != http.StatusConflict {
+		return false
+	}
+	if denial.Code == CodeDeadlock || CodeOf(denial.cause) == CodeDeadlock {
+		return true
+	}
+
+	deadlock := c.findDeadlock(ctx, checkout, nil)
+	if deadlock != nil {
+		denial.Detail += " " + deadlock.Detail
+		denial.Next, denial.userAdvice, denial.cause = deadlock.Next, deadlock.userAdvice, deadlock
+	}
+	return deadlock != nil
+}
+
+// checkDeadlock fails if the ticket of a new Seat would wait forever.
+func (w *ticketWaiter) checkDeadlock(ctx context.Context) error {
+	if w.client.newSeatResume == nil || w.ticket.State != apiv1.TicketStateWaiting {
+		return nil
+	}
+	own := enclosing.OwnLeases(ctx)
+	deadlock := w.client.findDeadlock(ctx, w.checkout, own)
+	// If the job has released seats during the check, the check may have mistaken another job's seats for its own.
+	if deadlock == nil || len(enclosing.OwnLeases(ctx)) < len(own) {
+		return nil
+	}
+	return deadlock
+}
+
+// findDeadlock returns an error if a request can only be served with seats that this job or an enclosing one
 // holds. If the cluster doesn't respond, it returns nil, and the job keeps waiting.
-func checkSelfDeadlock(
-	ctx context.Context, s *command.Session, c *client.Client, checkout apiv1.Checkout, ownLeases []apiv1.Lease,
-) error {
-	ctx, cancel := context.WithTimeout(ctx, queryTimeout)
+func (c *Client) findDeadlock(ctx context.Context, checkout apiv1.Checkout, ownLeases []apiv1.Lease) *Error {
+	ctx, cancel := context.WithTimeout(ctx, deadlockCheckTimeout)
 	defer cancel()
-	outer := slices.DeleteFunc(parseOuterSeats(s), func(o outerSeat) bool { return !o.isHeld(ctx, c) })
+	outer := slices.DeleteFunc(enclosing.Seats(), func(o enclosing.Seat) bool { return !c.isHeld(ctx, o) })
 	check := deadlockCheck{client: c, checkout: checkout, outer: outer, ownLeases: ownLeases}
 	for _, l := range ownLeases {
 		if l.Pool == checkout.Pool && l.Product != checkout.Product {
-			check.ownWeight += weightOfLease(l)
+			check.ownWeight += enclosing.Weight(l)
 		}
 	}
 	holdsUnits := slices.ContainsFunc(ownLeases, func(l apiv1.Lease) bool { return l.Units > 0 })
@@ -40,7 +71,8 @@ func checkSelfDeadlock(
 		return nil // nothing that is held could be in the way
 	}
 	// Ask the cluster which conditions the checkout fails, in each pool that could serve it.
-	explanation, err := explainCheckout(ctx, c, checkout)
+	checkout.Job = "" // older nodes reject it
+	explanation, err := c.Explain(ctx, checkout)
 	if err != nil {
 		return nil // the check runs again with the ticket's next update
 	}
@@ -53,9 +85,9 @@ func checkSelfDeadlock(
 
 // deadlockCheck checks a request against the seats that can't be released while the request waits.
 type deadlockCheck struct {
-	client   *client.Client
+	client   *Client
 	checkout apiv1.Checkout
-	outer    []outerSeat
+	outer    []enclosing.Seat
 	// ownWeight is the weight of the other products that this job holds in the request's pool.
 	ownWeight uint64
 	// ownLeases are all leases of this job, in any pool.
@@ -63,12 +95,14 @@ type deadlockCheck struct {
 }
 
 // checkPools returns an error if every pool in which the request could wait has a condition that will never be met.
-func (check deadlockCheck) checkPools(ctx context.Context, answers []apiv1.PoolAnswer) error {
+func (check deadlockCheck) checkPools(ctx context.Context, answers []apiv1.PoolAnswer) *Error {
 	causesWait := []string{"limit", "seats", "queue"}
 	deniesOutright := func(condition apiv1.Condition) bool { return !slices.Contains(causesWait, condition.Name) }
 	blockedPool := ""
 	for _, answer := range answers {
-		failed := failedConditions(answer.Conditions)
+		failed := slices.DeleteFunc(answer.Conditions, func(c apiv1.Condition) bool {
+			return c.Outcome != apiv1.ConditionOutcomeFails
+		})
 		if slices.ContainsFunc(failed, deniesOutright) {
 			continue // that pool would not serve it anyway
 		}
@@ -82,16 +116,21 @@ func (check deadlockCheck) checkPools(ctx context.Context, answers []apiv1.PoolA
 	case blockedPool == "":
 		return nil
 	case len(check.outer) == 0:
-		return command.Failf(command.ExitRefused,
-			"Ask for fewer seats, or ask the operator for a larger pool or a higher limit.",
-			"pool %s, or what it allows you, is too small for %s together with the job's other seats",
-			blockedPool, check.checkout.Product)
+		return &Error{
+			Code: CodeDeadlock, Status: http.StatusConflict,
+			Detail: fmt.Sprintf("The pool %s, or what it allows you, is too small for %s together with "+
+				"the job's other seats.", blockedPool, check.checkout.Product),
+			Next: "Ask for fewer seats, or ask the operator for a larger pool or a higher limit.",
+		}
 	}
-	return command.Failf(command.ExitRefused,
-		"To use the outer job's seat, start the program without a second licet run. If it needs more seats, "+
+	return &Error{
+		Code: CodeDeadlock, Status: http.StatusConflict,
+		Detail: "This program would wait forever: it runs inside a job that already holds the seats it needs " +
+			"from pool " + blockedPool + ".",
+		Next: "To use the outer job's seat, start the program without a second licet run. If it needs more seats, " +
 			"add --count or --also to the outer licet run.",
-		"this command would wait forever: it runs inside a job that already holds the seats it needs from pool %s",
-		blockedPool)
+		userAdvice: "Start the program without licet run, because it checks out its own seat.",
+	}
 }
 
 // anyPool and anyProduct are wildcards for outerWeight.
@@ -100,8 +139,8 @@ const anyPool, anyProduct = "", ""
 // outerWeight adds up the outer seats of a pool and a product.
 func (check deadlockCheck) outerWeight(pool, product string) (sum uint64) {
 	for _, o := range check.outer {
-		if (pool == anyPool || o.pool == pool) && (product == anyProduct || o.product == product) {
-			sum += o.weight
+		if (pool == anyPool || o.Pool == pool) && (product == anyProduct || o.Product == product) {
+			sum += o.Weight
 		}
 	}
 	return sum
@@ -113,8 +152,8 @@ func (check deadlockCheck) failsForever(ctx context.Context, pool string, condit
 	lacksCapacity := condition.Code == apiv1.CodePoolFull || condition.Code == apiv1.CodeLimitReached
 	if check.checkout.Seat != "" && !lacksCapacity {
 		// The request waits for one particular resource, which an enclosing job may hold.
-		return slices.ContainsFunc(check.outer, func(o outerSeat) bool {
-			return o.pool == pool && strings.Contains(o.resourceNames, "/"+check.checkout.Seat+"/")
+		return slices.ContainsFunc(check.outer, func(o enclosing.Seat) bool {
+			return o.Pool == pool && o.HasResource(check.checkout.Seat)
 		})
 	}
 	return check.blockedByOwnSeats(ctx, pool, condition) || check.blockedByOuterSeats(ctx, pool, condition)
@@ -160,73 +199,19 @@ func (check deadlockCheck) requestedWeight(condition apiv1.Condition) uint64 {
 	return max(numericFact(condition, "asked"), seats*unitsPerSeat)
 }
 
-const (
-	// heldVariable tells a nested `licet run` which seats the enclosing jobs hold. It is a comma-separated list of
-	// outerSeat values in heldFormat.
-	heldVariable = "LICET_HELD"
-	heldFormat   = "%d %d %s %s %d %s"
-	// maxOuterSeats is how many entries licet reads.
-	maxOuterSeats = 64
-)
-
-// outerSeat is a lease of an enclosing job. It can't be released while this job waits.
-type outerSeat struct {
-	// pid is the process of the `licet run` that holds the lease.
-	pid           int
-	leaseID       uint64
-	pool, product string
-	weight        uint64
-	// resourceNames lists the numbers and names of the lease's shared resources between slashes, as in "/2/rig-b/".
-	resourceNames string
-}
-
-// formatOuterSeat returns the entry of heldVariable for a lease of this job.
-func formatOuterSeat(l apiv1.Lease) string {
-	names := "/" + strings.Join(resourcesOf(l), "/") + "/"
-	return fmt.Sprintf(heldFormat, os.Getpid(), l.ID, l.Pool, l.Product, weightOfLease(l), names)
-}
-
-// resourcesOf returns the numbers and names of a lease's shared resources.
-func resourcesOf(l apiv1.Lease) []string {
-	return strings.Split(noun.SeatNumbers(l)+","+noun.SeatNames(l), ",")
-}
-
-func weightOfLease(l apiv1.Lease) uint64 { return max(l.Count, l.Units, 1) }
-
-func parseOuterSeats(s *command.Session) (list []outerSeat) {
-	entries := strings.Split(s.Getenv(heldVariable), ",")
-	for _, entry := range entries[max(0, len(entries)-maxOuterSeats):] {
-		var o outerSeat
-		_, err := fmt.Sscanf(entry, heldFormat, &o.pid, &o.leaseID, &o.pool, &o.product, &o.weight, &o.resourceNames)
-		if err == nil {
-			list = append(list, o)
-		}
-	}
-	return list
-}
-
 // isHeld reports whether the enclosing job still holds the seat in this cluster. The environment can also name a seat
 // of another cluster, or of a job that has ended and left a background process behind.
-func (o outerSeat) isHeld(ctx context.Context, c *client.Client) bool {
-	lease, err := c.Lease(ctx, o.leaseID)
-	switch client.CodeOf(err) {
+func (c *Client) isHeld(ctx context.Context, o enclosing.Seat) bool {
+	lease, err := c.Lease(ctx, o.LeaseID)
+	switch CodeOf(err) {
 	case "": // success, or an error that has no code
-		return err == nil && lease.Value.Pool == o.pool && lease.Value.Product == o.product
+		return err == nil && lease.Value.Pool == o.Pool && lease.Value.Product == o.Product
 	case apiv1.CodeLeaseEnded:
 		// A job that was suspended gets a new lease, so it holds the seat as long as its process exists.
-		return processExists(o.pid)
+		return o.JobRuns()
 	}
 	// The cluster responds with "forbidden" only for a lease that exists, so that error shows that the seat is held.
-	return client.CodeOf(err) == apiv1.CodeForbidden
-}
-
-func processExists(pid int) bool {
-	p, err := os.FindProcess(pid)
-	if err != nil || pid <= 0 {
-		return false
-	}
-	defer func() { _ = p.Release() }() // it was only looked at
-	return !errors.Is(p.Signal(syscall.Signal(0)), os.ErrProcessDone)
+	return CodeOf(err) == apiv1.CodeForbidden
 }
 
 // blockedByOwnSeats reports whether a limit, a reservation or a contract's units leave no room for the request beside
