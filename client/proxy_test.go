@@ -50,6 +50,46 @@ func TestProxyThatRejectsAPasswordIsAskedOnce(t *testing.T) {
 	}
 }
 
+func TestSeatTriesARejectedPasswordBeforeItIsLost(t *testing.T) {
+	t.Parallel()
+	var renewals atomic.Int32
+	renewed := make(chan struct{})
+	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		if !strings.HasSuffix(r.URL.Path, "/renew") {
+			fmt.Fprint(w, `{"lease":{"id":1,"pool":"p","product":"cad","count":1,"ttl":6,"handle":"h"}}`)
+			return
+		}
+		switch renewals.Add(1) {
+		case 1:
+			w.WriteHeader(http.StatusProxyAuthRequired)
+		case 2:
+			close(renewed)
+		}
+		fmt.Fprint(w, `{"ttl":6}`)
+	}))
+	defer proxy.Close()
+	c, err := New(Options{
+		Endpoints: []string{"http://lyon.test"}, Proxy: "ann:new@" + proxy.Listener.Addr().String(),
+		ResumeDir: t.TempDir(),
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+	seat, err := c.Hold(t.Context(), apiv1.Checkout{Product: "cad", User: "ann", Client: "ws-1"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer seat.Close()
+
+	select {
+	case <-renewed:
+	case <-seat.Lost():
+		t.Errorf("the seat was lost after %d renewals: %v", renewals.Load(), seat.Err())
+	}
+}
+
 func TestInspectionWithoutAProxyIsNamed(t *testing.T) {
 	options := namedNode(t, httptest.NewTLSServer, "lyon.example.com")
 	options.CA, options.Proxy = nil, "direct"

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection/proxy"
 )
 
 // This part keeps a Seat's lease alive. Each renewal moves the deadline, at which the program must stop using the seat.
@@ -200,6 +201,9 @@ func (s *Seat) startRenewal(now time.Duration, results chan<- renewalResult) {
 		s.renewalID = newRequestID()
 		s.renewalSentAt = now
 		s.idle.reportedIdleTime = min(s.idleTime(), maxIdleTime)
+	}
+	if s.deadline-now <= s.client.attemptTimeout+maxBackOff {
+		proxy.RetryPasswords() // the next renewal may come too late
 	}
 	ctx := WithRequestID(s.leaseCtx, s.renewalID)
 	// The node may delay a healthy seat's renewal, to batch it with others, if the delay is a small part of the attempt

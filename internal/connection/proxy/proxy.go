@@ -84,6 +84,23 @@ type choice struct {
 
 type routeKey struct{}
 
+func routeOf(ctx context.Context) Route {
+	route, _ := ctx.Value(routeKey{}).(Route)
+	return route
+}
+
+// recordResponse notes the proxy's response, and returns its *Error if it is a rejection.
+func (r Route) recordResponse(response *http.Response, rejected bool) error {
+	if !rejected {
+		r.password().record(nil)
+		return nil
+	}
+	rejection := newRejection(response)
+	rejection.route = r
+	r.password().record(rejection)
+	return rejection
+}
+
 // NewTransport makes base use proxies. setting is that of a connection file. base must have a DialContext.
 func NewTransport(base *http.Transport, setting string) (*Transport, error) {
 	address, err := Parse(setting)
@@ -94,15 +111,17 @@ func NewTransport(base *http.Transport, setting string) (*Transport, error) {
 	if setting != "" {
 		t.fixed = &Route{address, fromFile}
 	}
-	base.Proxy = func(r *http.Request) (*url.URL, error) {
-		route, _ := r.Context().Value(routeKey{}).(Route)
-		return route.proxy, nil
-	}
-	base.OnProxyConnectResponse = func(_ context.Context, _ *url.URL, _ *http.Request, r *http.Response) error {
-		if r.StatusCode == http.StatusOK {
-			return nil
+	base.Proxy = func(r *http.Request) (*url.URL, error) { return routeOf(r.Context()).proxy, nil }
+	// Only a new connection needs the password, so a tunnel that is open keeps working after a rejection.
+	dial := base.DialContext
+	base.DialContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		if err := routeOf(ctx).password().admit(ctx); err != nil {
+			return nil, err
 		}
-		return newRejection(r)
+		return dial(ctx, network, address)
+	}
+	base.OnProxyConnectResponse = func(ctx context.Context, _ *url.URL, _ *http.Request, r *http.Response) error {
+		return routeOf(ctx).recordResponse(r, r.StatusCode != http.StatusOK)
 	}
 	return t, nil
 }
@@ -122,7 +141,13 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := t.Transport.RoundTrip(r)
 	if err == nil && route.proxy != nil && isRejection(response) {
 		_ = response.Body.Close()
-		response, err = nil, newRejection(response)
+		response, err = nil, route.recordResponse(response, true)
+		t.CloseIdleConnections() // without a tunnel, their next requests would have the password again
+	} else if err == nil && r.URL.Scheme == "http" {
+		route.password().record(nil)
+	}
+	if err != nil && strings.HasSuffix(err.Error(), socksRejection) {
+		err = route.recordResponse(&http.Response{StatusCode: http.StatusProxyAuthRequired}, true)
 	}
 	t.used.Store(r.URL.Host, choice{route, err == nil})
 	if err == nil || route.proxy == nil {
@@ -135,6 +160,9 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	failure.route = route
 	return nil, failure
 }
+
+// socksRejection ends the error for a wrong SOCKS password, for which package http has no type.
+const socksRejection = "username/password authentication failed"
 
 // isRejection reports whether a proxy has answered a request instead of forwarding it. Without TLS there is no CONNECT
 // request that it could reject.
