@@ -29,7 +29,7 @@ require (
 	github.com/hashicorp/raft v1.7.3 // consensus: log, elections, snapshots, members; pinned: v1.8.0 needs a go-metrics without a package that raft-boltdb v2.3.1 imports
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1 // the log and raft's vote on disk; pinned with raft
 	github.com/klauspost/compress v1.20.1 // packed files of the audit trail, by its zstd alone, which reports read several times faster than gzip
-	github.com/mattn/go-ieproxy v0.0.12 // Windows' proxy settings, including setup scripts and automatic detection
+	github.com/mattn/go-ieproxy v0.0.12 // Windows' proxy settings, which it keeps in several places
 	github.com/oklog/ulid/v2 v2.1.2 // ids of requests
 	github.com/planetscale/vtprotobuf v0.6.1-0.20240319094008-0393e58bdf10 // protobuf without reflection, which was most of the cost of a write
 	github.com/prometheus/client_golang v1.25.0 // metrics

@@ -5,6 +5,8 @@ package e2e
 import (
 	"encoding/binary"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -86,14 +88,20 @@ func (o *languageOffice) useProxyOfWindows(t *testing.T) {
 	}
 	proxy := startGoProxy(x, proxyOpen)
 	windows, used := o.languages[len(o.languages)-1], "through the proxy "+proxy+" (from the Windows settings)."
-	for _, tt := range []struct{ proxy, bypass, node, wanted string }{
-		{"https=" + proxy, "<-loopback>", loopback(ports.ports[0]), used},
-		{proxy, "<-loopback>;127.*", loopback(ports.ports[0]), "No proxy was used."},
-		{proxy, "<-loopback>", x.root.address, "The node is ready.\n"},
+	script := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		// Wine passes on only the first proxy of a list.
+		fmt.Fprintf(w, `function FindProxyForURL(url, host) { return "PROXY %s; DIRECT"; }`, proxy)
+	}))
+	defer script.Close()
+	for _, tt := range []struct{ proxy, bypass, script, node, wanted string }{
+		{proxy, "*", script.URL + "/proxy.pac", loopback(ports.ports[0]), used},
+		{"https=" + proxy, "<-loopback>", "", loopback(ports.ports[0]), used},
+		{proxy, "<-loopback>;127.*", "", loopback(ports.ports[0]), "No proxy was used."},
+		{proxy, "<-loopback>", "", x.root.address, "The node is ready.\n"},
 	} {
-		// The registry's value has a version, a counter, the mode "manual", and three texts with their lengths.
-		value := []byte{0x46, 0, 0, 0, 1, 0, 0, 0, 3, 0, 0, 0}
-		for _, text := range []string{tt.proxy, tt.bypass, ""} {
+		// The registry's value has a version, a counter, the mode "manual or script", and three counted texts.
+		value := []byte{0x46, 0, 0, 0, 1, 0, 0, 0, 7, 0, 0, 0}
+		for _, text := range []string{tt.proxy, tt.bypass, tt.script} {
 			value = append(binary.LittleEndian.AppendUint32(value, uint32(len(text))), text...)
 		}
 		said := o.shell(t, x.dir, `

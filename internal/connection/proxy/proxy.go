@@ -70,8 +70,8 @@ type Transport struct {
 	*http.Transport
 	// fixed is the route that the connection file demands, or nil.
 	fixed *Route
-	// system returns the system's proxy for a URL, and may take seconds. It is nil if the system has no such setting.
-	system func(*url.URL) *url.URL
+	// system returns the system's proxies for a URL, and may take seconds. It is nil without such a setting.
+	system func(*url.URL) []*url.URL
 	// used maps the host and port of each node to its latest choice, and lookups to a call of system that is under way.
 	used, lookups sync.Map
 }
@@ -107,7 +107,7 @@ func NewTransport(base *http.Transport, setting string) (*Transport, error) {
 	if err != nil {
 		return nil, err
 	}
-	t := &Transport{Transport: base, system: systemProxy}
+	t := &Transport{Transport: base, system: systemProxies}
 	if setting != "" {
 		t.fixed = &Route{address, fromFile}
 	}
@@ -240,7 +240,7 @@ func isExempt(target *url.URL) bool {
 	})
 }
 
-// directWait is how long a direct connection may take before the system's proxy is used instead.
+// directWait is how long a connection to a node or a proxy may take before the system's next proxy is used instead.
 const directWait = time.Second
 
 // directOrSystem returns the system's proxy only if the node can't be reached directly. That proxy is meant for the
@@ -250,31 +250,62 @@ func (t *Transport) directOrSystem(ctx context.Context, target *url.URL) Route {
 	if trace := httptrace.ContextClientTrace(ctx); trace != nil && trace.GetConn != nil {
 		trace.GetConn(address) // tells the caller that a request which ends here was never sent
 	}
-	probe, stop := context.WithTimeout(ctx, directWait)
+	probe, stop := context.WithCancel(ctx)
 	defer stop()
 	// A slow setup script may outlast this request. The next one then waits for the same lookup.
-	stored, _ := t.lookups.LoadOrStore(address, sync.OnceValue(func() *url.URL { return t.system(target) }))
-	found := make(chan *url.URL, 1)
+	stored, _ := t.lookups.LoadOrStore(address, sync.OnceValue(func() []*url.URL { return t.system(target) }))
+	found := make(chan []*url.URL, 1)
 	go func() {
-		proxy := stored.(func() *url.URL)()
-		found <- proxy
-		if proxy == nil {
+		proxies := stored.(func() []*url.URL)()
+		found <- proxies
+		if proxies == nil {
 			stop()
 		}
 	}()
 	var route Route
-	if conn, err := t.DialContext(probe, "tcp", address); err == nil {
-		_ = conn.Close()
-	} else {
+	if !t.connects(probe, address) {
 		select {
-		case proxy := <-found:
-			route = Route{proxy, fromSystem}
+		case proxies := <-found:
+			route = Route{t.nextProxy(ctx, proxies, t.latest(target.Host).proxy), fromSystem}
 		case <-ctx.Done():
 			return Route{}
 		}
 	}
 	t.lookups.Delete(address)
 	return route
+}
+
+func (t *Transport) connects(ctx context.Context, address string) bool {
+	ctx, stop := context.WithTimeout(ctx, directWait)
+	defer stop()
+	conn, err := t.DialContext(ctx, "tcp", address)
+	if err == nil {
+		_ = conn.Close()
+	}
+	return err == nil
+}
+
+// nextProxy returns the first proxy that accepts a connection. It begins after the one that has just failed, if any, so
+// that each gets its turn. If all are slow or down, it returns the one with which it began.
+func (t *Transport) nextProxy(ctx context.Context, proxies []*url.URL, failed *url.URL) *url.URL {
+	if len(proxies) == 0 {
+		return nil
+	}
+	next := 1 + slices.IndexFunc(proxies, func(p *url.URL) bool { return failed != nil && p.Host == failed.Host })
+	proxies = slices.Concat(proxies[next:], proxies[:next])
+	return proxies[max(0, slices.IndexFunc(proxies, func(p *url.URL) bool {
+		return len(proxies) == 1 || t.connects(ctx, net.JoinHostPort(p.Hostname(), cmp.Or(p.Port(), "80")))
+	}))]
+}
+
+// parseList reads a list of proxies from Windows, and skips malformed addresses.
+func parseList(list string) (proxies []*url.URL) {
+	for address := range strings.FieldsSeq(strings.ReplaceAll(list, ";", " ")) {
+		if proxy, _ := Parse(address); proxy != nil {
+			proxies = append(proxies, proxy)
+		}
+	}
+	return proxies
 }
 
 // bypasses reports whether Windows' list of exceptions has a host. Its entries may have wildcards, and <local> stands

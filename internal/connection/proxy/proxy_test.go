@@ -74,7 +74,7 @@ func newDesktop(t *testing.T, startNode func(http.Handler) *httptest.Server) *de
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}
 	d.Transport, _ = NewTransport(base, "")
-	d.system = func(*url.URL) *url.URL { return &url.URL{Scheme: "http", Host: proxy.Listener.Addr().String()} }
+	d.system = func(*url.URL) []*url.URL { return parseList(proxy.URL) }
 	return d
 }
 
@@ -109,9 +109,22 @@ func TestSystemProxyIsOnlyForNodesOutOfReach(t *testing.T) {
 	}
 }
 
+func TestEachProxyOfASetupScriptIsTried(t *testing.T) {
+	d := newDesktop(t, httptest.NewTLSServer)
+	d.firewall.Store(new(refuse))
+	down := d.node.Listener.Addr().String()
+	second, third := d.system(nil)[0].Host, newDesktop(t, httptest.NewServer).system(nil)[0].Host
+	d.system = func(*url.URL) []*url.URL { return parseList(down + ";" + second + "; :1 " + third) }
+	for _, want := range []string{second, third, second} {
+		if err := d.get(t.Context()); err == nil || !strings.Contains(err.Error(), want+" (from") {
+			t.Errorf("got %v, want a denial by %s", err, want)
+		}
+	}
+}
+
 func TestSlowDetectionDelaysNoDirectConnection(t *testing.T) {
 	d := newDesktop(t, httptest.NewTLSServer)
-	d.system = func(*url.URL) *url.URL {
+	d.system = func(*url.URL) []*url.URL {
 		<-t.Context().Done()
 		return nil
 	}
@@ -126,7 +139,7 @@ func TestSlowDetectionServesTheNextRequest(t *testing.T) {
 	first, timeOut := context.WithCancel(t.Context())
 	var lookups atomic.Int32
 	proxy, detected := d.system(nil), make(chan struct{})
-	d.system = func(*url.URL) *url.URL {
+	d.system = func(*url.URL) []*url.URL {
 		lookups.Add(1)
 		timeOut()
 		<-detected
@@ -156,7 +169,7 @@ func TestWithoutTLS(t *testing.T) {
 	if err := d.get(t.Context()); err == nil || errors.As(err, new(*Error)) {
 		t.Errorf("got %v; want no request to the system's proxy, which would see the token", err)
 	}
-	d.fixed = &Route{d.system(nil), fromFile}
+	d.fixed = &Route{d.system(nil)[0], fromFile}
 	if e, ok := errors.AsType[*Error](d.get(t.Context())); !ok || !e.Rejected() || !e.Final() {
 		t.Errorf("got %v; want a final rejection by the file's proxy", e)
 	}

@@ -4,4 +4,4 @@ package proxy
 
 import "net/url"
 
-var systemProxy func(*url.URL) *url.URL
+var systemProxies func(*url.URL) []*url.URL
