@@ -1,9 +1,13 @@
 package desktop
 
 import (
+	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"os"
+	"strings"
 	"testing"
 
 	"github.com/licet/licet/client"
@@ -26,5 +30,54 @@ func TestReturnReportsAnUnreachableServer(t *testing.T) {
 	_, err = Store{t.TempDir()}.Return(t.Context(), c, beOn(t, "one", "laptop"))
 	if code := client.CodeOf(err); code != client.CodeUnreachable {
 		t.Errorf("the code is %q, want %q: %v", code, client.CodeUnreachable, err)
+	}
+}
+
+// K11: another login has activated the machine, and this one can't store its copy of the seat.
+func TestUnwritableStoreIsNotASeatShortage(t *testing.T) {
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		body, _ := io.ReadAll(r.Body)
+		w.Header().Set("Content-Type", "application/json")
+		switch {
+		case r.URL.Query().Has("dry_run"):
+			fmt.Fprint(w, `{"lease":{"pool":"p","product":"cad","count":1,"replaced":7}}`)
+		case strings.Contains(string(body), `"queue":true`):
+			fmt.Fprint(w, `{"ticket":{"id":1,"state":"waiting","handle":"h","ticket_ttl":30}}`)
+		default:
+			if r.Method == http.MethodGet && strings.HasPrefix(r.URL.Path, "/v1/tickets") {
+				t.Error("the program waits for its own machine's seat")
+			}
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(http.StatusConflict)
+			fmt.Fprint(w, `{"code":"pool_full","detail":"No."}`)
+		}
+	}))
+	defer node.Close()
+	c, err := client.New(client.Options{Endpoints: []string{node.URL}, ResumeDir: t.TempDir()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	r := beOn(t, "one", "lab-01")
+	for _, r.Checkout.Queue = range []bool{false, true} {
+		if _, err := (Store{os.DevNull + "/seats"}).Take(t.Context(), c, r); client.CodeOf(err) != CodeStorage {
+			t.Errorf("with Queue %t: %v; want the code %s", r.Checkout.Queue, err, CodeStorage)
+		}
+	}
+}
+
+func TestOnlyAnUnreachableServerIsBlamedOnTheNetwork(t *testing.T) {
+	_, noFile := Store{}.checkout(t.Context(), nil, Request{NoConnectionFile: true})
+	for want, cause := range map[string]error{
+		"VPN":             &client.Error{Code: client.CodeUnreachable},
+		"connection file": noFile,
+		"home directory":  storageError(os.ErrPermission),
+		"key":             client.CheckLicenseKey("ABC"),
+	} {
+		e, _ := errors.AsType[*client.Error](AddBorrowProblem(cause, errors.New("seat has expired")))
+		if !strings.Contains(e.Advice(), want) || !strings.Contains(e.Detail, "expired") {
+			t.Errorf("got %q and %q, want the expiry, and advice about the %s", e.Detail, e.Advice(), want)
+		}
 	}
 }

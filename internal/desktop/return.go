@@ -302,10 +302,11 @@ func (r Request) forEntry(e Entry) Request {
 func (s Store) takeOrRecover(ctx context.Context, c *client.Client, r Request) (*Seat, error) {
 	queueCtx, leaveQueue := context.WithCancel(ctx)
 	var tried, recovered bool
+	var recoveryErr error
 	recoverOnce := func() {
 		if !tried {
 			tried = true
-			recovered, _ = s.recoverBorrow(ctx, c, r, 0) // on failure, the request waits or is denied as usual
+			recovered, recoveryErr = s.recoverBorrow(ctx, c, r, 0)
 		}
 	}
 	// If the request has to wait, look for a missing borrow, and stop waiting if there is one.
@@ -313,7 +314,7 @@ func (s Store) takeOrRecover(ctx context.Context, c *client.Client, r Request) (
 		if t.State == apiv1.TicketStateWaiting {
 			recoverOnce()
 		}
-		if recovered {
+		if recovered || hasCode(recoveryErr, CodeStorage) {
 			leaveQueue()
 			return
 		}
@@ -342,6 +343,9 @@ func (s Store) takeOrRecover(ctx context.Context, c *client.Client, r Request) (
 	}
 	if recovered {
 		return s.acquireSeat(ctx, c, r) // this time, it finds the borrow in the store
+	}
+	if hasCode(recoveryErr, CodeStorage) {
+		return nil, recoveryErr // this machine has a seat, so no shortage is to blame
 	}
 	return nil, err
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/desktop/enclosing"
 	"github.com/licet/licet/internal/desktop/resume"
 	"github.com/licet/licet/internal/system/pace"
@@ -98,7 +99,7 @@ func isTemporary(err error) bool {
 // replaces the old one. Renewing the old lease would be unsafe, because the user can edit the store.
 func (s Store) checkout(ctx context.Context, c *client.Client, r Request) (*client.Seat, error) {
 	if r.NoConnectionFile {
-		return nil, &client.Error{Code: client.CodeUnreachable, Detail: "This computer has no connection file."}
+		return nil, NoConnectionError(connection.ErrNone)
 	}
 	var seat *client.Seat
 	replace := func() (err error) {
@@ -295,7 +296,8 @@ func AddBorrowProblem(err, borrowErr error) error {
 		return err
 	}
 	reason := strings.ReplaceAll(borrowErr.Error(), "\n", "; ") + "."
-	if !IsUnanswered(err) || errors.Is(borrowErr, client.ErrOtherUser) {
+	if !IsUnanswered(err) || hasCode(err, CodeStorage, client.CodeKeyMistyped) ||
+		errors.Is(borrowErr, client.ErrOtherUser) {
 		e.Detail += " Also, the " + reason
 		return err
 	}
@@ -309,6 +311,9 @@ func AddBorrowProblem(err, borrowErr error) error {
 		next = "Close another program that uses it, and try again."
 	case errors.Is(borrowErr, errBorrowBusy):
 		next = "Try again when that job has finished."
+	case e.Code == CodeNoConnection:
+		reason += " " + e.Detail
+		next = e.Next
 	}
 	return &client.Error{
 		Code:   CodeBorrowUnusable,

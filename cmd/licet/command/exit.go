@@ -87,7 +87,8 @@ func exitCode(e *client.Error) int {
 	switch e.Code {
 	case apiv1.CodeOutcomeUnknown:
 		return ExitOutcomeUnknown
-	case client.CodeUnreachable, client.CodeUntrusted, client.CodeBadAnswer, apiv1.CodeTimeout, apiv1.CodeIndexTimeout:
+	case client.CodeUnreachable, client.CodeUntrusted, client.CodeBadAnswer, apiv1.CodeTimeout, apiv1.CodeIndexTimeout,
+		desktop.CodeNoConnection:
 		return ExitUnreachable
 	case apiv1.CodeBadRequest, apiv1.CodeInvalid, apiv1.CodeUnauthorized, client.CodeKeyMistyped,
 		apiv1.CodeBodyTooLarge, apiv1.CodeUnsupportedMediaType:
