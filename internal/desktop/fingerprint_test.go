@@ -100,6 +100,37 @@ func TestVolumeIsAnIdentity(t *testing.T) {
 	holds(t, s, r, client.ErrOtherClient)
 }
 
+// K12: a machine keeps its seat when its system gets an id, but other machines get nothing from its files.
+func TestMachineGetsAnID(t *testing.T) {
+	s, _ := activated(t, beOn(t, "", "wsl"))
+	copyOf := func() Store {
+		other := Store{t.TempDir()}
+		if err := os.CopyFS(other.dir, os.DirFS(s.dir)); err != nil {
+			t.Fatal(err)
+		}
+		return other
+	}
+	holds(t, copyOf(), beOn(t, "two", "wsl"), client.ErrOtherClient)
+	holds(t, s, beOn(t, "two", "shares-the-home"), client.ErrOtherClient)
+
+	holds(t, s, beOn(t, "one", "wsl"), nil)
+	holds(t, s, beOn(t, "one", "renamed"), nil)
+	holds(t, s, beOn(t, "two", "wsl"), client.ErrOtherClient)
+	holds(t, copyOf(), beOn(t, "two", "wsl"), client.ErrOtherClient)
+}
+
+// K12: only a random id can be claimed.
+func TestClaimDoesNotCoverAnotherSystemsID(t *testing.T) {
+	const id = "0123456789abcdef0123456789abcdef"
+	s, _ := activated(t, beOn(t, id, "laptop"))
+	r := beOn(t, "two", "laptop")
+	err := errors.Join(os.WriteFile(s.volumeIDPath(), []byte(id), 0o600), os.WriteFile(s.claimPaths()[1], nil, 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
+	holds(t, s, r, client.ErrOtherClient)
+}
+
 // K12: programs share the sessions of a borrow's seats.
 func TestProgramsShareABorrow(t *testing.T) {
 	r := beOn(t, "one", "laptop")

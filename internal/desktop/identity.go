@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"crypto/sha256"
 	"encoding/hex"
+	"fmt"
 	"io/fs"
 	"os"
 	"os/user"
@@ -191,11 +192,47 @@ func (s Store) volumeIDPath() string { return filepath.Join(s.dir, "machine-id")
 
 // volumeID returns the id that is saved in the store's directory, or "" if there is none or the system's id applies.
 func (s Store) volumeID() string {
-	if !usesVolumeID() {
-		return ""
-	}
 	saved, _ := text.ReadFile(s.volumeIDPath()) // after an error, the volume counts as having no id
-	return strings.TrimSpace(string(saved))
+	id := strings.TrimSpace(string(saved))
+	if usesVolumeID() {
+		return id
+	}
+	// A user can forge a claim, which must not let them pose as a machine that has a system id. Those are longer.
+	if len(id) == randomIDLength && slices.ContainsFunc(s.claimPaths(), fileExists) {
+		return id
+	}
+	return ""
+}
+
+const randomIDLength = 26
+
+func fileExists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// claimPaths names the empty files by which this machine claims the saved id, and so keeps it once the system has an id
+// of its own, as when systemd is turned on under WSL. The first claim holds for the host name and the original file.
+// The second replaces it, and holds for the system's id.
+func (s Store) claimPaths() (paths []string) {
+	number, changed := resume.FileNumber(s.volumeIDPath())
+	for _, owner := range []string{names.Machine(Host()) + " " + number + changed, systemID()} {
+		paths = append(paths, fmt.Sprintf("%s.%.12x", s.volumeIDPath(), sha256.Sum256([]byte(owner))))
+	}
+	return paths
+}
+
+// claimVolumeID writes this machine's claim. A container makes none, so its seat doesn't work on its host.
+func (s Store) claimVolumeID() {
+	if machineIDComesFromImage() || s.volumeID() == "" {
+		return
+	}
+	// After an error, the seat works as before, and the next start tries again.
+	if claims := s.claimPaths(); systemID() == "" {
+		_ = os.WriteFile(claims[0], nil, 0o600)
+	} else {
+		_ = os.Rename(claims[0], claims[1])
+	}
 }
 
 func (s Store) fingerprintSource() string { return cmp.Or(s.volumeID(), systemID()) }
@@ -211,11 +248,12 @@ func (s Store) ensureFingerprint(r *Request) error {
 	if usesVolumeID() && s.volumeID() == "" {
 		// Prefer the system's id, which here comes from the container's image. The container then keeps a seat that an
 		// earlier release has borrowed, and can recover its seat if the volume is lost.
-		id := cmp.Or(systemID(), rand.Text())
+		id := cmp.Or(systemID(), rand.Text()[:randomIDLength])
 		if err := atomicfile.Write(s.volumeIDPath(), []byte(id+"\n")); err != nil {
 			return err
 		}
 	}
+	s.claimVolumeID()
 	s.addFingerprint(r)
 	return nil
 }

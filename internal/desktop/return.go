@@ -189,7 +189,7 @@ func (e Entry) confirmation() apiv1.BorrowConfirmation {
 		SeatNumbers: l.SeatNumbers,
 	}
 	if e.path != "" {
-		confirmation.Fingerprint = e.store().fingerprint(l.Product)
+		confirmation.Fingerprint = e.fingerprint(l.Product)
 	}
 	return confirmation
 }

@@ -197,10 +197,7 @@ func awaitSwitch(ctx context.Context, pending func() bool) bool {
 // usedMarkerPath names a file that exists while a resource is in use. Unlike the lock, it stays after a kill.
 func usedMarkerPath(lock *flock.Flock) string { return lock.Path() + ".used" }
 
-func hasUsedMarker(lock *flock.Flock) bool {
-	_, err := os.Stat(usedMarkerPath(lock))
-	return err == nil
-}
+func hasUsedMarker(lock *flock.Flock) bool { return fileExists(usedMarkerPath(lock)) }
 
 func unlockAll(locks []*flock.Flock) {
 	for _, lock := range locks {

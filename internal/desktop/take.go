@@ -254,6 +254,7 @@ func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries 
 		if err == nil {
 			seat := &Seat{Seat: held, borrowFile: e.path}
 			if err = r.attachToBorrow(ctx, c, e, seat); err == nil {
+				e.store().claimVolumeID()
 				return seat, nil
 			}
 			_ = seat.Close() // the borrow stays
