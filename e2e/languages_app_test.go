@@ -45,6 +45,7 @@ import (
 //	resources           list the seat's shared resources, each as NUMBER/NAME/ADDRESS;
 //	reopen, inspect     close all descriptors and open others; say whether those are intact
 //	server              fork a process that reopens, uses and closes its seat, and inspects
+//	drop, no-temp       forget the seat, and list the warnings; have no directory for temporary files (Python)
 //	deaf, listen        take a seat without handlers; add one for notices (C#)
 //	blocking            give a coroutine function to the seat that blocks (asyncio)
 //	quit                queue, and stop the event loop at the first callback (asyncio), or stop reading (Node)

@@ -42,6 +42,8 @@ type trial struct {
 	olderChild bool
 	// ownChild: it is only for applications with the licet-seat of their package.
 	ownChild bool
+	// current: it is only for today's application, library and licet-seat.
+	current bool
 	// since070: it needs an application and a licet-seat of 0.7.0 or later.
 	since070 bool
 	// only names the languages that it is for, if not all.
@@ -53,6 +55,9 @@ type trial struct {
 // today's libraries go through them with today's applications.
 func (tr trial) suits(l *language) bool {
 	if tr.ownChild && l.olderChild != "" || tr.since070 && (l.before060 || strings.Contains(l.name, "07c36b9")) {
+		return false
+	}
+	if tr.current && l.name != l.kind {
 		return false
 	}
 	hasOlderChild := l.olderChild != "" && l.before060
@@ -74,6 +79,10 @@ func allTrials() []trial {
 	}
 	for _, tr := range rigTrials {
 		tr.rigs = true
+		all = append(all, tr)
+	}
+	for _, tr := range pythonTrials() {
+		tr.only, tr.current = "python", true
 		all = append(all, tr)
 	}
 	for _, tr := range nodeTrials {

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import _thread
 import contextlib
 import json
 import os
@@ -24,7 +25,11 @@ _open: set[Child] = set()
 
 
 class Child:
-    """A thread reads the child's lines. The condition `changed` guards the attributes."""
+    """A thread reads the child's lines. The condition `changed` guards the attributes.
+
+    Under gevent and eventlet, a thread is a greenlet. It must never block in a system call, and it
+    survives a fork, so it stops when it finds itself in another process.
+    """
 
     def __init__(self, verb: str, request: Request, **more: object) -> None:
         line = _protocol.encode(verb, {**request, **more})
@@ -56,14 +61,22 @@ class Child:
         finally:
             theirs.close()
         _open.add(self)
-        threading.Thread(target=self._run, args=(line,), name="licet", daemon=True).start()
+        self._start_thread(self._run, line)
+
+    @staticmethod
+    def _start_thread(run: Callable[..., None], *args: object) -> None:
+        """Call `run` with this process's id and `args`, on a daemon thread."""
+        # threading.Thread would wait for the start. That lets the application's other greenlets
+        # run, even in a process that subprocess has forked only to start a program.
+        _thread.start_new_thread(run, (os.getpid(), *args))
 
     def verdict(self, patient: bool = True) -> Error | None:
         """Return why the seat can't be used now, or None if it can.
 
         If it is patient, it waits for a confirmation that is overdue.
         """
-        with self.changed:
+        changed = self.changed  # a fork replaces it
+        with changed:
             while True:
                 if self.closed:
                     return Error("closed", "The seat was released.", "Check out a new seat.")
@@ -81,7 +94,7 @@ class Child:
                 if not patient or time.monotonic() >= self._grace:
                     return Error("unconfirmed", "The seat was not confirmed in time.",
                                  "Check your network, and that licet-seat is not suspended.", True)
-                self.changed.wait(0.05)
+                changed.wait(0.05)
 
     def report_activity(self) -> None:
         """Say once a second at most that the user is there, unless the child seems stopped."""
@@ -130,35 +143,39 @@ class Child:
         self._grace = None
         return True
 
-    def _run(self, first: bytes) -> None:
+    def _run(self, pid: int, first: bytes) -> None:
         try:
             with self.changed, contextlib.suppress(OSError):
-                if self._connected():
+                if pid == os.getpid() and self._connected():
                     os.write(self._input.fileno(), first)
                     if sys.platform != "win32" or sys.version_info >= (3, 12):
                         os.set_blocking(self._input.fileno(), False)
             # Not through a buffered file, whose lock a forked process would find taken.
             rest = b""
-            while len(rest) <= _protocol.LONGEST_LINE and (more := self._output.read()):
+            while len(rest) <= _protocol.LONGEST_LINE and (more := self._output.read(pid)):
                 *lines, rest = (rest + more).split(b"\n")
                 with self.changed:
                     for line in lines:
                         self._hear(*_protocol.decode(line))
                     self._tell()
         finally:
-            with self.changed:
-                self.ended = True
-                if not self.loss or self.loss.temporary:
-                    self.loss = Error("program_ended",
-                                      "The license helper licet-seat has exited.",
-                                      "Restart the application.")
-                self._tell()
-                self._output.close()
-                if self._board:
-                    self._board.close()
-                    self._board = None
-            if self._parent == os.getpid():
-                self._process.wait()
+            if pid == os.getpid():
+                self._end()
+
+    def _end(self) -> None:
+        with self.changed:
+            self.ended = True
+            if not self.loss or self.loss.temporary:
+                self.loss = Error("program_ended",
+                                  "The license helper licet-seat has exited.",
+                                  "Restart the application.")
+            self._tell()
+            self._output.close()
+            if self._board:
+                self._board.close()
+                self._board = None
+        if self._parent == os.getpid():
+            self._process.wait()
 
     def _hear(self, word: str, fields: dict[str, str]) -> None:
         if word in ("held", "borrowed", "returned", "written"):
@@ -196,7 +213,7 @@ class Child:
         with self.changed:
             if self._reading and not self._board and not self.ended:
                 board = Board()
-                board.await_turn()
+                board.take_turn()
                 self._board = board
                 self._tell()
 
@@ -205,14 +222,18 @@ class Child:
         self.changed = threading.Condition()
         self._reading = False
         if self._board and not self.ended:
-            threading.Thread(target=self._inherit, args=(self._board,), name="licet",
-                             daemon=True).start()
+            # A worker may patch time.sleep next, but its thread stays of the kind that it is now.
+            self._start_thread(self._inherit, self._board, time.sleep)
 
-    def _inherit(self, board: Board) -> None:
-        # A daemon closes its descriptors right after the fork, which must not come between our look
-        # at the board's number and its use.
-        time.sleep(0.5)
-        board.await_turn()
+    def _inherit(self, pid: int, board: Board, sleep: Callable[[float], None]) -> None:
+        while True:
+            # A daemon closes its descriptors right after the fork, which must not come between our
+            # look at the board's number and its use.
+            sleep(0.5)
+            if pid != os.getpid():
+                return
+            if not (board.ours and self._connected()) or board.take_turn():
+                break
         with self.changed:
             if not (board.ours and self._connected()):
                 board.close()
@@ -225,7 +246,7 @@ class Child:
         if not over:
             self.on_inherit()
         # The other process may have ended with a line that it had read, but not posted.
-        self._run(b"status\n")
+        self._run(pid, b"status\n")
 
 
 def _before_fork() -> None:

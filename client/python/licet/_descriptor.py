@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import contextlib
 import os
 import select
 import sys
@@ -26,24 +27,35 @@ class Descriptor:
         """Return the number, or -1, which every call refuses with OSError."""
         return self._number if self.ours else -1
 
-    def read(self) -> bytes:
-        """Wait for some bytes. Return none at the end, or if the descriptor is not ours."""
+    def read(self, pid: int) -> bytes:
+        """Wait for some bytes. Return none at the end, if it isn't ours, or in another process."""
         # Looking does no harm to a file of the application, so we read only when a line has come.
-        if sys.platform != "win32" and hasattr(select, "poll"):
-            looking = select.poll()
-            looking.register(self._number, select.POLLIN)
-            while self.ours and not looking.poll(1000):
-                pass
-        try:
-            return os.read(self.fileno(), 65536)
-        except OSError:
-            return b""
+        readable = False
+        with contextlib.suppress(OSError):
+            while self.ours and pid == os.getpid():
+                if readable:
+                    return os.read(self.fileno(), 65536)
+                readable = _await_input(self._number)
+        return b""
 
     def close(self) -> None:
         """Close it, unless the application has."""
         ours, self._identity = self.ours, None
         if ours:
             os.close(self._number)
+
+
+def _await_input(number: int) -> bool:
+    """Wait up to a second, and return whether to read."""
+    if sys.platform == "win32":
+        return True
+    elif hasattr(select, "poll"):
+        looking = select.poll()
+        looking.register(number, select.POLLIN)
+        return bool(looking.poll(1000))
+    else:
+        # eventlet removes poll. Its select, unlike the system's, takes numbers of any size.
+        return bool(select.select([number], [], [], 1)[0])
 
 
 def _identify(number: int) -> object:

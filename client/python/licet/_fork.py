@@ -8,27 +8,39 @@ import struct
 import sys
 import tempfile
 import zlib
+from typing import IO
 
 from ._descriptor import Descriptor
 
 _HEADER = struct.Struct("II")
 
 
+def _nameless_file() -> IO[bytes]:
+    # Memory works even if all file systems are full or read-only, but not every Python offers it.
+    if sys.platform == "linux":
+        with contextlib.suppress(AttributeError, OSError):
+            return open(os.memfd_create("licet"), "rb")
+    return tempfile.TemporaryFile()
+
+
 class Board(Descriptor):
     """A nameless file. The process that has its lock reads the pipe, and posts what it learns."""
 
     def __init__(self) -> None:
-        with tempfile.TemporaryFile() as file:
+        with _nameless_file() as file:
             # The next new file may get the same inode, but hardly this mode.
             with contextlib.suppress(OSError):
                 os.chmod(file.fileno(), 0)
             super().__init__(os.dup(file.fileno()))
 
-    def await_turn(self) -> None:
-        """Wait until the process that reads has ended. A fork does not inherit the lock."""
+    def take_turn(self) -> bool:
+        """Return False while another process reads. A fork does not inherit the lock."""
         if sys.platform != "win32":
-            with contextlib.suppress(OSError):
-                os.lockf(self.fileno(), os.F_LOCK, 0)
+            try:
+                os.lockf(self.fileno(), os.F_TLOCK, 0)
+            except OSError as error:
+                return not isinstance(error, (BlockingIOError, PermissionError))
+        return True
 
     def post(self, news: bytes) -> None:
         """Replace what is posted."""

@@ -9,6 +9,8 @@ import os
 import re
 import threading
 import time
+import warnings
+import weakref
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
@@ -233,10 +235,21 @@ def _watched(
         tell = on_notice or logging.getLogger("licet").warning
         threading.Thread(target=_watch, args=(child, on_lost, on_regained, on_idle, tell),
                          name="licet callbacks", daemon=True).start()
+        time.sleep(0)  # gevent must finish the start before the application forks
 
     child.on_inherit = start_watching
     start_watching()
-    return Seat(child)
+    held = Seat(child)
+    weakref.finalize(held, _warn_if_open, child, os.getpid()).atexit = False
+    return held
+
+
+def _warn_if_open(child: Child, pid: int) -> None:
+    # The seat stays, because a program may check one out for its whole life and keep no reference.
+    if not child.closed and pid == os.getpid():
+        product = (child.grant or {}).get("product")
+        warnings.warn(f"The seat of {product} was not closed, and stays checked out until the "
+                      "program ends. Call close(), or use `with`.", ResourceWarning, stacklevel=3)
 
 
 def _under(prefix: str, fields: dict[str, str]) -> dict[str, str]:
@@ -286,7 +299,7 @@ def _watch(
 ) -> None:
     # None while the seat is held, and otherwise whether its loss is temporary.
     told: bool | None = None
-    ended = False
+    ended, pid = False, os.getpid()
     while not ended:
         with child.changed:
             if not child.ended and not child.notice:
@@ -294,8 +307,11 @@ def _watch(
             ended, idle_in, child.idle_in = child.ended, child.idle_in, 0
             notice, child.notice = child.notice, ""
             loss = child.verdict()
-            if child.closed:
-                return
+        # A greenlet survives a fork, and the module threading would raise an error at its end.
+        while pid != os.getpid():
+            time.sleep(3600)
+        if child.closed:
+            return
         before, told = told, loss.temporary if loss else None
         try:
             if told != before and loss and on_lost:

@@ -6,8 +6,10 @@ import signal
 import socket
 import subprocess
 import sys
+import tempfile
 import threading
 import time
+import warnings
 
 import licet
 
@@ -126,6 +128,13 @@ def main() -> None:
                 request.update({"vendor": "acme", "client": "ws-9", "project": "bridge",
                                 "cost_centre": "4711", "released": datetime.date(2026, 9, 1),
                                 "groups": groups, "count": 2, "ttl": 77})
+            elif command == "drop":
+                with warnings.catch_warnings(record=True) as caught:
+                    warnings.simplefilter("always")
+                    del seat
+                say(f"dropped {[warning.category.__name__ for warning in caught]}")
+            elif command == "no-temp":
+                tempfile.tempdir = os.devnull
             elif command == "typo":
                 request["license_key"] = "ABC"
             elif command == "rig-b":

@@ -1,0 +1,71 @@
+//go:build languages
+
+package e2e
+
+import (
+	"flag"
+	"slices"
+	"syscall"
+)
+
+var withGunicorn = flag.Bool("gunicorn", true, "also try the Python library in gunicorn, with gevent and eventlet")
+
+// pythonTrials returns the rows of the table for Python's warnings and servers.
+func pythonTrials() []trial {
+	rows := []trial{
+		{name: "dropped", run: func(a *application) {
+			a.take()
+			a.do("close", "closed")
+			a.do("drop", "dropped []")
+			a.take()
+			a.do("drop", "dropped ['ResourceWarning']")
+			a.leases(1, 0)
+		}},
+	}
+	rows = append(rows, retold("read-only", "python", func(a *application) { a.do("no-temp") }, "fork")...)
+	if !*withGunicorn {
+		return rows
+	}
+
+	for worker, patch := range map[string]string{
+		"gevent":   "from gevent import monkey; monkey.patch_all()",
+		"eventlet": "import eventlet; eventlet.monkey_patch()",
+	} {
+		const preload = "preload_app = True; workers = 2\n"
+		// Unless the configuration patches the standard library, each worker does so after the fork.
+		for name, config := range map[string]string{"": "", "-preload": preload, "-patched": preload + patch} {
+			rows = append(rows, trial{name: worker + name, ttl: 15, run: func(a *application) {
+				a.servesInGunicorn("--worker-class", worker, "--config", a.o.write(a.pool+".py", config))
+			}})
+		}
+	}
+	return rows
+}
+
+// servesInGunicorn: the workers respond, keep the seat beyond its first lease time, and hear of its end.
+func (a *application) servesInGunicorn(flags ...string) {
+	socket := a.o.path(a.pool)
+	command := []string{"gunicorn", "--chdir", a.apps, "--bind", "unix:" + socket, "--log-level", "warning", "wsgi"}
+	a.launch(slices.Concat(command, flags), "LICET_CONNECTION="+a.connection)
+	responds := func(want string) {
+		a.t.Helper()
+		for range 4 {
+			got := a.o.shell(a.t, a.o.dir, `curl -sS -m 20 --noproxy '*' --unix-socket "$AT" localhost`, "AT="+socket)
+			if got != want {
+				a.t.Fatalf("a worker says %q, want %q", got, want)
+			}
+		}
+	}
+	a.leases(1, 1)
+	a.releaseStartSlot()
+	responds("held")
+	lease := a.leases(1, 4)[0]
+	responds("held")
+
+	a.revoke(lease)
+	a.expect("lost lease_ended")
+	responds("lease_ended")
+	child := a.child()
+	a.send(syscall.SIGKILL, -a.cmd.Process.Pid) // patched by eventlet, gunicorn ignores TERM even without licet
+	a.gone(child)
+}
