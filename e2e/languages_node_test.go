@@ -39,6 +39,8 @@ var nodeTrials = []trial{
 		a.do("mistype")
 		a.do("take", "error bad_request")
 	}},
+	{name: "esbuild-esm", current: true, run: func(a *application) { a.runsBundled("esm", "mjs") }},
+	{name: "esbuild-cjs", current: true, run: func(a *application) { a.runsBundled("cjs", "cjs") }},
 	// Electron shows an archive as a directory.
 	{name: "asar", run: func(a *application) {
 		root := a.install("resources/app.asar")
@@ -54,4 +56,15 @@ var nodeTrials = []trial{
 		a.runs(a.trial[0], "--require", root+"/electron.cjs", a.trial[1])
 		a.findsChild(root, "resources")
 	}},
+}
+
+// runsBundled runs a program that esbuild has bundled, with nothing but licet-seat beside it.
+func (a *application) runsBundled(format, extension string) {
+	const source = `import { seat } from "licet";
+		seat("cad", { sha256: process.argv[2] }).then((s) => s.check().then(s.close)).then(() => console.log("done"));`
+	bundle := a.t.TempDir() + "/cad." + extension
+	a.o.shell(a.t, a.apps, `esbuild --bundle --platform=node --format="$FORMAT" --outfile="$OUT" <<<"$SOURCE"
+		ln licet-seat "$(dirname "$OUT")"`, "FORMAT="+format, "OUT="+bundle, "SOURCE="+source)
+	a.launch([]string{"node", bundle, a.digest(a.t)}, "LICET_CONNECTION="+a.connection)
+	a.expect("done")
 }

@@ -21,6 +21,13 @@ func pythonTrials() []trial {
 			a.do("drop", "dropped ['ResourceWarning']")
 			a.leases(1, 0)
 		}},
+		// Debian has no PyInstaller, so this finds and reads the hook as PyInstaller does.
+		{name: "pyinstaller-hook", run: func(a *application) {
+			a.launch([]string{a.trial[0], "-c", `import importlib.metadata, runpy
+[entry] = importlib.metadata.distribution("licet").entry_points.select(group="pyinstaller40", name="hook-dirs")
+print(runpy.run_path(entry.load()()[0] + "/hook-licet.py")["binaries"])`}, "PYTHONPATH="+a.apps)
+			a.expect("[('" + a.program + "', 'licet')]")
+		}},
 	}
 	rows = append(rows, retold("read-only", "python", func(a *application) { a.do("no-temp") }, "fork")...)
 	if !*withGunicorn {

@@ -1,8 +1,7 @@
 // One run of licet-seat, and what it has said so far.
 "use strict";
 
-const { performance } = require("node:perf_hooks");
-const timers = require("node:timers/promises");
+const { node } = require("./builtins");
 const { LONGEST_LINE, LicetError, decode, encode, errorIn, start } = require("./protocol");
 
 // How long an overdue confirmation is waited for, and how long the child gets to release a seat.
@@ -18,8 +17,8 @@ const released = () => new LicetError("closed", "The seat was released.", "Check
 
 /** Lets the event loop read the pipe. Only between two immediates is it certain to do so. */
 async function readPipe() {
-  await timers.setImmediate();
-  await timers.setImmediate();
+  await node.timers.setImmediate();
+  await node.timers.setImmediate();
 }
 
 class Child {
@@ -127,7 +126,7 @@ class Child {
     if (GRANTS.includes(word)) {
       this.grant = fields;
       this.loss = undefined;
-      this.deadline = performance.now() + Number(fields.for);
+      this.deadline = node.performance.now() + Number(fields.for);
       if (this.confirmed()) this.graceEnd = Infinity;
     } else if (word === "lost" || word === "error") {
       this.loss = errorIn(fields, this.verb);
@@ -143,7 +142,7 @@ class Child {
 
   /** The wall clock counts the time asleep, and the other clock can't be turned back. */
   confirmed() {
-    return Date.now() < Number(this.grant.until) && performance.now() < this.deadline;
+    return Date.now() < Number(this.grant.until) && node.performance.now() < this.deadline;
   }
 
   held() {
@@ -159,12 +158,12 @@ class Child {
       await readPipe();
       if (this.closing) return released();
       if (this.loss || this.confirmed()) return this.loss;
-      this.graceEnd = Math.min(this.graceEnd, performance.now() + GRACE_MS);
-      if (performance.now() >= this.graceEnd) {
+      this.graceEnd = Math.min(this.graceEnd, node.performance.now() + GRACE_MS);
+      if (node.performance.now() >= this.graceEnd) {
         return new LicetError("unconfirmed", "The seat was not confirmed in time.",
           "Check your network, and that licet-seat is not suspended.", true);
       }
-      await timers.setTimeout(50);
+      await node.timers.setTimeout(50);
     }
   }
 
@@ -198,8 +197,8 @@ class Child {
   /** Says at most once a second that the user is there, unless the child has stopped reading. */
   reportActivity() {
     const { stdin } = this.process;
-    if (stdin.writable && stdin.writableLength === 0 && performance.now() >= this.nextActivity) {
-      this.nextActivity = performance.now() + 1000;
+    if (stdin.writable && stdin.writableLength === 0 && node.performance.now() >= this.nextActivity) {
+      this.nextActivity = node.performance.now() + 1000;
       stdin.write("active\n");
     }
   }

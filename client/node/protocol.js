@@ -1,12 +1,7 @@
 // The lines that licet-seat reads and writes, and how it is started.
 "use strict";
 
-const { spawn } = require("node:child_process");
-const { createHash } = require("node:crypto");
-const { once } = require("node:events");
-const fs = require("node:fs");
-const path = require("node:path");
-const querystring = require("node:querystring");
+const { loadBuiltins, node } = require("./builtins");
 
 const LONGEST_LINE = 65536;
 
@@ -62,7 +57,7 @@ function decode(line) {
   const [word, ...fields] = line.split("\t");
   return [word, Object.fromEntries(fields.map((field) => {
     const [name, ...value] = field.split("=");
-    return [querystring.unescape(name), querystring.unescape(value.join("="))];
+    return [node.querystring.unescape(name), node.querystring.unescape(value.join("="))];
   }))];
 }
 
@@ -84,10 +79,11 @@ function errorIn({ code = "", message = "", advice = "", retry }, verb) {
  * @param {string} file
  */
 function unpacked(file) {
-  return path.resolve(file).replace(/\.asar(?=[\\/])/, ".asar.unpacked");
+  return node.path.resolve(file).replace(/\.asar(?=[\\/])/, ".asar.unpacked");
 }
 
 function findProgram() {
+  const { fs, path } = node;
   const name = process.platform === "win32" ? "licet-seat.exe" : "licet-seat";
   // A bundler may have moved this code into the application's file, or into an ES module, which has no __dirname.
   const here = typeof __dirname === "string" ? __dirname : path.dirname(process.argv[1] ?? process.execPath);
@@ -109,6 +105,8 @@ function findProgram() {
  * @param {import("./index").Request} request
  */
 async function start({ program, sha256 }) {
+  await loadBuiltins();
+  const { childProcess: { spawn }, crypto: { createHash }, events: { once }, fs } = node;
   const file = program ? unpacked(program) : findProgram();
   const advice = "Reinstall the application, or contact its vendor.";
   try {
