@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/trail"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -26,6 +27,16 @@ func goldenScheduledBlocks() []goldenEntry {
 	return []goldenEntry{
 		{"block_person", 0, BlockFromBody("eve@example.org", Epoch.AddDate(10, 0, 0))},
 		{"expire", 10 * 366 * 24 * time.Hour, ExpireBody()},
+	}
+}
+
+func goldenPeople() []goldenEntry {
+	forget := ForgetBody("max")
+	forget.GetForgetPerson().RuleNames = [][]byte{trail.RuleMark("cad-max")}
+	return []goldenEntry{
+		{"put_settings", 0, LoginDomainBody("example.org")},
+		{"rename_person", 0, RenamePersonBody(&fsmpb.RenamePerson{User: "eve", NewName: "eva"})},
+		{"forget_person", 0, forget},
 	}
 }
 

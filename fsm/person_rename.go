@@ -349,6 +349,7 @@ func (r *renaming) copyBlock(s *State, old *accounts.Block) bool {
 	s.accounts().SetBlock(&fsmpb.BlockRecord{
 		Hash: hash, User: name, Customer: old.Customer, SinceMs: old.SinceMs, StartsMs: old.StartsMs,
 		ByOperator: old.ByOperator || present != nil && present.ByOperator, FormerDomains: old.FormerDomains,
+		PersonIds: old.PersonIds,
 	})
 	return true
 }
