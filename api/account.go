@@ -78,7 +78,7 @@ func (s *service) listAccounts(c *call) (any, error) {
 
 func (s *service) getAccount(c *call, v *fsm.View) (any, error) {
 	serial := c.pathNumber("serial")
-	account, refusal := v.Account(serial, spelling.StoredAccountName(v, serial, c.PathValue("account")))
+	account, refusal := v.Account(serial, spelling.FindAccountName(v, c.PathValue("account"), serial))
 	if refusal != nil {
 		return nil, problems.FromRefusal(refusal)
 	}

@@ -94,7 +94,9 @@ func (s *service) runSync(c *call, command *fsmpb.SyncAccounts) (any, error) {
 		Missing:      append([]string{}, synced.GetMissing()...),
 		MissingTotal: synced.GetMissingTotal(),
 		Renamed:      synced.GetRenamed(),
-		Warnings:     warnings.AfterSync(s.Node.View(), c.principal, command.Serial, synced.GetRenames()),
+	}
+	if renames := synced.GetRenames(); len(renames) > 0 {
+		out.Warnings = warnings.AfterSync(s.viewAfter(c, outcome), c.principal, command.Serial, renames)
 	}
 	for i, code := range synced.GetResults() {
 		result := fsmpb.SyncResult(code)

@@ -111,3 +111,23 @@ func TestHostedCustomersHaveTheirOwnDomain(t *testing.T) {
 	admin.schedules("", "ceo@acme.example", soon.Add(time.Hour)).warns(t, "check the spelling")
 	root.ask("PATCH", "customers/bolt", `{"login_domain":""}`).warns(t, "at any domain")
 }
+
+// W1.
+func TestPoolsOwnDomainNamesWhatItChanges(t *testing.T) {
+	root := ownCompany(t, "acme.example")
+	const rule = `,"restriction":{"exclude_emails":["den@acme.example"]}`
+	root.open("design", rule)
+	root.person("block", "kay").want(200)
+	root.define("PUT", "design", 2, rule+`,"login_domain":"branch.example"`).warns(t, "(den@acme.example)", "login kay")
+}
+
+// A1, W1.
+func TestAddressFindsNamedUser(t *testing.T) {
+	_, admin, _ := hostedWithUsers(t)
+	admin.ask("GET", "instances/1/accounts/ann@bolt.example", "").want(404)
+	admin.operator().ask("PATCH", "customers/Bolt", `{"login_domain":"bolt.example"}`).want(200)
+	admin.ask("PATCH", "instances/1/accounts/ann@other.example", `{"state":"blocked"}`).want(404)
+	admin.ask("PATCH", "instances/1/accounts/ann@bolt.example", `{"state":"blocked"}`).want(200)
+	got := into[apiv1.Account](admin.ask("GET", "instances/1/accounts/ann@bolt.example", "").want(200))
+	wantNames(t, []string{got.Name, string(got.State)}, "ann", "blocked")
+}

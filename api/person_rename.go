@@ -1,9 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -11,7 +13,7 @@ import (
 func (s *service) renamePerson(c *call) (any, error) {
 	name := names.Key(c.form.Text("name", checkOnePerson))
 	command := &fsmpb.RenamePerson{
-		User: name, NewName: names.Key(c.form.Text("new_name", checkOnePerson)),
+		User: name, NewName: names.Key(c.form.Text("new_name", checkNewName)),
 		Customer: c.customer, SamePerson: c.form.Bool("same_person"),
 	}
 	if err := c.form.Finish(); err != nil {
@@ -31,4 +33,9 @@ func (s *service) renamePerson(c *call) (any, error) {
 		Blocked: result.GetBlocked(), Tickets: result.GetTickets(),
 		Warnings: warnings.AfterRename(v, c.principal, result),
 	}, nil
+}
+
+// checkNewName is stricter than checkOnePerson, which must accept any name that a program has sent.
+func checkNewName(field, name string) error {
+	return cmp.Or(checkOnePerson(field, name), accountlist.CheckPerson(names.Person(name)))
 }

@@ -129,6 +129,8 @@ func TestRenameIsRefused(t *testing.T) {
 	root := admin.operator()
 	admin.define("PUT", "bolt", 3, `,"restriction":{"include_users":["ann","bob"]}`).want(200)
 	admin.renames("ann", "bob").refused(apiv1.CodePersonExists)
+	admin.ask("POST", "instances/1/accounts", `{"name":"leo","area":"primary"}`).want(201)
+	admin.renames("leo", "ann").refused(apiv1.CodePersonExists)
 	admin.person("block", "left").want(200)
 	admin.renames("ann", "left").refused(apiv1.CodePersonExists)
 	admin.renames("ann", "left", samePerson).refused(apiv1.CodePersonBlocked)
@@ -176,4 +178,19 @@ func TestRenameWithinLimits(t *testing.T) {
 		admin.f.node.propose(t, &fsmpb.Body{Kind: &fsmpb.Body_BlockPerson{BlockPerson: cmd}})
 	}
 	admin.renames("-10", "ten").refused(apiv1.CodeBlockLimitReached)
+}
+
+// R4, R9.
+func TestRenameSparesNamesakes(t *testing.T) {
+	root := ownCompany(t, "acme.example")
+	root.ask("PUT", "groups/team", `{"users":["ann"]}`).want(200)
+	root.open("branch", `,"login_domain":"branch.example","restriction":{"include_groups":["team"]}`)
+	root.renames("ann", "roy").warns(t, "both names")
+	wantNames(t, root.admitted("branch", "ann", "roy"), "ann")
+
+	root.makes(`"role":"client","pools":["branch"],"user":"sam"`)
+	root.renames("sam", "sue").want(200)
+	newcomer := root.makes(`"role":"client","pools":["branch"],"user":"sam@acme.example"`)
+	root.person("forget", "sue").want(200)
+	newcomer.ask("GET", "tokens/self", "").want(200)
 }

@@ -449,6 +449,7 @@ var badCalls = map[string][]badCall{
 
 	"person block":   {{2, ""}, {2, "@long"}, {2, "ann bob"}},
 	"person unblock": {{2, ""}, {2, "@long"}, {2, "ann bob"}},
+	"person rename":  {{2, "ann"}, {2, "ann @long"}, {2, "ann x@"}},
 	"person blocked": {{2, "ann"}},
 }
 

@@ -34,4 +34,8 @@ func TestLeaver(t *testing.T) {
 	says(c.fails(2, "person", "block", "dan", "--after", "2026-02-28"), "--after: 2026-02-28 is in the past")
 	do("run rig --user eve -- true")
 	do("run rig --user zoe -- true")
+
+	// R9.
+	says(do("person rename eve eva"), "Extended the block of eve to eva")
+	do("run rig --user eva -- true")
 }

@@ -100,6 +100,16 @@ func ownerOf(token *tokens.Token, customer string) string {
 	return owner
 }
 
+// LeftBehind returns a company's listings that match a person's old name, but not their new one.
+func LeftBehind(listings []Listing, company, oldName, newName string) (list []Listing) {
+	for _, l := range listings {
+		if l.Company == company && l.Domain.Lists(l.People, oldName) && !l.Domain.Lists(l.People, newName) {
+			list = append(list, l)
+		}
+	}
+	return list
+}
+
 // KnowsPerson reports whether a rule, group, token, named user, lease or ticket in the view matches a name.
 func (v *View) KnowsPerson(name string) bool {
 	matches := func(l Listing) bool { return l.Domain.Lists(l.People, name) }

@@ -121,7 +121,8 @@ func (s *State) renamePerson(cmd *fsmpb.RenamePerson) (fsmpb.Result, *fsmpb.Refu
 	trial := s.View().Fork()
 	trial.Command, trial.Actor = s.Command, s.Actor
 	result, refusal := r.apply(trial)
-	changes := refusal != nil || HasRenamed(result) // a repeated rename changes nothing, and succeeds
+	// A repeated rename changes nothing, and succeeds.
+	changes := refusal != nil || HasRenamed(result) || r.hasBothAccounts()
 	if where := r.otherPerson(); changes && where != "" && !cmd.SamePerson {
 		return nil, refusals.New(refusals.PersonExists, "user", r.newName, "what", where)
 	}
@@ -234,16 +235,23 @@ func (r *renaming) renameInPools(s *State, result *fsmpb.PersonRenamed) *fsmpb.R
 }
 
 func (r *renaming) renameInGroups(s *State, result *fsmpb.PersonRenamed) *fsmpb.Refusal {
-	excluded := map[*seats.Group]bool{}
+	// A group keeps the old name if a pool excludes it, or takes the old login for a namesake at its own domain.
+	keepsOld := map[*seats.Group]bool{}
+	login := r.domain.Key(r.oldNames[0])
 	for _, p := range r.before.PoolDefinitions() {
-		for _, name := range seats.Excluded(p.Pool).Groups {
-			excluded[r.before.GroupIn(p, name)] = true
+		excluded := seats.Excluded(p.Pool).Groups
+		for _, who := range seats.WhosOf(p.Pool) {
+			for _, name := range who.Groups {
+				g := r.before.GroupIn(p, name)
+				_, hasLogin := slices.BinarySearch(g.Who().Users, login)
+				keepsOld[g] = keepsOld[g] || slices.Contains(excluded, name) || hasLogin && !r.isOld(p.Domain(), login)
+			}
 		}
 	}
 
 	for _, g := range r.before.Groups("", math.MaxInt) {
 		old := g.Who().Users
-		next := r.renameIn(r.domain, old, excluded[g])
+		next := r.renameIn(r.domain, old, keepsOld[g])
 		if slices.Equal(old, next) {
 			continue
 		}

@@ -355,7 +355,8 @@ func References(w *trail.Write) ([]Reference, error) {
 	refs := SeatReferences(decisions)
 	command := decisions[0] // any further decisions are for the items of a bulk command
 	people := append(accountsOf(command), command.Outcome.ActorName, command.Body.GetBlockPerson().GetUser())
-	for _, name := range people {
+	rename := command.Body.GetRenamePerson() // as it was typed, whereas the outcome may have addresses
+	for _, name := range append(people, rename.GetUser(), rename.GetNewName()) {
 		if name != "" {
 			refs = append(refs, Reference{User: name})
 		}

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -83,6 +84,33 @@ func StoredAccountName(v *fsm.View, serial uint64, name string) string {
 		for _, spelled := range spellings {
 			if a, refusal := v.Account(serial, spelled); refusal == nil {
 				return a.Name
+			}
+		}
+	}
+	return names.Person(name)
+}
+
+// FindAccountName is StoredAccountName for an administrator who means an existing named user, in the first of the
+// instances that has them. With a login domain, a login also finds its address, and the other way round (rule W1).
+func FindAccountName(v *fsm.View, name string, serials ...uint64) string {
+	for _, serial := range serials {
+		instance, refusal := v.Instance(serial)
+		if refusal != nil {
+			continue
+		}
+		if len(AccountsOf(v, serial, name)) > 0 {
+			return StoredAccountName(v, serial, name)
+		}
+
+		domain := v.LoginDomainOf(v.CustomerOf(instance.Contract))
+		for _, other := range domain.Spellings(names.Key(name))[1:] {
+			ofNamesake := func(email *fsmpb.Email) bool {
+				address := names.Key(email.Value)
+				return person.Login(address) == other && !domain.Same(address, other)
+			}
+			found := AccountsOf(v, serial, other)
+			if found != nil && !slices.ContainsFunc(found[0].Profile.GetEmails(), ofNamesake) {
+				return found[0].Name
 			}
 		}
 	}
@@ -314,6 +342,13 @@ func (s speller) spellAccount(serial uint64, name string) string {
 	return StoredAccountName(s.state, serial, name)
 }
 
+func (s speller) findAccount(name string, serials ...uint64) string {
+	if s.state == nil {
+		return names.Key(name)
+	}
+	return FindAccountName(s.state, name, serials...)
+}
+
 // areaSpeller returns the function that spells the areas of a contract, or of an instance if contract is empty.
 func (s speller) areaSpeller(contract string, serial uint64) func(name string) string {
 	if s.state == nil {
@@ -382,20 +417,20 @@ func (s speller) rewriteAccountCommand(body *fsmpb.Body) {
 	case *fsmpb.Body_AddReported:
 		k.AddReported.Area = s.spellInstanceArea(k.AddReported.Serial, k.AddReported.Area)
 	case *fsmpb.Body_BlockAccount:
-		k.BlockAccount.Name = s.spellAccount(k.BlockAccount.Serial, k.BlockAccount.Name)
+		k.BlockAccount.Name = s.findAccount(k.BlockAccount.Name, k.BlockAccount.Serial)
 	case *fsmpb.Body_UnblockAccount:
-		k.UnblockAccount.Name = s.spellAccount(k.UnblockAccount.Serial, k.UnblockAccount.Name)
+		k.UnblockAccount.Name = s.findAccount(k.UnblockAccount.Name, k.UnblockAccount.Serial)
 	case *fsmpb.Body_MoveAccount:
-		k.MoveAccount.Name = s.spellAccount(k.MoveAccount.Serial, k.MoveAccount.Name)
+		k.MoveAccount.Name = s.findAccount(k.MoveAccount.Name, k.MoveAccount.Serial)
 		k.MoveAccount.Area = s.spellInstanceArea(k.MoveAccount.Serial, k.MoveAccount.Area)
 	case *fsmpb.Body_TransferAccounts:
 		cmd := k.TransferAccounts
 		cmd.Area = s.spellInstanceArea(cmd.To, cmd.Area)
 		for i, name := range cmd.Users {
-			cmd.Users[i] = s.spellAccount(cmd.Serial, name)
+			cmd.Users[i] = s.findAccount(name, cmd.Serial, cmd.To) // a retry finds them in the second
 		}
 	case *fsmpb.Body_ExemptAccount:
-		k.ExemptAccount.Name = s.spellAccount(k.ExemptAccount.Serial, k.ExemptAccount.Name)
+		k.ExemptAccount.Name = s.findAccount(k.ExemptAccount.Name, k.ExemptAccount.Serial)
 	case *fsmpb.Body_DeleteAccount:
 		k.DeleteAccount.Name = s.spellAccount(k.DeleteAccount.Serial, k.DeleteAccount.Name)
 	case *fsmpb.Body_RenameAccount:

@@ -126,6 +126,17 @@ func (s *Search) addFormerName(name string) {
 	}
 }
 
+// skipIfReused leaves out the old name of a renamed person, if a newcomer has rules or tokens under it. x may be nil.
+func (s *Search) skipIfReused(x *fsmpb.PersonRenamed) {
+	if x == nil || s.IsPerson(x.User) {
+		return
+	}
+	v := s.View.ForCustomer(x.Customer)
+	if len(fsm.LeftBehind(v.Listings(), v.CompanyOf(x.Customer), x.User, x.NewName)) > 0 {
+		s.SkippedNames = addTrace(s.SkippedNames, x.User, maxTraces)
+	}
+}
+
 // hasRoomFor reports whether one more name fits into the command that erases the person.
 func (s *Search) hasRoomFor(name string) bool {
 	const marksPerSpelling = 3 // the name itself, and the actors of a certificate and of a sign-in with that name
@@ -175,6 +186,7 @@ func (s *Search) examineEntry(entry *trail.Write) {
 		s.addRuleNames(decision)
 		for _, r := range subject.Renames(decision) {
 			if s.IsPerson(r.NewName) {
+				s.skipIfReused(decision.Outcome.GetRenamed())
 				s.addFormerName(r.Name)
 			}
 		}

@@ -1,6 +1,7 @@
 package warnings
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -9,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -26,22 +28,7 @@ func AfterDomainChange(v *fsm.View, former person.Domain) (list Sentences) {
 	rules := slices.DeleteFunc(v.Listings(), func(l fsm.Listing) bool {
 		return l.Kind == fsm.InToken || l.Kind == fsm.InPool && !inherits(v.PoolDefinition(l.Name))
 	})
-	isLogin := func(name string) bool { return !person.IsAddress(name) }
-	hasLoginOnlyAt := func(at, notAt person.Domain) func(string) bool {
-		return func(name string) bool {
-			return at.Matches(name, person.Login(name)) && !notAt.Matches(name, person.Login(name))
-		}
-	}
-
-	meaning := "only their addresses at " + string(domain)
-	if domain == "" {
-		meaning = "their addresses at any domain"
-	}
-	list.addIfAny(entriesWhere(rules, isLogin), "These logins stand for "+meaning+" from now on: %s.")
-	list.addIfAny(entriesWhere(rules, hasLoginOnlyAt(former, domain)),
-		"These addresses no longer stand for their logins: %s. Add the login of anybody who works under it.")
-	list.addIfAny(entriesWhere(rules, hasLoginOnlyAt(domain, former)),
-		"These addresses also stand for their logins from now on: %s.")
+	list = changedMeanings(rules, former, domain)
 	list.addIfAny(poolsWhere(v, func(p *seats.Pool) bool { return inherits(p) && p.TellsApart(former, domain) }),
 		"The rules for domains in pool %s treat users who work under a login differently from now on.")
 
@@ -54,6 +41,55 @@ func AfterDomainChange(v *fsm.View, former person.Domain) (list Sentences) {
 	list.addIf(len(wide) > 0 && domain != "", "The blocks of %s still reach every login and address that they did. "+
 		"To narrow one, lift it and block the person again.", humanize.AbbreviateList(convert.SortedSet(wide)))
 	return list
+}
+
+// poolDomainChange is AfterDomainChange for a pool's own login domain, in which blocks don't keep their reach.
+func poolDomainChange(v *fsm.View, caller roles.Principal, before, after *fsmpb.Pool) (list Sentences) {
+	pool := v.PoolDefinition(after.GetName())
+	if before == nil || pool == nil {
+		return nil
+	}
+	former := cmp.Or(person.Domain(before.LoginDomain), pool.CompanyDomain)
+	if former == pool.Domain() {
+		return nil
+	}
+	rules := fsm.Listing{Kind: fsm.InPool, Name: pool.Name, People: convert.SortedSet(pool.People())}
+	list = changedMeanings([]fsm.Listing{rules}, former, pool.Domain())
+
+	var freed []string
+	for _, b := range v.ForCustomer(caller.Scope.Customer).Blocks("", math.MaxInt) {
+		login := person.Login(b.User)
+		if len(v.BlocksOnSeat(before, login, "")) > 0 && len(v.BlocksOnSeat(after, login, "")) == 0 {
+			freed = append(freed, login)
+		}
+	}
+	list.addIf(len(freed) > 0 && caller.DenialReason(roles.MayReadGroups) == "",
+		"In pool %s, the login %s is now somebody else's, so its block no longer applies. If it is the same person, "+
+			"also block their address at %s.", pool.Name, humanize.AbbreviateList(convert.SortedSet(freed)), pool.Domain())
+	return list
+}
+
+// changedMeanings names the entries that mean other people under a new login domain.
+func changedMeanings(rules []fsm.Listing, former, domain person.Domain) (list Sentences) {
+	meaning := "only their addresses at " + string(domain)
+	if domain == "" {
+		meaning = "their addresses at any domain"
+	}
+	list.addIfAny(entriesWhere(rules, isLogin), "These logins stand for "+meaning+" from now on: %s.")
+	list.addIfAny(entriesWhere(rules, hasLoginOnlyAt(former, domain)),
+		"These addresses no longer stand for their logins: %s. Add the login of anybody who works under it.")
+	list.addIfAny(entriesWhere(rules, hasLoginOnlyAt(domain, former)),
+		"These addresses also stand for their logins from now on: %s.")
+	return list
+}
+
+func isLogin(name string) bool { return !person.IsAddress(name) }
+
+// hasLoginOnlyAt returns a test for an address that stands for its login under one domain, but not under the other.
+func hasLoginOnlyAt(at, notAt person.Domain) func(string) bool {
+	return func(name string) bool {
+		return at.Matches(name, person.Login(name)) && !notAt.Matches(name, person.Login(name))
+	}
 }
 
 // entriesWhere describes the listings that have such names, as in "group design (ann, bob)".

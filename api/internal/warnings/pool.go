@@ -36,6 +36,7 @@ func AfterPutPool(v *fsm.View, caller roles.Principal, put *fsmpb.PutPool, outco
 		unknownGroups(v, before, after),
 		allowLists(before, after),
 		guestsGetMore(v, caller, before, after),
+		poolDomainChange(v, caller, before, after),
 		excludedLogins(v, before, after),
 		newlyExcludedNetworks(v, caller, before, after),
 		sharedReservations(before, after),

@@ -4,22 +4,14 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
-
-// leftBehind returns a company's listings that match a person's old name, but not their new one.
-func leftBehind(listings []fsm.Listing, company, oldName, newName string) (list []fsm.Listing) {
-	for _, l := range listings {
-		if l.Company == company && l.Domain.Lists(l.People, oldName) && !l.Domain.Lists(l.People, newName) {
-			list = append(list, l)
-		}
-	}
-	return list
-}
 
 // AfterRename says what a rename leaves to do (rule R9). v must include the change.
 func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (list Sentences) {
@@ -31,7 +23,7 @@ func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (l
 		"A hosted customer's user is renamed only for that customer. Use `--customer`.")
 
 	var seats, rest []string
-	for _, l := range leftBehind(slices.Concat(v.Listings(), v.UsesOfLogin(oldName)), company, oldName, newName) {
+	for _, l := range fsm.LeftBehind(slices.Concat(v.Listings(), v.UsesOfLogin(oldName)), company, oldName, newName) {
 		if l.Kind == fsm.InSeat {
 			seats = append(seats, l.Name)
 		} else {
@@ -40,8 +32,12 @@ func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (l
 		}
 	}
 	list.addIfAny(rest, "These names may be somebody else's, so they stay: %s. Change any that are this person's.")
-	list.addIfAny(seats, "Their seats and queued requests in pool %s keep the old name until they end.")
-	list.addIf(!x.GetBlocked() && v.VisibleBlocks(newName).InForce(v.Now.WallMs),
+	list.addIfAny(seats, "Their seats and queued requests in pool %s count under the old name until they end.")
+	lacksOld := func(name string) bool { return !domain.Lists(v.FindGroup(v.Customer(), name).Who().Users, oldName) }
+	list.addIfAny(slices.DeleteFunc(slices.Clone(x.GetGroups()), lacksOld), "Group %s has both names now. A group keeps "+
+		"the old one if a pool excludes the group, or if the login may be somebody else's.")
+	isOwnBlock := func(b *accounts.Block) bool { return b.Customer == v.Customer() && b.InForce(v.Now.WallMs) }
+	list.addIf(!x.GetBlocked() && slices.ContainsFunc(v.BlocksOnUser(v.Customer(), newName), isOwnBlock),
 		"%s is blocked, so the renamed tokens and reservations end.", newName)
 	list.addIf(len(x.GetTokens()) > 0 && domain.Same(names.Key(caller.Person), oldName),
 		"This is your own account. You have your role only when you sign in under the new name.")
@@ -55,7 +51,7 @@ const maxRenamesNamed = 50
 // objects, and names them only to a caller who could.
 func AfterSync(v *fsm.View, caller roles.Principal, serial uint64, renames []*fsmpb.RenameAccount) (list Sentences) {
 	instance, refusal := v.Instance(serial)
-	if refusal != nil || len(renames) == 0 {
+	if refusal != nil {
 		return nil
 	}
 	company := v.CompanyOf(v.CustomerOf(instance.Contract))
@@ -65,7 +61,7 @@ func AfterSync(v *fsm.View, caller roles.Principal, serial uint64, renames []*fs
 	affected := 0
 	for _, r := range renames {
 		oldName, newName := names.Key(r.Name), names.Key(r.NewName)
-		places := convert.List(leftBehind(listings, company, oldName, newName), fsm.Listing.String)
+		places := convert.List(fsm.LeftBehind(listings, company, oldName, newName), fsm.Listing.String)
 		if len(v.BlocksOnUser(company, oldName)) > len(v.BlocksOnUser(company, newName)) {
 			places = append(places, "a block")
 		}
@@ -75,9 +71,13 @@ func AfterSync(v *fsm.View, caller roles.Principal, serial uint64, renames []*fs
 		if caller.DenialReason(roles.MayBlockPeople) != "" || caller.Scoped() && company == "" {
 			places = []string{"rules, groups, tokens or blocks that an administrator manages"}
 		}
+		advice := "Use `" + renameCommand(company, oldName, newName) + "`."
+		if len(spelling.AccountsOf(v, serial, oldName)) > 0 && len(spelling.AccountsOf(v, serial, newName)) > 0 {
+			advice = "Another user is called " + oldName + " now, so check whom each of these should name."
+		}
 		affected++
-		list.addIf(affected <= maxRenamesNamed, "The old name of %s is still in %s. Use `%s`.",
-			newName, humanize.AbbreviateList(places), renameCommand(company, oldName, newName))
+		list.addIf(affected <= maxRenamesNamed, "The old name of %s is still in %s. %s",
+			newName, humanize.AbbreviateList(places), advice)
 	}
 	list.addIf(affected > maxRenamesNamed, "The old names of %d more users are still in use too. "+
 		"The sync's audit entry lists the renamed users.", affected-maxRenamesNamed)
@@ -91,7 +91,7 @@ func formerNames(v *fsm.View, name string) (list Sentences) {
 		if v.HasAccount(former) || len(v.BlocksOnUser(v.Customer(), former)) > 0 {
 			continue
 		}
-		found := leftBehind(slices.Concat(v.Listings(), v.UsesOfLogin(former)), company, former, name)
+		found := fsm.LeftBehind(slices.Concat(v.Listings(), v.UsesOfLogin(former)), company, former, name)
 		where := ""
 		if len(found) > 0 {
 			where = ", which is still in " + humanize.AbbreviateList(convert.SortedSet(convert.List(found, fsm.Listing.String)))

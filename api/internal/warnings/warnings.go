@@ -299,8 +299,8 @@ func AfterUnblock(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange
 	list.addIf(hasOtherBlock(v, change, out.Name),
 		"Another block still applies to %s: an operator's, or that of their login or address.",
 		out.Name)
-	list.addIfAny(out.Instances, "They stay blocked as a named user on %s until you unblock them there. "+
-		"Use `licet account unblock`.")
+	list.addIfAny(out.Instances, "They stay blocked as a named user on %s until a sync lists them, or you "+
+		"unblock them there. Use `licet account unblock`.")
 	if out.FormerStart != nil {
 		// The block was only scheduled, so it has ended nothing.
 		hashes := convert.List(v.LoginDomainOf(v.Customer()).Spellings(out.Name), person.Hash)

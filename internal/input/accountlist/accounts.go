@@ -583,7 +583,7 @@ func (t *table) checkName(a Account) error {
 	case t.isWindows1252 && !(isPlausibleWindows1252(a.Name) && isPlausibleWindows1252(a.Area)):
 		return fmt.Errorf("%.40q: the file is neither UTF-8 nor Windows-1252: %s", a.Name, resaveAdvice)
 	case t.options.namesOnly:
-		return cmp.Or(checkIntact("name", a.Name), checkPerson(name))
+		return cmp.Or(checkIntact("name", a.Name), CheckPerson(name))
 	}
 	return cmp.Or(checkIntact("name", a.Name), accounts.CheckAccountName("name", name), CheckPasted(name))
 }

@@ -331,7 +331,7 @@ func Recipients(line string) (people []string, err error) {
 		if !isAddress(name) && (fromMail || isFullNameInList) {
 			return nil, noAddressError(name)
 		}
-		if err := checkPerson(name); err != nil {
+		if err := CheckPerson(name); err != nil {
 			return nil, err
 		}
 		people = append(people, name)
@@ -405,12 +405,12 @@ func ParseEntry(entry string) ([]string, error) {
 	if people, err := Recipients(entry); err == nil && allAddresses(people) {
 		return people, nil
 	}
-	return []string{entry}, checkPerson(names.Person(entry))
+	return []string{entry}, CheckPerson(names.Person(entry))
 }
 
-// checkPerson rejects a name that can't be a login or an address. In an exclusion, such a name would silently exclude
+// CheckPerson rejects a name that can't be a login or an address. In an exclusion, such a name would silently exclude
 // nobody.
-func checkPerson(name string) error {
+func CheckPerson(name string) error {
 	if isOrdinary(name) {
 		return nil
 	}
@@ -433,7 +433,7 @@ func checkPerson(name string) error {
 // up to the application, and may have commas and spaces.
 func CheckPasted(name string) error {
 	if isAddress(name) && strings.ContainsAny(name, "<,;") {
-		return checkPerson(name)
+		return CheckPerson(name)
 	}
 	return nil
 }

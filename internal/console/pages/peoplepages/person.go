@@ -357,7 +357,8 @@ func RenameForm(req *web.Request) (*ui.Form, error) {
 	form := ui.NewForm("Rename "+rename.Name, "Rename this person", ui.PersonPath(rename.Name))
 	form.Lead = "Their access rules, groups, tokens and named-user licenses move to the new name. " +
 		"Blocks and exclusions apply to both names."
-	form.AddText("new_name", "New login or address", &rename.NewName).Require().ShowErrors(apiv1.CodePersonExists)
+	field := form.AddText("new_name", "New login or address", &rename.NewName).Require()
+	field.ShowErrors(apiv1.CodePersonExists)
 	form.AddCheckbox("same_person", "This person already uses the new name", &rename.SamePerson)
 	form.PreviewAndApply("Renamed "+rename.Name+".", func(ctx context.Context) (lines []string, err error) {
 		resp, err := req.Client.RenamePerson(ctx, rename)
@@ -366,6 +367,10 @@ func RenameForm(req *web.Request) (*ui.Form, error) {
 		}
 		form.SuccessURL = ui.PersonPath(resp.Value.NewName)
 		noun.RenameEffects(resp.Value, func(verb, what string) { lines = append(lines, "licet will "+verb+" "+what+".") })
+		if lines == nil {
+			field.Error = strings.Join(ui.DropCommandAdvice(resp.Value.Warnings), " ")
+			return nil, ui.ErrInvalidFields
+		}
 		return lines, nil
 	})
 	return form, nil
