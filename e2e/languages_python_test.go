@@ -45,8 +45,23 @@ print(runpy.run_path(entry.load()()[0] + "/hook-licet.py")["binaries"])`}, "PYTH
 				a.servesInGunicorn("--worker-class", worker, "--config", a.o.write(a.pool+".py", config))
 			}})
 		}
+		rows = append(rows, trial{name: worker + "-daemon", ttl: 15, run: func(a *application) {
+			a.runsPatched(patch, `seat = licet.seat("cad", on_lost=lambda e: print("lost", e.code))
+if os.fork(): os._exit(0)
+select.select([0], [], [])`)
+			a.revoke(a.leases(1, 2)[0])
+			if code := a.expect("lost "); code != "lease_ended" {
+				a.t.Errorf("the daemon lost its seat with %s", code)
+			}
+		}})
 	}
 	return rows
+}
+
+// runsPatched runs a script in the system's Python, which has gevent and eventlet.
+func (a *application) runsPatched(patch, script string) {
+	a.launch([]string{"/usr/bin/python3", "-uc", patch + "\nimport licet, os, select\n" + script},
+		"PYTHONPATH="+a.apps, "LICET_CONNECTION="+a.connection)
 }
 
 // servesInGunicorn: the workers respond, keep the seat beyond its first lease time, and hear of its end.

@@ -6,6 +6,7 @@ import contextlib
 import os
 import select
 import sys
+import time
 
 if sys.platform == "win32":
     import msvcrt
@@ -55,7 +56,12 @@ def _await_input(number: int) -> bool:
         return bool(looking.poll(1000))
     else:
         # eventlet removes poll. Its select, unlike the system's, takes numbers of any size.
-        return bool(select.select([number], [], [], 1)[0])
+        try:
+            return bool(select.select([number], [], [], 1)[0])
+        except RuntimeError:
+            # It allows one reader, and the greenlet from before a fork has yet to end its wait.
+            time.sleep(0.05)
+            return False
 
 
 def _identify(number: int) -> object:
