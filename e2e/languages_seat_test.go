@@ -55,11 +55,11 @@ var seatTrials = []trial{
 		a.leases(1, lease.Renewals+1)
 		a.do("check", "held")
 	}},
-	{name: "term-in-queue", only: "python", run: func(a *application) {
+	{name: "term-in-queue", ownChild: true, only: "c cpp python java csharp node", run: func(a *application) {
 		a.rival()
 		a.do("wait", "waiting 1")
 		a.send(syscall.SIGTERM, a.child())
-		a.expect("error closed")
+		a.expect("error cancelled")
 	}},
 	{name: "inside-a-job", ownChild: true, only: "c cpp python java csharp node", run: (*application).isDeniedInAJob},
 	{name: "inside-a-borrowed-job", ownChild: true, only: "c", run: func(a *application) {

@@ -18,6 +18,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -49,12 +50,14 @@ func Serve(ctx context.Context, terms <-chan os.Signal, protocol string, in io.R
 	ctx, stop := context.WithCancel(resume.WithCheckInLimit(ctx, checkInLimit))
 	defer stop()
 	parentLacksPipe := watchParent(in)
+	var terminated atomic.Bool
 	go func() {
 		for ctx.Err() == nil {
 			select {
 			case <-ctx.Done():
 			case <-terms:
 				if !k.hadSeat.Load() || !k.hasResources() && parentLacksPipe() {
+					terminated.Store(true)
 					stop()
 				}
 			}
@@ -64,6 +67,12 @@ func Serve(ctx context.Context, terms <-chan os.Signal, protocol string, in io.R
 	result := make(chan line, 1)
 	go func() { result <- k.readAndHandleRequest(ctx, stop, protocol, in) }()
 	finalLine := awaitFinalLine(ctx, result)
+	if terminated.Load() && !k.hadSeat.Load() && finalLine.verb() == "closed" {
+		// The libraries would report "closed" as a seat that was released.
+		finalLine = errorLine("error", &client.Error{
+			Code: "cancelled", Detail: "The wait was cancelled by a TERM signal.", Next: "Try again later.",
+		})
+	}
 	k.out.send(finalLine)
 	select { // wait a moment for the pipe to take the line
 	case <-k.out.done:
