@@ -58,12 +58,14 @@ var nodeTrials = []trial{
 	}},
 }
 
-// runsBundled runs a program that esbuild has bundled, with nothing but licet-seat beside it.
+// runsBundled runs a program that esbuild has bundled, with nothing but licet-seat beside it. Before that file is
+// there, the error must name it.
 func (a *application) runsBundled(format, extension string) {
 	const source = `import { seat } from "licet";
 		seat("cad", { sha256: process.argv[2] }).then((s) => s.check().then(s.close)).then(() => console.log("done"));`
 	bundle := a.t.TempDir() + "/cad." + extension
 	a.o.shell(a.t, a.apps, `esbuild --bundle --platform=node --format="$FORMAT" --outfile="$OUT" <<<"$SOURCE"
+		grep -F "$(dirname "$OUT")/licet-seat can't be used" <(node "$OUT" 2>&1) &&
 		ln licet-seat "$(dirname "$OUT")"`, "FORMAT="+format, "OUT="+bundle, "SOURCE="+source)
 	a.launch([]string{"node", bundle, a.digest(a.t)}, "LICET_CONNECTION="+a.connection)
 	a.expect("done")

@@ -97,7 +97,9 @@ function findProgram() {
     }
   }
   const files = places.map((place) => unpacked(path.join(place, name)));
-  return files.find((file) => fs.existsSync(file)) ?? files[0];
+  // If it is missing, name the place where it belongs: in the package's directory of programs, or beside a bundle.
+  const [inPackage, beside] = files;
+  return files.find((file) => fs.existsSync(file)) ?? (fs.existsSync(path.join(here, "programs")) ? inPackage : beside);
 }
 
 /**
