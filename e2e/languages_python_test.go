@@ -34,8 +34,19 @@ print(runpy.run_path(entry.load()()[0] + "/hook-licet.py")["binaries"])`}, "PYTH
 		return rows
 	}
 
+	const geventPatch = "from gevent import monkey; monkey.patch_all()"
+	rows = append(rows, trial{name: "gevent-wait", run: func(a *application) {
+		a.runsPatched(geventPatch, `import gevent
+with licet.seat("cad") as seat:
+    name = "parent" if os.fork() else "worker"
+    gevent.wait()
+    os.write(1, f"{name} {seat.held}\n".encode())
+    select.select([0], [], [])`)
+		a.expect("parent True")
+		a.expect("worker True")
+	}})
 	for worker, patch := range map[string]string{
-		"gevent":   "from gevent import monkey; monkey.patch_all()",
+		"gevent":   geventPatch,
 		"eventlet": "import eventlet; eventlet.monkey_patch()",
 	} {
 		const preload = "preload_app = True; workers = 2\n"

@@ -12,7 +12,7 @@ import threading
 import time
 from collections.abc import Callable
 
-from . import _protocol
+from . import _background, _protocol
 from ._descriptor import Descriptor
 from ._fork import Board
 from ._protocol import Error, Place, Request
@@ -60,6 +60,7 @@ class Child:
             raise
         finally:
             theirs.close()
+        _background.disregard_process(self._process.pid)
         _open.add(self)
         self._start_thread(self._run, line)
 
@@ -229,7 +230,7 @@ class Child:
         while True:
             # A daemon closes its descriptors right after the fork, which must not come between our
             # look at the board's number and its use.
-            sleep(0.5)
+            _background.pause(0.5, sleep)
             if pid != os.getpid():
                 return
             if not (board.ours and self._connected()) or board.take_turn():

@@ -8,6 +8,8 @@ import select
 import sys
 import time
 
+from ._background import current_gevent
+
 if sys.platform == "win32":
     import msvcrt
 
@@ -50,6 +52,13 @@ def _await_input(number: int) -> bool:
     """Wait up to a second, and return whether to read."""
     if sys.platform == "win32":
         return True
+    elif gevent := current_gevent():
+        hub, read_event = gevent.get_hub(), 1
+        with hub.loop.io(number, read_event, ref=False) as readable:
+            with gevent.Timeout(1, False, ref=False):
+                hub.wait(readable)
+                return True
+        return False
     elif hasattr(select, "poll"):
         looking = select.poll()
         looking.register(number, select.POLLIN)

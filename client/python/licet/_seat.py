@@ -14,6 +14,7 @@ import weakref
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
+from . import _background
 from ._child import Child
 from ._protocol import Error, Place, Request, Resource
 
@@ -303,13 +304,13 @@ def _watch(
     while not ended:
         with child.changed:
             if not child.ended and not child.notice:
-                child.changed.wait(1)
+                _background.await_change(child.changed)
             ended, idle_in, child.idle_in = child.ended, child.idle_in, 0
             notice, child.notice = child.notice, ""
             loss = child.verdict()
         # A greenlet survives a fork, and the module threading would raise an error at its end.
         while pid != os.getpid():
-            time.sleep(3600)
+            _background.pause(3600, time.sleep)
         if child.closed:
             return
         before, told = told, loss.temporary if loss else None
