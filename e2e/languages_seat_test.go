@@ -69,6 +69,12 @@ var seatTrials = []trial{
 		}
 		a.isDeniedInAJob()
 	}},
+	{name: "activate-inside-a-job", current: true, only: "python", run: func(a *application) {
+		a.activatesInAJobOf("somebody", "|Start the program without licet run")
+	}},
+	{name: "activate-with-a-jobs-seat", current: true, only: "python", run: func(a *application) {
+		a.activatesInAJobOf(a.user, "This computer was activated")
+	}},
 	{name: "borrow-own-seat", ttl: 15, run: func(a *application) {
 		a.take()
 		a.rivalWaits()
@@ -108,6 +114,17 @@ func (a *application) isDeniedInAJob() {
 	}
 	if left := a.o.open(a.pool); len(left.tickets) > 0 {
 		a.t.Errorf("it is still in the queue: %s", left)
+	}
+}
+
+// activatesInAJobOf expects a denial in a job that has the pool's only seat. The activation replaces the job's lease
+// only if both have the same user.
+func (a *application) activatesInAJobOf(user, want string) {
+	a.env = []string{"LICET_CONNECTION=" + a.connection}
+	a.runs(append([]string{a.program, "run", a.pool, "cad", "--user", user, "--"}, a.trial...)...)
+	a.do("start")
+	if said := a.expect("error pool_full"); !strings.Contains(said, want) {
+		a.t.Errorf("it says %q, want %q", said, want)
 	}
 }
 

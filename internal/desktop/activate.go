@@ -44,11 +44,17 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 		if e, ok := errors.AsType[*client.Error](err); ok {
 			explainForApplication(e, r.Checkout.Product)
 		}
+		if IsSeatShortage(err) {
+			c.ExplainDeadlock(ctx, r.Checkout, err)
+		}
 		return nil, AddBorrowProblem(err, storedErr)
 	}
 	seat, err := s.Take(ctx, c, r) // uses the borrow that was just stored
 	if err == nil {
 		seat.justBorrowed = true
+	} else if e, ok := errors.AsType[*client.Error](err); ok {
+		// The borrow stays, because it may have replaced the lease of a running program.
+		e.Detail += " This computer was activated all the same, and keeps its seat until you return it."
 	}
 	return seat, err
 }
