@@ -46,7 +46,7 @@ func (s *service) listAccounts(c *call) (any, error) {
 	if _, refusal := v.Accounts(serial, "", 0); refusal != nil { // only checks that the instance exists
 		return nil, problems.FromRefusal(refusal)
 	}
-	instance, _ := v.InstanceTable.Get(serial)
+	instance, _ := v.Instance(serial)
 	domain := v.LoginDomainOf(v.CustomerOf(instance.Contract))
 	toAPI := func(x *accounts.Account) apiv1.Account { return s.accountWithLogin(v, x) }
 	page := apiv1.AccountList{Accounts: []apiv1.Account{}}

@@ -65,6 +65,7 @@ func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (any, error) 
 		return nil, err
 	}
 	result := outcome.GetGroup()
+	list = append(list, warnings.AfterGroupChange(s.viewWithChange(c, command, outcome), c.principal, result)...)
 	return apiv1.GroupChange{
 		Name:         result.GetGroup(),
 		Size:         result.GetSize(),
@@ -74,6 +75,6 @@ func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (any, error) 
 		RemovedTotal: result.GetRemovedTotal(),
 		Tickets:      append([]uint64{}, result.GetTickets()...),
 		TicketsTotal: result.GetTicketsTotal(),
-		Warnings:     append(list, warnings.AfterGroupChange(s.viewWithChange(c, command, outcome), c.principal, result)...),
+		Warnings:     list,
 	}, nil
 }

@@ -80,8 +80,8 @@ func TestLoginDomainLiftsNoBlock(t *testing.T) {
 	root.setsDomain("b.example").want(200)
 	root.renews(running).refused(apiv1.CodeLeaseEnded)
 	root.setsDomain("c.example").want(200)
-	wantNames(t, root.admitted("design", "kim", "zoe", "zoe@a.example", "zoe@b.example", "zoe@c.example", "zoe@d.example"),
-		"zoe@d.example")
+	got := root.admitted("design", "kim", "zoe", "zoe@a.example", "zoe@b.example", "zoe@c.example", "zoe@d.example")
+	wantNames(t, got, "zoe@d.example")
 }
 
 // W1, M7.
@@ -110,6 +110,8 @@ func TestHostedCustomersHaveTheirOwnDomain(t *testing.T) {
 	admin.person("forget?dry_run=true", "ceo@acme.example").warns(t)
 	admin.schedules("", "ceo@acme.example", soon.Add(time.Hour)).warns(t, "check the spelling")
 	root.ask("PATCH", "customers/bolt", `{"login_domain":""}`).warns(t, "at any domain")
+	root.f.node.now = soon
+	wantNames(t, bolt.admitted("bolt", kims...), kims[1])
 }
 
 // W1.
@@ -119,6 +121,12 @@ func TestPoolsOwnDomainNamesWhatItChanges(t *testing.T) {
 	root.open("design", rule)
 	root.person("block", "kay").want(200)
 	root.define("PUT", "design", 2, rule+`,"login_domain":"branch.example"`).warns(t, "(den@acme.example)", "login kay")
+	wantNames(t, root.admitted("design", "kay", "kay@branch.example"), "kay@branch.example")
+
+	own := root.makes(`"role":"client","pools":["design"],"user":"sam"`)
+	root.renames("sam", "sue").warns(t, "nothing to rename")
+	root.person("block", "sam@acme.example").want(200)
+	own.seat("design", "sam").want(201)
 }
 
 // A1, W1.

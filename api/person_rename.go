@@ -2,6 +2,7 @@ package api
 
 import (
 	"cmp"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm/fsmpb"

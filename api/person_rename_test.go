@@ -18,7 +18,8 @@ import (
 
 func (x visitor) renames(name, newName string, more ...string) *reply {
 	x.f.t.Helper()
-	return x.ask("POST", "people/rename", fmt.Sprintf(`{"name":%q,"new_name":%q%s}`, name, newName, strings.Join(more, "")))
+	return x.ask("POST", "people/rename",
+		fmt.Sprintf(`{"name":%q,"new_name":%q%s}`, name, newName, strings.Join(more, "")))
 }
 
 const samePerson = `,"same_person":true`
@@ -108,7 +109,8 @@ func TestSyncSaysWhatHasTheOldName(t *testing.T) {
 	_, admin, _ := hostedWithUsers(t)
 	application := admin.makes(`"role":"instance","instance":1`)
 	sync := func(x visitor, query, name string) *reply {
-		return x.ask("POST", "instances/1/syncs"+query, `{"accounts":[{"name":"`+name+`","area":"primary","external_id":"1"}]}`)
+		return x.ask("POST", "instances/1/syncs"+query,
+			`{"accounts":[{"name":"`+name+`","area":"primary","external_id":"1"}]}`)
 	}
 	sync(admin, "", "lee").warns(t)
 	admin.define("PUT", "bolt", 3, `,"restriction":{"include_users":["lee"]}`).want(200)
@@ -118,7 +120,8 @@ func TestSyncSaysWhatHasTheOldName(t *testing.T) {
 	sync(admin, "", "o'roy").warns(t, "still in pool bolt, token made. Use `licet person rename lee 'o'\\''roy'")
 	wantNames(t, admin.admitted("bolt", "lee", "o'roy"), "lee")
 
-	admin.person("block", "o'roy").warns(t, "former name lee, which is still in pool bolt, token made", "offline permit")
+	admin.person("block", "o'roy").
+		warns(t, "former name lee, which is still in pool bolt, token made", "offline permit")
 	admin.renames("lee", "o'roy").warns(t, "is blocked")
 	own.seat("", "lee").want(401)
 }

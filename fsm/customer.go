@@ -82,8 +82,9 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 		}
 		next.EventMs = eventMs
 	}
+	before := s.View()
 	s.storeCustomer(old, next, cmd.Contact)
-	s.leaveLoginDomain(next.Customer, person.Domain(old.LoginDomain))
+	s.leaveLoginDomain(next.Customer, before)
 	return &fsmpb.Outcome_Customer{Customer: next}, nil
 }
 

@@ -22,15 +22,16 @@ func (s *State) putSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusals.BadInput(err)
 	}
 
-	former := s.LoginDomainOf("")
+	before := s.View()
 	result, refusal := s.base().PutSettings(cmd)
-	s.leaveLoginDomain("", former)
+	s.leaveLoginDomain("", before)
 	return result, refusal
 }
 
 // leaveLoginDomain follows a command that may have replaced a company's former login domain. The company's blocks keep
 // reaching the people whom they reached before (rule R7).
-func (s *State) leaveLoginDomain(company string, former person.Domain) {
+func (s *State) leaveLoginDomain(company string, before *View) {
+	former := before.LoginDomainOf(company)
 	if s.LoginDomainOf(company) == former {
 		return
 	}
@@ -39,6 +40,9 @@ func (s *State) leaveLoginDomain(company string, former person.Domain) {
 		if s.CompanyOf(b.Customer) == company && !slices.Contains(b.FormerDomains, string(former)) {
 			s.addFormerDomain(b, former)
 		}
+	}
+	for _, p := range s.CustomerPools(company) { // the cluster's blocks apply in a hosted customer's pools too
+		s.accounts().KeepLoginsBlocked(&before.Tables.Tables, p.Pool, p.Pool)
 	}
 	s.applyLoginDomain(company)
 	if s.BlockTable.Len() > 0 {

@@ -122,7 +122,7 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 // blocksOn returns the blocks on a user of a pool, or on their sign-in.
 func blocksOn(v *fsm.View, p *seats.Pool, user, signIn string) accounts.Blocks {
 	customer := v.CustomerOf(p.Contract)
-	return slices.Concat(v.BlocksOn(customer, person.Domain(p.LoginDomain), person.Hash(user)), v.BlocksOnUser(customer, signIn))
+	return slices.Concat(v.BlocksOnSeat(p.Pool, user, ""), v.BlocksOnUser(customer, signIn))
 }
 
 // accessEnds checks the end that a checkout, claim or renewal has promised. Only a borrow that was granted before the

@@ -370,10 +370,10 @@ func (n *naive) syncAccounts(out *fsmpb.Outcome, cmd *fsmpb.SyncAccounts) {
 	left = append(left, i.move(list, results)...)
 	n.activate(i, list, results)
 	for at, row := range list {
-		switch full := i.full(row.Area); {
-		case results[at] == "":
+		switch full := i.full(row.Area); results[at] {
+		case "":
 			results[at], stopped = "not_moved", append(stopped, row.Area)
-		case results[at] == "new":
+		case "new":
 			n.addAccount(i, row.Name, row.Area, full, accounts.BlockedByLimit)
 			results[at] = map[bool]string{true: "created_blocked", false: "created_active"}[full]
 		}

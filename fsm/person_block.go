@@ -205,6 +205,7 @@ func (b *blockPass) storeBlockRecords(user string, record *fsmpb.BlockRecord, ol
 		next.Respelled = name != user
 		if old != nil {
 			next.FormerDomains = old.FormerDomains
+			next.KeptInPools = old.KeptInPools
 			next.PersonIds = old.PersonIds
 		}
 		next.ByOperator = old != nil && old.ByOperator || b.contracts().SentByOperator()
@@ -477,7 +478,7 @@ func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) 
 
 // ownsToken reports whether a token belongs to the blocked person.
 func (b *blockPass) ownsToken(token *tokens.Token) bool {
-	owner := ownerOf(token, b.customer)
+	owner := b.ownerOf(token, b.customer)
 	return b.loginMatches(owner) && b.covers(b.locationOfToken(token).Customer, owner)
 }
 

@@ -45,7 +45,7 @@ func (v *View) Listings() (list []Listing) {
 		list = append(list, v.listing(InGroup, g.Name, g.Customer, g.Who().Users...))
 	}
 	for _, token := range v.tokensInView() {
-		if owner := ownerOf(token, v.OnlyCustomer); owner != "" {
+		if owner := v.ownerOf(token, v.OnlyCustomer); owner != "" {
 			list = append(list, v.listing(InToken, token.Name, v.locationOfToken(token).Customer, plain.Lower(owner)))
 		}
 	}
@@ -92,10 +92,19 @@ func (v *View) tokensInView() []*tokens.Token {
 
 // ownerOf returns whose token this is, or "". If the token of one of the customer's administrators names neither a
 // person nor a user, its own name is taken as its owner's login.
-func ownerOf(token *tokens.Token, customer string) string {
+func (t *tables) ownerOf(token *tokens.Token, customer string) string {
 	owner := cmp.Or(token.Person, token.Scope.User)
 	if owner == "" && tokens.CheckPersonRole(token.Role) == nil && token.Scope.Customer == customer {
 		return token.Name
+	}
+
+	// If all the token's pools override the company's login domain with one other, its login is somebody's there.
+	domains := lists.SortedSet(lists.Map(token.Scope.Pools, t.DomainIn))
+	if token.Scope.User != "" && len(domains) == 1 {
+		p := t.PoolDefinition(token.Scope.Pools[0])
+		if p != nil && p.CompanyDomain != "" && p.CompanyDomain != p.Domain() {
+			return p.Domain().Address(owner)
+		}
 	}
 	return owner
 }

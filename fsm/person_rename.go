@@ -82,7 +82,8 @@ func (r *renaming) renameIn(d person.Domain, users []string, excludes bool) []st
 // tokens returns the person's tokens.
 func (r *renaming) tokens() []*tokens.Token {
 	return slices.DeleteFunc(r.before.tokensInView(), func(x *tokens.Token) bool {
-		return !r.isOld(r.domain, ownerOf(x, r.before.OnlyCustomer)) || !r.owns(r.before.locationOfToken(x).Customer)
+		owner := r.before.ownerOf(x, r.before.OnlyCustomer)
+		return !r.isOld(r.domain, owner) || !r.owns(r.before.locationOfToken(x).Customer)
 	})
 }
 
@@ -272,7 +273,7 @@ func (r *renaming) renameInGroups(s *State, result *fsmpb.PersonRenamed) *fsmpb.
 func (r *renaming) renameTokens(s *State, result *fsmpb.PersonRenamed) *fsmpb.Refusal {
 	for _, token := range r.tokens() {
 		next := store.Edit(token)
-		name := r.newFor(r.domain, ownerOf(token, r.before.OnlyCustomer))
+		name := r.newFor(r.domain, r.before.ownerOf(token, r.before.OnlyCustomer))
 		switch {
 		case token.Person != "":
 			if other := s.TokenOfPerson(name); other != nil {
@@ -301,8 +302,8 @@ func (r *renaming) renameAccounts(s *State, result *fsmpb.PersonRenamed) *fsmpb.
 	for _, i := range r.before.ListedInstances() {
 		// If an instance has the person under two spellings, the second stays for the administrator to delete.
 		if found := r.accountsNamed(i, r.oldNames...); len(found) > 0 {
-			a := found[0]
-			cmd := &fsmpb.RenameAccount{Serial: i.Serial, Name: a.Name, NewName: r.newFor(r.domain, a.Name), KeepId: true}
+			old := found[0].Name
+			cmd := &fsmpb.RenameAccount{Serial: i.Serial, Name: old, NewName: r.newFor(r.domain, old), KeepId: true}
 			if _, refusal := s.accounts().RenameAccount(cmd); refusal != nil {
 				return refusal
 			}
@@ -357,7 +358,7 @@ func (r *renaming) copyBlock(s *State, old *accounts.Block) bool {
 	s.accounts().SetBlock(&fsmpb.BlockRecord{
 		Hash: hash, User: name, Customer: old.Customer, SinceMs: old.SinceMs, StartsMs: old.StartsMs,
 		ByOperator: old.ByOperator || present != nil && present.ByOperator, FormerDomains: old.FormerDomains,
-		PersonIds: old.PersonIds,
+		PersonIds: old.PersonIds, KeptInPools: old.KeptInPools,
 	})
 	return true
 }

@@ -100,7 +100,8 @@ func changeGroup(verb string) writer {
 
 func (*player) renamePerson(_ *testscript.TestScript, args []string) send {
 	return func(ctx context.Context, c *client.Client) (reply, error) {
-		return replied(c.RenamePerson(ctx, apiv1.PersonRename{Name: args[0], NewName: args[1], SamePerson: len(args) > 2}))
+		rename := apiv1.PersonRename{Name: args[0], NewName: args[1], SamePerson: len(args) > 2}
+		return replied(c.RenamePerson(ctx, rename))
 	}
 }
 

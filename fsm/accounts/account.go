@@ -63,8 +63,8 @@ type Account struct {
 	// FixedDirectoryID is empty until the account is renamed. The id by which directories know the account
 	// (DirectoryID) is derived from its name, so a rename stores the original id here.
 	FixedDirectoryID string
-	// blockedNameHash is set if the account's owner is blocked as a person, or will be. It is the person.Hash of the name
-	// or address that matched the block (rules R7, R8).
+	// blockedNameHash is set if the account's owner is blocked as a person, or will be. It is the person.Hash of the
+	// name or address that matched the block (rules R7, R8).
 	blockedNameHash string
 	// scimListedAreas and scimEnabledAreas hold the areas in which an identity provider has listed and enabled the
 	// account; see provision.go.

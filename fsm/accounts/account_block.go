@@ -27,7 +27,7 @@ import (
 // With a company login domain, each login means the address at that domain, so a block on john can apply too. Only an
 // account such as "kim" with the address kim@contractor.example stays a person of that other domain.
 
-// BlocksOnAccount returns the blocks on an account's person, and the person.Hash under which they are blocked, or "". It
+// BlocksOnAccount returns the blocks on an account's person, and the hash under which they are blocked, or "". It
 // tries the hash under which the account was blocked before, which outlasts a renaming, then the account's e-mail
 // address, and then its name. Of these, it returns the first that has a block in force, or else the one whose block
 // starts first.

@@ -134,25 +134,21 @@ func (t *Tables) Blocks(after string, limit int) []*Block {
 // BlocksOn returns the blocks that match a person.Hash: first those for the whole cluster, and then the customer's,
 // unless customer is "". override is the login domain of a pool or an account, if it has its own (rule W1).
 func (t *Tables) BlocksOn(customer string, override person.Domain, hash string) (list Blocks) {
-	owners := []string{"", customer}
-	if customer == "" {
-		owners = owners[:1]
-	}
-	for _, owner := range owners {
-		for b := range store.RowsWithPrefix(t.BlockTable, BlockKey(owner, person.LoginHash(hash))) {
-			matchesUnder := func(domain string) bool {
-				return t.blockMatches(b, person.Domain(domain), customer, override, hash)
-			}
-			if matchesUnder(string(t.LoginDomainOf(owner))) || slices.ContainsFunc(b.FormerDomains, matchesUnder) {
-				list = append(list, b)
-			}
+	for _, b := range t.blocksWithPrefix(customer, person.LoginHash(hash)) {
+		matchesUnder := func(domain string) bool {
+			return t.blockMatches(b, person.Domain(domain), customer, override, hash)
+		}
+		if matchesUnder(string(t.LoginDomainOf(b.Customer))) || slices.ContainsFunc(b.FormerDomains, matchesUnder) {
+			list = append(list, b)
 		}
 	}
 	return list
 }
 
 // blockMatches reports whether a block matches a customer's user, if the block's owner has the given login domain.
-func (t *Tables) blockMatches(b *Block, domain person.Domain, customer string, override person.Domain, hash string) bool {
+func (t *Tables) blockMatches(
+	b *Block, domain person.Domain, customer string, override person.Domain, hash string,
+) bool {
 	userDomain := cmp.Or(override, domain)
 	if b.Customer != customer && t.IsHosted(customer) {
 		userDomain = cmp.Or(override, t.LoginDomainOf(customer))
@@ -203,7 +199,7 @@ func (t *Tables) BlocksOnSeat(p *fsmpb.Pool, user, signIn string) Blocks {
 	if !t.hasBlockOnLogin(customer, user, signIn) {
 		return nil
 	}
-	list := t.BlocksOn(customer, person.Domain(p.LoginDomain), person.Hash(user))
+	list := t.blocksInPool(p, person.Hash(user))
 	if signIn == "" {
 		return list
 	}
@@ -212,6 +208,42 @@ func (t *Tables) BlocksOnSeat(p *fsmpb.Pool, user, signIn string) Blocks {
 		list = append(list, t.BlocksOn(customer, person.Domain(p.LoginDomain), hash)...)
 	}
 	return append(list, t.BlocksOn(customer, "", hash)...)
+}
+
+// blocksInPool is BlocksOn for a user of a pool.
+func (t *Tables) blocksInPool(p *fsmpb.Pool, hash string) Blocks {
+	customer := t.CustomerOf(p.Contract)
+	list := t.BlocksOn(customer, person.Domain(p.LoginDomain), hash)
+	for _, b := range t.blocksWithPrefix(customer, hash) {
+		if slices.Contains(b.KeptInPools, p.Name) && !slices.Contains(list, b) {
+			list = append(list, b)
+		}
+	}
+	return list
+}
+
+// blocksWithPrefix returns the cluster's blocks, and then a customer's, whose hashes begin with a prefix.
+func (t *Tables) blocksWithPrefix(customer, prefix string) Blocks {
+	list := slices.Collect(store.RowsWithPrefix(t.BlockTable, BlockKey("", prefix)))
+	if customer == "" {
+		return list
+	}
+	return slices.AppendSeq(list, store.RowsWithPrefix(t.BlockTable, BlockKey(customer, prefix)))
+}
+
+// KeepLoginsBlocked follows a change of a pool's login domain, which must let no blocked login in (rule R7). before is
+// the state in which the old definition applied.
+func (s *State) KeepLoginsBlocked(before *Tables, old, next *fsmpb.Pool) {
+	for _, b := range s.blocksWithPrefix(s.CustomerOf(next.Contract), "") {
+		isSame := func(x *Block) bool { return x.Hash == b.Hash && x.Customer == b.Customer }
+		login := person.LoginHash(b.Hash)
+		if slices.ContainsFunc(before.blocksInPool(old, login), isSame) &&
+			!slices.ContainsFunc(s.blocksInPool(next, login), isSame) {
+			kept := store.Clone(b.BlockRecord)
+			kept.KeptInPools = append(kept.KeptInPools[max(0, len(kept.KeptInPools)+1-base.NamedAtOnce):], next.Name)
+			s.SetBlock(kept)
+		}
+	}
 }
 
 // hasBlockOnLogin reports whether the cluster or a customer has a block on the login of one of the names, at any

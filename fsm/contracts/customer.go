@@ -310,6 +310,9 @@ func (t *Tables) LoginDomainOf(customer string) person.Domain {
 	return person.Domain(t.Meta.Settings.LoginDomain)
 }
 
+// HostsCustomers reports whether any customer has a record.
+func (t *Tables) HostsCustomers() bool { return t.CustomerTable.Len() > 0 }
+
 // HostsSeveralCustomers reports whether the cluster hosts more than one customer.
 func (t *Tables) HostsSeveralCustomers() bool {
 	if !t.HasRule(rules.CustomersHaveRecords) {

@@ -319,7 +319,9 @@ type BlockRecord struct {
 	// The earlier login domains of the block's owner, under which it still applies. "" stands for none.
 	FormerDomains []string `protobuf:"bytes,8,rep,name=former_domains,json=formerDomains,proto3" json:"former_domains,omitempty"`
 	// The hash of the person's present name, if they have been renamed. That name's block is moved and lifted with this.
-	RenamedTo     string `protobuf:"bytes,9,opt,name=renamed_to,json=renamedTo,proto3" json:"renamed_to,omitempty"`
+	RenamedTo string `protobuf:"bytes,9,opt,name=renamed_to,json=renamedTo,proto3" json:"renamed_to,omitempty"`
+	// The pools in which the block still reaches its login, although their login domain has changed.
+	KeptInPools   []string `protobuf:"bytes,10,rep,name=kept_in_pools,json=keptInPools,proto3" json:"kept_in_pools,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -422,6 +424,13 @@ func (x *BlockRecord) GetRenamedTo() string {
 		return x.RenamedTo
 	}
 	return ""
+}
+
+func (x *BlockRecord) GetKeptInPools() []string {
+	if x != nil {
+		return x.KeptInPools
+	}
+	return nil
 }
 
 // RenamePerson gives a person a new name (rule R9). It needs revision 9 of the rules.
@@ -1169,7 +1178,7 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\x10former_starts_ms\x18\n" +
 	" \x01(\x03R\x0eformerStartsMs\x12\x12\n" +
 	"\x04user\x18\v \x01(\tR\x04user\x12\x1a\n" +
-	"\bcustomer\x18\f \x01(\tR\bcustomer\"\xad\x02\n" +
+	"\bcustomer\x18\f \x01(\tR\bcustomer\"\xd1\x02\n" +
 	"\vBlockRecord\x12\x12\n" +
 	"\x04hash\x18\x01 \x01(\tR\x04hash\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\x12\x1a\n" +
@@ -1183,7 +1192,9 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\tstarts_ms\x18\a \x01(\x03R\bstartsMs\x12%\n" +
 	"\x0eformer_domains\x18\b \x03(\tR\rformerDomains\x12\x1d\n" +
 	"\n" +
-	"renamed_to\x18\t \x01(\tR\trenamedTo\"\x90\x01\n" +
+	"renamed_to\x18\t \x01(\tR\trenamedTo\x12\"\n" +
+	"\rkept_in_pools\x18\n" +
+	" \x03(\tR\vkeptInPools\"\x90\x01\n" +
 	"\fRenamePerson\x12\x12\n" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x14\n" +
 	"\x05users\x18\x02 \x03(\tR\x05users\x12\x19\n" +

@@ -331,6 +331,15 @@ func (m *BlockRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 			dAtA[i] = 0x7a
 		}
 	}
+	if len(m.KeptInPools) > 0 {
+		for iNdEx := len(m.KeptInPools) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.KeptInPools[iNdEx])
+			copy(dAtA[i:], m.KeptInPools[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.KeptInPools[iNdEx])))
+			i--
+			dAtA[i] = 0x52
+		}
+	}
 	if len(m.RenamedTo) > 0 {
 		i -= len(m.RenamedTo)
 		copy(dAtA[i:], m.RenamedTo)
@@ -1246,6 +1255,12 @@ func (m *BlockRecord) SizeVT() (n int) {
 	l = len(m.RenamedTo)
 	if l > 0 {
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if len(m.KeptInPools) > 0 {
+		for _, s := range m.KeptInPools {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	if len(m.PersonIds) > 0 {
 		for _, s := range m.PersonIds {
@@ -2609,6 +2624,38 @@ func (m *BlockRecord) UnmarshalVT(dAtA []byte) error {
 				return io.ErrUnexpectedEOF
 			}
 			m.RenamedTo = string(dAtA[iNdEx:postIndex])
+			iNdEx = postIndex
+		case 10:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field KeptInPools", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.KeptInPools = append(m.KeptInPools, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
 		case 15:
 			if wireType != 2 {

@@ -89,6 +89,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	s.noteContractsHavePool(old, next)
 	if exists {
 		s.markPoolsForResize(old)
+		s.keepLoginsBlocked(old, next)
 	}
 	if next.GetFollow() {
 		s.SchedulePoolUpdate(FollowMark{Contract: next.Contract})

@@ -316,6 +316,12 @@ func (s *State) EndBlockedLease(l *Lease) {
 	}
 }
 
+func (s *State) keepLoginsBlocked(old, next *Pool) {
+	if old.LoginDomain != next.LoginDomain && s.HasRule(rules.CompaniesHaveLoginDomains) {
+		s.AccountState(s.Current).KeepLoginsBlocked(&s.Tables.Tables, old.Pool, next.Pool)
+	}
+}
+
 // endLeasesOfNewlyBlocked ends the leases that a block covers only under a pool's new definition. old may be nil.
 func (s *State) endLeasesOfNewlyBlocked(old, next *Pool, changed *fsmpb.PoolChanged) {
 	if old == nil || s.BlockTable.Len() == 0 {

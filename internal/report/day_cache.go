@@ -9,7 +9,6 @@ import (
 	"time"
 
 	lru "github.com/hashicorp/golang-lru/v2"
-
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm"

@@ -109,7 +109,7 @@ func FindAccountName(v *fsm.View, name string, serials ...uint64) string {
 				return person.Login(address) == other && !domain.Same(address, other)
 			}
 			found := AccountsOf(v, serial, other)
-			if found != nil && !slices.ContainsFunc(found[0].Profile.GetEmails(), ofNamesake) {
+			if len(found) > 0 && !slices.ContainsFunc(found[0].Profile.GetEmails(), ofNamesake) {
 				return found[0].Name
 			}
 		}

@@ -313,7 +313,7 @@ func (s *Search) domainsOfLogin(login string) []person.Domain {
 	v := s.View
 	company := v.DomainIn("")
 	all := addTrace(v.PoolDomains(), company, math.MaxInt)
-	if len(all) == 1 && (company == "" || v.Customer() != "" || v.CustomerTable.Len() == 0) {
+	if len(all) == 1 && (company == "" || v.Customer() != "" || !v.HostsCustomers()) {
 		return all
 	}
 

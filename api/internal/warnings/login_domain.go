@@ -43,7 +43,7 @@ func AfterDomainChange(v *fsm.View, former person.Domain) (list Sentences) {
 	return list
 }
 
-// poolDomainChange is AfterDomainChange for a pool's own login domain, in which blocks don't keep their reach.
+// poolDomainChange is AfterDomainChange for a pool's own login domain.
 func poolDomainChange(v *fsm.View, caller roles.Principal, before, after *fsmpb.Pool) (list Sentences) {
 	pool := v.PoolDefinition(after.GetName())
 	if before == nil || pool == nil {
@@ -56,16 +56,15 @@ func poolDomainChange(v *fsm.View, caller roles.Principal, before, after *fsmpb.
 	rules := fsm.Listing{Kind: fsm.InPool, Name: pool.Name, People: convert.SortedSet(pool.People())}
 	list = changedMeanings([]fsm.Listing{rules}, former, pool.Domain())
 
-	var freed []string
+	var kept []string
 	for _, b := range v.ForCustomer(caller.Scope.Customer).Blocks("", math.MaxInt) {
-		login := person.Login(b.User)
-		if len(v.BlocksOnSeat(before, login, "")) > 0 && len(v.BlocksOnSeat(after, login, "")) == 0 {
-			freed = append(freed, login)
+		if slices.Contains(b.KeptInPools, pool.Name) {
+			kept = append(kept, person.Login(b.User))
 		}
 	}
-	list.addIf(len(freed) > 0 && caller.DenialReason(roles.MayReadGroups) == "",
-		"In pool %s, the login %s is now somebody else's, so its block no longer applies. If it is the same person, "+
-			"also block their address at %s.", pool.Name, humanize.AbbreviateList(convert.SortedSet(freed)), pool.Domain())
+	list.addIf(len(kept) > 0 && caller.DenialReason(roles.MayReadGroups) == "",
+		"The login %s stays blocked in pool %s. If it is somebody else's now, lift the block and set it again.",
+		humanize.AbbreviateList(convert.SortedSet(kept)), pool.Name)
 	return list
 }
 

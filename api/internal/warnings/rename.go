@@ -18,8 +18,9 @@ func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (l
 	oldName, newName := x.GetUser(), x.GetNewName()
 	domain, company := v.LoginDomainOf(v.Customer()), v.CompanyOf(v.Customer())
 	unchanged := !fsm.HasRenamed(x)
-	list.addIf(unchanged, "There is nothing to rename for %s. Unless they are renamed already, check the spelling.", oldName)
-	list.addIf(unchanged && v.Customer() == "" && v.CustomerTable.Len() > 0,
+	list.addIf(unchanged,
+		"There is nothing to rename for %s. Unless they are renamed already, check the spelling.", oldName)
+	list.addIf(unchanged && v.Customer() == "" && v.HostsCustomers(),
 		"A hosted customer's user is renamed only for that customer. Use `--customer`.")
 
 	var seats, rest []string
@@ -34,8 +35,8 @@ func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (l
 	list.addIfAny(rest, "These names may be somebody else's, so they stay: %s. Change any that are this person's.")
 	list.addIfAny(seats, "Their seats and queued requests in pool %s count under the old name until they end.")
 	lacksOld := func(name string) bool { return !domain.Lists(v.FindGroup(v.Customer(), name).Who().Users, oldName) }
-	list.addIfAny(slices.DeleteFunc(slices.Clone(x.GetGroups()), lacksOld), "Group %s has both names now. A group keeps "+
-		"the old one if a pool excludes the group, or if the login may be somebody else's.")
+	list.addIfAny(slices.DeleteFunc(slices.Clone(x.GetGroups()), lacksOld), "Group %s has both names now. "+
+		"A group keeps the old one if a pool excludes the group, or if the login may be somebody else's.")
 	isOwnBlock := func(b *accounts.Block) bool { return b.Customer == v.Customer() && b.InForce(v.Now.WallMs) }
 	list.addIf(!x.GetBlocked() && slices.ContainsFunc(v.BlocksOnUser(v.Customer(), newName), isOwnBlock),
 		"%s is blocked, so the renamed tokens and reservations end.", newName)
@@ -87,14 +88,16 @@ func AfterSync(v *fsm.View, caller roles.Principal, serial uint64, renames []*fs
 // formerNames says what a block misses, because it is still under an earlier name of the person.
 func formerNames(v *fsm.View, name string) (list Sentences) {
 	company := v.CompanyOf(v.Customer())
-	for _, former := range convert.SortedSet(v.FormerNames(v.LoginDomainOf(company).Spellings(names.Spellings(name)...))) {
+	spellings := v.LoginDomainOf(company).Spellings(names.Spellings(name)...)
+	for _, former := range convert.SortedSet(v.FormerNames(spellings)) {
 		if v.HasAccount(former) || len(v.BlocksOnUser(v.Customer(), former)) > 0 {
 			continue
 		}
 		found := fsm.LeftBehind(slices.Concat(v.Listings(), v.UsesOfLogin(former)), company, former, name)
 		where := ""
 		if len(found) > 0 {
-			where = ", which is still in " + humanize.AbbreviateList(convert.SortedSet(convert.List(found, fsm.Listing.String)))
+			places := convert.SortedSet(convert.List(found, fsm.Listing.String))
+			where = ", which is still in " + humanize.AbbreviateList(places)
 		}
 		list.addIf(true, "The block doesn't reach their former name %s%s. Block that name too, unless it is somebody "+
 			"else's now.", former, where)

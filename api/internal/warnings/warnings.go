@@ -251,10 +251,11 @@ func AddReach(out *apiv1.BlockChange, before, after *fsm.View) {
 	implied := fsm.Listing{Company: customer, People: []string{person.Login(name), domain.Address(name)}}
 	var missed []string
 	for _, l := range slices.Concat(before.Listings(), before.UsesOfLogin(name), []fsm.Listing{implied}) {
+		company := cmp.Or(customer, l.Company)
 		for _, user := range l.People {
 			switch {
 			case person.Login(user) != person.Login(name):
-			case slices.ContainsFunc(after.BlocksOn(cmp.Or(customer, l.Company), l.Domain, person.Hash(user)), isThisBlock):
+			case slices.ContainsFunc(after.BlocksOn(company, l.Domain, person.Hash(user)), isThisBlock):
 				out.OtherNames = append(out.OtherNames, user)
 			case user == name:
 				missed = append(missed, fmt.Sprintf("%s (%s)", l, l.Domain.Address(user)))
@@ -264,8 +265,8 @@ func AddReach(out *apiv1.BlockChange, before, after *fsm.View) {
 	out.OtherNames = slices.DeleteFunc(convert.SortedSet(out.OtherNames), func(x string) bool { return x == name })
 
 	var list Sentences
-	list.addIf(domain == "" && len(out.OtherNames) > 1, "The login %s can stand for each of %s. If these are different "+
-		"people, block only the leaver's address instead.", name, humanize.AbbreviateList(out.OtherNames))
+	list.addIf(domain == "" && len(out.OtherNames) > 1, "The login %s can stand for each of %s. If these are "+
+		"different people, block only the leaver's address instead.", name, humanize.AbbreviateList(out.OtherNames))
 	list.addIfAny(missed, "This login is somebody else's in %s, so the block doesn't apply there.")
 	isBlocked := func(other string) bool { return len(after.BlocksOnUser(customer, other)) > 0 }
 	list.addIfAny(slices.DeleteFunc(after.OtherNames(names.Spellings(name)), isBlocked),
@@ -304,7 +305,9 @@ func AfterUnblock(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange
 	if out.FormerStart != nil {
 		// The block was only scheduled, so it has ended nothing.
 		hashes := convert.List(v.LoginDomainOf(v.Customer()).Spellings(out.Name), person.Hash)
-		isOther := func(b *accounts.Block) bool { return b.Customer != v.Customer() || !slices.Contains(hashes, b.Hash) }
+		isOther := func(b *accounts.Block) bool {
+			return b.Customer != v.Customer() || !slices.Contains(hashes, b.Hash)
+		}
 		list.addIf(!slices.ContainsFunc(v.VisibleBlocks(out.Name), isOther),
 			"%s is no longer due to be blocked, so any access that they have now has no end.", out.Name)
 		return list

@@ -86,7 +86,8 @@ func customerUpdateVerb() command.Verb {
 			command.StringFlag("name", "rename the customer to `NAME`"),
 			command.StringFlag("contact-address",
 				"send the customer's notifications to `ADDRESS`; '' restores the address in its contracts"),
-			command.StringFlag("login-domain", "let the customer's login ann mean ann@`DOMAIN`; '' removes the setting"),
+			command.StringFlag("login-domain",
+				"let the customer's login ann mean ann@`DOMAIN`; '' removes the setting"),
 			command.BoolFlag("recommend-fewer-seats",
 				"let recommendations suggest giving up seats; turn it off with --recommend-fewer-seats=false")),
 		About: "After a rename, the customer's tokens and connections keep working. Further contracts can have\n" +

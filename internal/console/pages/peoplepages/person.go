@@ -366,7 +366,9 @@ func RenameForm(req *web.Request) (*ui.Form, error) {
 			return nil, err
 		}
 		form.SuccessURL = ui.PersonPath(resp.Value.NewName)
-		noun.RenameEffects(resp.Value, func(verb, what string) { lines = append(lines, "licet will "+verb+" "+what+".") })
+		noun.RenameEffects(resp.Value, func(verb, what string) {
+			lines = append(lines, "licet will "+verb+" "+what+".")
+		})
 		if lines == nil {
 			field.Error = strings.Join(ui.DropCommandAdvice(resp.Value.Warnings), " ")
 			return nil, ui.ErrInvalidFields
