@@ -76,6 +76,30 @@ func older(name string, mode os.FileMode) func(dir string) error {
 	}
 }
 
+func TestSaveKeepsPrivateKeys(t *testing.T) {
+	t.Parallel()
+	const key = "-----BEGIN PRIVATE KEY-----\nMC4CAQAw\n-----END PRIVATE KEY-----\n"
+	for content, isKept := range map[string]bool{
+		key: true,
+		strings.ReplaceAll(key, "PRIVATE", "ENCRYPTED PRIVATE"):            true,
+		strings.ReplaceAll(key, "PRIVATE KEY", "CERTIFICATE") + key:        true,
+		"\xff\xfe" + strings.Join(strings.Split(key, ""), "\x00") + "\x00": true, // UTF-16
+		strings.ReplaceAll(key, "PRIVATE", "PUBLIC"):                       false,
+		"a backup\x00\x00\x00w" + key:                                      false,
+	} {
+		dir := t.TempDir()
+		file, link := filepath.Join(dir, "file"), filepath.Join(dir, "link")
+		if err := errors.Join(os.WriteFile(file, []byte(content), 0o600), os.Symlink(file, link)); err != nil {
+			t.Fatal(err)
+		}
+
+		err := command.Save(t.Context(), link, []byte("new"), command.SecretMode)
+		if after, _ := os.ReadFile(file); (err != nil) != isKept || (string(after) == content) != isKept {
+			t.Errorf("%q has become %q, with the error %v", content, after, err)
+		}
+	}
+}
+
 func TestSaveIntoADevice(t *testing.T) {
 	t.Parallel()
 	device := filepath.Join(t.TempDir(), "null")

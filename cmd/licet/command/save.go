@@ -1,6 +1,7 @@
 package command
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/atomicfile"
+	"github.com/licet/licet/internal/input/text"
 )
 
 // Modes of the files that are saved.
@@ -104,7 +106,8 @@ const (
 	deviceOrPipeTarget
 )
 
-// classifyTarget follows symbolic links, and returns the path and the kind of the file at their end.
+// classifyTarget follows symbolic links, and returns the path and the kind of the file at their end. It fails for a
+// private key, which nothing could bring back.
 func classifyTarget(name string) (path string, kind targetKind, err error) {
 	info, err := os.Stat(name)
 	switch {
@@ -120,7 +123,25 @@ func classifyTarget(name string) (path string, kind targetKind, err error) {
 	if isOwnDescriptor {
 		kind = inheritedTarget
 	}
+	if kind == regularTarget && holdsPrivateKey(path) {
+		return "", kind, errors.New("it contains a private key, which licet never overwrites")
+	}
 	return path, kind, err
+}
+
+// holdsPrivateKey reports whether a file is a text with a private key in PEM. A backup may also have such a key, but
+// is binary, and the next backup may replace it.
+func holdsPrivateKey(path string) bool {
+	file, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer func() { _ = file.Close() }()
+
+	const maxKeyFileSize = 64 << 10
+	start, _ := io.ReadAll(io.LimitReader(file, maxKeyFileSize))
+	decoded := text.Decode(start)
+	return bytes.Contains(decoded, []byte("PRIVATE KEY-----")) && !bytes.Contains(decoded, []byte{0})
 }
 
 // followOutputLinks returns the path at the end of a chain of symbolic links. Unlike filepath.EvalSymlinks, it accepts
