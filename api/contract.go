@@ -300,7 +300,11 @@ func (s *service) withContractNames(c *call, body any) any {
 	editBody(&body, func(x *apiv1.CustomerSetup) {
 		x.Contract = nameOf(x.Contract)
 		editEach(x.Pools, editPool)
+		if x.InForce != nil {
+			editContract(x.InForce)
+		}
 	})
+	editBody(&body, func(x *apiv1.CustomerContracts) { editEach(x.Contracts, editContract) })
 	editBody(&body, editCustomer)
 	editBody(&body, func(x *apiv1.CustomerList) { editEach(x.Customers, editCustomer) })
 	editBody(&body, func(x *apiv1.ShareList) { editEach(x.Shares, editQuota) })

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/roles"
@@ -33,25 +35,41 @@ import (
 // A request about a hosted customer first selects it, which checks the caller's access and sets call.customer.
 
 // customerID takes a hosted customer's id or current name, and returns the id. An unknown name is returned unchanged.
-func (s *service) customerID(c *call, name string) string {
+func (s *service) customerID(c *call, name string) (string, error) {
 	if s.Node.View().IsHosted(name) {
-		return name // it is already an id
+		return name, nil // it is already an id
 	}
 	// The customer may just have been renamed through another node.
-	return s.latestView(c).CustomerID(name)
+	return c.customerIn(s.latestView(c), name)
+}
+
+// customerIn is customerID for a given view. It doesn't guess among addresses that differ only in case (rule M1).
+func (c *call) customerIn(v *fsm.View, name string) (string, error) {
+	ids := v.CustomersCalled(name)
+	if len(ids) == 0 && person.IsAddress(name) {
+		ids = v.CustomersCalled(strings.ToLower(name)) // the state machine knows the case of A to Z only
+	}
+	switch own := c.principal.Scope.Customer; {
+	case slices.Contains(ids, own):
+		return own, nil
+	case len(ids) == 0 || own != "":
+		return name, nil // a customer must learn nothing of the others
+	case len(ids) > 1:
+		return "", problems.Newf(apiv1.CodeBadRequest,
+			"%q could mean the customers %s.", name, humanize.AbbreviateList(ids)).
+			WithFact("field", apiv1.Text("customer")).WithNext("Spell the customer exactly as one of these.")
+	}
+	return ids[0], nil
 }
 
 // selectCustomerFromQuery selects the customer in the parameter `customer`. Unlike customerID, it uses only this node's
 // state, so that a request that has yet to be validated causes no call to another node.
-func (s *service) selectCustomerFromQuery(c *call) error {
+func (s *service) selectCustomerFromQuery(c *call) (err error) {
 	id := ""
 	if name := c.query.Text("customer", plain.CheckLine); name != "" {
-		id = s.Node.View().CustomerID(name)
+		id, err = c.customerIn(s.Node.View(), name)
 	}
-	if err := c.selectCustomer(id); err != nil {
-		return err
-	}
-	return c.query.Err()
+	return cmp.Or(err, c.selectCustomer(id), c.query.Err())
 }
 
 // selectCustomer sets the customer that the request is about (rule M1). An empty id means the caller's own, if any.
@@ -73,7 +91,8 @@ func (s *service) selectCustomerFromPath(c *call) error {
 	if c.principal.Role == roles.Vendor {
 		return problems.Forbidden(c.principal, "a customer may also have the contracts of other vendors")
 	}
-	return c.selectCustomer(s.customerID(c, c.PathValue("customer")))
+	id, err := s.customerID(c, c.PathValue("customer"))
+	return cmp.Or(err, c.selectCustomer(id))
 }
 
 func (s *service) lookUpCustomer(c *call) (*fsm.View, *contracts.Customer, error) {
@@ -97,6 +116,29 @@ func (s *service) getCustomer(c *call) (any, error) {
 		return nil, err
 	}
 	return c.withETag(customer.Revision(), s.convertCustomer(v, customer)), nil
+}
+
+// getCustomerContracts returns what a seller needs to sign a customer's next order (rule M10).
+func (s *service) getCustomerContracts(c *call) (any, error) {
+	if err := s.selectCustomerFromPath(c); err != nil {
+		return nil, err
+	}
+	v, err := s.readView(c)
+	if err != nil {
+		return nil, err
+	}
+
+	out := apiv1.CustomerContracts{Contracts: []apiv1.Contract{}}
+	if customer := v.HostedCustomer(c.customer); customer != nil {
+		out.Customer, out.ContactAddress = c.customer, v.CustomerContact(customer)
+	}
+	for _, status := range v.ForCustomer(c.customer).Contracts("", math.MaxInt) {
+		contract := convert.ContractWithDocument(v, status)
+		contract.References = status.Order.GetReferences()
+		contract.HighestRevision = v.HighestRevisionNumber(status.Contract)
+		out.Customer, out.Contracts = c.customer, append(out.Contracts, contract)
+	}
+	return out, nil
 }
 
 // updateCustomer changes a hosted customer's name or settings (rule M1).

@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -122,6 +123,10 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 		forExistingCustomer: form.Bool("existing"),
 		wantsLicenseKey:     form.Bool("license_key"),
 	}
+	if reference := form.OptionalText("reference", plain.CheckLine); reference != "" {
+		o.poolOptions.References = []string{reference}
+		o.loadCommand.Rules = uint32(rules.OrdersHaveReferences)
+	}
 	err := form.Finish()
 	if err != nil {
 		return nil, err
@@ -134,7 +139,8 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 	o.initialState = o.plannedState
 	// Require now the rules that the later steps need, so that a cluster with older nodes refuses the first step
 	// instead of failing halfway.
-	o.loadCommand.Rules = max(uint32(rules.CustomersAreApart), contracts.RulesForContract(o.loadCommand.Document))
+	o.loadCommand.Rules = max(o.loadCommand.Rules,
+		uint32(rules.CustomersAreApart), contracts.RulesForContract(o.loadCommand.Document))
 	if rules.PoolsFollowContracts.In(max(o.loadCommand.Rules, o.plannedState.Rules())) {
 		// The cluster is new enough to create the pools in the command that loads the contract.
 		o.loadCommand.Order = o.poolOptions
@@ -375,6 +381,9 @@ func (o *order) buildResponse() (_ any, err error) {
 			p = withoutAccessRules(p)
 		}
 		out.Pools = append(out.Pools, convert.PoolStatus(p))
+	}
+	if status, found := o.plannedState.Contract(o.contract.Key()); found {
+		out.InForce = new(convert.Contract(o.plannedState, status))
 	}
 	out.WithoutPool = o.unpooledProducts()
 	out.Warnings = append(o.warnings(), warnings.Unbound(o.contract)...)

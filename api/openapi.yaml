@@ -2757,6 +2757,42 @@ paths:
         "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/customers/{customer}/contracts:
+    get:
+      operationId: getCustomerContracts
+      tags: [customers]
+      summary: Returns a customer's contracts, from which a seller prepares the next order (rule M10).
+      description: A new customer has no contracts.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/CustomerName"}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The contracts.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/CustomerContracts"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/customers/{customer}/suspend:
     post:
       operationId: suspendCustomer
@@ -8015,7 +8051,7 @@ components:
       name: customer
       in: path
       required: true
-      description: The customer's id or current name.
+      description: The customer's id or current name. An e-mail address may be in any case.
       schema: {$ref: "#/components/schemas/Line"}
       example: Acme SA
     ScimArea:
@@ -9895,6 +9931,12 @@ components:
         cluster_key: {type: string, description: "The id of the cluster key that the vendor bound the contract to (rule C6). Omitted if the contract isn't bound to a cluster.", x-go-type-skip-optional-pointer: true}
         unproven: {type: boolean, description: "True if the cluster can't prove that it holds `cluster_key` or one of its successors. Programs that require a proof then reject the contract's seats.", x-go-type-skip-optional-pointer: true}
         document: {type: string, description: The signed contract. Omitted in lists., x-go-type-skip-optional-pointer: true}
+        references:
+          type: array
+          items: {type: string}
+          description: The references of the contract's last 250 orders that had one. Only returned with a customer's contracts.
+          x-go-type-skip-optional-pointer: true
+        highest_revision: {type: integer, format: uint64, minimum: 1, description: "The number that the next revision must exceed. Only returned with a customer's contracts.", x-go-type-skip-optional-pointer: true}
         warnings:
           type: array
           items: {type: string}
@@ -9995,6 +10037,7 @@ components:
         pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The pool that gets the seats, which licet creates if necessary. By default, a further order goes to the pool that the customer already has, and a new pool is named after the contract's id.", x-go-type-skip-optional-pointer: true}
         size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The size of the pool, or the seats that a further contract adds to it. Defaults to all seats that the contract grants.", x-go-type-skip-optional-pointer: true}
         valid_until: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the pool expires. By default, a new pool expires with the contract."}
+        reference: {type: string, minLength: 1, maxLength: 254, description: "Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.", x-go-type-skip-optional-pointer: true}
         license_key: {type: boolean, description: "If true, a new token `desktops` comes with a license key.", x-go-type-skip-optional-pointer: true}
         fixed: {type: boolean, description: "If true, only operators may change the pool's size and expiry (rule M5).", x-go-type-skip-optional-pointer: true}
         person: {type: string, minLength: 1, maxLength: 254, description: "The company account of the customer's first administrator. They then sign in with that account instead of a secret token.", x-go-type-skip-optional-pointer: true}
@@ -10002,7 +10045,7 @@ components:
     CustomerSetup:
       type: object
       additionalProperties: false
-      description: The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document.
+      description: The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document. `in_force` is the contract as the cluster has it after the order.
       required: [customer, contract, repeated, pools]
       properties:
         customer: {type: string, description: "The customer's id, which never changes."}
@@ -10010,6 +10053,7 @@ components:
         state: {$ref: "#/components/schemas/CustomerState"}
         contract: {$ref: "#/components/schemas/ContractName"}
         repeated: {type: boolean, description: "True if an earlier request had already completed the setup, so this one changed nothing."}
+        in_force: {$ref: "#/components/schemas/Contract"}
         pools:
           type: array
           items: {$ref: "#/components/schemas/Pool"}
@@ -10066,6 +10110,20 @@ components:
         active: {type: integer, format: uint64, minimum: 0, description: The number of active named users.}
         refusals: {type: integer, format: uint64, minimum: 0, description: "The number of checkouts that the customer's pools denied in the last 30 days, as far back as the `usage_hours` and `usage_limit` settings keep usage."}
       example: {name: Acme SA, due: "2027-01-01T00:00:00Z", ended: false, contract: acme-2026, trial: false, seats: 10, used: 7, accounts: 0, active: 0, refusals: 3}
+    CustomerContracts:
+      type: object
+      additionalProperties: false
+      required: [customer, contracts]
+      properties:
+        customer: {type: string, description: "The customer's id. Empty if there is no such customer."}
+        contact_address: {type: string, description: "The e-mail address that receives the customer's notifications.", x-go-type-skip-optional-pointer: true}
+        contracts:
+          type: array
+          items: {$ref: "#/components/schemas/Contract"}
+          description: All contracts, with their documents.
+      example:
+        customer: Acme SA
+        contracts: []
     CustomerState: {description: "`active`, `suspended` or `removed`. Later versions may add other values.", type: string, pattern: "^[a-z][a-z_]*$", x-go-type: string, x-go-type-skip-optional-pointer: true}
     CustomerUpdate:
       type: object

@@ -54,6 +54,8 @@ const strangeInstance = 3
 var access = map[string]string{
 	"getMetrics": "oam", "getStatus": "osuhwparlicv", "getKeys": "osuhwparlicv", "getPrincipal": "osuhwparlicv",
 	"listCustomers": "oa", "addCustomer": "op", "suspendCustomer": "op", "resumeCustomer": "op",
+	"getCustomerContracts": "op",
+
 	"getCustomer": "oua", "updateCustomer": "o", "exportCustomer": "oa", "removeCustomer": "o",
 	"listVendors": "oav", "admitVendor": "o", "renameVendor": "o", "removeVendor": "o",
 	"listSigningKeys": "oa", "rotateSigningKey": "o", "retireSigningKey": "o", "listVendorKeys": "oav", "changeVendorKeys": "v",

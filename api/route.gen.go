@@ -65,6 +65,7 @@ var routes = []route{
 	{method: "GET", path: "/v1/customers", kind: read, right: roles.MayRead, params: []string{"search", "only", "removed", "after", "limit", "consistency", "min_index"}, handle: (*service).listCustomers},
 	{method: "POST", path: "/v1/customers", kind: write, large: true, right: roles.MaySell, body: requiredBody, params: []string{"dry_run"}, handle: (*service).addCustomer},
 	{method: "GET", path: "/v1/customers/{customer}", kind: read, right: roles.MayReadContracts, params: []string{"consistency", "min_index"}, handle: (*service).getCustomer},
+	{method: "GET", path: "/v1/customers/{customer}/contracts", kind: read, right: roles.MaySell, params: []string{"consistency", "min_index"}, handle: (*service).getCustomerContracts},
 	{method: "PATCH", path: "/v1/customers/{customer}", kind: write, right: roles.MayAdminister, body: requiredBody, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).updateCustomer},
 	{method: "POST", path: "/v1/customers/{customer}/suspend", kind: write, right: roles.MaySell, body: optionalBody, params: []string{"dry_run"}, handle: (*service).suspendCustomer},
 	{method: "POST", path: "/v1/customers/{customer}/resume", kind: write, right: roles.MaySell, body: optionalBody, params: []string{"dry_run"}, handle: (*service).resumeCustomer},

@@ -73,6 +73,9 @@ var samples = map[string]request{
 	"resumeCustomer": {
 		method: "POST", path: "/v1/customers/Acme%20SA/resume", body: `{"event_time":"2020-01-01T00:00:00Z"}`,
 	},
+
+	"getCustomerContracts": {method: "GET", path: "/v1/customers/Acme%20SA/contracts"},
+
 	"exportCustomer": {method: "GET", path: "/v1/customers/Acme%20SA/export"},
 	"removeCustomer": {method: "DELETE", path: "/v1/customers/Acme%20SA"},
 	"getContract":    {method: "GET", path: "/v1/contracts/acme"},

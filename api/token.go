@@ -183,7 +183,11 @@ func (s *service) createToken(c *call) (any, error) {
 		return nil, err
 	}
 	if command.Scope.GetCustomer() != "" {
-		command.Scope.Customer = s.customerID(c, command.Scope.Customer)
+		id, err := s.customerID(c, command.Scope.Customer)
+		if err != nil {
+			return nil, err
+		}
+		command.Scope.Customer = id
 	}
 	if err := s.bindTokenToVendor(c, command); err != nil {
 		return nil, err

@@ -188,6 +188,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.RemoveInstance(ctx, 7)), second(c.InstanceKey(ctx, 7, client.Consistency(apiv1.ConsistencyLinearizable))),
 		second(c.AddCustomer(dry, apiv1.CustomerOrder{Document: "doc"})),
 		second(c.Customers(ctx, "a", 7, append(read, client.WithRemoved())...)),
+		second(c.CustomerContracts(ctx, "Acme", read...)),
 		second(c.Customer(ctx, "Acme A/S", read...)), second(c.ExportCustomer(ctx, "Acme", io.Discard, read...)),
 		second(c.UpdateCustomer(dry, "Acme", apiv1.CustomerUpdate{Name: new("Bolt")})), second(c.RemoveCustomer(dry, "Acme")),
 		second(c.SuspendCustomer(dry, "Acme", apiv1.CustomerSuspension{Contact: "Ann"})), second(c.ResumeCustomer(dry, "Acme")),

@@ -377,6 +377,9 @@ func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal)
 // contracts and pools that it affects, in FollowMarks. pooling.Settle then updates the pools, and clears the marks.
 
 func rulesForPutContract(cmd *fsmpb.PutContract) uint32 {
+	if len(cmd.GetOrder().GetReferences()) > 0 {
+		return max(cmd.Rules, uint32(rules.OrdersHaveReferences))
+	}
 	if cmd.GetOrder() != nil {
 		return max(cmd.Rules, uint32(rules.PoolsFollowContracts))
 	}
@@ -408,6 +411,9 @@ func (s *State) putContractOrOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	o.Refusal = dryRun.placeOrder(new(fsmpb.Outcome), cmd, next)
 	if o.Refusal == nil {
 		o.Refusal = s.placeOrder(o, cmd, next)
+	}
+	if o.Refusal == nil && len(cmd.Order.References) > 0 {
+		s.contracts().AddOrderReference(next.Key(), cmd.Order.References[0])
 	}
 }
 

@@ -1888,6 +1888,9 @@ type Contract struct {
 	// GraceDays The grace period: the number of days for which everything keeps working after `expiry`.
 	GraceDays uint32 `json:"grace_days"`
 
+	// HighestRevision The number that the next revision must exceed. Only returned with a customer's contracts.
+	HighestRevision uint64 `json:"highest_revision,omitempty"`
+
 	// ID A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	ID ContractName `json:"id"`
 
@@ -1908,6 +1911,9 @@ type Contract struct {
 
 	// Products The contract's products, by product name.
 	Products map[string]Product `json:"products"`
+
+	// References The references of the contract's last 250 orders that had one. Only returned with a customer's contracts.
+	References []string `json:"references,omitempty"`
 
 	// RenewalDue The expiry after the pending revisions that follow without a gap, except refunds (rule C11).
 	RenewalDue *time.Time `json:"renewal_due,omitempty"`
@@ -2117,6 +2123,18 @@ type Customer struct {
 	Warnings *[]string `json:"warnings,omitempty"`
 }
 
+// CustomerContracts Example: {"contracts":[],"customer":"Acme SA"}
+type CustomerContracts struct {
+	// ContactAddress The e-mail address that receives the customer's notifications.
+	ContactAddress string `json:"contact_address,omitempty"`
+
+	// Contracts All contracts, with their documents.
+	Contracts []Contract `json:"contracts"`
+
+	// Customer The customer's id. Empty if there is no such customer.
+	Customer string `json:"customer"`
+}
+
 // CustomerExport defines model for CustomerExport.
 type CustomerExport struct {
 	Contracts []Contract `json:"contracts"`
@@ -2167,6 +2185,9 @@ type CustomerOrder struct {
 	// Pool The pool that gets the seats, which licet creates if necessary. By default, a further order goes to the pool that the customer already has, and a new pool is named after the contract's id.
 	Pool string `json:"pool,omitempty"`
 
+	// Reference Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.
+	Reference string `json:"reference,omitempty"`
+
 	// Size The size of the pool, or the seats that a further contract adds to it. Defaults to all seats that the contract grants.
 	Size uint64 `json:"size,omitempty"`
 
@@ -2212,7 +2233,7 @@ type CustomerResumption struct {
 	EventTime *time.Time `json:"event_time,omitempty"`
 }
 
-// CustomerSetup The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document.
+// CustomerSetup The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document. `in_force` is the contract as the cluster has it after the order.
 //
 // Example: {"contract":"acme-2026","customer":"Acme SA","pools":[],"repeated":true}
 type CustomerSetup struct {
@@ -2234,6 +2255,11 @@ type CustomerSetup struct {
 	//
 	// Example: {"created":"2026-09-01T09:00:00Z","expires":"2027-01-01T00:00:00Z","id":7,"name":"render-farm","pools":["design"],"role":"client","state":"active"}
 	Desktops *Token `json:"desktops,omitempty"`
+
+	// InForce A contract, with its current allocation and usage.
+	//
+	// Example: {"areas":{"primary":{"allocated":25,"free":5,"max":30,"over":0}},"customer":"Acme SA","email":"licenses@acme.example","ended":false,"ends":"2027-01-14T00:00:00Z","expiry":"2026-12-31T00:00:00Z","grace_days":14,"id":"acme-2026","over_allocated":false,"products":{"cad":{"model":"floating","over":0,"overdraft":0,"overdrawn":0,"promised":10,"quantity":10,"used":2}},"revision":1,"start":"2026-01-01T00:00:00Z","vendor_key":"9f86d081884c7d65","vendor_key_revoked":false}
+	InForce *Contract `json:"in_force,omitempty"`
 
 	// Name The customer's current name.
 	Name string `json:"name,omitempty"`
@@ -7164,6 +7190,18 @@ type UpdateCustomerParams struct {
 
 	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// GetCustomerContractsParams defines parameters for GetCustomerContracts.
+type GetCustomerContractsParams struct {
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`

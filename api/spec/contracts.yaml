@@ -376,6 +376,10 @@ schemas:
           True if the cluster can't prove that it holds `cluster_key` or one of its successors. Programs that require a
           proof then reject the contract's seats.
       document: {type: string, description: The signed contract. Omitted in lists.}
+      references: {type: array, items: {type: string},
+        description: "The references of the contract's last 250 orders that had one. Only returned with a customer's contracts."}
+      highest_revision: {type: integer, format: uint64, minimum: 1,
+        description: "The number that the next revision must exceed. Only returned with a customer's contracts."}
       warnings: {like: PoolChange}
     example:
       id: acme-2026

@@ -55,6 +55,16 @@ routes:
     problems: [customer_not_found]
     client: Customer(name string)
 
+  - route: GET /v1/customers/{customer}/contracts
+    operationId: getCustomerContracts
+    kinds: [read, MaySell]
+    summary: Returns a customer's contracts, from which a seller prepares the next order (rule M10).
+    description: A new customer has no contracts.
+    parameters: [CustomerName]
+    responses:
+      200: {description: The contracts., schema: CustomerContracts}
+    client: CustomerContracts(name string)
+
   - route: PATCH /v1/customers/{customer}
     operationId: updateCustomer
     kinds: [replace, MayAdminister]
@@ -129,7 +139,7 @@ parameters:
     name: customer
     in: path
     required: true
-    description: The customer's id or current name.
+    description: The customer's id or current name. An e-mail address may be in any case.
     schema: Line
     example: Acme SA
 
@@ -150,6 +160,8 @@ schemas:
         description: "The size of the pool, or the seats that a further contract adds to it. Defaults to all seats that the contract grants."}
       valid_until: {type: string, format: date-time, minLength: 20, maxLength: 35,
         description: "When the pool expires. By default, a new pool expires with the contract."}
+      reference: {type: string, minLength: 1, maxLength: 254,
+        description: "Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision."}
       license_key: {type: boolean, description: "If true, a new token `desktops` comes with a license key."}
       fixed: {type: boolean, description: "If true, only operators may change the pool's size and expiry (rule M5)."}
       person:
@@ -165,6 +177,7 @@ schemas:
     description: >-
       The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is
       the token for the connection file. Each is returned only if you created it with this contract document.
+      `in_force` is the contract as the cluster has it after the order.
     required: [customer, contract, repeated, pools]
     properties:
       customer: {type: string, description: "The customer's id, which never changes."}
@@ -173,6 +186,7 @@ schemas:
       contract: ContractName
       repeated: {type: boolean,
         description: "True if an earlier request had already completed the setup, so this one changed nothing."}
+      in_force: Contract
       pools: {type: array, items: Pool, description: The pools of the contract.}
       without_pool: {type: array, items: Name, description: "The contract's products that are in none of these pools."}
       warnings:
@@ -236,6 +250,14 @@ schemas:
           The number of checkouts that the customer's pools denied in the last 30 days, as far back as the `usage_hours`
           and `usage_limit` settings keep usage.
     example: {name: Acme SA, due: "2027-01-01T00:00:00Z", ended: false, contract: acme-2026, trial: false, seats: 10, used: 7, accounts: 0, active: 0, refusals: 3}
+
+  CustomerContracts:
+    required: [customer, contracts]
+    properties:
+      customer: {type: string, description: "The customer's id. Empty if there is no such customer."}
+      contact_address: {type: string, description: The e-mail address that receives the customer's notifications.}
+      contracts: {type: array, items: Contract, description: "All contracts, with their documents."}
+    example: {customer: Acme SA, contracts: []}
 
   CustomerState:
     description: "`active`, `suspended` or `removed`. Later versions may add other values."

@@ -341,6 +341,16 @@ func (t *Tables) CustomerID(name string) string {
 	return name
 }
 
+// CustomersCalled returns the ids of the customers whom a person may mean by a name (rule M1). An exact spelling wins.
+// Otherwise, an e-mail address matches in any case. Contracts are assigned by CustomerID, so no customers are merged.
+func (t *Tables) CustomersCalled(name string) []string {
+	id := t.CustomerID(name)
+	if t.IsHosted(id) || len(store.NamesOwnedBy(t.ContractsByCustomer, id)) > 0 {
+		return []string{id}
+	}
+	return store.NamesOwnedBy(t.customerAddresses, plain.Lower(name))
+}
+
 // CustomerFor returns the id of the customer whom the document next names, so that an import can refuse a revision for
 // somebody else. Suppose that the customer with the id "Acme" was renamed to "Bolt", and then to "Core":
 //
@@ -426,6 +436,11 @@ func (t *Tables) indexCustomer(d store.Direction, x *Customer) {
 		return
 	}
 	store.UpdateIndex(&t.customerNames, d, store.OwnedName{Owner: x.Name, Name: x.Customer})
+	for _, name := range []string{x.Customer, x.Name} {
+		if person.IsAddress(name) {
+			store.UpdateIndex(&t.customerAddresses, d, store.OwnedName{Owner: plain.Lower(name), Name: x.Customer})
+		}
+	}
 	if x.State != Active {
 		t.stoppedCustomers += int(d) // d is 1 or -1
 	}

@@ -328,7 +328,9 @@ type Order struct {
 	ValidUntilMs int64                  `protobuf:"varint,3,opt,name=valid_until_ms,json=validUntilMs,proto3" json:"valid_until_ms,omitempty"`
 	Fixed        bool                   `protobuf:"varint,4,opt,name=fixed,proto3" json:"fixed,omitempty"`
 	// The revision of the contract that came with the order. The state machine sets it.
-	Revision      uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
+	Revision uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The vendor's order references. A command has at most one, and a contract has those of its latest orders.
+	References    []string `protobuf:"bytes,6,rep,name=references,proto3" json:"references,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -396,6 +398,13 @@ func (x *Order) GetRevision() uint64 {
 		return x.Revision
 	}
 	return 0
+}
+
+func (x *Order) GetReferences() []string {
+	if x != nil {
+		return x.References
+	}
+	return nil
 }
 
 // Sale is the part of a contract that a vendor has sold with a fixed pool (rule M5).
@@ -503,13 +512,16 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\bevent_ms\x18\t \x01(\x03R\aeventMs\x12#\n" +
 	"\revent_ignored\x18\n" +
 	" \x01(\bR\feventIgnored\x12!\n" +
-	"\flogin_domain\x18\v \x01(\tR\vloginDomain\"\x87\x01\n" +
+	"\flogin_domain\x18\v \x01(\tR\vloginDomain\"\xa7\x01\n" +
 	"\x05Order\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +
 	"\x0evalid_until_ms\x18\x03 \x01(\x03R\fvalidUntilMs\x12\x14\n" +
 	"\x05fixed\x18\x04 \x01(\bR\x05fixed\x12\x1a\n" +
-	"\brevision\x18\x05 \x01(\x04R\brevision\"j\n" +
+	"\brevision\x18\x05 \x01(\x04R\brevision\x12\x1e\n" +
+	"\n" +
+	"references\x18\x06 \x03(\tR\n" +
+	"references\"j\n" +
 	"\x04Sale\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +

@@ -230,6 +230,7 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	current := store.Edit(s.ContractNamed(loaded.Key()))
 	order := store.Clone(given)
 	order.Revision = loaded.Doc.Revision
+	order.References = current.Order.GetReferences() // AddOrderReference adds the new one
 	if later := current.Order; later.GetRevision() > order.Revision {
 		if isTrial(loaded) && !isTrial(current) {
 			// The limits of a late trial must not apply to the purchase that has replaced it.
@@ -255,6 +256,8 @@ func CheckOrder(order *fsmpb.Order) error {
 	return cmp.Or(
 		plain.CheckOptional(signed.CheckName, "pool", order.Pool),
 		plain.CheckRange("size", order.Size, 0, signed.MaxQuantity),
+		plain.ErrorIf(len(order.References) > 1, "reference: an order can have only one"),
+		plain.CheckOptional(plain.CheckLine, "reference", cmp.Or(order.References...)),
 		plain.ErrorIf(order.ValidUntilMs < 0 || order.ValidUntilMs > base.MaxDateMs,
 			"valid_until: it is not between 1970 and 9900"),
 	)

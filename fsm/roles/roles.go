@@ -133,7 +133,7 @@ const (
 	MayReadVendorKeys Right = "read-vendor-keys"
 	// MayReadSiteQuotas reads the sites' quotas of a contract (scoped).
 	MayReadSiteQuotas Right = "read-shares"
-	// MaySell places the orders of hosted customers, and suspends and resumes them.
+	// MaySell places a hosted customer's orders, reads their contracts, and suspends and resumes them.
 	MaySell Right = "sell"
 )
 

@@ -377,6 +377,8 @@ const (
 	// PoolsChangeOnce updates a pool once for all its contracts that end or change at the same moment, and once for all
 	// the new products that are alike (P11, U1).
 	PoolsChangeOnce Change = Revision9
+	// OrdersHaveReferences records the vendor's reference for an order with its contract (M11).
+	OrdersHaveReferences Change = Revision9
 	// HoldersLearnOfEachEnd tells a holder that their contract has ended, even if their pool has others (C5).
 	HoldersLearnOfEachEnd Change = Revision9
 	// ExcludedHoldersCountOnce lists a person once among those whom a change of a pool would exclude (R6).

@@ -131,7 +131,7 @@ func Parse(text string) (role roles.Role, scope roles.Scope, err error) {
 const Help = `The roles are:
   operator       can do everything except change vendor keys
                  (with --only observe: can only run licet observe)
-                 (with --only shop: can only place orders, and suspend and resume hosted customers)
+                 (with --only shop: can only sell to, suspend and resume hosted customers)
   site-operator  manages the instances and pools of one --site or --customer
                  (with --only help-desk: can only find users, explain denials and revoke seats)
   auditor        can read everything except credentials, and can change nothing

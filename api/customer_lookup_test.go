@@ -1,0 +1,70 @@
+package api_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+
+	"github.com/licet/licet/api/apiv1"
+)
+
+func (f *fixture) contractsOf(customer string) apiv1.CustomerContracts {
+	f.t.Helper()
+	path := "/v1/customers/" + customer + "/contracts"
+	return into[apiv1.CustomerContracts](f.do(request{method: "GET", path: path}).want(200))
+}
+
+// M1: an address is found in any case, but licet neither merges customers nor picks one.
+func TestCustomerAddressInAnyCase(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	names := []string{"Ann@Example.com", "Bob@example.com", "bob@example.com", "Bolt", "jörg@example.com"}
+	for i, name := range names {
+		f.onboard(shopOrder{Document: purchase(t, fmt.Sprint("order-", i), 1, name, 1)})
+	}
+	f.do(request{method: "PATCH", path: "/v1/customers/ann@example.com", body: `{"name":"Lee@Example.com"}`}).want(200)
+
+	for typed, want := range map[string]string{
+		"ANN@EXAMPLE.COM": "Ann@Example.com", "lee@example.com": "Ann@Example.com",
+		"Bob@example.com": "Bob@example.com", "bob@example.com": "bob@example.com",
+		"J%C3%96RG@example.com": "jörg@example.com", "bolt": "", "cy@example.com": "",
+	} {
+		if got := f.contractsOf(typed); got.Customer != want || len(got.Contracts) != min(len(want), 1) {
+			t.Errorf("%s finds %q with %d contracts, want %q", typed, got.Customer, len(got.Contracts), want)
+		}
+	}
+	token := f.token(`"name":"key","role":"client","pools":["*"],"customer":"ann@example.com"`)
+	listed := into[apiv1.TokenList](f.do(request{method: "GET", path: "/v1/tokens?customer=ANN@example.com"}).want(200))
+	if token.Customer != "Ann@Example.com" || len(listed.Tokens) != 3 {
+		t.Errorf("the token belongs to %q, who has %d tokens", token.Customer, len(listed.Tokens))
+	}
+
+	for _, path := range []string{"/v1/customers/BOB@example.com/contracts", "/v1/tokens?customer=BOB@example.com"} {
+		f.do(request{method: "GET", path: path}).refused(apiv1.CodeBadRequest)
+		admin := f.token(`"name":"admin","role":"site-operator","customer":"Bolt"`).Token
+		f.do(bearer(request{method: "GET", path: path}, admin)).refused(apiv1.CodeForbidden)
+	}
+}
+
+// M11: a contract keeps its last 250 references through its revisions, also of orders that change nothing.
+func TestOrderReferences(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	var want []string
+	for i := range 251 {
+		want = append(want, fmt.Sprint("payment ", i))
+		document := purchase(t, "order", uint64(1+i/100), "Bolt", 1)
+		f.onboard(shopOrder{Document: document, Reference: want[i]})
+		if i == 249 {
+			f.onboard(shopOrder{Document: document, Reference: want[0]})
+			if got := f.contractsOf("Bolt").Contracts[0].References; !slices.Equal(got, want) {
+				t.Fatalf("250 references: got %q", got)
+			}
+		}
+	}
+	f.onboard(shopOrder{Document: purchase(t, "order", 4, "Bolt", 2)})
+
+	if got := f.contractsOf("Bolt").Contracts[0]; !slices.Equal(got.References, want[1:]) || got.HighestRevision != 4 {
+		t.Errorf("revision %d has the references %q", got.HighestRevision, got.References)
+	}
+}
