@@ -4,22 +4,14 @@ package signing
 
 import (
 	"crypto/ed25519"
-	"crypto/rand"
-	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -38,7 +30,8 @@ func Vendor() *cli.Command {
 			About: "Keep vendor.key secret. Send vendor.pub to your customers, who add it to their cluster with\n" +
 				"`licet contract vendor add`. Existing keys are never overwritten.\n\n" +
 				"If you host the licenses yourself, log in and add --name. The cluster gets only the public key.\n" +
-				"The command also writes NAME.licet, with the cluster's addresses and CA for your application.\n" +
+				"The command also writes NAME.licet, with the cluster's addresses and CA for your application,\n" +
+				"and vendor-spare.key, which takes over if vendor.key is lost or stolen. Keep it somewhere else.\n" +
 				"It uses existing keys, so you can run it again after an error or a change of address.",
 		}.Command(),
 		command.Verb{
@@ -72,141 +65,6 @@ func Vendor() *cli.Command {
 		}.Command(),
 		endorseVerb().Command(),
 	)
-}
-
-// keyFiles is what `licet vendor keygen` prints.
-type keyFiles struct {
-	ID      string `json:"id"`
-	Private string `json:"private_key_file"`
-	Public  string `json:"public_key_file"`
-	// VendorKey and Connection are set with --name.
-	VendorKey  string `json:"vendor_key,omitempty"`
-	Connection string `json:"connection,omitempty"`
-}
-
-func runKeygen(s *command.Session) error {
-	dir := s.String("dir")
-	files := &keyFiles{Private: filepath.Join(dir, "vendor.key"), Public: filepath.Join(dir, "vendor.pub")}
-	if s.IsSet("name") {
-		return files.setUpVendor(s, s.String("name"))
-	}
-	if err := files.generate(s); err != nil {
-		return err
-	}
-	return s.PrintValue(files, func(p *command.Page) {
-		p.Fields(
-			"key id", files.ID,
-			"private key", files.Private+" (keep it secret, and keep a copy)",
-			"public key", files.Public+" (for your customers)",
-		)
-	})
-}
-
-// setUpVendor generates the keys unless they exist, adds the vendor, and writes a connection without a token.
-func (f *keyFiles) setUpVendor(s *command.Session, name string) error {
-	if err := signed.CheckName("--name", name); err != nil {
-		return s.Usagef("%v", err)
-	}
-	file, err := s.DesktopConnection()
-	if err != nil {
-		return err
-	}
-	if _, err := os.Stat(f.Public); err == nil {
-		s.Note("%s already exists, so no keys were generated or changed", f.Public)
-	} else if err := f.generate(s); err != nil {
-		return err
-	}
-	if err := f.addVendor(s, name); err != nil {
-		return err
-	}
-	f.Connection = filepath.Join(s.String("dir"), name+".licet")
-	if old, _ := connection.Read(f.Connection); old.Token != "" {
-		return s.CheckFilesAbsent(f.Connection) // it may be the only copy of somebody's token
-	}
-	if err := s.Save(f.Connection, []byte(file.ConnectionString()+"\n"), command.PublicMode); err != nil {
-		return err
-	}
-	if !file.HasTLS() {
-		s.Note("%s; `licet init` creates a cluster with TLS", command.KeysNeedTLS)
-	}
-	return s.PrintValue(f, func(p *command.Page) {
-		p.Line("The cluster trusts vendor %s. Keep %s secret, and keep a copy.", name, f.Private)
-		p.Line("\nBuild these into your application. Neither is secret.")
-		p.Fields("vendor key", f.VendorKey, "connection", f.Connection+" ("+strings.Join(file.Endpoints, ", ")+")")
-	})
-}
-
-func (f *keyFiles) addVendor(s *command.Session, name string) error {
-	text, err := s.ReadPEM("--dir", f.Public)
-	if err != nil {
-		return err
-	}
-	key, err := signed.ParsePublicKey(text)
-	if err != nil {
-		return s.Usagef("%s: %v", f.Public, err)
-	}
-	f.ID = signed.KeyID(key)
-	f.VendorKey = command.PEMBody(string(text))
-	_, err = command.Change2(s, (*client.Client).AdmitVendor, name, text).Send()
-	if e, ok := errors.AsType[*client.Error](err); ok {
-		e.RequestID = "" // this command has no --request-id, and is safe to repeat
-	}
-	return err
-}
-
-func (f *keyFiles) generate(s *command.Session) error {
-	if err := s.CheckFilesAbsent(f.Private, f.Public); err != nil {
-		return err
-	}
-	publicKey, privateKey, err := ed25519.GenerateKey(rand.Reader)
-	if err != nil {
-		return err
-	}
-	privatePEM, err := signed.EncodePrivateKey(privateKey)
-	if err != nil {
-		return err
-	}
-	if s.Bool("password") {
-		password, err := s.AskNewPassword()
-		if err != nil {
-			return err
-		}
-		if privatePEM, err = encryptKey(privatePEM, password); err != nil {
-			return err
-		}
-	}
-	publicPEM, err := signed.EncodePublicKey(publicKey)
-	if err != nil {
-		return err
-	}
-	if err := command.MakePrivateDirectory(s.String("dir")); err != nil {
-		return err
-	}
-	if err := createNewFile(f.Private, privatePEM, 0o600); err != nil {
-		return err
-	}
-	if err := createNewFile(f.Public, publicPEM, 0o644); err != nil {
-		return errors.Join(err, os.Remove(f.Private))
-	}
-	f.ID = signed.KeyID(publicKey)
-	return nil
-}
-
-// createNewFile writes a file that must not exist.
-func createNewFile(name string, text []byte, mode fs.FileMode) error {
-	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, mode)
-	if err != nil {
-		return fileError(err)
-	}
-	_, err = f.Write(text)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(fileError(err), os.Remove(name))
-	}
-	return nil
-}
-
-func fileError(err error) error {
-	return command.Failf(command.ExitInternal, "", "%v", command.ShortenPathError(err))
 }
 
 // runSign signs a contract file.
