@@ -3,7 +3,6 @@ package admin
 import (
 	"bytes"
 	"cmp"
-	"errors"
 	"os"
 	"strings"
 	"time"
@@ -238,7 +237,8 @@ func customerAddVerb() command.Verb {
 			command.StringFlag("out", "write the administrator's token to `FILE`, which only you can read"),
 		)...),
 		About: "With --product, licet writes a contract for CUSTOMER, an e-mail address or a name, signs it with\n" +
-			"vendor.key or --key, and prints a license key. Later, give only the flags that change.\n" +
+			"vendor.key or --key, and prints a license key. If the customer already has the product, even\n" +
+			"from your shop, the command changes that contract, so give only the flags that change.\n" +
 			"Otherwise, FILE is a contract from `licet vendor sign` (- reads standard input). A new customer\n" +
 			"gets a pool, a sign-in and a connection file, and a further order adds its seats to that pool.\n" +
 			"It is safe to run the command again: it completes the setup, and returns the same secrets.",
@@ -307,9 +307,12 @@ func customerAdd(s *command.Session) error {
 		return err
 	}
 	var sold *sale // it stays nil for a contract file
+	send := func(order apiv1.CustomerOrder) (*client.Answer[apiv1.CustomerSetup], error) {
+		return command.Change1(s, (*client.Client).AddCustomer, order).Send()
+	}
 	if s.IsSet("product") {
 		sold = &sale{Session: s, product: s.String("product")}
-		order.Document, err = sold.sign()
+		send, err = sold.send, sold.prepare(&order)
 	} else if name := s.FirstSet(saleFlags()); name != "" {
 		err = s.Usagef("--%s needs --product", name)
 	} else {
@@ -323,21 +326,18 @@ func customerAdd(s *command.Session) error {
 	if err := files.prepare(s, &order); err != nil {
 		return err
 	}
-	answer, err := command.Change1(s, (*client.Client).AddCustomer, order).Send()
-	if e, ok := errors.AsType[*client.Error](err); ok && sold != nil {
-		sold.explain(e)
-	}
+	answer, err := send(order)
 	if err != nil {
 		return err
 	}
 	s.PrintWarnings(answer.Value.Warnings)
 	setup := answer.Value
 	summary := noun.DescribeSetup(setup, order, time.Now())
-	if sold != nil {
+	if sold != nil && setup.InForce != nil { // it is missing for a removed customer, and from a node of 0.7.0
 		summary = sold.summary(setup)
-		if files.token == nil {
-			setup.Administrator = nil // most buyers of a desktop program need no console
-		}
+	}
+	if sold != nil && files.token == nil {
+		setup.Administrator = nil // most buyers of a desktop program need no console
 	}
 	if answer.DryRun {
 		return command.PrintAnswer(s, answer, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, summary) })

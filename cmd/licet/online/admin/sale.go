@@ -2,16 +2,12 @@ package admin
 
 import (
 	"cmp"
+	"crypto"
 	"crypto/ed25519"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"math"
-	"net/http"
 	"os"
-	"reflect"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -26,14 +22,12 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// A sale is `licet customer add --product`, which writes the contract itself. Its flags say what the customer has
-// afterwards, and the contract's id follows from the customer and the product, so a repeat sells nothing twice.
+// A sale is `licet customer add --product`, which writes the contract itself. It reads the customer's contracts, signs
+// the next revision of the one for the product, and sends it as one order, as a shop would. Its flags say what the
+// customer has afterwards, so a repeat sells nothing twice. If another seller comes in between, the revision's number
+// is taken, and the cluster rejects the order.
 
-const (
-	defaultOfflineDays = 30
-	movesPerSeat       = 3
-	newKeyAdvice       = "For a new one, run `licet token create key --license-key --customer CUSTOMER`."
-)
+const newKeyAdvice = "For a new one, run `licet token create key --license-key --customer CUSTOMER`."
 
 func saleFlags() []cli.Flag {
 	return append([]cli.Flag{
@@ -41,58 +35,91 @@ func saleFlags() []cli.Flag {
 		command.StringFlag("seats", "the customer can activate `N` computers in total (default 1)"),
 		command.StringFlag("expires", "the license's last `DAY`, such as 2027-12-31, or never"),
 		command.StringFlag("trial-days", "start a trial of `N` days, instead of --expires"),
+		command.StringFlag("grace-days", "the license keeps working for `N` days after it expires"),
+		command.StringFlag("updates-until", "cover only the releases up to `DAY`; never removes this limit"),
 		command.StringFlag("email", "the customer's e-mail `ADDRESS`, if CUSTOMER is a name"),
 		command.StringFlag("offline-days", "a computer works for `N` days without a network (default 30)"),
 		command.StringFlag("moves", "allow `N` moves to another computer a year (default: 3 for each seat)"),
-		command.BoolFlag("reduce", "allow fewer seats or an earlier expiry than the customer has bought"),
+		command.BoolFlag("reduce", "allow fewer seats or an earlier date than the customer has bought"),
+		command.StringFlag("order", "your `REFERENCE` for this payment; a repeat with it changes nothing"),
+		command.StringFlag("contract", "change the contract `ID`, if the customer has several for the product"),
 	}, signing.SignerFlags()...)
 }
 
-// sale is the contract that a sale's flags describe.
+// sale is the order that a sale's flags describe.
 type sale struct {
 	*command.Session
-	product string
-	// previous is the contract that the cluster has, or nil.
+	product    string
+	key        crypto.Signer
+	clusterKey ed25519.PublicKey
+
+	// held has the customer's contracts for the product before the sale. The sale starts from stored, which is nil if
+	// there are none.
+	held   []apiv1.Contract
+	stored *apiv1.Contract
+	// previous is the document of stored, and contract is the one to sign.
 	previous, contract *signed.Contract
+	// isKnownOrder is set if the cluster already has the order's reference.
+	isKnownOrder bool
 }
 
-// sign builds the sale's contract, and returns it signed and bound to the cluster.
-func (s *sale) sign() (string, error) {
+// prepare puts the sale's signed contract into an order.
+func (s *sale) prepare(order *apiv1.CustomerOrder) (err error) {
 	if err := signed.CheckName("--product", s.product); err != nil {
-		return "", s.Usagef("%v", err)
+		return s.Usagef("%v", err)
+	}
+	if err := s.CheckNotEmpty("order", "contract"); err != nil {
+		return err
 	}
 	const defaultKey = "vendor.key"
 	if _, err := os.Stat(defaultKey); s.String("key") == "" && errors.Is(err, os.ErrNotExist) {
-		return "", command.Usagef("Pass your key with --key. If you have none, run `licet vendor keygen --name NAME`.",
+		return command.Usagef("Pass your key or your spare key with --key. "+
+			"If you never had one, run `licet vendor keygen --name NAME`.",
 			"there is no %s in this directory", defaultKey)
 	}
-	key, err := signing.LoadSigner(s.Session, defaultKey)
-	if err != nil {
-		return "", err
+	if s.key, err = signing.LoadSigner(s.Session, defaultKey); err != nil {
+		return err
 	}
+
 	c, err := s.Client()
 	if err != nil {
-		return "", err
+		return err
 	}
-	public, _ := key.Public().(ed25519.PublicKey) // LoadSigner accepts no other kind
-	vendor, clusterKey, err := s.findKeys(c, signed.KeyID(public))
+	public, _ := s.key.Public().(ed25519.PublicKey) // LoadSigner accepts no other kind
+	var vendor string
+	if vendor, s.clusterKey, err = s.findKeys(c, signed.KeyID(public)); err != nil {
+		return err
+	}
+	customer, err := s.findCustomer(c)
 	if err != nil {
-		return "", err
+		return err
 	}
-	if err := s.findContract(c, vendor); err != nil {
-		return "", err
+
+	order.Reference = s.String("order")
+	if order.Reference != "" && s.Bool("reduce") {
+		order.Reference += " (reduced)" // a refund often has the reference of its purchase, and is no repeat of it
 	}
-	if err := cmp.Or(s.setPeriod(), s.setSeats(), s.checkChange()); err != nil {
-		return "", err
+	if err := s.writeContract(customer, vendor, order.Reference); err != nil {
+		return err
 	}
-	if !reflect.DeepEqual(s.previous, s.contract) {
-		s.contract.Revision++
+	order.Existing = order.Existing || s.stored != nil
+	return s.sign(order)
+}
+
+// sign numbers the contract, and signs it for this cluster.
+func (s *sale) sign(order *apiv1.CustomerOrder) (err error) {
+	contract := *s.contract
+	switch {
+	case s.previous == nil || s.previous.ID != contract.ID:
+		contract.Revision = 1
+	case s.changesContract():
+		contract.Revision = max(contract.Revision, s.stored.HighestRevision) + 1
+		contract.Answers = nil
 	}
-	document, err := signing.SignAndBind(s.contract, clusterKey, key)
-	if err != nil {
-		return "", s.Usagef("%v", err)
+	if order.Document, err = signing.SignAndBind(&contract, s.clusterKey, s.key); err != nil {
+		return s.Usagef("%v", err)
 	}
-	return document, nil
+	return nil
 }
 
 // findKeys returns the name of the vendor that owns a key, and the key to which contracts are bound.
@@ -112,185 +139,127 @@ func (s *sale) findKeys(c *client.Client, id string) (vendor string, cluster ed2
 	return keys.VendorKeys[i].Vendor, cluster, err
 }
 
-func isNotFound(err error) bool {
-	e, ok := errors.AsType[*client.Error](err)
-	return ok && e.Status == http.StatusNotFound
-}
-
-// findCustomer returns the customer's id and e-mail address, also after a rename.
-func (s *sale) findCustomer(c *client.Client) (id, email string, err error) {
-	id = strings.TrimSpace(s.Args[0])
-	if err := signed.CheckText("CUSTOMER", id, signed.MaxCustomer); err != nil {
-		return "", "", s.Usagef("%v", err)
-	}
-	if signed.CheckEmail("", id) == nil {
-		id = strings.ToLower(id)
-		email = id
-	}
-	if known, err := c.Customer(s.Ctx(), id); err == nil {
-		id = known.Value.ID
-		email = cmp.Or(known.Value.ContactAddress, email)
-	} else if !isNotFound(err) {
-		return "", "", err
-	}
-	given := s.String("email")
-	if given != "" && email != "" && !strings.EqualFold(given, email) {
-		return "", "", command.Failf(command.ExitRefused,
-			"If this is another buyer, choose another name. Otherwise, leave out --email.",
-			"customer %q has the address %s", id, email)
-	}
-	return id, cmp.Or(email, given), nil
-}
-
-// findContract starts from the customer's contract for the product, or else from the defaults.
-func (s *sale) findContract(c *client.Client, vendor string) error {
-	customer, email, err := s.findCustomer(c)
-	if err != nil {
-		return err
-	}
-	id := fmt.Sprintf("%.16s-%.6x", s.product, sha256.Sum256([]byte(s.product+" "+customer)))
-	stored, err := c.Contract(s.Ctx(), humanize.JoinNonEmpty(":", vendor, id))
-	if isNotFound(err) {
-		if email == "" {
-			return command.Usagef("For a new customer, add --email. `licet customer list` shows the others.",
-				"%q is neither a customer nor an e-mail address", customer)
+// send places the order. Only the cluster knows the limits of a reseller's key, so send learns them from its refusals.
+func (s *sale) send(order apiv1.CustomerOrder) (*client.Answer[apiv1.CustomerSetup], error) {
+	for {
+		answer, err := command.Change1(s.Session, (*client.Client).AddCustomer, order).Send()
+		if err == nil {
+			answer.Value.Warnings = append(answer.Value.Warnings, s.revivalWarning(answer.Value.InForce)...)
+			return answer, nil
 		}
-		const day = 24 * time.Hour
-		borrow := &signed.BorrowTerms{Days: defaultOfflineDays, Moves: new(uint32(movesPerSeat))}
-		s.contract = &signed.Contract{
-			ID: id, Customer: customer, Email: email,
-			// Starting yesterday allows for a wrong clock, and for a refund on the day of the sale.
-			Start:    time.Now().UTC().Truncate(day).Add(-day),
-			Products: map[string]signed.Product{s.product: {Model: signed.Floating, Quantity: 1}},
-			Terms:    map[string]signed.Terms{s.product: {Seat: signed.SeatMachine, Borrow: borrow}},
+		e, ok := errors.AsType[*client.Error](err)
+		if !ok {
+			return nil, err
 		}
+		what, allowed := e.Facts["what"].String(), e.Facts["allowed"].String()
+		if e.Code != apiv1.CodeVendorKeyLimited || !s.fitKeyLimit(what, allowed) {
+			s.explain(e)
+			return nil, err
+		}
+		if err := s.sign(&order); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// revivalWarning is for a repeated payment without a reference, which looks like a new purchase after a refund.
+func (s *sale) revivalWarning(after *apiv1.Contract) []string {
+	if after == nil || s.stored == nil || s.IsSet("order") || s.isOver(*after) {
 		return nil
 	}
-	if err != nil {
-		return err
-	}
-	document, _, _ := strings.Cut(stored.Value.Document, "\n")
-	if s.previous, err = signed.ReadContract(document); err != nil {
-		return err
-	}
-	if borrow := s.previous.Terms[s.product].Borrow; stored.Value.Next != nil || borrow == nil || borrow.Moves == nil {
-		return command.Failf(command.ExitRefused, "Sign its next revision with `licet vendor sign`, and add that file.",
-			"contract %s was changed with a contract file", stored.Value.ID)
-	}
-	s.contract, err = signed.ReadContract(document)
-	return err
-}
-
-// number returns the value of a flag, or current without the flag.
-func (s *sale) number(flag string, current, minimum, maximum uint32) (uint32, error) {
-	if !s.IsSet(flag) {
-		return current, nil
-	}
-	n, err := s.Number(flag, uint64(minimum), uint64(maximum))
-	return uint32(n), err //nolint:gosec // G115: it is within its bounds
-}
-
-func (s *sale) setPeriod() (err error) {
-	c := s.contract
-	isPurchase, isTrial := s.IsSet("expires"), s.IsSet("trial-days")
-	if !isPurchase && !isTrial && s.previous != nil {
+	hasEnded := func(c apiv1.Contract) bool { return s.isOver(c) && (c.TrialDays > 0) == (after.TrialDays > 0) }
+	if !slices.ContainsFunc(s.held, hasEnded) || !s.isOver(*s.stored) && s.stored.TrialDays == after.TrialDays {
 		return nil
 	}
-	if isPurchase == isTrial {
-		return s.Usagef("give either --expires, with a date or never, or --trial-days")
+	if after.TrialDays > 0 {
+		return []string{"An earlier trial of " + s.product + " had ended, and the customer now gets more time."}
 	}
-	c.Expiry = signed.Never
-	c.TrialDays, err = s.number("trial-days", 0, 1, signed.MaxTrialDays)
-	if isTrial || s.String("expires") == humanize.Never {
-		return err
-	}
-	c.Expiry, err = s.EndTime("expires")
-	if err == nil && c.Expiry.Before(time.Now()) && !s.Bool("reduce") {
-		return s.Usagef("--expires: %s is in the past; to end a license, add --reduce", s.String("expires"))
-	}
-	return err
+	return []string{"This sale brings back a license that had ended, perhaps by a refund. " +
+		"With --order, a repeated payment changes nothing."}
 }
 
-func (s *sale) setSeats() error {
-	product := s.contract.Products[s.product]
-	borrow := s.contract.Terms[s.product].Borrow
-	before := uint32(product.Quantity) //nolint:gosec // G115: it is at most MaxQuantity
-	seats, seatsErr := s.number("seats", before, 1, signed.MaxQuantity)
-	if *borrow.Moves == before*movesPerSeat {
-		*borrow.Moves = seats * movesPerSeat
+// describe says what a contract grants of the product.
+func (s *sale) describe(c apiv1.Contract) string {
+	product := c.Products[s.product]
+	text := humanize.Plural(product.Quantity, "seat") + " of " + s.product
+	if c.Waits {
+		text += " from " + humanize.FirstDay(c.Start)
 	}
-	product.Quantity = uint64(seats)
-	s.contract.Products[s.product] = product
-	var daysErr, movesErr error
-	borrow.Days, daysErr = s.number("offline-days", borrow.Days, 1, client.Longest)
-	*borrow.Moves, movesErr = s.number("moves", *borrow.Moves, 0, math.MaxUint32)
-	return cmp.Or(seatsErr, daysErr, movesErr)
+	if c.TrialDays > 0 {
+		text += " for a trial of " + humanize.Plural(c.TrialDays, "day") + ","
+	}
+	if c.Expiry.Equal(signed.Never) {
+		text += " without an expiry"
+	} else {
+		text += " until " + humanize.LastDayWithGrace(c.Expiry, c.Ends)
+	}
+	if product.UpdatesUntil != nil {
+		text += ", with updates until " + humanize.LastDay(*product.UpdatesUntil)
+	}
+	return text
 }
 
-// checkChange keeps a late repeat of an earlier sale from taking away what the customer has paid for.
-func (s *sale) checkChange() error {
-	old, c := s.previous, s.contract
-	if old == nil || old.TrialDays > 0 {
-		return nil
-	}
-	isLess := c.Expiry.Before(old.Expiry) || c.Products[s.product].Quantity < old.Products[s.product].Quantity
-	switch {
-	case c.TrialDays > 0:
-		return command.Failf(command.ExitRefused, "To give them more time, use --expires.",
-			"%s has already bought %s, and can't start a trial", s.Args[0], s.describe(old))
-	case isLess && !s.Bool("reduce"):
-		return command.Failf(command.ExitRefused,
-			"Give the new total of seats and the new last day. If you mean to sell less, add --reduce.",
-			"%s has %s, and would be left with %s", s.Args[0], s.describe(old), s.describe(c))
-	}
-	return nil
-}
-
-func (s *sale) describe(c *signed.Contract) string {
-	seats := humanize.Plural(c.Products[s.product].Quantity, "seat") + " of " + s.product
-	switch {
-	case c.TrialDays > 0:
-		return seats + " for a trial of " + humanize.Plural(c.TrialDays, "day")
-	case c.Expiry.Equal(signed.Never):
-		return seats + " without an expiry"
-	}
-	return seats + " until " + humanize.LastDay(c.Expiry)
-}
-
-// summary describes the result to a vendor who knows nothing of contracts and pools.
+// summary puts the cluster's answer into words for a vendor who knows nothing of contracts and pools.
 func (s *sale) summary(setup apiv1.CustomerSetup) []string {
-	if setup.State == apiv1.CustomerRemoved {
-		return []string{setup.Name + " was removed, so nothing changes. To bring them back, change --expires."}
+	c := *setup.InForce
+	seats := c.Products[s.product].Quantity
+	lines := []string{setup.Name + " has " + s.describe(c) + "."}
+	if s.isOver(c) {
+		lines[0] = fmt.Sprintf("The license of %s for %s has ended.", setup.Name, s.product)
 	}
-	if !s.contract.Expiry.After(time.Now()) {
-		return []string{
-			fmt.Sprintf("The license of %s for %s has ended.", setup.Name, s.product),
-			"An activated computer can keep working until its offline days are over.",
+	switch {
+	case s.isKnownOrder:
+		lines[0] += " Order " + s.String("order") + " was already added, so nothing changes."
+	case setup.Repeated:
+		lines[0] += " They had this already, so nothing changes."
+	case s.stored != nil && !s.isOver(*s.stored) && !s.isOver(c) && s.describe(*s.stored) != s.describe(c):
+		lines = append(lines, "Before, they had "+s.describe(*s.stored)+".")
+	}
+
+	if c.Next != nil {
+		lines = append(lines, "A further revision of their contract starts on "+humanize.FirstDay(c.Next.Start)+".")
+	}
+	for _, other := range s.held {
+		if other.ID != c.ID && !s.isOver(other) {
+			lines = append(lines, fmt.Sprintf("They still have %s, from contract %s.", s.describe(other), other.ID))
+			seats += other.Products[s.product].Quantity
 		}
 	}
-	borrow := s.contract.Terms[s.product].Borrow
-	offlineDays := min(borrow.Days, cmp.Or(s.contract.TrialDays, borrow.Days))
-	lines := []string{
-		setup.Name + " has " + s.describe(s.contract) + ".",
-		fmt.Sprintf("A computer works offline for up to %s. The license allows %s to another computer a year.",
-			humanize.Plural(offlineDays, "day"), humanize.Plural(*borrow.Moves, "move")),
+	if s.isOver(c) {
+		return append(lines, "An activated computer can keep working until its offline days are over.")
 	}
-	if setup.Repeated {
-		lines[0] += " They had this already, so nothing changes."
-	}
+
+	lines = append(lines, s.termsNote(c)...)
 	if setup.State == apiv1.CustomerSuspended {
 		lines = append(lines, noun.StillSuspendedNote)
 	}
-	return slices.Concat(lines, s.excessNote(setup), s.keyNote(setup))
+	return slices.Concat(lines, s.excessNote(setup, seats), s.keyNote(setup))
+}
+
+// termsNote describes the terms for activated computers, which a shop's contract may lack.
+func (s *sale) termsNote(c apiv1.Contract) (lines []string) {
+	terms := c.Products[s.product].Terms
+	if terms == nil {
+		return nil
+	}
+	if terms.BorrowDays != nil && terms.Moves != nil {
+		offlineDays := min(*terms.BorrowDays, cmp.Or(c.TrialDays, *terms.BorrowDays))
+		lines = append(lines,
+			fmt.Sprintf("A computer works offline for up to %s. The license allows %s to another computer a year.",
+				humanize.Plural(offlineDays, "day"), humanize.Plural(*terms.Moves, "move")))
+	}
+	if terms.Sessions > 0 {
+		lines = append(lines, "Each seat allows "+humanize.Plural(terms.Sessions, "running program")+" at once.")
+	}
+	return lines
 }
 
 // excessNote says what happens if a reduction leaves more activated computers than seats.
-func (s *sale) excessNote(setup apiv1.CustomerSetup) []string {
+func (s *sale) excessNote(setup apiv1.CustomerSetup, seats uint64) []string {
 	var used uint64
 	for _, pool := range setup.Pools {
 		used += pool.Use.Products[s.product].Used
 	}
-	seats := s.contract.Products[s.product].Quantity
 	if used <= seats || !s.Bool("reduce") {
 		return nil
 	}
