@@ -89,7 +89,6 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 	}
 	if failure != nil {
 		c.nameProxy(endpoint, failure.Error)
-		c.explainToBuyer(failure.Error)
 		return nil, failure
 	}
 	return result, nil

@@ -42,6 +42,7 @@ func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any
 	}
 	response, failed := c.sendWithRetries(ctx, r)
 	if failed != nil {
+		c.explainToBuyer(failed)
 		return nil, failed
 	}
 	*meta = response.meta
@@ -299,8 +300,11 @@ func (s *callState) giveUpError(ctx context.Context) *Error {
 		e.Detail = fmt.Sprintf("The license server's certificate is from an unknown certificate authority (CA), "+
 			"%.100q. %s", issuerOf(reason), e.Detail)
 	}
-	e.Next, e.userAdvice = connectionAdvice(reason), proxyAdvice(reason)
-	if errors.As(reason, new(*proxy.Error)) {
+	e.Next, e.userAdvice = s.client.connectionAdvice(reason), proxyAdvice(reason)
+	if s.client.hasLicenseKey {
+		e.userAdvice = s.client.buyerConnectionAdvice(reason)
+	}
+	if s.client.hasLicenseKey || errors.As(reason, new(*proxy.Error)) {
 		e.Next = cmp.Or(e.userAdvice, e.Next)
 	}
 	return e

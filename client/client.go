@@ -59,6 +59,7 @@ type Options struct {
 	Token string
 	// LicenseKey is the short key from `licet customer add`, as the buyer has typed it. It replaces Token.
 	// It is sent only over verified TLS, so all endpoints must use https, and HTTPClient must be nil.
+	// With VendorKeys too, the client trusts the system's CAs and the file in LICET_CA besides CA (rule E7).
 	LicenseKey string
 	// CurrentToken supplies a token that expires and must be refreshed. If Token is empty, the
 	// client calls CurrentToken before each request, possibly from several goroutines at once. It
@@ -112,6 +113,10 @@ type Options struct {
 
 	// tokenFile is set by FollowTokenFile.
 	tokenFile *tokenFile
+	// fileCA is the connection file's CA, even if LICET_CA has replaced it in CA.
+	fileCA []byte
+	// ignoresCAVariable is set by FromFile.
+	ignoresCAVariable bool
 }
 
 // Client sends requests to the nodes of a licet cluster. It is safe for concurrent use. Create one
@@ -127,6 +132,8 @@ type Client struct {
 	// currentToken is Options.CurrentToken, or reads the token file.
 	currentToken   func() string
 	reauthenticate func(context.Context) error
+	// These two decide which advice about an unknown CA works.
+	trustsSystemCAs, ignoresCAVariable bool
 	// discovery learns the cluster's members. It is nil if the client uses only its configured endpoints.
 	discovery *discovery
 	// preferredEndpoint is the endpoint that answered last.
@@ -199,6 +206,8 @@ func New(options Options) (*Client, error) {
 		endpoints:            endpoints,
 		token:                token,
 		hasLicenseKey:        options.LicenseKey != "",
+		trustsSystemCAs:      options.trustsSystemCAs(),
+		ignoresCAVariable:    options.ignoresCAVariable,
 		timeout:              timeout,
 		attemptTimeout:       min(cmp.Or(options.Attempt, DefaultAttempt), timeout),
 		http:                 httpClient,
@@ -338,6 +347,9 @@ func newTLSConfig(options Options) (*tls.Config, error) {
 			return nil, errors.New("ca: no certificate found")
 		}
 	}
+	if options.trustsSystemCAs() {
+		config.RootCAs = buyerRoots(options)
+	}
 	if options.Certificate != nil || options.Key != nil {
 		pair, err := tls.X509KeyPair(text.PEM(options.Certificate), text.PEM(options.Key))
 		if err != nil {
@@ -387,9 +399,10 @@ func ForVendor(name string) (Options, error) {
 	options.Token = cmp.Or(options.Token, file.Token)
 	options.LicenseKey = trimmedEnv("LICET_LICENSE_KEY")
 	options.Proxy = file.Proxy
+	options.fileCA = file.CACertificates()
 	options.CA = env.readFile("LICET_CA")
 	if options.CA == nil {
-		options.CA = file.CACertificates()
+		options.CA = options.fileCA
 	}
 	return env.completeOptions(options)
 }
@@ -402,6 +415,7 @@ func FromFile(path string) (Options, error) {
 	e := environment{errs: []error{err}}
 	return e.completeOptions(Options{
 		Endpoints: file.Endpoints, Discover: true, Token: file.Token, CA: file.CACertificates(), Proxy: file.Proxy,
+		ignoresCAVariable: true,
 	})
 }
 

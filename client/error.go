@@ -60,6 +60,8 @@ type Error struct {
 	unprovenBody []byte
 	// userAdvice, if set, is the result of Advice.
 	userAdvice string
+	// isForBuyer is true if the user has a license key, and so a vendor instead of a license administrator.
+	isForBuyer bool
 }
 
 // Error returns Detail.
@@ -130,14 +132,16 @@ func issuerOf(err error) string {
 	return cmp.Or(issuer.CommonName, issuer.String())
 }
 
+// isClusterCA reports whether a CA has a name that licet gives its own: "licet", perhaps with a date.
+func isClusterCA(name string) bool { return name == "licet" || strings.HasPrefix(name, "licet ") }
+
 // proxyAdvice returns advice for end users if a proxy may have caused a connection error.
 func proxyAdvice(err error) string {
-	const exempt = "your network administrator to exempt the license server from TLS inspection. "
-	const trust = "your license administrator for a connection file that includes this CA, or set LICET_CA."
+	const exempt = exemptFromTLS + ". "
+	const trust = "your license administrator for a connection file that includes this CA."
 	viaProxy, proxied := errors.AsType[*proxy.Error](err)
-	// licet calls its CAs "licet", perhaps with a date. A certificate from one of them is the node's own.
 	issuer := issuerOf(err)
-	isForeign := issuer != "licet" && !strings.HasPrefix(issuer, "licet ")
+	isForeign := !isClusterCA(issuer)
 	switch {
 	case proxied && viaProxy.Advice() != "":
 		return viaProxy.Advice()
@@ -149,18 +153,20 @@ func proxyAdvice(err error) string {
 	case proxied:
 		return "The proxy probably inspects TLS. Ask " + exempt + "If it is exempt, ask " + trust
 	}
-	return "If you are on a guest network, sign in to it first. If this CA belongs to a firewall or a security " +
-		"program, ask " + exempt + "Otherwise, ask " + trust
+	return signInFirst + "If this CA belongs to a firewall or a security program, ask " + exempt +
+		"Otherwise, ask " + trust
 }
 
 // connectionAdvice returns advice for a call that no node answered, based on the connection error.
-func connectionAdvice(err error) string {
+func (c *Client) connectionAdvice(err error) string {
 	var invalid x509.CertificateInvalidError
 	var alert *net.OpError
 	switch {
 	case err == nil:
 	case errors.Is(err, errOtherCluster):
 		return "If the cluster was rebuilt or replaced, ask your license administrator for a new connection file."
+	case isUnknownCA(err) && c.ignoresCAVariable:
+		return "Use a connection file or string that includes the CA that issued the node's certificate."
 	case isUnknownCA(err):
 		return "Set --ca, LICET_CA or Options.CA to the certificate of the CA that issued " +
 			"the node's certificate. On a desktop, ask for a connection file that includes the CA."
@@ -204,6 +210,13 @@ const (
 // Advice returns what an end user can do about the error. It is based on Next, but leaves out
 // commands and other steps that are meant for programmers or for the cluster's operator.
 func (e *Error) Advice() string {
+	if e.isForBuyer {
+		return strings.ReplaceAll(e.advice(), "your license administrator", "the application's vendor")
+	}
+	return e.advice()
+}
+
+func (e *Error) advice() string {
 	if advice := cmp.Or(e.userAdvice, e.connectionProblemAdvice(), e.leaseOrNodeAdvice()); advice != "" {
 		return advice
 	}
@@ -228,7 +241,7 @@ func (e *Error) sentencesForEndUsers() (sentences []string) {
 		}
 		// At the user limit, the advice stays: an application's administrator can ask the vendor from within the
 		// application.
-		if e.Code != apiv1.CodeSeatLimitReached {
+		if e.Code != apiv1.CodeSeatLimitReached && !e.isForBuyer {
 			sentence = vendorAdvice.ReplaceAllString(sentence, "$1 your license administrator to talk to the vendor")
 		}
 		sentences = append(sentences, strings.TrimSpace(sentence))
@@ -243,13 +256,13 @@ func (e *Error) hasFact(name string) bool { return e.Facts[name] != (apiv1.Fact{
 func (e *Error) connectionProblemAdvice() string {
 	switch e.Code {
 	case CodeUntrusted:
-		return "If you are on a guest network, sign in to it first. " + newConnectionAdvice
+		return signInFirst + newConnectionAdvice
 	case CodeUnreachable, CodeBadAnswer, apiv1.CodeOutcomeUnknown, apiv1.CodeTimeout:
 		if invalid, ok := errors.AsType[x509.CertificateInvalidError](e.cause); ok && invalid.Reason == x509.Expired {
-			return "Check this computer's date and time." + escalationAdvice
+			return checkDateFirst + escalationAdvice
 		}
 		if errors.As(e.cause, new(x509.HostnameError)) {
-			return "If you are on a guest network, sign in to it first. Otherwise, ask your license administrator " +
+			return signInFirst + "Otherwise, ask your license administrator " +
 				"for a connection file with an address that is in the license server's certificate."
 		}
 		return "Check your network or VPN connection, and try again." + escalationAdvice

@@ -192,8 +192,7 @@ var errRequestModified = errors.New("the request was modified in transit")
 func verifyVendorProof(vendors []ed25519.PublicKey, proof, request string, content []byte, now time.Time) error {
 	origin, err := signed.VerifyProof(proof, vendors, request, content)
 	if err == nil && !now.Before(origin.Expiry) {
-		err = fmt.Errorf("%w: contract %s expired on %s",
-			signed.ErrUnproven, origin.Contract, origin.Expiry.Format(time.RFC3339))
+		err = fmt.Errorf("%w: the contract expired on %s", signed.ErrUnproven, origin.Expiry.Format(time.RFC3339))
 	}
 	return err
 }

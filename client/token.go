@@ -3,11 +3,9 @@ package client
 import (
 	"context"
 	"errors"
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 
 	"github.com/licet/licet/api/apiv1"
@@ -83,44 +81,6 @@ func (c *Client) authorise(r *http.Request) error {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
 	return nil
-}
-
-// explainToBuyer rewords the common denials for the user of a license key, who knows no tokens, pools, contracts or
-// license administrators.
-func (c *Client) explainToBuyer(e *Error) {
-	if !c.hasLicenseKey {
-		return
-	}
-	product := e.Facts["product"]
-	moves, limitsMoves := e.Facts["moves"]
-	shortages := []apiv1.Code{
-		apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeQuantityReached, apiv1.CodeBorrowLowWater,
-	}
-	switch {
-	case e.Code == apiv1.CodeUnauthorized:
-		e.Detail = "The license key was revoked, has expired, or is for another vendor's application."
-		e.Next = "Enter your current key, or ask the application's vendor for a new one."
-	case e.Code == apiv1.CodeContractEnded, e.Code == apiv1.CodePoolEnded:
-		e.Detail = "The license has ended."
-		e.Next = "To buy or renew it, contact the application's vendor."
-	case e.Code == apiv1.CodeNoPool:
-		e.Detail = fmt.Sprintf("The license key is not valid for %s.", product)
-		e.Next = "Enter another key, or buy a license from the application's vendor."
-	case limitsMoves:
-		e.Detail = fmt.Sprintf("The license allows no further move or deactivation of %s (the limit is %s a year).",
-			product, moves)
-		e.Next = "Ask the application's vendor for more moves."
-	case slices.Contains(shortages, e.Code):
-		// Give no count, because the limit may be the size of a pool that is larger than a reduced license.
-		e.Detail = fmt.Sprintf("The license has no seat of %s left for this computer.", product)
-		e.Next = "Free a seat on another computer, or buy more seats."
-	default:
-		return
-	}
-	if e.hasFact("machines") {
-		e.Detail += fmt.Sprintf(" You can move a seat from: %s.", e.Facts["machines"])
-	}
-	e.Raw = nil
 }
 
 // tokenFile is a file whose token may be replaced. It is safe for concurrent use.

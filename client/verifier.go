@@ -333,7 +333,7 @@ func (s signers) checkExpiry(kind error, now time.Time) error {
 	if s.proof == nil || now.Before(s.proof.Expiry) {
 		return nil
 	}
-	return fmt.Errorf("%w: contract %s expired on %s", kind, s.proof.Contract, s.proof.Expiry.Format(time.RFC3339))
+	return fmt.Errorf("%w: the contract expired on %s", kind, s.proof.Expiry.Format(time.RFC3339))
 }
 
 // verifyBeside verifies the document of a kind that accompanies a borrow token. It returns nil if text has none.

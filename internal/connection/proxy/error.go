@@ -70,7 +70,7 @@ func (e *Error) Advice() string {
 	}
 	_, advice := e.diagnose()
 	if advice != "" && e.route.source == fromSystem {
-		return "Check your network or VPN connection. If this network needs the proxy: " + advice
+		return "Check your network connection. If this network needs the proxy: " + advice
 	}
 	return advice
 }
@@ -97,7 +97,7 @@ func (e *Error) diagnose() (what, advice string) {
 			"Ask your network administrator to allow the license server's address and port in the proxy. " +
 				"Many proxies allow only port 443."
 	case network != nil && network.Op == "proxyconnect":
-		return "can't be reached", "Connect to the proxy's network or VPN, or correct " + e.route.setting() + "."
+		return "can't be reached", "Connect to the proxy's network, or correct " + e.route.setting() + "."
 	}
 	return "was used", ""
 }

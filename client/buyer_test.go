@@ -1,0 +1,149 @@
+package client_test
+
+import (
+	"encoding/json"
+	"encoding/pem"
+	"errors"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/transport"
+)
+
+var (
+	buyerKey     = connection.LicenseKey(connection.TokenText(2, make([]byte, connection.TokenSecretBytes)))
+	notForBuyers = regexp.MustCompile(`VPN|console|license administrator|connection file|north:ann`)
+)
+
+// startInspector starts a server whose CA is in the returned file. httptest uses the same CA for all servers.
+func startInspector(t *testing.T, respond step) (url, caFile string) {
+	t.Helper()
+	s := httptest.NewUnstartedServer(http.HandlerFunc(respond))
+	s.Config.ErrorLog = log.New(io.Discard, "", 0)
+	s.StartTLS()
+	t.Cleanup(s.Close)
+	caFile = filepath.Join(t.TempDir(), "ca.pem")
+	ca := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw})
+	if err := os.WriteFile(caFile, ca, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return s.URL, caFile
+}
+
+// shipped returns a client whose built-in connection trusts a CA that no server uses.
+func shipped(t *testing.T, url, key string, vendorKeys []byte) *client.Client {
+	t.Helper()
+	ca, err := transport.NewAuthority("licet", transport.Validity{For: time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	options, err := client.FromFile(connection.New([]string{url}, nil, ca.Pair().Certificate, "").ConnectionString())
+	if err != nil {
+		t.Fatal(err)
+	}
+	options.LicenseKey, options.VendorKeys, options.MembersDir = key, vendorKeys, ""
+	options.Timeout = 2 * time.Second
+	c, err := client.New(options)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(c.Close)
+	return c
+}
+
+// E7: only a program with both keys accepts an inspector, which still can't grant it a seat.
+func TestBuyerBehindInspection(t *testing.T) {
+	url, caFile := startInspector(t, func(w http.ResponseWriter, r *http.Request) {
+		lease := apiv1.Lease{ID: 7, Pool: "design", Product: "cad", User: "ann", Client: "ws", Count: 1}
+		created(apiv1.CheckoutDone{Lease: &lease})(w, r)
+	})
+	for name, tt := range map[string]struct {
+		url, ca, key string
+		vendorKeys   []byte
+		want         apiv1.Code
+		suggestsCA   bool
+	}{
+		"both keys":      {url, caFile, buyerKey, vendorPEM(t), "", false},
+		"no LICET_CA":    {url, "", buyerKey, vendorPEM(t), client.CodeUntrusted, true},
+		"a missing file": {url, caFile + ".old", buyerKey, vendorPEM(t), client.CodeUntrusted, true},
+		"no vendor key":  {url, caFile, buyerKey, nil, client.CodeUntrusted, false},
+		"no license key": {url, caFile, "", vendorPEM(t), client.CodeUntrusted, false},
+		"a different name": {
+			strings.Replace(url, "127.0.0.1", "localhost", 1), caFile, buyerKey, vendorPEM(t),
+			client.CodeUnreachable, false,
+		},
+	} {
+		t.Setenv("LICET_CA", tt.ca)
+		c := shipped(t, tt.url, tt.key, tt.vendorKeys)
+		_, err := c.Keys(t.Context())
+		if client.CodeOf(err) != tt.want {
+			t.Errorf("%s: got %v, want the code %q", name, err, tt.want)
+		}
+		e, failed := errors.AsType[*client.Error](err)
+		if !failed {
+			if _, err := c.Checkout(t.Context(), askAnn); err == nil {
+				t.Errorf("%s: the inspector has granted a seat", name)
+			}
+			continue
+		}
+		said := e.Next + " " + e.Advice()
+		if strings.Contains(said, "LICET_CA") != tt.suggestsCA || tt.key != "" && notForBuyers.MatchString(said) {
+			t.Errorf("%s: the advice is %q", name, said)
+		}
+	}
+}
+
+// E7: a process reads the system's CAs only once, so the test starts another.
+func TestBuyerTrustsTheSystem(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("only Linux reads SSL_CERT_FILE")
+	}
+	if url := os.Getenv("INSPECTOR"); url != "" {
+		if _, err := shipped(t, url, buyerKey, vendorPEM(t)).Keys(t.Context()); err != nil {
+			t.Error(err)
+		}
+		if _, err := shipped(t, url, "", vendorPEM(t)).Keys(t.Context()); client.CodeOf(err) != client.CodeUntrusted {
+			t.Errorf("without a license key: got %v, want an unknown CA", err)
+		}
+		return
+	}
+	url, caFile := startInspector(t, answer(http.StatusOK, "application/json", "{}"))
+	child := exec.Command(os.Args[0], "-test.run=^"+t.Name()+"$")
+	child.Env = append(os.Environ(), "INSPECTOR="+url, "SSL_CERT_FILE="+caFile)
+	if out, err := child.CombinedOutput(); err != nil {
+		t.Errorf("%v:\n%s", err, out)
+	}
+}
+
+func TestDenialsForBuyers(t *testing.T) {
+	for _, code := range []apiv1.Code{
+		apiv1.CodeContractNotStarted, apiv1.CodeContractEnded, apiv1.CodeProductNotGranted, apiv1.CodeReleaseNotCovered,
+		apiv1.CodeBorrowForbidden, apiv1.CodeBorrowBeyondTerms, apiv1.CodeBorrowNotReturnable,
+		apiv1.CodeBorrowNotMovable, apiv1.CodeUnauthorized,
+	} {
+		r := &fsmpb.Refusal{Code: string(code)}
+		problem, _ := json.Marshal(apiv1.Problem{Code: code, Detail: "Contract north:ann.", Next: refusals.Next(r)})
+		url, caFile := startInspector(t, answer(http.StatusConflict, "application/problem+json", string(problem)))
+		t.Setenv("LICET_CA", caFile)
+		_, err := shipped(t, url, buyerKey, vendorPEM(t)).Checkout(t.Context(), askAnn)
+		e, _ := errors.AsType[*client.Error](err)
+		if said := e.Detail + " " + e.Advice(); e.Code != code || notForBuyers.MatchString(said) {
+			t.Errorf("%s: a buyer gets %s: %q", code, e.Code, said)
+		}
+	}
+}
