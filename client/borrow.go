@@ -193,6 +193,15 @@ func (s *Seat) UseBorrow(v *Verifier, token string) error {
 	}
 }
 
+// Notify adds an event to the Events of a borrowed Seat, without blocking. It is for code that extends the borrow in
+// the background, as package activation does, and has to tell the user if it can't.
+func (s *Seat) Notify(e SeatEvent) {
+	select {
+	case s.notifications <- e:
+	default:
+	}
+}
+
 // BeforeLoss registers f to be called when the cluster reports that the lease has ended, before the
 // Seat is marked as lost. The lease may have been replaced by a borrowed seat whose token the
 // program has not received yet. If f calls UseBorrow, the seat is not lost.
@@ -253,6 +262,8 @@ func (s *Seat) keepVerifyingBorrow(borrowed borrowedLease) {
 		select {
 		case borrowed = <-s.newBorrows: // UseBorrow has sent another token
 			deadline = time.Now().Add(borrowed.timeLeft())
+		case e := <-s.notifications:
+			s.emit(e)
 		case <-time.After(min(borrowCheckInterval, timeLeft)):
 		case <-s.ctx.Done():
 		}

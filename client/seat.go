@@ -61,6 +61,8 @@ type Seat struct {
 	cancelLease context.CancelFunc
 	// newBorrows passes the borrowed lease from UseBorrow to the Seat's goroutine.
 	newBorrows chan borrowedLease
+	// notifications passes the events from Notify to the Seat's goroutine.
+	notifications chan SeatEvent
 	// beforeLoss is the function that BeforeLoss has set.
 	beforeLoss atomic.Pointer[func(context.Context)]
 	// done is closed when the seat's goroutine has finished. checkInErr then holds the result of the check-in.
@@ -403,6 +405,8 @@ func newOfflineSeat(ctx context.Context, checkout apiv1.Checkout, lease *apiv1.L
 		done:       make(chan struct{}),
 		newBorrows: make(chan borrowedLease, 1),
 		resume:     new(resumeState),
+
+		notifications: make(chan SeatEvent, eventBufferSize),
 	}
 	s.lease.Store(lease)
 	s.idle.events = make(chan SeatEvent, eventBufferSize)
@@ -541,8 +545,12 @@ func (s *Seat) warnOfLicenseEndIfDue(now time.Time) {
 	if s.Trial() {
 		message = "Your trial expires "
 	}
+	next := "Tell your license administrator."
+	if s.Lease().Borrow { // its user may be a private buyer
+		next = "To keep working, have the license renewed, and connect to the license server before then."
+	}
 	if left > finalWarningTime {
-		message += "on " + ends.Local().Format("Monday 2 January, 15:04") + ". Tell your license administrator."
+		message += "on " + ends.Local().Format("Monday 2 January, 15:04") + ". " + next
 	} else {
 		message += "at " + timeOfDay(now, left) + ". Save your work."
 	}

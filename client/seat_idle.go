@@ -122,7 +122,7 @@ const (
 	// Left.
 	SeatCutOff
 	// SeatEnding warns that the seat will be lost after Left, unless the cluster becomes reachable
-	// again.
+	// again. For an activated seat, it comes up to a week before the offline period ends.
 	SeatEnding
 	// SeatAllWell follows SeatCutOff, SeatEnding or a suspension once the cluster has renewed the lease again.
 	SeatAllWell

@@ -48,6 +48,7 @@ func (s *Seat) Close() error {
 
 // Activate activates this machine, and holds its seat until the Seat is closed or ctx is done. Only the first call
 // needs the cluster. Later ones return at once with the stored seat, which is then extended in the background.
+// If that fails in the last week of the seat's period, Events has a client.SeatEnding with a message for the user.
 func Activate(ctx context.Context, r Request) (*Seat, error) {
 	store, request, err := r.prepare()
 	if err != nil {
@@ -98,7 +99,7 @@ func (r Request) holdSeat(ctx context.Context, store desktop.Store, request *des
 		if seat != nil {
 			return seat, nil
 		}
-		return nil, desktop.AddBorrowProblem(err, borrowErr)
+		return nil, request.AddBorrowProblem(err, borrowErr)
 	}
 	defer c.Close()
 	request.Cluster = store.Cluster(c)
@@ -179,7 +180,9 @@ func (r Request) prepare() (desktop.Store, desktop.Request, error) {
 	if err == nil && r.Options.LicenseKey != "" {
 		err = client.CheckLicenseKey(r.Options.LicenseKey) // a stored seat would hide the error until it expires
 	}
-	request := desktop.Request{Checkout: checkout, VendorKeys: keys, ForApplication: true}
+	request := desktop.Request{
+		Checkout: checkout, VendorKeys: keys, ForApplication: true, HasLicenseKey: r.Options.LicenseKey != "",
+	}
 	return desktop.Open(os.Getenv), request, err
 }
 

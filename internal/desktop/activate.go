@@ -47,7 +47,7 @@ func (s Store) Activate(ctx context.Context, c *client.Client, r Request) (*Seat
 		if IsSeatShortage(err) {
 			c.ExplainDeadlock(ctx, r.Checkout, err)
 		}
-		return nil, AddBorrowProblem(err, storedErr)
+		return nil, r.AddBorrowProblem(err, storedErr)
 	}
 	seat, err := s.Take(ctx, c, r) // uses the borrow that was just stored
 	if err == nil {
@@ -157,6 +157,8 @@ type extender struct {
 	activationDecided bool
 	// clusterResponded is true while an attempt is under way to which the cluster has responded.
 	clusterResponded atomic.Bool
+	// warningsGiven is how many of offlineLeadTimes were due at the last warning.
+	warningsGiven int
 }
 
 // claimDailyWait reports whether a borrow has been neither extended nor waited for in a day. A far node can't respond
@@ -199,15 +201,18 @@ func extensionDelay(l apiv1.Lease, attempt time.Time, attemptErr error) time.Dur
 	return min(interval, l.Ends.Sub(attempt)/2)
 }
 
-func (x *extender) attempt(ctx context.Context) error {
+func (x *extender) attempt(ctx context.Context) (err error) {
 	if !x.seat.Lease().Borrow {
 		return nil // this program has an ordinary lease, because another one uses the borrow
 	}
+	defer func() { x.reportAttempt(err) }()
 	c, err := x.connect()
 	if err != nil {
 		return err
 	}
 	defer c.Close()
+
+	x.warnIfUnreachable(ctx, c)
 	// Borrow holds up the user's other requests, so first test with a cheap read whether the cluster responds.
 	if _, err := c.Keys(ctx); err != nil {
 		return err

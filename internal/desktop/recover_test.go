@@ -75,7 +75,7 @@ func TestOnlyAnUnreachableServerIsBlamedOnTheNetwork(t *testing.T) {
 		"home directory":  storageError(os.ErrPermission),
 		"key":             client.CheckLicenseKey("ABC"),
 	} {
-		e, _ := errors.AsType[*client.Error](AddBorrowProblem(cause, errors.New("seat has expired")))
+		e, _ := errors.AsType[*client.Error](Request{}.AddBorrowProblem(cause, errors.New("seat has expired")))
 		if !strings.Contains(e.Advice(), want) || !strings.Contains(e.Detail, "expired") {
 			t.Errorf("got %q and %q, want the expiry, and advice about the %s", e.Detail, e.Advice(), want)
 		}

@@ -23,6 +23,8 @@ type Request struct {
 	// ForApplication is true for an application, which notices at once if the process that holds its seat dies. It is
 	// false for a job, which may keep running.
 	ForApplication bool
+	// HasLicenseKey is true for a buyer, who has neither a company network nor a license administrator.
+	HasLicenseKey bool
 	// UserOmitted is true if no user name was given, so that the checkout has the login instead.
 	UserOmitted bool
 	// NoConnectionFile means that only a borrow can be used.

@@ -65,7 +65,7 @@ func (s Store) acquireSeat(ctx context.Context, c *client.Client, r Request) (*S
 			case errors.Is(err, errNewBorrow):
 				continue
 			case !waitsLocally || !isTemporary(err):
-				return nil, AddBorrowProblem(err, borrowErr)
+				return nil, r.AddBorrowProblem(err, borrowErr)
 			}
 			lastAttempt = time.Now()
 			r.OnBorrowBusy()
@@ -291,7 +291,7 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 
 // AddBorrowProblem adds to the cluster's error why a stored borrow was unusable. If the cluster was unreachable, it
 // reports only the borrow's problem, because a user who has borrowed expects to be offline.
-func AddBorrowProblem(err, borrowErr error) error {
+func (r Request) AddBorrowProblem(err, borrowErr error) error {
 	var e *client.Error
 	if borrowErr == nil || !errors.As(err, &e) {
 		return err
@@ -315,6 +315,12 @@ func AddBorrowProblem(err, borrowErr error) error {
 	case e.Code == CodeNoConnection:
 		reason += " " + e.Detail
 		next = e.Next
+	case r.HasLicenseKey:
+		forBuyer := *e // keeps the advice about the connection
+		forBuyer.Code, forBuyer.Status = CodeBorrowUnusable, http.StatusServiceUnavailable
+		forBuyer.Detail = "Your " + reason + " The license server can't be reached to renew it. " + e.Detail
+		forBuyer.Next, forBuyer.Raw = e.Advice(), nil
+		return &forBuyer
 	}
 	return &client.Error{
 		Code:   CodeBorrowUnusable,
@@ -352,7 +358,7 @@ func NoConnectionError(cause error) error {
 // user is blocked. It returns "" for other errors.
 func LicenseAdvice(err error) string {
 	if errors.Is(err, client.ErrLicenseEnded) {
-		return "Ask your license administrator to renew the license, and then borrow again."
+		return "Have the license renewed, and then borrow or activate again."
 	}
 	var e *client.Error
 	if !errors.As(err, &e) {

@@ -397,6 +397,7 @@ func readRequest(text string) (request, error) {
 	}
 	r.Checkout.Client = cmp.Or(r.Checkout.Client, desktop.Host())
 	r.ForApplication = true
+	r.HasLicenseKey = cmp.Or(r.licenseKey, os.Getenv("LICET_LICENSE_KEY")) != ""
 	return r, signed.CheckName("product", r.Checkout.Product)
 }
 

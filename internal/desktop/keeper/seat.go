@@ -191,7 +191,7 @@ func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSe
 	if c != nil {
 		c.Close()
 	}
-	return nil, desktop.AddBorrowProblem(err, borrowErr)
+	return nil, r.AddBorrowProblem(err, borrowErr)
 }
 
 // resumeLease renews a lost lease, because checking it in and out again would give the seat to the queue. It records in
