@@ -76,6 +76,7 @@ nav:
       - docs/reference/lost-seats.md
       - docs/reference/partitions.md
       - docs/reference/backups.md
+      - docs/reference/certificates.md
       - docs/reference/personal-data.md
       - docs/reference/pool-file.md
       - docs/reference/contract-file.md

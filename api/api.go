@@ -69,9 +69,9 @@ type Options struct {
 	// errors are NodeErrors: unauthorized, forbidden, or not_ready while the issuer is unreachable.
 	// With forbidden, the returned principal may still name a person.
 	VerifyOIDCToken func(ctx context.Context, token string) (roles.Principal, error)
-	// CACertificate returns the CA certificate that clients need, as PEM. It may be nil, or return nil, if
+	// CACertificate returns the CA certificate that clients need at a URL, as PEM. It may be nil, or return nil, if
 	// the system's CAs are enough.
-	CACertificate func() []byte
+	CACertificate func(address string) []byte
 	// PublicURL is the cluster's public address, or "". It replaces the members' addresses in connection files.
 	PublicURL string
 	// LoginProvider tells `licet login` where to get an OpenID Connect token.

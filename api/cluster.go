@@ -1,6 +1,7 @@
 package api
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto"
@@ -111,6 +112,9 @@ func membershipProblem(err error) error {
 func (s *service) getStatus(c *call) (any, error) {
 	status := s.Node.Status(c.ctx)
 	status.PublicURL = s.PublicURL
+	if ca := s.clientCA(cmp.Or(s.PublicURL, status.HTTP)); !bytes.Equal(ca, s.clientCA(c.ownURL())) {
+		status.ConnectionCa = new(string(ca))
+	}
 	// A caller belongs to a hosted customer if their scope is that customer as a whole, or if they use its quota.
 	scope := c.principal.Scope
 	if scope.Customer != "" && scope.Site == "" || s.Node.View().CallerQuotaCustomer(scope) != "" {
@@ -119,19 +123,35 @@ func (s *service) getStatus(c *call) (any, error) {
 	return status, nil
 }
 
+func (s *service) clientCA(address string) []byte {
+	if s.CACertificate == nil {
+		return nil
+	}
+	return s.CACertificate(address)
+}
+
+// ownURL returns the address at which the caller has reached this node.
+func (c *call) ownURL() string {
+	if c.TLS != nil || c.Header.Get("X-Forwarded-Proto") == "https" {
+		return "https://" + c.Host
+	}
+	return "http://" + c.Host
+}
+
 // nodeStatusForCustomer reduces a status to what a customer may see: whether the node is ready, and where the leader
 // is. The other details are for the vendor that hosts the cluster (rule M7).
 func nodeStatusForCustomer(status apiv1.NodeStatus) apiv1.NodeStatus {
 	brief := apiv1.NodeStatus{
-		ID:         status.ID,
-		Version:    status.Version,
-		Cluster:    status.Cluster,
-		Role:       status.Role,
-		Ready:      status.Ready,
-		HTTP:       status.HTTP,
-		PublicURL:  status.PublicURL,
-		Leader:     status.Leader,
-		LeaderHTTP: status.LeaderHTTP,
+		ID:           status.ID,
+		Version:      status.Version,
+		Cluster:      status.Cluster,
+		Role:         status.Role,
+		Ready:        status.Ready,
+		HTTP:         status.HTTP,
+		PublicURL:    status.PublicURL,
+		ConnectionCa: status.ConnectionCa,
+		Leader:       status.Leader,
+		LeaderHTTP:   status.LeaderHTTP,
 		State: apiv1.StateSummary{
 			Index:  status.State.Index,
 			Term:   status.State.Term,

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"math"
-	"net/url"
 	"slices"
 
 	"google.golang.org/protobuf/proto"
@@ -412,19 +411,11 @@ func (o *order) isRepeat() bool {
 
 // connectionFor returns how other machines reach the cluster: at its public address, or else as the caller does.
 func (s *service) connectionFor(c *call, token string) connection.File {
-	ownURL := url.URL{Scheme: "http", Host: c.Host}
-	if c.TLS != nil || c.Header.Get("X-Forwarded-Proto") == "https" {
-		ownURL.Scheme = "https"
-	}
-	var ca []byte
-	if s.CACertificate != nil {
-		ca = s.CACertificate()
-	}
 	if s.PublicURL != "" {
-		return connection.New([]string{s.PublicURL}, nil, ca, token)
+		return connection.New([]string{s.PublicURL}, nil, s.clientCA(s.PublicURL), token)
 	}
 	members, _ := s.Node.Endpoints()
-	return connection.New(append([]string{ownURL.String()}, members...), nil, ca, token)
+	return connection.New(append([]string{c.ownURL()}, members...), nil, s.clientCA(c.ownURL()), token)
 }
 
 // This part creates a customer's API tokens. A repeated order must get the same tokens and secrets again.

@@ -11064,6 +11064,15 @@ components:
       description: A node's current role in the cluster.
       type: string
       enum: [leader, follower, candidate, nonvoter, starting, stopping]
+    StrandedClients:
+      type: object
+      additionalProperties: false
+      description: A warning about clients that were given an address or a CA with which they can no longer reach a node.
+      required: [detail, next, file]
+      properties:
+        detail: {type: string, description: Which clients are affected and why.}
+        next: {type: string, description: What the operator can do.}
+        file: {type: string, description: "The node's record of the address and the CA. Deleting it ends the warning."}
     NodeStatus:
       type: object
       additionalProperties: false
@@ -11085,6 +11094,11 @@ components:
         address: {type: string, description: The address at which other nodes reach this node., example: "127.0.0.1:7101"}
         http: {type: string, description: The URL at which this node serves the API., example: "http://127.0.0.1:7001"}
         public_url: {type: string, description: "The cluster's public address (`http.public_url`), such as a load balancer's. Omitted if there is none. Connection files contain this address instead of the members' own.", x-go-type-skip-optional-pointer: true}
+        connection_ca: {type: string, description: "The CA certificates, as PEM, that clients need at `public_url`, or else at `http`. It is empty for the system's CAs. Omitted if the caller's own address has a certificate from the same CA."}
+        stranded:
+          type: array
+          items: {$ref: "#/components/schemas/StrandedClients"}
+          description: Warnings about clients that a new address or certificate has stranded. Omitted if there are none.
         consensus: {$ref: "#/components/schemas/Consensus"}
         state: {$ref: "#/components/schemas/StateSummary"}
         queue: {$ref: "#/components/schemas/Queue"}

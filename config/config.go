@@ -92,13 +92,13 @@ type TLS struct {
 	Key   string
 }
 
-// APIUsesOwnCertificate reports whether the API uses the certificate that the node issues for itself.
+// APIUsesOwnCertificate reports whether the API uses the node's self-issued certificate, and no http.cert.
 func (c Config) APIUsesOwnCertificate() bool {
 	return c.TLS.CaKey != "" && c.HTTP.Cert == "" && !c.HTTP.Insecure
 }
 
-// apiEncrypted reports whether the API speaks https.
-func (c Config) apiEncrypted() bool { return c.HTTP.Cert != "" || c.APIUsesOwnCertificate() }
+// APIEncrypted reports whether the API speaks https.
+func (c Config) APIEncrypted() bool { return c.HTTP.Cert != "" || c.APIUsesOwnCertificate() }
 
 // Cluster configures how nodes find each other and create the cluster.
 type Cluster struct {

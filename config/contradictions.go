@@ -151,12 +151,12 @@ func (l *loader) checkCertificates() {
 		[]string{"http.console_cert", "tls.ca_key", "http.cert"},
 		"http.console_cert only works together with a certificate that the node issues itself; "+
 			"otherwise add the console's host name to http.cert")
-	l.rejectIf(api.ClientCA != "" && !l.config.apiEncrypted(), []string{"http.client_ca", "http.cert"},
+	l.rejectIf(api.ClientCA != "" && !l.config.APIEncrypted(), []string{"http.client_ca", "http.cert"},
 		"client certificates need the API to use TLS")
-	l.rejectIf(l.config.apiEncrypted() && strings.HasPrefix(api.Advertise, "http://"),
+	l.rejectIf(l.config.APIEncrypted() && strings.HasPrefix(api.Advertise, "http://"),
 		[]string{"http.advertise", "http.cert"},
 		"with a certificate the API uses HTTPS, so the advertised URL must start with https://")
-	l.rejectIf(l.config.apiEncrypted() && strings.HasPrefix(api.PublicURL, "http://"), []string{"http.public_url"},
+	l.rejectIf(l.config.APIEncrypted() && strings.HasPrefix(api.PublicURL, "http://"), []string{"http.public_url"},
 		"the API uses HTTPS, so the public address must start with https://")
 }
 
@@ -164,7 +164,7 @@ func (l *loader) checkCertificates() {
 // allows it.
 func (l *loader) checkEncryption() {
 	c := &l.config
-	l.rejectIf(!c.HTTP.Listen.isLoopback() && !c.apiEncrypted() && !c.HTTP.Insecure,
+	l.rejectIf(!c.HTTP.Listen.isLoopback() && !c.APIEncrypted() && !c.HTTP.Insecure,
 		[]string{"http.listen", "http.cert", "http.insecure"},
 		"tokens must not be sent unencrypted on an address that other machines can reach; "+
 			"set http.cert and http.key, or set http.insecure to true")

@@ -68,10 +68,11 @@ func (c *Config) nodeKeys() keyTable { //nolint:funlen // it is a table
 		},
 		{
 			name: "http.cert", perNode: true,
-			doc: "PEM file with the API's certificate chain. The certificate must include the host names or " +
-				"addresses that clients use; you can reuse tls.cert if it includes them. If neither http.cert nor " +
-				"tls.ca_key is set, the API uses plain HTTP, which is only allowed on a loopback address or with " +
-				"http.insecure.",
+			doc: "PEM file with the API's certificate chain, for the host names and addresses that it includes. " +
+				"Under its other names, the node keeps using its certificate from the cluster's CA. Connection " +
+				"files and shipped programs that trust only that CA can't connect to a name that this certificate " +
+				"includes. You can reuse tls.cert. If neither http.cert nor tls.ca_key is set, the API uses plain " +
+				"HTTP, which is only allowed on a loopback address or with http.insecure.",
 			kind: fileName(&c.HTTP.Cert, publicFile),
 		},
 		{
@@ -163,14 +164,14 @@ func (c *Config) nodeKeys() keyTable { //nolint:funlen // it is a table
 			name: "tls.ca_key",
 			doc: "PEM file with the private key of a CA in tls.ca. It must be readable only by its owner. With this " +
 				"key, the node issues its own certificate, renews it every day, and can add machines that run `licet " +
-				"join`. The API also uses that certificate, unless http.cert or http.insecure is set.",
+				"join`. The API also uses that certificate, except for the names in http.cert, or with http.insecure.",
 			kind: fileName(&c.TLS.CaKey, secretFile),
 		},
 		{
 			name: "tls.hosts",
 			doc: "Additional host names and addresses for the certificate that the node " +
 				"issues with tls.ca_key. The certificate always includes localhost and the hosts of node.advertise, " +
-				"http.advertise and http.public_url.",
+				"http.advertise and http.public_url, and the earlier values of the last two on this node.",
 			kind: listOf(&c.TLS.Hosts,
 				parseCertificateHost, "a host name, which may begin with *., or an IP address", maxTLSHosts),
 		},

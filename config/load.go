@@ -162,7 +162,7 @@ func (l *loader) deriveValues() {
 		var host HostPort
 		l.deriveAdvertise("http", c.HTTP.Listen, &host)
 		scheme := "http://"
-		if c.apiEncrypted() {
+		if c.APIEncrypted() {
 			scheme = "https://"
 		}
 		c.HTTP.Advertise = scheme + string(host)

@@ -162,6 +162,12 @@ func (a *Authority) Issue(identity Identity, validity Validity, hosts ...string)
 	return pair, nil
 }
 
+// IsHost reports whether a certificate can list a host name or an IP address.
+func IsHost(host string) bool {
+	isName := len(host) <= maxHostNameBytes && hostNameGrammar().MatchString(strings.TrimPrefix(host, "*."))
+	return isName || net.ParseIP(host) != nil
+}
+
 // newTemplate returns a certificate template without the fields that applyConstraints sets.
 func newTemplate(identity Identity, hosts []string) (*x509.Certificate, error) {
 	template := &x509.Certificate{Subject: pkix.Name{CommonName: identity.Name}}
@@ -169,7 +175,7 @@ func newTemplate(identity Identity, hosts []string) (*x509.Certificate, error) {
 		switch address := net.ParseIP(host); {
 		case address != nil:
 			template.IPAddresses = append(template.IPAddresses, address)
-		case len(host) <= maxHostNameBytes && hostNameGrammar().MatchString(strings.TrimPrefix(host, "*.")):
+		case IsHost(host):
 			template.DNSNames = append(template.DNSNames, host)
 		default:
 			return nil, fmt.Errorf("host %q is neither an IP address nor a host name (without port)", host)
@@ -363,7 +369,7 @@ func (s *certState) isRenewalDue() bool {
 	return s.issuingCA != nil && s.now().Sub(s.issuedAt).Abs() >= reissueAfter
 }
 
-// APICertificate returns the certificate that the node has issued for its API.
+// APICertificate returns the certificate from the cluster's CA that the node presents to clients.
 func (c *Certificates) APICertificate() *tls.Certificate { return &c.renewedState().apiCert }
 
 // issueOwnCertificates issues new certificates with new keys, for the nodes' port and for the API.

@@ -262,6 +262,7 @@ func readCertState(files Files) (*certState, error) {
 		if state.nodeCert, err = readPair(files.Certificate, files.Key); err != nil {
 			return nil, err
 		}
+		state.apiCert = state.nodeCert
 	}
 	state.nodeChain, err = readPresentedChain(files.Certificate)
 	return state, err

@@ -3522,6 +3522,9 @@ type NodeStatus struct {
 	// Cluster The cluster's id. Omitted until the cluster has been created.
 	Cluster string `json:"cluster,omitempty"`
 
+	// ConnectionCa The CA certificates, as PEM, that clients need at `public_url`, or else at `http`. It is empty for the system's CAs. Omitted if the caller's own address has a certificate from the same CA.
+	ConnectionCa *string `json:"connection_ca,omitempty"`
+
 	// Consensus The progress of a node's Raft log.
 	Consensus Consensus `json:"consensus"`
 
@@ -3582,6 +3585,9 @@ type NodeStatus struct {
 
 	// State A summary of a node's copy of the replicated state.
 	State StateSummary `json:"state"`
+
+	// Stranded Warnings about clients that a new address or certificate has stranded. Omitted if there are none.
+	Stranded *[]StrandedClients `json:"stranded,omitempty"`
 
 	// TimeAheadMs How far the cluster's time is ahead of this node's clock, in milliseconds. It is negative while the cluster is holding back a clock jump (rule D3). Omitted if the time is correct.
 	TimeAheadMs int64 `json:"time_ahead_ms,omitempty"`
@@ -5501,6 +5507,18 @@ type StateSummary struct {
 	// Requests The number of write outcomes that the cluster remembers for retries (rule E1).
 	Requests uint64 `json:"requests"`
 	Term     uint64 `json:"term"`
+}
+
+// StrandedClients A warning about clients that were given an address or a CA with which they can no longer reach a node.
+type StrandedClients struct {
+	// Detail Which clients are affected and why.
+	Detail string `json:"detail"`
+
+	// File The node's record of the address and the CA. Deleting it ends the warning.
+	File string `json:"file"`
+
+	// Next What the operator can do.
+	Next string `json:"next"`
 }
 
 // SyncList Example: {"accounts":[{"area":"primary","name":"ann@acme.example"}]}

@@ -200,6 +200,15 @@ schemas:
     type: string
     enum: [leader, follower, candidate, nonvoter, starting, stopping]
 
+  StrandedClients:
+    description: >-
+      A warning about clients that were given an address or a CA with which they can no longer reach a node.
+    required: [detail, next, file]
+    properties:
+      detail: {type: string, description: Which clients are affected and why.}
+      next: {type: string, description: What the operator can do.}
+      file: {type: string, description: The node's record of the address and the CA. Deleting it ends the warning.}
+
   NodeStatus:
     required: [id, version, role, ready, started, address, http, consensus, state, queue]
     properties:
@@ -235,6 +244,17 @@ schemas:
         description: >-
           The cluster's public address (`http.public_url`), such as a load balancer's. Omitted if there is none.
           Connection files contain this address instead of the members' own.
+      connection_ca:
+        type: string
+        pointer: true
+        description: >-
+          The CA certificates, as PEM, that clients need at `public_url`, or else at `http`. It is empty for the
+          system's CAs. Omitted if the caller's own address has a certificate from the same CA.
+      stranded:
+        type: array
+        items: StrandedClients
+        pointer: true
+        description: Warnings about clients that a new address or certificate has stranded. Omitted if there are none.
       consensus: Consensus
       state: StateSummary
       queue: Queue

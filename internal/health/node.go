@@ -45,6 +45,19 @@ func (r *Report) checkNodes(s *Snapshot) {
 			text += ", its certificate " + FormatExpiry(*ends)
 		}
 		r.warnOrOK("node", problems, "%s", text)
+		r.checkStranded(node.Status)
+	}
+}
+
+// checkStranded passes on a node's warnings about its earlier clients, unless the check of its files has given them.
+func (r *Report) checkStranded(status *apiv1.NodeStatus) {
+	if status.Stranded == nil {
+		return
+	}
+	for _, clients := range *status.Stranded {
+		if !slices.ContainsFunc(r.Findings, func(f Finding) bool { return f.Next == clients.Next }) {
+			r.Warn("address", clients.Next, "%s", clients.Detail)
+		}
 	}
 }
 

@@ -160,24 +160,35 @@ func (s *Session) DesktopConnection() (file connection.File, err error) {
 	if err != nil {
 		return file, err
 	}
-	endpoints, err := s.desktopEndpoints(c)
-	if err == nil && options.Certificate != nil {
+	status, err := c.Status(s.Ctx())
+	if client.CodeOf(err) == apiv1.CodeForbidden {
+		status = new(client.Answer[apiv1.NodeStatus])
+	} else if err != nil {
+		return file, err
+	}
+
+	endpoints, err := s.desktopEndpoints(c, status.Value)
+	if err != nil {
+		return file, err
+	}
+	if options.Certificate != nil {
 		s.Note("a connection file contains no client certificate. " +
 			"If the nodes require one, set LICET_CLIENT_CERT and LICET_CLIENT_KEY on each desktop")
 	}
-	return connection.New(endpoints, nil, options.CA, ""), err
+	file = connection.New(endpoints, nil, options.CA, "")
+	if ca := status.Value.ConnectionCa; ca != nil && !slices.Contains(c.Endpoints(), file.Endpoints[0]) {
+		// The desktops' address has a certificate from another CA than the address that this command uses.
+		file = connection.New(endpoints, nil, []byte(*ca), "")
+	}
+	return file, nil
 }
 
 // desktopEndpoints returns the cluster's public address. Without one, it returns the addresses that this command
 // uses, followed by the members' addresses.
-func (s *Session) desktopEndpoints(c *client.Client) ([]string, error) {
-	status, err := c.Status(s.Ctx())
-	if err != nil && client.CodeOf(err) != apiv1.CodeForbidden {
-		return nil, err
-	}
-	if err == nil && status.Value.PublicURL != "" {
-		address := status.Value.PublicURL
-		if strings.HasPrefix(address, "https://") && !slices.Contains(c.Endpoints(), strings.TrimRight(address, "/")) {
+func (s *Session) desktopEndpoints(c *client.Client, status apiv1.NodeStatus) ([]string, error) {
+	if address := status.PublicURL; address != "" {
+		isUntried := !slices.Contains(c.Endpoints(), strings.TrimRight(address, "/"))
+		if strings.HasPrefix(address, "https://") && isUntried && status.ConnectionCa == nil {
 			s.Note("the connection file has the public address %s, and the CA that this command trusts. "+
 				"If a proxy terminates TLS there, put the proxy's CA into the file's field `ca`, "+
 				"or create the file through the proxy with --endpoints and --ca", address)

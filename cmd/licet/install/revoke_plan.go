@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -68,7 +69,7 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p revocat
 	staffTokens := formatTokens(filter(tokens, isStaffSecret))
 	programTokens := formatTokens(filter(tokens, isProgramSecret))
 	contracts := r.contractsBoundTo(keys)
-	clientsTrustCA := r.replacesCA() && c.APIUsesOwnCertificate()
+	clientsTrustCA := r.clientsTrustCA()
 
 	p.Changes.addIf(r.isStillMember, "Member %s is removed.", r.revokedNode)
 	p.Changes.addf("These members have new signing, gossip and token keys: %s.", r.formatMembers())
@@ -97,6 +98,12 @@ func (r *revocation) planToBegin(tokens []apiv1.Token, keys []string) (p revocat
 	p.ToDo.addIf(clientsTrustCA,
 		"Replace every other copy of %s. Remove the old CA from any browser or operating system that trusts it.",
 		c.TLS.CA)
+	p.ToDo.addIf(r.revokedNode != "" && hasBuyers(tokens),
+		"If a shipped program has the address of %s built in, point that name to a remaining node, "+
+			"and add it to tls.hosts there.", r.revokedNode)
+	p.ToDo.addIf(clientsTrustCA && hasBuyers(tokens),
+		"If a shipped program has the old CA built in, ship an update with a new connection string before you "+
+			"finish, as described in docs/stolen-node.md.")
 	p.ToDo.addIf(contracts != "",
 		"Send the vendors the new cluster_key line from `licet cluster keys`, and ask "+
 			"them to sign these contracts with it: %s.", contracts)
@@ -129,8 +136,10 @@ func (r *revocation) planToFinish(stolen []apiv1.Token) (p revocationPlan) {
 			"The cluster rejects license keys and backups signed with them, and seats "+
 			"borrowed under them can't be returned early.",
 		strings.Join(r.oldSigningKeys(), ", "))
-	p.Changes.addIf(r.replacesCA() && r.config.APIUsesOwnCertificate(),
-		"Clients that trust only the old CA can no longer connect.")
+	p.Changes.addIf(r.clientsTrustCA(), "Clients that trust only the old CA can no longer connect.")
+	p.Risks.addIf(r.clientsTrustCA() && hasBuyers(r.tokens),
+		"Shipped programs and customers' connection files that have the old CA built in can no longer connect, "+
+			"even with a new license key. Activated computers stop when their offline period ends.")
 	p.Risks.addIf(used != "", "These old tokens may still be in use: %s.", used)
 	p.Risks.addIf(contracts != "",
 		"These contracts are still signed for an old key, so the vendors' programs will reject their seats: %s.",
@@ -139,6 +148,14 @@ func (r *revocation) planToFinish(stolen []apiv1.Token) (p revocationPlan) {
 	p.ToDo.addf("If anybody verifies offline with the cluster's public keys, " +
 		"give them a file without the old ones: `licet cluster keys --out FILE`.")
 	return p
+}
+
+// clientsTrustCA reports whether clients may trust the CA that the command replaces.
+func (r *revocation) clientsTrustCA() bool { return r.replacesCA() && server.ServesClusterCA(r.config) }
+
+// hasBuyers reports whether hosted customers have tokens for their programs, such as license keys.
+func hasBuyers(tokens []apiv1.Token) bool {
+	return slices.ContainsFunc(tokens, func(t apiv1.Token) bool { return t.Customer != "" && isProgramToken(t) })
 }
 
 // tokensStillInUse returns the old tokens that programs may depend on. As long as no program has used a new token, an

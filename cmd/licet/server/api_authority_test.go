@@ -32,7 +32,7 @@ func TestAPIAuthority(t *testing.T) {
 		"a certificate of its own": {config.Config{TLS: config.TLS{CA: ca, CaKey: "ca-key.pem"}}, want},
 		"another authority":        {config.Config{TLS: config.TLS{CA: ca}, HTTP: from(other)}, nil},
 	} {
-		if got := apiCAPEM(tt.c); !bytes.Equal(got, tt.want) {
+		if got := ClientCA(tt.c, "https://lyon.example"); !bytes.Equal(got, tt.want) {
 			t.Errorf("%s: the CA for clients is %q, want %q", name, got, tt.want)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"crypto/x509"
 	"encoding/pem"
 	"fmt"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -40,24 +41,95 @@ func earlierExpiry(a, b time.Time) time.Time {
 	return a
 }
 
+// apiCertificates are the certificates that the API's port can present. Each may be nil.
+type apiCertificates struct {
+	// configured is http.cert, own is from the cluster's CA, and console is http.console_cert.
+	configured, own, console *tls.Certificate
+}
+
+// certificatesOf reads the API's certificates. It leaves out unreadable ones, which opening the API's port reports.
+func certificatesOf(c config.Config) (a apiCertificates) {
+	if pair, err := readKeyPair(c.HTTP); err == nil {
+		a.configured = &pair
+	}
+	if node, err := LoadCertificates(c, nil); err == nil && c.APIEncrypted() {
+		a.own = node.APICertificate()
+	}
+	a.console, _ = readConsoleCertificate(c.HTTP)
+	return a
+}
+
+// forHost returns the certificate for the clients of a host name or an IP address. The node's own names never get the
+// console's certificate, because desktops trust only the cluster's CA.
+func (a apiCertificates) forHost(host string) *tls.Certificate {
+	for _, certificate := range []*tls.Certificate{a.configured, a.own, a.console} {
+		if covers(certificate, host) {
+			return certificate
+		}
+	}
+	return cmp.Or(a.configured, a.own)
+}
+
+// dialledAddress returns the IP address that a client has most likely dialled, if it has sent no host name. Behind
+// NAT, that is not the connection's local address, but one that a certificate lists.
+func (a apiCertificates) dialledAddress(local netip.Addr) string {
+	if host := local.String(); covers(a.forHost(host), host) {
+		return host
+	}
+	for _, certificate := range []*tls.Certificate{a.configured, a.own} {
+		if certificate == nil {
+			continue
+		}
+		for _, ip := range certificate.Leaf.IPAddresses {
+			if !ip.IsLoopback() {
+				return ip.String()
+			}
+		}
+	}
+	return ""
+}
+
+func covers(certificate *tls.Certificate, host string) bool {
+	return certificate != nil && certificate.Leaf.VerifyHostname(host) == nil
+}
+
+func hostOf(address string) string {
+	if u, err := url.Parse(address); err == nil {
+		return u.Hostname()
+	}
+	return ""
+}
+
+// verifyChain verifies a certificate with the CAs in a PEM text, or with the system's if the text is nil.
+func verifyChain(certificate *tls.Certificate, ca []byte) error {
+	options := x509.VerifyOptions{Intermediates: x509.NewCertPool()}
+	for _, der := range certificate.Certificate[1:] {
+		if issuer, err := x509.ParseCertificate(der); err == nil {
+			options.Intermediates.AddCert(issuer)
+		}
+	}
+	if ca != nil {
+		options.Roots = x509.NewCertPool()
+		options.Roots.AppendCertsFromPEM(ca)
+	}
+	_, err := certificate.Leaf.Verify(options)
+	return err
+}
+
 // CheckAPIHost returns an error if clients would reject the API's certificate at the advertised or the public
 // address. The configuration can still be valid, because a proxy may be in front of the node. The result is nil if
 // the certificate can't be read.
-func CheckAPIHost(c config.HTTP) error {
-	return cmp.Or(checkHost(c, "http.advertise", c.Advertise), checkHost(c, "http.public_url", c.PublicURL))
-}
-
-func checkHost(c config.HTTP, setting, address string) error {
-	advertised, err := url.Parse(address)
-	if err != nil || advertised.Scheme != "https" {
-		return nil //nolint:nilerr // the configuration was checked before
+func CheckAPIHost(c config.Config) error {
+	certificates := certificatesOf(c)
+	check := func(setting, address string) error {
+		host := hostOf(address)
+		if certificates.configured == nil || address == "" || covers(certificates.forHost(host), host) {
+			return nil
+		}
+		return fmt.Errorf("%s is valid for %s, but not for %s, the host in %s", c.HTTP.Cert,
+			cmp.Or(strings.Join(APIHosts(c.HTTP), ", "), "no host"), host, setting)
 	}
-	pair, err := readKeyPair(c)
-	if err != nil || pair.Leaf.VerifyHostname(advertised.Hostname()) == nil {
-		return nil //nolint:nilerr // opening the API's port reports unreadable files
-	}
-	return fmt.Errorf("%s is valid for %s, but not for %s, the host in %s", c.Cert,
-		cmp.Or(strings.Join(APIHosts(c), ", "), "no host"), advertised.Hostname(), setting)
+	return cmp.Or(check("http.advertise", c.HTTP.Advertise), check("http.public_url", c.HTTP.PublicURL))
 }
 
 // APIHosts returns the names and addresses in http.cert, if that can be read.
@@ -77,44 +149,36 @@ func HostRemedy(node string) string {
 		"with `licet cluster tls node " + node + " --hosts LIST`, or correct that setting."
 }
 
-// apiCAPEM returns the CA certificates, as PEM, that a client must trust to reach this node's API. They go into
-// connection files. If the result is nil, clients use their system's trust store.
-func apiCAPEM(c config.Config) []byte {
+// ClientCA returns the CA certificates, as PEM, that a client must trust to reach this node's API at a URL. They go
+// into connection files. If the result is nil, clients use their system's trust store.
+func ClientCA(c config.Config, address string) []byte {
+	clusterCA, _ := text.ReadPEM(c.TLS.CA) // the node has already read this file when it started
 	if c.APIUsesOwnCertificate() {
-		// The API uses the node's certificate, which the cluster's CA has issued.
-		bundle, _ := text.ReadPEM(c.TLS.CA) // the node has already read this file when it started
-		return bundle
+		return clusterCA
 	}
-	pair, err := readKeyPair(c.HTTP)
-	if err != nil {
+	if c.HTTP.Cert == "" {
 		return nil
 	}
-	top := pair.Leaf
-	intermediates := x509.NewCertPool()
-	for _, der := range pair.Certificate[1:] {
-		if issuer, err := x509.ParseCertificate(der); err == nil {
-			top = issuer
-			intermediates.AddCert(issuer)
-		}
+	served := certificatesOf(c).forHost(hostOf(address))
+	if served == nil {
+		return nil
 	}
-	chainsTo := func(roots *x509.CertPool) bool {
-		_, err := pair.Leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates})
-		return err == nil
-	}
-	// Prefer a configured CA that has issued the API's certificate. Otherwise clients pin the top of its chain.
-	for _, name := range []string{c.TLS.CA, c.HTTP.ClientCA} {
-		roots := x509.NewCertPool()
-		if bundle, err := text.ReadPEM(name); err == nil && roots.AppendCertsFromPEM(bundle) && chainsTo(roots) {
+
+	// Prefer a configured CA that has issued the certificate. Otherwise clients pin the top of its chain.
+	clientCA, _ := text.ReadPEM(c.HTTP.ClientCA) // the setting is optional
+	for _, bundle := range [][]byte{clusterCA, clientCA} {
+		if len(bundle) > 0 && verifyChain(served, bundle) == nil {
 			return bundle
 		}
 	}
-	// Don't pin a public CA's chain, which can change. With nil roots, Verify uses the system's trust store.
-	if chainsTo(nil) {
+	// Don't pin a public CA's chain, which can change.
+	top, err := x509.ParseCertificate(served.Certificate[len(served.Certificate)-1])
+	if err != nil || verifyChain(served, nil) == nil {
 		return nil
 	}
 	// Don't pin a leaf that an unknown CA has issued, because it is valid for this node only.
 	selfSigned := top.CheckSignature(top.SignatureAlgorithm, top.RawTBSCertificate, top.Signature) == nil
-	if top == pair.Leaf && !selfSigned {
+	if top.Equal(served.Leaf) && !selfSigned {
 		return nil
 	}
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: top.Raw})
@@ -130,12 +194,6 @@ func readConsoleCertificate(c config.HTTP) (*tls.Certificate, error) {
 		return nil, fmt.Errorf("http.console_cert, http.console_key: %w", err)
 	}
 	return &pair, nil
-}
-
-// usesConsoleCertificate reports whether connections to a host name get the console's certificate instead of the
-// node's own. The node's own names never do, because desktops trust only the cluster's CA.
-func usesConsoleCertificate(host string, console, own *tls.Certificate) bool {
-	return console != nil && console.Leaf.VerifyHostname(host) == nil && own.Leaf.VerifyHostname(host) != nil
 }
 
 // ConsoleURL returns where people open the console. It fails if the console's certificate would never be shown.

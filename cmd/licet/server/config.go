@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
-	"net/url"
 	"slices"
 	"time"
 
@@ -30,7 +29,7 @@ func Config() *cli.Command {
 			Name: "check", Usage: "find every error in a configuration", Args: []string{"FILE"}, Run: runConfigCheck,
 			Flags: []cli.Flag{command.RepeatedFlag("set", "override a setting: `SECTION.KEY=VALUE`")},
 			About: "The command also checks the files that the configuration refers to, and whether other nodes\n" +
-				"will accept the certificates.\n" +
+				"will accept the certificates. It warns if a new address or certificate would strand clients.\n" +
 				"Environment variables (LICET_<SECTION>_<KEY>) apply as they do for the server.",
 		}.Command(),
 		command.Verb{
@@ -54,8 +53,11 @@ func runConfigCheck(s *command.Session) error {
 	if err != nil && notYetValid == nil {
 		return err
 	}
-	if err := CheckAPIHost(c.HTTP); err != nil {
+	if err := CheckAPIHost(c); err != nil {
 		s.Note("%v. %s", err, HostRemedy(c.Node.ID))
+	}
+	for _, clients := range StrandedClients(c) {
+		s.Note("%s. %s", clients.Detail, clients.Next)
 	}
 	result := struct {
 		File string `json:"file"`
@@ -141,16 +143,27 @@ func CertificateFiles(c config.Config) transport.Files {
 	return files
 }
 
-// CertificateHosts returns the names and addresses for a certificate that the node issues itself.
+// CertificateHosts returns the names and addresses for a certificate that the node issues itself: the configured
+// ones, and those that it has given to clients before.
 func CertificateHosts(c config.Config) []string {
-	hosts := append([]string{"localhost", "127.0.0.1", "::1", c.Node.Advertise.Host()}, c.TLS.Hosts...)
-	for _, address := range []string{c.HTTP.Advertise, c.HTTP.PublicURL} {
-		if api, err := url.Parse(address); err == nil && address != "" {
-			hosts = append(hosts, api.Hostname())
+	hosts := configuredHosts(c)
+	for _, file := range readGiven(c) {
+		if host := hostOf(file.Endpoints[0]); transport.IsHost(host) {
+			hosts = append(hosts, host)
 		}
 	}
 	slices.Sort(hosts)
 	return slices.Compact(hosts)
+}
+
+func configuredHosts(c config.Config) []string {
+	hosts := append([]string{"localhost", "127.0.0.1", "::1", c.Node.Advertise.Host()}, c.TLS.Hosts...)
+	for _, address := range []string{c.HTTP.Advertise, c.HTTP.PublicURL} {
+		if address != "" {
+			hosts = append(hosts, hostOf(address))
+		}
+	}
+	return hosts
 }
 
 // LoadCertificates reads or issues the certificate of the configured node. now is its clock; nil

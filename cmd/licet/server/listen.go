@@ -1,12 +1,15 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
 	"net"
+	"net/netip"
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -22,7 +25,7 @@ import (
 )
 
 // listenHTTP opens the API's port, with TLS if there is a certificate. Connections over the limits are rejected
-// before the handshake. nodeCerts is nil unless the API uses the certificate that the node issues for itself.
+// before the handshake. nodeCerts is nil for plain HTTP.
 func listenHTTP(
 	ctx context.Context, c config.HTTP, nodeCerts *transport.Certificates, limits api.Connections, log hclog.Logger,
 ) (net.Listener, *apiTLS, error) {
@@ -80,7 +83,7 @@ func (s *apiTLS) Reload() error {
 	if err != nil {
 		return err
 	}
-	for _, pair := range tlsConfig.Certificates {
+	if pair, err := readKeyPair(s.settings); err == nil {
 		now := time.Now()
 		leaf := pair.Leaf
 		if now.Before(leaf.NotBefore) || now.After(leaf.NotAfter) {
@@ -119,30 +122,24 @@ func readKeyPair(files config.HTTP) (tls.Certificate, error) {
 // if any.
 func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 	c = &tls.Config{MinVersion: tls.VersionTLS12, NextProtos: []string{"http/1.1"}}
-	if s.nodeCerts == nil {
+	var fromFiles apiCertificates
+	if fromFiles.console, err = readConsoleCertificate(s.settings); err != nil {
+		return nil, time.Time{}, err
+	}
+	if s.settings.Cert != "" {
 		pair, err := readKeyPair(s.settings)
 		if err != nil {
 			return nil, time.Time{}, fmt.Errorf("http.cert, http.key: %w", err)
 		}
-		c.Certificates = []tls.Certificate{pair}
-		notAfter = chainExpiry(pair)
-	} else {
-		// Besides the node's own certificate, the company may provide one for browsers.
-		console, err := readConsoleCertificate(s.settings)
-		if err != nil {
-			return nil, time.Time{}, err
-		}
-		if console != nil {
-			notAfter = chainExpiry(*console)
-		}
-		c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
-			own := s.nodeCerts.APICertificate()
-			if usesConsoleCertificate(hello.ServerName, console, own) {
-				return console, nil
-			}
-			return own, nil
-		}
+		fromFiles.configured = &pair
 	}
+	if pair := cmp.Or(fromFiles.configured, fromFiles.console); pair != nil { // the settings exclude each other
+		notAfter = chainExpiry(*pair)
+	}
+	c.GetCertificate = func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		return s.choose(fromFiles, hello), nil
+	}
+
 	if c.ClientCAs, err = readCertPool("http.client_ca", s.settings.ClientCA); err != nil {
 		return nil, time.Time{}, err
 	}
@@ -152,6 +149,26 @@ func (s *apiTLS) loadConfig() (c *tls.Config, notAfter time.Time, err error) {
 		c.SessionTicketsDisabled = true
 	}
 	return c, notAfter, nil
+}
+
+// choose returns the certificate for a handshake.
+func (s *apiTLS) choose(certificates apiCertificates, hello *tls.ClientHelloInfo) *tls.Certificate {
+	if s.nodeCerts != nil {
+		certificates.own = s.nodeCerts.APICertificate()
+	}
+	host := hello.ServerName
+	// A client that has dialled an IP address sends no name. Nor do many proxies, which expect http.cert if it is set.
+	remote := ipOf(hello.Conn.RemoteAddr())
+	isProxy := func(network netip.Prefix) bool { return network.Contains(remote) }
+	if host == "" && !slices.ContainsFunc(s.settings.TrustedProxies, isProxy) {
+		host = certificates.dialledAddress(ipOf(hello.Conn.LocalAddr()))
+	}
+	return certificates.forHost(host)
+}
+
+func ipOf(address net.Addr) netip.Addr {
+	parsed, _ := netip.ParseAddrPort(address.String()) // the API listens only on TCP
+	return parsed.Addr()
 }
 
 // certificatePrincipal returns the name, role and scope that a client certificate grants.

@@ -35,7 +35,6 @@ import (
 	"github.com/licet/licet/internal/notify"
 	"github.com/licet/licet/internal/oidc"
 	"github.com/licet/licet/internal/system/pace"
-	"github.com/licet/licet/transport"
 )
 
 // Node adapts a cluster.Node to the api.Node interface, so that neither package imports the other. Its methods
@@ -49,6 +48,7 @@ type Node struct {
 	// AuditCopiers has the exporters of the audit trail, by target name.
 	AuditCopiers map[string]*export.Copier
 	backups      *backupScheduler
+	stranded     *strandedWatch
 }
 
 var _ api.Node = Node{}
@@ -204,7 +204,7 @@ func (p Process) CreateCluster(
 			return "", ctx.Err()
 		}
 	}
-	return node.View().ClusterID(), nil
+	return node.View().ClusterID(), recordGiven(c)
 }
 
 // warnOfUnknownVendorKeys warns of each file in cluster.vendor_keys whose key the cluster doesn't know. It
@@ -244,7 +244,7 @@ func unknownKeyFiles(v *fsm.View, files []string) (unknown []string) {
 // change return when ctx ends.
 func withConsole(
 	ctx context.Context, c config.Config, handler *api.Handler, node *cluster.Node,
-	certificates *transport.Certificates, issuer *oidc.Issuer, log hclog.Logger,
+	issuer *oidc.Issuer, log hclog.Logger,
 ) http.Handler {
 	if !c.HTTP.Console {
 		return handler
@@ -260,11 +260,11 @@ func withConsole(
 		Stopping:             ctx.Done(),
 		Log:                  log,
 		IsGroupInAccessRules: func(group string) bool { return node.View().GroupIsNamed(group) },
-		CAPEM:                func() []byte { return apiCAPEM(c) },
+		CAPEM:                func(address string) []byte { return ClientCA(c, address) },
 		// Desktops don't trust the console's certificate, so a host name that uses it is only for browsers.
 		IsBrowserOnlyHost: func(host string) bool {
-			consoleCert, _ := readConsoleCertificate(c.HTTP) // reloading the certificate logs any error
-			return usesConsoleCertificate(host, consoleCert, certificates.APICertificate())
+			certificates := certificatesOf(c)
+			return certificates.console != nil && certificates.forHost(host) == certificates.console
 		},
 	})
 }

@@ -50,6 +50,9 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 	if s.Fault != nil {
 		status.NotReady = s.Fault.Error()
 	}
+	if n.stranded != nil {
+		status.Stranded = n.stranded.current()
+	}
 	n.addVitals(&status)
 	if s.Role != cluster.Leader {
 		status.Consensus.LastContactMs = new(s.SinceLeaderContact.Milliseconds())

@@ -138,9 +138,12 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	defer stopAuditExports()
 
 	// Build the API on top of the member.
+	stranded := &strandedWatch{config: c, log: log}
+	given := reloadable{"record of the addresses given to clients", stranded}
+	given.reloadAndLog(log)
 	apiNode := Node{
 		Node: node, OnLeave: cancel, APICertificateNotAfter: httpTLS.NotAfter,
-		AuditCopiers: auditExports, backups: backups,
+		AuditCopiers: auditExports, backups: backups, stranded: stranded,
 	}
 	meter.RegisterNode(apiNode.Sample)
 	handler, err := api.New(apiOptions(c, apiNode, tokens, issuer, meter, tracer, log))
@@ -155,12 +158,12 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	stopBackups := backups.start(ctx, node, cmp.Or(p.FirstBackupDelay, firstBackupDelay))
 	defer stopBackups()
 	reloader.node, reloader.handler = node, handler
-	watched := append([]reloadable{{"tokens", secrets}}, allCertificates...)
+	watched := append([]reloadable{{"tokens", secrets}, given}, allCertificates...)
 	stopReloads := startReloading(log, watchedFiles(c), watched, reloadable{"configuration", reloader})
 	go watchExpiry(ctx, log, allCertificates...)
 	defer stopReloads()
 	log.Info("started", "version", p.Version, "http", c.HTTP.Advertise, "address", c.Node.Advertise)
-	rootHandler := withConsole(ctx, c, handler, node, certificates, issuer, log.Named("console"))
+	rootHandler := withConsole(ctx, c, handler, node, issuer, log.Named("console"))
 	server := api.NewServer(rootHandler, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http"))
 	return serveUntilStopped(ctx, node, listener, handler, server, log)
 }
@@ -275,7 +278,7 @@ func (p Process) openAPI(
 		return nil, nil, nil, err
 	}
 	var nodeCerts *transport.Certificates
-	if c.APIUsesOwnCertificate() {
+	if c.APIEncrypted() {
 		nodeCerts = certificates
 	}
 	limits := api.Connections{
@@ -331,7 +334,7 @@ func apiOptions(
 		Meter:             meter,
 		Tracer:            tracer,
 		PublicURL:         c.HTTP.PublicURL,
-		CACertificate:     func() []byte { return apiCAPEM(c) },
+		CACertificate:     func(address string) []byte { return ClientCA(c, address) },
 		LoginProvider: apiv1.LoginProvider{
 			Issuer:   c.OIDC.Issuer,
 			ClientID: cmp.Or(c.OIDC.LoginClientID, c.OIDC.Audience),

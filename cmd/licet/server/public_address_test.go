@@ -21,7 +21,7 @@ func TestCertificatesNeedThePublicAddress(t *testing.T) {
 	c.Cert = filepath.Join(dir, "lyon.pem")
 	c.Key = filepath.Join(dir, "lyon-key.pem")
 	const want = "not for public.example, the host in http.public_url"
-	if err := CheckAPIHost(c); err == nil || !strings.Contains(err.Error(), want) {
+	if err := CheckAPIHost(config.Config{HTTP: c}); err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("checking a certificate without the name: got %v, want %q", err, want)
 	}
 }

@@ -153,18 +153,24 @@ func (s *secretFiles) reloadTokens() error {
 // next to the token's file. It leaves the file alone unless it is still as `licet init` made it: private, with an
 // operator token, and with this node's endpoint.
 func updateConnectionFile(c config.Config) error {
-	path := filepath.Join(filepath.Dir(c.Auth.OperatorTokenFile), connection.DefaultName)
+	path := rootConnectionPath(c)
 	info, statErr := os.Stat(path)
-	existing, _ := connection.Read(path) // an unreadable file has no endpoints, and is skipped below
-	updated, err := LocalConnection(c)
-	if err != nil || statErr != nil {
-		return err // a missing file is no error
+	existing, readErr := connection.Read(path)
+	if statErr != nil || readErr != nil {
+		return nil //nolint:nilerr // root may have removed or replaced the file
 	}
 	_, _, isAPIToken := connection.ParseToken(existing.Token)
 	hasOperatorToken := existing.Token != "" && !isAPIToken
 	isPrivate := info.Mode().Perm() == command.SecretMode
-	if !isPrivate || !hasOperatorToken || !slices.Equal(existing.Endpoints, updated.Endpoints) {
+	endpoint := existing.Endpoints[0]
+	isThisNode := len(existing.Endpoints) == 1 && (endpoint == c.HTTP.Advertise || endpoint == loopbackEndpoint(c))
+	if !isPrivate || !hasOperatorToken || !isThisNode {
 		return nil
+	}
+
+	updated, err := operatorConnection(c, endpoint)
+	if err != nil {
+		return err
 	}
 	updated.CA = cmp.Or(updated.CA, existing.CA)
 	if bytes.Equal(existing.Text(), updated.Text()) {
@@ -173,15 +179,26 @@ func updateConnectionFile(c config.Config) error {
 	return atomicfile.WriteDurably(path, updated.Text())
 }
 
+func rootConnectionPath(c config.Config) string {
+	return filepath.Join(filepath.Dir(c.Auth.OperatorTokenFile), connection.DefaultName)
+}
+
 // LocalConnection returns the connection file with which root reaches the node on the same machine.
 func LocalConnection(c config.Config) (connection.File, error) {
-	token, err := ReadSecret(OperatorTokenSetting, c.Auth.OperatorTokenFile, MinTokenBytes)
-	endpoint := c.HTTP.Advertise
 	// A container may not reach the address that it advertises.
-	if listen := c.HTTP.Listen; c.APIUsesOwnCertificate() && listen.Host() == "0.0.0.0" {
-		endpoint = "https://127.0.0.1:" + strconv.Itoa(listen.Port())
+	if c.APIUsesOwnCertificate() && c.HTTP.Listen.Host() == "0.0.0.0" {
+		return operatorConnection(c, loopbackEndpoint(c))
 	}
-	return connection.New([]string{endpoint}, nil, apiCAPEM(c), token), err
+	return operatorConnection(c, c.HTTP.Advertise)
+}
+
+func loopbackEndpoint(c config.Config) string {
+	return "https://127.0.0.1:" + strconv.Itoa(c.HTTP.Listen.Port())
+}
+
+func operatorConnection(c config.Config, endpoint string) (connection.File, error) {
+	token, err := ReadSecret(OperatorTokenSetting, c.Auth.OperatorTokenFile, MinTokenBytes)
+	return connection.New([]string{endpoint}, nil, ClientCA(c, endpoint), token), err
 }
 
 // MaxInvitationTTL is the maximum lifetime of an invitation.

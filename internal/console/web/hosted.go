@@ -93,11 +93,12 @@ func (req *Request) connectionFile(token string) *ui.Download {
 	if token == "" {
 		return nil
 	}
+	endpoints := req.desktopEndpoints()
 	var ca []byte
 	if req.CAPEM != nil {
-		ca = req.CAPEM()
+		ca = req.CAPEM(endpoints[0])
 	}
-	file := connection.New(req.desktopEndpoints(), nil, ca, token)
+	file := connection.New(endpoints, nil, ca, token)
 	return &ui.Download{
 		Label: "Download the connection file", Name: connection.DefaultName, Line: file.ConnectionString(),
 		Hint: "The file contains the token and the addresses to connect to: " +

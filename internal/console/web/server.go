@@ -41,8 +41,8 @@ type Options struct {
 	API http.Handler
 	// CookieKey returns the 32-byte key that encrypts cookies. It is the same on all nodes of a cluster.
 	CookieKey func() ([]byte, error)
-	// CAPEM returns the API's certificate authority as PEM, for connection files. It may be nil.
-	CAPEM func() []byte
+	// CAPEM returns the API's certificate authority at a URL as PEM, for connection files. It may be nil.
+	CAPEM func(address string) []byte
 	// IsBrowserOnlyHost reports whether a host name is served with a certificate from another CA than the API's. It may
 	// be nil.
 	IsBrowserOnlyHost func(host string) bool

@@ -40,7 +40,8 @@ func Doctor() *cli.Command {
 			"  keys        warns if `licet cluster revoke-node` was interrupted, or is not finished\n" +
 			"  partitions  warns about isolated sites, and about pools and seats that would not keep working through\n" +
 			"              a network partition; in JSON and in a pipe, the name of this check is cuts\n" +
-			"  address     warns if nodes disagree about http.public_url, or it stands for several sites\n" +
+			"  address     warns if nodes disagree about http.public_url, or it stands for several sites, or if\n" +
+			"              a new address or certificate has stranded desktops or shipped programs\n" +
 			"  gossip      warns if a node can't reach another node's gossip port over TCP or UDP\n" +
 			"  contracts   warns if a contract's vendor key was revoked, or the vendor's programs reject its seats\n" +
 			"  seats       warns about purchased seats that no pool can grant\n" +

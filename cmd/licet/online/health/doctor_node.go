@@ -4,7 +4,6 @@ package health
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -36,8 +35,11 @@ func (d *doctor) checkLocalNode(options *client.Options) error {
 // puts the node's own into options.
 func (d *doctor) checkConfiguredNode(cfg config.Config, options *client.Options) {
 	d.checkHTTPCertificate(cfg.HTTP)
-	if err := server.CheckAPIHost(cfg.HTTP); err != nil {
+	if err := server.CheckAPIHost(cfg); err != nil {
 		d.Warn("certificates", server.HostRemedy(cfg.Node.ID), "%v", err)
+	}
+	for _, clients := range server.StrandedClients(cfg) {
+		d.Warn("address", clients.Next, "%s", clients.Detail)
 	}
 	d.checkDirectory(cfg)
 	d.checkDisk(cfg.Node.DataDir)
@@ -56,8 +58,8 @@ func (d *doctor) checkConfiguredNode(cfg config.Config, options *client.Options)
 		options.Endpoints = endpoints
 		options.Discover = false
 	}
-	if options.CA == nil && cfg.HTTP.Cert == cfg.TLS.Cert {
-		options.CA, _ = os.ReadFile(cfg.TLS.CA) // LoadCertificates has just read this file
+	if options.CA == nil {
+		options.CA = server.ClientCA(cfg, cfg.HTTP.Advertise)
 	}
 	if options.Token == "" {
 		// The check of the configuration reports an invalid token file.
