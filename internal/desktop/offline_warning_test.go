@@ -82,7 +82,8 @@ func TestOfflinePeriodEnds(t *testing.T) {
 func TestBuyerHasNoCompanyNetwork(t *testing.T) {
 	cause := &client.Error{Code: client.CodeUntrusted, Detail: "The CA is unknown."}
 	e, _ := errors.AsType[*client.Error](Request{HasLicenseKey: true}.AddBorrowProblem(cause, client.ErrBorrowEnded))
-	if e.Code != CodeBorrowUnusable || !strings.Contains(e.Detail, cause.Detail) || strings.Contains(e.Advice(), "VPN") {
+	namesCause := strings.Contains(e.Detail, cause.Detail)
+	if e.Code != CodeBorrowUnusable || !namesCause || strings.Contains(e.Advice(), "VPN") {
 		t.Errorf("got %s: %q, %q; want the cause, and no VPN", e.Code, e.Detail, e.Advice())
 	}
 }

@@ -36,7 +36,7 @@ func TestChoresStrandNobodySilently(t *testing.T) {
 		s.says("serves", "ready")
 		for _, said := range []string{checked.Err, s.try("doctor").Out} {
 			if strings.Contains(said, "shipped programs") != (warning != "") || !strings.Contains(said, warning) {
-				t.Fatalf("with %s and the certificate %q, want the warning %q in:\n%s", host, certificate, warning, said)
+				t.Fatalf("with %s and %q, want the warning %q in:\n%s", host, certificate, warning, said)
 			}
 		}
 		return strings.TrimPrefix(regexp.MustCompile(`delete \S+`).FindString(checked.Err), "delete ")
