@@ -89,11 +89,11 @@ func denialForBuyer(e *Error) (detail, next string) {
 	case e.Code == apiv1.CodeUnauthorized:
 		return "The license key was revoked, has expired, or is for another vendor's application.",
 			"Enter your current key, or ask the application's vendor for a new one."
+	case e.Code == apiv1.CodeContractNotStarted, e.Code == apiv1.CodeContractEnded && e.hasFact("start"):
+		return fmt.Sprintf("The license's next period starts on %s.", e.Facts["start"]),
+			"Try again then, or contact the application's vendor."
 	case e.Code == apiv1.CodeContractEnded, e.Code == apiv1.CodePoolEnded:
 		return "The license has ended.", "To buy or renew it, contact the application's vendor."
-	case e.Code == apiv1.CodeContractNotStarted:
-		return fmt.Sprintf("The license starts at %s.", e.Facts["start"]),
-			"Try again then, or contact the application's vendor."
 	case e.Code == apiv1.CodeNoPool, e.Code == apiv1.CodeProductNotGranted:
 		return fmt.Sprintf("The license key is not valid for %s.", product),
 			"Enter another key, or buy a license from the application's vendor."
