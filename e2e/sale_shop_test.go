@@ -49,7 +49,9 @@ func TestSaleBesideShop(t *testing.T) {
 	v.run(3, "--contract", ann+refund)
 	v.run(0, "still have 1 seat of cad without an expiry", ann+refund+" --contract ann-1")
 	v.onHost(key, "cad", "a", "", "granted")
-	v.run(0, "has ended", ann+refund)
+	if out := v.run(0, `"ended":true`, ann+refund+" -o json"); strings.Contains(out, "cancels") {
+		t.Errorf("a refund on the day of the sale cancels no renewal: %s", out)
+	}
 	v.onHost(key, "cad", "b", "", "The license has ended.")
 	if out := v.run(0, "", "contract list -o json"); strings.Contains(out, `"next"`) {
 		t.Errorf("the refunded renewal still waits: %s", out)

@@ -333,7 +333,7 @@ func customerAdd(s *command.Session) error {
 	s.PrintWarnings(answer.Value.Warnings)
 	setup := answer.Value
 	summary := noun.DescribeSetup(setup, order, time.Now())
-	if sold != nil && setup.InForce != nil { // it is missing for a removed customer, and from a node of 0.7.0
+	if sold != nil && (setup.InForce != nil || setup.State == apiv1.CustomerRemoved) { // 0.7.0 omits InForce
 		summary = sold.summary(setup)
 	}
 	if sold != nil && files.token == nil {

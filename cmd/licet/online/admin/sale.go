@@ -29,6 +29,9 @@ import (
 
 const newKeyAdvice = "For a new one, run `licet token create key --license-key --customer CUSTOMER`."
 
+// maxReference leaves room in the API's limit for the suffix of a reduction.
+const maxReference = 200
+
 func saleFlags() []cli.Flag {
 	return append([]cli.Flag{
 		command.StringFlag("product", "sell `PRODUCT` to CUSTOMER, without a contract file"),
@@ -70,6 +73,9 @@ func (s *sale) prepare(order *apiv1.CustomerOrder) (err error) {
 	}
 	if err := s.CheckNotEmpty("order", "contract"); err != nil {
 		return err
+	}
+	if err := signed.CheckText("--order", s.String("order"), maxReference); err != nil && s.IsSet("order") {
+		return s.Usagef("%v", err)
 	}
 	const defaultKey = "vendor.key"
 	if _, err := os.Stat(defaultKey); s.String("key") == "" && errors.Is(err, os.ErrNotExist) {
@@ -201,6 +207,9 @@ func (s *sale) describe(c apiv1.Contract) string {
 
 // summary puts the cluster's answer into words for a vendor who knows nothing of contracts and pools.
 func (s *sale) summary(setup apiv1.CustomerSetup) []string {
+	if setup.State == apiv1.CustomerRemoved {
+		return []string{setup.Name + " was removed, so nothing changes. To bring them back, change --expires."}
+	}
 	c := *setup.InForce
 	seats := c.Products[s.product].Quantity
 	lines := []string{setup.Name + " has " + s.describe(c) + "."}

@@ -223,10 +223,12 @@ func (s *sale) setExpiry() (err error) {
 			"%s has no license for %s that could end", s.Args[0], s.product)
 	}
 
-	// A refund ends the license now, even if it has only just started, or has yet to start.
+	// A refund ends the license now. Its contract must still start before it expires.
 	c.GraceDays = 0
-	if !c.Start.Before(c.Expiry) {
+	if earliest := c.Start.Add(time.Second); earliest.After(time.Now()) {
 		c.Start = c.Expiry.Add(-oneDay)
+	} else if earliest.After(c.Expiry) {
+		c.Expiry = earliest
 	}
 	return nil
 }

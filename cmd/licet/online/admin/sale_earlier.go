@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"errors"
 	"net/http"
 
@@ -21,9 +22,12 @@ func (s *sale) findCustomerOnEarlierNode(c *client.Client, name string) (found a
 		return found, err
 	}
 
-	for listed, err := range c.AllContracts(client.WithCustomer(s.Ctx(), name)) {
+	for listed, err := range c.AllContracts(s.Ctx()) {
 		if err != nil {
 			return found, err
+		}
+		if cmp.Or(listed.CustomerID, listed.Customer) != cmp.Or(found.Customer, name) {
+			continue
 		}
 		contract, err := c.Contract(s.Ctx(), listed.ID)
 		if err != nil {
