@@ -98,11 +98,11 @@ func (l *Log) Licenses(at time.Time) []*License {
 			license.Components[name] = max(license.Components[name], 1)
 		}
 	}
-	// Report logs state the number of seats too. Use it where the license files give none.
+	// Report logs state the seats and the named users too. Use them where the license files give none.
 	for _, reported := range l.latestReportLogs {
-		for product, seats := range reported.licensedSeats {
+		for product, listed := range reported.licensedSeats {
 			if license := set.getOrAdd(product); license.Seats == 0 {
-				license.Seats = min(seats, maxSeats)
+				license.Seats, license.Named = listed.seats, listed.named
 			}
 		}
 	}
@@ -272,12 +272,16 @@ func (n *Named) add(line licenseLine) {
 	for _, option := range []string{"USER_BASED", "NAMED_USER", "HOST_BASED"} {
 		if value, found := line.options[option]; found {
 			names, _, _ := strings.Cut(value, " ")
-			n.Seats = min(n.Seats+line.seats, maxSeats)
-			n.Names = min(n.Names+cmp.Or(uint64(parseSeats(names)), line.seats), maxSeats)
+			n.addSeats(line.seats, cmp.Or(uint64(parseSeats(names)), line.seats))
 			n.ByHost = option == "HOST_BASED"
 			return
 		}
 	}
+}
+
+func (n *Named) addSeats(seats, names uint64) {
+	n.Seats = min(n.Seats+seats, maxSeats)
+	n.Names = min(n.Names+names, maxSeats)
 }
 
 // assignToCommonDaemons renames the daemon of the lines that another daemon serves. A vendor can merge its daemons into

@@ -48,7 +48,13 @@ type reportParser struct {
 	seatsByHandle  map[string]*reportedSeat
 	inUseByFeature map[uint32]int64
 	// licensedSeats has the seats that the server listed when it last read its license files.
-	licensedSeats map[Feature]uint64
+	licensedSeats map[Feature]reportedLicense
+}
+
+// reportedLicense adds up the PRODUCT lines of a feature. named is the part of its seats that is for named users.
+type reportedLicense struct {
+	seats uint64
+	named Named
 }
 
 func beginsReportLog(line string) bool {
@@ -59,7 +65,7 @@ func newReportParser(names *Names) *reportParser {
 	return &reportParser{
 		names: names, daemon: "rlm",
 		seatsByHandle: map[string]*reportedSeat{}, inUseByFeature: map[uint32]int64{},
-		licensedSeats: map[Feature]uint64{},
+		licensedSeats: map[Feature]reportedLicense{},
 	}
 }
 
@@ -117,7 +123,8 @@ func (p *reportParser) parseServerLine(fields []string) {
 	}
 }
 
-// parseProduct reads a line of the form "PRODUCT name version pool unreserved-seats reserved-seats ...".
+// parseProduct reads a line of the form "PRODUCT name version pool unreserved-seats reserved-seats ...". A later
+// field has the number of named users, which is 0 for floating seats.
 func (p *reportParser) parseProduct(fields []string) {
 	if len(fields) < 6 || len(fields[3]) > maxNameBytes {
 		return
@@ -126,10 +133,18 @@ func (p *reportParser) parseProduct(fields []string) {
 	e := Entry{At: p.lastLineTime.Unix(), Kind: Reserved, FeatureIndex: p.names.featureIndex(p.daemon, name)}
 	e.Seats = parseSeats(reserved)
 	e.HolderIndex = p.names.holderIndex(pool, "") // the pool counts as the holder of its reserved seats
-	p.licensedSeats[p.names.Features[e.FeatureIndex]] += uint64(parseSeats(unreserved) + e.Seats)
 	if e.Seats > 0 && !p.lastLineTime.IsZero() {
 		p.entries = append(p.entries, e)
 	}
+
+	const namedUserCount = 16
+	feature, seats := p.names.Features[e.FeatureIndex], uint64(parseSeats(unreserved)+e.Seats)
+	license := p.licensedSeats[feature]
+	license.seats = min(license.seats+seats, maxSeats)
+	if len(fields) > namedUserCount && parseSeats(fields[namedUserCount]) > 0 {
+		license.named.addSeats(seats, uint64(parseSeats(fields[namedUserCount])))
+	}
+	p.licensedSeats[feature] = license
 }
 
 // parseRequest adds the entry for a line that has a layout, and reports whether the line is valid. A field that the

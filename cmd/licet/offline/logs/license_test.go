@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -237,6 +238,44 @@ func TestNamedLicenses(t *testing.T) {
 		commandtest.WriteFile(t, log+".lic", c.license)
 		if got := needs(t, log, log+".lic"); got != c.want {
 			t.Errorf("%s: got %q, want %q", c.license, got, c.want)
+		}
+	}
+}
+
+// Twelve people work in shifts of three. Only RLM's report log says that they are named users.
+func TestNamedUsersOfAReportLog(t *testing.T) {
+	product := func(pool, seats, reserved, names int) string {
+		return fmt.Sprintf(`PRODUCT a 1.0 %d %d %d 7 "" "c 1" "Acme SA" "" "" "x y" 3 5 0 %d 0 0 0 0 0`+"\n",
+			pool, seats, reserved, names)
+	}
+	var days strings.Builder
+	for day := 1; day <= 30; day++ {
+		for shift := range 4 {
+			for _, format := range []string{
+				`OUT a 1.0 1 u%[1]d ws%[1]d "" 1 0 0 %[1]d %[1]d 7 "" "" "" 03/%02[2]d 1%[3]d:00:00`,
+				`IN 1 a 1.0 u%[1]d ws%[1]d "" 1 0 0 %[1]d 03/%02[2]d 1%[3]d:50:00`,
+			} {
+				for i := range 3 {
+					fmt.Fprintf(&days, format+"\n", 3*shift+i+1, day, shift)
+				}
+			}
+		}
+	}
+
+	const head = "RLM Report Log Format 0, version 15.1\nISV: loom, RLM version 15.1\nSTART elm 03/01/2026 00:00\n"
+	const reread = "REREAD root elm 03/01 01:00:00\n"
+	for products, want := range map[string]string{
+		product(1, 12, 0, 0):                                  "a 12>3",
+		product(1, 12, 0, 12):                                 "a 12>12",
+		product(1, 20, 0, 20):                                 "a 20>12",
+		product(1, 4, 1, 5) + product(2, 7, 0, 7):             "a 12>12",
+		product(1, 30, 0, 15):                                 "a 30>24",
+		product(1, 12, 0, 12) + reread + product(1, 12, 0, 0): "a 12>3",
+	} {
+		log := filepath.Join(t.TempDir(), "loom.rlog")
+		commandtest.WriteFile(t, log, head+products+days.String())
+		if got := needs(t, log); got != want {
+			t.Errorf("%s: got %q, want %q", products, got, want)
 		}
 	}
 }
