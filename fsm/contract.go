@@ -238,6 +238,7 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
 	s.contracts().RememberHighestRevision(old, next) // so that an outdated document can't be loaded again
 	s.rememberFormerRevision(old, next)              // so that setting the clock back can undo a renewal
+	s.contracts().RememberPast(old, next)            // so that a purchase doesn't change last month's costs
 	s.contracts().NoteReductions(old, next)          // to tell which seats were borrowed before a reduction
 	s.contracts().NoteUnchangedValues(old, next)     // so that a renewal doesn't undo another contract's upgrade
 	s.seats().FreezePastOverdrafts(old, next)        // a past use of 12 seats stays 2 too many, although next has 15

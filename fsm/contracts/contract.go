@@ -73,6 +73,10 @@ type Contract struct {
 	ReducedAfterLease base.Quantities
 	// Former is the last revision with an earlier start, or nil. A clock setback may bring it back (rule D5).
 	Former *fsmpb.ContractRecord
+	// Past is what the replaced revisions granted, or nil. FormerPools has the wall times at which pools stopped
+	// drawing on the contract. Only reports use them (rule C12).
+	Past        *fsmpb.PastSeats
+	FormerPools base.Quantities
 	// customerID is the id of the hosted customer. It is empty if the id equals Doc.Customer.
 	customerID string
 	// UsedByPool is set once a pool has used the contract. If a shop then repeats its order, the seats are not put into

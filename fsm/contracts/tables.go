@@ -87,6 +87,8 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		TrialMs:        c.TrialStartMs,
 		LinesMs:        c.ExtrasAppliedMs,
 		Former:         c.Former,
+		Past:           c.Past,
+		FormerPools:    c.FormerPools.Proto(),
 		Backlog:        c.Backlog,
 		Own:            c.SharedResources,
 		Customer:       c.customerID,
@@ -139,6 +141,8 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	c.DateChanges = r.Terms
 	c.Ended = r.Ended
 	c.Former = r.Former
+	c.Past = r.Past
+	c.FormerPools = base.QuantitiesFromProto(r.FormerPools)
 	c.Backlog = r.Backlog
 	c.ReducedAfterLease = base.QuantitiesFromProto(r.ReducedAfter)
 	c.customerID = r.Customer

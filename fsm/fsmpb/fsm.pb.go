@@ -5421,7 +5421,11 @@ type ContractRecord struct {
 	// The sales whose pools have been deleted (rule M5).
 	Sales []*Sale `protobuf:"bytes,193,rep,name=sales,proto3" json:"sales,omitempty"`
 	// For each custom value that a renewal has left unchanged, the start of the revision that set it (rule I11).
-	ValuesSince   []*Quantity `protobuf:"bytes,194,rep,name=values_since,json=valuesSince,proto3" json:"values_since,omitempty"`
+	ValuesSince []*Quantity `protobuf:"bytes,194,rep,name=values_since,json=valuesSince,proto3" json:"values_since,omitempty"`
+	// What the replaced revisions granted (rule C12).
+	Past *PastSeats `protobuf:"bytes,210,opt,name=past,proto3" json:"past,omitempty"`
+	// When pools stopped drawing on the contract, in Unix milliseconds (rule C12).
+	FormerPools   []*Quantity `protobuf:"bytes,211,rep,name=former_pools,json=formerPools,proto3" json:"former_pools,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -5617,6 +5621,145 @@ func (x *ContractRecord) GetValuesSince() []*Quantity {
 	return nil
 }
 
+func (x *ContractRecord) GetPast() *PastSeats {
+	if x != nil {
+		return x.Past
+	}
+	return nil
+}
+
+func (x *ContractRecord) GetFormerPools() []*Quantity {
+	if x != nil {
+		return x.FormerPools
+	}
+	return nil
+}
+
+// PastSeats is what a contract granted before its present revision took over at until_ms.
+type PastSeats struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	UntilMs int64                  `protobuf:"varint,1,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	// Sorted by product, and then by time.
+	Steps         []*SeatStep `protobuf:"bytes,2,rep,name=steps,proto3" json:"steps,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PastSeats) Reset() {
+	*x = PastSeats{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PastSeats) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PastSeats) ProtoMessage() {}
+
+func (x *PastSeats) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PastSeats.ProtoReflect.Descriptor instead.
+func (*PastSeats) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+}
+
+func (x *PastSeats) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+func (x *PastSeats) GetSteps() []*SeatStep {
+	if x != nil {
+		return x.Steps
+	}
+	return nil
+}
+
+// SeatStep is what a contract grants of a product from a wall time on.
+type SeatStep struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Product string                 `protobuf:"bytes,1,opt,name=product,proto3" json:"product,omitempty"`
+	FromMs  int64                  `protobuf:"varint,2,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	// The seats that are paid for.
+	Bought uint64 `protobuf:"varint,3,opt,name=bought,proto3" json:"bought,omitempty"`
+	// The most that may be in use, in units if the product costs units.
+	Limit         uint64 `protobuf:"varint,4,opt,name=limit,proto3" json:"limit,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SeatStep) Reset() {
+	*x = SeatStep{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SeatStep) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SeatStep) ProtoMessage() {}
+
+func (x *SeatStep) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SeatStep.ProtoReflect.Descriptor instead.
+func (*SeatStep) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+}
+
+func (x *SeatStep) GetProduct() string {
+	if x != nil {
+		return x.Product
+	}
+	return ""
+}
+
+func (x *SeatStep) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *SeatStep) GetBought() uint64 {
+	if x != nil {
+		return x.Bought
+	}
+	return 0
+}
+
+func (x *SeatStep) GetLimit() uint64 {
+	if x != nil {
+		return x.Limit
+	}
+	return 0
+}
+
 // Backlog holds what a contract needs to accept a revision that a higher one has overtaken (rule C3).
 type Backlog struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5636,7 +5779,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5648,7 +5791,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5661,7 +5804,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *Backlog) GetFloor() uint64 {
@@ -5712,7 +5855,7 @@ type LoadedRevision struct {
 
 func (x *LoadedRevision) Reset() {
 	*x = LoadedRevision{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5724,7 +5867,7 @@ func (x *LoadedRevision) String() string {
 func (*LoadedRevision) ProtoMessage() {}
 
 func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5737,7 +5880,7 @@ func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadedRevision.ProtoReflect.Descriptor instead.
 func (*LoadedRevision) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *LoadedRevision) GetRevision() uint64 {
@@ -5793,7 +5936,7 @@ type UserGrant struct {
 
 func (x *UserGrant) Reset() {
 	*x = UserGrant{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5805,7 +5948,7 @@ func (x *UserGrant) String() string {
 func (*UserGrant) ProtoMessage() {}
 
 func (x *UserGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5818,7 +5961,7 @@ func (x *UserGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserGrant.ProtoReflect.Descriptor instead.
 func (*UserGrant) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *UserGrant) GetGroup() string {
@@ -5925,7 +6068,7 @@ type InstanceRecord struct {
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5937,7 +6080,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5950,7 +6093,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -6116,7 +6259,7 @@ type SenderReport struct {
 
 func (x *SenderReport) Reset() {
 	*x = SenderReport{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6128,7 +6271,7 @@ func (x *SenderReport) String() string {
 func (*SenderReport) ProtoMessage() {}
 
 func (x *SenderReport) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6141,7 +6284,7 @@ func (x *SenderReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SenderReport.ProtoReflect.Descriptor instead.
 func (*SenderReport) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SenderReport) GetSender() string {
@@ -6216,7 +6359,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6228,7 +6371,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6241,7 +6384,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -6357,7 +6500,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6369,7 +6512,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6382,7 +6525,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -6459,7 +6602,7 @@ type DenialRecord struct {
 
 func (x *DenialRecord) Reset() {
 	*x = DenialRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6471,7 +6614,7 @@ func (x *DenialRecord) String() string {
 func (*DenialRecord) ProtoMessage() {}
 
 func (x *DenialRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6484,7 +6627,7 @@ func (x *DenialRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialRecord.ProtoReflect.Descriptor instead.
 func (*DenialRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *DenialRecord) GetPool() string {
@@ -7024,7 +7167,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"lastPosted\x12\x1d\n" +
 	"\n" +
 	"usage_from\x18\x0e \x01(\x03R\tusageFrom\x12*\n" +
-	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\xf8\x06\n" +
+	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\xe2\a\n" +
 	"\x0eContractRecord\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x14\n" +
 	"\x05terms\x18\x02 \x01(\x04R\x05terms\x12\x14\n" +
@@ -7049,7 +7192,17 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06pooled\x18\xbf\x01 \x01(\bR\x06pooled\x12*\n" +
 	"\x05order\x18\xc0\x01 \x01(\v2\x13.licet.fsm.v1.OrderR\x05order\x12)\n" +
 	"\x05sales\x18\xc1\x01 \x03(\v2\x12.licet.fsm.v1.SaleR\x05sales\x12:\n" +
-	"\fvalues_since\x18\xc2\x01 \x03(\v2\x16.licet.fsm.v1.QuantityR\vvaluesSince\"\xc0\x01\n" +
+	"\fvalues_since\x18\xc2\x01 \x03(\v2\x16.licet.fsm.v1.QuantityR\vvaluesSince\x12,\n" +
+	"\x04past\x18\xd2\x01 \x01(\v2\x17.licet.fsm.v1.PastSeatsR\x04past\x12:\n" +
+	"\fformer_pools\x18\xd3\x01 \x03(\v2\x16.licet.fsm.v1.QuantityR\vformerPools\"T\n" +
+	"\tPastSeats\x12\x19\n" +
+	"\buntil_ms\x18\x01 \x01(\x03R\auntilMs\x12,\n" +
+	"\x05steps\x18\x02 \x03(\v2\x16.licet.fsm.v1.SeatStepR\x05steps\"k\n" +
+	"\bSeatStep\x12\x18\n" +
+	"\aproduct\x18\x01 \x01(\tR\aproduct\x12\x17\n" +
+	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x16\n" +
+	"\x06bought\x18\x03 \x01(\x04R\x06bought\x12\x14\n" +
+	"\x05limit\x18\x04 \x01(\x04R\x05limit\"\xc0\x01\n" +
 	"\aBacklog\x12\x14\n" +
 	"\x05floor\x18\x01 \x01(\x04R\x05floor\x120\n" +
 	"\x04base\x18\x02 \x03(\v2\x1c.licet.fsm.v1.LoadedRevisionR\x04base\x12\x19\n" +
@@ -7165,7 +7318,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 43)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -7202,142 +7355,144 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Setback)(nil),               // 32: licet.fsm.v1.Setback
 	(*CountersRecord)(nil),        // 33: licet.fsm.v1.CountersRecord
 	(*ContractRecord)(nil),        // 34: licet.fsm.v1.ContractRecord
-	(*Backlog)(nil),               // 35: licet.fsm.v1.Backlog
-	(*LoadedRevision)(nil),        // 36: licet.fsm.v1.LoadedRevision
-	(*UserGrant)(nil),             // 37: licet.fsm.v1.UserGrant
-	(*InstanceRecord)(nil),        // 38: licet.fsm.v1.InstanceRecord
-	(*SenderReport)(nil),          // 39: licet.fsm.v1.SenderReport
-	(*WriteRecord)(nil),           // 40: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 41: licet.fsm.v1.SnapshotHeader
-	(*DenialRecord)(nil),          // 42: licet.fsm.v1.DenialRecord
-	(*CreateAccount)(nil),         // 43: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 44: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 45: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 46: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 47: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 48: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 49: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 50: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 51: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 52: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 53: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 54: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 55: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 56: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 57: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 58: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 59: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 60: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 61: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 62: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 63: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 64: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 65: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 66: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 67: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 68: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 69: licet.fsm.v1.LeaveQueue
-	(*MoveSeats)(nil),             // 70: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 71: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 72: licet.fsm.v1.PutPools
-	(*ConfirmBorrow)(nil),         // 73: licet.fsm.v1.ConfirmBorrow
-	(*BlockPerson)(nil),           // 74: licet.fsm.v1.BlockPerson
-	(*KeepStandby)(nil),           // 75: licet.fsm.v1.KeepStandby
-	(*ReportOutage)(nil),          // 76: licet.fsm.v1.ReportOutage
-	(*ChangeGroup)(nil),           // 77: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 78: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 79: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 80: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 81: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 82: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 83: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 84: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 85: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 86: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 87: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 88: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 89: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 90: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 91: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 92: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 93: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 94: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 95: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 96: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 97: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 98: licet.fsm.v1.SetClock
-	(*RenamePerson)(nil),          // 99: licet.fsm.v1.RenamePerson
-	(*BlockDormant)(nil),          // 100: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 101: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 102: licet.fsm.v1.ExemptAccount
-	(*TransferAccounts)(nil),      // 103: licet.fsm.v1.TransferAccounts
-	(*AdmitVendor)(nil),           // 104: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 105: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 106: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 107: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 108: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 109: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 110: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 111: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 112: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 113: licet.fsm.v1.RiskRecord
-	(*AccountStatus)(nil),         // 114: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 115: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 116: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 117: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 118: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 119: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 120: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 121: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 122: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 123: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 124: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 125: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 126: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 127: licet.fsm.v1.BlockChanged
-	(*PersonRenamed)(nil),         // 128: licet.fsm.v1.PersonRenamed
-	(*GroupChanged)(nil),          // 129: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 130: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 131: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 132: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 133: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 134: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 135: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 136: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 137: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 138: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 139: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 140: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 141: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 142: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 143: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 144: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 145: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 146: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 147: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 148: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 149: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 150: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 151: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 152: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 153: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 154: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 155: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 156: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 157: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 158: licet.fsm.v1.BlockRecord
-	(*ToldRecord)(nil),            // 159: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 160: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 161: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 162: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 163: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 164: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 165: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 166: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 167: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 168: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 169: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 170: licet.fsm.v1.Sale
+	(*PastSeats)(nil),             // 35: licet.fsm.v1.PastSeats
+	(*SeatStep)(nil),              // 36: licet.fsm.v1.SeatStep
+	(*Backlog)(nil),               // 37: licet.fsm.v1.Backlog
+	(*LoadedRevision)(nil),        // 38: licet.fsm.v1.LoadedRevision
+	(*UserGrant)(nil),             // 39: licet.fsm.v1.UserGrant
+	(*InstanceRecord)(nil),        // 40: licet.fsm.v1.InstanceRecord
+	(*SenderReport)(nil),          // 41: licet.fsm.v1.SenderReport
+	(*WriteRecord)(nil),           // 42: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 43: licet.fsm.v1.SnapshotHeader
+	(*DenialRecord)(nil),          // 44: licet.fsm.v1.DenialRecord
+	(*CreateAccount)(nil),         // 45: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 46: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 47: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 48: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 49: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 50: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 51: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 52: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 53: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 54: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 55: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 56: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 57: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 58: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 59: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 60: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 61: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 62: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 63: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 64: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 65: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 66: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 67: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 68: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 69: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 70: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 71: licet.fsm.v1.LeaveQueue
+	(*MoveSeats)(nil),             // 72: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 73: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 74: licet.fsm.v1.PutPools
+	(*ConfirmBorrow)(nil),         // 75: licet.fsm.v1.ConfirmBorrow
+	(*BlockPerson)(nil),           // 76: licet.fsm.v1.BlockPerson
+	(*KeepStandby)(nil),           // 77: licet.fsm.v1.KeepStandby
+	(*ReportOutage)(nil),          // 78: licet.fsm.v1.ReportOutage
+	(*ChangeGroup)(nil),           // 79: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 80: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 81: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 82: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 83: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 84: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 85: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 86: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 87: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 88: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 89: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 90: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 91: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 92: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 93: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 94: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 95: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 96: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 97: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 98: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 99: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 100: licet.fsm.v1.SetClock
+	(*RenamePerson)(nil),          // 101: licet.fsm.v1.RenamePerson
+	(*BlockDormant)(nil),          // 102: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 103: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 104: licet.fsm.v1.ExemptAccount
+	(*TransferAccounts)(nil),      // 105: licet.fsm.v1.TransferAccounts
+	(*AdmitVendor)(nil),           // 106: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 107: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 108: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 109: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 110: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 111: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 112: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 113: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 114: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 115: licet.fsm.v1.RiskRecord
+	(*AccountStatus)(nil),         // 116: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 117: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 118: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 119: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 120: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 121: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 122: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 123: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 124: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 125: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 126: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 127: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 128: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 129: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 130: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 131: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 132: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 133: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 134: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 135: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 136: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 137: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 138: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 139: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 140: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 141: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 142: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 143: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 144: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 145: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 146: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 147: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 148: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 149: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 150: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 151: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 152: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 153: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 154: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 155: licet.fsm.v1.PaceRecord
+	(*MeterRecord)(nil),           // 156: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 157: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 158: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 159: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 160: licet.fsm.v1.BlockRecord
+	(*ToldRecord)(nil),            // 161: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 162: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 163: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 164: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 165: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 166: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 167: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 168: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 169: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 170: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 171: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 172: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -7352,217 +7507,220 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	16,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
 	17,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
 	15,  // 11: licet.fsm.v1.Body.replace_license_key:type_name -> licet.fsm.v1.ReplaceLicenseKey
-	43,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	44,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	45,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	46,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	47,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	48,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	49,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	50,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	51,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	52,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	53,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	54,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	55,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	56,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	57,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	58,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	59,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	60,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	61,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	62,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	63,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	64,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	65,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	66,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	67,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	68,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	69,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	45,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	46,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	47,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	48,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	49,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	50,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	51,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	52,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	53,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	54,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	55,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	56,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	57,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	58,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	59,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	60,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	61,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	62,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	63,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	64,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	65,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	66,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	67,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	68,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	69,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	70,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	71,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
 	3,   // 39: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	70,  // 40: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	71,  // 41: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	72,  // 42: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	73,  // 43: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
-	74,  // 44: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
-	75,  // 45: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
-	76,  // 46: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
-	77,  // 47: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	78,  // 48: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	79,  // 49: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	80,  // 50: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	81,  // 51: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	82,  // 52: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	83,  // 53: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	84,  // 54: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	85,  // 55: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	86,  // 56: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	87,  // 57: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	88,  // 58: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	89,  // 59: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	90,  // 60: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	91,  // 61: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	92,  // 62: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	93,  // 63: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	72,  // 40: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	73,  // 41: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	74,  // 42: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	75,  // 43: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
+	76,  // 44: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
+	77,  // 45: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
+	78,  // 46: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
+	79,  // 47: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	80,  // 48: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	81,  // 49: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	82,  // 50: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	83,  // 51: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	84,  // 52: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	85,  // 53: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	86,  // 54: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	87,  // 55: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	88,  // 56: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	89,  // 57: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	90,  // 58: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	91,  // 59: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	92,  // 60: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	93,  // 61: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	94,  // 62: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	95,  // 63: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
 	5,   // 64: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
 	7,   // 65: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
 	6,   // 66: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	94,  // 67: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	95,  // 68: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	96,  // 69: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	97,  // 70: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	98,  // 71: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	99,  // 72: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
-	100, // 73: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	101, // 74: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	102, // 75: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	103, // 76: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
-	104, // 77: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	105, // 78: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	106, // 79: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	107, // 80: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	96,  // 67: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	97,  // 68: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	98,  // 69: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	99,  // 70: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	100, // 71: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	101, // 72: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
+	102, // 73: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	103, // 74: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	104, // 75: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	105, // 76: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
+	106, // 77: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	107, // 78: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	108, // 79: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	109, // 80: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
 	2,   // 81: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	108, // 82: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	110, // 82: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
 	18,  // 83: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	109, // 84: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	110, // 85: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	110, // 86: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	110, // 87: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	110, // 88: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	111, // 84: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	112, // 85: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	112, // 86: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	112, // 87: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	112, // 88: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
 	23,  // 89: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	111, // 90: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	61,  // 91: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	113, // 90: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	63,  // 91: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
 	20,  // 92: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
 	20,  // 93: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	112, // 94: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	112, // 95: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	113, // 96: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	114, // 94: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	114, // 95: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	115, // 96: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
 	25,  // 97: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
 	26,  // 98: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
 	18,  // 99: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
 	27,  // 100: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
 	22,  // 101: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	114, // 102: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	115, // 103: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	116, // 104: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	117, // 105: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	118, // 106: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	119, // 107: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	120, // 108: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	121, // 109: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	122, // 110: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	123, // 111: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	124, // 112: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	125, // 113: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	126, // 114: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	127, // 115: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	128, // 116: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
-	129, // 117: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	130, // 118: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	131, // 119: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	132, // 120: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	133, // 121: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	134, // 122: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	135, // 123: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	136, // 124: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	137, // 125: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	138, // 126: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	139, // 127: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	140, // 128: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	141, // 129: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	142, // 130: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	143, // 131: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	144, // 132: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	112, // 133: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	38,  // 134: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	145, // 135: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	116, // 102: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	117, // 103: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	118, // 104: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	119, // 105: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	120, // 106: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	121, // 107: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	122, // 108: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	123, // 109: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	124, // 110: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	125, // 111: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	126, // 112: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	127, // 113: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	128, // 114: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	129, // 115: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	130, // 116: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	131, // 117: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	132, // 118: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	133, // 119: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	134, // 120: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	135, // 121: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	136, // 122: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	137, // 123: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	138, // 124: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	139, // 125: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	140, // 126: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	141, // 127: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	142, // 128: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	143, // 129: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	144, // 130: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	145, // 131: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	146, // 132: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	114, // 133: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	40,  // 134: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	147, // 135: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
 	18,  // 136: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
 	21,  // 137: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	119, // 138: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	139, // 139: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	133, // 140: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	137, // 141: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	110, // 142: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	110, // 143: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	121, // 138: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	141, // 139: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	135, // 140: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	139, // 141: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	112, // 142: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	112, // 143: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
 	19,  // 144: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
 	24,  // 145: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	110, // 146: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	38,  // 147: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	110, // 148: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	110, // 149: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	110, // 150: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	142, // 151: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	142, // 152: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	142, // 153: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	127, // 154: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	112, // 146: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	40,  // 147: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	112, // 148: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	112, // 149: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	112, // 150: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	144, // 151: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	144, // 152: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	144, // 153: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	129, // 154: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
 	29,  // 155: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
 	34,  // 156: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	38,  // 157: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	40,  // 158: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	40,  // 157: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	42,  // 158: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
 	33,  // 159: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	145, // 160: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	146, // 161: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	118, // 162: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	147, // 163: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	148, // 164: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	138, // 165: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	112, // 166: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	149, // 167: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	150, // 168: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	151, // 169: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	152, // 170: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	153, // 171: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	154, // 172: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	155, // 173: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	156, // 174: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	157, // 175: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	158, // 176: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	133, // 177: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	136, // 178: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	137, // 179: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	159, // 180: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	42,  // 181: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	160, // 182: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	161, // 183: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	139, // 184: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	133, // 185: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	162, // 186: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	163, // 187: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	164, // 188: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	165, // 189: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	147, // 160: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	148, // 161: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	120, // 162: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	149, // 163: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	150, // 164: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	140, // 165: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	114, // 166: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	151, // 167: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	152, // 168: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	153, // 169: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	154, // 170: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	155, // 171: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	156, // 172: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	157, // 173: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	158, // 174: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	159, // 175: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	160, // 176: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	135, // 177: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	138, // 178: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	139, // 179: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	161, // 180: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	44,  // 181: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	162, // 182: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	163, // 183: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	141, // 184: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	135, // 185: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	164, // 186: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	165, // 187: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	166, // 188: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	167, // 189: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
 	34,  // 190: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	144, // 191: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	146, // 191: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
 	18,  // 192: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	166, // 193: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	168, // 193: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
 	32,  // 194: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	167, // 195: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	168, // 196: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	169, // 195: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	170, // 196: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
 	30,  // 197: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
 	31,  // 198: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
 	34,  // 199: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	169, // 200: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	37,  // 201: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	171, // 200: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	39,  // 201: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
 	34,  // 202: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	35,  // 203: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	110, // 204: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	109, // 205: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	170, // 206: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	110, // 207: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	36,  // 208: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	36,  // 209: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	110, // 210: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	110, // 211: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	110, // 212: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	110, // 213: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	110, // 214: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	39,  // 215: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	110, // 216: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	23,  // 217: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	218, // [218:218] is the sub-list for method output_type
-	218, // [218:218] is the sub-list for method input_type
-	218, // [218:218] is the sub-list for extension type_name
-	218, // [218:218] is the sub-list for extension extendee
-	0,   // [0:218] is the sub-list for field type_name
+	37,  // 203: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	112, // 204: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	111, // 205: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	172, // 206: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	112, // 207: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	35,  // 208: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	112, // 209: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	36,  // 210: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	38,  // 211: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	38,  // 212: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	112, // 213: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	112, // 214: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	112, // 215: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	112, // 216: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	112, // 217: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	41,  // 218: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	112, // 219: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	23,  // 220: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	221, // [221:221] is the sub-list for method output_type
+	221, // [221:221] is the sub-list for method input_type
+	221, // [221:221] is the sub-list for extension type_name
+	221, // [221:221] is the sub-list for extension extendee
+	0,   // [0:221] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -7770,7 +7928,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   43,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

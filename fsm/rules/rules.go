@@ -381,6 +381,8 @@ const (
 	OrdersHaveReferences Change = Revision9
 	// HoldersLearnOfEachEnd tells a holder that their contract has ended, even if their pool has others (C5).
 	HoldersLearnOfEachEnd Change = Revision9
+	// ContractsRememberTheirPast records what a contract's replaced revisions granted, and its former pools (C12).
+	ContractsRememberTheirPast Change = Revision9
 	// ExcludedHoldersCountOnce lists a person once among those whom a change of a pool would exclude (R6).
 	ExcludedHoldersCountOnce Change = Revision9
 	// ForgettingRenamesRules erases the names of the reservations and limits that are named after a person (R4).

@@ -291,6 +291,7 @@ func (s *State) DrainPool(p *Pool, done *fsmpb.Expired, limit int) (withdrawn []
 			s.indexPool(store.Remove, p)
 			s.markPoolsForResize(p)
 			s.retirePool(p)
+			s.contracts().NoteFormerPool(p.Name, p.Contracts())
 			s.PoolTable.Delete(&s.Checksum, p.Name)
 			s.PoolUses.Delete(p.ID)
 			s.PaceTable.Delete(&s.Checksum, p.ID)

@@ -131,6 +131,10 @@ func (s *State) noteContractsHavePool(old, p *Pool) {
 			s.contracts().ReplaceSales(c.Key(), replaced)
 		}
 	}
+
+	if old != nil && !slices.Equal(old.Contracts(), p.Contracts()) {
+		s.contracts().NoteFormerPool(p.Name, slices.DeleteFunc(old.Contracts(), p.DrawsOn))
+	}
 }
 
 func (s *State) moveUseToNewContract(from string, p *Pool) {
