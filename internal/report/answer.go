@@ -56,8 +56,8 @@ type Source struct {
 	customerPools core.CustomerPools
 	// pools has the definitions from State, or else from the audit entries that the report has read so far.
 	pools map[string]*fsmpb.PoolRecord
-	// sizesAddUp is true if no pool is shared. Only a node knows.
-	sizesAddUp bool
+	// purchases is nil without a State.
+	purchases *purchases
 }
 
 // Answer runs a report. It returns a *core.Fault, or the error of OnProgress.

@@ -2,12 +2,12 @@ package report
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 	"strings"
 
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/seats"
@@ -26,7 +26,7 @@ type Charge struct {
 	SeatHours float64 `json:"seat_hours"`
 	// Percent is the share of the product's seat hours in this report, or of ReservedHours.
 	Percent float64 `json:"percent"`
-	// Amount is the payer's share of what each pool's seats cost in the report's time. It is 0 without a price.
+	// Amount is the payer's share of the product's Cost. It is 0 without a price.
 	Amount float64 `json:"amount,omitempty"`
 	// Pool and ReservedHours are set only for a reservation.
 	Pool          string  `json:"pool,omitempty"`
@@ -53,7 +53,7 @@ type chargeKey struct {
 func (r *reportRun) answerSeatHours() error {
 	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
 	var err error
-	if r.question.GroupBy == "" || r.question.GroupBy == "site" {
+	if b.isBySite() {
 		// The hourly statistics know each pool's site, and are kept longer than the audit entries.
 		err = b.visitHours(stats.PerPoolProduct, func(hour *stats.Hour) {
 			if hour.SeatMs > 0 {
@@ -74,8 +74,17 @@ func (r *reportRun) answerSeatHours() error {
 		r.notef("users appear under a pseudonym for their older usage and under their name for recent usage; " +
 			"ask for names to get one total for each user")
 	}
-	rates, err := r.centsPerSeatMs()
-	r.Charges = b.charges(rates)
+
+	costs, shares, err := r.divideCosts()
+	r.Charges = b.charges(b.amounts(shares))
+	if r.question.GroupBy != "reservation" { // reservations cover only a part of the usage
+		for _, x := range costs {
+			r.Costs = append(r.Costs, Cost{
+				Product: x.Product, Vendor: x.Vendor,
+				Total: x.Total / 100, Charged: x.Charged / 100, Unused: (x.Total - x.Charged) / 100,
+			})
+		}
+	}
 	if len(r.Charges) == 0 && r.question.GroupBy == "reservation" {
 		r.notef("no reservation was recorded in this period")
 	} else if len(r.Charges) == 0 && r.question.Product != "" {
@@ -83,6 +92,8 @@ func (r *reportRun) answerSeatHours() error {
 	}
 	return err
 }
+
+func (b *bill) isBySite() bool { return b.question.GroupBy == "" || b.question.GroupBy == "site" }
 
 func (b *bill) addFromDayRecords(reader *dayReader) error {
 	type usage struct {
@@ -157,8 +168,49 @@ func (b *bill) nameOf(payer, user string, namesHidden bool) (name string, needsP
 	return payer, false
 }
 
+// amounts divides the cents of each pool's product among its payers, and adds them to their costs' Charged.
+func (b *bill) amounts(shares []costShare) map[chargeKey]float64 {
+	// A pool's payers share its cost. If it has changed its site, each site has its own part.
+	accountOf := func(pool, product, site string) chargeKey {
+		if !b.isBySite() {
+			site = ""
+		}
+		return chargeKey{payer: site, pool: pool, product: product}
+	}
+	payers := map[chargeKey][]chargeKey{}
+	for _, key := range slices.SortedFunc(maps.Keys(b.seatMs), func(x, y chargeKey) int {
+		return cmp.Or(cmp.Compare(x.payer, y.payer),
+			cmp.Compare(core.OneIf(x.needsPseudonym), core.OneIf(y.needsPseudonym)))
+	}) {
+		if account := accountOf(key.pool, key.product, key.payer); !key.isReserved {
+			payers[account] = append(payers[account], key)
+		}
+	}
+
+	cents, usedMs := map[chargeKey]float64{}, map[chargeKey]float64{}
+	for _, share := range shares {
+		if account := accountOf(share.Pool, share.Product, share.Site); share.usedMs > 0 && payers[account] != nil {
+			cents[account] += share.cents
+			usedMs[account] += share.usedMs
+			share.cost.Charged += share.cents
+		}
+	}
+
+	amounts := map[chargeKey]float64{}
+	for account, total := range cents {
+		keys := payers[account]
+		for i, part := range apportion(total, keys, func(key chargeKey) float64 { return b.seatMs[key] }) {
+			if b.question.GroupBy == "reservation" {
+				part = math.Round(total * b.seatMs[keys[i]] / usedMs[account])
+			}
+			amounts[keys[i]] = part
+		}
+	}
+	return amounts
+}
+
 // charges adds up the pools of each payer and product, except for reservations.
-func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
+func (b *bill) charges(cents map[chargeKey]float64) []Charge {
 	merged := map[Charge]Charge{}
 	hoursByProduct := map[string]float64{}
 	for key, ms := range b.seatMs {
@@ -176,7 +228,7 @@ func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
 			charge.ReservedHours += hours
 		} else {
 			charge.SeatHours += hours
-			charge.Amount += ms * centsPerSeatMs[b.billedAs(key.pool, key.product)]
+			charge.Amount += cents[key]
 			hoursByProduct[key.product] += hours
 		}
 		merged[row] = charge
@@ -184,7 +236,7 @@ func (b *bill) charges(centsPerSeatMs map[poolProduct]float64) []Charge {
 	list := []Charge{}
 	for _, charge := range merged {
 		charge.Percent = 100 * charge.SeatHours / cmp.Or(charge.ReservedHours, hoursByProduct[charge.Product])
-		charge.Amount = math.Round(charge.Amount) / 100 // from cents to the currency
+		charge.Amount /= 100 // from cents to the currency
 		list = append(list, charge)
 	}
 	slices.SortFunc(list, func(a, b Charge) int {
@@ -199,66 +251,4 @@ func (r *reportRun) loadPrices() base.Quantities {
 		r.Currency = r.settings().Currency
 	}
 	return r.source.Prices
-}
-
-// billedAs returns what a seat is paid under. In a pool of units, that is the product that grants the units.
-func (r *reportRun) billedAs(pool, product string) poolProduct {
-	return poolProduct{pool, cmp.Or(r.unitPools[pool].GetUnits(), product)}
-}
-
-// centsPerSeatMs returns the price of using a seat for a millisecond, by pool and product. A pool's whole cost is
-// spread over the time in which it was used, so its users also pay for its idle time.
-func (r *reportRun) centsPerSeatMs() (map[poolProduct]float64, error) {
-	if len(r.loadPrices()) == 0 {
-		return nil, nil
-	}
-	knownUnitPools := len(r.unitPools)
-	costs, err := r.sumPoolCosts()
-	if err == nil && len(r.unitPools) > knownUnitPools {
-		// The statistics have revealed a deleted pool of units, whose hours were not all read as such.
-		costs, err = r.sumPoolCosts()
-	}
-	rates := map[poolProduct]float64{}
-	for key, total := range costs {
-		if r.source.pools[key.Pool].GetPool().GetShared() {
-			// A shared pool has no seats of its own, so it pays for its peak.
-			total.ownedSeatHours = float64(total.peak) * total.hours
-		}
-		const hoursPerYear = 365 * 24
-		centsPerSeatYear := r.source.Prices.Get(base.ProductKey(contracts.VendorOf(total.contract), key.Product))
-		rates[key] = float64(centsPerSeatYear) * total.ownedSeatHours / hoursPerYear / max(total.usedSeatMs, 1)
-	}
-	return rates, err
-}
-
-type poolCost struct {
-	hours, ownedSeatHours, usedSeatMs float64
-	peak                              uint64
-	contract                          string
-}
-
-func (r *reportRun) sumPoolCosts() (map[poolProduct]*poolCost, error) {
-	span := r.question.Span
-	span.From = r.From
-	levels := stats.PerPoolProduct
-	if len(r.unitPools) > 0 {
-		// All products of such a pool share its units.
-		span.Product = ""
-		levels = stats.PerPool | stats.PerPoolProduct
-	}
-	costs := map[poolProduct]*poolCost{}
-	err := r.partFor(span).visitHours(levels, func(hour *stats.Hour) {
-		// A pool of units is priced as a whole, and any other pool by product.
-		if (hour.Level == stats.PerPool) != (r.unitPools[hour.Pool] != nil) {
-			return
-		}
-		total := core.Entry(&costs, r.billedAs(hour.Pool, hour.Product))
-		hours := hour.CoveredTime().Hours()
-		total.contract = cmp.Or(total.contract, hour.Contract)
-		total.hours += hours
-		total.ownedSeatHours += float64(hour.Size) * hours
-		total.usedSeatMs += float64(hour.SeatMs)
-		total.peak = max(total.peak, hour.Peak)
-	})
-	return costs, err
 }

@@ -159,7 +159,12 @@ func (r *dayReader) readDemand(pool, product string) (*replay.Demand, error) {
 		OnlyDenied:  r.question.Kind == "denials",
 		Gaps:        r.gaps,
 	}
-	return demand, r.visitEvents(pool, demand.Add)
+	err := r.visitEvents(pool, demand.Add)
+	if record := demand.Definition; record != nil && record.Stock.GetUnits() == "" && !demand.OnlyDenied {
+		key := supplyKey{pool, record.Pool.Contract, product}
+		demand.GrantedSeats = r.usableSeats(key, record.Pool.Size, r.Until.Add(-time.Millisecond))
+	}
+	return demand, err
 }
 
 // openRecords opens the stored records of the period, and builds those before, between and after them.

@@ -6,7 +6,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
@@ -56,8 +55,7 @@ func (r *reportRun) visitSums(
 	}
 	reader := &hourReader{reportRun: r, levels: levels | stats.WithSteps}
 	reader.sums = stats.Sums{LabelOf: labelOf, Visit: visit}
-	showsSizes := r.question.Kind != "week" && r.question.SplitBy != stats.BySite
-	if showsSizes && !r.source.sizesAddUp {
+	if r.showsSizes() {
 		reader.sums.SizeOf = r.source.jointSize
 	}
 	reader.visit = reader.sums.Add
@@ -291,7 +289,18 @@ func (r *hourReader) emit(hour *stats.Hour) {
 		r.monitored.add(hour)
 	}
 	r.noteDeletedUnitPool(hour)
+
+	size := hour.Size
+	if hour.Level == stats.PerPoolProduct && r.showsSizes() {
+		key := supplyKey{hour.Pool, hour.Contract, hour.Product}
+		hour.Size = r.usableSeats(key, size, hour.To.Add(-time.Millisecond))
+	}
 	r.visit(hour)
+	hour.Size = size // the next hour may be built on this one
+}
+
+func (r *reportRun) showsSizes() bool {
+	return r.question.Kind != "week" && r.question.Kind != "seat-hours" && r.question.SplitBy != stats.BySite
 }
 
 // readDay reads the series of a stored day that belong in the report. A stored sum is left to the caller to judge.
@@ -300,11 +309,8 @@ func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
 		if r.question.Pool != "" && label.Pool != r.question.Pool {
 			return false
 		}
-		if r.source.MaySeePool != nil && label.Level&stats.SumLevels == 0 {
-			pool := &fsmpb.Pool{Name: label.Pool, Site: label.Site, Contract: label.Contract}
-			if !r.source.MaySeePool(pool, core.TimeFromMs(label.CreatedMs)) {
-				return false
-			}
+		if label.Level&stats.SumLevels == 0 && !r.source.maySeeSeries(label) {
+			return false
 		}
 		r.poolFound = true
 		return r.question.Product == "" || label.Product == r.question.Product

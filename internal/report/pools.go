@@ -2,13 +2,11 @@ package report
 
 import (
 	"cmp"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/stats"
 )
@@ -19,10 +17,12 @@ func (r *reportRun) loadPools() {
 		return
 	}
 	r.source.customerPools = r.source.State.VisiblePoolNames()
-	r.source.sizesAddUp = true
+	r.source.purchases = &purchases{
+		view: r.source.State, now: r.source.Now,
+		histories: map[string]map[string][]*fsmpb.SeatStep{}, supplies: map[supplyKey]*supply{},
+	}
 	for _, pool := range r.source.State.PoolDefinitions() {
 		r.source.pools[pool.Name] = pool.Proto()
-		r.source.sizesAddUp = r.source.sizesAddUp && !pool.Shared
 		if pool.Stock.GetUnits() != "" {
 			r.unitPools[pool.Name] = pool.Stock
 		}
@@ -70,8 +70,8 @@ func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
 	r.unitPools[hour.Pool] = &fsmpb.Stock{Units: terms.Uses, Costs: costs.Proto()}
 }
 
-// supply is what some pools offer of one line of their contracts.
-type supply struct {
+// jointSupply is what some pools offer of one line of their contracts.
+type jointSupply struct {
 	pooled uint64
 	// uncertain is true if it is unknown what one of the contracts granted at the time.
 	uncertain bool
@@ -82,11 +82,10 @@ type supply struct {
 type contractSupply struct{ granted, promised, largest uint64 }
 
 // jointSize returns how many seats some pools had together. Shared pools offer the same seats, so the sum of the sizes
-// is limited to what the contracts granted. The audit trail doesn't record that, so the result is a range unless the
-// state still has their revisions of that time.
+// is limited to what the contracts granted. The result is a range if that is unknown, as it is without a node.
 func (s Source) jointSize(parts []stats.Part, at time.Time) (least, most uint64) {
 	var sum uint64
-	supplies := map[string]*supply{}
+	var supplies map[string]*jointSupply
 	for _, part := range parts {
 		sum += part.Size
 		record := s.pools[part.Pool]
@@ -95,35 +94,24 @@ func (s Source) jointSize(parts []stats.Part, at time.Time) (least, most uint64)
 			most += part.Size
 			continue
 		}
-		pool := &seats.Pool{Pool: record.Pool}
-		keys := pool.Contracts()
-		if !pool.DrawsOn(part.Contract) {
-			keys = []string{part.Contract} // the pool has since moved to another contract
-		}
 		for _, line := range linesOf(record, part.Product) {
 			x := core.Entry(&supplies, line)
 			x.pooled += part.Size
 			first := core.Entry(&x.contracts, part.Contract)
 			first.largest = max(first.largest, part.Size)
-			if !pool.Shared {
+			if !record.Pool.Shared {
 				first.promised += part.Size
 			}
-			for _, key := range keys {
-				granted, certain := s.grantedAt(key, line, at)
-				c := core.Entry(&x.contracts, key)
-				c.granted = min(granted, c.granted+part.Size)
-				x.uncertain = x.uncertain || !certain
-			}
+			x.addGranted(s.purchases, supplyKey{part.Pool, part.Contract, line}, part.Size, at.UnixMilli())
 		}
 	}
 	for _, x := range supplies {
-		var granted, promised, evident uint64
+		var granted, evident uint64
 		for _, c := range x.contracts {
 			granted += c.granted
-			promised += c.promised
 			evident += max(c.largest, c.promised)
 		}
-		size := min(x.pooled, max(granted, promised))
+		size := min(x.pooled, granted)
 		if x.uncertain || granted == 0 {
 			least += max(size, evident)
 			most += x.pooled
@@ -135,6 +123,24 @@ func (s Source) jointSize(parts []stats.Part, at time.Time) (least, most uint64)
 	return min(least, sum), min(most, sum)
 }
 
+// addGranted adds what each of its contracts could give to a pool of some size. bought may be nil.
+func (x *jointSupply) addGranted(bought *purchases, key supplyKey, size uint64, ms int64) {
+	if bought == nil {
+		return
+	}
+	own := bought.supplyOf(key)
+	x.uncertain = x.uncertain || !own.isKnownAt(ms)
+	for contract, untilMs := range own.contracts {
+		for _, step := range slices.Backward(bought.historyOf(contract)[key.product]) {
+			if step.FromMs <= ms && ms < untilMs {
+				c := core.Entry(&x.contracts, contract)
+				c.granted = min(step.Limit, c.granted+size)
+				break
+			}
+		}
+	}
+}
+
 // linesOf returns the lines of its contracts from which a pool grants a product, or all products if that is empty.
 func linesOf(record *fsmpb.PoolRecord, product string) (lines []string) {
 	if only := cmp.Or(record.Stock.GetUnits(), product); only != "" {
@@ -144,24 +150,4 @@ func linesOf(record *fsmpb.PoolRecord, product string) (lines []string) {
 		lines = append(lines, listed.Name)
 	}
 	return lines
-}
-
-// grantedAt returns how much of a line a contract granted at a time. Unless certain, it may have been more.
-func (s Source) grantedAt(key, line string, at time.Time) (granted uint64, certain bool) {
-	if s.State == nil || s.State.ContractNamed(key) == nil {
-		return 0, false
-	}
-	c := s.State.ContractNamed(key)
-	certain = c.ReducedAfterLease.Get(line) == 0 || s.Now.Sub(at) <= core.Day // a reduction has no date
-	if former, err := signed.ReadContract(c.Former.GetDocument()); err == nil {
-		reducedByRenewal := former.Products[line].Quantity > c.Doc.Products[line].Quantity
-		certain = (certain || reducedByRenewal) && !at.Before(former.Start)
-		if at.Before(c.Doc.Start) {
-			c = &contracts.Contract{Doc: former}
-		}
-	}
-	if !at.Before(c.Doc.Start) && at.Before(c.Term().Ends()) {
-		granted, _ = c.LimitAt(line, at.UnixMilli())
-	}
-	return granted, certain
 }

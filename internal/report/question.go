@@ -131,6 +131,8 @@ type Answer struct {
 	Recommendations []recommend.Recommendation `json:"verdicts,omitzero"`
 	Week            []stats.WeekHour           `json:"week,omitzero"`
 	Charges         []Charge                   `json:"charges,omitzero"`
+	// Costs come with Charges, for the products that have a price.
+	Costs []Cost `json:"costs,omitempty"`
 }
 
 // Line is one line of a report as a node streams it. The last line has Answer or Fault.
@@ -231,6 +233,11 @@ func (r *reportRun) vendorName(id string) string {
 
 func (s Source) maySee(pool *fsmpb.Pool, at time.Time) bool {
 	return s.MaySeePool == nil || s.MaySeePool(pool, at)
+}
+
+func (s Source) maySeeSeries(label *stats.Label) bool {
+	return s.MaySeePool == nil || s.MaySeePool(
+		&fsmpb.Pool{Name: label.Pool, Site: label.Site, Contract: label.Contract}, core.TimeFromMs(label.CreatedMs))
 }
 
 // stateOfAllCustomers is for the shared caches, which must not depend on who asked first.

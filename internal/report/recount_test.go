@@ -355,6 +355,66 @@ func (a recount) seatHours() {
 	a.same("hours of the reservation", a.charges("reservation"), reservation)
 }
 
+// recountPrices are in euros an hour.
+var recountPrices = figures{"cad": 1, "term": 2, "units": 3}
+
+func boughtAs(product string) string {
+	if recountCosts[product] > 1 {
+		return "units"
+	}
+	return product
+}
+
+// money recounts the amounts. All pools are unshared, so each costs its size, and its users split that by their hours.
+func (a recount) money() {
+	a.source.Prices = eurosAnHour(recountPrices)
+	hours := a.Now.Sub(reporttest.Epoch).Hours()
+	_, poolHours, _ := a.count(func(x share, _ time.Time) []string { return []string{x.pool + boughtAs(x.product)} })
+	_, used, _ := a.rowsBy(func(x share, _ time.Time) string { return x.pool + " " + x.product + " " + x.user })
+	poolCost := func(pool, product string) float64 {
+		return 3 * recountCosts[recountPools[pool][0]] * recountPrices[product] * hours
+	}
+
+	want := map[string]figures{"user": {}, "site": {}}
+	totals := figures{}
+	for row, n := range used {
+		if fields := strings.Fields(row); n > 0 {
+			pool, product, user := fields[0], fields[1], fields[2]
+			amount := poolCost(pool, boughtAs(product)) * n / poolHours[pool+boughtAs(product)]
+			want["user"][user+" "+product] += amount
+			want["site"][recountSites[pool]+" "+product] += amount
+			totals[boughtAs(product)] += amount
+		}
+	}
+	for pool, products := range recountPools {
+		for product := range recountPrices {
+			listed := product == boughtAs(products[0]) || slices.Contains(products, product)
+			if listed && poolHours[pool+product] == 0 && a.covers(share{pool: pool, product: product}) {
+				totals[product] += poolCost(pool, product)
+			}
+			if a.source.MaySeePool == nil && a.span.Matches("", product) {
+				totals[product] = 100 * recountPrices[product] * hours
+			}
+		}
+	}
+
+	for _, by := range []string{"user", "site", "group", "cost-centre"} {
+		result := a.ask(report.Question{Kind: "seat-hours", GroupBy: by})
+		checkBalance(a.rt, result, boughtAs)
+		amounts, costs := figures{}, figures{}
+		for _, x := range result.Charges {
+			amounts[x.Payer+" "+x.Product] = x.Amount
+		}
+		for _, x := range result.Costs {
+			costs[x.Product] = x.Total
+		}
+		sameAmounts(a.rt, "the costs by "+by, costs, totals)
+		if want[by] != nil {
+			sameAmounts(a.rt, "the amounts by "+by, amounts, want[by])
+		}
+	}
+}
+
 func (a recount) denials() {
 	attempts, people := figures{}, figures{}
 	for _, x := range a.ask(report.Question{Kind: "denials"}).Denials {
@@ -410,5 +470,8 @@ func TestReportsEqualARecount(t *testing.T) {
 		a.recommendations()
 		a.seatHours()
 		a.denials()
+		if a.source.State != nil { // only a node has the prices and the contracts
+			a.money()
+		}
 	})
 }

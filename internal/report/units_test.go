@@ -200,12 +200,12 @@ func TestDeletedPoolOfUnits(t *testing.T) {
 		if got := a.Recommendations; len(got) != 1 || got[0].Peak != 70 || got[0].Pools[0].SpareSeats != 0 {
 			t.Errorf("%s: want a peak of 70 units, and none to spare: %+v", name, got)
 		}
-		// A unit costs 0.10 an hour, and ann alone pays for 80 units: for 22 days, and the hour of the deletion.
-		source.Prices = base.Quantities{{Name: "tokens", N: 87600}}
-		a = answer(t, source, report.Question{Kind: "seat-hours", GroupBy: "user", Span: span})
-		if len(a.Charges) != 2 || a.Charges[0].Amount != 8*(22*24+1) {
-			t.Errorf("%s: want ann to pay 4232: %+v", name, a.Charges)
-		}
+	}
+	// A unit costs 0.10 an hour, and ann alone pays for 80 units, for 22 days and the hour of the deletion.
+	live.Prices = base.Quantities{{Name: "tokens", N: 87600}}
+	a := answer(t, live, report.Question{Kind: "seat-hours", GroupBy: "user", Span: span})
+	if len(a.Charges) != 2 || a.Charges[0].Amount != 8*(22*24+1) {
+		t.Errorf("want ann to pay 4232: %+v", a.Charges)
 	}
 }
 

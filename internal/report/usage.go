@@ -94,8 +94,7 @@ func (r *reportRun) visitSplit(split string, visit func(*stats.Hour)) error {
 	switch {
 	case split == stats.ByPool || split == stats.ByPoolProduct:
 		return r.visitHours(parts, visit)
-	case stored != 0 && r.question.Pool == "" && r.source.MaySeePool == nil &&
-		(split == stats.BySite || r.source.sizesAddUp):
+	case stored != 0 && r.question.Pool == "" && r.source.MaySeePool == nil && !r.showsSizes():
 		return r.visitHours(stored, visit)
 	}
 	return r.visitSums(parts|stored, visit, func(part *stats.Hour) stats.Label {

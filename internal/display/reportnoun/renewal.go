@@ -193,6 +193,20 @@ func Charges(by string) noun.Table[charge] {
 	})
 }
 
+// UnusedPayer stands in the place of a payer for the part of a cost that nobody is charged.
+const UnusedPayer = "(unused)"
+
+// ChargesWithUnused returns a report's charges and then the unused costs, so that the amounts add up to the costs.
+func ChargesWithUnused(answer *report.Answer) []charge {
+	rows := slices.Clip(answer.Charges)
+	for _, cost := range answer.Costs {
+		if cost.Unused > 0 {
+			rows = append(rows, charge{Payer: UnusedPayer, Product: cost.Product, Amount: cost.Unused})
+		}
+	}
+	return rows
+}
+
 // Curves returns a table of the simulations behind some recommendations. A scenario is a pool with one number of seats,
 // and a curve is all scenarios of a pool. Each row has the product, the pool, a label and the columns of Scenarios.
 // The label comes in two columns, because scripts and people get different words for the recommended scenario.

@@ -34,6 +34,8 @@ type Demand struct {
 	OnlyDenied bool
 	// Gaps are the periods that the audit trail lacks. Attempts in them are not counted.
 	Gaps core.Gaps
+	// GrantedSeats is the most that the pool's contracts grant of the product, or 0 if that is unknown.
+	GrantedSeats uint64
 
 	// Definition is the pool's latest definition.
 	Definition                        *fsmpb.PoolRecord

@@ -29,7 +29,8 @@ func (d *Demand) resizedProduct() *fsmpb.PoolProduct {
 func (d *Demand) CurrentSeats() uint64 {
 	// A cap or a limit of 0 means that there is none.
 	productCap := cmp.Or(d.resizedProduct().GetCap(), math.MaxUint64)
-	return min(d.Definition.Pool.Size, productCap, cmp.Or(d.contractLimit, math.MaxUint64))
+	granted := min(cmp.Or(d.GrantedSeats, math.MaxUint64), cmp.Or(d.contractLimit, math.MaxUint64))
+	return min(d.Definition.Pool.Size, productCap, granted)
 }
 
 // resizedPool returns the pool's definition with another number of seats, less those that a monitored server reserves.

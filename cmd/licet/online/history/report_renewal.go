@@ -117,8 +117,9 @@ func seatHoursCommand() *cli.Command {
 		),
 		About: "Offered and lingering seats count as in use. Groups are those of the access rules. A seat is split\n" +
 			"evenly among the people who share it at the time, and among each person's groups. PERCENT is the\n" +
-			"share of the product's seat hours. AMOUNT is the share of the cost of each pool's seats, if the product\n" +
-			"has a price. --by reservation shows how much of each reservation was used.",
+			"share of the product's seat hours. If the product has a price, AMOUNT divides the cost of the seats\n" +
+			"that were bought, and the row (unused) has the rest. --by reservation shows how much of each\n" +
+			"reservation was used.",
 	}.Command()
 }
 
@@ -222,7 +223,10 @@ func reportWeek(s *command.Session, query reports.Question, report *reports.Answ
 
 func reportSeatHours(s *command.Session, query reports.Question, report *reports.Answer) error {
 	value := map[string]any{"by": query.GroupBy, "until": report.Until, "charges": report.Charges}
-	return printReport(s, report, value, reportnoun.Charges(query.GroupBy), report.Charges)
+	if len(report.Costs) > 0 {
+		value["costs"] = report.Costs
+	}
+	return printReport(s, report, value, reportnoun.Charges(query.GroupBy), reportnoun.ChargesWithUnused(report))
 }
 
 // Price is `licet settings price`.

@@ -197,7 +197,7 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	// If several products share units, a payer has a charge for each.
 	hours, costs := map[string]float64{}, map[string]float64{}
 	var total, largest float64
-	for _, charge := range result.Charges {
+	for _, charge := range reportnoun.ChargesWithUnused(result) {
 		hours[charge.Payer] += charge.SeatHours
 		if charge.Amount > 0 {
 			costs[charge.Payer] += charge.Amount
@@ -218,12 +218,12 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(hours[b], hours[a]) })
 	for _, name := range names {
 		payerCell := ui.Cell{Text: cmp.Or(name, "not specified")}
-		if h.chargeBy == "user" {
+		if h.chargeBy == "user" && name != reportnoun.UnusedPayer {
 			payerCell = reportedPersonCell(h.Request, name)
 		}
 		// The largest payer's bar stays short of full, which would look like a shortage.
-		bar := uint64(math.Round(99 * hours[name] / largest))
-		share := ui.Cell{Text: fmt.Sprintf("%.1f %%", 100*hours[name]/total), Used: bar, Size: 100}
+		bar := uint64(math.Round(99 * hours[name] / cmp.Or(largest, 1)))
+		share := ui.Cell{Text: fmt.Sprintf("%.1f %%", 100*hours[name]/cmp.Or(total, 1)), Used: bar, Size: 100}
 		row := []any{payerCell, ui.Cell{Text: h.formatHours(hours[name]), Number: true}, share}
 		if len(costs) > 0 {
 			row = append(row, ui.Cell{Text: formatCost(costs[name]), Number: true})

@@ -77,6 +77,16 @@ func TestProductOfTwoVendors(t *testing.T) {
 	consoletest.WantPage(t, send("GET", "/products/paint", ""), 404, "has the product paint")
 }
 
+func TestUnusedCostIsShown(t *testing.T) {
+	api := reportsOfCad(t, `{"role":"operator"}`)
+	api["/v1/reports/seat-hours"] = func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/x-ndjson")
+		fmt.Fprintln(w, `{"answer":{"currency":"EUR","costs":[{"product":"cad","total":731,"unused":731}]}}`)
+	}
+	page := consoletest.SignIn(t, api)("GET", "/products/cad?vendor=first", "")
+	consoletest.WantPage(t, page, 200, "(unused)", "731", "0.0 %")
+}
+
 func TestUnitsCountThoseWhoWait(t *testing.T) {
 	api := reportsOfCad(t, `{"role":"operator"}`)
 	api["/v1/contracts"] = consoletest.Respond(200, `{"contracts":[{"id":"acme","vendor":"first",`+
