@@ -164,12 +164,12 @@ func (s *service) verifyConfiguredToken(token string) (roles.Principal, error) {
 // viewForToken returns a view that can tell whether a token exists. If the token may just have been
 // created through another node, this node catches up first. A node that has just started lacks all
 // tokens since its last snapshot, however many they are.
-func (s *service) viewForToken(c *call, id uint64) (*fsm.View, error) {
+func (s *service) viewForToken(c *call, id uint64, hash [sha256.Size]byte) (*fsm.View, error) {
 	local := s.Node.View()
-	if id <= local.LastToken() || c.skipCatchUp {
+	if id <= local.LastToken() || c.skipCatchUp || local.PresentedToken(id, hash) != nil {
 		return local, nil
 	}
-	if id-local.LastToken() > maxUnseenTokens {
+	if id != tokens.KeyID && id-local.LastToken() > maxUnseenTokens {
 		// The id is too far ahead to be real, unless the node is still starting. Ready then returns an error.
 		err := s.Node.Ready()
 		return s.Node.View(), err
@@ -181,7 +181,8 @@ func (s *service) viewForToken(c *call, id uint64) (*fsm.View, error) {
 }
 
 func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Principal, error) {
-	v, err := s.viewForToken(c, id)
+	hash := sha256.Sum256(secret)
+	v, err := s.viewForToken(c, id, hash)
 	if err != nil {
 		// Callers take 401 as final, so a job would give up its place in the queue.
 		return roles.Principal{}, problems.Newf(apiv1.CodeNotReady,
@@ -189,8 +190,7 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 			WithNext("Use another node, or try again soon. If other nodes are down, an operator must start them.").
 			WithCause(err)
 	}
-	hash := sha256.Sum256(secret)
-	token := v.Token(id)
+	token := v.PresentedToken(id, hash)
 	// Zeros match no secret. Comparing against them makes an unknown id take as long as a wrong secret.
 	var expectedHash [sha256.Size]byte
 	if token != nil {
@@ -200,6 +200,11 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	case subtle.ConstantTimeCompare(hash[:], expectedHash[:]) != 1:
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
 			"This cluster doesn't recognise the bearer token; it may have been revoked.")
+	case token.Expired(s.nowMs()) && token.IsKey():
+		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
+			"The key for your license expired at %s.", convert.Time(token.ExpiryMs).Format(time.RFC3339)).
+			WithNext(fmt.Sprintf(
+				"Contact the vendor, who can make it work again (`licet token update %d --expires never`).", token.ID))
 	case token.Expired(s.nowMs()):
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
 			"Token %d (%s) expired at %s.", id, token.Name, convert.Time(token.ExpiryMs).Format(time.RFC3339)).

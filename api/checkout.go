@@ -396,7 +396,7 @@ func (s *service) bulkResult(
 	if outcome.Refusal != nil {
 		p := problems.FromRefusal(outcome.Refusal)
 		s.completeDenial(c, batch.checkouts[i].GetUser(), p)
-		return apiv1.BulkResult{Problem: new(p.Body(c.exchange.id))}, nil
+		return apiv1.BulkResult{Problem: new(s.wordedFor(c, p).Body(c.exchange.id))}, nil
 	}
 	if batch.checkouts[i] != nil {
 		done, err := s.checkoutResult(c, clusterID, batch.sentNames[i], batch.handles[i], outcome)

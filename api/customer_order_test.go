@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -129,7 +128,7 @@ func TestOrderRepeatedLateUndoesNothing(t *testing.T) {
 	}
 	body := `{"document":"` + x.Document + `"}`
 	for _, r := range []request{
-		{method: "POST", path: "/v1/customers", body: body, usual: f.proved(roles.ByToken, roles.Operator, roles.Scope{})},
+		{method: "POST", path: "/v1/customers", body: body, usual: f.colleague(asShop, 0).token},
 		{method: "POST", path: "/v1/customers?dry_run=true", body: body},
 	} {
 		if a := f.do(r).want(200); strings.Contains(string(a.body), "licet_") {

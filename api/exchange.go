@@ -24,6 +24,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
@@ -162,6 +163,15 @@ type encodedBody struct {
 type streamedBody struct {
 	mediaType string
 	write     func(io.Writer) error
+}
+
+// wordedFor returns a problem in words that the caller knows.
+func (s *service) wordedFor(c *call, problem *problems.Problem) *problems.Problem {
+	customer := c.principal.Scope.Customer
+	if c.principal.Role == roles.Client && customer != "" && s.Node.View().IsPrivateBuyer(customer) {
+		return problem.ForPrivateBuyer()
+	}
+	return problem
 }
 
 // writeProblem writes an error as a problem document (RFC 9457), or in SCIM's own format on its routes.

@@ -2710,7 +2710,7 @@ paths:
       operationId: addCustomer
       tags: [customers]
       summary: Sets up a hosted customer from a signed contract, or adds a further order.
-      description: This imports the contract, and creates a pool, a sign-in for the customer's administrator and a token for desktops. licet checks all steps before it runs the first one, and each step can fail with the same errors as its own route. You can repeat the request at any time, with any `Idempotency-Key`. A repeat completes an interrupted setup, but doesn't restore anything that has since been changed, deleted or revoked. The caller who created the tokens gets their secrets again. A further contract or revision adds its seats to the pool that the customer already has (rule M11), and licet creates only the tokens that the customer doesn't have yet.
+      description: This imports the contract, and creates a pool, a sign-in for the customer's administrator and a token for desktops. licet checks all steps before it runs the first one, and each step can fail with the same errors as its own route. You can repeat the request at any time, with any `Idempotency-Key`. A repeat completes an interrupted setup, but doesn't restore anything that has since been changed, deleted or revoked. The caller who created the tokens gets their secrets again, and a full operator gets the token for desktops (rule M13). A further contract or revision adds its seats to the pool that the customer already has (rule M11), and licet creates only the tokens that the customer doesn't have yet.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -7573,7 +7573,7 @@ paths:
     patch:
       operationId: limitToken
       tags: [tokens]
-      summary: Changes the pools or limits of a client token, without changing its secret.
+      summary: Changes the pools, limits or expiry of a client token, without changing its secret.
       description: If the token already holds more than a new limit, those leases and tickets continue. Anything that it took while it had no limit doesn't count towards the new one. If you remove a pool, the token can no longer renew its leases in that pool.
       x-problems:
         "400": [bad_request]
@@ -10045,7 +10045,7 @@ components:
     CustomerSetup:
       type: object
       additionalProperties: false
-      description: The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document. `in_force` is the contract as the cluster has it after the order.
+      description: The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document. An operator who has no expiry and is not limited to a shop also gets `desktops` if somebody else created it. `in_force` is the contract as the cluster has it after the order.
       required: [customer, contract, repeated, pools]
       properties:
         customer: {type: string, description: "The customer's id, which never changes."}
@@ -12666,6 +12666,7 @@ components:
           maxItems: 64
           items: {$ref: "#/components/schemas/PoolEntry"}
           description: The pools that the token may use. The list replaces the current one.
+        never_expires: {type: boolean, description: "Lifts the token's expiry, even if it has passed. Only an operator whose own token never expires may do this.", x-go-type-skip-optional-pointer: true}
       example: {max_leases: 500000}
     MadeToken:
       type: object

@@ -286,7 +286,7 @@ func (s *service) serveRoute(w *exchange, r *http.Request, rt *route) {
 	}()
 	body, err := s.admitAndHandle(c, rt)
 	if err != nil {
-		s.writeProblem(w, r, err)
+		s.writeProblem(w, r, s.wordedFor(c, problems.From(err)))
 		return
 	}
 	s.writeResponse(w, r, c.status, body)

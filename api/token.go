@@ -104,9 +104,10 @@ func (s *service) revokeToken(c *call) (any, error) {
 
 func (s *service) limitToken(c *call) (any, error) {
 	command := &fsmpb.LimitToken{
-		Token:      c.pathNumber("token"),
-		MaxLeases:  c.form.NumberOrNil("max_leases", tokens.MaxTokenLimit),
-		MaxTickets: c.form.NumberOrNil("max_tickets", tokens.MaxTokenLimit),
+		Token:        c.pathNumber("token"),
+		MaxLeases:    c.form.NumberOrNil("max_leases", tokens.MaxTokenLimit),
+		MaxTickets:   c.form.NumberOrNil("max_tickets", tokens.MaxTokenLimit),
+		NeverExpires: c.form.Bool("never_expires"),
 	}
 	if n := c.form.NumberOrNil("max_head_start", base.MaxTTL); n != nil {
 		command.MaxHeadStart = new(uint32(*n)) //nolint:gosec // G115: the form has checked its range
@@ -116,7 +117,8 @@ func (s *service) limitToken(c *call) (any, error) {
 		c.form.Rejectf("pools", "pools: name at least one, or leave the field out")
 	}
 	if len(c.form.Fields) == 0 {
-		c.form.Rejectf("body", "at least one of pools, max_leases, max_tickets and max_head_start is required")
+		c.form.Rejectf("body",
+			"at least one of pools, max_leases, max_tickets, max_head_start and never_expires is required")
 	}
 	outcome, err := s.submit(c, command)
 	if err != nil {

@@ -833,7 +833,7 @@ func (c *Client) RevokeToken(ctx context.Context, id uint64) (*Answer[apiv1.Toke
 	return call[apiv1.Token](ctx, c, routeRevokeToken.write(ctx, id))
 }
 
-// LimitToken changes the pools or limits of a client token, without changing its secret.
+// LimitToken changes the pools, limits or expiry of a client token, without changing its secret.
 func (c *Client) LimitToken(ctx context.Context, id uint64, limits apiv1.TokenLimits) (*Answer[apiv1.Token], error) {
 	return call[apiv1.Token](ctx, c, routeLimitToken.write(ctx, id).with(limits))
 }

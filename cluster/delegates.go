@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/reader"
+	"github.com/licet/licet/cluster/internal/signingkey"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
@@ -244,6 +245,15 @@ func DirectoryOf(dir string) (identity.Directory, error) { return identity.Direc
 
 // SigningKeyFile returns the path of the cluster's private signing keys in a data directory.
 func SigningKeyFile(dir string) string { return identity.SigningKeyFile(dir) }
+
+// TokenKeyIn returns the key for deriving token secrets, given the content of a SigningKeyFile.
+func TokenKeyIn(signingKeys []byte) ([]byte, error) {
+	keys, err := signingkey.Decode(signingKeys)
+	if err != nil {
+		return nil, err
+	}
+	return keys.TokenKey(), nil
+}
 
 // NewRefusals returns a logger for the connections that this node refuses on its port.
 func NewRefusals(log hclog.Logger) *peers.Refusals { return peers.NewRefusals(log) }

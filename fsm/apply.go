@@ -361,7 +361,7 @@ func siteQuotaVersion(t *tables, cmd *fsmpb.PutShare) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Share{Share: r}}
 }
 
-// tokenVersion returns an API token's limits, and also its pools if the command sets them.
+// tokenVersion returns an API token's limits, and also its pools and expiry if the command sets them.
 func tokenVersion(t *tables, cmd *fsmpb.LimitToken) *fsmpb.Version {
 	token, ok := t.TokenTable.Get(cmd.GetToken())
 	if !ok {
@@ -370,6 +370,9 @@ func tokenVersion(t *tables, cmd *fsmpb.LimitToken) *fsmpb.Version {
 	r := &fsmpb.TokenRecord{MaxLeases: token.MaxLeases, MaxTickets: token.MaxTickets, MaxHeadStart: token.MaxPriority}
 	if len(cmd.GetPools()) > 0 {
 		r.Scope = &fsmpb.TokenScope{Pools: token.Scope.Pools}
+	}
+	if cmd.GetNeverExpires() {
+		r.ExpiryMs = token.ExpiryMs
 	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Token{Token: r}}
 }

@@ -54,6 +54,9 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 	if outlivesToken(p, body) {
 		return Denied, "a token that expires can't export a private key, or create a token that outlives it"
 	}
+	if body.GetLimitToken().GetNeverExpires() && !p.IsFullOperator() {
+		return Denied, "only an operator whose own token never expires can lift an expiry"
+	}
 	// The token of a vendor's online shop may send the commands that fulfil an order (rule M10).
 	if p.Scope.Only == roles.OnlyShop && shopMaySend(body) {
 		return Granted, ""
@@ -105,7 +108,8 @@ func outlivesToken(p roles.Principal, body *fsmpb.Body) bool {
 		return false
 	}
 	if token := body.GetCreateToken(); token != nil {
-		return token.ExpiryMs == 0 || token.ExpiryMs > p.ExpiryMs
+		// Only an order gives a token an origin, and only if the seller may create the buyer's key (rule M13).
+		return token.Origin == nil && (token.ExpiryMs == 0 || token.ExpiryMs > p.ExpiryMs)
 	}
 	return body.GetExportSigningKey() != nil
 }

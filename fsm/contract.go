@@ -434,7 +434,7 @@ func (s *State) placeOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract, next *contr
 		return o.Refusal
 	}
 	pooling.ResumeSales(s.seats(), next.Key())
-	pooling.MarkOrder(s.seats(), old, next, cmd.Order)
+	pooling.MarkOrder(s.seats(), old, next, s.tokens().WithSeller(cmd.Order, old, next))
 	return pooling.Settle(s.seats())
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/tokens"
 )
 
 // Each check in this file decides whether one subject, such as a contract or a pool, needs a notification ("notice" in
@@ -270,11 +271,18 @@ func (t *tables) checkTokenExpiry(id uint64) noticeCheck {
 	if from, warns := token.ExpiryWarningsFromMs(); !warns || t.Now.WallMs < from {
 		return t.nothingDue(subject)
 	}
+	knowsBuyers := t.HasRule(rules.KeysBelongToSales)
+	if knowsBuyers && token.Name == tokens.AdministratorName && token.Scope.Customer != "" && token.LastUsedMs == 0 {
+		return t.nothingDue(subject) // every order creates this token, but most buyers never get it
+	}
+
 	notice := notices.Notice{Token: token.ID, TokenName: token.Name, Address: t.Meta.Settings.OperatorAddress}
 	notice.Customer = t.CallerQuotaCustomer(token.Scope)
 	if owner, hosted := t.CustomerTable.Get(token.Scope.Customer); hosted {
-		notice.Address = t.CustomerContact(owner)
 		notice.Customer = owner.Customer
+		if !knowsBuyers || !t.IsPrivateBuyer(owner.Customer) { // a private buyer can't replace their key
+			notice.Address = t.CustomerContact(owner)
+		}
 	}
 	return t.checkReminder(subject, token.ExpiryMs, notice)
 }

@@ -74,6 +74,9 @@ func rulesForGroup(cmd *fsmpb.ChangeGroup) uint32 {
 }
 
 func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
+	if cmd.GetNeverExpires() {
+		return uint32(rules.KeysBelongToSales)
+	}
 	if cmd.GetMaxHeadStart() != 0 || len(cmd.GetPools()) > 0 {
 		return rules.Revision5
 	}
@@ -81,6 +84,9 @@ func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
 }
 
 func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
+	if cmd.GetOrigin() != nil {
+		return uint32(rules.KeysBelongToSales)
+	}
 	scope := cmd.GetScope()
 	purpose := scope.GetOnly() // set if the token may be used for only one purpose
 	if purpose == roles.OnlySlurm {

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"slices"
 	"strings"
@@ -29,12 +30,18 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 		roles.CheckRole(role, scope),
 		tokens.CheckTokenLimits(role, cmd.MaxLeases, cmd.MaxTickets, cmd.MaxHeadStart),
 		tokens.CheckCredential(cmd),
+		s.CheckOrigin(cmd),
 		plain.ErrorIf(cmd.ExpiryMs < 0 || cmd.ExpiryMs > base.MaxDateMs, "expires: it is not between 1970 and 9900"),
 		plain.ErrorIf(cmd.Bootstrap && (role != roles.Operator || cmd.ExpiryMs != 0),
 			"bootstrap: the token must have the role operator, and no expiry"),
 	)
 	if err != nil {
 		return nil, refusals.BadInput(err)
+	}
+	if cmd.Origin != nil {
+		if key := s.PresentedToken(tokens.KeyID, [sha256.Size]byte(cmd.Hash)); key != nil {
+			return tokens.TokenResult(key), nil // a concurrent order of the customer has created it
+		}
 	}
 	if refusal := cmp.Or(s.tokenRefusal(cmd), s.foreignScopeRefusal(scope)); refusal != nil {
 		return nil, refusal
@@ -56,6 +63,7 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 		MaxLeases:   cmd.MaxLeases,
 		MaxTickets:  cmd.MaxTickets,
 		MaxPriority: cmd.MaxHeadStart,
+		Origin:      cmd.Origin,
 	}
 	copy(token.Hash[:], cmd.Hash)
 	if s.Meta.Rules >= rules.Revision3 { // older rules don't record who created a token
@@ -92,7 +100,7 @@ func (s *State) tokenRefusal(cmd *fsmpb.CreateToken) *fsmpb.Refusal {
 	return s.tokens().CheckPersonHasNoRole(cmd.Person)
 }
 
-// limitToken changes a token's limits and pools. The token keeps any leases and tickets above the new limits.
+// limitToken changes a token's limits, pools and expiry. The token keeps any leases and tickets above the new limits.
 func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal) {
 	old, refusal := s.FindToken(cmd.Token)
 	if refusal != nil {
@@ -106,7 +114,12 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 		token.Scope.Pools = slices.Sorted(slices.Values(cmd.Pools))
 		token.PoolChanges++
 	}
+	if cmd.NeverExpires {
+		token.ExpiryMs = 0
+	}
 	err := errors.Join(
+		plain.ErrorIf(cmd.NeverExpires && token.Role != roles.Client,
+			"never_expires: the role %s does not support it", token.Role),
 		tokens.CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxPriority),
 		roles.CheckRole(token.Role, token.Scope),
 	)

@@ -2233,7 +2233,7 @@ type CustomerResumption struct {
 	EventTime *time.Time `json:"event_time,omitempty"`
 }
 
-// CustomerSetup The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document. `in_force` is the contract as the cluster has it after the order.
+// CustomerSetup The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is the token for the connection file. Each is returned only if you created it with this contract document. An operator who has no expiry and is not limited to a shop also gets `desktops` if somebody else created it. `in_force` is the contract as the cluster has it after the order.
 //
 // Example: {"contract":"acme-2026","customer":"Acme SA","pools":[],"repeated":true}
 type CustomerSetup struct {
@@ -5863,6 +5863,9 @@ type TokenLimits struct {
 
 	// MaxTickets The maximum number of concurrent tickets. 0 means no limit.
 	MaxTickets *uint64 `json:"max_tickets,omitempty"`
+
+	// NeverExpires Lifts the token's expiry, even if it has passed. Only an operator whose own token never expires may do this.
+	NeverExpires bool `json:"never_expires,omitempty"`
 
 	// Pools The pools that the token may use. The list replaces the current one.
 	Pools *[]PoolEntry `json:"pools,omitempty"`

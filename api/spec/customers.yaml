@@ -31,7 +31,7 @@ routes:
       desktops. licet checks all steps before it runs the first one, and each step can fail with the same errors as its
       own route. You can repeat the request at any time, with any `Idempotency-Key`. A repeat completes an interrupted
       setup, but doesn't restore anything that has since been changed, deleted or revoked. The caller who created the
-      tokens gets their secrets again. A further contract or revision adds its seats to the pool that the customer
+      tokens gets their secrets again, and a full operator gets the token for desktops (rule M13). A further contract or revision adds its seats to the pool that the customer
       already has (rule M11), and licet creates only the tokens that the customer doesn't have yet.
     body: {schema: CustomerOrder}
     responses:
@@ -176,7 +176,8 @@ schemas:
   CustomerSetup:
     description: >-
       The result of setting up a customer. `administrator` is the token for signing in to the console, and `desktops` is
-      the token for the connection file. Each is returned only if you created it with this contract document.
+      the token for the connection file. Each is returned only if you created it with this contract document. An
+      operator who has no expiry and is not limited to a shop also gets `desktops` if somebody else created it.
       `in_force` is the contract as the cluster has it after the order.
     required: [customer, contract, repeated, pools]
     properties:

@@ -94,7 +94,7 @@ routes:
   - route: PATCH /v1/tokens/{token}
     operationId: limitToken
     kinds: [replace, MayManageTokens]
-    summary: Changes the pools or limits of a client token, without changing its secret.
+    summary: Changes the pools, limits or expiry of a client token, without changing its secret.
     description: >-
       If the token already holds more than a new limit, those leases and tickets continue. Anything that it took while
       it had no limit doesn't count towards the new one. If you remove a pool, the token can no longer renew its leases
@@ -155,6 +155,8 @@ schemas:
         pointer: true
       pools: {type: array, minItems: 1, maxItems: 64, items: PoolEntry, pointer: true,
         description: The pools that the token may use. The list replaces the current one.}
+      never_expires: {type: boolean,
+        description: "Lifts the token's expiry, even if it has passed. Only an operator whose own token never expires may do this."}
     example: {max_leases: 500000}
 
   MadeToken:

@@ -3306,7 +3306,9 @@ func (x *GetSigningKeyReply) GetSigningKey() []byte {
 type PutSigningKeyRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// PKCS #8 PEM.
-	SigningKey    []byte `protobuf:"bytes,1,opt,name=signing_key,json=signingKey,proto3" json:"signing_key,omitempty"`
+	SigningKey []byte `protobuf:"bytes,1,opt,name=signing_key,json=signingKey,proto3" json:"signing_key,omitempty"`
+	// In a rebuild, the lost cluster's key for deriving token secrets.
+	TokenKey      []byte `protobuf:"bytes,2,opt,name=token_key,json=tokenKey,proto3" json:"token_key,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3344,6 +3346,13 @@ func (*PutSigningKeyRequest) Descriptor() ([]byte, []int) {
 func (x *PutSigningKeyRequest) GetSigningKey() []byte {
 	if x != nil {
 		return x.SigningKey
+	}
+	return nil
+}
+
+func (x *PutSigningKeyRequest) GetTokenKey() []byte {
+	if x != nil {
+		return x.TokenKey
 	}
 	return nil
 }
@@ -3949,10 +3958,11 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\x12GetSigningKeyReply\x12-\n" +
 	"\x05fault\x18\x01 \x01(\v2\x17.licet.cluster.v1.FaultR\x05fault\x12\x1f\n" +
 	"\vsigning_key\x18\x02 \x01(\fR\n" +
-	"signingKey\"7\n" +
+	"signingKey\"T\n" +
 	"\x14PutSigningKeyRequest\x12\x1f\n" +
 	"\vsigning_key\x18\x01 \x01(\fR\n" +
-	"signingKey\"C\n" +
+	"signingKey\x12\x1b\n" +
+	"\ttoken_key\x18\x02 \x01(\fR\btokenKey\"C\n" +
 	"\x12PutSigningKeyReply\x12-\n" +
 	"\x05fault\x18\x01 \x01(\v2\x17.licet.cluster.v1.FaultR\x05fault\"s\n" +
 	"\x17RotateSigningKeyRequest\x129\n" +

@@ -167,6 +167,11 @@ func (c *Contract) HasRevision(number uint64) bool {
 	return c != nil && (c.Doc.Revision == number || c.Next.HasRevision(number))
 }
 
+// HasRevisionFrom is like HasRevision, but any higher number counts too.
+func (c *Contract) HasRevisionFrom(number uint64) bool {
+	return c != nil && (c.Doc.Revision >= number || c.Next.HasRevisionFrom(number))
+}
+
 // ContractNamed returns the contract with a key, or nil.
 func (t *Tables) ContractNamed(key string) *Contract {
 	c, _ := t.ContractTable.Get(key)

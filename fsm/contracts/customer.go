@@ -408,9 +408,10 @@ func (s *State) EnsureCustomerRecord(id string) {
 }
 
 // DropUnusedCustomer deletes the record of a customer that has no tokens, groups or contracts, such as one
-// whose name was misspelt in a token.
+// whose name was misspelt in a token. A record that counts revoked keys stays (rule M13).
 func (s *State) DropUnusedCustomer(id string) {
-	if !s.hasTokenOrGroup(id) && len(s.CustomerContracts(id)) == 0 {
+	x, exists := s.CustomerTable.Get(id)
+	if exists && x.RevokedKeys == 0 && !s.hasTokenOrGroup(id) && len(s.CustomerContracts(id)) == 0 {
 		s.DeleteCustomer(id)
 	}
 }
@@ -450,7 +451,11 @@ func (t *Tables) indexCustomer(d store.Direction, x *Customer) {
 // a customer that has been suspended or removed since.
 func (s *State) CarryOverCustomers(present []*Customer) {
 	for _, x := range present {
-		s.SetCustomer(x.CustomerRecord)
+		record := store.Clone(x.CustomerRecord)
+		if restored, ok := s.CustomerTable.Get(x.Customer); ok {
+			record.RevokedKeys = max(record.RevokedKeys, restored.RevokedKeys) // rule M13
+		}
+		s.SetCustomer(record)
 	}
 	// Every customer that has a token or a group needs a record too.
 	for _, id := range s.CustomerRefs.Keys() {

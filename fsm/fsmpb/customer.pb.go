@@ -207,8 +207,10 @@ type CustomerRecord struct {
 	// The time of the latest event that has suspended or resumed the customer.
 	EventMs int64 `protobuf:"varint,9,opt,name=event_ms,json=eventMs,proto3" json:"event_ms,omitempty"`
 	// Only in an outcome: the command changed nothing, because a later event had overtaken it.
-	EventIgnored  bool   `protobuf:"varint,10,opt,name=event_ignored,json=eventIgnored,proto3" json:"event_ignored,omitempty"`
-	LoginDomain   string `protobuf:"bytes,11,opt,name=login_domain,json=loginDomain,proto3" json:"login_domain,omitempty"`
+	EventIgnored bool   `protobuf:"varint,10,opt,name=event_ignored,json=eventIgnored,proto3" json:"event_ignored,omitempty"`
+	LoginDomain  string `protobuf:"bytes,11,opt,name=login_domain,json=loginDomain,proto3" json:"login_domain,omitempty"`
+	// How many keys from the customer's orders have been revoked (rule M13).
+	RevokedKeys   uint64 `protobuf:"varint,15,opt,name=revoked_keys,json=revokedKeys,proto3" json:"revoked_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -320,6 +322,13 @@ func (x *CustomerRecord) GetLoginDomain() string {
 	return ""
 }
 
+func (x *CustomerRecord) GetRevokedKeys() uint64 {
+	if x != nil {
+		return x.RevokedKeys
+	}
+	return 0
+}
+
 // Order is what a hosted customer's order asks of the pool for its seats. All fields are optional.
 type Order struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
@@ -330,7 +339,11 @@ type Order struct {
 	// The revision of the contract that came with the order. The state machine sets it.
 	Revision uint64 `protobuf:"varint,5,opt,name=revision,proto3" json:"revision,omitempty"`
 	// The vendor's order references. A command has at most one, and a contract has those of its latest orders.
-	References    []string `protobuf:"bytes,6,rep,name=references,proto3" json:"references,omitempty"`
+	References []string `protobuf:"bytes,6,rep,name=references,proto3" json:"references,omitempty"`
+	// The hash of the actor who last ordered a new revision, and the customer's revoked_keys at that time (rule M13).
+	// The state machine sets them.
+	Seller        string `protobuf:"bytes,10,opt,name=seller,proto3" json:"seller,omitempty"`
+	RevokedKeys   uint64 `protobuf:"varint,11,opt,name=revoked_keys,json=revokedKeys,proto3" json:"revoked_keys,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -405,6 +418,20 @@ func (x *Order) GetReferences() []string {
 		return x.References
 	}
 	return nil
+}
+
+func (x *Order) GetSeller() string {
+	if x != nil {
+		return x.Seller
+	}
+	return ""
+}
+
+func (x *Order) GetRevokedKeys() uint64 {
+	if x != nil {
+		return x.RevokedKeys
+	}
+	return 0
 }
 
 // Sale is the part of a contract that a vendor has sold with a fixed pool (rule M5).
@@ -497,7 +524,7 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\n" +
 	"\b_addressB\x18\n" +
 	"\x16_recommend_fewer_seatsB\x0f\n" +
-	"\r_login_domain\"\xfe\x02\n" +
+	"\r_login_domain\"\xa1\x03\n" +
 	"\x0eCustomerRecord\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -512,7 +539,8 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\bevent_ms\x18\t \x01(\x03R\aeventMs\x12#\n" +
 	"\revent_ignored\x18\n" +
 	" \x01(\bR\feventIgnored\x12!\n" +
-	"\flogin_domain\x18\v \x01(\tR\vloginDomain\"\xa7\x01\n" +
+	"\flogin_domain\x18\v \x01(\tR\vloginDomain\x12!\n" +
+	"\frevoked_keys\x18\x0f \x01(\x04R\vrevokedKeys\"\xe2\x01\n" +
 	"\x05Order\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +
@@ -521,7 +549,10 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\brevision\x18\x05 \x01(\x04R\brevision\x12\x1e\n" +
 	"\n" +
 	"references\x18\x06 \x03(\tR\n" +
-	"references\"j\n" +
+	"references\x12\x16\n" +
+	"\x06seller\x18\n" +
+	" \x01(\tR\x06seller\x12!\n" +
+	"\frevoked_keys\x18\v \x01(\x04R\vrevokedKeys\"j\n" +
 	"\x04Sale\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +

@@ -40,7 +40,9 @@ type CreateToken struct {
 	// In place of hash: the person whose company account gets the role.
 	Person string `protobuf:"bytes,9,opt,name=person,proto3" json:"person,omitempty"`
 	// The longest head start in a queue that a client token may claim, in seconds (rule Q8).
-	MaxHeadStart  uint32 `protobuf:"varint,10,opt,name=max_head_start,json=maxHeadStart,proto3" json:"max_head_start,omitempty"`
+	MaxHeadStart uint32 `protobuf:"varint,10,opt,name=max_head_start,json=maxHeadStart,proto3" json:"max_head_start,omitempty"`
+	// Set if the token is a buyer's key.
+	Origin        *KeyOrigin `protobuf:"bytes,11,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -145,6 +147,68 @@ func (x *CreateToken) GetMaxHeadStart() uint32 {
 	return 0
 }
 
+func (x *CreateToken) GetOrigin() *KeyOrigin {
+	if x != nil {
+		return x.Origin
+	}
+	return nil
+}
+
+// KeyOrigin says where a buyer's key comes from (rule M13).
+type KeyOrigin struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Identifies the document of the order that created the key.
+	Order string `protobuf:"bytes,1,opt,name=order,proto3" json:"order,omitempty"`
+	// The customer's revoked_keys at that time. The key's secret depends on it.
+	RevokedKeys   uint64 `protobuf:"varint,2,opt,name=revoked_keys,json=revokedKeys,proto3" json:"revoked_keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyOrigin) Reset() {
+	*x = KeyOrigin{}
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyOrigin) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyOrigin) ProtoMessage() {}
+
+func (x *KeyOrigin) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyOrigin.ProtoReflect.Descriptor instead.
+func (*KeyOrigin) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *KeyOrigin) GetOrder() string {
+	if x != nil {
+		return x.Order
+	}
+	return ""
+}
+
+func (x *KeyOrigin) GetRevokedKeys() uint64 {
+	if x != nil {
+		return x.RevokedKeys
+	}
+	return 0
+}
+
 type RevokeToken struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Token         uint64                 `protobuf:"varint,1,opt,name=token,proto3" json:"token,omitempty"`
@@ -154,7 +218,7 @@ type RevokeToken struct {
 
 func (x *RevokeToken) Reset() {
 	*x = RevokeToken{}
-	mi := &file_fsm_fsmpb_token_proto_msgTypes[1]
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -166,7 +230,7 @@ func (x *RevokeToken) String() string {
 func (*RevokeToken) ProtoMessage() {}
 
 func (x *RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_token_proto_msgTypes[1]
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -179,7 +243,7 @@ func (x *RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeToken.ProtoReflect.Descriptor instead.
 func (*RevokeToken) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{1}
+	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *RevokeToken) GetToken() uint64 {
@@ -199,7 +263,7 @@ type NoteTokenUses struct {
 
 func (x *NoteTokenUses) Reset() {
 	*x = NoteTokenUses{}
-	mi := &file_fsm_fsmpb_token_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -211,7 +275,7 @@ func (x *NoteTokenUses) String() string {
 func (*NoteTokenUses) ProtoMessage() {}
 
 func (x *NoteTokenUses) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_token_proto_msgTypes[2]
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -224,7 +288,7 @@ func (x *NoteTokenUses) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteTokenUses.ProtoReflect.Descriptor instead.
 func (*NoteTokenUses) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{2}
+	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *NoteTokenUses) GetTokens() []uint64 {
@@ -263,7 +327,7 @@ type TokenScope struct {
 
 func (x *TokenScope) Reset() {
 	*x = TokenScope{}
-	mi := &file_fsm_fsmpb_token_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -275,7 +339,7 @@ func (x *TokenScope) String() string {
 func (*TokenScope) ProtoMessage() {}
 
 func (x *TokenScope) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_token_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -288,7 +352,7 @@ func (x *TokenScope) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenScope.ProtoReflect.Descriptor instead.
 func (*TokenScope) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{3}
+	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *TokenScope) GetSite() string {
@@ -386,14 +450,15 @@ type TokenRecord struct {
 	// How often its pools were changed.
 	PoolChanges uint64 `protobuf:"varint,15,opt,name=pool_changes,json=poolChanges,proto3" json:"pool_changes,omitempty"`
 	// The hashes of the earlier names of its user, the latest first (rule R9).
-	FormerUsers   []string `protobuf:"bytes,16,rep,name=former_users,json=formerUsers,proto3" json:"former_users,omitempty"`
+	FormerUsers   []string   `protobuf:"bytes,16,rep,name=former_users,json=formerUsers,proto3" json:"former_users,omitempty"`
+	Origin        *KeyOrigin `protobuf:"bytes,17,opt,name=origin,proto3" json:"origin,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *TokenRecord) Reset() {
 	*x = TokenRecord{}
-	mi := &file_fsm_fsmpb_token_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -405,7 +470,7 @@ func (x *TokenRecord) String() string {
 func (*TokenRecord) ProtoMessage() {}
 
 func (x *TokenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_token_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -418,7 +483,7 @@ func (x *TokenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TokenRecord.ProtoReflect.Descriptor instead.
 func (*TokenRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TokenRecord) GetId() uint64 {
@@ -533,21 +598,30 @@ func (x *TokenRecord) GetFormerUsers() []string {
 	return nil
 }
 
+func (x *TokenRecord) GetOrigin() *KeyOrigin {
+	if x != nil {
+		return x.Origin
+	}
+	return nil
+}
+
 // LimitToken changes the limits and pools of a client token. An absent field keeps its value.
 type LimitToken struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Token         uint64                 `protobuf:"varint,1,opt,name=token,proto3" json:"token,omitempty"`
-	MaxLeases     *uint64                `protobuf:"varint,2,opt,name=max_leases,json=maxLeases,proto3,oneof" json:"max_leases,omitempty"`
-	MaxTickets    *uint64                `protobuf:"varint,3,opt,name=max_tickets,json=maxTickets,proto3,oneof" json:"max_tickets,omitempty"`
-	MaxHeadStart  *uint32                `protobuf:"varint,4,opt,name=max_head_start,json=maxHeadStart,proto3,oneof" json:"max_head_start,omitempty"`
-	Pools         []string               `protobuf:"bytes,5,rep,name=pools,proto3" json:"pools,omitempty"`
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	Token        uint64                 `protobuf:"varint,1,opt,name=token,proto3" json:"token,omitempty"`
+	MaxLeases    *uint64                `protobuf:"varint,2,opt,name=max_leases,json=maxLeases,proto3,oneof" json:"max_leases,omitempty"`
+	MaxTickets   *uint64                `protobuf:"varint,3,opt,name=max_tickets,json=maxTickets,proto3,oneof" json:"max_tickets,omitempty"`
+	MaxHeadStart *uint32                `protobuf:"varint,4,opt,name=max_head_start,json=maxHeadStart,proto3,oneof" json:"max_head_start,omitempty"`
+	Pools        []string               `protobuf:"bytes,5,rep,name=pools,proto3" json:"pools,omitempty"`
+	// Lifts the expiry of a client token.
+	NeverExpires  bool `protobuf:"varint,6,opt,name=never_expires,json=neverExpires,proto3" json:"never_expires,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LimitToken) Reset() {
 	*x = LimitToken{}
-	mi := &file_fsm_fsmpb_token_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -559,7 +633,7 @@ func (x *LimitToken) String() string {
 func (*LimitToken) ProtoMessage() {}
 
 func (x *LimitToken) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_token_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_token_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -572,7 +646,7 @@ func (x *LimitToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LimitToken.ProtoReflect.Descriptor instead.
 func (*LimitToken) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_token_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *LimitToken) GetToken() uint64 {
@@ -610,11 +684,18 @@ func (x *LimitToken) GetPools() []string {
 	return nil
 }
 
+func (x *LimitToken) GetNeverExpires() bool {
+	if x != nil {
+		return x.NeverExpires
+	}
+	return false
+}
+
 var File_fsm_fsmpb_token_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/token.proto\x12\flicet.fsm.v1\"\xb2\x02\n" +
+	"\x15fsm/fsmpb/token.proto\x12\flicet.fsm.v1\"\xe3\x02\n" +
 	"\vCreateToken\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12.\n" +
@@ -628,7 +709,11 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"maxTickets\x12\x16\n" +
 	"\x06person\x18\t \x01(\tR\x06person\x12$\n" +
 	"\x0emax_head_start\x18\n" +
-	" \x01(\rR\fmaxHeadStart\"#\n" +
+	" \x01(\rR\fmaxHeadStart\x12/\n" +
+	"\x06origin\x18\v \x01(\v2\x17.licet.fsm.v1.KeyOriginR\x06origin\"D\n" +
+	"\tKeyOrigin\x12\x14\n" +
+	"\x05order\x18\x01 \x01(\tR\x05order\x12!\n" +
+	"\frevoked_keys\x18\x02 \x01(\x04R\vrevokedKeys\"#\n" +
 	"\vRevokeToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\x04R\x05token\"'\n" +
 	"\rNoteTokenUses\x12\x16\n" +
@@ -644,7 +729,7 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\x04only\x18\a \x01(\tR\x04only\x12\x14\n" +
 	"\x05names\x18\b \x01(\bR\x05names\x12\x16\n" +
 	"\x06groups\x18< \x03(\tR\x06groups\x12\x17\n" +
-	"\x06vendor\x18\xb4\x01 \x01(\tR\x06vendor\"\xd7\x03\n" +
+	"\x06vendor\x18\xb4\x01 \x01(\tR\x06vendor\"\x88\x04\n" +
 	"\vTokenRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
@@ -666,7 +751,8 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\x06person\x18\r \x01(\tR\x06person\x12$\n" +
 	"\x0emax_head_start\x18\x0e \x01(\rR\fmaxHeadStart\x12!\n" +
 	"\fpool_changes\x18\x0f \x01(\x04R\vpoolChanges\x12!\n" +
-	"\fformer_users\x18\x10 \x03(\tR\vformerUsers\"\xdf\x01\n" +
+	"\fformer_users\x18\x10 \x03(\tR\vformerUsers\x12/\n" +
+	"\x06origin\x18\x11 \x01(\v2\x17.licet.fsm.v1.KeyOriginR\x06origin\"\x84\x02\n" +
 	"\n" +
 	"LimitToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\x04R\x05token\x12\"\n" +
@@ -675,7 +761,8 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\vmax_tickets\x18\x03 \x01(\x04H\x01R\n" +
 	"maxTickets\x88\x01\x01\x12)\n" +
 	"\x0emax_head_start\x18\x04 \x01(\rH\x02R\fmaxHeadStart\x88\x01\x01\x12\x14\n" +
-	"\x05pools\x18\x05 \x03(\tR\x05poolsB\r\n" +
+	"\x05pools\x18\x05 \x03(\tR\x05pools\x12#\n" +
+	"\rnever_expires\x18\x06 \x01(\bR\fneverExpiresB\r\n" +
 	"\v_max_leasesB\x0e\n" +
 	"\f_max_ticketsB\x11\n" +
 	"\x0f_max_head_startB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
@@ -692,23 +779,26 @@ func file_fsm_fsmpb_token_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_token_proto_rawDescData
 }
 
-var file_fsm_fsmpb_token_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_fsm_fsmpb_token_proto_msgTypes = make([]protoimpl.MessageInfo, 7)
 var file_fsm_fsmpb_token_proto_goTypes = []any{
 	(*CreateToken)(nil),   // 0: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),   // 1: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil), // 2: licet.fsm.v1.NoteTokenUses
-	(*TokenScope)(nil),    // 3: licet.fsm.v1.TokenScope
-	(*TokenRecord)(nil),   // 4: licet.fsm.v1.TokenRecord
-	(*LimitToken)(nil),    // 5: licet.fsm.v1.LimitToken
+	(*KeyOrigin)(nil),     // 1: licet.fsm.v1.KeyOrigin
+	(*RevokeToken)(nil),   // 2: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil), // 3: licet.fsm.v1.NoteTokenUses
+	(*TokenScope)(nil),    // 4: licet.fsm.v1.TokenScope
+	(*TokenRecord)(nil),   // 5: licet.fsm.v1.TokenRecord
+	(*LimitToken)(nil),    // 6: licet.fsm.v1.LimitToken
 }
 var file_fsm_fsmpb_token_proto_depIdxs = []int32{
-	3, // 0: licet.fsm.v1.CreateToken.scope:type_name -> licet.fsm.v1.TokenScope
-	3, // 1: licet.fsm.v1.TokenRecord.scope:type_name -> licet.fsm.v1.TokenScope
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	4, // 0: licet.fsm.v1.CreateToken.scope:type_name -> licet.fsm.v1.TokenScope
+	1, // 1: licet.fsm.v1.CreateToken.origin:type_name -> licet.fsm.v1.KeyOrigin
+	4, // 2: licet.fsm.v1.TokenRecord.scope:type_name -> licet.fsm.v1.TokenScope
+	1, // 3: licet.fsm.v1.TokenRecord.origin:type_name -> licet.fsm.v1.KeyOrigin
+	4, // [4:4] is the sub-list for method output_type
+	4, // [4:4] is the sub-list for method input_type
+	4, // [4:4] is the sub-list for extension type_name
+	4, // [4:4] is the sub-list for extension extendee
+	0, // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_token_proto_init() }
@@ -716,14 +806,14 @@ func file_fsm_fsmpb_token_proto_init() {
 	if File_fsm_fsmpb_token_proto != nil {
 		return
 	}
-	file_fsm_fsmpb_token_proto_msgTypes[5].OneofWrappers = []any{}
+	file_fsm_fsmpb_token_proto_msgTypes[6].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_token_proto_rawDesc), len(file_fsm_fsmpb_token_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   7,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -117,6 +117,8 @@ type Letter struct {
 	Notice  *Notice
 	// To is the receiving webhook. It is nil for an e-mail, or if the webhook has been deleted.
 	To *Webhook
+	// Bought has the products of the notification's contract, if the letter is an e-mail to a private buyer.
+	Bought []string
 }
 
 // quotaCustomer returns the hosted customer towards whose quota of letters in flight this letter counts, or "" if there
@@ -143,10 +145,20 @@ func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Lett
 		webhook, _ := t.WebhookTable.Get(first.Webhook)
 		letter := &Letter{Delivery: first, Cluster: t.Meta.ClusterID, Notice: notice, To: webhook}
 		if letter.canSendWith(letters, limit) {
+			letter.Bought = t.boughtPrivately(notice.Contract, first.Address)
 			letters = append(letters, letter)
 		}
 	}
 	return letters[len(inFlight):]
+}
+
+// boughtPrivately returns the products of a contract if address is that of its private buyer.
+func (t *Tables) boughtPrivately(contract, address string) []string {
+	c := t.ContractNamed(contract)
+	if c == nil || len(c.Users) > 0 || address != t.ContractContact(contract) || !t.IsPrivateBuyer(c.Customer()) {
+		return nil
+	}
+	return c.ProductNames()
 }
 
 // canSendWith reports whether l may be in flight at the same time as the others. Each receiver gets one

@@ -301,6 +301,11 @@ func (p Principal) Scoped() bool {
 	return p.Scope.Site != "" || p.Scope.Customer != ""
 }
 
+// IsFullOperator reports whether the principal is an operator who is limited neither to a task nor in time.
+func (p Principal) IsFullOperator() bool {
+	return p.DenialReason(MayAdminister) == "" && p.ExpiryMs == 0
+}
+
 // MayRevoke reports whether a principal may revoke the leases of a user for whom it may check out.
 func (p Principal) MayRevoke() bool {
 	// A client token that isn't bound to one user can claim any user's name.

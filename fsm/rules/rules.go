@@ -371,6 +371,9 @@ const (
 	// LimitsFitLargeCustomers raises the limits on a pool's contracts and products, a contract's products and size, the
 	// members of groups, and the tokens of hosted customers (C1, M6, U1, W2).
 	LimitsFitLargeCustomers Change = Revision9
+	// KeysBelongToSales gives a buyer a key that outlasts the seller's token and a rebuild, counts its revocations, and
+	// lets an operator lift the expiry of a client token (M13, R1).
+	KeysBelongToSales Change = Revision9
 	// DirectoriesDecide keeps what a directory says about a named user apart from an administrator's block, applies
 	// every list that fits, and tells a blocked person from a later namesake (A1, A3, A12, A13).
 	DirectoriesDecide Change = Revision9

@@ -11,5 +11,5 @@
 // [Tables] holds the rows and answers queries, and [State] applies commands. The commands that create and change a
 // token are in package fsm, because a scope can name pools and instances, which this package doesn't know.
 //
-// Start with token.go, and then read revoked.go.
+// Start with token.go, and then read revoked.go and buyer.go.
 package tokens

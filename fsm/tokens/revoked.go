@@ -52,6 +52,7 @@ func (s *State) RevokeUnchecked(token *Token) {
 		s.ForgetRevokedToken(oldest)
 	}
 	s.SetRevokedToken(revoked)
+	s.countRevokedKey(token)
 	s.contracts().DropUnusedCustomer(customer)
 }
 
@@ -131,6 +132,8 @@ type Tables struct {
 	operators store.Ordered[uint64, struct{}]
 	// PersonTokens maps a person's sign-in name, in lower case, to the id of the token that holds their role.
 	PersonTokens store.Ordered[string, uint64]
+	// keysByHash maps the Hash of each token with an Origin to its id.
+	keysByHash store.Ordered[string, uint64]
 }
 
 // Each visits all tables and indexes, beginning with the embedded ones.
@@ -144,6 +147,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("listedPools", &t.ListedPools, store.OwnedID.Less))
 	visit(store.DerivedMap("operators", &t.operators))
 	visit(store.DerivedMap("personTokens", &t.PersonTokens))
+	visit(store.DerivedMap("keysByHash", &t.keysByHash))
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.

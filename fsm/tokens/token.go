@@ -60,6 +60,8 @@ type Token struct {
 	PoolChanges uint64
 	// FormerUsers has the person.Hash of earlier names of Scope.User, whose seats the token can keep (rule R9).
 	FormerUsers []string
+	// Origin is set for a buyer's key, unless it was sold before rules.KeysBelongToSales.
+	Origin *fsmpb.KeyOrigin
 	store.Hashed
 }
 
@@ -90,6 +92,7 @@ func (t *Token) Proto() *fsmpb.TokenRecord {
 		MaxHeadStart: t.MaxPriority,
 		PoolChanges:  t.PoolChanges,
 		FormerUsers:  t.FormerUsers,
+		Origin:       t.Origin,
 	}
 }
 
@@ -111,6 +114,7 @@ func TokenFromProto(p *fsmpb.TokenRecord) *Token {
 		MaxPriority: p.GetMaxHeadStart(),
 		PoolChanges: p.GetPoolChanges(),
 		FormerUsers: p.GetFormerUsers(),
+		Origin:      p.GetOrigin(),
 	}
 	copy(x.Hash[:], p.GetHash())
 	return x
@@ -226,6 +230,9 @@ func (t *Tables) indexToken(d store.Direction, token *Token) {
 		}
 	}
 	store.SetOrDelete(d == store.Add && token.isPermanentOperator(), t.operators, token.ID, struct{}{})
+	if token.Origin != nil {
+		store.SetOrDelete(d == store.Add, t.keysByHash, string(token.Hash[:]), token.ID)
+	}
 	store.SetOrDelete(d == store.Add && token.Person != "", t.PersonTokens, plain.Lower(token.Person), token.ID)
 }
 

@@ -23,6 +23,7 @@ import (
 	"encoding/binary"
 	"encoding/hex"
 	"encoding/json"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"hash"
@@ -164,6 +165,8 @@ type Backup struct {
 	State *fsm.State
 	// SigningKey is the private half of the state's current signing key; nil if the backup is without it.
 	SigningKey ed25519.PrivateKey
+	// TokenKey is the key from which the cluster derived its tokens' secrets. Only WriteForRebuild includes it.
+	TokenKey []byte
 	// Bytes is the length of the file.
 	Bytes uint64
 	// SHA256 is the checksum of everything before the seal.
@@ -296,6 +299,8 @@ func (in *frameReader) readTrailer(b *Backup, version uint32) (bytesBeforeSeal u
 		if b.SigningKey, err = signed.ParsePrivateKey(text); err != nil {
 			return 0, fmt.Errorf("%w: the private key: %w", ErrDamaged, err)
 		}
+		block, _ := pem.Decode(text) // ParsePrivateKey has found it
+		b.TokenKey, _ = hex.DecodeString(block.Headers[tokenKeyHeader])
 	}
 	b.SHA256 = hex.EncodeToString(in.checksum.Sum(nil))
 	bytesBeforeSeal = in.bytesRead
@@ -378,6 +383,22 @@ func Check(r io.Reader, size int64, keys []ed25519.PublicKey) error {
 // Write writes a backup of a view of the state, and signs it with key. If withKey is set, the backup includes the key.
 // The caller sets the header's author and time, and Write fills in the rest.
 func Write(w io.Writer, view *fsm.View, header signed.BackupHeader, key ed25519.PrivateKey, withKey bool) error {
+	return writeWithHeaders(w, view, header, key, withKey, nil)
+}
+
+// tokenKeyHeader is a header of the private key's PEM block, which earlier releases ignore.
+const tokenKeyHeader = "Token-Key"
+
+// WriteForRebuild writes a backup again, with the keys from its cluster's recovery file.
+func (b *Backup) WriteForRebuild(w io.Writer, key ed25519.PrivateKey, tokenKey []byte) error {
+	headers := map[string]string{tokenKeyHeader: hex.EncodeToString(tokenKey)}
+	return writeWithHeaders(w, b.State.View(), b.BackupHeader, key, true, headers)
+}
+
+func writeWithHeaders(
+	w io.Writer, view *fsm.View, header signed.BackupHeader,
+	key ed25519.PrivateKey, withKey bool, keyHeaders map[string]string,
+) error {
 	header.Cluster = view.ClusterID()
 	header.Index = view.Index()
 	header.Term = view.Term()
@@ -406,7 +427,9 @@ func Write(w io.Writer, view *fsm.View, header signed.BackupHeader, key ed25519.
 		if err != nil {
 			return err
 		}
-		out.writeFrame(secret)
+		block, _ := pem.Decode(secret)
+		block.Headers = keyHeaders
+		out.writeFrame(pem.EncodeToMemory(block))
 	}
 	seal := signed.BackupSeal{
 		BackupHeader: header, Bytes: out.bytesWritten, SHA256: hex.EncodeToString(out.checksum.Sum(nil)),

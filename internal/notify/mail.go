@@ -169,7 +169,7 @@ func (m *Mail) buildMessage(delivery *notices.Letter, agent string) (*mail.Msg, 
 		return nil, err
 	}
 	id := deliveryID(delivery)
-	text := Compose(delivery.Notice)
+	text := composeMail(delivery)
 	_, domain, _ := strings.Cut(m.From, "@")
 	domain = strings.TrimSuffix(domain, ">") // From may have the form "Name <user@domain>"
 	message.SetMessageIDWithValue(id + "@" + domain)

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -55,12 +56,17 @@ func Compose(n *notices.Notice) Wording {
 func infrastructureText(n *notices.Notice) Wording {
 	switch n.Kind {
 	case notices.TokenExpires:
+		next := fmt.Sprintf("Create a new token in the console or with `licet token create`, deploy it, "+
+			"and then revoke token %d.", n.Token)
+		if n.TokenName == tokens.KeyName && n.Customer != "" {
+			next = fmt.Sprintf("This is the key of customer %s. The vendor can lift its expiry with "+
+				"`licet token update %d --expires never`.", n.Customer, n.Token)
+		}
 		return Wording{
 			fmt.Sprintf("Token %s expires in %s", n.TokenName, formatDays(n.Days)),
 			fmt.Sprintf("API token %d (%s) expires on %s. Anything that still uses it will then stop working.",
 				n.Token, n.TokenName, formatTime(n.EndMs)),
-			fmt.Sprintf("Create a new token in the console or with `licet token create`, deploy it, "+
-				"and then revoke token %d.", n.Token),
+			next,
 		}
 	case notices.NodeLost:
 		return Wording{

@@ -64,6 +64,26 @@ func (p *Problem) WithNext(next string) *Problem {
 	return p
 }
 
+// ForPrivateBuyer returns a copy that speaks of the buyer's license, and not of its contract and pool, which is named
+// after the contract. The facts still have both names.
+func (p *Problem) ForPrivateBuyer() *Problem {
+	words := []string{
+		"the contract", "the license", "its contract", "its license", "your company's licenses", "your license",
+		"an operator", "the vendor", "your license administrator", "the vendor",
+		" No other pool can grant the request either.", "", "in any pool that you can use", "part of your license",
+	}
+	for fact, capitalised := range map[string]string{"contract": "Contract ", "pool": "Pool "} {
+		if value, ok := p.Facts[fact]; ok {
+			name := value.String()
+			words = append(words, capitalised+name, "Your license", fact+" "+name, "your license")
+		}
+	}
+	replacer := strings.NewReplacer(words...)
+	out := *p
+	out.Detail, out.Next = replacer.Replace(p.Detail), replacer.Replace(p.Next)
+	return &out
+}
+
 // WithCause adds an error for the log.
 func (p *Problem) WithCause(err error) *Problem {
 	p.Cause = err

@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"cmp"
 	"context"
 	"crypto/ed25519"
 	"crypto/rand"
@@ -52,8 +53,34 @@ func (ks *Keys) ImportBackupKey(
 	}
 	ks.rotationMu.Lock()
 	defer ks.rotationMu.Unlock()
-	_, _, fault := ks.ShareSigningKey(ctx, b.SigningKey)
-	return public, fault
+	_, missed, fault := ks.ShareSigningKey(ctx, b.SigningKey)
+	switch {
+	case fault != nil || len(b.TokenKey) == 0:
+		return public, fault
+	case len(missed) > 0: // nothing would send them the token key later
+		return nil, failure.Errorf(failure.RotationIncomplete,
+			"Nothing was restored: node %s is unreachable. Start or remove it first.", missed[0].Node)
+	}
+	return public, ks.shareTokenKey(ctx, b)
+}
+
+// shareTokenKey makes all members derive secrets as the lost cluster did, so that a repeated sale gives the buyer's key
+// again (rule M13).
+func (ks *Keys) shareTokenKey(ctx context.Context, b *backup.Backup) *failure.Error {
+	text, err := signed.EncodePrivateKey(b.SigningKey)
+	request := &clusterpb.PutSigningKeyRequest{SigningKey: text, TokenKey: b.TokenKey}
+	put := func(ctx context.Context, node clusterpb.NodeClient) (struct{}, error) {
+		reply, err := node.PutSigningKey(ctx, request)
+		return struct{}{}, callError(reply.GetFault(), err)
+	}
+	for _, result := range callMembers(ctx, ks, put) {
+		err = cmp.Or(err, result.err)
+	}
+	if err := cmp.Or(err, ks.core.Identity.SaveDerivationKeys(nil, b.TokenKey)); err != nil {
+		return failure.Errorf(failure.RotationIncomplete,
+			"Nothing was restored: a node failed to store the recovery file's keys: %v.", err)
+	}
+	return nil
 }
 
 // A rotation of the gossip key has three steps, so that nodes can read each other's gossip throughout: all nodes accept
@@ -427,6 +454,9 @@ func (ks *Keys) ServePutSigningKey(ctx context.Context, request *clusterpb.PutSi
 	key, err := signed.ParsePrivateKey(request.SigningKey)
 	if err == nil {
 		err = ks.core.Identity.SaveSigningKey(key, ks.core.View())
+	}
+	if err == nil && len(request.TokenKey) > 0 {
+		err = ks.core.Identity.SaveDerivationKeys(nil, request.TokenKey)
 	}
 	if err != nil {
 		return failure.Errorf(failure.RotationIncomplete, "%v.", err)

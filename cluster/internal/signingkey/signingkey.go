@@ -245,6 +245,9 @@ func (k Set) DeriveTokenSecret(actor, requestID string) (secret []byte, ok bool)
 // DerivationKeys returns the derivation keys that a joining node passes to New. The set must not be empty.
 func (k Set) DerivationKeys() []byte { return k.derivation[:] }
 
+// TokenKey returns the key for deriving token secrets. The set must not be empty.
+func (k Set) TokenKey() []byte { return k.derivation.tokenKey() }
+
 // WithDerivationKeys returns a copy of the set with new keys for handles and for tokens. An empty argument leaves that
 // key unchanged.
 func (k Set) WithDerivationKeys(handles, tokens []byte) (Set, error) {

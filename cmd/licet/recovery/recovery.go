@@ -70,6 +70,9 @@ func (c *Contents) SigningKey(public ed25519.PublicKey) ed25519.PrivateKey {
 	return nil
 }
 
+// TokenKey returns the key from which the cluster derived the secrets of its tokens.
+func (c *Contents) TokenKey() ([]byte, error) { return cluster.TokenKeyIn(c.SigningKeys) }
+
 func newCipher(password string, salt []byte) (cipher.AEAD, error) {
 	key, err := pbkdf2.Key(sha256.New, password, salt, pbkdf2Rounds, keyBytes)
 	if err != nil {

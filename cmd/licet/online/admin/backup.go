@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/cmd/licet/recovery"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/backup"
@@ -202,9 +203,13 @@ func restoreBackup(s *command.Session) error {
 			"the backup is from cluster %s, not from %s", chosen.Cluster, expected)
 	}
 	if recoveryFile != nil {
-		if content, err = withSigningKey(s, chosen, content, recoveryFile.SigningKey(signerOf(chosen))); err != nil {
+		if content, err = withKeys(s, chosen, content, recoveryFile); err != nil {
 			return err
 		}
+	}
+	var notes []string
+	if chosen.Cluster != into {
+		notes = rebuildNotes(s, chosen)
 	}
 	request := client.RestoreOf{Into: into, From: from, Bytes: int64(len(content))}
 	request.AcceptOverlap = s.Bool("accept-overlap")
@@ -221,6 +226,9 @@ func restoreBackup(s *command.Session) error {
 		"Only hosted customers keep theirs, if the backup is this cluster's own")
 	s.Note("named users who were blocked or deleted after the backup can log in again. Block these leavers again, " +
 		"and restart provisioning at your identity provider or repeat your last sync")
+	for _, note := range notes {
+		s.Note("%s", note)
+	}
 	return command.PrintAnswer(s, answer, func(p *command.Page, r apiv1.Restored) {
 		if answer.DryRun {
 			p.Confirm("restore", "cluster %s from the backup that node %s wrote at %s", into, r.Node,
@@ -231,6 +239,24 @@ func restoreBackup(s *command.Session) error {
 			into, r.Node, humanize.FormatTime(r.Created))
 		p.Line("The cluster continues at index %d with digest %s.", r.NowIndex, r.NowDigest)
 	})
+}
+
+// rebuildNotes says what becomes of the tokens in another cluster's backup. Call it before the restore.
+func rebuildNotes(s *command.Session, b *backup.Backup) []string {
+	isPermanentOperator := func(x apiv1.Token) bool {
+		return roles.Role(x.Role) == roles.Operator && x.Only == "" && x.Person == "" && x.Expires == nil
+	}
+	own, err := queryTokens(s).Send() // the restore reports any error
+	if err == nil && slices.ContainsFunc(own.Value.Tokens, isPermanentOperator) {
+		return []string{"this cluster already has an operator token, so it keeps its own tokens, and the backup's " +
+			"tokens and license keys don't work. If you need them, rebuild again, and restore before you create a token"}
+	}
+	return []string{
+		"tokens and license keys that were revoked after " + humanize.FormatTime(b.Created) + " work again. " +
+			"Revoke them again, and repeat later blocks and suspensions",
+		"if you have sold or refunded licenses since then, repeat those orders. " +
+			"With the lost cluster's recovery file, each buyer gets the key that they already have",
+	}
 }
 
 // expectedOrigin returns the id of the cluster that the user expects a backup to be from, or "" if they have named
@@ -259,17 +285,22 @@ func readBackup(s *command.Session, name string) (*backup.Backup, []byte, error)
 	return b, content.Bytes(), err
 }
 
-// withSigningKey encodes a backup again with its private key, so that the restored cluster signs with that key. It
-// reuses the memory of content. If key is nil, it warns the user and returns content unchanged.
-func withSigningKey(s *command.Session, b *backup.Backup, content []byte, key ed25519.PrivateKey) ([]byte, error) {
+// withKeys encodes a backup again with the keys of a recovery file, so that the restored cluster uses them. It reuses
+// the memory of content. If the file lacks the backup's signing key, it warns the user and returns content unchanged.
+func withKeys(s *command.Session, b *backup.Backup, content []byte, file *recovery.Contents) ([]byte, error) {
+	key := file.SigningKey(signerOf(b))
 	if key == nil {
 		s.Note("the recovery file does not contain signing key %s, which signed the backup. "+
 			"After the restore, `licet doctor` lists the contracts that vendors must sign again",
 			signed.KeyID(signerOf(b)))
 		return content, nil
 	}
+	tokenKey, err := file.TokenKey()
+	if err != nil {
+		return nil, err
+	}
 	buffer := bytes.NewBuffer(content[:0])
-	err := backup.Write(buffer, b.State.View(), b.BackupHeader, key, true) // includes the key
+	err = b.WriteForRebuild(buffer, key, tokenKey)
 	return buffer.Bytes(), err
 }
 

@@ -2,7 +2,9 @@ package admin
 
 import (
 	"cmp"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -10,6 +12,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/history"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/display/noun"
@@ -34,6 +37,12 @@ func Token() *cli.Command {
 			Run: tokenSelf,
 		}.Command(),
 		tokenUpdateVerb().Command(),
+		command.Verb{
+			Name: "lift-expiry", Usage: "make all the keys that you have sold work without an expiry",
+			Flags: []cli.Flag{command.DryRunFlag()}, Run: tokenLiftExpiry, BriefInPipes: true,
+			About: "Up to licet 0.7.0, a buyer's key expired with the seller's token. This command lifts that expiry,\n" +
+				"even if it has passed. Each license still ends with its contract, and a revoked key stays revoked.",
+		}.Command(),
 		command.Verb{
 			Name: "revoke", Usage: "revoke a token", Args: []string{"TOKEN"}, Flags: command.WriteFlags(),
 			Run: command.WithArg(readTokenID, tokenRevoke),
@@ -157,6 +166,13 @@ func tokenRevoke(s *command.Session, id uint64) error {
 // showCreatedWithToken lists what was created with a revoked token. The cluster's response names the tokens, and
 // the audit trail has everything else.
 func showCreatedWithToken(s *command.Session, p *command.Page, token apiv1.Token) {
+	// A seller may have created thousands of keys. They are the buyers', so don't suggest revoking them.
+	isKey := func(x apiv1.MadeToken) bool { return x.Name == tokens.KeyName && roles.Role(x.Role) == roles.Client }
+	others := slices.DeleteFunc(slices.Clone(token.Made), isKey)
+	if keys := len(token.Made) - len(others); keys > 1 {
+		p.Line("It created %d keys for buyers or desktops, which keep working.", keys)
+		token.Made = others
+	}
 	for _, child := range token.Made {
 		p.SafeLine("It created token %d (%s, %s), which still works. To revoke that one too: `licet token revoke %[1]d`",
 			child.ID, child.Name, child.Role)
@@ -196,11 +212,12 @@ func searchCreationsAndAccesses(s *command.Session, actor string) (entries apiv1
 func tokenUpdateVerb() command.Verb {
 	return command.Verb{
 		Name: "update", BriefInPipes: true,
-		Usage: "change the pools or limits of a client token, without changing its secret", Args: []string{"TOKEN"},
+		Usage: "change the pools, limits or expiry of a client token, but not its secret", Args: []string{"TOKEN"},
 		Run: command.WithArg(readTokenID, tokenUpdate),
 		Flags: command.ReplaceFlags(
 			command.StringFlag("pools", "comma-separated `LIST` that replaces the token's pools; "+
 				"'*' means all pools, and 'VENDOR:*' all pools of a vendor"),
+			command.StringFlag("expires", "with the `VALUE` never, lift the token's expiry, even if it has passed"),
 			command.StringFlag("max-leases", "at most `N` leases at a time; 0 means no limit"),
 			command.StringFlag("max-tickets", "at most `N` tickets at a time; 0 means no limit"),
 			command.StringFlag("max-head-start",
@@ -224,23 +241,57 @@ func tokenUpdate(s *command.Session, id uint64) error {
 		return err
 	}
 	limits := apiv1.TokenLimits{Pools: pools, MaxLeases: maxLeases, MaxTickets: maxTickets, MaxHeadStart: priority}
+	limits.NeverExpires = s.IsSet("expires")
+	if limits.NeverExpires && s.String("expires") != humanize.Never {
+		return s.Usagef("--expires: the only value is never; for another date, create a new token")
+	}
 	if limits == (apiv1.TokenLimits{}) {
-		return s.Usagef("--pools, --max-leases, --max-tickets or --max-head-start is missing")
+		return s.Usagef("--pools, --expires, --max-leases, --max-tickets or --max-head-start is missing")
 	}
 	before, err := command.Query1(s, (*client.Client).Token, id).BeforeUpdate()
 	if err != nil {
 		return err
 	}
 	limitsOf := func(token apiv1.Token) any {
-		return apiv1.TokenLimits{
+		return struct {
+			apiv1.TokenLimits
+			Expires *time.Time `json:"expires"`
+		}{apiv1.TokenLimits{
 			Pools:        &token.Pools,
 			MaxLeases:    &token.MaxLeases,
 			MaxTickets:   &token.MaxTickets,
 			MaxHeadStart: &token.MaxHeadStart,
-		}
+		}, token.Expires}
 	}
 	change := command.Change2(s, (*client.Client).LimitToken, id, limits)
 	return change.Print(command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {
 		p.ConfirmUpdate("token "+token.Name, noun.Changes(limitsOf(before), limitsOf(token)))
 	}, showToken))
+}
+
+// tokenLiftExpiry changes one key at a time. If it is interrupted, another run finds the keys that are left.
+func tokenLiftExpiry(s *command.Session) error {
+	all, err := queryTokens(s).Send()
+	if err != nil {
+		return err
+	}
+
+	lifted := apiv1.TokenList{Tokens: []apiv1.Token{}}
+	change := apiv1.TokenLimits{NeverExpires: true}
+	isCustomers := map[string]bool{} // by actor; a customer's administrator chooses an expiry on purpose
+	for _, x := range all.Value.Tokens {
+		isCustomers[roles.TokenActorPrefix+humanize.FormatUint(x.ID)] = x.Customer != ""
+		if x.Expires == nil || !tokens.IsKey(x.Name, roles.Role(x.Role), x.Customer) || isCustomers[x.Maker] {
+			continue
+		}
+		answer, err := command.Change2(s, (*client.Client).LimitToken, x.ID, change).Send()
+		if err != nil {
+			return err
+		}
+		lifted.Tokens = append(lifted.Tokens, answer.Value)
+	}
+	return s.PrintValue(lifted, func(p *command.Page) {
+		p.DryRun = s.Bool("dry-run")
+		p.Confirm("lift", "the expiry of %s", humanize.Plural(len(lifted.Tokens), "key"))
+	})
 }
