@@ -220,6 +220,39 @@ func TestD3JumpThatEndsAContractIsHeldBack(t *testing.T) {
 	}
 }
 
+// D3: the cluster follows an outage of up to a week across a contract's end, but no longer one. Nor does it follow a
+// jump under running nodes, even if they restart afterwards.
+func TestD3OutageIsNoWrongClock(t *testing.T) {
+	t.Parallel()
+	const week = 7 * 24 * time.Hour
+	for name, x := range map[string]struct{ jump, outage, held time.Duration }{
+		"a week":   {outage: week},
+		"too long": {outage: week + time.Hour, held: week + time.Hour},
+		"a jump":   {jump: 10 * time.Hour, held: 10 * time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			virtually(t, func(t *testing.T) {
+				list, clock, restart := sharedClock(t)
+				endsIn(t, list[0], 6*time.Hour)
+				if x.jump > 0 {
+					clock.ahead.Store(int64(x.jump))
+					for _, s := range list {
+						eventually(t, s.options.ID+" counts", s.node.CountsDoubt)
+					}
+				}
+
+				restart(x.jump + x.outage)
+				list[0].propose(putContract(t, 30))
+				timeIsAhead(t, list, -x.held)
+				view := leaderOf(t, list).node.View()
+				if c, _ := view.Contract("dated"); c.Contract.HasEnded(view.Clock()) != (x.held == 0) {
+					t.Errorf("the cluster's time is %s", view.Clock().Wall())
+				}
+			})
+		})
+	}
+}
+
 // D2: the lease clock stands still while there is no leader, and no longer.
 func TestD2LeaseClockStandsStillDuringAnOutage(t *testing.T) {
 	virtually(t, func(t *testing.T) {

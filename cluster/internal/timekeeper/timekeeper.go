@@ -40,11 +40,13 @@ func New(core *core.Core, upgrade *upgrade.Upgrade) *Timekeeper {
 }
 
 // If the wall clocks jump so far forward that a contract would end, they may well be wrong. The cluster then "holds
-// the jump back": it ignores the wall clocks, and advances its own time with the steady (monotonic) clock.
+// the jump back": it ignores the wall clocks, and advances its own time with the steady (monotonic) clock. A node can't
+// measure how long it was down, so it believes its wall clock about that, up to a limit.
 const (
-	// minHeldJump is the smallest jump that can be held back. A shorter one may just be an outage
-	// that spans a contract's end.
+	// minHeldJump is the smallest jump that can be held back.
 	minHeldJump = 10 * time.Minute
+	// maxOutage is the longest gap that an outage explains.
+	maxOutage = 7 * 24 * time.Hour
 	// acceptJumpAfter is how long a jump that ends a contract must persist before the cluster accepts it.
 	acceptJumpAfter = 24 * time.Hour
 )
@@ -60,19 +62,21 @@ func (t *Timekeeper) ClusterTime() time.Time {
 	return view.Clock().Wall().Add(elapsed - elapsed/clock.Slew)
 }
 
-// endsContract reports whether a jump of the cluster's time is large and would end a contract.
-func (t *Timekeeper) endsContract(from, to time.Time) bool {
-	return to.Sub(from) >= minHeldJump && t.core.View().JumpAffectsContract(from.UnixMilli(), to.UnixMilli())
+// isDoubtful reports whether a jump of the cluster's time is large, is not an outage, and would end a contract.
+func (t *Timekeeper) isDoubtful(from, to time.Time) bool {
+	gap := to.Sub(from)
+	return gap >= minHeldJump && max(gap-maxOutage, t.Stopwatches.jumped(t.core.Clock.Now())) >= minHeldJump &&
+		t.core.View().JumpAffectsContract(from.UnixMilli(), to.UnixMilli())
 }
 
 // ShouldHoldJump reports whether the cluster should hold a jump back and keep its own time (rule D3).
 func (t *Timekeeper) ShouldHoldJump(from, to time.Time) bool {
-	return t.endsContract(from, to) && t.Stopwatches.Read().JumpHeld < acceptJumpAfter
+	return t.isDoubtful(from, to) && t.Stopwatches.Read().JumpHeld < acceptJumpAfter
 }
 
-// hasJumpToHold reports whether this node's clock is trusted, and following it would end a contract.
+// hasJumpToHold reports whether this node's clock is trusted, but has made a doubtful jump.
 func (t *Timekeeper) hasJumpToHold() bool {
-	return t.endsContract(t.ClusterTime(), t.core.Clock.Wall()) && t.core.Clock.Fault() == nil
+	return t.isDoubtful(t.ClusterTime(), t.core.Clock.Wall()) && t.core.Clock.Fault() == nil
 }
 
 // Wall returns the time that the node uses for dates: its wall clock, or the cluster's time while a jump is held back.
@@ -190,7 +194,9 @@ func (t *Timekeeper) recordContact() {
 	if !resumedAt.After(appliedAt) {
 		t.Stopwatches.recordLeader(entryOf(view), contactSteady.Sub(appliedAt))
 	}
-	err := t.Stopwatches.advance(t.core.Clock.Steady(), t.upgrade.IsReadyToFinalise(view), t.hasJumpToHold())
+	wall, steady := t.core.Clock.Now()
+	t.Stopwatches.recordJump(wall, steady, wall.Sub(t.ClusterTime()))
+	err := t.Stopwatches.advance(steady, t.upgrade.IsReadyToFinalise(view), t.hasJumpToHold())
 	if err != nil {
 		t.core.FailAfterWriteError(err)
 	}
@@ -267,6 +273,8 @@ type Readings struct {
 	UpgradeReadyFor time.Duration `json:"known_ns"`
 	// JumpHeld is how long the cluster has held back a jump of the wall clock (rule D3).
 	JumpHeld time.Duration `json:"doubted_ns"`
+	// Jumped is how far the wall clock has jumped ahead while the node was running, without the cluster following it.
+	Jumped time.Duration `json:"jumped_ns"`
 }
 
 // Stopwatches measure durations that must survive leader changes and restarts without relying on a
@@ -279,6 +287,8 @@ type Stopwatches struct {
 	BeforeRestart Readings
 	// advancedAt and savedAt are the steady times of the last advance and the last save.
 	advancedAt, savedAt time.Time
+	// jumpWall and jumpSteady are the readings of both clocks up to which current.Jumped counts.
+	jumpWall, jumpSteady time.Time
 }
 
 // OpenStopwatches resumes from the saved readings. It ignores an unreadable file. Leases then last
@@ -298,7 +308,29 @@ func OpenStopwatches(dir string) *Stopwatches {
 }
 
 // ResumeStopwatches opens the stopwatches, once the data directory is locked.
-func (t *Timekeeper) ResumeStopwatches() { t.Stopwatches = OpenStopwatches(t.core.Options.DataDir) }
+func (t *Timekeeper) ResumeStopwatches() {
+	s := OpenStopwatches(t.core.Options.DataDir)
+	s.jumpWall, s.jumpSteady = t.core.Clock.Now()
+	t.Stopwatches = s
+}
+
+// jumped returns Readings.Jumped at the given readings of the clocks.
+func (s *Stopwatches) jumped(wall, steady time.Time) time.Duration {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.current.Jumped + wall.Sub(s.jumpWall) - steady.Sub(s.jumpSteady)
+}
+
+// recordJump updates Readings.Jumped. lead is how far the wall clock is still ahead of the cluster's time.
+func (s *Stopwatches) recordJump(wall, steady time.Time, lead time.Duration) {
+	jumped := max(0, min(s.jumped(wall, steady), lead))
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if (jumped - s.current.Jumped).Abs() >= minHeldJump {
+		s.savedAt = time.Time{} // save at once, or a restart would make the jump look like an outage
+	}
+	s.current.Jumped, s.jumpWall, s.jumpSteady = jumped, wall, steady
+}
 
 // recordLeader records that there was still a leader some time after this process applied an entry.
 func (s *Stopwatches) recordLeader(entry entryID, after time.Duration) {
