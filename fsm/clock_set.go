@@ -282,6 +282,12 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 // the renewal for 2027 has started, the revision for 2026 comes back. Otherwise the revision stays, and only what
 // depends on the time is worked out again. For example, a trial of 30 days that began in "June 2027" begins now.
 func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) bool {
+	if rewound, backlog := s.contracts().Rewind(old); rewound != nil {
+		s.replaceContract(old, rewound)
+		s.contracts().SetBacklog(old.Key(), backlog)
+		return (old.HasEnded(wrongClock) || rewound.Document != old.Document) && !rewound.Ended
+	}
+
 	now := s.Now.WallMs
 	if former := s.formerRevision(old); former != nil {
 		s.undoEarlyRevision(old, former)
@@ -304,8 +310,8 @@ func (s *State) reopenContract(old *contracts.Contract, wrongClock base.Clock) b
 	return old.HasEnded(wrongClock) && !corrected.Ended
 }
 
-// undoEarlyRevision puts the former revision back in place of one that started too early. The early revision becomes
-// pending again.
+// undoEarlyRevision puts the former revision back in place of one that started too early, in a contract whose backlog
+// can't be replayed. The early revision becomes pending again.
 func (s *State) undoEarlyRevision(early, former *contracts.Contract) {
 	pending := early.AsSigned()
 	s.resetTrialExpiry(pending)

@@ -242,7 +242,7 @@ func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
 	s.contracts().NoteReductions(old, next)          // to tell which seats were borrowed before a reduction
 	s.contracts().NoteUnchangedValues(old, next)     // so that a renewal doesn't undo another contract's upgrade
 	s.seats().FreezePastOverdrafts(old, next)        // a past use of 12 seats stays 2 too many, although next has 15
-	next.Backlog = old.Backlog                       // tracks lower revisions that have yet to arrive
+	next.Backlog = old.Backlog                       // so that the revisions can be scheduled again
 	next.DateChanges = old.DateChanges
 	// New dates make the contract's license keys outdated. That doesn't apply to a contract that shares its named
 	// users with a group of contracts (UserGrant), because its keys have the group's dates.

@@ -133,6 +133,9 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 	case base.ContractRenews:
 		old, _ := s.ContractTable.Get(deadline.Name)
 		s.replaceContract(old, store.Edit(old.Next))
+		if s.HasRule(rules.RenewalsOutlastDisorder) {
+			s.contracts().SetBacklog(deadline.Name, s.CopyOrStartBacklog(old)) // the clock may be wrong
+		}
 		result.Renewed = append(result.Renewed, deadline.Name)
 	case base.ContractEnds:
 		s.applyContractEnd(deadline.Name)

@@ -12,14 +12,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// What a revision does depends on those before it: the same dates can extend a contract or shorten it. So while a
-// revision number is missing, the contract has a backlog of the revisions that came after the gap. When a missing one
-// arrives, they are all scheduled again, in the order of their numbers (rule C3).
+// What a revision does depends on those before it, and on when it arrives: the same dates can extend a contract or
+// shorten it. So a contract has a backlog of its recent revisions, and of all that came after a missing number. When a
+// missing one arrives (rule C3), or the clock is set back (rule D5), they are all scheduled again, in the order of
+// their numbers.
 //
 // A revision that arrives after a higher one is "overtaken". Say that revisions 1, 2 and 4 have arrived. Revision 3 may
 // still matter: it may add seats for this year, while 4 only starts next year. The backlog then has:
 //
-//	Floor      2    the last number before the gap
+//	Floor      2    the last number before the backlog began
 //	Base       [2]  the contract as it was then, with its pending revisions
 //	Loaded     [4]  the revisions that have arrived since, with their documents
 //	Abandoned  0    becomes 3 if the cluster gives up waiting; any number up to it may then be unseen
@@ -31,11 +32,24 @@ import (
 //
 // In this file, present is the stored contract, and next is the revision that has just arrived.
 
-// maxBacklog is the maximum number of revisions above a backlog's floor. maxBacklogBytes limits their total size.
+// maxBacklog is the maximum number of revisions above a backlog's floor. maxBacklogBytes limits their total size. A
+// backlog without a gap begins again once it is half full, so a gap always has the other half.
 const (
-	maxBacklog                              = 16
-	maxBacklogBytes, earlierMaxBacklogBytes = 2 * signed.MaxLargeDocument, 4 * signed.MaxDocument
+	maxBacklog, earlierMaxBacklog           = 32, 16
+	maxBacklogBytes, earlierMaxBacklogBytes = 4 * signed.MaxLargeDocument, 4 * signed.MaxDocument
 )
+
+func backlogBytes(b *fsmpb.Backlog) (size int) {
+	for _, x := range b.GetLoaded() {
+		size += len(x.Document)
+	}
+	return size
+}
+
+// backlogRevisions returns the revisions of Base, followed by those of Loaded.
+func backlogRevisions(b *fsmpb.Backlog) []*fsmpb.LoadedRevision {
+	return slices.Concat(b.GetBase(), b.GetLoaded())
+}
 
 // MissingRevisionCount returns how many revisions were skipped and can still be loaded.
 func (c *Contract) MissingRevisionCount() uint64 { return countMissing(c.Backlog) }
@@ -75,7 +89,7 @@ func (t *Tables) IsOvertaken(present, next *Contract) bool {
 func (t *Tables) hasRevokedBacklog(c *Contract) bool {
 	keys := t.VendorKeysOf(c.Vendor)
 	revoked := func(x *fsmpb.LoadedRevision) bool { return keys.Revoked(signed.SignerOf(x.Document)) }
-	return slices.ContainsFunc(slices.Concat(c.Backlog.GetBase(), c.Backlog.GetLoaded()), revoked)
+	return slices.ContainsFunc(backlogRevisions(c.Backlog), revoked)
 }
 
 // BacklogWith returns a copy of the contract's backlog that includes next. present is nil for a new contract.
@@ -83,7 +97,13 @@ func (t *Tables) BacklogWith(present, next *Contract) *fsmpb.Backlog {
 	if !t.HasRule(rules.RevisionsMayArriveLate) {
 		return nil
 	}
-	backlog := t.copyOrStartBacklog(present)
+	backlog := t.CopyOrStartBacklog(present)
+	for _, x := range backlogRevisions(backlog) {
+		if x.Document == next.Document && next.Binding != "" && t.HasRule(rules.RenewalsOutlastDisorder) {
+			x.Binding = next.Binding
+		}
+	}
+
 	index, found := findInBacklog(backlog, next.Doc.Revision)
 	if found || next.Doc.Revision <= backlog.Floor {
 		return backlog
@@ -98,12 +118,12 @@ func (t *Tables) BacklogWith(present, next *Contract) *fsmpb.Backlog {
 	return backlog
 }
 
-// copyOrStartBacklog returns a copy of a contract's backlog, or a new one that begins with the contract as it is.
-func (t *Tables) copyOrStartBacklog(c *Contract) *fsmpb.Backlog {
+// CopyOrStartBacklog returns a copy of a contract's backlog, or a new one that begins with the contract as it is.
+func (t *Tables) CopyOrStartBacklog(c *Contract) *fsmpb.Backlog {
 	if c == nil {
 		return new(fsmpb.Backlog)
 	}
-	if c.MissingRevisionCount() > 0 && !t.hasRevokedBacklog(c) {
+	if (c.MissingRevisionCount() > 0 || t.setbackMayNeedBacklog(c)) && !t.hasRevokedBacklog(c) {
 		return store.Clone(c.Backlog)
 	}
 	b := &fsmpb.Backlog{
@@ -115,6 +135,21 @@ func (t *Tables) copyOrStartBacklog(c *Contract) *fsmpb.Backlog {
 		b.Base = append(b.Base, x.asBacklogEntry())
 	}
 	return b
+}
+
+// setbackMayNeedBacklog reports whether a contract may have changed at a wrong time, and its backlog has room to go on.
+// The lease clock follows no jumps, so the true time is not before it. The week allows for a cluster whose clock was
+// wrong from the start.
+func (t *Tables) setbackMayNeedBacklog(c *Contract) bool {
+	return t.HasRule(rules.RenewalsOutlastDisorder) && c.hasChangedAfter(t.Now.LeaseMs()-7*base.DayMs) &&
+		len(c.Backlog.Loaded) < maxBacklog/2 && backlogBytes(c.Backlog) <= maxBacklogBytes/2
+}
+
+// hasChangedAfter reports whether a contract has a backlog, and a revision has arrived or starts after a wall time.
+func (c *Contract) hasChangedAfter(ms int64) bool {
+	return slices.ContainsFunc(backlogRevisions(c.Backlog), func(x *fsmpb.LoadedRevision) bool {
+		return max(x.LoadedMs, c.StartMs(), c.TrialStartMs) > ms
+	})
 }
 
 func (c *Contract) asBacklogEntry() *fsmpb.LoadedRevision {
@@ -133,15 +168,14 @@ func highestMissingRevision(b *fsmpb.Backlog) uint64 {
 	return missing
 }
 
-// SetBacklog stores a contract's backlog, which may be nil. It drops the documents once no revision is missing, or
-// if there are too many.
+// SetBacklog stores a contract's backlog, which may be nil. It drops the documents if there is nothing to schedule
+// again, or if there are too many.
 func (s *State) SetBacklog(key string, b *fsmpb.Backlog) {
-	size := 0
-	for _, x := range b.GetLoaded() {
-		size += len(x.Document)
-	}
-	tooLarge := len(b.GetLoaded()) > maxBacklog || size > s.RaisedLimit(earlierMaxBacklogBytes, maxBacklogBytes)
+	tooLarge := len(b.GetLoaded()) > s.RaisedLimit(earlierMaxBacklog, maxBacklog) ||
+		backlogBytes(b) > s.RaisedLimit(earlierMaxBacklogBytes, maxBacklogBytes)
 	switch highestMissing := highestMissingRevision(b); {
+	case !tooLarge && len(backlogRevisions(b)) > 1 && s.HasRule(rules.RenewalsOutlastDisorder):
+		// A setback may need it.
 	case highestMissing == 0:
 		b = nil
 	case countMissing(b) == 0, tooLarge:
@@ -168,7 +202,7 @@ func (t *Tables) LowerRevisionRefusal(stored, lower *Contract) *fsmpb.Refusal {
 // mayBeUnseenRevision reports whether the cluster may never have loaded the document of a lower revision.
 func mayBeUnseenRevision(backlog *fsmpb.Backlog, lower *Contract) bool {
 	revision := lower.Doc.Revision
-	if index, found := findInBacklog(backlog, revision); found {
+	if index, found := findInBacklog(backlog, revision); found && countMissing(backlog) > 0 {
 		// The number is known, but the content may differ.
 		return signed.Payload(backlog.Loaded[index].Document) != signed.Payload(lower.Document)
 	}
@@ -218,32 +252,63 @@ func (s *State) ReplayBacklog(present, late *Contract, b *fsmpb.Backlog) (*Contr
 		// The history can't be replayed, for example because a signing key has been revoked since.
 		return nil, s.conflictRefusal(present, late)
 	}
-	sinceGap := revisions[len(b.Base):]
-	successor := sinceGap[lateIndex+1] // it exists, because the late revision was overtaken
-	if successor.restates(late) {
+	successor := revisions[len(b.Base)+lateIndex+1] // it exists, because the late revision was overtaken
+	// A first revision that has yet to start shows that its successor is no renewal (see precedesRenewal).
+	startsContract := late.Doc.Revision == 1 && b.Loaded[lateIndex].LoadedMs < late.StartMs()
+	if successor.restates(late) && !(startsContract && s.HasRule(rules.RenewalsOutlastDisorder)) {
 		return nil, s.staleRefusal(present, late)
 	}
-	rebuilt := linkRevisions(revisions[:len(b.Base)]) // nil if the very first revision was missing
+
+	rebuilt, wipesOutLate := s.replay(b, revisions, late.Document)
+	if wipesOutLate {
+		// For example, the late revision 3 renews the contract for 2027, which has begun, and revision 4 expires at the
+		// end of 2026. The vendor may have meant 4 to cancel the renewal, or only to change the seats for 2026. So the
+		// refusal is a conflict, or stale if 3 would add nothing.
+		return nil, s.LowerRevisionRefusal(present, late)
+	}
+	return rebuilt, nil
+}
+
+// Rewind returns a contract and its backlog as they would be if the clock, which has just been set back, had never been
+// ahead (rule D5). It returns nil if the contract hasn't changed at the wrong time, or its backlog can't be replayed.
+func (s *State) Rewind(c *Contract) (*Contract, *fsmpb.Backlog) {
+	now := s.Now.WallMs
+	if !s.HasRule(rules.RenewalsOutlastDisorder) || !c.hasChangedAfter(now) || s.hasRevokedBacklog(c) {
+		return nil, nil
+	}
+	revisions, err := s.verifyBacklog(c, c.Backlog)
+	if err != nil {
+		return nil, nil
+	}
+
+	b := store.Clone(c.Backlog)
+	b.TrialMs = min(b.TrialMs, max(now, revisions[0].StartMs()))
+	for _, x := range b.Loaded {
+		x.LoadedMs = min(x.LoadedMs, now)
+	}
+	rewound, _ := s.replay(b, revisions, "")
+	return rewound, b
+}
+
+// replay schedules the verified revisions of a backlog, and returns the one in force now. wipesOutLate reports whether
+// a revision ends the document late, a renewal that is still running.
+func (s *State) replay(b *fsmpb.Backlog, revisions []*Contract, late string) (_ *Contract, wipesOutLate bool) {
+	rebuilt := linkRevisions(revisions[:len(b.Base)]) // nil if the backlog begins with the contract
 	if rebuilt != nil {
 		// The recorded start may be too late if the clock has been set back since.
 		rebuilt.BeginTrial(min(b.TrialMs, max(s.Now.WallMs, rebuilt.StartMs())))
 	}
-	for i, arriving := range sinceGap {
+
+	for i, arriving := range revisions[len(b.Base):] {
 		// Replay each revision at the time when it arrived, or now if the clock has been set back since.
 		arrival := base.Clock{WallMs: min(b.Loaded[i].LoadedMs, s.Now.WallMs)}
 		previous := s.revisionInForceAt(rebuilt, arrival.WallMs)
 		rebuilt, _ = s.Schedule(previous, arriving, arrival)
 		rebuilt.InheritTrial(previous, arrival.WallMs) // so that a revision can't restart a trial
-		lateWasInForce := previous != nil && previous.Document == late.Document && late.StartMs() <= arrival.WallMs
-		if lateWasInForce && rebuilt.ExpiresBeforeRenewal(previous, s.Now) {
-			// The arriving revision would wipe out a renewal that is still running now. For example, the late revision
-			// 3 renews the contract for 2027, which has begun, and revision 4 expires at the end of 2026. The vendor
-			// may have meant 4 to cancel the renewal, or only to change the seats for 2026. So the refusal is a
-			// conflict, or stale if 3 would add nothing.
-			return nil, s.LowerRevisionRefusal(present, late)
-		}
+		lateWasInForce := previous != nil && previous.Document == late && previous.StartMs() <= arrival.WallMs
+		wipesOutLate = wipesOutLate || lateWasInForce && rebuilt.ExpiresBeforeRenewal(previous, s.Now)
 	}
-	return s.revisionInForceAt(rebuilt, s.Now.WallMs), nil
+	return s.revisionInForceAt(rebuilt, s.Now.WallMs), wipesOutLate
 }
 
 // restates reports whether c directly follows a revision and has the same dates, which makes the earlier revision
@@ -254,10 +319,9 @@ func (c *Contract) restates(before *Contract) bool {
 	return followsDirectly && sameDates && before.Doc.TrialDays == 0
 }
 
-// verifyBacklog verifies and parses the documents of a backlog. It returns the revisions of Base, followed by those of
-// Loaded.
+// verifyBacklog verifies and parses the backlogRevisions.
 func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Contract, err error) {
-	for _, loaded := range slices.Concat(b.Base, b.Loaded) {
+	for _, loaded := range backlogRevisions(b) {
 		if stored := present.RevisionWithDocument(loaded.Document); stored != nil {
 			loaded = stored.asBacklogEntry() // its binding may be newer
 		}

@@ -73,6 +73,108 @@ func TestShuffledRevisions(t *testing.T) {
 	})
 }
 
+// C3, D5: each day's revisions arrive in any order, some while the clock is ahead. After the setback, the contract is
+// what it is in a cluster that had them in turn and at the right time.
+func TestSetbacksChangeNoRevisions(t *testing.T) {
+	t.Parallel()
+	rapid.Check(t, func(t *rapid.T) {
+		right, r := NewReplica(t), NewReplica(t)
+		var revision uint64
+		for day := range 8 {
+			goToDay(right, day)
+			goToDay(r, day)
+			var bodies []*fsmpb.Body
+			for range rapid.IntRange(0, min(3, contracts.MaxWaiting-int(revision))).Draw(t, "revisions") {
+				revision++
+				c := NewContract("acme", revision, PrimaryUsers(revision))
+				c.Start = Epoch.AddDate(0, 0, rapid.IntRange(0, 8).Draw(t, "start"))
+				c.Expiry = c.Start.AddDate(0, 0, rapid.IntRange(1, 4).Draw(t, "days"))
+				if revision == 1 && OneIn(t, 3, "trial") {
+					c.TrialDays = 2
+				}
+				bodies = append(bodies, waitingBody(t, c))
+				right.Must(waitingBody(t, c))
+			}
+
+			ahead := 0
+			jump := func() {
+				if OneIn(t, 3, "jump") {
+					ahead += rapid.IntRange(1, 9).Draw(t, "days ahead")
+					r.JumpClock(Epoch.AddDate(0, 0, day+ahead))
+				}
+			}
+			jump()
+			var refused []*fsmpb.Body
+			for _, body := range rapid.Permutation(bodies).Draw(t, "arrivals") {
+				if r.Do(body).Refusal != nil {
+					refused = append(refused, body)
+				}
+				jump()
+			}
+			if OneIn(t, 4, "restart") {
+				r.Restart()
+			}
+			if ahead > 0 {
+				r.SetClockBack(right.Now)
+			}
+			for _, body := range refused {
+				if r.Do(body).Refusal.GetCode() == string(refusals.RevisionConflict) {
+					return // the vendor is asked to decide
+				}
+			}
+
+			if revision > 0 {
+				got, want := r.State.ContractNamed("acme"), right.State.ContractNamed("acme")
+				Equal(t, "users on each day", usersFrom(got, day), usersFrom(want, day))
+				Equal(t, "has ended", got.HasEnded(r.State.Now), want.HasEnded(right.State.Now))
+			}
+		}
+	})
+}
+
+func usersFrom(c *contracts.Contract, day int) (users []uint64) {
+	for ; day < 13; day++ {
+		n, _ := contracts.Group{c}.Timeline("primary").At(dayMs(day))
+		users = append(users, n)
+	}
+	return users
+}
+
+// D5: a subscription's backlog doesn't grow with the years, and a setback restores its months whenever it comes.
+func TestBacklogOfASubscription(t *testing.T) {
+	r := NewReplica(t)
+	for month := range 40 {
+		r.Must(Term{Revision: uint64(month + 1), Start: 30 * month, Expiry: 30 * (month + 1)}.Body(t))
+		b := r.State.ContractNamed("acme").Backlog
+		if n := len(b.GetBase()) + len(b.GetLoaded()); n > 3 {
+			t.Fatalf("the backlog has %d revisions in month %d", n, month)
+		}
+		goToDay(r, 30*month+15)
+	}
+	for month := 40; month < 40+contracts.MaxWaiting; month++ {
+		r.Must(Term{Revision: uint64(month + 1), Start: 30 * month, Expiry: 30 * (month + 1)}.Body(t))
+	}
+	want, right := scheduleOf(r), r.Now
+	r.JumpClock(right.AddDate(5, 0, 0))
+	Equal(t, "the contracts that work again", r.SetClockBack(right).Contracts, []string{"acme"})
+	Equal(t, "revisions", scheduleOf(r), want)
+}
+
+// D5: renewals that were loaded before the upgrade survive a setback after it. Earlier rules undo only one.
+func TestSetbackAcrossTwoRenewals(t *testing.T) {
+	for revision, want := range map[uint32][]uint64{rules.Revision8: {2, 3}, rules.Newest: {1, 2, 3}} {
+		r := NewReplica(t)
+		r.SetRules(rules.Revision8)
+		for i := range 3 {
+			r.Must(Term{Revision: uint64(i + 1), Start: 30 * i, Expiry: 30 * (i + 1)}.Body(t))
+		}
+		r.SetRules(revision)
+		r.JumpClock(Epoch.AddDate(0, 0, 70))
+		r.SetClockBack(Epoch.AddDate(0, 0, 1))
+		Equal(t, "revisions", scheduleOf(r), want)
+	}
+}
+
 // C3
 func TestOvertakenRevisions(t *testing.T) {
 	first, renewal := Term{Revision: 1, Start: 0, Expiry: 10}, Term{Revision: 2, Start: 10, Expiry: 20}
@@ -86,6 +188,15 @@ func TestOvertakenRevisions(t *testing.T) {
 		"both overtake the first revision":       {[]Term{renewal, more, first}, []uint64{3, 2}},
 		"in reverse":                             {[]Term{more, renewal, first}, []uint64{3, 2}},
 		"a refund overtakes both":                {[]Term{refund, renewal, first}, []uint64{3}},
+		"the first revision never arrives":       {[]Term{renewal, more}, []uint64{3, 2}},
+		"nor does it in reverse":                 {[]Term{more, renewal}, []uint64{3, 2}},
+		"nor does it before a refund":            {[]Term{renewal, refund}, []uint64{3}},
+		"the first revision shows a cancellation": {
+			[]Term{renewal, {Revision: 3, Start: 0, Expiry: 5}, first}, []uint64{3},
+		},
+		"the first revision shows a correction": {
+			[]Term{renewal, more, {Revision: 1, Start: 10, Expiry: 20}}, []uint64{3},
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			r := NewReplica(t)
@@ -97,7 +208,9 @@ func TestOvertakenRevisions(t *testing.T) {
 				r.Do(replay.Body(t))
 				Equal(t, "revisions", scheduleOf(r), x.want)
 			}
-			Equal(t, "has a backlog", r.State.ContractNamed("acme").Backlog != nil, false)
+			c := r.State.ContractNamed("acme")
+			Equal(t, "missing revisions", c.MissingRevisionCount(),
+				r.State.HighestRevisionNumber(c)-uint64(len(x.arrivals)))
 		})
 	}
 }
@@ -106,7 +219,7 @@ func TestOvertakenRevisions(t *testing.T) {
 func TestOvertakenRenewalConflicts(t *testing.T) {
 	for name, overtake := range map[string]func(*Replica){
 		"too many revisions": func(r *Replica) {
-			const maxBacklog = 16
+			const maxBacklog = 32
 			for i := range uint64(maxBacklog + 1) {
 				r.Must(Term{Revision: 3 + i, Start: 0, Expiry: 10}.Body(r.T))
 			}

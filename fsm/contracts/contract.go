@@ -66,12 +66,13 @@ type Contract struct {
 	// HighestReplaced is set if a pending renewal has replaced a revision with a higher number. It identifies that
 	// revision, so that it can't be loaded again.
 	HighestReplaced signedRevision
-	// Backlog is set while a revision number is missing, for example if 4 has arrived but 3 has not (rule C3).
+	// Backlog has the recent revisions, in case a lower one arrives late (rule C3) or the clock is set back (rule D5).
 	Backlog *fsmpb.Backlog
 	// ReducedAfterLease maps each product whose quantity a revision has reduced to the id of the last lease that was
 	// granted before the reduction (rule C4).
 	ReducedAfterLease base.Quantities
-	// Former is the last revision with an earlier start, or nil. A clock setback may bring it back (rule D5).
+	// Former is the last revision with an earlier start, or nil. Reports use it, and so does a setback that can't
+	// replay the backlog (rule D5).
 	Former *fsmpb.ContractRecord
 	// Past is what the replaced revisions granted, or nil. FormerPools has the wall times at which pools stopped
 	// drawing on the contract. Only reports use them (rule C12).
@@ -130,17 +131,14 @@ func (c *Contract) StartMs() int64 { return c.Doc.Start.UnixMilli() }
 // EndsMs returns the deadline at which the state closes the contract, and ends its leases (rule C5). Any pending
 // revision that follows without a gap postpones that, even a refund. Term says how long the customer can rely on it.
 func (c *Contract) EndsMs() int64 {
-	end := c.Doc.Ends()
-	if c.continuesAfter(end) {
-		return c.Next.EndsMs()
+	for c.isContinued() {
+		c = c.Next
 	}
-	return end.UnixMilli()
+	return c.Doc.Ends().UnixMilli()
 }
 
-// continuesAfter reports whether a pending revision starts at or before end.
-func (c *Contract) continuesAfter(end time.Time) bool {
-	return c.Next != nil && c.Next.StartMs() <= end.UnixMilli()
-}
+// isContinued reports whether a pending revision follows without a gap, by starting before the grace period is over.
+func (c *Contract) isContinued() bool { return c.Next != nil && c.Next.StartMs() <= c.Doc.Ends().UnixMilli() }
 
 // HasEnded reports whether expiry and grace have passed, even if no Expire command has applied that yet (rule C5).
 func (c *Contract) HasEnded(now base.Clock) bool { return c.Ended || now.WallMs >= c.EndsMs() }
@@ -185,7 +183,7 @@ func (s *State) UnendedContract(key string) (*Contract, *fsmpb.Refusal) {
 	case !ok:
 		return nil, refusals.New(refusals.ContractNotFound, "contract", key)
 	case c.HasEnded(s.Now):
-		return nil, c.EndedRefusal()
+		return nil, s.DateRefusal(c, s.GroupOf(key).Timeline(allAreas))
 	}
 	return c, nil
 }
@@ -193,10 +191,32 @@ func (s *State) UnendedContract(key string) (*Contract, *fsmpb.Refusal) {
 // StartedContract is like UnendedContract, but also refuses a contract that has not started.
 func (s *State) StartedContract(key string) (*Contract, *fsmpb.Refusal) {
 	c, refusal := s.UnendedContract(key)
-	if refusal == nil && s.Now.Wall().Before(c.Doc.Start) {
-		return nil, refusals.New(refusals.ContractPending, "contract", key, "start", c.Doc.Start.Format(time.RFC3339))
+	if refusal == nil && s.Now.WallMs < c.StartMs() {
+		return nil, s.DateRefusal(c, s.GroupOf(key).Timeline(allAreas))
 	}
 	return c, refusal
+}
+
+// DateRefusal refuses a request because its contract has ended, or has not started (rule C5). timeline has the periods
+// that would serve the request, and the refusal says when the next one starts.
+func (t *Tables) DateRefusal(c *Contract, timeline Timeline) *fsmpb.Refusal {
+	next, startMs := c, c.StartMs()
+	later := timeline.Without(func(p Period) bool { return p.FromMs <= t.Now.WallMs })
+	namesStart := len(later) > 0 && t.HasRule(rules.DenialsNameTheNextStart)
+	if namesStart {
+		first := slices.MinFunc(later, func(a, b Period) int { return cmp.Compare(a.FromMs, b.FromMs) })
+		next, startMs = first.Revision, first.FromMs
+	}
+
+	start := time.UnixMilli(startMs).UTC().Format(time.RFC3339)
+	if !c.HasEnded(t.Now) {
+		return refusals.New(refusals.ContractPending, "contract", next.Key(), "start", start)
+	}
+	refusal := c.EndedRefusal()
+	if namesStart {
+		refusal.Facts = append(refusal.Facts, refusals.New("", "start", start).Facts...)
+	}
+	return refusal
 }
 
 // EndedRefusal returns the refusal that says when the contract ended.

@@ -168,6 +168,9 @@ func (c *Contract) RevisionAt(ms int64) *Contract {
 
 // CanWaitForStart reports whether next starts in the future, and present or a pending revision applies before then.
 func (t *Tables) CanWaitForStart(present, next *Contract, now base.Clock) bool {
+	if next.StartMs() < present.AtStart().StartMs() && t.HasRule(rules.RenewalsOutlastDisorder) {
+		return false
+	}
 	followsRenewal := present.Next != nil && present.Next.StartMs() < next.StartMs()
 	return now.WallMs < next.StartMs() &&
 		(!present.HasEnded(now) || followsRenewal && t.HasRule(rules.RenewalsKeepTheirPlace))
@@ -195,6 +198,11 @@ func (t *Tables) Schedule(present, next *Contract, now base.Clock) (inForce *Con
 	if present == nil {
 		return store.Edit(next), false
 	}
+	if renewal := present.AtStart(); t.precedesRenewal(present, next, now) {
+		renewals := append([]*Contract{next, renewal.AsSigned()}, renewal.PendingRevisions()...)
+		return linkRevisions(renewals), false
+	}
+
 	nextWaits = t.CanWaitForStart(present, next, now)
 	var earlier, later []*Contract // the revisions that stay before and after next; all others are dropped
 	if nextWaits {
@@ -213,6 +221,16 @@ func (t *Tables) Schedule(present, next *Contract, now base.Clock) (inForce *Con
 		}
 	}
 	return linkRevisions(slices.Concat(earlier, []*Contract{next}, later)), nextWaits
+}
+
+// precedesRenewal reports whether next is for the period before present, a renewal that has yet to start. The revision
+// that next amends is missing or has ended, so only a next that has itself ended counts as a refund. A first revision
+// renews nothing, so next corrects its dates.
+func (t *Tables) precedesRenewal(present, next *Contract, now base.Clock) bool {
+	renewal := present.AtStart()
+	isRenewal := present.Doc.Revision > 1 && renewal.isPurchased() && !t.SignerRevoked(renewal)
+	return t.HasRule(rules.RenewalsOutlastDisorder) && isRenewal && !next.HasEnded(now) &&
+		max(now.WallMs, next.StartMs()) < renewal.StartMs() && next.Doc.Expiry.Before(renewal.Doc.Expiry)
 }
 
 // renewalSurvives reports whether a renewal goes on waiting when next takes over from predecessor. For example, next

@@ -83,7 +83,7 @@ func Dates(list ...*Contract) (times []int64) {
 func (c *Contract) TermWhile(renews func(revision *Contract) bool) (last Period) {
 	for p := range c.periods {
 		amends := p.FromMs <= c.StartMs()
-		if !amends && (p.FromMs > last.UntilMs || !renews(p.Revision)) {
+		if !amends && (!last.Revision.isContinued() || !renews(p.Revision)) {
 			break
 		}
 		last = p
@@ -129,21 +129,26 @@ func (c *Contract) lineOf(product string) string { return cmp.Or(c.Doc.Terms[pro
 func SeatTimeline(product string, list ...*Contract) (timeline Timeline) {
 	for _, c := range list {
 		for p := range c.periods {
-			doc, line := p.Revision.Doc, p.Revision.lineOf(product)
-			granted := doc.Products[line]
-			p.N, p.Overdraft = granted.Quantity, granted.Overdraft
-			timeline = timeline.with(p)
-			for _, x := range doc.Extra {
-				if x.Product == line {
-					timeline = timeline.with(Period{
-						Revision: p.Revision, N: x.Quantity, Extra: true,
-						FromMs: max(p.FromMs, x.Start.UnixMilli()), UntilMs: min(p.UntilMs, x.Expiry.UnixMilli()),
-					})
-				}
-			}
+			timeline = timeline.withLine(p, p.Revision.lineOf(product))
 		}
 	}
 	return timeline
+}
+
+// withLine adds what the revision of p grants of a line during p, including its extra seats.
+func (t Timeline) withLine(p Period, line string) Timeline {
+	granted := p.Revision.Doc.Products[line]
+	p.N, p.Overdraft = granted.Quantity, granted.Overdraft
+	t = t.with(p)
+	for _, x := range p.Revision.Doc.Extra {
+		if x.Product == line {
+			t = t.with(Period{
+				Revision: p.Revision, N: x.Quantity, Extra: true,
+				FromMs: max(p.FromMs, x.Start.UnixMilli()), UntilMs: min(p.UntilMs, x.Expiry.UnixMilli()),
+			})
+		}
+	}
+	return t
 }
 
 // allAreas stands for the sum of all areas.
@@ -273,13 +278,11 @@ func (c *Contract) ReductionTimes() (times []int64) {
 }
 
 // LimitAt returns how many seats of a product the contract will allow at wall time ms, including the overdraft and
-// extra seats. limited is false if the product is limited only by the units that it uses.
+// extra seats, if it is valid then. limited is false if the product is limited only by the units that it uses.
 func (c *Contract) LimitAt(product string, ms int64) (limit uint64, limited bool) {
 	revision := c.RevisionAt(ms)
-	line := revision.Doc.Products[product]
-	extra := revision.Doc.ExtraAt(time.UnixMilli(ms))[product]
-	limit = line.Quantity + line.Overdraft + extra
-	return limit, limit > 0 || !revision.pricesInUnits(product)
+	n, overdraft := Timeline(nil).withLine(Period{Revision: revision, FromMs: ms, UntilMs: ms + 1}, product).At(ms)
+	return n + overdraft, n+overdraft > 0 || !revision.pricesInUnits(product)
 }
 
 // HasSaleOf reports whether only a part of a product was sold, with a fixed pool that has been deleted (rule M5).

@@ -13,7 +13,7 @@ func (t *Tables) TermOf(c *Contract) Period {
 	if t.HasRule(rules.EndsFollowTheTimeline) {
 		return c.Term()
 	}
-	for c.continuesAfter(c.Doc.Ends()) {
+	for c.isContinued() {
 		c = c.Next
 	}
 	return Period{Revision: c, FromMs: c.StartMs(), UntilMs: c.EndsMs()}

@@ -253,8 +253,7 @@ func (t *Tables) BindingAndChainUntil(
 		return "", nil
 	}
 	// A binding ends with its revision, so go on to future ones that follow without a gap and are bound here too.
-	for c.Binding != "" && c.Doc.Ends().UnixMilli() < untilMs &&
-		c.continuesAfter(c.Doc.Ends()) && t.ProofChain(c.Next) != nil {
+	for c.Binding != "" && c.Doc.Ends().UnixMilli() < untilMs && c.isContinued() && t.ProofChain(c.Next) != nil {
 		c = c.Next
 	}
 	documents = t.ProofChain(c)

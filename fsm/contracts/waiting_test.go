@@ -27,7 +27,18 @@ func (n *naiveTerms) load(x Term, day int) (dropped []uint64) {
 		ends = w.Expiry
 	}
 	followsRenewal := len(old) > 1 && old[1].Start < x.Start
-	waits, before := x.Start > day && (day < ends || followsRenewal), old[0]
+	first := 0 // an amendment waits behind a revision that has yet to start
+	if len(old) > 1 && old[1].Start == old[0].Start {
+		first = 1
+	}
+	if w := old[first]; old[0].Revision > 1 && max(day, x.Start) < w.Start && day < x.Expiry && x.Expiry < w.Expiry {
+		*n = append(naiveTerms{x}, old[first:]...)
+		if first == 1 && x.Expiry <= old[0].Start {
+			dropped = append(dropped, old[0].Revision)
+		}
+		return dropped
+	}
+	waits, before := x.Start > day && x.Start >= old[0].Start && (day < ends || followsRenewal), old[0]
 	kept := naiveTerms{x}
 	if waits {
 		kept = naiveTerms{old[0], x}

@@ -5760,10 +5760,10 @@ func (x *SeatStep) GetLimit() uint64 {
 	return 0
 }
 
-// Backlog holds what a contract needs to accept a revision that a higher one has overtaken (rule C3).
+// Backlog holds a contract's recent revisions, in case a lower one arrives late (rule C3) or the clock is set back.
 type Backlog struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The highest revision before the first number was skipped. No revision up to this one is accepted.
+	// The highest revision before the backlog began. No revision up to this one is accepted.
 	Floor uint64 `protobuf:"varint,1,opt,name=floor,proto3" json:"floor,omitempty"`
 	// The revision that was in force at the floor, and those that were pending behind it.
 	Base []*LoadedRevision `protobuf:"bytes,2,rep,name=base,proto3" json:"base,omitempty"`

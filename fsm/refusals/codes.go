@@ -71,8 +71,8 @@ var (
 		"Contract {contract} does not start until {start}.",
 		"Try again once the contract has started.")
 	ContractEnded = newDenial("contract_ended", 409, NotAnyMore|Bursts,
-		"Contract {contract} expired on {end}, including any grace period.",
-		"Ask the vendor to renew the contract.")
+		"Contract {contract} expired on {end}, including any grace period.[start? Its next period starts on {start}.]",
+		"[start?Try again then, or ask the vendor to cover the time until then|Ask the vendor to renew the contract].")
 	ContractElsewhere = newCode("contract_elsewhere", 409,
 		"Contract {contract} was issued for a different cluster, whose key is {key}.",
 		"Ask the vendor to issue the contract for this cluster's key, which `licet cluster keys` shows.")
@@ -216,8 +216,10 @@ var (
 		"Check the product's name, or ask an operator for a pool that includes it. "+
 			"`licet pool list` shows the pools.")
 	ProductAmbiguous = newDenial("product_ambiguous", 409, Bursts,
-		"More than one vendor has a product named {product}: {vendors}.",
-		"Name the vendor (`--vendor`) or the pool.")
+		"More than one [customers?customer has {product}, and the request doesn't say whose seat is meant|"+
+			"vendor has a product named {product}: {vendors}].",
+		"[customers?Name the customer's pool (`--pool`), which `licet customer show` lists, or use their license key|"+
+			"Name the vendor (`--vendor`) or the pool].")
 	ProductNotGranted = newDenial("product_not_granted", 409, NotAnyMore|Bursts,
 		"Contract {contract} does not include product {product}.",
 		"`licet contract show` lists its products. Ask the vendor to add the product if you need it.")

@@ -386,6 +386,15 @@ const (
 	HoldersLearnOfEachEnd Change = Revision9
 	// ContractsRememberTheirPast records what a contract's replaced revisions granted, and its former pools (C12).
 	ContractsRememberTheirPast Change = Revision9
+	// RenewalsOutlastDisorder keeps a renewal that has yet to start when a revision for the period before it arrives
+	// (C3), and schedules a contract's recent revisions again when the clock is set back (D5).
+	RenewalsOutlastDisorder Change = Revision9
+	// DenialsNameTheNextStart says when a paid period begins, if a request is denied before it (C5).
+	DenialsNameTheNextStart Change = Revision9
+	// ReductionsSpendNoMoves lets the borrowed seats in excess of a reduced contract be revoked without a move (C8).
+	ReductionsSpendNoMoves Change = Revision9
+	// ChoicesStayWithOneCustomer keeps licet from choosing among the pools of several hosted customers (K8, Q7).
+	ChoicesStayWithOneCustomer Change = Revision9
 	// ExcludedHoldersCountOnce lists a person once among those whom a change of a pool would exclude (R6).
 	ExcludedHoldersCountOnce Change = Revision9
 	// ForgettingRenamesRules erases the names of the reservations and limits that are named after a person (R4).

@@ -119,11 +119,10 @@ func (c *Claim) checkPool() (refusal *fsmpb.Refusal) {
 }
 
 func (c *Claim) checkContract() *fsmpb.Refusal {
-	if c.contract.HasEnded(c.tables.Now) {
-		return c.contract.EndedRefusal()
-	}
-	if start := c.contract.Doc.Start; c.tables.Now.Wall().Before(start) {
-		return refusals.New(refusals.ContractPending, "contract", c.contract.Key(), "start", start.Format(time.RFC3339))
+	if t := c.tables; c.contract.HasEnded(t.Now) || t.Now.WallMs < c.contract.StartMs() {
+		afterPool := func(p contracts.Period) bool { return c.pool.ValidUntilMs != 0 && p.FromMs >= c.pool.ValidUntilMs }
+		timeline := contracts.SeatTimeline(c.Ask.Product, t.ContractsOfPool(c.pool)...)
+		return t.DateRefusal(c.contract, timeline.Without(afterPool))
 	}
 	return c.tables.CustomerRefusal(c.pool.Contract)
 }

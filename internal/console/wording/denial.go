@@ -152,6 +152,9 @@ func RewordDetail(req *web.Request, denial Denial) string {
 	// A contract's dates are shown as calendar days, and other times in the user's time zone.
 	switch {
 	case denial.Code == apiv1.CodeContractEnded:
+		if start, renewed := denial.Facts["start"]; renewed {
+			detail = strings.ReplaceAll(detail, start.String(), ui.FormatTimestamps(start.String(), humanize.FirstDay))
+		}
 		return ui.FormatTimestamps(detail, humanize.LastDay)
 	case strings.HasPrefix(string(denial.Code), "contract_"), denial.Code == apiv1.CodeReleaseNotCovered:
 		return ui.FormatTimestamps(detail, humanize.FirstDay)
