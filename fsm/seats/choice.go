@@ -74,10 +74,16 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 	ask.Choice = nil
 	best := poolRating{merit: unrated}
 	token := s.TokenWithLimits(actor)
-	var vendors []string // the vendors of the pools that the person can use
+	var vendors []string   // the vendors of the pools that the person can use
+	var customers []string // the hosted customers to whom the person may belong, even if their license has ended
 	for _, p := range pools {
 		ask.Pool = p.Name
-		rating := s.decideCheckout(Request{Ask: ask, token: token}).rating()
+		d := s.decideCheckout(Request{Ask: ask, token: token})
+		owner := s.hostedOwner(p)
+		if owner != "" && len(pools) > 1 && d.checkRestriction().GetCode() != string(refusals.UserBarred) {
+			lists.AddOnce(&customers, owner)
+		}
+		rating := d.rating()
 		if rating.isBetterThan(best) {
 			best = rating
 		}
@@ -89,8 +95,20 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 		names := strings.Join(lists.SortedSet(vendors), ", ")
 		return nil, nil, refusals.New(refusals.ProductAmbiguous, "product", ask.Product, "vendors", names)
 	}
+	ownPoolServes := best.merit >= hasFreeSeats && s.hostedOwner(best.pool) == ""
+	if n := uint64(len(customers)); n > 1 && !ownPoolServes {
+		return nil, nil, refusals.New(refusals.ProductAmbiguous, "product", ask.Product, "customers", n)
+	}
 	ask.Pool = best.pool.Name
 	return ask, pools, nil
+}
+
+// hostedOwner returns the hosted customer whose pool licet must not choose in place of another customer's, or "".
+func (t *Tables) hostedOwner(p *Pool) string {
+	if !t.HostsCustomers() || !t.HasRule(rules.ChoicesStayWithOneCustomer) {
+		return ""
+	}
+	return t.CompanyOf(t.CustomerOf(p.Contract))
 }
 
 func checkPoolOrChoice(ask *fsmpb.Checkout) error {
@@ -273,6 +291,9 @@ func (d *Decision) rating() poolRating {
 		rating.merit = tryLater
 	case code.Is(refusals.NotAnyMore):
 		rating.merit = poolGone
+		if refusals.Fact(refusal, "start") != nil {
+			rating.tieBreaker = 1 // the pool has a later period
+		}
 	case code.Is(refusals.NotForYou):
 		rating.merit = personExcluded
 	case code.Is(refusals.NotYet), refusals.Fact(refusal, "field").GetText() == "move_from":
@@ -371,11 +392,14 @@ func (s *State) switchToOpenHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool)
 	return s.makeOffer(pools[i], s.withdrawOffer(from, ticket), placement{}), pools[i]
 }
 
-// waitInAllPools lets a new ticket wait in all pools of a choice. The ticket keeps to the vendor of its first pool,
-// even if another vendor later sells a product of the same name.
+// waitInAllPools lets a new ticket wait in all pools of a choice. The ticket keeps to the vendor and any hosted
+// customer of its first pool, even if another later has a product of the same name.
 func (s *State) waitInAllPools(ticket *Ticket, c *fsmpb.Choice) *Ticket {
-	vendor := contracts.VendorOf(s.PoolByID(ticket.PoolID).Contract)
-	scope := &fsmpb.Choice{Pools: c.Pools, Site: c.Site, Customer: c.Customer, Vendor: &vendor}
+	first := s.PoolByID(ticket.PoolID)
+	vendor := contracts.VendorOf(first.Contract)
+	scope := &fsmpb.Choice{
+		Pools: c.Pools, Site: c.Site, Customer: cmp.Or(c.Customer, s.hostedOwner(first)), Vendor: &vendor,
+	}
 	for _, id := range c.VendorKeys {
 		// One of the vendor's keys is enough to remember that the program needs a proof.
 		if owner, known := s.VendorOfKey(id); known && owner == vendor {

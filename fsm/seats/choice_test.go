@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -28,6 +29,38 @@ func TestMaxChoices(t *testing.T) {
 		fmt.Sprintf("p%03d", seats.MaxChoices-1))
 	x, _ := r.State.TicketTable.Get(r.Must(ChoiceCheckout("", 1)).GetTicket().GetTicket().GetId())
 	Equal(t, "queues", len(x.PoolIDs()), seats.MaxChoices)
+}
+
+// K8: a request that names no pool gets no hosted customer's seat in place of another's.
+func TestChoiceAmongCustomers(t *testing.T) {
+	request := func(pools ...string) *fsmpb.Body {
+		body := SeatOrTicket("", "ann")
+		body.GetCheckout().Choice = &fsmpb.Choice{Pools: pools}
+		return body
+	}
+	poolOf := func(o *fsmpb.Outcome) string { return o.GetLease().GetLease().GetPool() }
+	r := CustomersReplica(t, "x", "y", "plain")
+	Equal(t, "the company's own pool", poolOf(r.Must(request())), "plain")
+	r.MustFail(refusals.ProductAmbiguous, request("x", "y"))
+
+	ended := NewContract("y", 2, nil)
+	ended.Customer, ended.Start, ended.Expiry = "y", Epoch.AddDate(0, 0, -1), Epoch
+	ended.Products = r.State.ContractNamed("y").Doc.Products
+	r.Must(ContractBody(MustSign(t, ended, VendorKey)))
+	r.MustFail(refusals.ProductAmbiguous, request("x", "y"))
+	r.SetRules(rules.Revision8)
+	Equal(t, "the pool by earlier rules", poolOf(r.Must(request("x", "y"))), "x")
+
+	r = CustomersReplica(t, "x", "y")
+	other := SeatPool("y", 1, &fsmpb.PoolProduct{Name: "f"})
+	other.Contract, other.Restriction = "y", &fsmpb.Restriction{ExcludeUsers: []string{"ann"}}
+	r.Must(PoolBody(other, false))
+	r.Must(SeatOrTicket("x", "bob"))
+	ticket := r.Must(request()).GetTicket().GetTicket().GetId()
+	other.Restriction = nil
+	r.Must(PoolBody(other, false))
+	waiting, _ := r.State.TicketTable.Get(ticket)
+	Equal(t, "a ticket stays with its customer", waiting.IsWaiting() && len(waiting.PoolIDs()) == 1, true)
 }
 
 // Q6: with more different counts than one search tries, no seat stays idle that a ticket could use.

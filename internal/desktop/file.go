@@ -2,6 +2,7 @@ package desktop
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -130,8 +131,10 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 func (e Entry) hasExpired() bool { return time.Now().After(e.Lease.Ends) }
 
 // RespondToRequestFile borrows what a request file asks for, and returns the response file. Repeating it takes no
-// second seat.
-func RespondToRequestFile(ctx context.Context, c *client.Client, file []byte) (apiv1.Lease, []byte, error) {
+// second seat. pool, unless it is empty, replaces the request's own.
+func RespondToRequestFile(
+	ctx context.Context, c *client.Client, file []byte, pool string,
+) (apiv1.Lease, []byte, error) {
 	var request requestFile
 	if err := decodeFile(requestFormat, file, &request); err != nil {
 		return apiv1.Lease{}, nil, err
@@ -140,6 +143,7 @@ func RespondToRequestFile(ctx context.Context, c *client.Client, file []byte) (a
 		return apiv1.Lease{}, nil, badFile(fileKinds[requestFormat].howToReplace,
 			"The request file doesn't ask to borrow a seat for a specific computer.")
 	}
+	request.Checkout.Pool = cmp.Or(pool, request.Checkout.Pool)
 	keys, err := c.Keys(ctx)
 	if err != nil {
 		return apiv1.Lease{}, nil, err

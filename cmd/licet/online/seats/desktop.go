@@ -331,7 +331,7 @@ func writeRequest(s *command.Session, r desktop.Request) error {
 // sendRequest runs on the connected computer. It borrows the seat for a request file, and writes the response
 // file.
 func sendRequest(s *command.Session) error {
-	request, err := readTransferFile(s, "for", "out")
+	request, err := readTransferFile(s, "for", "out", "pool")
 	if err != nil {
 		return err
 	}
@@ -346,7 +346,7 @@ func sendRequest(s *command.Session) error {
 	if err := s.CheckWritable("out"); err != nil {
 		return err
 	}
-	lease, response, err := desktop.RespondToRequestFile(s.Ctx(), c, request)
+	lease, response, err := desktop.RespondToRequestFile(s.Ctx(), c, request, s.String("pool"))
 	if err != nil {
 		return adviseMove(explainFileError(err), "write the request again, with %s added to that command.")
 	}
