@@ -1881,6 +1881,8 @@ type MeterRecord struct {
 	// The borrowed seats that came back early, and the seconds that they had left together.
 	EarlyReturns    uint64 `protobuf:"varint,30,opt,name=early_returns,json=earlyReturns,proto3" json:"early_returns,omitempty"`
 	ReturnedSeconds uint64 `protobuf:"varint,31,opt,name=returned_seconds,json=returnedSeconds,proto3" json:"returned_seconds,omitempty"`
+	// Those early returns that were revoked in excess of a reduced contract, and spent no move (rule C8).
+	ExcessRevoked uint64 `protobuf:"varint,32,opt,name=excess_revoked,json=excessRevoked,proto3" json:"excess_revoked,omitempty"`
 	// The seats that were freed because their site was declared dark (rule S5).
 	FreedDark     uint64 `protobuf:"varint,70,opt,name=freed_dark,json=freedDark,proto3" json:"freed_dark,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -1990,6 +1992,13 @@ func (x *MeterRecord) GetEarlyReturns() uint64 {
 func (x *MeterRecord) GetReturnedSeconds() uint64 {
 	if x != nil {
 		return x.ReturnedSeconds
+	}
+	return 0
+}
+
+func (x *MeterRecord) GetExcessRevoked() uint64 {
+	if x != nil {
+		return x.ExcessRevoked
 	}
 	return 0
 }
@@ -2301,7 +2310,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\n" +
 	"high_water\x18\x04 \x01(\x04R\thighWater\x12\x12\n" +
 	"\x04open\x18\x05 \x01(\x04R\x04open\x120\n" +
-	"\adenials\x18\x06 \x03(\v2\x16.licet.fsm.v1.QuantityR\adenials\"\xda\x02\n" +
+	"\adenials\x18\x06 \x03(\v2\x16.licet.fsm.v1.QuantityR\adenials\"\x81\x03\n" +
 	"\vMeterRecord\x12\x1a\n" +
 	"\bcontract\x18\x01 \x01(\tR\bcontract\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x14\n" +
@@ -2314,7 +2323,8 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"counted_ms\x18\b \x01(\x03R\tcountedMs\x12\x12\n" +
 	"\x04area\x18\t \x01(\bR\x04area\x12#\n" +
 	"\rearly_returns\x18\x1e \x01(\x04R\fearlyReturns\x12)\n" +
-	"\x10returned_seconds\x18\x1f \x01(\x04R\x0freturnedSeconds\x12\x1d\n" +
+	"\x10returned_seconds\x18\x1f \x01(\x04R\x0freturnedSeconds\x12%\n" +
+	"\x0eexcess_revoked\x18  \x01(\x04R\rexcessRevoked\x12\x1d\n" +
 	"\n" +
 	"freed_dark\x18F \x01(\x04R\tfreedDark\"S\n" +
 	"\bPutShare\x12/\n" +

@@ -1777,6 +1777,13 @@ func (m *MeterRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i--
 		dAtA[i] = 0xb0
 	}
+	if m.ExcessRevoked != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ExcessRevoked))
+		i--
+		dAtA[i] = 0x2
+		i--
+		dAtA[i] = 0x80
+	}
 	if m.ReturnedSeconds != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.ReturnedSeconds))
 		i--
@@ -2754,6 +2761,9 @@ func (m *MeterRecord) SizeVT() (n int) {
 	}
 	if m.ReturnedSeconds != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.ReturnedSeconds))
+	}
+	if m.ExcessRevoked != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.ExcessRevoked))
 	}
 	if m.FreedDark != 0 {
 		n += 2 + protohelpers.SizeOfVarint(uint64(m.FreedDark))
@@ -7709,6 +7719,25 @@ func (m *MeterRecord) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.ReturnedSeconds |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 32:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ExcessRevoked", wireType)
+			}
+			m.ExcessRevoked = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.ExcessRevoked |= uint64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

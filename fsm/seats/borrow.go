@@ -330,11 +330,11 @@ func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
 	return slices.Max(lists.Map(charged, policyOf)) // a higher value is stricter
 }
 
-func (t *Tables) returnRefusal(l *Lease) *fsmpb.Refusal { return t.earlyEndRefusal(l, false) }
+func (t *Tables) returnRefusal(l *Lease) *fsmpb.Refusal { return t.earlyEndRefusal(l, CauseReturned) }
 
-// earlyEndRefusal refuses to return, revoke or move a running borrow unless all of its contracts allow that. wholePool
-// is true if its whole pool changes, which only a contract with unlimited early returns allows.
-func (t *Tables) earlyEndRefusal(l *Lease, wholePool bool) *fsmpb.Refusal {
+// earlyEndRefusal refuses to return, revoke or move a running borrow unless all of its contracts allow that. The cause
+// CausePoolEnded stands for any change of its whole pool, which only a contract with unlimited early returns allows.
+func (t *Tables) earlyEndRefusal(l *Lease, cause fsmpb.SeatCause) *fsmpb.Refusal {
 	if !t.isLiveBorrow(l) {
 		return nil
 	}
@@ -342,7 +342,9 @@ func (t *Tables) earlyEndRefusal(l *Lease, wholePool bool) *fsmpb.Refusal {
 	parts := p.CountedIn(l.Held.Charge, l.Held.Count)
 	for i, c := range t.countingContracts(p, l.Held.Charge) {
 		policy := c.ReturnPolicy(l.Product)
-		if policy == contracts.ReturnsFree {
+		excess := t.excessSeats(l, cause)[c.Key()]
+		seats := seatsIn(l.Held.Charge, parts[i].N) - excess
+		if policy == contracts.ReturnsFree || excess > 0 && seats == 0 {
 			continue
 		}
 		refuse := func(facts ...any) *fsmpb.Refusal {
@@ -356,17 +358,42 @@ func (t *Tables) earlyEndRefusal(l *Lease, wholePool bool) *fsmpb.Refusal {
 		var used uint64
 		for _, row := range t.metersBefore(&Meter{Contract: c.Key(), Product: l.Product}, afterAllMonths) {
 			if row.Month > base.MonthOf(t.Now.Wall())-earlyReturnMonths {
-				used += row.EarlyReturns
+				used += row.EarlyReturns - row.ExcessRevoked
 			}
 		}
-		if seats := seatsIn(l.Held.Charge, parts[i].N); used+seats > allowed {
+		if used+seats > allowed {
 			return refuse("moves", allowed, "used", used, "seats", seats)
 		}
-		if wholePool {
+		if cause == CausePoolEnded {
 			return refuse("moves", allowed) // the limit is for single borrows (rule C8)
 		}
 	}
 	return nil
+}
+
+// excessSeats returns, by contract, how many seats of a borrow can be revoked without a move, because a revision has
+// reduced the contract to less than is in use (rule C8). Nobody else gets those seats.
+func (t *Tables) excessSeats(l *Lease, cause fsmpb.SeatCause) map[string]uint64 {
+	if !l.Borrow || cause != CauseRevoked || !t.HasRule(rules.ReductionsSpendNoMoves) {
+		return nil
+	}
+
+	excess := map[string]uint64{}
+	for _, part := range t.PoolByID(l.PoolID).CountedIn(l.Held.Charge, l.Held.Count) {
+		c := t.ContractNamed(part.Name)
+		for _, line := range contractLinesOf(l.Product, l.Held.Charge, part.N) {
+			allowed, limited := c.LimitAt(line.Name, t.Now.WallMs)
+			if !limited || c.ReducedAfterLease.Get(line.Name) == 0 || !c.RequiresMachineLock(l.Product) {
+				continue
+			}
+			over := min(line.N, contracts.Excess(t.UseOfLine(part.Name, line.Name).Used, allowed))
+			if line.Name != l.Product {
+				over = seatsIn(l.Held.Charge, over) // from units to seats
+			}
+			excess[part.Name] = max(excess[part.Name], over)
+		}
+	}
+	return excess
 }
 
 // poolEndBorrowRefusal refuses to end a pool during a borrow that can't be returned early, and names the oldest.
@@ -375,7 +402,7 @@ func (t *Tables) poolEndBorrowRefusal(p *Pool, poolEndMs int64) *fsmpb.Refusal {
 		return nil
 	}
 	for _, l := range t.LeasesByAge(p) {
-		if refusal := t.earlyEndRefusal(l, true); refusal != nil && poolEndMs < l.EndsMs {
+		if refusal := t.earlyEndRefusal(l, CausePoolEnded); refusal != nil && poolEndMs < l.EndsMs {
 			return refusal
 		}
 	}

@@ -544,7 +544,7 @@ func (s *State) leaveDroppedContracts(old, next *Pool) *fsmpb.Refusal {
 		if occ.lease != nil {
 			// Moving a borrow counts as ending it early, because its token keeps working offline while somebody else
 			// gets its seats. The contract must allow that (rule C8).
-			if refusal := s.earlyEndRefusal(occ.lease, true); refusal != nil { // the whole pool changes
+			if refusal := s.earlyEndRefusal(occ.lease, CausePoolEnded); refusal != nil { // the whole pool changes
 				return refusal
 			}
 		}

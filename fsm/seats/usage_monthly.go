@@ -37,6 +37,7 @@ type Meter struct {
 	CountedMs             int64
 	EarlyReturns          uint64 // the borrowed seats that came back before their tokens expired
 	ReturnedSeconds       uint64 // the time that those had left
+	ExcessRevoked         uint64 // those of them that spent no move, because a reduction had left them in excess
 	FreedSiteDown         uint64 // the seats that were freed because their site was marked as down (rule S5)
 	store.Hashed
 }
@@ -47,6 +48,7 @@ func (m *Meter) Message(e *store.Encoder) (store.RecordKind, store.Message) {
 		Contract: m.Contract, Product: m.Product, Area: m.Area, Month: m.Month,
 		Peak: m.Peak, Open: m.Open, Overdraft: m.Overdraft, SeatMs: m.SeatMs, CountedMs: m.CountedMs,
 		EarlyReturns: m.EarlyReturns, ReturnedSeconds: m.ReturnedSeconds, FreedDark: m.FreedSiteDown,
+		ExcessRevoked: m.ExcessRevoked,
 	}
 	return store.KindMeter, &e.MeterRecord
 }
@@ -57,6 +59,7 @@ func MeterFromProto(r *fsmpb.MeterRecord) *Meter {
 		Contract: r.Contract, Product: r.Product, Area: r.Area, Month: r.Month,
 		Peak: r.Peak, Open: r.Open, Overdraft: r.Overdraft, SeatMs: r.SeatMs, CountedMs: r.CountedMs,
 		EarlyReturns: r.EarlyReturns, ReturnedSeconds: r.ReturnedSeconds, FreedSiteDown: r.FreedDark,
+		ExcessRevoked: r.ExcessRevoked,
 	}
 }
 
@@ -171,6 +174,7 @@ func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 			next.CountedMs = max(next.CountedMs, backupRow.CountedMs)
 			next.EarlyReturns = max(next.EarlyReturns, backupRow.EarlyReturns)
 			next.ReturnedSeconds = max(next.ReturnedSeconds, backupRow.ReturnedSeconds)
+			next.ExcessRevoked = max(next.ExcessRevoked, backupRow.ExcessRevoked)
 			next.FreedSiteDown = max(next.FreedSiteDown, backupRow.FreedSiteDown)
 		}
 		s.MeterTable.Set(&s.Checksum, next.Key(), next)
