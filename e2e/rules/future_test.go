@@ -37,7 +37,7 @@ func (l ledger) total(line string, at time.Time) (n int) {
 }
 
 // lacksFirstRevision reports whether a contract has several revisions, but not its first. Until that arrives, licet
-// takes an amendment of the first period for the cancellation of a renewal that came before it, and says so (C3).
+// has to guess whether a revision of the first period cancels a renewal that came before it (C3).
 func (l ledger) lacksFirstRevision() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Values(l)), func(list []*signed.Contract) bool {
 		return len(list) > 1 && list[0].Revision > 1
