@@ -197,49 +197,6 @@ func (s *service) checkoutResult(
 	return out, nil
 }
 
-func (s *service) explainCheckout(c *call) (any, error) {
-	c.query.Text("address", request.CheckAddress) // only validates; addSimulatedOrigin uses the value
-	checkout := readCheckout(c.form)
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	if err := s.preparePoolChoice(c, checkout); err != nil {
-		return nil, err
-	}
-	if c.principal.Scoped() {
-		c.scopeTarget = &fsm.ReadTarget{
-			Right:  roles.MayReadSeats,
-			Pool:   checkout.Pool,
-			Choice: checkout.Choice,
-			User:   names.Key(checkout.User),
-		}
-	}
-	v, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
-	spelling.NormaliseCheckout(v, checkout)
-	s.addSimulatedOrigin(c, v, checkout)
-	s.addMoveRights(c, checkout)
-	checkout.Holder = make([]byte, seats.HandleHashSize) // a dummy, which doesn't affect the decision
-	if checkout.Choice != nil {
-		return s.explainPoolChoice(c, v, checkout)
-	}
-	conditions, err := v.Explain(checkout, c.actor, s.nowMs())
-	if err != nil {
-		return nil, request.MalformedField("body", err.Error())
-	}
-	return s.explanationFor(c, checkout, conditions), nil
-}
-
-func (s *service) explanationFor(c *call, checkout *fsmpb.Checkout, conditions []seats.Condition) apiv1.Explanation {
-	out := convert.Explanation(conditions)
-	for i, x := range out.Conditions {
-		out.Conditions[i].Detail += s.describeOwnHosts(c, checkout.User, x.Code, x.Facts)
-	}
-	return out
-}
-
 // explainDenial adds what the node knows to the error of a denied checkout. The problem in err is changed in place.
 func (s *service) explainDenial(c *call, checkout *fsmpb.Checkout, err error) error {
 	p, ok := errors.AsType[*problems.Problem](err)
@@ -272,10 +229,7 @@ func (s *service) describeOwnHosts(c *call, user string, code apiv1.Code, facts 
 		return ""
 	}
 	v, pool := s.Node.View(), facts["pool"].String()
-	viewer := s.visibilityOf(c, v)
-	mayBeUser := viewer.callerName == "" || viewer.isCallerIn(pool, user)
-	mayList := viewer.seesOtherPeople && viewer.coversPool(pool)
-	if !mayBeUser && !mayList {
+	if !s.visibilityOf(c, v).mayLearnOfSeats(pool, user) {
 		return ""
 	}
 	hosts := v.HostsInLimit(pool, facts["name"].String(), names.Key(user))

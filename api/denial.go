@@ -31,11 +31,13 @@ func (s *service) listDenials(c *call) (any, error) {
 	out := apiv1.DenialList{Denials: []apiv1.Denial{}, Unavailable: !v.HasRule(rules.DenialsAreListed)}
 	type personKey struct{ customer, name, host string } // only a hosted customer's people have a customer
 	unservedPeople, lockedOutPeople := map[personKey]bool{}, map[personKey]bool{}
+	hasSeat := v.HolderFinder()
 	for _, denial := range v.RecentDenials(nowMs) {
 		if pool != "" && denial.Pool != pool || !viewer.seesDenial(denial) || !viewer.findsDenial(user, denial) {
 			continue
 		}
-		unserved := denialNeedsAttention(denial, nowMs)
+		isHolder := denial.ServedMs == 0 && hasSeat(denial)
+		unserved := !isHolder && denialNeedsAttention(denial, nowMs)
 		if unserved {
 			person := personKey{name: v.DomainIn(denial.Pool).Key(denial.Person()), host: denial.Machine}
 			if v.IsHosted(denial.Customer) {
@@ -51,7 +53,7 @@ func (s *service) listDenials(c *call) (any, error) {
 		}
 		out.Total++
 		if len(out.Denials) < limit {
-			out.Denials = append(out.Denials, viewer.convertDenial(denial))
+			out.Denials = append(out.Denials, viewer.convertDenial(denial, isHolder))
 		}
 	}
 	out.PeopleUnserved = uint64(len(unservedPeople))
@@ -101,7 +103,7 @@ func (v *visibility) findsDenial(user string, d *seats.Denial) bool {
 }
 
 // convertDenial converts a denial for the API. It leaves out the person if the caller may not see names.
-func (v *visibility) convertDenial(denial *seats.Denial) apiv1.Denial {
+func (v *visibility) convertDenial(denial *seats.Denial, hasSeat bool) apiv1.Denial {
 	out := apiv1.Denial{
 		Product: denial.Product,
 		Pool:    denial.Pool,
@@ -111,6 +113,7 @@ func (v *visibility) convertDenial(denial *seats.Denial) apiv1.Denial {
 		Last:    convert.Time(denial.LastMs),
 		Served:  convert.OptionalTime(denial.ServedMs),
 		Queued:  denial.Queued,
+		HasSeat: hasSeat,
 	}
 	if !v.seesDeniedUser(denial) {
 		return out

@@ -1694,6 +1694,10 @@ paths:
           in: query
           description: The IP address to check network rules against. Defaults to the caller's address (rule W1).
           schema: {type: string, minLength: 2, maxLength: 45}
+        - name: users_token
+          in: query
+          description: Checks the request against the client token of the user's last checkout on that host, instead of your own token. If the audit trail has no such checkout, the response has `denying_tokens`. It has no effect unless you may look up other people.
+          schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -2336,6 +2340,45 @@ paths:
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
         "501": {$ref: "#/components/responses/Unsupported"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/endings:
+    get:
+      operationId: listEndings
+      tags: [contracts]
+      summary: Lists what expires soon and whom that affects, the earliest first.
+      description: The list covers contracts and their extra seats and updates, pools, the licenses of monitored servers, and API tokens. It leaves out the pools, people and tokens that you may not list.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - name: days
+          in: query
+          description: How many days to look ahead.
+          schema: {type: integer, minimum: 1, maximum: 3650, default: 90}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: What expires.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/EndingList"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/contracts:
@@ -6017,6 +6060,43 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/pools/{pool}/limits:
+    get:
+      operationId: getLimitUse
+      tags: [pools]
+      summary: Returns how much of each of a pool's limits is in use (rule W3).
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [pool_not_found]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/PoolName"}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The use of the pool's limits.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PoolLimitUse"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/pools/{pool}:
     get:
       operationId: getPool
@@ -6532,7 +6612,7 @@ paths:
       operationId: listTickets
       tags: [queue]
       summary: Lists the tickets of a pool in queue order, including tickets that have an offer.
-      description: Pages are split by ticket number, so a ticket with a priority moves forward only within its own page.
+      description: Pages are split by ticket number, so that no ticket is missed while the queue moves. To get the order of the whole queue, sort the tickets of all pages by `position`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6543,6 +6623,48 @@ paths:
         "504": [index_timeout, timeout]
       parameters:
         - {$ref: "#/components/parameters/PoolName"}
+        - {$ref: "#/components/parameters/AfterTicket"}
+        - {$ref: "#/components/parameters/Limit"}
+        - name: front
+          in: query
+          description: Returns only the waiting tickets at the front of the queue, on one page, and ignores `after`.
+          schema: {type: boolean, default: false}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: A page of tickets.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/TicketList"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/tickets:
+    get:
+      operationId: listClusterTickets
+      tags: [queue]
+      summary: Lists the tickets of all pools, sorted by id.
+      description: A ticket that waits in several pools appears once, with its best position.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
         - {$ref: "#/components/parameters/AfterTicket"}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Consistency"}
@@ -6563,7 +6685,6 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NotFound"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
@@ -6747,7 +6868,7 @@ paths:
       operationId: leaveQueue
       tags: [queue]
       summary: Cancels a queued request, or declines its offer (rule Q2).
-      description: The request also succeeds if the ticket is already gone, and the response then has `already` set.
+      description: The request also succeeds if the ticket is already gone, and the response then has `already` set. A program that still waits with the ticket gets `ticket_gone` with the fact `cause` set to `cancelled`, and must not queue again (rule Q12).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6791,6 +6912,52 @@ paths:
         "415": {$ref: "#/components/responses/MediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/tickets/{ticket}/front:
+    post:
+      operationId: moveToFront
+      tags: [queue]
+      summary: Moves a waiting ticket to the front of the queue (rule Q11).
+      description: The ticket takes no seat that is in use or offered, and limits still apply to it. You must be allowed to manage every pool in which it waits. A ticket that already has an offer stays as it is.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [ticket_not_found]
+        "410": [ticket_gone]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "501": [unsupported]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/TicketID"}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The ticket.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Ticket"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/requests:
@@ -9289,6 +9456,17 @@ components:
           items: {$ref: "#/components/schemas/PoolAnswer"}
           description: If the request names no pool, the result for each pool, in the order in which licet tries them.
           x-go-type-skip-optional-pointer: true
+        ticket: {$ref: "#/components/schemas/Ticket"}
+        waits_for:
+          type: array
+          items: {$ref: "#/components/schemas/Condition"}
+          description: If the user already has a `ticket` for the product on that host, the conditions that keep it waiting. The other fields are about a further request, which would queue behind it.
+          x-go-type-skip-optional-pointer: true
+        denying_tokens:
+          type: array
+          items: {type: string}
+          description: "With `users_token`, if the user's token is unknown: the names of the client tokens with which they would be denied."
+          x-go-type-skip-optional-pointer: true
       example:
         granted: false
         conditions:
@@ -10018,6 +10196,59 @@ components:
         start: {type: string, format: date-time}
         expiry: {type: string, format: date-time}
         ends: {type: string, format: date-time}
+    EndingList:
+      type: object
+      additionalProperties: false
+      required: [endings]
+      properties:
+        endings:
+          type: array
+          items: {$ref: "#/components/schemas/Ending"}
+    Ending:
+      type: object
+      additionalProperties: false
+      description: Something that expires, or that will grant less.
+      required: [kind, name, expiry, ends]
+      properties:
+        kind:
+          type: string
+          enum: [contract, updates, pool, server, token]
+          x-go-type: string
+          description: "`contract`: a contract grants less, or nothing. `updates`: a contract stops covering new releases. `pool`: a pool reaches its `valid_until`. `server`: licenses of a monitored server expire. `token`: an API token expires."
+        name: {type: string, description: "The name of the contract, pool, server or token."}
+        customer: {type: string, description: The hosted customer to whom it belongs., x-go-type-skip-optional-pointer: true}
+        expiry: {type: string, format: date-time}
+        ends: {type: string, format: date-time, description: "When it takes effect, after any grace period."}
+        replaced: {type: boolean, description: "True if other contracts take over, so that nobody is affected.", x-go-type-skip-optional-pointer: true}
+        losses:
+          type: array
+          items: {$ref: "#/components/schemas/EndingLoss"}
+          x-go-type-skip-optional-pointer: true
+        pools:
+          type: array
+          items: {type: string}
+          description: The pools that are affected.
+          x-go-type-skip-optional-pointer: true
+        instances:
+          type: array
+          items: {type: string}
+          description: The instances that are affected.
+          x-go-type-skip-optional-pointer: true
+        named_users: {type: integer, format: uint64, minimum: 1, description: The active named users that those instances have in the affected areas., x-go-type-skip-optional-pointer: true}
+        users:
+          type: array
+          items: {type: string}
+          description: The users who have affected seats now, or the user of a token.
+          x-go-type-skip-optional-pointer: true
+    EndingLoss:
+      type: object
+      additionalProperties: false
+      description: What an ending does to one product or area. For `updates`, it has only the product.
+      properties:
+        product: {type: string, x-go-type-skip-optional-pointer: true}
+        area: {type: string, x-go-type-skip-optional-pointer: true}
+        from: {type: integer, format: uint64, minimum: 1, description: "The seats, units or named users until then.", x-go-type-skip-optional-pointer: true}
+        lost: {type: integer, format: uint64, minimum: 1, description: How many of them end., x-go-type-skip-optional-pointer: true}
     ContractList:
       type: object
       additionalProperties: false
@@ -11643,6 +11874,7 @@ components:
         times: {type: integer, format: uint64, minimum: 1, description: The number of denials from `first` to `last`.}
         served: {type: string, format: date-time, description: When the person got a seat of the product afterwards.}
         queued: {type: boolean, description: True if the person joined a queue afterwards., x-go-type-skip-optional-pointer: true}
+        has_seat: {type: boolean, description: "True if the person was denied a further seat, and still has one of the product on that host.", x-go-type-skip-optional-pointer: true}
     FoundPerson:
       type: object
       additionalProperties: false
@@ -12039,6 +12271,24 @@ components:
         units: {type: boolean, description: True if the numbers count units instead of seats (rule U2)., x-go-type-skip-optional-pointer: true}
         stops: {type: boolean, description: True if no seat would be free after the change.}
         why: {type: string, description: "The reason, with the same values as `limited_by` and `none_free`. Omitted if the reason is the pool's size or cap.", x-go-type-skip-optional-pointer: true}
+    PoolLimitUse:
+      type: object
+      additionalProperties: false
+      required: [limits]
+      properties:
+        limits:
+          type: object
+          additionalProperties: {$ref: "#/components/schemas/SeatLimitUse"}
+          description: The use of each limit, by its name.
+    SeatLimitUse:
+      type: object
+      additionalProperties: false
+      description: The use of a limit. If the limit has `each`, this is the use of its fullest user, host or group.
+      required: [used, full]
+      properties:
+        used: {type: integer, format: uint64, minimum: 0, description: The seats or units that are in use or offered.}
+        fullest: {type: string, description: "That user, host or group.", x-go-type-skip-optional-pointer: true}
+        full: {type: integer, format: uint64, minimum: 0, description: "The number of users, hosts or groups that have reached the limit."}
     PoolUse:
       type: object
       additionalProperties: false
@@ -12400,6 +12650,7 @@ components:
         id: {type: integer, format: uint64, minimum: 1}
         pool: {$ref: "#/components/schemas/Name"}
         head_start: {type: integer, format: uint32, minimum: 1, description: "The request's priority, in seconds. It is queued as if it had arrived this much earlier (rule Q8).", x-go-type-skip-optional-pointer: true}
+        moved_to_front: {type: boolean, description: "True if the ticket is waiting, and an administrator has moved it to the front (rule Q11).", x-go-type-skip-optional-pointer: true}
         any_pool: {type: boolean, description: "True if the request named no pool. The ticket then waits in every pool that could serve it, so `pool` can change until seats are offered (rule Q7).", x-go-type-skip-optional-pointer: true}
         product: {$ref: "#/components/schemas/Name"}
         user: {type: string}

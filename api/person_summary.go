@@ -242,6 +242,15 @@ func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition 
 	checkout.Client = cmp.Or(checkout.Client, unknownHost)
 	spelling.NormaliseCheckout(s.view, checkout)
 	s.setPredictedOrigin(checkout, pool, past)
+	if failure := s.tokenFailure(s.clientToken(past.actor), pool, s.Name); failure.Code != "" {
+		return failure
+	}
+	if ticket := s.view.OwnTicket(pool, checkout); ticket != nil {
+		if waitsFor := s.view.ExplainTicket(pool, ticket, s.nowMs()); len(waitsFor) > 0 {
+			return convert.Condition(waitsFor[0])
+		}
+	}
+
 	// For a product that the person has never requested, addPredictions makes up a request without a host. That request
 	// may use any project, whereas a real one keeps its own.
 	actor := cmp.Or(past.actor, s.call.actor)

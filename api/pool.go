@@ -97,6 +97,23 @@ func (s *service) encodePool(c *call, v *fsm.View, name string, spent []uint64) 
 	return &cachedPool{etag: etag(status.Revision), body: encodedBody{"application/json", text}}, err
 }
 
+func (s *service) getLimitUse(c *call) (any, error) {
+	v, pool, err := s.lookUpPool(c)
+	if err != nil {
+		return nil, err
+	}
+
+	out := apiv1.PoolLimitUse{Limits: map[string]apiv1.SeatLimitUse{}}
+	for _, limit := range pool.Limits {
+		use := v.UseOfLimit(pool, limit)
+		if limit.Each != seats.EachGroup && !hasRight(c.principal, roles.MayListSeats) {
+			use.Fullest = ""
+		}
+		out.Limits[limit.Name] = apiv1.SeatLimitUse{Used: use.Used, Fullest: use.Fullest, Full: use.Full}
+	}
+	return out, nil
+}
+
 // hidePeople removes what client tokens must not see, because such a token is installed on every desktop.
 func hidePeople(definition *apiv1.PoolDefinition) {
 	definition.Restriction = nil
@@ -387,26 +404,6 @@ func (s *service) viewForPoolChoice(c *call, vendor string) (*fsm.View, error) {
 		"The cluster can't choose a pool for you until the upgrade is finalised, a day after the last node was "+
 			"upgraded. Nothing was changed.").
 		WithNext("Until then, name the pool.")
-}
-
-// explainPoolChoice shows the response of each pool that licet would try.
-func (s *service) explainPoolChoice(c *call, v *fsm.View, checkout *fsmpb.Checkout) (any, error) {
-	list, refusal := v.ExplainChoice(checkout, c.actor, s.nowMs())
-	if refusal != nil {
-		return nil, problems.FromRefusal(refusal)
-	}
-	var out apiv1.Explanation
-	for _, pool := range list {
-		explanation := s.explanationFor(c, checkout, pool.Conditions)
-		answer := apiv1.PoolAnswer{Pool: pool.Pool, Granted: explanation.Granted, Conditions: explanation.Conditions}
-		out.Pools = append(out.Pools, answer)
-		if pool.Chosen {
-			out.Pool = pool.Pool
-			out.Granted = explanation.Granted
-			out.Conditions = explanation.Conditions
-		}
-	}
-	return out, nil
 }
 
 // previewLosses returns the seats that pools would lose through a new contract or pool definition. It includes only the

@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -12,6 +11,8 @@ import (
 	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // This file serves tickets. When seats become free, a ticket gets an offer, which its owner claims to get a lease.
@@ -19,18 +20,52 @@ import (
 func (s *service) listTickets(c *call) (any, error) {
 	after := c.query.AfterID()
 	limit := c.query.PageSize()
+	onlyFront := c.query.Bool("front")
 	v, pool, err := s.lookUpPool(c)
 	if err != nil {
 		return nil, err
 	}
+	if onlyFront {
+		return apiv1.TicketList{Tickets: convert.List(v.FrontOfQueue(pool, limit), convert.Ticket)}, nil
+	}
+
 	var page apiv1.TicketList
 	found := v.Tickets(pool.Name, after, limit+1)
-	page.Tickets, page.Next, err = buildPage(c.ctx, found, limit, convert.Ticket,
-		func(x apiv1.Ticket) uint64 { return x.ID })
-	// A ticket with a priority (HeadStart) counts as if it had been queued that many seconds earlier.
-	queuedAt := func(x apiv1.Ticket) time.Time { return x.Since.Add(-time.Duration(x.HeadStart) * time.Second) }
-	slices.SortStableFunc(page.Tickets, func(a, b apiv1.Ticket) int { return queuedAt(a).Compare(queuedAt(b)) })
+	page.Tickets, page.Next, err = buildPage(c.ctx, found, limit, convert.Ticket, ticketID)
+	noun.SortTickets(page.Tickets)
 	return page, err
+}
+
+func ticketID(x apiv1.Ticket) uint64 { return x.ID }
+
+func (s *service) listClusterTickets(c *call) (any, error) {
+	after := c.query.AfterID()
+	limit := c.query.PageSize()
+	v, err := s.readView(c)
+	if err != nil {
+		return nil, err
+	}
+
+	viewer := s.visibilityOf(c, v)
+	visible := func(x *seats.Ticket) bool { return viewer.coversPool(x.Ask.Pool) }
+	found := fetchMatching(c.ctx, after, limit, v.TicketsAfter, func(x *seats.Ticket) uint64 { return x.ID }, visible)
+	toAPI := func(x *seats.Ticket) apiv1.Ticket { return convert.Ticket(v.TicketStatus(x)) }
+	var page apiv1.TicketList
+	page.Tickets, page.Next, err = buildPage(c.ctx, found, limit, toAPI, ticketID)
+	return page, err
+}
+
+// moveToFront puts a waiting ticket ahead of all others (rule Q11).
+func (s *service) moveToFront(c *call) (any, error) {
+	id, err := parsePathID(c, "ticket")
+	if err != nil {
+		return nil, err
+	}
+	outcome, err := s.submit(c, &fsmpb.MoveToFront{Ticket: id})
+	if err != nil {
+		return nil, err
+	}
+	return convert.Ticket(outcome.GetTicket()), nil
 }
 
 // getTicket returns a ticket, or waits until it changes (rule Q3).

@@ -88,8 +88,9 @@ var access = map[string]string{
 	"getScimSchema": "osuai", "listScimGroups": "osuai", "listScimUsers": "osuai", "getScimUser": "osuai",
 	"createScimUser": "osui", "replaceScimUser": "osui", "changeScimUser": "osui", "deleteScimUser": "osui",
 	"listPools": "osua", "getPool": "osualc", "getUsage": "osua", "listProjects": "osua", "listTickets": "osua",
-	"listLeases": "osuhal",
-	"createPool": "osu", "moveSeats": "osu", "replacePool": "osu", "deletePool": "osu", "activatePool": "osu",
+	"listLeases": "osuhal", "listClusterTickets": "osua", "getLimitUse": "osua", "moveToFront": "osu",
+	"listEndings": "ouav",
+	"createPool":  "osu", "moveSeats": "osu", "replacePool": "osu", "deletePool": "osu", "activatePool": "osu",
 	"deactivatePool": "osu", "applyPools": "osu", "revokeLease": "osuh",
 	"checkout": "osuc", "explainCheckout": "osuhac", "renewLease": "osuc", "returnLease": "osuc",
 	"returnBorrow": "osuc", "confirmBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
@@ -108,7 +109,7 @@ var unscoped = []string{
 // filtered lists the operations that return only the items within the caller's scope.
 var filtered = []string{
 	"listInstances", "listPools", "listContracts", "listVendors", "listVendorKeys", "find", "getPerson", "listTokens",
-	"listDenials",
+	"listDenials", "listClusterTickets", "listEndings",
 }
 
 // proofs are the ways in which a caller can authenticate with a role.

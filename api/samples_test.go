@@ -115,7 +115,7 @@ var samples = map[string]request{
 	"getUsage":       {method: "GET", path: "/v1/pools/design/usage?product=cad&from=2026-06-01T10:00:00Z&to=2026-06-01T12:30:00Z"},
 	"listProjects":   {method: "GET", path: "/v1/pools/tokens/projects?after=a&limit=10"},
 	"convertProject": {method: "POST", path: "/v1/pools/tokens/projects/convert"},
-	"listTickets":    {method: "GET", path: "/v1/pools/design/tickets?after=0&limit=10"},
+	"listTickets":    {method: "GET", path: "/v1/pools/design/tickets?after=0&limit=10&front=false"},
 	"checkout": {
 		method: "POST", path: "/v1/checkouts",
 		body: `{"pool":"tokens","product":"cad","user":"eve@acme.example","client":"ws-5","count":1,"ttl":60,"groups":["staff"],"queue":true}`,
@@ -136,6 +136,11 @@ var samples = map[string]request{
 	"keepTicket":    {method: "POST", path: "/v1/tickets/2/keep"},
 	"claimOffer":    {method: "POST", path: "/v1/tickets/1/claim"},
 	"leaveQueue":    {method: "POST", path: "/v1/tickets/2/leave"},
+
+	"moveToFront":        {method: "POST", path: "/v1/tickets/2/front"},
+	"listClusterTickets": {method: "GET", path: "/v1/tickets?after=0&limit=10"},
+	"getLimitUse":        {method: "GET", path: "/v1/pools/design/limits"},
+	"listEndings":        {method: "GET", path: "/v1/endings?days=3650"},
 
 	// The timeout ends the stream.
 	"followEvents": {

@@ -20,8 +20,10 @@ import (
 // office is a fake cluster with one seat and a queue for one ticket. It expires leases by its own
 // clock, and remembers outcomes by request id. Its nodes run in a network.
 type office struct {
-	mu  sync.Mutex
-	ttl time.Duration
+	// cancelled says that somebody took a missing ticket out of the queue.
+	cancelled bool
+	mu        sync.Mutex
+	ttl       time.Duration
 	// lease is the id of the latest lease. ends is its end, or zero once it has ended.
 	lease uint64
 	ends  time.Time
@@ -118,7 +120,7 @@ func (o *office) answer(r *http.Request) step {
 	case verb == "design":
 		return created(apiv1.Pool{Definition: apiv1.PoolDefinition{Name: "design", TicketTTL: o.ticketTTL}})
 	case parts[2] == "tickets" && o.ahead < 0:
-		return problem(410, "ticket_gone")
+		return o.ticketGone()
 	case verb == "keep":
 		o.kept = append(o.kept, time.Now())
 		return created(o.shown(""))
@@ -126,6 +128,14 @@ func (o *office) answer(r *http.Request) step {
 		return o.poll(r)
 	}
 	return problem(404, "route_not_found")
+}
+
+func (o *office) ticketGone() step {
+	if o.cancelled {
+		return answer(410, "application/problem+json",
+			`{"code":"ticket_gone","detail":"D","facts":{"cause":"cancelled"}}`)
+	}
+	return problem(410, "ticket_gone")
 }
 
 // poll is a long poll. It answers when the ticket has changed or the wait is over.
@@ -142,7 +152,7 @@ func (o *office) poll(r *http.Request) step {
 			}
 		}
 		o.mu.Lock()
-		answer := problem(410, "ticket_gone")
+		answer := o.ticketGone()
 		if o.ahead >= 0 {
 			answer = created(o.shown(""))
 		}

@@ -48,6 +48,9 @@ func (c *Client) BlockPersonFrom(
 // FromAddress makes Explain evaluate the request as if it came from this IP address (rule W1).
 func FromAddress(ip string) ReadOption { return func(q url.Values) { q.Set("address", ip) } }
 
+// WithUsersToken makes Explain check the client token that the request's user used last, instead of the caller's.
+func WithUsersToken() ReadOption { return func(q url.Values) { q.Set("users_token", "true") } }
+
 // Find searches for people, hosts, pools and products by part of their name. The results include
 // only what the caller's role may read.
 func (c *Client) Find(ctx context.Context, part string, options ...ReadOption) (*Answer[apiv1.Found], error) {

@@ -59,6 +59,7 @@ const (
 	routeGetBackup            route = "GET /v1/backup"
 	routeRestoreBackup        route = "POST /v1/restore"
 	routeListContracts        route = "GET /v1/contracts"
+	routeListEndings          route = "GET /v1/endings"
 	routePutContract          route = "POST /v1/contracts"
 	routeGetContract          route = "GET /v1/contracts/{id}"
 	routeGetContractUsage     route = "GET /v1/contracts/{id}/usage"
@@ -130,6 +131,7 @@ const (
 	routeListPools            route = "GET /v1/pools"
 	routeCreatePool           route = "POST /v1/pools"
 	routeGetPool              route = "GET /v1/pools/{pool}"
+	routeGetLimitUse          route = "GET /v1/pools/{pool}/limits"
 	routeReplacePool          route = "PUT /v1/pools/{pool}"
 	routeDeletePool           route = "DELETE /v1/pools/{pool}"
 	routeActivatePool         route = "POST /v1/pools/{pool}/activate"
@@ -141,10 +143,12 @@ const (
 	routeConvertProject       route = "POST /v1/pools/{pool}/projects/convert"
 	routeLeaveMyTicket        route = "DELETE /v1/me/tickets/{ticket}"
 	routeListTickets          route = "GET /v1/pools/{pool}/tickets"
+	routeListClusterTickets   route = "GET /v1/tickets"
 	routeGetTicket            route = "GET /v1/tickets/{ticket}"
 	routeKeepTicket           route = "POST /v1/tickets/{ticket}/keep"
 	routeClaimOffer           route = "POST /v1/tickets/{ticket}/claim"
 	routeLeaveQueue           route = "POST /v1/tickets/{ticket}/leave"
+	routeMoveToFront          route = "POST /v1/tickets/{ticket}/front"
 	routeListRequests         route = "GET /v1/requests"
 	routeOpenRequest          route = "POST /v1/requests"
 	routeGetRequest           route = "GET /v1/requests/{request}"
@@ -322,6 +326,11 @@ func (c *Client) AllContracts(ctx context.Context, options ...ReadOption) iter.S
 	}
 	split := func(l *apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next }
 	return paginate("", fetch, split, cmp.Compare)
+}
+
+// Endings lists what expires within some days, and whom that affects. 0 means 90 days.
+func (c *Client) Endings(ctx context.Context, days int, options ...ReadOption) (*Answer[apiv1.EndingList], error) {
+	return call[apiv1.EndingList](ctx, c, routeListEndings.read(options).set("days", days))
 }
 
 // PutContract imports a signed contract or its next revision (rules C2, C3).
@@ -656,6 +665,11 @@ func (c *Client) Pool(ctx context.Context, pool string, options ...ReadOption) (
 	return call[apiv1.Pool](ctx, c, routeGetPool.read(options, pool))
 }
 
+// PoolLimitUse returns how much of each of a pool's limits is in use (rule W3).
+func (c *Client) PoolLimitUse(ctx context.Context, pool string, options ...ReadOption) (*Answer[apiv1.PoolLimitUse], error) {
+	return call[apiv1.PoolLimitUse](ctx, c, routeGetLimitUse.read(options, pool))
+}
+
 // DeletePool deletes a pool. With force, it also ends the pool's leases and tickets.
 func (c *Client) DeletePool(ctx context.Context, pool string, force bool) (*Answer[apiv1.PoolChange], error) {
 	return call[apiv1.PoolChange](ctx, c, routeDeletePool.write(ctx, pool).set("force", force))
@@ -719,6 +733,12 @@ func (c *Client) AllTickets(ctx context.Context, pool string, options ...ReadOpt
 	return paginate(0, fetch, split, cmp.Compare)
 }
 
+// ClusterTickets lists one page of the tickets of all pools. An after of 0 selects the first page.
+// A pageSize of 0 means the node's default.
+func (c *Client) ClusterTickets(ctx context.Context, after uint64, pageSize int, options ...ReadOption) (*Answer[apiv1.TicketList], error) {
+	return call[apiv1.TicketList](ctx, c, routeListClusterTickets.list(pageSize, options).set("after", after))
+}
+
 // Ticket returns a ticket, without its handle.
 func (c *Client) Ticket(ctx context.Context, id uint64, options ...ReadOption) (*Answer[apiv1.Ticket], error) {
 	return call[apiv1.Ticket](ctx, c, routeGetTicket.read(options, id))
@@ -733,6 +753,11 @@ func (c *Client) KeepTicket(ctx context.Context, id uint64, handle string) (*Ans
 // ticket is already gone.
 func (c *Client) LeaveQueue(ctx context.Context, id uint64, handle string) (*Answer[apiv1.TicketLeft], error) {
 	return call[apiv1.TicketLeft](ctx, c, routeLeaveQueue.write(ctx, id).with(apiv1.Held{Handle: handle}))
+}
+
+// MoveToFront puts a waiting ticket ahead of all others in its queues (rule Q11).
+func (c *Client) MoveToFront(ctx context.Context, ticket uint64) (*Answer[apiv1.Ticket], error) {
+	return call[apiv1.Ticket](ctx, c, routeMoveToFront.write(ctx, ticket))
 }
 
 // LicenseRequests lists one page of a contract's license requests, with which administrators ask the

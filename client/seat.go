@@ -237,7 +237,7 @@ func (c *Client) obtainLease(
 	attemptCtx := ctx
 	for {
 		answer, sent, err := c.checkOutOrWait(attemptCtx, checkout, onTicket)
-		switch code := CodeOf(err); {
+		switch {
 		case err == nil && answer.Value.Lease == nil:
 			return nil, 0, &Error{
 				Code: CodeBadAnswer, Detail: "The license server's response to the checkout contains no seat.",
@@ -252,7 +252,7 @@ func (c *Client) obtainLease(
 			// The ticket came without a signed proof, perhaps because the cluster was upgraded during the wait. Queue
 			// once more, to get a ticket with a proof.
 			requeuedForProof = true
-		case checkout.Queue && (isLeaseGone(err) || code == apiv1.CodeTicketGone || code == apiv1.CodeTicketNotFound):
+		case checkout.Queue && (isLeaseGone(err) || IsTicketLost(err)):
 			// Queue again.
 		default:
 			return nil, 0, err
@@ -310,7 +310,8 @@ func withoutRequestID(ctx context.Context) context.Context {
 //
 // A request that may queue keeps waiting through a network partition or another outage, even if it
 // starts during one, and queues again if its ticket was dropped in the meantime. It fails only if the
-// client has never reached a node; see RetryInOutage.
+// client has never reached a node; see RetryInOutage. If somebody cancels the ticket, Hold fails with
+// apiv1.CodeTicketGone (rule Q12).
 //
 // At an isolated site, Hold gets the lease of the user's last program on this machine, if that has
 // crashed or was closed during the partition (rule S7). A shared resource is passed on only after Close.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"net/url"
 	"strconv"
 	"time"
 
@@ -258,6 +259,17 @@ func (w *ticketWaiter) letHoldersGoFirst(ctx context.Context, err error) {
 		sleep(ctx, renewalInterval+maxElectionTime+queueDelay)
 	}
 }
+
+// IsTicketLost reports whether a request failed because its ticket has expired or was dropped, so that its holder
+// should queue again. It is false if somebody has cancelled the ticket (rule Q12).
+func IsTicketLost(err error) bool {
+	e, ok := errors.AsType[*Error](err)
+	return ok && (e.Code == apiv1.CodeTicketNotFound ||
+		e.Code == apiv1.CodeTicketGone && e.Facts["cause"] != apiv1.Text("cancelled"))
+}
+
+// FrontOfQueue makes Tickets return only the first waiting tickets, in queue order.
+func FrontOfQueue() ReadOption { return func(q url.Values) { q.Set("front", "true") } }
 
 // isTemporary reports whether the same request may succeed if it is simply retried later.
 func isTemporary(err error) bool {

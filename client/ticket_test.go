@@ -276,6 +276,20 @@ func TestHoldLeavesTheQueue(t *testing.T) {
 	})
 }
 
+// Q12: a program whose ticket somebody has cancelled doesn't queue again.
+func TestHoldStaysOutOfTheQueue(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o := newOffice(30 * time.Second)
+		c, _ := o.open(t)
+		q := o.queue(t, c)
+		pass(15 * time.Second)
+		o.set(func() { o.ahead, o.cancelled = -1, true })
+		if seat := <-q.seat; seat != nil || client.CodeOf(q.err) != apiv1.CodeTicketGone {
+			t.Errorf("Hold returned %v, want ticket_gone", q.err)
+		}
+	})
+}
+
 // Q5: Await refuses a ticket whose handle is on another client.
 func TestAwaitNeedsTheHandle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -138,7 +138,8 @@ var badSeatCalls = map[string][]badCall{
 		{2, "a b c/d --lease 1 --handle-file @handle"},
 		{4, "a b c --lease 99 --handle-file @handle"},
 	},
-	"queue list": {{2, ""}, {2, "a b"}, {2, "a/b"}, {4, "nobody"}},
+	"queue top":  {{2, ""}, {2, "x"}, {2, "0"}, {4, "99"}},
+	"queue list": {{2, "a b"}, {2, "a/b"}, {4, "nobody"}},
 	"queue show": {{2, ""}, {2, "x"}, {2, "0"}, {4, "99"}},
 	"queue wait": {
 		{2, ""},

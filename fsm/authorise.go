@@ -65,6 +65,9 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 	if rename := body.GetRenamePerson(); rename != nil && result == Granted {
 		return v.authoriseRename(p, rename)
 	}
+	if move := body.GetMoveToFront(); move != nil && result == Granted {
+		return v.authoriseQueues(p, move.Ticket)
+	}
 	return result, reason
 }
 
@@ -98,6 +101,15 @@ func (v *View) authoriseMoves(p roles.Principal, cmd *fsmpb.MoveSeats) (AuthResu
 		if result != Granted {
 			return result, reason
 		}
+	}
+	return Granted, ""
+}
+
+// authoriseQueues checks the scope for all pools in which a ticket waits, because it has the same turn in each.
+func (v *View) authoriseQueues(p roles.Principal, id uint64) (AuthResult, string) {
+	isOutside := func(pool uint64) bool { return !v.CoversPool(p, v.PoolByID(pool).Name) }
+	if ticket, ok := v.TicketTable.Get(id); ok && p.Scoped() && slices.ContainsFunc(ticket.PoolIDs(), isOutside) {
+		return Denied, "the ticket also waits in a pool of a different site or customer"
 	}
 	return Granted, ""
 }
@@ -485,6 +497,8 @@ func projectTarget(_ *View, cmd *fsmpb.ConvertProject) target {
 }
 
 func leaseTarget(_ *View, cmd *fsmpb.Revoke) target { return target{leaseID: cmd.GetLease()} }
+
+func ticketTarget(_ *View, cmd *fsmpb.MoveToFront) target { return target{ticketID: cmd.GetTicket()} }
 
 func heldLeaseTarget[C interface{ GetLease() uint64 }](_ *View, cmd C) target {
 	return target{leaseID: cmd.GetLease(), needsHandle: true}

@@ -37,6 +37,9 @@ func init() {
 	register((*body).GetKeepTicket, (*seats.State).KeepTicket).requires(roles.MayHaveSeats, heldTicketTarget)
 	register((*body).GetClaimOffer, (*seats.State).ClaimOffer).requires(roles.MayHaveSeats, heldTicketTarget)
 	register((*body).GetLeaveQueue, (*seats.State).LeaveQueue).requires(roles.MayHaveSeats, heldTicketTarget)
+	// View.Authorise authorises each pool in which the ticket waits.
+	register((*body).GetMoveToFront, (*seats.State).MoveToFront).
+		requires(roles.MayManagePools, ticketTarget).minRules(rules.Revision9)
 	register((*body).GetConvertProject, (*seats.State).ConvertProject).requires(roles.MayHaveSeats, projectTarget)
 	register((*body).GetReturnBorrow, (*seats.State).ReturnBorrow).requires(roles.MayHaveSeats, borrowTarget)
 	register((*body).GetConfirmBorrow, (*seats.State).ConfirmBorrow).

@@ -157,6 +157,9 @@ func (f *farmRun) answerOffer() {
 			leave := &fsmpb.LeaveQueue{Ticket: ticket.ID, Holder: Holder(1)}
 			f.step(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
 			return
+		case f.chance(100):
+			f.step(FrontBody(roll(f, f.State.TicketTable.Rows.Keys()...)))
+			return
 		case ticket.Offered:
 			f.step(ClaimBody(ticket.ID, Holder(1)))
 			return

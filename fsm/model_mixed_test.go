@@ -283,6 +283,8 @@ func (m *mixedRun) touchTicket(t *rapid.T) {
 		}}})
 	case x.Offered:
 		m.stepFrom(t, ClaimBody(x.ID, Holder(1)))
+	case OneIn(t, 3, "front"):
+		m.step(FrontBody(x.ID))
 	default:
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{
 			Ticket: x.ID, Holder: Holder(1),

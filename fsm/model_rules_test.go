@@ -36,6 +36,7 @@ var mixedRules = []struct {
 	{"P1, U1: a request is refused only for want of seats", (*mixedStep).refusal},
 	{"Q1: nobody takes a seat that an earlier ticket could use", (*mixedStep).passing},
 	{"Q2, K3: no ticket waits for what its request would get", (*mixedStep).waiting},
+	{"Q11: a ticket moves to the front, and takes no seat that is in use or offered", (*mixedStep).front},
 	{"U2: a ticket says how many units it waits for", (*mixedStep).ticketUnits},
 	{"K9: a checkout ends the lease that it replaces, unless it is refused", (*mixedStep).replaced},
 	{"H4: a borrow ends no other program, and every program has a seat", (*mixedStep).sharers},
@@ -520,6 +521,28 @@ func (x *mixedStep) refusal() string {
 			promised && x.hasRoom(nil, p, id, x.ask, true) && sumOf(x.before, p.Name, "", "")+need <= p.Size) &&
 			!slices.ContainsFunc(x.was.TicketTable.Rows.Values(), func(t *seats.Ticket) bool { return x.couldUse(t, p, id) }) {
 			return id + " has room, and no ticket could use it"
+		}
+	}
+	return ""
+}
+
+func (x *mixedStep) front() string {
+	status := x.outcome.GetTicket()
+	if x.body.GetMoveToFront() == nil || status == nil {
+		return ""
+	}
+
+	if status.Ahead > 0 {
+		return fmt.Sprintf("%d tickets are still ahead", status.Ahead)
+	}
+	for _, old := range x.was.TicketTable.Rows.Values() {
+		if t, _ := x.now.TicketTable.Get(old.ID); old.Offered && (t == nil || !t.Offered) {
+			return fmt.Sprintf("ticket %d has lost its offer", old.ID)
+		}
+	}
+	for _, l := range x.was.LeaseTable.Rows.Values() {
+		if _, exists := x.now.LeaseTable.Get(l.ID); !exists && !l.Lingering {
+			return fmt.Sprintf("lease %d has ended", l.ID)
 		}
 	}
 	return ""

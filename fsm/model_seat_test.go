@@ -86,7 +86,7 @@ func drawTerms(t *rapid.T, doc *signed.Contract, products ...string) {
 var seatMilestones = slices.Concat(
 	bothWays(
 		"checkout", "renew", "check_in", "return_borrow", "revoke", "convert_project", "keep_ticket", "claim_offer", "leave_queue",
-		"put_pool", "activate_pool", "delete_pool", "put_contract", "change_group",
+		"put_pool", "activate_pool", "delete_pool", "put_contract", "change_group", "move_to_front",
 	),
 	[]string{
 		"expire accepted", "bulk accepted", "offer timed out", "ticket timed out", "lease timed out", "borrow",
@@ -398,12 +398,14 @@ func (m *modelRun) drawTicket(t *rapid.T) *fsmpb.Body {
 			x = y
 		}
 	}
-	kinds := []string{"keep", "keep", "keep", "claim", "leave"}
+	kinds := []string{"keep", "keep", "keep", "claim", "leave", "front"}
 	if x.Offered {
-		kinds = []string{"claim", "keep", "claim", "keep", "leave"}
+		kinds = []string{"claim", "keep", "claim", "keep", "leave", "claim", "front"}
 	}
 	h := m.drawHolder(t, x.Ask.Holder)
 	switch rapid.SampledFrom(kinds).Draw(t, "what to do") {
+	case "front":
+		return FrontBody(x.Id)
 	case "keep":
 		return &fsmpb.Body{Kind: &fsmpb.Body_KeepTicket{KeepTicket: &fsmpb.KeepTicket{Ticket: x.Id, Holder: h}}}
 	case "claim":

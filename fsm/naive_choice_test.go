@@ -181,7 +181,7 @@ func (n *naive) widen(contract string) {
 
 // passable implements Q6.
 func (n *naive) passable(t *fsmpb.TicketRecord, p *naivePool) bool {
-	return n.wall < t.SinceMs-int64(t.Ask.HeadStart)*1000+int64(p.PassFor)*1000 && p.PassFor > 0
+	return n.wall < t.SinceMs-int64(t.Ask.HeadStart)*1000+int64(p.PassFor)*1000 && p.PassFor > 0 && t.TurnMs >= 0
 }
 
 // free implements P9, by trying each count.

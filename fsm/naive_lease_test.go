@@ -111,7 +111,7 @@ func (n *naive) checkIn(out *fsmpb.Outcome, cmd *fsmpb.CheckIn) {
 		n.noteEnding(l, l.Idle, "")
 	}
 	queue := slices.SortedFunc(slices.Values(n.waiting(l.Pool, "")), byTurn)
-	starves := len(queue) > 0 && n.wall-queue[0].SinceMs >= 3600_000 // Q9
+	starves := len(queue) > 0 && (n.wall-queue[0].SinceMs >= 3600_000 || queue[0].TurnMs < 0) // Q9, Q11
 	if linger := n.pool(l.Pool).Linger; linger > 0 && !starves && l.Project == "" && !l.Warned && len(n.sessionsOf(l)) == 1 {
 		l.Lingering, l.Holder, l.EndsMs = true, make([]byte, seats.HandleHashSize), n.now()+int64(linger)*1000
 		l.HeardMs, l.Idle, l.Overdue = n.wall, 0, false

@@ -285,7 +285,7 @@ func (n *naive) statusIn(t *fsmpb.TicketRecord, p *naivePool) *fsmpb.TicketStatu
 	home := n.pool(t.Ask.Pool)
 	status := &fsmpb.TicketStatus{
 		Ticket: shownTicket(t), Ahead: ahead, EndsMs: min(t.EndsMs+n.pause, n.ends(home)), WaitMs: wait,
-		TicketTtl: home.TicketTtl, TtlDefault: home.TtlDefault,
+		TicketTtl: home.TicketTtl, TtlDefault: home.TtlDefault, MovedToFront: !t.Offered && t.TurnMs < 0,
 	}
 	for _, other := range n.waiting(p.Name, t.Ask.Product) {
 		if !t.Offered && byTurn(other, t) <= 0 {
@@ -333,6 +333,8 @@ func (n *naive) heldTicket(id uint64, holder []byte) (*fsmpb.TicketRecord, *fsmp
 	switch {
 	case id == 0 || id > n.ticketsEver:
 		return nil, refusals.New(refusals.TicketNotFound, "ticket", id)
+	case slices.Contains(n.cancelled, id):
+		return nil, refusals.New(refusals.TicketGone, "ticket", id, "cause", "cancelled")
 	case t == nil || n.now() >= t.EndsMs:
 		return nil, refusals.New(refusals.TicketGone, "ticket", id)
 	case !bytes.Equal(t.Ask.Holder, holder):
@@ -389,6 +391,38 @@ func (n *naive) leave(out *fsmpb.Outcome, cmd *fsmpb.LeaveQueue) {
 		out.Refusal = refusal
 	default:
 		n.endTicket(t)
+		n.cancelled = append(slices.Clip(n.cancelled), t.Id)
 		out.Result = &fsmpb.Outcome_Ticket{Ticket: &fsmpb.TicketStatus{Ticket: shownTicket(t), Gone: true}}
 	}
+}
+
+// moveToFront implements Q11.
+func (n *naive) moveToFront(out *fsmpb.Outcome, cmd *fsmpb.MoveToFront) {
+	t, refusal := n.heldTicket(cmd.Ticket, n.ticketWith(cmd.Ticket).GetAsk().GetHolder())
+	if refusal != nil {
+		out.Refusal = refusal
+		return
+	}
+
+	if !t.Offered {
+		moved, turn := []*fsmpb.TicketRecord{t}, int64(0)
+		for _, p := range n.pools {
+			if !n.stands(t, p.Name) {
+				continue
+			}
+			holding := n.lastHolding(n.leaseFor(naming(t.Ask, p)))
+			for _, other := range slices.Backward(n.line()) {
+				if n.stands(other, p.Name) && !other.Offered {
+					turn = min(turn, other.TurnMs)
+				}
+				if other.Joins && holding != nil && belongs(n.leaseFor(other.Ask), holding) {
+					moved = append(moved, other)
+				}
+			}
+		}
+		for i, x := range moved {
+			x.TurnMs = turn - 1 - int64(i)
+		}
+	}
+	out.Result = n.ticketResult(t)
 }

@@ -54,6 +54,7 @@ type naive struct {
 	projects  []*fsmpb.ProjectRecord
 	tickets   []*fsmpb.TicketRecord
 	endings   []*fsmpb.EndingRecord
+	cancelled []uint64
 	// These count all objects ever created, because ids are issued in order (I3, K6, Q1).
 	writesEver, instancesEver, blockingsEver, poolsEver, leasesEver, ticketsEver uint64
 
@@ -287,6 +288,8 @@ func (n *naive) decide(o op) *fsmpb.Outcome {
 		n.claim(out, k.ClaimOffer)
 	case *fsmpb.Body_LeaveQueue:
 		n.leave(out, k.LeaveQueue)
+	case *fsmpb.Body_MoveToFront:
+		n.moveToFront(out, k.MoveToFront)
 	case *fsmpb.Body_Bulk:
 		done := new(fsmpb.BulkDone)
 		for _, item := range k.Bulk.Items {

@@ -205,3 +205,23 @@ func goldenStandby() []goldenEntry {
 		{"report_outage", 0, OutageBody(&fsmpb.OutageRequest{Ask: ask}, &fsmpb.OutageRequest{Ask: ask, Lease: 1})},
 	}
 }
+
+// goldenFront moves a ticket to the front, and cancels another. It is part of goldenLog; never change it.
+func goldenFront() []goldenEntry {
+	ask := CheckoutBody(&fsmpb.Checkout{
+		Pool: "benches", Product: "bench", User: "kai", Client: "ci", Holder: Holder(1), Queue: true,
+	})
+	pool := &fsmpb.Pool{
+		Name: "benches", Contract: "own:benches", Size: 1, QueueLimit: 5,
+		Products: []*fsmpb.PoolProduct{{Name: "bench"}},
+	}
+	leave := &fsmpb.LeaveQueue{Ticket: 12, Holder: Holder(1)}
+	return []goldenEntry{
+		{"put_pool", 0, PoolBody(pool, true)},
+		{"checkout", 0, ask},
+		{"checkout", 0, ask},
+		{"checkout", 0, ask},
+		{"move_to_front", 0, FrontBody(13)},
+		{"leave_queue", 0, &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}}},
+	}
+}

@@ -186,6 +186,8 @@ func (s *State) load(r *fsmpb.Record) error {
 		return s.seats().LoadHolding(k.Project)
 	case *fsmpb.Record_Ending:
 		s.seats().SetEnding(k.Ending)
+	case *fsmpb.Record_Cancellation:
+		s.seats().SetCancellation(k.Cancellation)
 	case *fsmpb.Record_Ticket:
 		return s.seats().LoadTicket(k.Ticket)
 	case *fsmpb.Record_Usage:

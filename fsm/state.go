@@ -137,6 +137,7 @@ func (t *tables) primaryTables() []store.Stored {
 		store.Rows(&t.BackupTable),
 		store.Rows(&t.ForgottenTable),
 		store.Rows(&t.EndingTable),
+		store.Rows(&t.CancellationTable),
 		store.Rows(&t.SightingTable),
 		store.Rows(&t.FormerPoolTable),
 		store.Rows(&t.CustomerTable),
@@ -228,6 +229,11 @@ func (v *View) Explain(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]seats.
 // the order of trying, or a refusal if the request is malformed or no pool can be chosen.
 func (v *View) ExplainChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]seats.PoolAnswer, *fsmpb.Refusal) {
 	return v.forkWithStandbyFree().seats().ExplainPoolChoice(cmd, actor, nowMs)
+}
+
+// ExplainTicket returns the conditions that keep a ticket waiting in one of its pools, at wall time nowMs.
+func (v *View) ExplainTicket(pool string, ticket *seats.Ticket, nowMs int64) []seats.Condition {
+	return v.At(nowMs).Tables.ExplainTicket(pool, ticket)
 }
 
 // At returns a copy of the view with its clock advanced to wall time nowMs.

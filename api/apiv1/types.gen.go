@@ -2385,7 +2385,10 @@ type Denial struct {
 	Detail string          `json:"detail,omitempty"`
 	Facts  map[string]Fact `json:"facts,omitempty"`
 	First  time.Time       `json:"first"`
-	Last   time.Time       `json:"last"`
+
+	// HasSeat True if the person was denied a further seat, and still has one of the product on that host.
+	HasSeat bool      `json:"has_seat,omitempty"`
+	Last    time.Time `json:"last"`
 
 	// Pool Omitted if the request found no pool.
 	Pool    string `json:"pool,omitempty"`
@@ -2454,6 +2457,55 @@ type DroppedRevision struct {
 	Revision uint64       `json:"revision"`
 }
 
+// Ending Something that expires, or that will grant less.
+type Ending struct {
+	// Customer The hosted customer to whom it belongs.
+	Customer string `json:"customer,omitempty"`
+
+	// Ends When it takes effect, after any grace period.
+	Ends   time.Time `json:"ends"`
+	Expiry time.Time `json:"expiry"`
+
+	// Instances The instances that are affected.
+	Instances []string `json:"instances,omitempty"`
+
+	// Kind `contract`: a contract grants less, or nothing. `updates`: a contract stops covering new releases. `pool`: a pool reaches its `valid_until`. `server`: licenses of a monitored server expire. `token`: an API token expires.
+	Kind   string       `json:"kind"`
+	Losses []EndingLoss `json:"losses,omitempty"`
+
+	// Name The name of the contract, pool, server or token.
+	Name string `json:"name"`
+
+	// NamedUsers The active named users that those instances have in the affected areas.
+	NamedUsers uint64 `json:"named_users,omitempty"`
+
+	// Pools The pools that are affected.
+	Pools []string `json:"pools,omitempty"`
+
+	// Replaced True if other contracts take over, so that nobody is affected.
+	Replaced bool `json:"replaced,omitempty"`
+
+	// Users The users who have affected seats now, or the user of a token.
+	Users []string `json:"users,omitempty"`
+}
+
+// EndingList defines model for EndingList.
+type EndingList struct {
+	Endings []Ending `json:"endings"`
+}
+
+// EndingLoss What an ending does to one product or area. For `updates`, it has only the product.
+type EndingLoss struct {
+	Area string `json:"area,omitempty"`
+
+	// From The seats, units or named users until then.
+	From uint64 `json:"from,omitempty"`
+
+	// Lost How many of them end.
+	Lost    uint64 `json:"lost,omitempty"`
+	Product string `json:"product,omitempty"`
+}
+
 // EndpointList Example: {"endpoints":["https://lyon.acme.example:7001"]}
 type EndpointList struct {
 	Endpoints []string `json:"endpoints"`
@@ -2477,6 +2529,9 @@ type Expiry struct {
 type Explanation struct {
 	Conditions []Condition `json:"conditions"`
 
+	// DenyingTokens With `users_token`, if the user's token is unknown: the names of the client tokens with which they would be denied.
+	DenyingTokens []string `json:"denying_tokens,omitempty"`
+
 	// Granted True if the checkout would be granted now.
 	Granted bool `json:"granted"`
 
@@ -2485,6 +2540,14 @@ type Explanation struct {
 
 	// Pools If the request names no pool, the result for each pool, in the order in which licet tries them.
 	Pools []PoolAnswer `json:"pools,omitempty"`
+
+	// Ticket A queued request for seats. When it is the request's turn, licet offers seats to the ticket. `position` and `ahead` are exact, while `estimated_wait` is based on the rate of recent offers.
+	//
+	// Example: {"ahead":1,"client":"ws-18","count":1,"ends":"2026-09-01T08:02:00Z","estimated_wait":80,"id":7,"pool":"design","position":2,"product":"cad","since":"2026-09-01T08:00:00Z","state":"waiting","user":"bob@acme.example"}
+	Ticket *Ticket `json:"ticket,omitempty"`
+
+	// WaitsFor If the user already has a `ticket` for the product on that host, the conditions that keep it waiting. The other fields are about a further request, which would queue behind it.
+	WaitsFor []Condition `json:"waits_for,omitempty"`
 }
 
 // ExportedInstance defines model for ExportedInstance.
@@ -4339,6 +4402,12 @@ type PoolDefinition struct {
 // PoolEntry A pool that a client token may use. `*` matches all pools, and `VENDOR:*` matches all pools of one vendor. Wildcards also match pools that are created later.
 type PoolEntry = string
 
+// PoolLimitUse defines model for PoolLimitUse.
+type PoolLimitUse struct {
+	// Limits The use of each limit, by its name.
+	Limits map[string]SeatLimitUse `json:"limits"`
+}
+
 // PoolList defines model for PoolList.
 type PoolList struct {
 	// Next The value of `after` for the next page. Omitted on the last page.
@@ -5134,6 +5203,18 @@ type SeatLimit struct {
 	Users Entries `json:"users,omitempty"`
 }
 
+// SeatLimitUse The use of a limit. If the limit has `each`, this is the use of its fullest user, host or group.
+type SeatLimitUse struct {
+	// Full The number of users, hosts or groups that have reached the limit.
+	Full uint64 `json:"full"`
+
+	// Fullest That user, host or group.
+	Fullest string `json:"fullest,omitempty"`
+
+	// Used The seats or units that are in use or offered.
+	Used uint64 `json:"used"`
+}
+
 // SeatMove A number of seats to move to another pool of the same contract. If the product grants units, the number is in units.
 type SeatMove struct {
 	// From The source pool. Omit it to take seats that are not allocated to any pool.
@@ -5631,6 +5712,9 @@ type Ticket struct {
 
 	// Job The job label from the checkout.
 	Job string `json:"job,omitempty"`
+
+	// MovedToFront True if the ticket is waiting, and an administrator has moved it to the front (rule Q11).
+	MovedToFront bool `json:"moved_to_front,omitempty"`
 
 	// OutOfService If the request is waiting for a resource that is out of service, the reason that the operator gave (rule V7).
 	OutOfService string `json:"out_of_service,omitempty"`
@@ -6852,6 +6936,9 @@ type ExplainCheckoutParams struct {
 	// Address The IP address to check network rules against. Defaults to the caller's address (rule W1).
 	Address *string `form:"address,omitempty" json:"address,omitempty"`
 
+	// UsersToken Checks the request against the client token of the user's last checkout on that host, instead of your own token. If the audit trail has no such checkout, the response has `denying_tokens`. It has no effect unless you may look up other people.
+	UsersToken *bool `form:"users_token,omitempty" json:"users_token,omitempty"`
+
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
@@ -7313,6 +7400,21 @@ type ListDenialsParams struct {
 
 	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ListEndingsParams defines parameters for ListEndings.
+type ListEndingsParams struct {
+	// Days How many days to look ahead.
+	Days *int `form:"days,omitempty" json:"days,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -8320,6 +8422,18 @@ type DeactivatePoolParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// GetLimitUseParams defines parameters for GetLimitUse.
+type GetLimitUseParams struct {
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ListProjectsParams defines parameters for ListProjects.
 type ListProjectsParams struct {
 	// After Starts the page after the project with this name. Use `next` from the previous page.
@@ -8366,6 +8480,9 @@ type ListTicketsParams struct {
 
 	// Limit The maximum number of items on a page.
 	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Front Returns only the waiting tickets at the front of the queue, on one page, and ignores `after`.
+	Front *bool `form:"front,omitempty" json:"front,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -8629,6 +8746,24 @@ type DeclareDarkParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// ListClusterTicketsParams defines parameters for ListClusterTickets.
+type ListClusterTicketsParams struct {
+	// After Starts the page after the ticket with this id. Use `next` from the previous page.
+	After *AfterTicket `form:"after,omitempty" json:"after,omitempty"`
+
+	// Limit The maximum number of items on a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // GetTicketParams defines parameters for GetTicket.
 type GetTicketParams struct {
 	// Wait How many seconds to wait for a change.
@@ -8669,6 +8804,18 @@ type ClaimOfferParams struct {
 
 	// LicetRideOut Set to `true` to make this node the lease's home node, if the pool has a partition grace period (`ride_out`). Send renewals to the same node, because it can extend the lease while a network partition isolates it (rule S1).
 	LicetRideOut *RideOut `json:"Licet-Ride-Out,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// MoveToFrontParams defines parameters for MoveToFront.
+type MoveToFrontParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`

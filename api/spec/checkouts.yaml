@@ -35,6 +35,13 @@ routes:
         in: query
         description: The IP address to check network rules against. Defaults to the caller's address (rule W1).
         schema: {type: string, minLength: 2, maxLength: 45}
+      - name: users_token
+        in: query
+        description: >-
+          Checks the request against the client token of the user's last checkout on that host, instead of your own
+          token. If the audit trail has no such checkout, the response has `denying_tokens`. It has no effect unless you
+          may look up other people.
+        schema: {type: boolean, default: false}
     body: {schema: Checkout}
     responses:
       200: {description: "The conditions, in the order in which they are checked.", schema: Explanation}
@@ -297,6 +304,19 @@ schemas:
           to this pool.
       pools: {type: array, items: PoolAnswer,
         description: "If the request names no pool, the result for each pool, in the order in which licet tries them."}
+      ticket: Ticket
+      waits_for:
+        type: array
+        items: Condition
+        description: >-
+          If the user already has a `ticket` for the product on that host, the conditions that keep it waiting. The
+          other fields are about a further request, which would queue behind it.
+      denying_tokens:
+        type: array
+        items: {type: string}
+        description: >-
+          With `users_token`, if the user's token is unknown: the names of the client tokens with which they would be
+          denied.
     example:
       granted: false
       conditions: [{name: pool, outcome: holds}, {name: active, outcome: fails, code: pool_inactive, detail: "Pool design is not active.", facts: {pool: design}}, {name: seats, outcome: not_checked}]

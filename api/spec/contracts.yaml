@@ -14,6 +14,24 @@ routes:
       // AllContracts iterates over all contracts.
       AllContracts()?after=""
 
+  - route: GET /v1/endings
+    operationId: listEndings
+    kinds: [read, MayReadContracts]
+    summary: Lists what expires soon and whom that affects, the earliest first.
+    description: >-
+      The list covers contracts and their extra seats and updates, pools, the licenses of monitored servers, and API
+      tokens. It leaves out the pools, people and tokens that you may not list.
+    parameters:
+      - name: days
+        in: query
+        description: How many days to look ahead.
+        schema: {type: integer, minimum: 1, maximum: 3650, default: 90}
+    responses:
+      200: {description: What expires., schema: EndingList}
+    client: |
+      // Endings lists what expires within some days, and whom that affects. 0 means 90 days.
+      Endings(days int)?days=days
+
   - route: POST /v1/contracts
     operationId: putContract
     kinds: [write, large, MayLoadContracts]
@@ -478,6 +496,44 @@ schemas:
       start: {type: string, format: date-time}
       expiry: {type: string, format: date-time}
       ends: {type: string, format: date-time}
+
+  EndingList:
+    required: [endings]
+    properties:
+      endings: {type: array, items: Ending}
+
+  Ending:
+    description: Something that expires, or that will grant less.
+    required: [kind, name, expiry, ends]
+    properties:
+      kind:
+        type: string
+        enum: [contract, updates, pool, server, token]
+        x-go-type: string
+        description: >-
+          `contract`: a contract grants less, or nothing. `updates`: a contract stops covering new releases. `pool`: a
+          pool reaches its `valid_until`. `server`: licenses of a monitored server expire. `token`: an API token
+          expires.
+      name: {type: string, description: "The name of the contract, pool, server or token."}
+      customer: {type: string, description: The hosted customer to whom it belongs.}
+      expiry: {type: string, format: date-time}
+      ends: {type: string, format: date-time, description: "When it takes effect, after any grace period."}
+      replaced: {type: boolean, description: "True if other contracts take over, so that nobody is affected."}
+      losses: {type: array, items: EndingLoss}
+      pools: {type: array, items: {type: string}, description: The pools that are affected.}
+      instances: {type: array, items: {type: string}, description: The instances that are affected.}
+      named_users: {type: integer, format: uint64, minimum: 1,
+        description: The active named users that those instances have in the affected areas.}
+      users: {type: array, items: {type: string},
+        description: "The users who have affected seats now, or the user of a token."}
+
+  EndingLoss:
+    description: What an ending does to one product or area. For `updates`, it has only the product.
+    properties:
+      product: {type: string}
+      area: {type: string}
+      from: {type: integer, format: uint64, minimum: 1, description: "The seats, units or named users until then."}
+      lost: {type: integer, format: uint64, minimum: 1, description: How many of them end.}
 
   ContractList:
     required: [contracts]

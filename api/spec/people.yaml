@@ -239,6 +239,8 @@ schemas:
       times: {type: integer, format: uint64, minimum: 1, description: The number of denials from `first` to `last`.}
       served: {type: string, format: date-time, description: When the person got a seat of the product afterwards.}
       queued: {type: boolean, description: True if the person joined a queue afterwards.}
+      has_seat: {type: boolean,
+        description: "True if the person was denied a further seat, and still has one of the product on that host."}
 
   FoundPerson:
     required: [name]

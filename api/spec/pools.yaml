@@ -45,6 +45,16 @@ routes:
     problems: [pool_not_found]
     client: Pool(pool string)
 
+  - route: GET /v1/pools/{pool}/limits
+    operationId: getLimitUse
+    kinds: [read, MayReadUse, scoped]
+    summary: Returns how much of each of a pool's limits is in use (rule W3).
+    parameters: [PoolName]
+    responses:
+      200: {description: The use of the pool's limits., schema: PoolLimitUse}
+    problems: [pool_not_found]
+    client: PoolLimitUse(pool string)
+
   - route: PUT /v1/pools/{pool}
     operationId: replacePool
     kinds: [write, large, MayManagePools, scoped]
@@ -1067,6 +1077,20 @@ schemas:
         description: >-
           The reason, with the same values as `limited_by` and `none_free`. Omitted if the reason is the pool's size or
           cap.
+
+  PoolLimitUse:
+    required: [limits]
+    properties:
+      limits: {type: object, additionalProperties: SeatLimitUse, description: "The use of each limit, by its name."}
+
+  SeatLimitUse:
+    description: The use of a limit. If the limit has `each`, this is the use of its fullest user, host or group.
+    required: [used, full]
+    properties:
+      used: {type: integer, format: uint64, minimum: 0, description: The seats or units that are in use or offered.}
+      fullest: {type: string, description: "That user, host or group."}
+      full: {type: integer, format: uint64, minimum: 0,
+        description: "The number of users, hosts or groups that have reached the limit."}
 
   PoolUse:
     description: The current usage of a pool.

@@ -13,8 +13,17 @@ routes:
     operationId: listTickets
     kinds: [read, MayReadUse, scoped]
     summary: Lists the tickets of a pool in queue order, including tickets that have an offer.
-    description: Pages are split by ticket number, so a ticket with a priority moves forward only within its own page.
-    parameters: [PoolName, AfterTicket, Limit]
+    description: >-
+      Pages are split by ticket number, so that no ticket is missed while the queue moves. To get the order of the whole
+      queue, sort the tickets of all pages by `position`.
+    parameters:
+      - PoolName
+      - AfterTicket
+      - Limit
+      - name: front
+        in: query
+        description: Returns only the waiting tickets at the front of the queue, on one page, and ignores `after`.
+        schema: {type: boolean, default: false}
     responses:
       200: {description: A page of tickets., schema: TicketList}
     problems: [pool_not_found]
@@ -25,6 +34,19 @@ routes:
 
       // AllTickets iterates over a pool's tickets in queue order.
       AllTickets(pool string)?after=0
+
+  - route: GET /v1/tickets
+    operationId: listClusterTickets
+    kinds: [read, MayReadUse]
+    summary: Lists the tickets of all pools, sorted by id.
+    description: A ticket that waits in several pools appears once, with its best position.
+    parameters: [AfterTicket, Limit]
+    responses:
+      200: {description: A page of tickets., schema: TicketList}
+    client: |
+      // ClusterTickets lists one page of the tickets of all pools. An after of 0 selects the first page.
+      // A pageSize of 0 means the node's default.
+      ClusterTickets(after uint64, pageSize int)?after=after&limit=pageSize
 
   - route: GET /v1/tickets/{ticket}
     operationId: getTicket
@@ -90,7 +112,10 @@ routes:
     operationId: leaveQueue
     kinds: [write, MayHaveSeats, scoped, held]
     summary: Cancels a queued request, or declines its offer (rule Q2).
-    description: The request also succeeds if the ticket is already gone, and the response then has `already` set.
+    description: >-
+      The request also succeeds if the ticket is already gone, and the response then has `already` set. A program that
+      still waits with the ticket gets `ticket_gone` with the fact `cause` set to `cancelled`, and must not queue again
+      (rule Q12).
     parameters: [TicketID]
     body: {schema: Held}
     responses:
@@ -100,6 +125,21 @@ routes:
       // LeaveQueue cancels a queued request or declines its offer (rule Q2). It also succeeds if the
       // ticket is already gone.
       LeaveQueue(id uint64, handle string)
+
+  - route: POST /v1/tickets/{ticket}/front
+    operationId: moveToFront
+    kinds: [write, MayManagePools, scoped]
+    summary: Moves a waiting ticket to the front of the queue (rule Q11).
+    description: >-
+      The ticket takes no seat that is in use or offered, and limits still apply to it. You must be allowed to manage
+      every pool in which it waits. A ticket that already has an offer stays as it is.
+    parameters: [TicketID]
+    responses:
+      200: {description: The ticket., schema: Ticket}
+    problems: [ticket_not_found, ticket_gone, unsupported]
+    client: |
+      // MoveToFront puts a waiting ticket ahead of all others in its queues (rule Q11).
+      MoveToFront(ticket uint64)
 
 parameters:
   TicketID:
@@ -131,6 +171,8 @@ schemas:
       pool: Name
       head_start: {type: integer, format: uint32, minimum: 1,
         description: "The request's priority, in seconds. It is queued as if it had arrived this much earlier (rule Q8)."}
+      moved_to_front: {type: boolean,
+        description: "True if the ticket is waiting, and an administrator has moved it to the front (rule Q11)."}
       any_pool:
         type: boolean
         description: >-

@@ -317,7 +317,7 @@ var goldens = []golden{
 	},
 	{
 		name: "explain", args: "explain design cad --user ann@acme.example --client ws-17 --groups a,b",
-		answer: commandtest.ExplainAnswer, request: "POST /v1/checkouts/explain",
+		answer: commandtest.ExplainAnswer, request: "POST /v1/checkouts/explain?users_token=true",
 	},
 	{
 		name: "lease-list", args: "lease list --pool design --user ann@acme.example",
@@ -369,6 +369,7 @@ var goldens = []golden{
 		answer:  commandtest.TicketAnswer,
 		request: "GET /v1/tickets/7?wait=2",
 	},
+	{name: "queue-top", args: "queue top 7", answer: commandtest.TicketAnswer, request: "POST /v1/tickets/7/front"},
 	{name: "queue-keep", args: "queue keep 7", answer: commandtest.TicketAnswer, request: "POST /v1/tickets/7/keep"},
 	{
 		name: "queue-claim", args: "queue claim 7",

@@ -195,6 +195,13 @@ func (p *player) leave(ts *testscript.TestScript, args []string) send {
 	}
 }
 
+func (p *player) front(ts *testscript.TestScript, args []string) send {
+	x, _, _ := p.who(ts, args)
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.MoveToFront(ctx, x.ticket))
+	}
+}
+
 // cmdCrowd sends all checkouts in one request.
 func (p *player) cmdCrowd(ts *testscript.TestScript, args []string) {
 	seats, items := []*seat{}, []apiv1.BulkItem{}

@@ -175,6 +175,7 @@ func vocabulary() []word {
 		sends("claim WHO [as=NAME]", "take an offer", (*p).claim),
 		sends("keep WHO [as=NAME]", "go on waiting", (*p).keep),
 		sends("leave WHO [as=NAME]", "give a ticket up", (*p).leave),
+		sends("front WHO", "move a ticket to the front of the queue", (*p).front),
 		does("ticket WHO waits|offered|gone", "whether a ticket waits", (*p).cmdTicket),
 		does("position WHO N", "its place; the first is 1", (*p).cmdPosition),
 		does("estimate WHO DURATION|none", "about how long it still waits", (*p).cmdEstimate),

@@ -320,6 +320,7 @@ type Body struct {
 	//	*Body_KeepTicket
 	//	*Body_ClaimOffer
 	//	*Body_LeaveQueue
+	//	*Body_MoveToFront
 	//	*Body_Bulk
 	//	*Body_MoveSeats
 	//	*Body_Observe
@@ -741,6 +742,15 @@ func (x *Body) GetLeaveQueue() *LeaveQueue {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_LeaveQueue); ok {
 			return x.LeaveQueue
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetMoveToFront() *MoveToFront {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_MoveToFront); ok {
+			return x.MoveToFront
 		}
 	}
 	return nil
@@ -1280,6 +1290,10 @@ type Body_LeaveQueue struct {
 	LeaveQueue *LeaveQueue `protobuf:"bytes,51,opt,name=leave_queue,json=leaveQueue,proto3,oneof"`
 }
 
+type Body_MoveToFront struct {
+	MoveToFront *MoveToFront `protobuf:"bytes,151,opt,name=move_to_front,json=moveToFront,proto3,oneof"`
+}
+
 type Body_Bulk struct {
 	Bulk *Bulk `protobuf:"bytes,52,opt,name=bulk,proto3,oneof"`
 }
@@ -1523,6 +1537,8 @@ func (*Body_KeepTicket) isBody_Kind() {}
 func (*Body_ClaimOffer) isBody_Kind() {}
 
 func (*Body_LeaveQueue) isBody_Kind() {}
+
+func (*Body_MoveToFront) isBody_Kind() {}
 
 func (*Body_Bulk) isBody_Kind() {}
 
@@ -4250,6 +4266,7 @@ type Record struct {
 	//	*Record_Ticket
 	//	*Record_Usage
 	//	*Record_Pace
+	//	*Record_Cancellation
 	//	*Record_Meter
 	//	*Record_Ending
 	//	*Record_Sighting
@@ -4460,6 +4477,15 @@ func (x *Record) GetPace() *PaceRecord {
 	if x != nil {
 		if x, ok := x.Kind.(*Record_Pace); ok {
 			return x.Pace
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetCancellation() *CancellationRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Cancellation); ok {
+			return x.Cancellation
 		}
 	}
 	return nil
@@ -4717,6 +4743,10 @@ type Record_Pace struct {
 	Pace *PaceRecord `protobuf:"bytes,45,opt,name=pace,proto3,oneof"`
 }
 
+type Record_Cancellation struct {
+	Cancellation *CancellationRecord `protobuf:"bytes,55,opt,name=cancellation,proto3,oneof"`
+}
+
 type Record_Meter struct {
 	Meter *MeterRecord `protobuf:"bytes,46,opt,name=meter,proto3,oneof"`
 }
@@ -4831,6 +4861,8 @@ func (*Record_Ticket) isRecord_Kind() {}
 func (*Record_Usage) isRecord_Kind() {}
 
 func (*Record_Pace) isRecord_Kind() {}
+
+func (*Record_Cancellation) isRecord_Kind() {}
 
 func (*Record_Meter) isRecord_Kind() {}
 
@@ -6757,7 +6789,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04site\x18\f \x01(\tR\x04site\x12\x1d\n" +
 	"\n" +
-	"may_recall\x18\r \x01(\bR\tmayRecall\"\xcd)\n" +
+	"may_recall\x18\r \x01(\bR\tmayRecall\"\x8f*\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -6806,7 +6838,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\vclaim_offer\x182 \x01(\v2\x18.licet.fsm.v1.ClaimOfferH\x00R\n" +
 	"claimOffer\x12;\n" +
 	"\vleave_queue\x183 \x01(\v2\x18.licet.fsm.v1.LeaveQueueH\x00R\n" +
-	"leaveQueue\x12(\n" +
+	"leaveQueue\x12@\n" +
+	"\rmove_to_front\x18\x97\x01 \x01(\v2\x19.licet.fsm.v1.MoveToFrontH\x00R\vmoveToFront\x12(\n" +
 	"\x04bulk\x184 \x01(\v2\x12.licet.fsm.v1.BulkH\x00R\x04bulk\x128\n" +
 	"\n" +
 	"move_seats\x185 \x01(\v2\x17.licet.fsm.v1.MoveSeatsH\x00R\tmoveSeats\x121\n" +
@@ -7064,7 +7097,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12<\n" +
 	"\tactivated\x18\xf0\x01 \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\tactivated\x12\x14\n" +
 	"\x05moved\x182 \x01(\x04R\x05moved\x124\n" +
-	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\xe0\x10\n" +
+	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\xa8\x11\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
 	"\bcontract\x18\x02 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\bcontract\x12:\n" +
@@ -7082,7 +7115,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\aproject\x18* \x01(\v2\x1b.licet.fsm.v1.ProjectRecordH\x00R\aproject\x124\n" +
 	"\x06ticket\x18+ \x01(\v2\x1a.licet.fsm.v1.TicketRecordH\x00R\x06ticket\x121\n" +
 	"\x05usage\x18, \x01(\v2\x19.licet.fsm.v1.UsageRecordH\x00R\x05usage\x12.\n" +
-	"\x04pace\x18- \x01(\v2\x18.licet.fsm.v1.PaceRecordH\x00R\x04pace\x121\n" +
+	"\x04pace\x18- \x01(\v2\x18.licet.fsm.v1.PaceRecordH\x00R\x04pace\x12F\n" +
+	"\fcancellation\x187 \x01(\v2 .licet.fsm.v1.CancellationRecordH\x00R\fcancellation\x121\n" +
 	"\x05meter\x18. \x01(\v2\x19.licet.fsm.v1.MeterRecordH\x00R\x05meter\x124\n" +
 	"\x06ending\x18/ \x01(\v2\x1a.licet.fsm.v1.EndingRecordH\x00R\x06ending\x12:\n" +
 	"\bsighting\x180 \x01(\v2\x1c.licet.fsm.v1.SightingRecordH\x00R\bsighting\x12A\n" +
@@ -7392,107 +7426,109 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*KeepTicket)(nil),            // 69: licet.fsm.v1.KeepTicket
 	(*ClaimOffer)(nil),            // 70: licet.fsm.v1.ClaimOffer
 	(*LeaveQueue)(nil),            // 71: licet.fsm.v1.LeaveQueue
-	(*MoveSeats)(nil),             // 72: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 73: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 74: licet.fsm.v1.PutPools
-	(*ConfirmBorrow)(nil),         // 75: licet.fsm.v1.ConfirmBorrow
-	(*BlockPerson)(nil),           // 76: licet.fsm.v1.BlockPerson
-	(*KeepStandby)(nil),           // 77: licet.fsm.v1.KeepStandby
-	(*ReportOutage)(nil),          // 78: licet.fsm.v1.ReportOutage
-	(*ChangeGroup)(nil),           // 79: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 80: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 81: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 82: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 83: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 84: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 85: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 86: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 87: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 88: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 89: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 90: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 91: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 92: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 93: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 94: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 95: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 96: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 97: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 98: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 99: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 100: licet.fsm.v1.SetClock
-	(*RenamePerson)(nil),          // 101: licet.fsm.v1.RenamePerson
-	(*BlockDormant)(nil),          // 102: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 103: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 104: licet.fsm.v1.ExemptAccount
-	(*TransferAccounts)(nil),      // 105: licet.fsm.v1.TransferAccounts
-	(*AdmitVendor)(nil),           // 106: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 107: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 108: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 109: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 110: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 111: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 112: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 113: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 114: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 115: licet.fsm.v1.RiskRecord
-	(*AccountStatus)(nil),         // 116: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 117: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 118: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 119: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 120: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 121: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 122: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 123: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 124: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 125: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 126: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 127: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 128: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 129: licet.fsm.v1.BlockChanged
-	(*PersonRenamed)(nil),         // 130: licet.fsm.v1.PersonRenamed
-	(*GroupChanged)(nil),          // 131: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 132: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 133: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 134: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 135: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 136: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 137: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 138: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 139: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 140: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 141: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 142: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 143: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 144: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 145: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 146: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 147: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 148: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 149: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 150: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 151: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 152: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 153: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 154: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 155: licet.fsm.v1.PaceRecord
-	(*MeterRecord)(nil),           // 156: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 157: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 158: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 159: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 160: licet.fsm.v1.BlockRecord
-	(*ToldRecord)(nil),            // 161: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 162: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 163: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 164: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 165: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 166: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 167: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 168: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 169: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 170: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 171: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 172: licet.fsm.v1.Sale
+	(*MoveToFront)(nil),           // 72: licet.fsm.v1.MoveToFront
+	(*MoveSeats)(nil),             // 73: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 74: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 75: licet.fsm.v1.PutPools
+	(*ConfirmBorrow)(nil),         // 76: licet.fsm.v1.ConfirmBorrow
+	(*BlockPerson)(nil),           // 77: licet.fsm.v1.BlockPerson
+	(*KeepStandby)(nil),           // 78: licet.fsm.v1.KeepStandby
+	(*ReportOutage)(nil),          // 79: licet.fsm.v1.ReportOutage
+	(*ChangeGroup)(nil),           // 80: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 81: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 82: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 83: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 84: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 85: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 86: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 87: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 88: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 89: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 90: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 91: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 92: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 93: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 94: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 95: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 96: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 97: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 98: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 99: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 100: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 101: licet.fsm.v1.SetClock
+	(*RenamePerson)(nil),          // 102: licet.fsm.v1.RenamePerson
+	(*BlockDormant)(nil),          // 103: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 104: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 105: licet.fsm.v1.ExemptAccount
+	(*TransferAccounts)(nil),      // 106: licet.fsm.v1.TransferAccounts
+	(*AdmitVendor)(nil),           // 107: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 108: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 109: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 110: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 111: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 112: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 113: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 114: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 115: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 116: licet.fsm.v1.RiskRecord
+	(*AccountStatus)(nil),         // 117: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 118: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 119: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 120: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 121: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 122: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 123: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 124: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 125: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 126: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 127: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 128: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 129: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 130: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 131: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 132: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 133: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 134: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 135: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 136: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 137: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 138: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 139: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 140: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 141: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 142: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 143: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 144: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 145: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 146: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 147: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 148: licet.fsm.v1.AccountRecord
+	(*StageRecord)(nil),           // 149: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 150: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 151: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 152: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 153: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 154: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 155: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 156: licet.fsm.v1.PaceRecord
+	(*CancellationRecord)(nil),    // 157: licet.fsm.v1.CancellationRecord
+	(*MeterRecord)(nil),           // 158: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 159: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 160: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 161: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 162: licet.fsm.v1.BlockRecord
+	(*ToldRecord)(nil),            // 163: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 164: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 165: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 166: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 167: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 168: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 169: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 170: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 171: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 172: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 173: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 174: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -7534,193 +7570,195 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	69,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
 	70,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
 	71,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
-	3,   // 39: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	72,  // 40: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	73,  // 41: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	74,  // 42: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	75,  // 43: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
-	76,  // 44: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
-	77,  // 45: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
-	78,  // 46: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
-	79,  // 47: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	80,  // 48: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	81,  // 49: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	82,  // 50: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	83,  // 51: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	84,  // 52: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	85,  // 53: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	86,  // 54: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	87,  // 55: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	88,  // 56: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	89,  // 57: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	90,  // 58: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	91,  // 59: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	92,  // 60: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	93,  // 61: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	94,  // 62: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	95,  // 63: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
-	5,   // 64: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
-	7,   // 65: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	6,   // 66: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	96,  // 67: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	97,  // 68: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	98,  // 69: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	99,  // 70: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	100, // 71: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	101, // 72: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
-	102, // 73: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	103, // 74: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	104, // 75: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	105, // 76: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
-	106, // 77: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	107, // 78: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	108, // 79: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	109, // 80: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
-	2,   // 81: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	110, // 82: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	18,  // 83: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	111, // 84: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	112, // 85: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	112, // 86: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	112, // 87: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	112, // 88: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	23,  // 89: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	113, // 90: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	63,  // 91: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	20,  // 92: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	20,  // 93: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	114, // 94: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	114, // 95: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	115, // 96: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
-	25,  // 97: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	26,  // 98: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	18,  // 99: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	27,  // 100: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	22,  // 101: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	116, // 102: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	117, // 103: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	118, // 104: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	119, // 105: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	120, // 106: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	121, // 107: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	122, // 108: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	123, // 109: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	124, // 110: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	125, // 111: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	126, // 112: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	127, // 113: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	128, // 114: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	129, // 115: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	130, // 116: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
-	131, // 117: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	132, // 118: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	133, // 119: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	134, // 120: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	135, // 121: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	136, // 122: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	137, // 123: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	138, // 124: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	139, // 125: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	140, // 126: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	141, // 127: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	142, // 128: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	143, // 129: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	144, // 130: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	145, // 131: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	146, // 132: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	114, // 133: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	40,  // 134: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	147, // 135: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	18,  // 136: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	21,  // 137: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	121, // 138: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	141, // 139: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	135, // 140: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	139, // 141: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	112, // 142: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	112, // 143: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	19,  // 144: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	24,  // 145: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	112, // 146: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	40,  // 147: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	112, // 148: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	112, // 149: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	112, // 150: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	144, // 151: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	144, // 152: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	144, // 153: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	129, // 154: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
-	29,  // 155: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	34,  // 156: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	40,  // 157: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	42,  // 158: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	33,  // 159: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	147, // 160: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	148, // 161: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	120, // 162: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	149, // 163: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	150, // 164: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	140, // 165: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	114, // 166: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	151, // 167: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	152, // 168: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	153, // 169: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	154, // 170: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	155, // 171: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	156, // 172: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	157, // 173: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	158, // 174: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	159, // 175: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	160, // 176: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	135, // 177: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	138, // 178: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	139, // 179: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	161, // 180: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	44,  // 181: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	162, // 182: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	163, // 183: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	141, // 184: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	135, // 185: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	164, // 186: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	165, // 187: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	166, // 188: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	167, // 189: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	34,  // 190: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	146, // 191: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	18,  // 192: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	168, // 193: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	32,  // 194: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	169, // 195: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	170, // 196: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	30,  // 197: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	31,  // 198: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	34,  // 199: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	171, // 200: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	39,  // 201: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	34,  // 202: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	37,  // 203: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	112, // 204: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	111, // 205: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	172, // 206: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	112, // 207: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	35,  // 208: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	112, // 209: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	36,  // 210: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	38,  // 211: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	38,  // 212: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	112, // 213: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	112, // 214: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	112, // 215: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	112, // 216: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	112, // 217: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	41,  // 218: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	112, // 219: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	23,  // 220: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	221, // [221:221] is the sub-list for method output_type
-	221, // [221:221] is the sub-list for method input_type
-	221, // [221:221] is the sub-list for extension type_name
-	221, // [221:221] is the sub-list for extension extendee
-	0,   // [0:221] is the sub-list for field type_name
+	72,  // 39: licet.fsm.v1.Body.move_to_front:type_name -> licet.fsm.v1.MoveToFront
+	3,   // 40: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
+	73,  // 41: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	74,  // 42: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	75,  // 43: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	76,  // 44: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
+	77,  // 45: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
+	78,  // 46: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
+	79,  // 47: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
+	80,  // 48: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	81,  // 49: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	82,  // 50: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	83,  // 51: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	84,  // 52: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	85,  // 53: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	86,  // 54: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	87,  // 55: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	88,  // 56: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	89,  // 57: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	90,  // 58: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	91,  // 59: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	92,  // 60: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	93,  // 61: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	94,  // 62: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	95,  // 63: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	96,  // 64: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	5,   // 65: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
+	7,   // 66: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
+	6,   // 67: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
+	97,  // 68: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	98,  // 69: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	99,  // 70: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	100, // 71: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	101, // 72: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	102, // 73: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
+	103, // 74: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	104, // 75: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	105, // 76: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	106, // 77: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
+	107, // 78: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	108, // 79: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	109, // 80: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	110, // 81: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	2,   // 82: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	111, // 83: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	18,  // 84: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	112, // 85: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	113, // 86: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	113, // 87: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	113, // 88: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	113, // 89: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	23,  // 90: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	114, // 91: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	63,  // 92: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	20,  // 93: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	20,  // 94: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	115, // 95: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	115, // 96: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	116, // 97: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	25,  // 98: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	26,  // 99: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	18,  // 100: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	27,  // 101: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	22,  // 102: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	117, // 103: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	118, // 104: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	119, // 105: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	120, // 106: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	121, // 107: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	122, // 108: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	123, // 109: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	124, // 110: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	125, // 111: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	126, // 112: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	127, // 113: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	128, // 114: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	129, // 115: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	130, // 116: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	131, // 117: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	132, // 118: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	133, // 119: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	134, // 120: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	135, // 121: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	136, // 122: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	137, // 123: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	138, // 124: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	139, // 125: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	140, // 126: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	141, // 127: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	142, // 128: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	143, // 129: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	144, // 130: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	145, // 131: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	146, // 132: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	147, // 133: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	115, // 134: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	40,  // 135: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	148, // 136: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	18,  // 137: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	21,  // 138: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	122, // 139: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	142, // 140: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	136, // 141: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	140, // 142: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	113, // 143: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	113, // 144: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	19,  // 145: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	24,  // 146: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	113, // 147: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	40,  // 148: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	113, // 149: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	113, // 150: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	113, // 151: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	145, // 152: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	145, // 153: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	145, // 154: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	130, // 155: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	29,  // 156: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	34,  // 157: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	40,  // 158: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	42,  // 159: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	33,  // 160: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	148, // 161: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	149, // 162: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	121, // 163: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	150, // 164: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	151, // 165: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	141, // 166: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	115, // 167: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	152, // 168: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	153, // 169: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	154, // 170: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	155, // 171: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	156, // 172: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	157, // 173: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
+	158, // 174: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	159, // 175: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	160, // 176: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	161, // 177: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	162, // 178: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	136, // 179: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	139, // 180: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	140, // 181: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	163, // 182: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	44,  // 183: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	164, // 184: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	165, // 185: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	142, // 186: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	136, // 187: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	166, // 188: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	167, // 189: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	168, // 190: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	169, // 191: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	34,  // 192: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	147, // 193: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	18,  // 194: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	170, // 195: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	32,  // 196: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	171, // 197: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	172, // 198: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	30,  // 199: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	31,  // 200: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	34,  // 201: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	173, // 202: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	39,  // 203: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	34,  // 204: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	37,  // 205: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	113, // 206: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	112, // 207: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	174, // 208: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	113, // 209: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	35,  // 210: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	113, // 211: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	36,  // 212: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	38,  // 213: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	38,  // 214: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	113, // 215: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	113, // 216: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	113, // 217: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	113, // 218: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	113, // 219: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	41,  // 220: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	113, // 221: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	23,  // 222: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	223, // [223:223] is the sub-list for method output_type
+	223, // [223:223] is the sub-list for method input_type
+	223, // [223:223] is the sub-list for extension type_name
+	223, // [223:223] is the sub-list for extension extendee
+	0,   // [0:223] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -7785,6 +7823,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_KeepTicket)(nil),
 		(*Body_ClaimOffer)(nil),
 		(*Body_LeaveQueue)(nil),
+		(*Body_MoveToFront)(nil),
 		(*Body_Bulk)(nil),
 		(*Body_MoveSeats)(nil),
 		(*Body_Observe)(nil),
@@ -7901,6 +7940,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_Ticket)(nil),
 		(*Record_Usage)(nil),
 		(*Record_Pace)(nil),
+		(*Record_Cancellation)(nil),
 		(*Record_Meter)(nil),
 		(*Record_Ending)(nil),
 		(*Record_Sighting)(nil),

@@ -180,6 +180,105 @@ func (x *LeaveQueue) GetHolder() []byte {
 	return nil
 }
 
+// MoveToFront puts a waiting ticket ahead of all others in its queues (rule Q11).
+type MoveToFront struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ticket        uint64                 `protobuf:"varint,1,opt,name=ticket,proto3" json:"ticket,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *MoveToFront) Reset() {
+	*x = MoveToFront{}
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *MoveToFront) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*MoveToFront) ProtoMessage() {}
+
+func (x *MoveToFront) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use MoveToFront.ProtoReflect.Descriptor instead.
+func (*MoveToFront) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *MoveToFront) GetTicket() uint64 {
+	if x != nil {
+		return x.Ticket
+	}
+	return 0
+}
+
+// CancellationRecord remembers that a ticket has left the queue on request (rule Q12).
+type CancellationRecord struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Ticket uint64                 `protobuf:"varint,1,opt,name=ticket,proto3" json:"ticket,omitempty"`
+	// Numbers the cancellations in the order in which they happened.
+	Sequence      uint64 `protobuf:"varint,2,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CancellationRecord) Reset() {
+	*x = CancellationRecord{}
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CancellationRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CancellationRecord) ProtoMessage() {}
+
+func (x *CancellationRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CancellationRecord.ProtoReflect.Descriptor instead.
+func (*CancellationRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *CancellationRecord) GetTicket() uint64 {
+	if x != nil {
+		return x.Ticket
+	}
+	return 0
+}
+
+func (x *CancellationRecord) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
 type TicketStatus struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
 	Ticket *TicketRecord          `protobuf:"bytes,1,opt,name=ticket,proto3" json:"ticket,omitempty"`
@@ -199,6 +298,8 @@ type TicketStatus struct {
 	// The pool's ticket_ttl and ttl_default, in seconds.
 	TicketTtl  uint32 `protobuf:"varint,8,opt,name=ticket_ttl,json=ticketTtl,proto3" json:"ticket_ttl,omitempty"`
 	TtlDefault uint32 `protobuf:"varint,9,opt,name=ttl_default,json=ttlDefault,proto3" json:"ttl_default,omitempty"`
+	// True if the ticket waits, and an administrator has moved it to the front (rule Q11).
+	MovedToFront bool `protobuf:"varint,10,opt,name=moved_to_front,json=movedToFront,proto3" json:"moved_to_front,omitempty"`
 	// The units that the ticket waits for or is offered, or 0 if its product takes none (rule U2).
 	Units         uint64 `protobuf:"varint,50,opt,name=units,proto3" json:"units,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -207,7 +308,7 @@ type TicketStatus struct {
 
 func (x *TicketStatus) Reset() {
 	*x = TicketStatus{}
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -219,7 +320,7 @@ func (x *TicketStatus) String() string {
 func (*TicketStatus) ProtoMessage() {}
 
 func (x *TicketStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -232,7 +333,7 @@ func (x *TicketStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TicketStatus.ProtoReflect.Descriptor instead.
 func (*TicketStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{3}
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *TicketStatus) GetTicket() *TicketRecord {
@@ -298,6 +399,13 @@ func (x *TicketStatus) GetTtlDefault() uint32 {
 	return 0
 }
 
+func (x *TicketStatus) GetMovedToFront() bool {
+	if x != nil {
+		return x.MovedToFront
+	}
+	return false
+}
+
 func (x *TicketStatus) GetUnits() uint64 {
 	if x != nil {
 		return x.Units
@@ -319,7 +427,7 @@ type PaceRecord struct {
 
 func (x *PaceRecord) Reset() {
 	*x = PaceRecord{}
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -331,7 +439,7 @@ func (x *PaceRecord) String() string {
 func (*PaceRecord) ProtoMessage() {}
 
 func (x *PaceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -344,7 +452,7 @@ func (x *PaceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaceRecord.ProtoReflect.Descriptor instead.
 func (*PaceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PaceRecord) GetPool() uint64 {
@@ -382,7 +490,7 @@ type TicketRecord struct {
 	Ask     *Checkout `protobuf:"bytes,2,opt,name=ask,proto3" json:"ask,omitempty"`
 	SinceMs int64     `protobuf:"varint,3,opt,name=since_ms,json=sinceMs,proto3" json:"since_ms,omitempty"`
 	// Its arrival on the lease clock, less its head start (rule Q8). It is 0 in outcomes, and in tickets
-	// from before revision 5 of the rules.
+	// from before revision 5 of the rules. It is negative if the ticket was moved to the front (rule Q11).
 	TurnMs int64 `protobuf:"varint,210,opt,name=turn_ms,json=turnMs,proto3" json:"turn_ms,omitempty"`
 	// When the ticket is dropped or its offer ends, on the lease clock.
 	EndsMs int64 `protobuf:"varint,4,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
@@ -410,7 +518,7 @@ type TicketRecord struct {
 
 func (x *TicketRecord) Reset() {
 	*x = TicketRecord{}
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -422,7 +530,7 @@ func (x *TicketRecord) String() string {
 func (*TicketRecord) ProtoMessage() {}
 
 func (x *TicketRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -435,7 +543,7 @@ func (x *TicketRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TicketRecord.ProtoReflect.Descriptor instead.
 func (*TicketRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *TicketRecord) GetId() uint64 {
@@ -559,7 +667,12 @@ const file_fsm_fsmpb_queue_proto_rawDesc = "" +
 	"\n" +
 	"LeaveQueue\x12\x16\n" +
 	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\x12\x16\n" +
-	"\x06holder\x18\x02 \x01(\fR\x06holder\"\xc5\x02\n" +
+	"\x06holder\x18\x02 \x01(\fR\x06holder\"%\n" +
+	"\vMoveToFront\x12\x16\n" +
+	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\"H\n" +
+	"\x12CancellationRecord\x12\x16\n" +
+	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\x12\x1a\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\xeb\x02\n" +
 	"\fTicketStatus\x122\n" +
 	"\x06ticket\x18\x01 \x01(\v2\x1a.licet.fsm.v1.TicketRecordR\x06ticket\x12\x14\n" +
 	"\x05ahead\x18\x02 \x01(\x04R\x05ahead\x12\x17\n" +
@@ -571,7 +684,9 @@ const file_fsm_fsmpb_queue_proto_rawDesc = "" +
 	"\n" +
 	"ticket_ttl\x18\b \x01(\rR\tticketTtl\x12\x1f\n" +
 	"\vttl_default\x18\t \x01(\rR\n" +
-	"ttlDefault\x12\x14\n" +
+	"ttlDefault\x12$\n" +
+	"\x0emoved_to_front\x18\n" +
+	" \x01(\bR\fmovedToFront\x12\x14\n" +
 	"\x05units\x182 \x01(\x04R\x05units\"l\n" +
 	"\n" +
 	"PaceRecord\x12\x12\n" +
@@ -610,28 +725,30 @@ func file_fsm_fsmpb_queue_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_queue_proto_rawDescData
 }
 
-var file_fsm_fsmpb_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_fsm_fsmpb_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_fsm_fsmpb_queue_proto_goTypes = []any{
-	(*KeepTicket)(nil),   // 0: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),   // 1: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),   // 2: licet.fsm.v1.LeaveQueue
-	(*TicketStatus)(nil), // 3: licet.fsm.v1.TicketStatus
-	(*PaceRecord)(nil),   // 4: licet.fsm.v1.PaceRecord
-	(*TicketRecord)(nil), // 5: licet.fsm.v1.TicketRecord
-	(*Checkout)(nil),     // 6: licet.fsm.v1.Checkout
-	(*Choice)(nil),       // 7: licet.fsm.v1.Choice
-	(*Charge)(nil),       // 8: licet.fsm.v1.Charge
+	(*KeepTicket)(nil),         // 0: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),         // 1: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),         // 2: licet.fsm.v1.LeaveQueue
+	(*MoveToFront)(nil),        // 3: licet.fsm.v1.MoveToFront
+	(*CancellationRecord)(nil), // 4: licet.fsm.v1.CancellationRecord
+	(*TicketStatus)(nil),       // 5: licet.fsm.v1.TicketStatus
+	(*PaceRecord)(nil),         // 6: licet.fsm.v1.PaceRecord
+	(*TicketRecord)(nil),       // 7: licet.fsm.v1.TicketRecord
+	(*Checkout)(nil),           // 8: licet.fsm.v1.Checkout
+	(*Choice)(nil),             // 9: licet.fsm.v1.Choice
+	(*Charge)(nil),             // 10: licet.fsm.v1.Charge
 }
 var file_fsm_fsmpb_queue_proto_depIdxs = []int32{
-	5, // 0: licet.fsm.v1.TicketStatus.ticket:type_name -> licet.fsm.v1.TicketRecord
-	6, // 1: licet.fsm.v1.TicketRecord.ask:type_name -> licet.fsm.v1.Checkout
-	7, // 2: licet.fsm.v1.TicketRecord.choice:type_name -> licet.fsm.v1.Choice
-	8, // 3: licet.fsm.v1.TicketRecord.charge:type_name -> licet.fsm.v1.Charge
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	7,  // 0: licet.fsm.v1.TicketStatus.ticket:type_name -> licet.fsm.v1.TicketRecord
+	8,  // 1: licet.fsm.v1.TicketRecord.ask:type_name -> licet.fsm.v1.Checkout
+	9,  // 2: licet.fsm.v1.TicketRecord.choice:type_name -> licet.fsm.v1.Choice
+	10, // 3: licet.fsm.v1.TicketRecord.charge:type_name -> licet.fsm.v1.Charge
+	4,  // [4:4] is the sub-list for method output_type
+	4,  // [4:4] is the sub-list for method input_type
+	4,  // [4:4] is the sub-list for extension type_name
+	4,  // [4:4] is the sub-list for extension extendee
+	0,  // [0:4] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_queue_proto_init() }
@@ -647,7 +764,7 @@ func file_fsm_fsmpb_queue_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_queue_proto_rawDesc), len(file_fsm_fsmpb_queue_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -192,6 +192,8 @@ func definitionFor(r *fsmpb.Refusal) definition {
 		if factIsZero(r, "free") { // even a shared pool would get nothing
 			def.Next = "Make another pool of the contract smaller, or ask the vendor for more seats."
 		}
+	case code == TicketGone && Fact(r, "cause").GetText() == "cancelled":
+		def.Detail = "Ticket {ticket} was cancelled, so the request has left the queue."
 	case code == QueueFull && factIsZero(r, "limit"):
 		def.Detail = "You can't get a seat of {product} from pool {pool} now, and the pool has no queue."
 		def.Next = "Try again later. An operator can enable the queue with `licet pool update {pool} --queue-limit N`."

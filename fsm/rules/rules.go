@@ -382,6 +382,8 @@ const (
 	PoolsChangeOnce Change = Revision9
 	// OrdersHaveReferences records the vendor's reference for an order with its contract (M11).
 	OrdersHaveReferences Change = Revision9
+	// CancelledTicketsStayOut remembers the tickets that have left the queue on request, and tells their holders (Q12).
+	CancelledTicketsStayOut Change = Revision9
 	// HoldersLearnOfEachEnd tells a holder that their contract has ended, even if their pool has others (C5).
 	HoldersLearnOfEachEnd Change = Revision9
 	// ContractsRememberTheirPast records what a contract's replaced revisions granted, and its former pools (C12).

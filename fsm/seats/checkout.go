@@ -3,7 +3,6 @@ package seats
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -124,36 +123,6 @@ func (s *State) createLease(d *Decision) *Lease {
 		s.WakePool(d.pool) // the tickets of a user who is now at their limit no longer hold up others (rule W3)
 	}
 	return l
-}
-
-// Condition is the result of checking one condition of a checkout (rule K7).
-type Condition struct {
-	Name    string
-	Checked bool           // false if the condition was skipped because an earlier one failed
-	Refusal *fsmpb.Refusal // nil if the condition holds
-}
-
-// ExplainCheckout reports which conditions a checkout would pass. It sets the clock, so call it on a private copy.
-func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]Condition, error) {
-	ask, err := s.receiveForExplaining(cmd, nowMs)
-	if err != nil {
-		return nil, err
-	}
-	return s.explain(ask, actor), nil
-}
-
-func (t *Tables) explain(ask *fsmpb.Checkout, actor string) (list []Condition) {
-	d := t.decideCheckout(Request{Ask: ask, token: t.TokenWithLimits(actor), explains: true})
-	checked := true
-	for _, c := range conditions {
-		result := Condition{Name: c.name, Checked: checked}
-		if i := slices.IndexFunc(d.obstacles, func(x obstacle) bool { return x.name == c.name }); i >= 0 {
-			result.Refusal = d.obstacles[i].refusal
-			checked = !c.blocksRest
-		}
-		list = append(list, result)
-	}
-	return list
 }
 
 // HandleHashSize is the length of a checkout's Holder field, in bytes. A program proves that a lease is its own with a

@@ -197,7 +197,7 @@ func (c *Claim) turn() turn {
 	if c.Ticket != nil {
 		return c.Ticket.turn()
 	}
-	return turn{ms: c.tables.turnMsOf(c.Ask), id: math.MaxUint64}
+	return turn{ms: arrivalsFromMs + c.tables.turnMsOf(c.Ask), id: math.MaxUint64}
 }
 
 func (c *Claim) ticketID() uint64 {

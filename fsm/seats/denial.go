@@ -175,6 +175,28 @@ func (t *Tables) RecentDenials(nowMs int64) (list []*Denial) {
 	return list
 }
 
+// HolderFinder returns a function that reports whether a denied person has a seat of the product on that host, and so
+// was denied only a further one. It reads each login's leases once.
+func (t *Tables) HolderFinder() func(*Denial) bool {
+	type place struct{ login, product, host string }
+	leases, isRead := map[place][]*Lease{}, map[string]bool{}
+	return func(d *Denial) bool {
+		login := person.Login(d.User)
+		if !isRead[login] {
+			isRead[login] = true
+			for l := range t.leasesByLogin(login, 0) {
+				key := place{login, l.Product, ShortHostName(l.hostName())}
+				leases[key] = append(leases[key], l)
+			}
+		}
+		return slices.ContainsFunc(leases[place{login, d.Product, d.Machine}], func(l *Lease) bool {
+			p := t.PoolByID(l.PoolID)
+			return !l.Lingering && !t.LeaseHasEnded(l) && t.personIn(p, l.User) == t.personIn(p, d.User) &&
+				!t.isOfOtherCompany(d, p)
+		})
+	}
+}
+
 // KeepDenialsOf gives a restored backup the present denials and shortages, so that none is reported twice.
 func (s *State) KeepDenialsOf(present *Tables) {
 	s.DropDenials(func(*Denial) bool { return true })
@@ -216,22 +238,24 @@ func (s *State) markDenialsQueued(p *Pool, ask *fsmpb.Checkout) {
 
 // unservedDenials returns copies of a person's unserved entries for a product, in any pool of the same company as p.
 func (t *Tables) unservedDenials(p *Pool, product, user, machine string) (list []*fsmpb.DenialRecord) {
-	// Each hosted customer is a company, and all others together are one. A request without a pool may come from any.
-	customer := t.CustomerOf(p.Contract)
-	isOfOtherCompany := func(d *Denial) bool {
-		return d.Customer != customer && (t.IsHosted(d.Customer) || d.Pool != "" && t.IsHosted(customer))
-	}
 	// Depending on its pool, an entry has the user's name with or without the login domain.
 	for _, name := range slices.Compact([]string{user, t.personIn(p, user)}) {
 		for _, host := range slices.Compact([]string{"", ShortHostName(machine)}) { // "" covers all hosts
 			for d := range store.RowsWithPrefix(t.DenialTable, denialPrefix(product, name, host)) {
-				if d.ServedMs == 0 && !isOfOtherCompany(d) {
+				if d.ServedMs == 0 && !t.isOfOtherCompany(d, p) {
 					list = append(list, store.Clone(d.DenialRecord))
 				}
 			}
 		}
 	}
 	return list
+}
+
+// isOfOtherCompany reports whether a denied person can't be a user of a pool. Each hosted customer is a company, and
+// all others together are one. A request without a pool may come from any.
+func (t *Tables) isOfOtherCompany(d *Denial, p *Pool) bool {
+	customer := t.CustomerOf(p.Contract)
+	return d.Customer != customer && (t.IsHosted(d.Customer) || d.Pool != "" && t.IsHosted(customer))
 }
 
 const (

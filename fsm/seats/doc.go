@@ -46,6 +46,7 @@
 //
 //	tables, index, count             the data, what is derived from it, and loading it
 //	checkout, claim, fit, choice     deciding a request, and choosing its pool
+//	explain                          why a request is denied, or a ticket waits
 //	source, charge, move, terms      what contracts can give, what they have given, and the vendor's terms
 //	lease, expiry                    leases, and how they end
 //	linger, idle, replacement        keeping a seat after check-in, reclaiming it, and replacing a lease

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -41,4 +42,38 @@ func TestForgettingErasesReasons(t *testing.T) {
 	if bytes.Contains(SnapshotBytes(t, r.State.View()), []byte("zacharias")) {
 		t.Error("the name is in the snapshot")
 	}
+}
+
+// Q12: the state forgets the oldest cancellation, and a restore keeps the present ones.
+func TestCancellationsAreBounded(t *testing.T) {
+	pool := SeatPool("p0", 1, &fsmpb.PoolProduct{Name: "f"})
+	pool.QueueLimit = 5
+	r := SmallReplica(t, pool)
+	for user := range byte(4) {
+		r.Take("p0", 1+user, 1)
+	}
+	backup := SnapshotBytes(t, r.State.View())
+	leave := func(ticket byte) {
+		r.Must(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{
+			Ticket: uint64(ticket), Holder: r.State.HandleHash(0, uint64(ticket)),
+		}}})
+	}
+	causes := func() (list []string) {
+		for id := range uint64(3) {
+			_, refusal := r.State.FindTicket(1 + id)
+			list = append(list, refusals.Fact(refusal, "cause").GetText())
+		}
+		return list
+	}
+
+	leave(2)
+	leave(1)
+	r.RestoreBackup(backup)
+	for i := range uint64(seats.MaxCancellations - 2) {
+		r.Seats().SetCancellation(&fsmpb.CancellationRecord{Ticket: 100 + i, Sequence: 2 + i})
+	}
+	Equal(t, "at the limit", causes(), []string{"cancelled", "cancelled", ""})
+	leave(3)
+	Equal(t, "beyond it", causes(), []string{"cancelled", "", "cancelled"})
+	Equal(t, "cancellations", r.State.CancellationTable.Len(), seats.MaxCancellations)
 }

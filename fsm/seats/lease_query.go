@@ -393,6 +393,14 @@ func (t *Tables) indexedLeaseIDs(pool string) (ids []uint64, ok bool) {
 	return ids, true
 }
 
+// TicketsAfter returns up to limit tickets after an id, in id order. A customer's view has only their own.
+func (t *Tables) TicketsAfter(after uint64, limit int) []*Ticket {
+	if t.OnlyCustomer == "" {
+		return store.RowsAfter(t.TicketTable, after, limit)
+	}
+	return lists.UpTo(limit, lists.Where(slices.Values(t.viewTickets()), func(x *Ticket) bool { return x.ID > after }))
+}
+
 func (t *Tables) viewTickets() (list []*Ticket) {
 	if t.OnlyCustomer == "" {
 		return t.TicketTable.Rows.Values()

@@ -30,7 +30,7 @@ func (t *Tables) mayLinger(p *Pool, l *Lease) bool {
 	}
 	first, _ := store.FirstFrom(t.WaitingTickets, ticketKey{pool: p.ID})
 	ticket, ok := t.TicketTable.Get(first.id)
-	return !ok || t.Now.WallMs-ticket.SinceMs < maxWaitBesideLingerMs
+	return !ok || t.Now.WallMs-ticket.SinceMs < maxWaitBesideLingerMs && !ticket.WasMovedToFront()
 }
 
 // linger keeps a lease after its check-in, without what belonged to the running program.

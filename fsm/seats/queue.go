@@ -240,11 +240,11 @@ const MaxPassing = 64
 
 // MayBePassed reports whether later requests may take the free seats that are too few for a ticket (rule Q6). The pool
 // allows this during the ticket's first PassFor seconds. A priority counts as time that the ticket has already waited,
-// so if a ticket may be passed, all tickets behind it may be passed too.
+// and a ticket that was moved to the front is never passed. So if a ticket may be passed, all behind it may be too.
 func (t *Tables) MayBePassed(p *Pool, ticket *Ticket) bool {
 	waitedMs := t.Now.WallMs - ticket.SinceMs
 	passableMs := (int64(p.PassFor) - int64(ticket.Ask.HeadStart)) * 1000
-	return p.PassFor > 0 && waitedMs < passableMs
+	return p.PassFor > 0 && waitedMs < passableMs && !ticket.WasMovedToFront()
 }
 
 // ticketsPassing returns the tickets that may pass the head of a lane. If that needs 3 seats, they are the earliest
@@ -281,18 +281,21 @@ func (q *queueScan) ticketsPassing(head laneHead) (list []laneHead) {
 // turn is a ticket's place in every queue in which it waits. A ticket with priority 60 is placed as if it had arrived a
 // minute earlier. Later requests can thus get ahead of a ticket only for a limited time, and nobody starves (rule Q8).
 type turn struct {
-	// ms is the time of arrival on the lease clock, minus the priority. It is 0 for tickets from before the cluster had
-	// priorities, so those stay in front.
+	// ms is arrivalsFromMs plus the ticket's TurnMs, which is its arrival on the lease clock, minus the priority. TurnMs
+	// is 0 for tickets from before the cluster had priorities, and negative for those that were moved to the front.
 	ms int64
 	id uint64 // the ticket's id, which breaks ties
 }
+
+// arrivalsFromMs leaves room for the turns before any arrival.
+const arrivalsFromMs = 1 << 53
 
 // lastTurn comes after the turn of every ticket. The zero value comes before them all.
 var lastTurn = turn{math.MaxInt64, math.MaxUint64}
 
 func (a turn) compare(b turn) int { return cmp.Or(cmp.Compare(a.ms, b.ms), cmp.Compare(a.id, b.id)) }
 
-func (t *Ticket) turn() turn { return turn{t.TurnMs, t.ID} }
+func (t *Ticket) turn() turn { return turn{arrivalsFromMs + t.TurnMs, t.ID} }
 
 func inTurn(a, b *Ticket) int { return a.turn().compare(b.turn()) }
 

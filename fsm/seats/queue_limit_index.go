@@ -109,7 +109,7 @@ func (t *Tables) newWaiter(p *Pool, ticket *Ticket, key waiterKey) *waiter {
 	if len(p.MoreContracts) > 0 && (ask.ReleasedMs != 0 || ask.Proof) {
 		class = fmt.Appendln(class, ask.ReleasedMs, ask.Proof, ask.TrustedKeys) // they decide what a seat costs
 	}
-	if p.PassFor > 0 {
+	if p.PassFor > 0 && !ticket.WasMovedToFront() {
 		// Turns follow the lease clock, and passing the wall clock. Within a class, both must give the same order.
 		class = fmt.Appendln(class, ticket.SinceMs-int64(ask.HeadStart)*1000-ticket.TurnMs)
 	}

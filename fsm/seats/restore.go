@@ -28,6 +28,7 @@ func (s *State) KeepSeatsOf(present *State, backup *Tables) {
 	r := &restore{State: s, present: present, backup: backup}
 	r.repeatNewerEndings()
 	r.copyEndings()
+	r.copyCancellations()
 	revived := r.clearBackup()
 	r.switchLeaseClock(revived)
 

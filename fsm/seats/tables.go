@@ -27,6 +27,8 @@ type Tables struct {
 	MeterTable      store.Table[string, *Meter] // the monthly usage of contracts
 	DenialTable     store.Table[string, *Denial]
 	ShortageTable   store.Table[string, *ProductShortage]
+	// CancellationTable has the last tickets that have left the queue on request, by their ids.
+	CancellationTable store.Table[uint64, *cancellation]
 	// SightingTable and PaceTable are keyed by pool id.
 	SightingTable store.Table[uint64, *observation] // the last observation of each monitored pool
 	PaceTable     store.Table[uint64, *queuePace]   // the speed of each queue
@@ -93,6 +95,8 @@ type Tables struct {
 	waiters        store.Index[waiterKey]        // the same, in lanes
 	// WaiterCounts has the lanes of the pools that let small requests overtake, ordered by the seats requested.
 	WaiterCounts store.Index[waiterKey]
+	// cancellationAge has each cancellation with its sequence number as the group.
+	cancellationAge store.Index[PoolKey]
 	// A ticket can wait in several pools. ExtraQueueEntries counts the additional entries in WaitingTickets.
 	ExtraQueueEntries int
 	// TakenSeatNumbers holds the numbers of the shared resources that leases and offers have.
@@ -115,6 +119,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.PrimaryTable("holdingTable", &t.HoldingTable))
 	visit(store.PrimaryTable("endingTable", &t.EndingTable))
 	visit(store.PrimaryTable("ticketTable", &t.TicketTable))
+	visit(store.PrimaryTable("cancellationTable", &t.CancellationTable))
 	visit(store.PrimaryTable("usageTable", &t.UsageTable))
 	visit(store.PrimaryTable("denialTable", &t.DenialTable))
 	visit(store.PrimaryTable("shortageTable", &t.ShortageTable))
@@ -172,6 +177,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("ticketUsers", &t.ticketUsers, userTicketKey.less))
 	visit(store.DerivedIndex("waiters", &t.waiters, waiterKey.less))
 	visit(store.DerivedIndex("waiterCounts", &t.WaiterCounts, waiterKey.less))
+	visit(store.DerivedIndex("cancellationAge", &t.cancellationAge, PoolKey.less))
 	visit(store.DerivedIndex("choosers", &t.choosers, store.OwnedID.Less))
 	visit(store.DerivedIndex("byProduct", &t.byProduct, store.OwnedName.Less))
 	visit(store.DerivedIndex("takenSeatNumbers", &t.TakenSeatNumbers, resourceKey.less))

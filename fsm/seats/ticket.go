@@ -178,6 +178,7 @@ func (s *State) LeaveQueue(cmd *fsmpb.LeaveQueue) (fsmpb.Result, *fsmpb.Refusal)
 	ticket, p, refusal := s.ticketOfHolder(cmd.Ticket, cmd.Holder)
 	if refusal == nil {
 		s.DropTicket(p, ticket, CauseReturned)
+		s.rememberCancellation(ticket)
 		gone.Ticket = publicTicket(ticket)
 	} else if refusals.Code(refusal.Code) != refusals.TicketGone {
 		return nil, refusal
@@ -229,9 +230,12 @@ func (s *State) setTicket(p *Pool, old, next *Ticket) {
 }
 
 // RedateTicket stores a ticket with another SinceMs, on which its class may depend.
-func (s *State) RedateTicket(next *Ticket) {
+func (s *State) RedateTicket(next *Ticket) { s.replaceTicket(next, next) }
+
+// replaceTicket stores a ticket whose index entries may all differ, but which has the same pools and seats.
+func (s *State) replaceTicket(old, next *Ticket) {
 	p := s.PoolByID(next.PoolID)
-	s.reindexTicket(p, next, nil)
+	s.reindexTicket(p, old, nil)
 	s.TicketTable.Set(&s.Checksum, next.ID, next)
 	s.reindexTicket(p, nil, next)
 }
@@ -397,6 +401,7 @@ func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *
 			status.WaitMs = int64(ahead+1) * intervalMs                     //nolint:gosec // G115: it is far below 2^63
 		}
 		status.OutOfService = t.awaitedRepair(queuePool, ticket).GetOutOfService()
+		status.MovedToFront = ticket.WasMovedToFront()
 	}
 
 	if t.HasRule(rules.TicketsStandAlone) {
@@ -411,9 +416,14 @@ func (t *Tables) ticketStatusAt(queuePool *Pool, ticket *Ticket, ahead uint64) *
 
 // FindTicket finds a ticket that has not expired. A missing ticket with an issued id is reported as gone.
 func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
-	switch ticket, ok := t.TicketTable.Get(id); {
-	case ok && !t.ticketExpired(ticket):
+	ticket, ok := t.TicketTable.Get(id)
+	if ok && !t.ticketExpired(ticket) {
 		return ticket, nil
+	}
+
+	switch _, cancelled := t.CancellationTable.Get(id); {
+	case cancelled:
+		return nil, refusals.New(refusals.TicketGone, "ticket", id, "cause", "cancelled")
 	case !ok && id != 0 && id <= t.Meta.LostLeases.GetLastTicket(): // rule K14
 		return nil, refusals.New(refusals.TicketGone, "ticket", id, "cause", "forgotten")
 	case id != 0 && id <= t.Counters.LastTicket:
@@ -486,7 +496,11 @@ func (t *Tables) Tickets(pool string, after uint64, limit int) []*fsmpb.TicketSt
 		return nil
 	}
 	tickets := rowsIn(t.TicketTable, t.TicketsByPool, PoolKey{Pool: p.ID, ID: after + 1})
-	return lists.Map(lists.UpTo(limit, tickets), func(ticket *Ticket) *fsmpb.TicketStatus {
+	return t.statusesIn(p, lists.UpTo(limit, tickets))
+}
+
+func (t *Tables) statusesIn(p *Pool, tickets []*Ticket) []*fsmpb.TicketStatus {
+	return lists.Map(tickets, func(ticket *Ticket) *fsmpb.TicketStatus {
 		status := t.ticketStatusAt(p, ticket, t.aheadIn(p, ticket))
 		status.Ticket.Ask.Pool = p.Name
 		return status

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 	"strconv"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -346,6 +347,30 @@ func CountsAlike(old, next *Pool) bool {
 	}
 	return old.Domain() == next.Domain() && old.TrustsCaller() == next.TrustsCaller() &&
 		slices.EqualFunc(old.Limits, next.Limits, func(a, b *fsmpb.Limit) bool { return proto.Equal(a, b) })
+}
+
+// LimitUse is the use of a limit's fullest counter, whose subject is Fullest. Full counts those that have no room.
+type LimitUse struct {
+	Used, Full uint64
+	Fullest    string
+}
+
+// UseOfLimit reads all counters of one of a pool's limits.
+func (t *Tables) UseOfLimit(p *Pool, limit *fsmpb.Limit) (use LimitUse) {
+	prefix := LimitCounter{Limit: limit}.Key(p)
+	for _, subject := range store.KeysAfter(t.Tallies, prefix) {
+		if strings.Contains(subject, "\x00") {
+			continue // a sessionCountKey
+		}
+		used, _ := t.Tallies.Get(prefix + subject)
+		if used > use.Used {
+			use.Used, use.Fullest = used, subject
+		}
+		if used >= limit.Seats {
+			use.Full++
+		}
+	}
+	return use
 }
 
 // Bounds of HostsInLimit: the hosts that it names, and the leases that it reads.

@@ -258,6 +258,8 @@ const (
 	KindFormerPool RecordKind = 49
 	KindBlock      RecordKind = 50
 
+	KindCancellation RecordKind = 55 // a ticket that has left the queue on request
+
 	KindToken RecordKind = 60
 
 	KindDelivery        RecordKind = 70

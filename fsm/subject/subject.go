@@ -441,6 +441,7 @@ func commandReference(body *fsmpb.Body) Reference {
 			body.GetKeepTicket().GetTicket(),
 			body.GetClaimOffer().GetTicket(),
 			body.GetLeaveQueue().GetTicket(),
+			body.GetMoveToFront().GetTicket(),
 		),
 	}
 }

@@ -185,6 +185,7 @@ var routes = []route{
 	{path: "/people/{name}/stored", right: roles.MayReadPeople, page: peoplepages.DownloadPerson},
 	{path: "/seats", right: roles.MayListSeats, page: poolpages.SeatsPage},
 	{path: "/seats/{id}/end", right: roles.MayEndSeats, form: poolpages.RevokeSeatForm},
+	{path: "/tickets/{id}/front", right: roles.MayManagePools, form: poolpages.MoveToFrontForm},
 
 	{path: "/products", right: roles.MayReport, page: reportpages.ProductsPage},
 	{path: "/products/{product}", page: reportpages.ProductPage},

@@ -338,6 +338,7 @@ func Ticket(status *fsmpb.TicketStatus) apiv1.Ticket {
 		Job:          checkout.GetJob(),
 		OutOfService: status.GetOutOfService(),
 		HeadStart:    checkout.GetHeadStart(),
+		MovedToFront: status.GetMovedToFront(),
 		AnyPool:      ticket.GetChoice() != nil,
 		Since:        Time(ticket.GetSinceMs()),
 		Ends:         Time(status.GetEndsMs()),

@@ -39,8 +39,8 @@ func improveDenial(
 ) {
 	switch {
 	case denial.Code == apiv1.CodeQueueFull, denial.Code == apiv1.CodeUserQueueFull:
-		if cause, _ := whyNoSeat(ctx, c, checkout); cause.clause != "" {
-			denial.Detail = strings.ToUpper(cause.clause[:1]) + cause.clause[1:] + ". " + denial.Detail
+		if cause, _ := seatrequest.WhyNoSeat(ctx, c, checkout); cause.Clause != "" {
+			denial.Detail = strings.ToUpper(cause.Clause[:1]) + cause.Clause[1:] + ". " + denial.Detail
 		}
 	case denial.Code == apiv1.CodeProductNotInPool && isExecutable(checkout.Product):
 		denial.Next = "If " + checkout.Product + " is the program, write -- before it."
@@ -103,12 +103,12 @@ func explainToken(ctx context.Context, c *client.Client, checkout apiv1.Checkout
 
 // timeoutError is the error for when the wait limit has passed. The set is closed by then.
 func (set *seatSet) timeoutError(waitLimit time.Duration) error {
-	var cause obstacle
+	var cause seatrequest.Obstacle
 	if req := set.awaitedRequest; req != nil {
 		ctx, cancel := context.WithTimeout(set.session.Ctx(), queryTimeout)
 		defer cancel()
 		var err error
-		cause, err = whyNoSeat(ctx, set.client, req.checkout)
+		cause, err = seatrequest.WhyNoSeat(ctx, set.client, req.checkout)
 		code := client.CodeOf(err)
 		neverQueued := req.queuedPool.Load() == nil
 		clusterDown := code == client.CodeUnreachable || code == apiv1.CodeNoLeader
@@ -118,69 +118,7 @@ func (set *seatSet) timeoutError(waitLimit time.Duration) error {
 		}
 	}
 	return command.Failf(command.ExitRefused, "Try again later.", "%s",
-		humanize.JoinNonEmpty(": ", fmt.Sprint("no seat became free within ", waitLimit), cause.clause))
-}
-
-// obstacle is the reason why a request gets no seat now. The zero value means that a seat is available.
-type obstacle struct {
-	clause  string // without a capital or a full stop
-	isLimit bool   // the pool may have free seats, but a limit on the user, host or group has no room
-}
-
-func whyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (obstacle, error) {
-	checkout.Job = "" // older nodes reject it
-	explanation, err := c.Explain(ctx, checkout)
-	if err != nil {
-		return obstacle{}, err
-	}
-	failed := slices.DeleteFunc(explanation.Value.Conditions, func(c apiv1.Condition) bool {
-		return c.Outcome != apiv1.ConditionOutcomeFails
-	})
-	if len(failed) == 0 || failed[0].Detail == "" {
-		return obstacle{}, nil
-	}
-
-	first := failed[0]
-	// Only the sentence says that the earlier request keeps room in a limit.
-	if _, reason, found := strings.Cut(first.Detail, ": "); found && first.Code == apiv1.CodeQueueAhead {
-		return obstacle{clause: trimFullStop(reason), isLimit: true}, nil
-	}
-	return obstacle{failedConditionClause(first), first.Code == apiv1.CodeLimitReached}, nil
-}
-
-// failedConditionClause words a condition that a checkout fails. For a lack of seats, it builds the text from the
-// facts, because the cluster's sentence would count the job's own ticket as an earlier request.
-func failedConditionClause(condition apiv1.Condition) string {
-	facts := condition.Facts
-	unit := "seats"
-	if _, hasCost := facts["cost"]; hasCost {
-		unit = "units" // the pool counts units, and each seat costs some
-	}
-	switch condition.Code {
-	case apiv1.CodePoolFull:
-		used, _ := facts["used"].Int() // includes the offered seats
-		offered, _ := facts["offered"].Int()
-		cause := fmt.Sprintf("pool %s has %d of %s %s in use", facts["pool"], used-offered, facts["limit"], unit)
-		if offered > 0 {
-			cause += fmt.Sprintf(", and %d offered to earlier requests", offered)
-		}
-		if out, ok := facts["out_of_service"]; ok {
-			cause += fmt.Sprintf(", and %s out of service", out)
-		}
-		return cause
-	case apiv1.CodeCapReached:
-		return fmt.Sprintf("pool %s has %s of %s %s for %s in use",
-			facts["pool"], facts["used"], facts["limit"], unit, facts["product"])
-	case apiv1.CodeQuantityReached:
-		return fmt.Sprintf("%s of the contract's %s %s for %s are in use",
-			facts["used"], facts["limit"], unit, facts["product"])
-	case apiv1.CodeSeatsReserved:
-		return fmt.Sprintf("the seats of %s in pool %s are in use or reserved for others",
-			facts["product"], facts["pool"])
-	case apiv1.CodeQueueAhead:
-		return fmt.Sprintf("the free seats of pool %s are held for earlier requests", facts["pool"])
-	}
-	return strings.ToLower(condition.Detail[:1]) + trimFullStop(condition.Detail[1:])
+		humanize.JoinNonEmpty(": ", fmt.Sprint("no seat became free within ", waitLimit), cause.Clause))
 }
 
 func trimFullStop(sentence string) string { return strings.TrimSuffix(sentence, ".") }

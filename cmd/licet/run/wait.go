@@ -390,14 +390,14 @@ func (r *requestRunner) noteCause(ctx context.Context, t apiv1.Ticket) {
 	checkout.Pool = t.Pool
 	checkout.Vendor = ""
 	checkout.Seat = t.Seat
-	cause, _ := whyNoSeat(ctx, r.set.client, checkout)
-	if cause.clause != "" && cause.clause != r.printedCause {
-		r.printedCause = cause.clause
-		r.set.session.Note("%s", cause.clause)
+	cause, _ := seatrequest.WhyNoSeat(ctx, r.set.client, checkout)
+	if cause.Clause != "" && cause.Clause != r.printedCause {
+		r.printedCause = cause.Clause
+		r.set.session.Note("%s", cause.Clause)
 	}
 
 	leases := blockingLeases(ctx, r.set.client, checkout)
-	if cause.isLimit { // only the cluster knows who else counts towards it
+	if cause.IsLimit { // only the cluster knows who else counts towards it
 		leases = slices.DeleteFunc(leases, func(l apiv1.Lease) bool {
 			return !strings.EqualFold(l.User, t.User) && l.Client != t.Client
 		})

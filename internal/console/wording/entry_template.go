@@ -239,6 +239,7 @@ var entryTemplates = []entryTemplate{
 	{kind: "keep_ticket", verb: "kept/keep", object: "a place in a queue"},
 	{kind: "claim_offer", verb: "claimed/claim", object: "an offered seat"},
 	{kind: "leave_queue", verb: "left/leave", object: "a queue"},
+	{kind: "move_to_front", verb: "moved/move", object: "ticket {ticket} to the front of the queue"},
 	{kind: "bulk", verb: "sent/send", object: "a batch of seat requests"},
 
 	{kind: "create_token", condition: "person", verb: "assigned/assign", object: "{person:person} the role" + theRole},

@@ -195,6 +195,11 @@ func DescribeGrants(c contract) (list []string) {
 		if x.Quantity > 0 {
 			grant = humanize.Plural(x.Quantity, "seat") + " of " + x.Name
 		}
+		for _, extra := range orZero(x.Extra) {
+			if now := time.Now(); !extra.Start.After(now) && extra.Expiry.After(now) && extra.Expiry.Before(c.Expiry) {
+				grant += fmt.Sprintf(" (%d only until %s)", extra.Quantity, humanize.LastDay(extra.Expiry))
+			}
+		}
 		list = append(list, grant)
 	}
 	for _, a := range ContractAreasOf(c, nil) {

@@ -2,6 +2,7 @@ package noun
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -79,14 +80,31 @@ func Excluded(r *apiv1.Restriction) []string {
 type SeatLimit struct {
 	apiv1.SeatLimit
 	countsUnits bool
+	use         *apiv1.SeatLimitUse // nil if it is unknown
 }
 
-// LimitsOf lists the limits of a pool.
-func LimitsOf(x apiv1.Pool) (list []SeatLimit) {
-	for _, limit := range x.Definition.Limits {
-		list = append(list, SeatLimit{limit, x.Units != ""})
+// LimitsOf lists the limits of a pool. uses may be empty.
+func LimitsOf(x apiv1.Pool, uses apiv1.PoolLimitUse) (list []SeatLimit) {
+	for i, limit := range x.Definition.Limits {
+		list = append(list, SeatLimit{SeatLimit: limit, countsUnits: x.Units != ""})
+		if use, known := uses.Limits[limit.Name]; known {
+			list[i].use = &use
+		}
 	}
 	return list
+}
+
+// describeLimitUse gives the use of a limit, as in "3 of 4", or "4 of 4 for ann (2 more at the limit)".
+func describeLimitUse(x SeatLimit) any {
+	if x.use == nil {
+		return nil
+	}
+
+	text := humanize.JoinNonEmpty(" for ", fmt.Sprint(x.use.Used, " of ", x.Seats), x.use.Fullest)
+	if x.use.Full > 1 {
+		text += fmt.Sprintf(" (%d more at the limit)", x.use.Full-1)
+	}
+	return text
 }
 
 // SeatLimitColumns are the columns of a pool's limit.
@@ -94,6 +112,7 @@ var SeatLimitColumns = Table[SeatLimit]{
 	{"limit", inList, "Limit", func(x SeatLimit) any { return x.Name }},
 	{"product", inList, "Product", func(x SeatLimit) any { return cmp.Or(x.Product, "all together") }},
 	{"seats|max seats", inList, "Maximum seats", func(x SeatLimit) any { return seatsOrUnits(x.Seats, x.countsUnits) }},
+	{"in use", notInPlainList, "In use", describeLimitUse},
 	{"counted", inList, "Counted", func(x SeatLimit) any { return cmp.Or(labelled("for each", x.Each), "together") }},
 	{"for|applies to", inList, "Applies to", func(x SeatLimit) any {
 		if list := labelMembers(slices.Concat(x.Users, x.Domains), x.Groups, x.Machines, x.Networks); len(list) > 0 {

@@ -254,6 +254,8 @@ var TicketColumns = Table[ticket]{
 	{"ahead|requests ahead", inDetails, "", func(x ticket) any { return x.Ahead }},
 	{"estimated wait", inBoth, "", func(x ticket) any { return FormatEstimatedWait(x) }},
 	{"state", inList, "", func(x ticket) any { return x.State }},
+	{"waited", notInPlainList, "", func(x ticket) any { return humanize.FormatElapsed(time.Since(x.Since)) }},
+	{"pool", notInPlainList, "", func(x ticket) any { return x.Pool }},
 	{"pool", inDetails, "", func(x ticket) any {
 		if x.AnyPool && x.State == apiv1.TicketStateWaiting {
 			return x.Pool + ", or whichever pool has free seats first"
@@ -280,15 +282,56 @@ var TicketColumns = Table[ticket]{
 // ticketPriority formats a ticket's priority (HeadStart in the API): it is queued as if it had arrived that many
 // seconds earlier.
 func ticketPriority(x ticket) any {
+	if x.MovedToFront {
+		return "moved to the front"
+	}
 	return showIf(x.HeadStart != 0, humanize.FormatUint(uint64(x.HeadStart))+" s")
 }
 
 func describeTicket(x ticket) any {
 	text := describeUse(DescribeSeats(x.Product, x.Project, x.Count), x.Units, x.Seat, x.Job)
-	if x.HeadStart != 0 {
+	if x.MovedToFront {
+		text += ", moved to the front"
+	} else if x.HeadStart != 0 {
 		text += ", with a priority of " + humanize.FormatElapsed(time.Duration(x.HeadStart)*time.Second)
 	}
 	return text
+}
+
+// SortTickets puts tickets into queue order. An offer has no position, and stays where it arrived.
+func SortTickets(list []ticket) {
+	turn := func(x ticket) time.Time {
+		if x.MovedToFront {
+			return time.Time{}
+		}
+		return x.Since.Add(-time.Duration(x.HeadStart) * time.Second)
+	}
+	slices.SortStableFunc(list, func(a, b ticket) int {
+		if a.MovedToFront && b.MovedToFront {
+			return cmp.Compare(a.Position, b.Position)
+		}
+		return turn(a).Compare(turn(b))
+	})
+}
+
+// DescribeMoveToFront says where a ticket stands after an administrator has asked to move it to the front.
+func DescribeMoveToFront(x ticket) string {
+	if x.State == apiv1.TicketStateOffered {
+		return fmt.Sprintf("Ticket %d of %s is offered its seats in pool %s.", x.ID, x.User, x.Pool)
+	}
+	return fmt.Sprintf("Ticket %d of %s is now first in the queue of pool %s.", x.ID, x.User, x.Pool)
+}
+
+// DescribeOwnTicket says that the user of an explanation already has a ticket.
+func DescribeOwnTicket(x ticket) string {
+	return fmt.Sprintf("%s on %s is already waiting for %s with ticket %d, at position %s.",
+		x.User, x.Client, x.Product, x.ID, QueuePosition(x).Words)
+}
+
+// UnlessDenyingTokens returns a clause about the tokens with which a granted checkout would be denied, or "".
+func UnlessDenyingTokens(x apiv1.Explanation) string {
+	return labelled(", unless they use an API token that has expired or doesn't cover the pool:",
+		humanize.AbbreviateList(x.DenyingTokens))
 }
 
 // MyTicketColumns are the columns of a ticket for the person who waits.
@@ -376,6 +419,8 @@ var DenialColumns = Table[apiv1.Denial]{
 			return "got a seat"
 		case x.Queued:
 			return "joined the queue"
+		case x.HasSeat:
+			return "has another seat"
 		}
 		return "no seat"
 	}},

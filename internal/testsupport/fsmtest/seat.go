@@ -74,3 +74,8 @@ func (r *Replica) WantOffered(ticket uint64, want bool) {
 		r.T.Fatalf("ticket %d is offered: %t (%v), instead of %t", ticket, x.GetTicket().GetOffered(), refusal, want)
 	}
 }
+
+// FrontBody moves a ticket to the front of the queue.
+func FrontBody(ticket uint64) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_MoveToFront{MoveToFront: &fsmpb.MoveToFront{Ticket: ticket}}}
+}

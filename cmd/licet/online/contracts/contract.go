@@ -34,7 +34,11 @@ func Contract() *cli.Command {
 				"Use --dry-run to see which pools would stop or shrink.",
 		}.Command(),
 		command.Verb{
-			Name: "list", Usage: "list the contracts", Flags: command.ViewFlags(), Run: contractList,
+			Name: "list", Usage: "list the contracts, and what ends soon", Run: contractList,
+			Flags: command.ViewFlags(command.StringFlag("ending", "list only what ends in the next `DAYS`, such as 90")),
+			About: "In a terminal, a second table shows what ends in the next 90 days: contracts, extra seats, updates,\n" +
+				"pools, the licenses of monitored servers, and API tokens. It names the pools and instances that\n" +
+				"this affects, and the users who have such seats now. --ending DAYS -o json has all their names.",
 		}.Command(),
 		command.Verb{
 			Name: "show", Usage: "show what a contract grants, and what is in use", Args: []string{"CONTRACT"},
@@ -128,12 +132,35 @@ func contractShow(s *command.Session, name string) error {
 }
 
 func contractList(s *command.Session) error {
+	if s.IsSet("ending") {
+		days, err := s.ScaledFlag("ending", noun.InDays, 1, 3650)
+		if err != nil {
+			return err
+		}
+		return command.Query1(s, (*client.Client).Endings, int(days)).Print(showEndings)
+	}
+
 	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.ContractList], error) {
 		return c.Contracts(s.Ctx(), client.ContractPage{After: after}, o...)
 	}
 	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.ContractList) {
 		command.PrintList(p, noun.ContractColumns, list.Contracts)
+		if p.Spreadsheet || !p.Short && !p.Wide {
+			return // scripts expect one table
+		}
+
+		switch answer, err := command.Query1(s, (*client.Client).Endings, 0).Send(); {
+		case err != nil:
+			s.Note("can't list what ends soon: %v", err)
+		case len(answer.Value.Endings) > 0:
+			p.Line("\n%s:", noun.EndingsTitle)
+			showEndings(p, answer.Value)
+		}
 	})
+}
+
+func showEndings(p *command.Page, list apiv1.EndingList) {
+	command.PrintList(p, noun.EndingColumns, list.Endings)
 }
 
 func showContract(p *command.Page, c apiv1.Contract) {

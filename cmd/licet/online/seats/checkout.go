@@ -126,10 +126,13 @@ func waitAndClaim(
 		if err := savePipelineFiles(s, answer); err != nil {
 			return nil, err
 		}
+		if limit := limitClause(s, *answer.Value.Ticket); limit != "" && !s.JSON() {
+			s.Note("waiting for a seat%s", limit)
+		}
 		claimed, err := c.Await(waitCtx, *answer.Value.Ticket)
 		limitPassed := err != nil && waitCtx.Err() != nil && s.Ctx().Err() == nil
-		switch code := client.CodeOf(err); {
-		case code == apiv1.CodeTicketGone, code == apiv1.CodeTicketNotFound:
+		switch {
+		case client.IsTicketLost(err):
 			// The ticket expired during an outage, so queue again.
 			checkoutCtx = requeueCtx
 		case limitPassed:
@@ -261,10 +264,30 @@ func checkGranted(s *command.Session, answer *client.Answer[apiv1.CheckoutDone],
 			"and claim the seats with `licet queue claim %d --handle-file %s`.",
 			ticket.ID, ticket.ID, cmp.Or(command.Sanitise(file), "FILE"))
 		return command.Failf(command.ExitQueued, next,
-			"no seats yet: ticket %d is waiting in the queue with %s%s", ticket.ID, noun.DescribeAhead(*ticket),
-			seatrequest.CommaClause(noun.FormatEstimatedWait(*ticket)))
+			"no seats yet: ticket %d is waiting in the queue with %s%s%s", ticket.ID, noun.DescribeAhead(*ticket),
+			seatrequest.CommaClause(noun.FormatEstimatedWait(*ticket)), limitClause(s, *ticket))
 	}
 	return nil
+}
+
+// limitClause names the limit that keeps a ticket waiting although the pool may have free seats, or returns "".
+func limitClause(s *command.Session, ticket apiv1.Ticket) string {
+	c, err := s.Client()
+	if err != nil || ticket.State != apiv1.TicketStateWaiting {
+		return ""
+	}
+	defer c.Close()
+
+	ctx, cancel := context.WithTimeout(s.Ctx(), 2*time.Second) // an offer must not expire meanwhile
+	defer cancel()
+	cause, _ := seatrequest.WhyNoSeat(ctx, c, apiv1.Checkout{
+		Pool: ticket.Pool, Product: ticket.Product, User: ticket.User, Client: ticket.Client, Count: ticket.Count,
+		Project: ticket.Project,
+	})
+	if !cause.IsLimit {
+		return ""
+	}
+	return ", because " + command.Sanitise(cause.Clause)
 }
 
 // Checkin is `licet checkin`.

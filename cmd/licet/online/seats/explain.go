@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -23,24 +24,33 @@ func Explain() *cli.Command {
 			command.StringFlag("address", "assume that the request comes from the address `IP`"))...),
 		About: "Shows the conditions that would deny the checkout now, without changing anything. -o wide also\n" +
 			"shows the conditions that are met.\n" +
-			"With --user but without --client, licet assumes the host of that user's last checkout, if your\n" +
-			"role can read the audit trail. Without POOL, licet checks every pool that has the product.\n" +
+			"With --user but without --client, licet assumes the host of that user's last checkout. It also\n" +
+			"checks the API token that they last used on that host.\n" +
+			"If they are already in the queue, it shows what their ticket waits for.\n" +
+			"Without POOL, licet checks every pool that has the product.\n" +
 			"To see past denials, run `licet denials --user USER`.",
 	}.Command()
 }
 
 func explain(s *command.Session) error {
-	guessesHost := s.IsSet("user") && !s.IsSet("client")
+	namesUser := s.IsSet("user")
+	guessesHost := namesUser && !s.IsSet("client")
 	request, err := readCheckout(s)
 	if err != nil {
 		return err
 	}
 	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Explanation], error) {
 		if guessesHost {
-			request.Client = cmp.Or(lastHost(s, c, request.User), request.Client)
+			request.Client = cmp.Or(lastHost(s, c, request.User, request.Product), request.Client)
 		}
 		if s.IsSet("address") {
 			o = append(o, client.FromAddress(s.String("address")))
+		}
+		if namesUser {
+			answer, err := c.Explain(s.Ctx(), request, append(o, client.WithUsersToken())...)
+			if client.CodeOf(err) != apiv1.CodeBadRequest { // older nodes reject the option
+				return answer, err
+			}
 		}
 		return c.Explain(s.Ctx(), request, o...)
 	}
@@ -53,6 +63,7 @@ func explain(s *command.Session) error {
 	s.LegacyOutput = s.LegacyOutput && !guessesHost
 	return command.PrintAnswer(s, answer, func(p *command.Page, explanation apiv1.Explanation) {
 		switch {
+		case p.Brief && explanation.Ticket != nil:
 		case p.Brief:
 			showFailures(p, request, explanation)
 		case explanation.Pool != "": // set only if the request left the choice of the pool to licet
@@ -60,11 +71,34 @@ func explain(s *command.Session) error {
 		default:
 			showConditions(p, explanation)
 		}
+		showOwnTicket(p, explanation)
 	})
 }
 
-// lastHost is the host of a user's last checkout, granted or not. It is "" if the audit trail doesn't say.
-func lastHost(s *command.Session, c *client.Client, user string) string {
+// showOwnTicket says what the user's ticket waits for, if they have one.
+func showOwnTicket(p *command.Page, explanation apiv1.Explanation) {
+	if explanation.Ticket == nil {
+		return
+	}
+
+	if !p.Brief {
+		p.Line("That answer is for a further request.\n")
+	}
+	p.SafeLine("%s", noun.DescribeOwnTicket(*explanation.Ticket))
+	showFailed(p, explanation.WaitsFor)
+}
+
+// lastHost is the host of a user's last checkout, granted or not, and preferably of the product. It may be "".
+func lastHost(s *command.Session, c *client.Client, user, product string) string {
+	// A help desk may read only the user's summary. The audit trail reaches further back.
+	if summary, err := c.PersonSummary(s.Ctx(), client.PersonQuery{Name: user, Product: product}); err == nil {
+		for _, recent := range summary.Value.Chances {
+			if recent.Client != "" {
+				return recent.Client
+			}
+		}
+	}
+
 	a, err := c.SearchAudit(s.Ctx(), client.AuditPage{User: user, Kind: "checkout", Limit: 1})
 	if err != nil || len(a.Value.Rows) == 0 {
 		return ""
@@ -81,7 +115,7 @@ func showFailures(p *command.Page, request apiv1.Checkout, explanation apiv1.Exp
 	requester := command.Sanitise(request.User + " on " + request.Client)
 	if explanation.Granted {
 		p.Line("%s would be granted %s from pool %s.", requester, request.Product,
-			command.Sanitise(cmp.Or(explanation.Pool, request.Pool)))
+			command.Sanitise(cmp.Or(explanation.Pool, request.Pool)+noun.UnlessDenyingTokens(explanation)))
 		return
 	}
 	p.Line("%s would be denied %s:", requester, request.Product)
@@ -92,6 +126,10 @@ func showFailures(p *command.Page, request apiv1.Checkout, explanation apiv1.Exp
 			conditions = slices.Concat(conditions, pool.Conditions)
 		}
 	}
+	showFailed(p, conditions)
+}
+
+func showFailed(p *command.Page, conditions []apiv1.Condition) {
 	for _, c := range conditions {
 		if isFailed(c) {
 			p.SafeLine("  %s (%s)", c.Detail, string(c.Code))
@@ -107,8 +145,16 @@ func showConditions(p *command.Page, explanation apiv1.Explanation) {
 	p.Table([]string{"CONDITION", "OUTCOME", "CODE", "WHY"}, rows)
 	if explanation.Granted {
 		p.Line("\nThe checkout would be granted.")
+		showDenyingTokens(p, explanation)
 	} else {
 		p.Line("\nThe checkout would be denied.")
+	}
+}
+
+// showDenyingTokens has a line of its own, because scripts look for the line before it.
+func showDenyingTokens(p *command.Page, explanation apiv1.Explanation) {
+	if clause := noun.UnlessDenyingTokens(explanation); clause != "" {
+		p.SafeLine("That is%s.", clause)
 	}
 }
 
@@ -129,6 +175,7 @@ func showPoolAnswers(p *command.Page, explanation apiv1.Explanation) {
 	p.Table([]string{"POOL", "ANSWER", "CODE", "WHY"}, rows)
 	if explanation.Granted {
 		p.SafeLine("\nThe checkout would be granted by pool %s.", explanation.Pool)
+		showDenyingTokens(p, explanation)
 	} else {
 		p.SafeLine("\nThe checkout would be denied, with the reason from pool %s.", explanation.Pool)
 	}

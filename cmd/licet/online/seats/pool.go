@@ -88,7 +88,17 @@ func poolShow(s *command.Session, pool string) error {
 	if s.OutputFormat() == command.OutputYAML {
 		return s.Write(poolfile.Print(answer.Value.Definition))
 	}
-	return command.PrintAnswer(s, answer, showPool)
+
+	var uses apiv1.PoolLimitUse
+	return command.PrintAnswer(s, answer, func(p *command.Page, x apiv1.Pool) {
+		if len(x.Definition.Limits) > 0 && (p.Short || p.Wide) {
+			// After an error, such as that of an older node, the column stays empty.
+			if answer, err := command.Query1(s, (*client.Client).PoolLimitUse, pool).Send(); err == nil {
+				uses = answer.Value
+			}
+		}
+		showPool(p, x, uses)
+	})
 }
 
 func poolList(s *command.Session) error {
@@ -195,7 +205,7 @@ func showPoolChange(p *command.Page, change apiv1.PoolChange) {
 	if change.Deleted {
 		change.Pool.State = "deleted"
 	}
-	showPool(p, change.Pool)
+	showPool(p, change.Pool, apiv1.PoolLimitUse{})
 	showEffects(p, change)
 }
 
@@ -249,7 +259,7 @@ func joinNumbers(list []uint64) string {
 	return strings.Join(texts, ", ")
 }
 
-func showPool(p *command.Page, pool apiv1.Pool) {
+func showPool(p *command.Page, pool apiv1.Pool, uses apiv1.PoolLimitUse) {
 	p.Fields(noun.PoolColumns.Details(pool)...)
 	p.Line("")
 	command.PrintList(p, noun.PoolProductColumns, noun.ProductsOf(pool))
@@ -261,7 +271,7 @@ func showPool(p *command.Page, pool apiv1.Pool) {
 		p.Line("")
 		command.PrintList(p, noun.ReservationColumns, reserved)
 	}
-	if limits := noun.LimitsOf(pool); len(limits) > 0 {
+	if limits := noun.LimitsOf(pool, uses); len(limits) > 0 {
 		p.Line("")
 		command.PrintList(p, noun.SeatLimitColumns, limits)
 	}

@@ -1,6 +1,8 @@
 package seats
 
 import (
+	"encoding/json"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -14,10 +16,16 @@ import (
 
 // Queue is `licet queue`.
 func Queue() *cli.Command {
-	return command.Group("queue", "see who is waiting for seats, and claim an offer",
+	return command.Group("queue", "see who is waiting for seats, move a job to the front, and claim an offer",
 		command.Verb{
-			Name: "list", Usage: "list the tickets of a pool in queue order", Args: []string{"POOL"},
-			Flags: command.ViewFlags(), Run: command.WithArg(poolName, queueList),
+			Name: "list", Usage: "list who is waiting, in all pools or for one pool or product",
+			Args: []string{"[POOL]"}, Flags: command.ViewFlags(), Run: queueList,
+		}.Command(),
+		command.Verb{
+			Name: "top", Usage: "move a waiting ticket to the front of the queue", Args: []string{"TICKET"},
+			Flags: command.WriteFlags(), Run: command.WithArg(ticketID, queueTop), BriefInPipes: true,
+			About: "The ticket gets the next seats that become free, and its job needs no restart. Nobody loses a seat\n" +
+				"that is in use or offered. Limits and reservations still apply.",
 		}.Command(),
 		command.Verb{
 			Name:  "show",
@@ -52,12 +60,78 @@ func Queue() *cli.Command {
 	)
 }
 
-func queueList(s *command.Session, pool string) error {
-	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.TicketList], error) {
-		return c.Tickets(s.Ctx(), pool, after, 0, o...)
+// queueList takes its argument as a pool, or else as a product.
+func queueList(s *command.Session) error {
+	if len(s.Args) == 0 {
+		return listTicketsOfProduct(s, "")
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.TicketList) {
-		command.PrintList(p, noun.TicketColumns, list.Tickets)
+	name, err := poolName(s)
+	if err != nil {
+		return err
+	}
+
+	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.TicketList], error) {
+		return c.Tickets(s.Ctx(), name, after, 0, o...)
+	}
+	all, err := command.QueryPages(s, read).Send()
+	switch code := client.CodeOf(err); {
+	case err == nil:
+		return printTickets(s, all, noun.TicketColumns, "")
+	case code != apiv1.CodePoolNotFound && code != apiv1.CodeForbidden, !productExists(s, name):
+		return err
+	}
+	return listTicketsOfProduct(s, name)
+}
+
+// productExists reports whether any pool that the caller may list has a product.
+func productExists(s *command.Session, product string) bool {
+	explain := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Explanation], error) {
+		return c.Explain(s.Ctx(), apiv1.Checkout{Product: product, User: "anybody", Client: "any-machine"}, o...)
+	}
+	_, err := command.QueryFunc(s, explain).Send()
+	return err == nil || client.CodeOf(err) == apiv1.CodeProductAmbiguous
+}
+
+// listTicketsOfProduct lists the tickets of all pools. An empty product means any.
+func listTicketsOfProduct(s *command.Session, product string) error {
+	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.TicketList], error) {
+		return c.ClusterTickets(s.Ctx(), after, 0, o...)
+	}
+	all, err := command.QueryPages(s, read).Send()
+	if err != nil {
+		return err
+	}
+	return printTickets(s, all, noun.TicketColumns.Wide(), product)
+}
+
+func printTickets(
+	s *command.Session, all *client.Answer[apiv1.TicketList], columns noun.Table[apiv1.Ticket], product string,
+) (err error) {
+	isOther := func(x apiv1.Ticket) bool { return product != "" && x.Product != product }
+	shown := slices.DeleteFunc(slices.Clone(all.Value.Tickets), isOther)
+	noun.SortTickets(shown)
+	if !slices.Equal(shown, all.Value.Tickets) {
+		all.Value.Tickets = shown
+		if all.Raw, err = json.Marshal(all.Value); err != nil { // the JSON output prints Raw
+			return err
+		}
+	}
+
+	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.TicketList) {
+		command.PrintList(p, columns, list.Tickets)
+	})
+}
+
+func queueTop(s *command.Session, id uint64) error {
+	return command.Change1(s, (*client.Client).MoveToFront, id).Print(func(p *command.Page, ticket apiv1.Ticket) {
+		switch {
+		case !p.Brief:
+			showTicket(p, ticket)
+		case p.DryRun:
+			p.Confirm("move", "ticket %d of %s to the front of the queue", ticket.ID, ticket.User)
+		default:
+			p.SafeLine("%s", noun.DescribeMoveToFront(ticket))
+		}
 	})
 }
 

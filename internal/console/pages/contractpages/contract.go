@@ -42,6 +42,15 @@ func ContractsPage(req *web.Request) (*ui.Page, error) {
 		}
 		return list.Next, err
 	})
+
+	if list, err := web.Read(req, req.Client.Endings, 0); err != nil || len(list.Endings) > 0 {
+		table := page.AddTable(noun.EndingsTitle, "", noun.EndingColumns.Titles()...)
+		table.ShowError(err)
+		for _, ending := range list.Endings {
+			req.AddRow(table, noun.EndingColumns.Values(ending))
+		}
+		req.Paginate(table)
+	}
 	return page, nil
 }
 

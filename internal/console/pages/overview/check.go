@@ -141,14 +141,13 @@ func firstInQueueCell(req *web.Request, pool apiv1.Pool) ui.Cell {
 	if pool.Use.Waiting == 0 {
 		return ui.Cell{}
 	}
-	list, _ := web.Value(req.Client.Tickets(req.Ctx, pool.Definition.Name, 0, web.MaxNotes, web.LocalRead))
-	for _, ticket := range list.Tickets {
-		if ticket.State == apiv1.TicketStateWaiting {
-			return ui.Phrase{req.PersonLink(ticket.User)}.Append(", for " +
-				humanize.FormatElapsed(req.Now.Sub(ticket.Since))).Cell()
-		}
+	list, _ := web.Value(req.Client.Tickets(req.Ctx, pool.Definition.Name, 0, 1, client.FrontOfQueue(), web.LocalRead))
+	if len(list.Tickets) == 0 {
+		return ui.Cell{}
 	}
-	return ui.Cell{}
+	first := list.Tickets[0]
+	waited := humanize.FormatElapsed(req.Now.Sub(first.Since))
+	return ui.Phrase{req.PersonLink(first.User)}.Append(", for " + waited).Cell()
 }
 
 // collectInstances notes the instances that are short of named-user licenses, or have more users than allowed.

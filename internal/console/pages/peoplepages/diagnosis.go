@@ -275,7 +275,7 @@ func ReleaseSeatForm(req *web.Request) (*ui.Form, error) {
 // LeaveQueueForm cancels one of the user's own queued requests.
 func LeaveQueueForm(req *web.Request) (*ui.Form, error) {
 	form := ui.NewForm("Stop waiting?", "Stop waiting", "/mine")
-	form.Lead = "You will lose your place in the queue. Stop the waiting program too, or it will queue again."
+	form.Lead = "You will lose your place in the queue, and the program will stop waiting."
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := req.Client.LeaveMine(ctx, req.PathID())
 		return "You have left the queue.", err

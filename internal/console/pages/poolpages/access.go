@@ -41,7 +41,8 @@ func AccessTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	table = page.AddTable("Limits", "There are no limits, so one user can check out all seats.",
 		noun.SeatLimitColumns.Titles("")...)
 	table.Actions = req.LinkIf(roles.MayManagePools, "Add a limit", base+"/limit")
-	for _, limit := range noun.LimitsOf(*pool) {
+	uses, _ := web.Read(req, req.Client.PoolLimitUse, definition.Name) // after an error, the column stays empty
+	for _, limit := range noun.LimitsOf(*pool, uses) {
 		edit := ui.Link{Text: "Edit", URL: base + "/limit" + ui.QueryString("name", limit.Name), Subject: limit.Name}
 		req.AddRow(table, noun.SeatLimitColumns.Values(limit, req.LinksIf(roles.MayManagePools, edit)))
 	}
@@ -95,7 +96,7 @@ func addCheckoutTest(req *web.Request, page *ui.Page, definition apiv1.PoolDefin
 	}
 	checkout.Groups = splitGroups(group)
 	checkout.Client = cmp.Or(checkout.Client, "any-machine")
-	options := []client.ReadOption{web.LocalRead}
+	options := []client.ReadOption{web.LocalRead, client.WithUsersToken()}
 	if ip != "" {
 		options = append(options, client.FromAddress(ip))
 	}
@@ -103,8 +104,14 @@ func addCheckoutTest(req *web.Request, page *ui.Page, definition apiv1.PoolDefin
 	switch {
 	case err != nil:
 		form.ShowError(err)
+	case resp.Value.Ticket != nil:
+		page.AddNote("warn", nil, "%s", noun.DescribeOwnTicket(*resp.Value.Ticket))
+		for _, condition := range resp.Value.WaitsFor {
+			page.AddNote("warn", nil, "%s", condition.Detail)
+		}
 	case resp.Value.Granted:
-		page.AddNote("ok", nil, "Yes, %s would get a seat of %s.", checkout.User, checkout.Product)
+		page.AddNote("ok", nil, "Yes, %s would get a seat of %s%s.",
+			checkout.User, checkout.Product, noun.UnlessDenyingTokens(resp.Value))
 	default:
 		for _, condition := range resp.Value.Conditions {
 			if condition.Outcome == apiv1.ConditionOutcomeFails {

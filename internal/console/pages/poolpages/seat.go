@@ -76,9 +76,12 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 		empty = "This pool has no queue."
 	}
 
-	table := page.AddTable("Queue", empty, noun.TicketColumns.Titles()...)
+	table := page.AddTable("Queue", empty, noun.TicketColumns.Titles("")...)
 	inServerQueue := QueuedAtServer(pool)
-	if people, err := CountWaitingPeople(req, "", pool); err == nil && people > 0 {
+	tickets, err := readQueue(req, pool)
+	people := map[string]bool{}
+	addWaitingPeople(people, pool, tickets, "")
+	if people := len(people); people > 0 {
 		inLicetQueue := pool.Use.Waiting - inServerQueue
 		table.Lead = fmt.Sprintf("%d %s waiting, with %s.",
 			people, humanize.PluralWord(people, "person is", "people are"), humanize.Plural(inLicetQueue, "request"))
@@ -88,14 +91,55 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 			"The monitored server has "+humanize.Plural(inServerQueue, "request")+" in its own queue.")
 		table.Empty = "No job is waiting in licet's queue."
 	}
-	web.FillTable(req, table, "queue", func(after uint64, limit int) (uint64, error) {
-		list, err := web.Value(req.Client.Tickets(req.Ctx, definition.Name, after, limit, web.LocalRead))
-		for _, ticket := range list.Tickets {
-			req.AddRow(table, noun.TicketColumns.Values(ticket))
+	web.FillTable(req, table, "queue", func(skip uint64, limit int) (next uint64, _ error) {
+		rest := tickets[min(skip, uint64(len(tickets))):]
+		if len(rest) > limit {
+			rest, next = rest[:limit], skip+uint64(limit) //nolint:gosec // G115: a page size is positive
+		}
+		for _, ticket := range rest {
+			req.AddRow(table, noun.TicketColumns.Values(ticket, moveToFrontLink(req, ticket)))
 			req.LinkProduct(table, ticket.Product)
 		}
-		return list.Next, err
+		return next, err
 	})
+}
+
+// readQueue returns all tickets of a pool in queue order.
+func readQueue(req *web.Request, pool apiv1.Pool) ([]apiv1.Ticket, error) {
+	tickets, err := web.ReadAll(func(after uint64, limit int) ([]apiv1.Ticket, uint64, error) {
+		list, err := web.Value(req.Client.Tickets(req.Ctx, pool.Definition.Name, after, limit, web.LocalRead))
+		return list.Tickets, list.Next, err
+	})
+	noun.SortTickets(tickets)
+	return tickets, err
+}
+
+func moveToFrontLink(req *web.Request, ticket apiv1.Ticket) []ui.Link {
+	if ticket.Position <= 1 {
+		return nil
+	}
+	return req.LinksIf(roles.MayManagePools, ui.Link{
+		Text: "Move to the front", URL: ui.Path("tickets", ticket.ID, "front"),
+		Subject: fmt.Sprintf("ticket %d of %s", ticket.ID, ticket.User),
+	})
+}
+
+// MoveToFrontForm puts a waiting request ahead of all others (rule Q11).
+func MoveToFrontForm(req *web.Request) (*ui.Form, error) {
+	ticket, err := web.Read(req, req.Client.Ticket, req.PathID())
+	if err != nil {
+		return nil, err
+	}
+
+	form := ui.NewConfirmation("Move the request of "+ticket.User+" to the front?", "Move to the front",
+		ui.Path("pools", ticket.Pool))
+	form.Lead = fmt.Sprintf("The request for %s on %s gets the next seats that become free. "+
+		"Nobody loses a seat that is in use or offered.", ticket.Product, ticket.Client)
+	form.Apply = func(ctx context.Context) (string, error) {
+		moved, err := web.Value(req.Client.MoveToFront(ctx, ticket.ID))
+		return noun.DescribeMoveToFront(moved), err
+	}
+	return form, nil
 }
 
 // QueuedAtServer counts the requests that wait at other license servers, which licet monitors. A pool that mirrors
@@ -117,21 +161,22 @@ func CountWaitingPeople(req *web.Request, product string, pools ...apiv1.Pool) (
 		if pool.Use.Waiting == 0 {
 			continue
 		}
-		tickets, err := web.ReadAll(func(after uint64, limit int) ([]apiv1.Ticket, uint64, error) {
-			list, err := web.Value(req.Client.Tickets(req.Ctx, pool.Definition.Name, after, limit, web.LocalRead))
-			return list.Tickets, list.Next, err
-		})
+		tickets, err := readQueue(req, pool)
 		if err != nil {
 			return 0, err
 		}
-		domain := person.Domain(cmp.Or(pool.Definition.LoginDomain, pool.CompanyDomain))
-		for _, ticket := range tickets {
-			if ticket.State == apiv1.TicketStateWaiting && (product == "" || ticket.Product == product) {
-				people[domain.Address(names.Key(ticket.User))] = true
-			}
-		}
+		addWaitingPeople(people, pool, tickets, product)
 	}
 	return len(people), nil
+}
+
+func addWaitingPeople(people map[string]bool, pool apiv1.Pool, tickets []apiv1.Ticket, product string) {
+	domain := person.Domain(cmp.Or(pool.Definition.LoginDomain, pool.CompanyDomain))
+	for _, ticket := range tickets {
+		if ticket.State == apiv1.TicketStateWaiting && (product == "" || ticket.Product == product) {
+			people[domain.Address(names.Key(ticket.User))] = true
+		}
+	}
 }
 
 func addProjectTable(req *web.Request, page *ui.Page, pool string) {

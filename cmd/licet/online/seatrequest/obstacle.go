@@ -1,0 +1,75 @@
+package seatrequest
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+)
+
+// Obstacle is the reason why a request gets no seat now. The zero value means that a seat is available.
+type Obstacle struct {
+	Clause  string // without a capital or a full stop
+	IsLimit bool   // the pool may have free seats, but a limit on the user, host or group has no room
+}
+
+// WhyNoSeat asks the cluster what a request, or the ticket that it already has, is waiting for.
+func WhyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (Obstacle, error) {
+	checkout.Job = "" // older nodes reject it
+	explanation, err := c.Explain(ctx, checkout)
+	if err != nil {
+		return Obstacle{}, err
+	}
+	conditions := slices.Concat(explanation.Value.WaitsFor, explanation.Value.Conditions)
+	failed := slices.DeleteFunc(conditions, func(c apiv1.Condition) bool {
+		return c.Outcome != apiv1.ConditionOutcomeFails
+	})
+	if len(failed) == 0 || failed[0].Detail == "" {
+		return Obstacle{}, nil
+	}
+
+	first := failed[0]
+	// Only the sentence says that the earlier request keeps room in a limit.
+	if _, reason, found := strings.Cut(first.Detail, ": "); found && first.Code == apiv1.CodeQueueAhead {
+		return Obstacle{Clause: strings.TrimSuffix(reason, "."), IsLimit: true}, nil
+	}
+	return Obstacle{failedConditionClause(first), first.Code == apiv1.CodeLimitReached}, nil
+}
+
+// failedConditionClause words a condition that a checkout fails. For a lack of seats, it builds the text from the
+// facts, because the cluster's sentence would count the job's own ticket as an earlier request.
+func failedConditionClause(condition apiv1.Condition) string {
+	facts := condition.Facts
+	unit := "seats"
+	if _, hasCost := facts["cost"]; hasCost {
+		unit = "units" // the pool counts units, and each seat costs some
+	}
+	switch condition.Code {
+	case apiv1.CodePoolFull:
+		used, _ := facts["used"].Int() // includes the offered seats
+		offered, _ := facts["offered"].Int()
+		cause := fmt.Sprintf("pool %s has %d of %s %s in use", facts["pool"], used-offered, facts["limit"], unit)
+		if offered > 0 {
+			cause += fmt.Sprintf(", and %d offered to earlier requests", offered)
+		}
+		if out, ok := facts["out_of_service"]; ok {
+			cause += fmt.Sprintf(", and %s out of service", out)
+		}
+		return cause
+	case apiv1.CodeCapReached:
+		return fmt.Sprintf("pool %s has %s of %s %s for %s in use",
+			facts["pool"], facts["used"], facts["limit"], unit, facts["product"])
+	case apiv1.CodeQuantityReached:
+		return fmt.Sprintf("%s of the contract's %s %s for %s are in use",
+			facts["used"], facts["limit"], unit, facts["product"])
+	case apiv1.CodeSeatsReserved:
+		return fmt.Sprintf("the seats of %s in pool %s are in use or reserved for others",
+			facts["product"], facts["pool"])
+	case apiv1.CodeQueueAhead:
+		return fmt.Sprintf("the free seats of pool %s are held for earlier requests", facts["pool"])
+	}
+	return strings.ToLower(condition.Detail[:1]) + strings.TrimSuffix(condition.Detail[1:], ".")
+}

@@ -1,0 +1,54 @@
+package noun
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/humanize"
+)
+
+type ending = apiv1.Ending
+
+// EndingsTitle introduces the endings that a list of contracts shows by default.
+const EndingsTitle = "Ending in the next 90 days"
+
+// EndingColumns are the columns of something that expires soon.
+var EndingColumns = Table[ending]{
+	{"last day", inList, "Last day", func(x ending) any { return humanize.LastDayWithGrace(x.Expiry, x.Ends) }},
+	{"what ends", inList, "What ends", describeEnding},
+	{"affects", inList, "Affects", describeAffected},
+}
+
+func describeEnding(x ending) any {
+	var losses []string
+	for _, loss := range x.Losses {
+		what := cmp.Or(loss.Product, "users in "+loss.Area)
+		switch {
+		case loss.Lost == 0:
+		case loss.Lost == loss.From:
+			what = fmt.Sprintf("all %d %s", loss.Lost, what)
+		default:
+			what = fmt.Sprintf("%d of %d %s", loss.Lost, loss.From, what)
+		}
+		losses = append(losses, what)
+	}
+
+	subject := x.Kind + " " + x.Name
+	if x.Kind == "updates" {
+		subject = "updates of contract " + x.Name
+	}
+	return humanize.JoinNonEmpty(": ", subject, humanize.AbbreviateList(losses))
+}
+
+func describeAffected(x ending) any {
+	if x.Replaced {
+		return "nobody (already renewed)"
+	}
+
+	named := func(singular string, names []string) string {
+		return labelled(humanize.PluralWord(len(names), singular, singular+"s"), humanize.AbbreviateList(names))
+	}
+	return humanize.JoinNonEmpty("; ", labelled("customer", x.Customer), named("pool", x.Pools),
+		named("user", x.Users), named("instance", x.Instances), countIfAny(x.NamedUsers, "named user"))
+}
