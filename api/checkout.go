@@ -377,7 +377,7 @@ func (s *service) listProjects(c *call) (any, error) {
 	}
 	var page apiv1.ProjectList
 	found := v.Projects(pool.Name, after, limit+1)
-	toAPI := func(x *seats.Holding) apiv1.Project { return convert.Project(x.Proto()) }
+	toAPI := func(x *seats.Holding) apiv1.Project { return convert.Project(v.ShownProject(x)) }
 	page.Projects, page.Next, err = buildPage(c.ctx, found, limit, toAPI,
 		func(x apiv1.Project) string { return x.Project })
 	return page, err

@@ -10954,8 +10954,8 @@ components:
         project: {type: string, description: The project that the lease is connected to., x-go-type-skip-optional-pointer: true}
         cost_centre: {type: string, description: The cost centre from the checkout., x-go-type-skip-optional-pointer: true}
         job: {type: string, description: The job label from the checkout., x-go-type-skip-optional-pointer: true}
-        reservation: {type: string, description: "The reservation that the lease uses, if any.", x-go-type-skip-optional-pointer: true}
-        reserved: {type: integer, format: uint64, minimum: 1, description: The number of seats that came from the reservation., x-go-type-skip-optional-pointer: true}
+        reservation: {type: string, description: "The reservation that the lease uses now, or the first of several.", x-go-type-skip-optional-pointer: true}
+        reserved: {type: integer, format: uint64, minimum: 1, description: The number of its seats that are in reservations., x-go-type-skip-optional-pointer: true}
         ttl: {type: integer, format: uint32, minimum: 1, description: The lease time in seconds. Omitted for a borrowed seat or an external lease., x-go-type-skip-optional-pointer: true}
         since: {type: string, format: date-time, description: When the lease was granted.}
         ends: {type: string, format: date-time, description: "When the lease expires unless it is renewed. A cluster outage postpones this time. The lease ends earlier only if it is checked in or revoked, or if its pool or contract expires."}
@@ -12028,7 +12028,7 @@ components:
     Reservation:
       type: object
       additionalProperties: false
-      description: Seats of a product that only certain users can check out. A reservation must list at least one user, domain, group, machine or network. A request uses the first reservation that has an entry for it, so list the narrowest first. Everybody else shares the remaining seats (rule P7).
+      description: Seats of a product that only certain users can check out. A reservation must list at least one user, domain, group, machine or network. A user can use all reservations that have an entry for them, so the order doesn't matter. Everybody else shares the remaining seats (rule P7).
       required: [name, seats]
       properties:
         name: {$ref: "#/components/schemas/Name"}
@@ -12245,6 +12245,7 @@ components:
       properties:
         used: {type: integer, format: uint64, minimum: 0, description: "The seats in use, including offered and lingering seats."}
         offered: {type: integer, format: uint64, minimum: 0, description: The seats that are offered to queued requests and not claimed yet.}
+        lingering: {type: integer, format: uint64, minimum: 0, description: "The seats that were checked in, and are kept for their users. Omitted in responses to writes.", x-go-type-skip-optional-pointer: true}
         borrowed: {type: integer, format: uint64, minimum: 0, description: The seats that are borrowed.}
         cost: {type: integer, format: uint64, minimum: 1, description: "The number of units that a new seat costs, if the product costs units (rule U2).", x-go-type-skip-optional-pointer: true}
         waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}
@@ -12619,7 +12620,7 @@ components:
         product: {type: string, description: The product whose token the project holds.}
         connections: {type: integer, format: uint64, minimum: 1, description: The number of connections to the project.}
         since: {type: string, format: date-time}
-        reservation: {type: string, description: "The reservation that the token came from, if any.", x-go-type-skip-optional-pointer: true}
+        reservation: {type: string, description: "The reservation that the token uses now, if any.", x-go-type-skip-optional-pointer: true}
         asked: {type: string, description: The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed., x-go-type-skip-optional-pointer: true}
       example: {pool: design, project: bridge, product: review-team, connections: 4, since: "2026-09-01T08:00:00Z"}
     ProjectList:

@@ -56,7 +56,7 @@ func (s *State) redateTables() {
 		return []*int64{&x.CreatedMs, &x.ActivatedMs, &x.PromisedMs, &x.FirstLoginMs}
 	})
 	redate(s, s.PoolTable, s.seats().SetPool, func(x *seats.Pool) []*int64 { return []*int64{&x.CreatedMs} })
-	redate(s, s.HoldingTable, nil, func(x *seats.Holding) []*int64 { return []*int64{&x.SinceMs} })
+	redate(s, s.HoldingTable, s.seats().RedateHolding, func(x *seats.Holding) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.TicketTable, s.seats().RedateTicket, func(x *seats.Ticket) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.LeaseTable, nil, func(x *seats.Lease) []*int64 {
 		if x.Borrow {

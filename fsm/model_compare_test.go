@@ -48,6 +48,10 @@ func plainOutcome(o *fsmpb.Outcome) *fsmpb.Outcome {
 	switch r := o.Result.(type) {
 	case *fsmpb.Outcome_Settings:
 		r.Settings = &fsmpb.Settings{RequestTtlSeconds: r.Settings.RequestTtlSeconds, RequestLimit: r.Settings.RequestLimit}
+	case *fsmpb.Outcome_Lease:
+		r.Lease.Lease.Reserved, r.Lease.Lease.Reservation = 0, "" // TestReservationsByBruteForce checks these
+	case *fsmpb.Outcome_Project:
+		r.Project.Project.Reserved, r.Project.Project.Reservation = 0, ""
 	case *fsmpb.Outcome_Instance:
 		r.Instance = plainInstance(accounts.InstanceStatusFromProto(r.Instance))
 	case *fsmpb.Outcome_Account:
@@ -172,7 +176,11 @@ func (m *modelRun) compareSeats(v *fsm.View) {
 			lingering++
 		}
 	}
-	sameList(m.tb, "leases", v.Leases(seats.LeaseFilter{Limit: 1000}), leases)
+	listed := v.Leases(seats.LeaseFilter{Limit: 1000})
+	for _, x := range listed {
+		x.Lease.Reserved, x.Lease.Reservation = 0, ""
+	}
+	sameList(m.tb, "leases", listed, leases)
 	for _, l := range m.n.leases {
 		if got, _ := v.LeaseTable.Get(l.Id); !bytes.Equal(got.HandleHash[:], l.Holder) {
 			m.tb.Fatalf("K6: lease %d has handle %x instead of %x", l.Id, got.HandleHash, l.Holder)
@@ -216,6 +224,7 @@ func (m *modelRun) comparePool(v *fsm.View, p *naivePool) {
 	for i, x := range p.Products {
 		free := got.Free[i]
 		Equal(m.tb, "P9: free seats of "+p.Name+"/"+x.Name, free.Seats, m.n.free(p, x.Name))
+		Equal(m.tb, "P7: idle reserved seats of "+p.Name+"/"+x.Name, free.Reserved, m.n.idle(p, x))
 		Equal(m.tb, "P9: a reason is given", free.Why != "", free.Seats == 0)
 		if u := got.Use; len(p.Products) == 1 && free.Reserved == 0 && free.Why != refusals.NoneQueue && free.Why != refusals.NoneInactive {
 			capacity, _ := got.Capacities()
@@ -225,7 +234,9 @@ func (m *modelRun) comparePool(v *fsm.View, p *naivePool) {
 	sameList(m.tb, "tickets of pool "+p.Name, v.Tickets(p.Name, 0, 1000), tickets)
 	var open, projects []*fsmpb.ProjectRecord
 	for _, x := range v.Projects(p.Name, "", 100) {
-		open = append(open, x.Proto())
+		record := x.Proto()
+		record.Reservation = ""
+		open = append(open, record)
 	}
 	slices.SortFunc(m.n.projects, func(a, b *fsmpb.ProjectRecord) int { return bytes.Compare([]byte(a.Project), []byte(b.Project)) })
 	for _, x := range m.n.projects {

@@ -19,9 +19,8 @@ type naiveRequest struct {
 	pool *naivePool
 	lane string
 	// open is the project to connect to, and own is the user's lingering lease.
-	open     *fsmpb.ProjectRecord
-	own      *fsmpb.LeaseRecord
-	reserved uint64
+	open *fsmpb.ProjectRecord
+	own  *fsmpb.LeaseRecord
 	// claims is the ticket whose offer is claimed.
 	claims uint64
 }
@@ -30,12 +29,50 @@ func (n *naive) newRequest(ask *fsmpb.Checkout) *naiveRequest {
 	r := &naiveRequest{n: n, ask: ask, pool: n.pool(ask.Pool)}
 	for _, l := range n.leases {
 		isBetter := r.own == nil || r.own.Count < min(ask.Count, l.Count)
-		if isBetter && l.Lingering && r.pool != nil && r.model() == signed.Floating &&
-			l.Pool == ask.Pool && l.Product == ask.Product && r.pool.same(l.User, ask.User) && l.EndsMs > n.now() {
+		if isBetter && r.mayReuse(l) {
 			r.own = l
 		}
 	}
 	return r
+}
+
+func (r *naiveRequest) mayReuse(l *fsmpb.LeaseRecord) bool {
+	return l.Lingering && r.pool != nil && r.model() == signed.Floating && l.Pool == r.ask.Pool &&
+		l.Product == r.ask.Product && r.pool.same(l.User, r.ask.User) && l.EndsMs > r.n.now()
+}
+
+// reused returns own, and as many other lingering leases as it takes to have enough seats (K3).
+func (r *naiveRequest) reused() (list []*fsmpb.LeaseRecord, count uint64) {
+	if r.own == nil {
+		return nil, 0
+	}
+	list, count = append(list, r.own), r.own.Count
+	for _, l := range r.n.leases {
+		if r.own.Lingering && count < r.ask.Count && l != r.own && r.mayReuse(l) {
+			list, count = append(list, l), count+l.Count
+		}
+	}
+	return list, count
+}
+
+// withoutReused hides the leases that the request takes over, until the result is called.
+func (r *naiveRequest) withoutReused() (restore func()) {
+	n := r.n
+	leases, projects := n.leases, n.projects
+	reused, _ := r.reused()
+	for _, own := range reused {
+		n.leases = slices.DeleteFunc(slices.Clone(n.leases), func(l *fsmpb.LeaseRecord) bool { return l == own })
+		isOwn := func(x *fsmpb.ProjectRecord) bool { return belongs(own, x) }
+		n.projects = slices.DeleteFunc(slices.Clone(n.projects), isOwn)
+	}
+	return func() { n.leases, n.projects = leases, projects }
+}
+
+func (r *naiveRequest) endReused() {
+	reused, _ := r.reused()
+	for _, l := range reused {
+		r.n.endLease(l)
+	}
 }
 
 func (r *naiveRequest) model() signed.Model {
@@ -150,18 +187,35 @@ func (r *naiveRequest) checkProject() *fsmpb.Refusal {
 		return nil
 	}
 	x := r.n.project(r.pool.Name, r.ask.Project)
+	for _, other := range r.n.elsewhere(r.ask) {
+		// K8: only a team project gets tokens in several pools.
+		chosen := r.n.choosing || r.n.ticketWith(r.claims).GetChoice() != nil
+		if chosen && x == nil && (r.model() == signed.Mono || r.n.openAs(other) == refusals.ProjectOpenAsMono) {
+			x = other
+		}
+	}
 	if x == nil {
 		return nil
 	}
 	facts := []any{"project", x.Project, "pool", x.Pool, "product", x.Product, "connections", r.n.connections(x.Pool, x.Project)}
 	switch {
-	case x.Product != r.ask.Product:
+	case x.Pool == r.pool.Name && x.Product != r.ask.Product,
+		(r.n.openAs(x) == refusals.ProjectOpenAsMono) != (r.model() == signed.Mono):
 		return refusals.New(r.n.openAs(x), facts...)
 	case r.model() == signed.Mono:
 		return refusals.New(refusals.ProjectBusy, facts...)
 	}
 	r.open = x
 	return nil
+}
+
+// elsewhere returns the tokens of a request's project in other pools.
+func (n *naive) elsewhere(ask *fsmpb.Checkout) []*fsmpb.ProjectRecord {
+	list := slices.DeleteFunc(slices.Clone(n.projects), func(x *fsmpb.ProjectRecord) bool {
+		return x.Project != ask.Project || x.Pool == ask.Pool
+	})
+	slices.SortFunc(list, func(a, b *fsmpb.ProjectRecord) int { return strings.Compare(a.Pool, b.Pool) })
+	return list
 }
 
 func (n *naive) openAs(x *fsmpb.ProjectRecord) refusals.Code {
@@ -211,8 +265,11 @@ func (n *naive) leasesOf() (count uint64) {
 
 func (r *naiveRequest) checkLimit() *fsmpb.Refusal {
 	gone := uint64(0)
-	if r.own != nil && r.own.ApiToken == r.n.limits[r.n.actor].token {
-		gone = 1
+	reused, _ := r.reused()
+	for _, l := range reused {
+		if l.ApiToken == r.n.limits[r.n.actor].token {
+			gone = 1
+		}
 	}
 	return r.n.beyond("leases", r.n.leasesOf(), gone, r.n.limits[r.n.actor].leases)
 }
@@ -245,13 +302,9 @@ func (r *naiveRequest) checkSeats() *fsmpb.Refusal {
 				"borrowed", borrowed, "limit", lendable, "low_water", x.LowWater)
 		}
 	}
-	leases, projects := n.leases, n.projects
-	n.leases = slices.DeleteFunc(slices.Clone(leases), func(l *fsmpb.LeaseRecord) bool { return l == r.own })
-	n.projects = slices.DeleteFunc(slices.Clone(projects), func(x *fsmpb.ProjectRecord) bool { return r.own != nil && belongs(r.own, x) })
-	reserved, short := n.room(p, x.Name, r.ask.Count, r.lane)
+	defer r.withoutReused()()
+	short := n.room(p, x.Name, r.ask.Count, r.lane)
 	shorter := r.own.GetBorrow() && r.borrowEnd() < r.own.EndsMs
-	n.leases, n.projects = leases, projects
-	r.reserved = reserved
 	if short != nil {
 		return r.shortageRefusal(short)
 	}
@@ -263,8 +316,20 @@ func (r *naiveRequest) checkSeats() *fsmpb.Refusal {
 
 func (r *naiveRequest) shortageRefusal(s *shortage) *fsmpb.Refusal {
 	p := r.pool
-	return refusals.New(s.code, "pool", p.Name, "product", r.ask.Product, "asked", r.ask.Count, "used", s.used, "limit", s.limit,
-		"offered", r.n.offered(p.Name, ""), "ahead", r.n.waits(p.Name, ""))
+	facts := []any{
+		"pool", p.Name, "product", r.ask.Product, "asked", r.ask.Count, "used", s.used, "limit", s.limit,
+		"offered", r.n.offered(p.Name, ""), "ahead", r.n.waits(p.Name, ""),
+	}
+	lingering := uint64(0)
+	for _, l := range r.n.leases {
+		if l.Lingering && l.Pool == p.Name && (s.whole || l.Product == r.ask.Product) {
+			lingering += l.Count
+		}
+	}
+	if lingering > 0 {
+		facts = append(facts, "lingering", lingering)
+	}
+	return refusals.New(s.code, facts...)
 }
 
 // checkQueue keeps a new request from taking seats that an earlier ticket waits for (Q1).
@@ -272,9 +337,9 @@ func (r *naiveRequest) checkQueue() *fsmpb.Refusal {
 	n, p := r.n, r.pool
 	waitsBefore := func(t *fsmpb.TicketRecord) bool {
 		return byTurn(t, r.turn()) < 0 && p.same(t.Ask.User, r.ask.User) && t.EndsMs > n.now() && !n.passable(t, p) &&
-			n.limitRefusal(p, t.Ask, false, r.own, 0) == nil
+			r.withinLimits(t.Ask)
 	}
-	if r.open != nil || r.own != nil && r.own.Count >= r.ask.Count &&
+	if _, reused := r.reused(); r.open != nil || reused >= r.ask.Count &&
 		(r.own.Borrow || !slices.ContainsFunc(n.waiting(p.Name, r.ask.Product), waitsBefore)) {
 		return nil
 	}
@@ -286,6 +351,11 @@ func (r *naiveRequest) checkQueue() *fsmpb.Refusal {
 	return refusals.New(refusals.QueueAhead, "pool", p.Name, "product", r.ask.Product, "asked", r.ask.Count, "used",
 		n.used(p.Name, ""), "limit", p.Size,
 		"offered", n.offered(p.Name, ""), "ahead", n.waits(p.Name, "")+line.rivals(p, r.ask.Product, 0))
+}
+
+func (r *naiveRequest) withinLimits(ask *fsmpb.Checkout) bool {
+	defer r.withoutReused()()
+	return r.n.limitRefusal(r.pool, ask, false, nil, 0) == nil
 }
 
 // mayWait checks the queue limits (Q1, Q5).
@@ -321,9 +391,8 @@ func (n *naive) checkout(out *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 	r := n.newRequest(ask)
 	refusal := r.decide(false)
 	if refusal == nil {
-		if r.own != nil && r.open == nil {
-			n.endLease(r.own)
-			r.reserved, _ = n.room(r.pool, ask.Product, r.ask.Count, r.lane)
+		if r.open == nil {
+			r.endReused()
 		}
 		out.Result = n.leaseResult(n.grant(r))
 		if r.own.GetBorrow() {
@@ -354,13 +423,9 @@ func (n *naive) grant(r *naiveRequest) *fsmpb.LeaseRecord {
 		Holder: r.ask.Holder, SinceMs: n.wall, Ttl: r.ask.Ttl, ApiToken: n.limits[n.actor].token,
 		CostCentre: r.ask.CostCentre, Groups: r.ask.Groups, Ip: keptAddress(r.pool, r.ask.Ip), VouchedGroups: r.ask.VouchedGroups,
 	}
-	lane := ""
-	if r.reserved > 0 {
-		lane = r.lane
-	}
 	n.markShared(l, r.ask)
 	if l.Project == "" && l.Seat == "" {
-		l.Count, l.Reserved, l.Reservation = r.ask.Count, r.reserved, lane
+		l.Count = r.ask.Count
 	}
 	if l.Ttl == 0 {
 		l.Ttl = r.pool.TtlDefault
@@ -373,11 +438,11 @@ func (n *naive) grant(r *naiveRequest) *fsmpb.LeaseRecord {
 		n.leases = append(n.leases, l)
 		if l.Project != "" && r.open == nil {
 			n.projects = append(n.projects, &fsmpb.ProjectRecord{
-				Pool: l.Pool, Project: l.Project, Product: l.Product, SinceMs: n.wall, Reserved: r.reserved, Reservation: lane,
+				Pool: l.Pool, Project: l.Project, Product: l.Product, SinceMs: n.wall, Reservation: r.lane,
 			})
 		}
 		if l.Seat != "" {
-			n.join(l, r, lane)
+			n.join(l, r)
 		}
 	})
 	n.endLingering(l)

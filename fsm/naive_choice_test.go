@@ -75,6 +75,8 @@ func (n *naive) checkoutAnywhere(out *fsmpb.Outcome, ask *fsmpb.Checkout) {
 		out.Refusal = refusals.New(refusals.NoPool, "product", ask.Product)
 		return
 	}
+	n.choosing = true
+	defer func() { n.choosing = false }()
 	best := slices.MaxFunc(pools, func(p, q *naivePool) int {
 		a, aMost := n.helps(naming(ask, p))
 		b, bMost := n.helps(naming(ask, q))
@@ -191,7 +193,7 @@ func (n *naive) free(p *naivePool, product string) (count uint64) {
 		return 0
 	}
 	for _, line := n.queue(p.Contract, nil); ; count++ {
-		_, short := n.room(p, product, count+1, "")
+		short := n.room(p, product, count+1, "")
 		if short != nil || line.holds(p, product, "", count+1) || count+1 > n.ever(p, product, "") {
 			return count
 		}

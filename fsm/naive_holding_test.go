@@ -144,14 +144,14 @@ func (r *naiveRequest) findHolding() {
 	}
 }
 
-func (n *naive) join(l *fsmpb.LeaseRecord, r *naiveRequest, lane string) {
+func (n *naive) join(l *fsmpb.LeaseRecord, r *naiveRequest) {
 	// H3: no further seat is taken while the last one has room, even if tickets are invited to it.
 	if last := n.lastHolding(l); last != nil && (last.Connections < uint64(l.Sessions) || n.sessionsOf(l)[0].Lingering) {
 		r.open = last
 	}
 	if r.open == nil {
 		r.open = holdingFor(l)
-		r.open.Reserved, r.open.Reservation = r.reserved, lane
+		r.open.Reservation = r.lane
 		if last := n.lastHolding(l); last != nil {
 			r.open.Number = last.Number + 1
 		}

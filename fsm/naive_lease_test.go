@@ -220,10 +220,7 @@ func (n *naive) convert(out *fsmpb.Outcome, cmd *fsmpb.ConvertProject) {
 			n.projects = slices.DeleteFunc(n.projects, func(y *fsmpb.ProjectRecord) bool { return y == x })
 		})
 		n.change(p, cmd.Product, func() {
-			x.Product, x.Reserved, x.Reservation = cmd.Product, r.reserved, ""
-			if r.reserved > 0 {
-				x.Reservation = r.lane
-			}
+			x.Product, x.Reservation = cmd.Product, r.lane
 			n.projects = append(n.projects, x)
 		})
 		for _, other := range n.leases {
@@ -238,7 +235,7 @@ func (n *naive) convert(out *fsmpb.Outcome, cmd *fsmpb.ConvertProject) {
 
 func (n *naive) showProject(x *fsmpb.ProjectRecord) *fsmpb.ProjectRecord {
 	shown := store.Clone(x)
-	shown.Connections = n.connections(x.Pool, x.Project)
+	shown.Connections, shown.Reservation = n.connections(x.Pool, x.Project), ""
 	return shown
 }
 
@@ -248,11 +245,15 @@ func (n *naive) convertible(r *naiveRequest, x *fsmpb.ProjectRecord) *fsmpb.Refu
 	}
 	facts := []any{"project", x.Project, "pool", x.Pool, "product", x.Product, "connections", n.connections(x.Pool, x.Project)}
 	mono := r.model() == signed.Mono
+	connections := n.connections(x.Pool, x.Project)
+	for _, other := range n.elsewhere(r.ask) {
+		connections += n.connections(other.Pool, x.Project)
+	}
 	switch {
 	case mono == (n.openAs(x) == refusals.ProjectOpenAsMono):
 		return refusals.New(n.openAs(x), facts...)
-	case mono && n.connections(x.Pool, x.Project) > 1:
-		return refusals.New(refusals.ProjectShared, "project", x.Project, "connections", n.connections(x.Pool, x.Project))
+	case mono && connections > 1:
+		return refusals.New(refusals.ProjectShared, "project", x.Project, "connections", connections)
 	}
 	projects := n.projects
 	n.projects = slices.DeleteFunc(slices.Clone(projects), func(y *fsmpb.ProjectRecord) bool { return y == x })

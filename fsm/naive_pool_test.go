@@ -98,6 +98,9 @@ func (n *naive) putPool(out *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	next.revision = n.writesEver + 1
 	next.ended = next.ValidUntilMs != 0 && n.wall >= next.ValidUntilMs
 	n.pools = append(n.pools, next)
+	if old != nil && old.reserving() != next.reserving() {
+		n.rematch(next)
+	}
 	for _, p := range n.pools {
 		// The pool may now promise more seats, which leaves fewer for the shared pools.
 		isAwaited := func(x *fsmpb.PoolProduct) bool { return n.waits(p.Name, x.Name) > 0 } // Q10

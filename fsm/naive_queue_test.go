@@ -78,8 +78,14 @@ func (b *naiveQueue) holds(p *naivePool, product, lane string, count uint64) boo
 }
 
 func (b *naiveQueue) holdsInPool(p *naivePool, product, lane string, count uint64) bool {
-	if lane != "" && count <= b.n.own(p, p.product(product), lane) {
-		return slices.Contains(b.lanes, [3]string{p.Name, product, lane})
+	if x := p.product(product); count <= b.n.own(p, x, lane) {
+		var rivals []string
+		for _, blocked := range b.lanes {
+			if blocked[0] == p.Name && blocked[1] == product {
+				rivals = append(rivals, blocked[2])
+			}
+		}
+		return count > b.n.own(p, x, lane, rivals...)
 	}
 	return slices.Contains(b.whole, p.Name) || slices.Contains(b.products, [2]string{p.Name, product})
 }
@@ -122,16 +128,15 @@ func (n *naive) queue(contract string, until *fsmpb.TicketRecord) (first *naiveO
 
 // naiveOffer is a ticket that can have seats of a pool now.
 type naiveOffer struct {
-	t        *fsmpb.TicketRecord
-	p        *naivePool
-	reserved uint64
+	t *fsmpb.TicketRecord
+	p *naivePool
 }
 
 // serve returns the offer for a ticket, or notes what the ticket holds back.
 func (b *naiveQueue) serve(t *fsmpb.TicketRecord, p *naivePool) *naiveOffer {
 	n, product := b.n, t.Ask.Product
 	lane := n.asker(p, t.Ask).lane(p.product(product))
-	reserved, short := n.room(p, product, t.Ask.Count, lane)
+	short := n.room(p, product, t.Ask.Count, lane)
 	switch held, yields := b.holdsInPool(p, product, lane, t.Ask.Count), b.rivals(p, product, t.Id) > 0; {
 	case (held || yields || short != nil || t.EndsMs <= n.now()) && n.passable(t, p):
 		return nil
@@ -139,7 +144,7 @@ func (b *naiveQueue) serve(t *fsmpb.TicketRecord, p *naivePool) *naiveOffer {
 	case short == nil && yields:
 		b.scarce = append(b.scarce, naiveScarce{t.Id, p.Name, product, true})
 	case short == nil && t.EndsMs > n.now():
-		return &naiveOffer{t, p, reserved}
+		return &naiveOffer{t, p}
 	case short == nil || short.whole:
 		// Q3: an expired ticket gets no offer, but holds back later tickets until it is dropped.
 		b.whole = append(b.whole, p.Name)
@@ -168,8 +173,8 @@ func (n *naive) offerLingering() bool {
 			r := n.newRequest(naming(t.Ask, p))
 			r.claims = t.Id
 			if !t.Offered && t.EndsMs > n.now() && n.stands(t, p.Name) && r.decide(false) == nil && r.own != nil && r.open == nil {
-				n.endLease(r.own)
-				n.offer(&naiveOffer{t, p, r.reserved})
+				r.endReused()
+				n.offer(&naiveOffer{t, p})
 				return true
 			}
 		}
@@ -191,13 +196,10 @@ func (n *naive) offerFirst() bool {
 }
 
 func (n *naive) offer(x *naiveOffer) {
-	t, p, reserved := x.t, x.p, x.reserved
+	t, p := x.t, x.p
 	t.Ask.Pool, t.OtherPools, t.WakeMs = p.Name, nil, 0
 	n.change(p, t.Ask.Product, func() {
-		t.Offered, t.Reserved = true, reserved
-		if reserved > 0 {
-			t.Reservation = n.asker(p, t.Ask).lane(p.product(t.Ask.Product))
-		}
+		t.Offered = true
 		t.EndsMs = n.now() + int64(p.OfferTtl)*1000
 	})
 	p.offers++
@@ -310,7 +312,7 @@ func shownTicket(t *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 func (n *naive) withdraw(t *fsmpb.TicketRecord, p *naivePool) {
 	n.change(p, t.Ask.Product, func() {
 		n.begins(p)
-		t.Offered, t.Joins, t.Reserved, t.Reservation, t.EndsMs = false, false, 0, "", n.ticketEnd(p)
+		t.Offered, t.Joins, t.EndsMs = false, false, n.ticketEnd(p)
 	})
 }
 
@@ -376,7 +378,6 @@ func (n *naive) claim(out *fsmpb.Outcome, cmd *fsmpb.ClaimOffer) {
 		n.denied(r.pool, t.Ask.Product, out.Refusal.Code)
 		return
 	}
-	r.reserved, r.lane = t.Reserved, t.Reservation
 	n.endTicket(t)
 	out.Result = n.leaseResult(n.grant(r))
 }

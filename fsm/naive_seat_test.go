@@ -1,6 +1,9 @@
 package fsm_test
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -18,27 +21,29 @@ type naiveChange struct {
 
 // holding describes the seats of a lease, a project token or an offer.
 type holding struct {
-	product, reservation string
-	seats, reserved      uint64
-	offered, borrowed    bool
+	product, lane     string
+	seats             uint64
+	offered, borrowed bool
 }
 
 func (n *naive) holdings(pool string) (list []holding) {
+	p := n.pool(pool)
+	laneOf := func(ask *fsmpb.Checkout) string { return n.asker(p, ask).lane(p.product(ask.Product)) }
 	for _, l := range n.leases {
 		if l.Pool == pool && l.Project == "" && l.Seat == "" {
-			list = append(list, holding{l.Product, l.Reservation, l.Count, l.Reserved, false, l.Borrow})
+			list = append(list, holding{l.Product, laneOf(askOfLease(l)), l.Count, false, l.Borrow})
 		}
 	}
 	for _, x := range n.projects {
 		// T1, H1: a project has one token, and sessions share their count.
 		if x.Pool == pool {
-			list = append(list, holding{product: x.Product, reservation: x.Reservation, seats: max(x.Count, 1), reserved: x.Reserved})
+			list = append(list, holding{product: x.Product, lane: x.Reservation, seats: max(x.Count, 1)})
 		}
 	}
 	for _, t := range n.tickets {
 		// Q2: an offer holds its seats.
 		if t.Ask.Pool == pool && t.Offered && !t.Joins {
-			list = append(list, holding{t.Ask.Product, t.Reservation, t.Ask.Count, t.Reserved, true, false})
+			list = append(list, holding{t.Ask.Product, laneOf(t.Ask), t.Ask.Count, true, false})
 		}
 	}
 	return list
@@ -104,25 +109,33 @@ func (n *naive) drawn(contract, product string, unpromised bool) (sum uint64) {
 	return sum
 }
 
-// idle returns the number of free seats in a reservation (P7).
-func (n *naive) idle(p *naivePool, product string, r *fsmpb.Reservation) uint64 {
-	out := uint64(0)
-	for _, h := range n.holdings(p.Name) {
-		if h.product == product && h.reservation == r.Name {
-			out += h.reserved
-		}
-	}
-	return r.Seats - min(r.Seats, out)
-}
+func inLane(lane, reservation string) bool { return slices.Contains(strings.Fields(lane), reservation) }
 
-// kept returns the free seats of x that are reserved for other lanes (P7).
-func (n *naive) kept(p *naivePool, x *fsmpb.PoolProduct, product, lane string) (sum uint64) {
-	for _, r := range x.Reservations {
-		if x.Name != product || r.Name != lane {
-			sum += n.idle(p, x.Name, r)
+// idle returns the reserved seats of a product that stay free if some lanes take all that they can (P7). By Hall's
+// theorem, that is the most by which any group of reservations exceeds the seats that could be in it.
+func (n *naive) idle(p *naivePool, x *fsmpb.PoolProduct, lanes ...string) (idle uint64) {
+	for group := range 1 << len(x.GetReservations()) {
+		var names []string
+		var free uint64
+		for i, r := range x.GetReservations() {
+			if group>>i&1 == 1 {
+				names, free = append(names, r.Name), free+r.Seats
+			}
 		}
+		inGroup := func(lane string) bool {
+			return slices.ContainsFunc(names, func(name string) bool { return inLane(lane, name) })
+		}
+		if free == 0 || slices.ContainsFunc(lanes, inGroup) {
+			continue
+		}
+		for _, h := range n.holdings(p.Name) {
+			if h.product == x.Name && inGroup(h.lane) {
+				free -= min(free, h.seats)
+			}
+		}
+		idle = max(idle, free)
 	}
-	return sum
+	return idle
 }
 
 // shortage says which limit left a request without seats. whole is true if it is the pool's size.
@@ -134,57 +147,67 @@ type shortage struct {
 	left bool
 }
 
-// room looks for free seats, and returns how many come from the lane's reservation (P1, P2, P7).
-func (n *naive) room(p *naivePool, product string, count uint64, lane string) (reserved uint64, short *shortage) {
-	x, c := p.product(product), n.contract(p.Contract)
-	reserved = min(count, n.own(p, x, lane))
-	all, of := n.used(p.Name, ""), n.used(p.Name, product)
-	kept := uint64(0)
-	for _, other := range p.Products {
-		kept += n.kept(p, other, product, lane)
+// capacity returns the most seats of a product that a pool's contract could give it.
+func (n *naive) capacity(p *naivePool, product string) uint64 {
+	line := n.contract(p.Contract).line(product)
+	all := line.Quantity + line.Overdraft
+	if p.Shared {
+		return all - min(all, n.promised(p.Contract, product))
 	}
-	keptHere := n.kept(p, x, product, lane)
-	if reserved == count {
+	return all
+}
+
+// room says why a request finds no free seats, or returns nil (P1, P2, P7).
+func (n *naive) room(p *naivePool, product string, count uint64, lane string) *shortage {
+	x, c := p.product(product), n.contract(p.Contract)
+	all, of := n.used(p.Name, ""), n.used(p.Name, product)
+	keptHere := n.idle(p, x, lane)
+	kept := keptHere
+	for _, other := range p.Products {
+		if other != x {
+			kept += n.idle(p, other)
+		}
+	}
+	if count <= n.own(p, x, lane) {
 		kept, keptHere = 0, 0 // P7: a reservation doesn't wait for the others
 	}
 	line := c.line(product)
 	bears := line.Quantity + line.Overdraft
-	left := bears - min(bears, n.promised(p.Contract, product))
+	left, ceiling := n.capacity(p, product), most(p, x)
+	if of+count <= left {
+		ceiling = min(ceiling, left)
+	}
 	drawn, shared := n.drawn(p.Contract, product, false), n.drawn(p.Contract, product, true)
 	switch {
 	case all+count > p.Size:
-		return reserved, &shortage{refusals.PoolFull, all, p.Size, true, false}
+		return &shortage{refusals.PoolFull, all, p.Size, true, false}
 	case of+count > most(p, x):
-		return reserved, &shortage{refusals.CapReached, of, most(p, x), false, false}
+		return &shortage{refusals.CapReached, of, most(p, x), false, false}
 	case all+count+kept > p.Size:
-		return reserved, &shortage{refusals.SeatsReserved, all + kept, p.Size, true, false}
-	case of+count+keptHere > most(p, x):
-		return reserved, &shortage{refusals.SeatsReserved, of + keptHere, most(p, x), false, false}
+		return &shortage{refusals.SeatsReserved, all + kept, p.Size, true, false}
+	case of+count+keptHere > ceiling:
+		return &shortage{refusals.SeatsReserved, of + keptHere, ceiling, false, false}
 	case p.Shared && shared+count > left:
-		return reserved, &shortage{refusals.QuantityReached, shared, left, false, true}
+		return &shortage{refusals.QuantityReached, shared, left, false, true}
 	case drawn+count > bears:
-		return reserved, &shortage{refusals.QuantityReached, drawn, bears, false, false}
+		return &shortage{refusals.QuantityReached, drawn, bears, false, false}
 	}
-	return reserved, nil
+	return nil
 }
 
-// own returns the number of free seats in a lane's reservation.
-func (n *naive) own(p *naivePool, x *fsmpb.PoolProduct, lane string) uint64 {
-	for _, r := range x.GetReservations() {
-		if r.Name == lane {
-			return n.idle(p, x.Name, r)
-		}
-	}
-	return 0
+// own returns the free reserved seats that a lane can get, and that its rivals can't.
+func (n *naive) own(p *naivePool, x *fsmpb.PoolProduct, lane string, rivals ...string) uint64 {
+	return n.idle(p, x, rivals...) - n.idle(p, x, append(rivals, lane)...)
 }
 
 // ever returns the most seats that a request could get if none were in use.
 func (n *naive) ever(p *naivePool, product, lane string) uint64 {
-	x, line := p.product(product), n.contract(p.Contract).line(product)
-	size, ceiling := p.Size, most(p, x)
+	room := min(most(p, p.product(product)), n.capacity(p, product))
+	size, ceiling, own := p.Size, room, uint64(0)
 	for _, other := range p.Products {
 		for _, r := range other.Reservations {
-			if other.Name == product && r.Name == lane {
+			if other.Name == product && inLane(lane, r.Name) {
+				own += r.Seats
 				continue
 			}
 			size -= min(size, r.Seats)
@@ -193,11 +216,7 @@ func (n *naive) ever(p *naivePool, product, lane string) uint64 {
 			}
 		}
 	}
-	bears := line.Quantity + line.Overdraft
-	if p.Shared {
-		bears -= min(bears, n.promised(p.Contract, product))
-	}
-	return min(size, ceiling, bears)
+	return max(min(size, ceiling), min(own, room))
 }
 
 // change calls do, and records its effect on the use of a product and its pool.

@@ -36,6 +36,7 @@ type op struct {
 // use, free seats and queue order whenever it needs them. If one of its refusals has no facts, the
 // test compares only the code.
 type naive struct {
+	choosing    bool // the current checkout named no pool
 	wall, pause int64
 	// rememberUntil is on the lease clock.
 	rememberUntil int64

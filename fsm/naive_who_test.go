@@ -107,14 +107,35 @@ func (a naiveAsker) keptOut(r *fsmpb.Restriction) string {
 	return ""
 }
 
-// lane returns the first reservation that matches (P7).
-func (a naiveAsker) lane(x *fsmpb.PoolProduct) string {
+// lane returns the names of the reservations that match, each followed by a space (P7).
+func (a naiveAsker) lane(x *fsmpb.PoolProduct) (names string) {
 	for _, r := range x.GetReservations() {
 		if a.is(r) {
-			return r.Name
+			names += r.Name + " "
 		}
 	}
-	return ""
+	return names
+}
+
+// rematch gives the shared seats of a pool the lanes of their first sessions (P7).
+func (n *naive) rematch(p *naivePool) {
+	for _, x := range n.projects {
+		if x.Pool == p.Name {
+			first := n.leases[slices.IndexFunc(n.leases, func(l *fsmpb.LeaseRecord) bool { return belongs(l, x) })]
+			x.Reservation = n.asker(p, askOfLease(first)).lane(p.product(x.Product))
+		}
+	}
+}
+
+// reserving describes all that decides who matches a pool's reservations.
+func (p *naivePool) reserving() string {
+	text := fmt.Sprint(p.LoginDomain, p.GetTrustCallerGroups())
+	for _, x := range p.Products {
+		if len(x.Reservations) > 0 {
+			text += fmt.Sprint(x.Name, x.Reservations)
+		}
+	}
+	return text
 }
 
 // naiveCount is one count of a limit (W3).
@@ -213,6 +234,9 @@ func (n *naive) behindInLimit(p *naivePool, ask *fsmpb.Checkout, turn *fsmpb.Tic
 }
 
 func (r *naiveRequest) checkLimits() *fsmpb.Refusal {
+	if r.open == nil {
+		defer r.withoutReused()()
+	}
 	return r.n.limitRefusal(r.pool, r.ask, r.open != nil, r.own, r.claims)
 }
 
@@ -266,6 +290,7 @@ func (n *naive) changeGroup(out *fsmpb.Outcome, cmd *fsmpb.ChangeGroup) {
 	slices.SortFunc(pools, func(a, b *naivePool) int { return cmp.Compare(a.id, b.id) })
 	for _, p := range pools {
 		if changed.AddedTotal+changed.RemovedTotal > 0 {
+			n.rematch(p)
 			changed.Tickets = append(changed.Tickets, n.dropHopeless(p)...)
 			n.widen(p.Contract)
 		}

@@ -3052,10 +3052,10 @@ type Lease struct {
 	// Replaced The id of an earlier borrowed seat that this lease replaced without its handle (rules K11, K13). Only returned by the checkout.
 	Replaced uint64 `json:"replaced,omitempty"`
 
-	// Reservation The reservation that the lease uses, if any.
+	// Reservation The reservation that the lease uses now, or the first of several.
 	Reservation string `json:"reservation,omitempty"`
 
-	// Reserved The number of seats that came from the reservation.
+	// Reserved The number of its seats that are in reservations.
 	Reserved uint64 `json:"reserved,omitempty"`
 
 	// Revoked True if the lease has ended for its holder, but its seats are not free yet. They are freed when the site in `anchor` is reachable again, or at `ride_until` at the latest (rule S4). Shared resources also stay in use until they are checked in, or until `ends` (rule V8). A borrowed seat whose pool or contract has expired stays in use until `ends` (rule K10).
@@ -4720,6 +4720,9 @@ type ProductUse struct {
 	// LimitedBy The reason why `capacity` is less than the pool's size or the product's cap. `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` and `out_of_service` mean the same as in `none_free`. `caps` means that the products' caps add up to less than the size. Later versions may add other values.
 	LimitedBy LimitedBy `json:"limited_by,omitempty"`
 
+	// Lingering The seats that were checked in, and are kept for their users. Omitted in responses to writes.
+	Lingering uint64 `json:"lingering,omitempty"`
+
 	// NoneFree The reason why `free` is 0. `inactive`: the pool is not active. `not_started`: the contract hasn't started. `ended`: the pool or contract has expired. `not_granted`: the contract doesn't include the product. `promised`: the seats are allocated to other pools. `too_small`: the pool has fewer units than one seat costs. `reserved`, `offered` or `in_use`: the seats are reserved, offered or in use. `standby`: they are standby seats of an unreachable or restarted node. `other_pools`: other pools are using the contract's seats. `overdrawn`: more seats are in use than the contract grants. `share`: the site's quota is used up. `out_of_service`: the resources are out of service. `stale`: the data from the monitored server is out of date. `queue`: the seats are held for a queued request. `suspended`: the pool's customer is suspended. Later versions may add other values.
 	NoneFree NoneFree `json:"none_free,omitempty"`
 
@@ -4753,7 +4756,7 @@ type Project struct {
 	Product string `json:"product"`
 	Project string `json:"project"`
 
-	// Reservation The reservation that the token came from, if any.
+	// Reservation The reservation that the token uses now, if any.
 	Reservation string    `json:"reservation,omitempty"`
 	Since       time.Time `json:"since"`
 }
@@ -4893,7 +4896,7 @@ type Replaced struct {
 // RequestID A request id.
 type RequestID = string
 
-// Reservation Seats of a product that only certain users can check out. A reservation must list at least one user, domain, group, machine or network. A request uses the first reservation that has an entry for it, so list the narrowest first. Everybody else shares the remaining seats (rule P7).
+// Reservation Seats of a product that only certain users can check out. A reservation must list at least one user, domain, group, machine or network. A user can use all reservations that have an entry for them, so the order doesn't matter. Everybody else shares the remaining seats (rule P7).
 type Reservation struct {
 	// Domains A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Domains Entries `json:"domains,omitempty"`

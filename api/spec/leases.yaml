@@ -221,9 +221,9 @@ schemas:
       project: {type: string, description: The project that the lease is connected to.}
       cost_centre: {type: string, description: The cost centre from the checkout.}
       job: {type: string, description: The job label from the checkout.}
-      reservation: {type: string, description: "The reservation that the lease uses, if any."}
+      reservation: {type: string, description: "The reservation that the lease uses now, or the first of several."}
       reserved: {type: integer, format: uint64, minimum: 1,
-        description: The number of seats that came from the reservation.}
+        description: The number of its seats that are in reservations.}
       ttl: {type: integer, format: uint32, minimum: 1,
         description: The lease time in seconds. Omitted for a borrowed seat or an external lease.}
       since: {type: string, format: date-time, description: When the lease was granted.}

@@ -291,8 +291,8 @@ schemas:
     noun: true
     description: >-
       Seats of a product that only certain users can check out. A reservation must list at least one user, domain,
-      group, machine or network. A request uses the first reservation that has an entry for it, so list the narrowest
-      first. Everybody else shares the remaining seats (rule P7).
+      group, machine or network. A user can use all reservations that have an entry for them, so the order doesn't
+      matter. Everybody else shares the remaining seats (rule P7).
     required: [name, seats]
     properties:
       name: {is: Name, description: "The name of the reservation, unique within the product."}
@@ -996,6 +996,8 @@ schemas:
         description: "The seats in use, including offered and lingering seats."}
       offered: {type: integer, format: uint64, minimum: 0,
         description: The seats that are offered to queued requests and not claimed yet.}
+      lingering: {type: integer, format: uint64, minimum: 0,
+        description: "The seats that were checked in, and are kept for their users. Omitted in responses to writes."}
       borrowed: {type: integer, format: uint64, minimum: 0, description: The seats that are borrowed.}
       cost: {type: integer, format: uint64, minimum: 1,
         description: "The number of units that a new seat costs, if the product costs units (rule U2)."}

@@ -48,7 +48,7 @@ schemas:
       product: {type: string, description: The product whose token the project holds.}
       connections: {type: integer, format: uint64, minimum: 1, description: The number of connections to the project.}
       since: {type: string, format: date-time}
-      reservation: {type: string, description: "The reservation that the token came from, if any."}
+      reservation: {type: string, description: "The reservation that the token uses now, if any."}
       asked: {like: CheckoutDone}
     example: {pool: design, project: bridge, product: review-team, connections: 4, since: "2026-09-01T08:00:00Z"}
 

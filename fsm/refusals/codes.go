@@ -14,7 +14,8 @@ package refusals
 // Parts that several templates share.
 const (
 	noSeatFree     = "[cost?Not enough units are|[asked>1?Not enough seats are|No seat is]] free"
-	seatsInUse     = "({used} of {limit} in use[offered?, {offered} of them offered to queued requests])"
+	inUse          = "[lingering?taken|in use]"
+	seatsInUse     = "({used} of {limit} " + inUse + "[offered?, {offered} of them offered to queued requests])"
 	offeredInPool  = "[offered? The pool has offered {offered} [cost?unit|seat]{offered:s} to queued requests.]"
 	waitingInQueue = "[ahead? {ahead} [ahead>1?requests are|request is] waiting in the queue.]"
 	// If the product costs units, the facts count units and cost is the price of one seat (rule U2).
@@ -255,15 +256,15 @@ var (
 		noSeatFree+" in pool {pool} "+seatsInUse+"."+waitingInQueue+youAsked,
 		queueOrRetry)
 	CapReached = newDenial("cap_reached", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
-		noSeatFree+" for product {product} in pool {pool} ({used} in use, capped at {limit})."+
+		noSeatFree+" for product {product} in pool {pool} ({used} "+inUse+", capped at {limit})."+
 			offeredInPool+waitingInQueue+youAsked,
 		queueOrRetry)
 	SeatsReserved = newDenial("seats_reserved", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeAccess,
-		noSeatFree+" for product {product} in pool {pool} ({used} of {limit} in use or reserved for others)."+
+		noSeatFree+" for product {product} in pool {pool} ({used} of {limit} "+inUse+" or reserved for others)."+
 			offeredInPool+waitingInQueue+youAsked,
 		queueOrRetry)
 	QuantityReached = newDenial("quantity_reached", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
-		noSeatFree+" for product {product} in pool {pool} ({used} of the contract's {limit} in use)."+
+		noSeatFree+" for product {product} in pool {pool} ({used} of the contract's {limit} "+inUse+")."+
 			offeredInPool+waitingInQueue+youAsked,
 		queueOrRetry)
 	QueueAhead = newDenial("queue_ahead", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,

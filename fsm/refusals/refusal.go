@@ -139,6 +139,8 @@ func Fact(r *fsmpb.Refusal, name string) *fsmpb.Fact {
 
 // addedSentences holds the sentences that can follow the message of any code.
 const addedSentences = "[only? Of the pool's contracts, only {only} can grant this request.]" +
+	"[lingering? {lingering} [lingering>1?seats were|seat was] checked in, but [lingering>1?are|is] still kept " +
+	"for the last user (the pool's linger time).]" +
 	"[out_of_service? {out_of_service} more [out_of_service>1?seats are|seat is] out of service.]" +
 	"[own_lease? You have already borrowed a seat on another machine (lease {own_lease}, until {own_until}).]"
 

@@ -399,6 +399,17 @@ const (
 	ChoicesStayWithOneCustomer Change = Revision9
 	// ExcludedHoldersCountOnce lists a person once among those whom a change of a pool would exclude (R6).
 	ExcludedHoldersCountOnce Change = Revision9
+	// AllReservationsCount lets seats count towards any reservation that their user matches, and not only towards the
+	// first that they matched at their checkout (P7).
+	AllReservationsCount Change = Revision9
+	// ReservationsAlwaysHold keeps reserved seats in a pool that is larger than its contracts, and keeps a pool's
+	// reservations from taking the seats that its monitored server reserves (O1, P7).
+	ReservationsAlwaysHold Change = Revision9
+	// LingeringSeatsAddUp lets a request take over several lingering leases, and counts such seats in denials (K3).
+	LingeringSeatsAddUp Change = Revision9
+	// MonoProjectsSpanPools keeps licet from choosing a second pool for a mono project, even for a user who can't use
+	// the first (K8, T5).
+	MonoProjectsSpanPools Change = Revision9
 	// ForgettingRenamesRules erases the names of the reservations and limits that are named after a person (R4).
 	ForgettingRenamesRules Change = Revision9
 	// CommandsReachFewTickets has a command look only at the tickets and leases that it can affect (Q10, U4).

@@ -17,8 +17,8 @@ import (
 // SeatCount describes the seats that a lease, a holding or an offer has.
 type SeatCount struct {
 	Count       uint64 // their weight: 2 seats at 5 units each count as 10
-	reserved    uint64 // how much of Count comes from the reservation
-	reservation string
+	reservation string // the set of their user's reservations, as reservation.go explains
+	reserved    uint64 // how much of Count comes from it, if it is a single name
 	// Charge says how much of Count comes from each contract, such as 7 units from one and 3 from another. It is nil
 	// for plain seats of the pool's first contract.
 	Charge *fsmpb.Charge
@@ -26,7 +26,7 @@ type SeatCount struct {
 
 // newSeatCount builds a SeatCount from the fields of a stored record. number is in seats, never in units.
 func newSeatCount(number, reserved uint64, reservation string, charge *fsmpb.Charge) SeatCount {
-	return SeatCount{number * max(charge.GetCost(), 1), reserved, reservation, charge}
+	return SeatCount{number * max(charge.GetCost(), 1), reservation, reserved, charge}
 }
 
 func (x SeatCount) seats() uint64 { return x.Count / max(x.Charge.GetCost(), 1) }
@@ -347,10 +347,12 @@ func (s *State) setHeld(occ occupant, held SeatCount) occupant {
 	switch {
 	case occ.lease != nil:
 		s.indexClass(store.Remove, occ.lease)
+		s.indexReserver(store.Remove, occ.lease.Held, occ.lease.reserverKey)
 		occ.lease = store.Edit(occ.lease)
 		occ.lease.Held = held
 		s.LeaseTable.Set(&s.Checksum, occ.lease.ID, occ.lease)
 		s.indexClass(store.Add, occ.lease)
+		s.indexReserver(store.Add, held, occ.lease.reserverKey)
 	case occ.holding != nil:
 		occ.holding = store.Edit(occ.holding)
 		occ.holding.Held = held

@@ -15,7 +15,9 @@ import (
 )
 
 // Checkout decides a request for seats. The result is a lease, a ticket or a denial.
-func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
+func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) { s.checkout(o, cmd, false) }
+
+func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout, chosen bool) {
 	ask, err := s.receive(cmd)
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
@@ -25,7 +27,7 @@ func (s *State) Checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout) {
 		s.checkoutInAnyPool(o, ask)
 		return
 	}
-	d := s.decideCheckout(Request{Ask: ask, token: s.TokenWithLimits(s.Actor)})
+	d := s.decideCheckout(Request{Ask: ask, token: s.TokenWithLimits(s.Actor), chosen: chosen})
 	// Reports would count a denial of "as long as possible" as ten years of demand. But they find a replaced lease only
 	// in the original command.
 	if s.wantsLongestBorrow(ask) && d.pool != nil {
@@ -101,7 +103,7 @@ func (s *State) grant(d *Decision) (l *Lease) {
 		l = s.createLease(d)
 		s.endReplacedLeases(d.Claim)
 	case d.givesBack != nil && d.joins == nil:
-		s.EndLease(d.givesBack, causeLingerEnded, ByHolder)
+		s.endReusedLeases(d.Claim)
 		l = s.createLease(d)
 		s.WakePool(d.pool)
 	default:

@@ -47,7 +47,7 @@ func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 		s.noteDenial(nil, original, refusal, s.Now.WallMs)
 		return
 	}
-	s.Checkout(o, ask)
+	s.checkout(o, ask, true)
 	s.recordRequest(ask)
 	if o.Refusal != nil && len(tried) > 1 {
 		addFacts(o.Refusal, "pools", uint64(len(tried)))
@@ -78,7 +78,7 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 	var customers []string // the hosted customers to whom the person may belong, even if their license has ended
 	for _, p := range pools {
 		ask.Pool = p.Name
-		d := s.decideCheckout(Request{Ask: ask, token: token})
+		d := s.decideCheckout(Request{Ask: ask, token: token, chosen: true})
 		owner := s.hostedOwner(p)
 		if owner != "" && len(pools) > 1 && d.checkRestriction().GetCode() != string(refusals.UserBarred) {
 			lists.AddOnce(&customers, owner)
@@ -155,7 +155,7 @@ func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64
 	list := make([]PoolAnswer, len(tried))
 	for i, p := range tried {
 		ask.Pool = p.Name
-		list[i] = PoolAnswer{Pool: p.Name, Conditions: s.explain(ask, actor), Chosen: p.Name == chosen}
+		list[i] = PoolAnswer{Pool: p.Name, Conditions: s.explain(ask, actor, true), Chosen: p.Name == chosen}
 	}
 	return list, nil
 }

@@ -20,6 +20,7 @@ type Request struct {
 	purpose            purpose
 	token              *tokens.Token // the caller's API token, or nil if that has no limits
 	explains           bool          // asks for all obstacles instead of the first
+	chosen             bool          // licet has chosen the pool, because the request named none
 	wantsFurtherBorrow bool          // leaves the borrow alone that the machine already has
 	lostBorrow         *lostBorrow   // for forLostBorrow
 	sharedScan         *queueScan    // has the tickets that could hold the request back, or is nil
@@ -59,12 +60,14 @@ type Claim struct {
 	product     *fsmpb.PoolProduct
 	model       signed.Model
 	contract    *contracts.Contract // the pool's lead contract for the request
-	reservation string              // the one that the request may use, or ""
+	reservation string              // the set of those that the request may use
 	weight      uint64              // the least that the request would take of the pool
 	// holdingRef names the request's holding, if it shares seats. joins is that holding if it is open and has room.
 	holdingRef holdingRef
 	joins      *Holding
 	givesBack  *Lease // the lingering or replaced lease whose seats the request takes over, or nil
+	// moreLingering has further lingering leases that the request takes over, because givesBack has too few seats.
+	moreLingering []*Lease
 	replacement
 	projectRefusal *fsmpb.Refusal // why the request can't join its open project
 	// knownSources has the claim's first sources once they were needed, and all of them if knowsAllSources is set.
@@ -193,6 +196,14 @@ func (c *Claim) reusedLease() *Lease {
 	return c.givesBack
 }
 
+// reusedLeases returns all leases of the claim's pool whose seats it takes over.
+func (c *Claim) reusedLeases() []*Lease {
+	if c.reusedLease() == nil {
+		return nil
+	}
+	return append([]*Lease{c.givesBack}, c.moreLingering...)
+}
+
 func (c *Claim) turn() turn {
 	if c.Ticket != nil {
 		return c.Ticket.turn()
@@ -239,6 +250,10 @@ func (c *Claim) withoutOwnSeats() *Tables {
 		if other != l {
 			t.tallyLease(store.Remove, other)
 		}
+	}
+	for _, other := range c.moreLingering {
+		t.addUse(c.pool, other.Product, t.occupantOf(other).useDelta().negative())
+		t.tallyLease(store.Remove, other)
 	}
 	return t
 }

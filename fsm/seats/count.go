@@ -48,7 +48,7 @@ func (u use) Equal(other use) bool {
 type ProductUse struct {
 	Product string
 	use
-	reservedInUse  base.Quantities // the seats taken from each reservation (rule P7)
+	reservedInUse  base.Quantities // the seats in use by their sets of reservations (rule P7)
 	usedWithCharge uint64          // the part of Used that has a charge
 	// charged has, by contract, what is charged to the line of this name. For units, that comes from other products.
 	charged base.Quantities
@@ -203,7 +203,11 @@ func (t *Tables) setUse(poolUse *PoolUse, counts *ProductUse) {
 
 func (x SeatCount) takenDelta() useDelta {
 	//nolint:gosec // G115: seats are far below 2^63
-	return useDelta{used: int64(x.Count), reserved: int64(x.reserved), reservation: x.reservation, charge: x.Charge}
+	return useDelta{used: int64(x.Count), charge: x.Charge}.plus(x.reservedDelta())
+}
+
+func (x SeatCount) reservedDelta() useDelta {
+	return useDelta{reserved: int64(x.reservable()), reservation: x.reservation} //nolint:gosec // G115: as above
 }
 
 func (x SeatCount) freedDelta() useDelta { return x.takenDelta().negative() }
@@ -211,7 +215,7 @@ func (x SeatCount) freedDelta() useDelta { return x.takenDelta().negative() }
 type useDelta struct {
 	used, offered, borrowed, waiting int64
 	reservation                      string
-	reserved                         int64         // the part of used that comes from the reservation
+	reserved                         int64         // the part of used that may come from the reservation
 	charge                           *fsmpb.Charge // as in SeatCount
 	isStandby                        bool
 }
@@ -429,12 +433,6 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, counts *ProductUse, d
 			t.setLineUse(contract, product, productLineUse)
 		}
 	}
-}
-
-// freeReservedSeats includes the seats that a monitored server reserves.
-func (p *Pool) freeReservedSeats(x *fsmpb.PoolProduct, inUse base.Quantities) uint64 {
-	unused := func(r *fsmpb.Reservation) uint64 { return contracts.Excess(r.Seats, inUse.Get(r.Name)) }
-	return p.Monitoring.GetReserved() + lists.Sum(x.GetReservations(), unused)
 }
 
 // changeUse is addUse for a command. It also marks the affected queues, and records the usage.

@@ -56,7 +56,7 @@
 //	home_node, standby               working through a network partition
 //	restore, risk                    leases across a restore, and seats that an operator frees early
 //	pool, customer, site             defining pools, their access rules and free seats, and quotas
-//	who, token                       groups and limits, and the pools of API tokens
+//	who, reservation, token          groups, limits and reserved seats, and the pools of API tokens
 //	resource, monitored              shared resources, and pools that monitor another license server
 //	change, denial, usage            what the audit trail and the reports learn about seats
 package seats

@@ -22,11 +22,11 @@ func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) 
 	if err != nil {
 		return nil, err
 	}
-	return s.explain(ask, actor), nil
+	return s.explain(ask, actor, false), nil
 }
 
-func (t *Tables) explain(ask *fsmpb.Checkout, actor string) (list []Condition) {
-	d := t.decideCheckout(Request{Ask: ask, token: t.TokenWithLimits(actor), explains: true})
+func (t *Tables) explain(ask *fsmpb.Checkout, actor string, chosen bool) (list []Condition) {
+	d := t.decideCheckout(Request{Ask: ask, token: t.TokenWithLimits(actor), explains: true, chosen: chosen})
 	checked := true
 	for _, c := range conditions {
 		result := Condition{Name: c.name, Checked: checked}

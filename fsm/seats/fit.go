@@ -274,8 +274,8 @@ func (c *Claim) checkLeaseLimits() *fsmpb.Refusal {
 		return nil
 	}
 	held, _ := c.tables.TokenLeases.Get(c.token.ID)
-	isOfToken := func(l *Lease) bool { return l != nil && l.apiToken == c.token.ID }
-	endsOne := isOfToken(c.reusedLease()) ||
+	isOfToken := func(l *Lease) bool { return l.apiToken == c.token.ID }
+	endsOne := slices.ContainsFunc(c.reusedLeases(), isOfToken) ||
 		c.tables.HasRule(rules.OwnLeasesAreReused) && slices.ContainsFunc(c.replaced, isOfToken)
 	return c.token.CheckLimit("leases", held, endsOne, c.token.MaxLeases)
 }
@@ -378,7 +378,7 @@ func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 	if out := p.Size - t.sizeInService(p); out > 0 {
 		facts = append(facts, "out_of_service", out)
 	}
-	return d.inUnits(refusals.New(shortage.Code, facts...), shortage.unitsPerSeat)
+	return d.inUnits(d.withLingering(refusals.New(shortage.Code, facts...), shortage.wholePool), shortage.unitsPerSeat)
 }
 
 // yieldToQueue denies a claim whose seats an earlier ticket waits for, unless it finds others (rules Q1, W3). If 2

@@ -220,8 +220,9 @@ func (m *roomSearch) shift(now *plan, l *Lease, from *contracts.Contract, to sou
 	n := min(parts.Get(from.Key()), max(to.cost, 1))
 	// A program has been told until when it may run, and its home nodes may extend it that long.
 	outlasts := func(l *Lease) bool { return min(l.keptUntilMs()+now.Now.PauseMs, from.EndsMs()) > to.EndsMs() }
-	own := m.claim.givesBack
-	if n == 0 || own != nil && moverKeyOf(own) == moverKeyOf(l) || slices.ContainsFunc(now.leasesOf(occ), outlasts) {
+	isOwn := func(own *Lease) bool { return own != nil && moverKeyOf(own) == moverKeyOf(l) }
+	if n == 0 || isOwn(m.claim.givesBack) || slices.ContainsFunc(m.claim.moreLingering, isOwn) ||
+		slices.ContainsFunc(now.leasesOf(occ), outlasts) {
 		return nil
 	}
 	seats := occ.held

@@ -150,26 +150,6 @@ func (t *Tables) fitPool(c *Claim, weight uint64) (SeatCount, *Shortage) {
 	return seats, t.poolShortage(c.pool, c.product, c.reservation, weight)
 }
 
-func (t *Tables) seatsFromPool(p *Pool, product, reservation string, weight uint64) SeatCount {
-	seats := SeatCount{Count: weight, reserved: min(t.freeInReservation(p, product, reservation), weight)}
-	if seats.reserved > 0 {
-		seats.reservation = reservation
-	}
-	return seats
-}
-
-func (t *Tables) freeInReservation(p *Pool, product, reservation string) uint64 {
-	if reservation == "" {
-		return 0
-	}
-	reserved := reservationNamed(p.Product(product), reservation).GetSeats()
-	return contracts.Excess(reserved, t.UseOf(p).ofProduct(product).reservedInUse.Get(reservation))
-}
-
-func (c *Claim) fitsReservation(t *Tables) bool {
-	return c.weight <= t.freeInReservation(c.pool, c.Ask.Product, c.reservation)
-}
-
 // poolShortage says why a pool has no room for a weight, or is nil. Seats reserved for others count as used (rule P7).
 func (t *Tables) poolShortage(p *Pool, product *fsmpb.PoolProduct, reservation string, weight uint64) *Shortage {
 	total := t.UseOf(p)
@@ -186,7 +166,7 @@ func (t *Tables) poolShortage(p *Pool, product *fsmpb.PoolProduct, reservation s
 		return &Shortage{Code: refusals.CapReached, used: counts.Used, limit: productLimit}
 	case total.freeReserved <= ownReserved:
 		return nil
-	case weight <= ownReserved && t.HasRule(rules.ReservationsGiveWay):
+	case weight <= ownReserved && t.HasRule(rules.ReservationsGiveWay) && !t.takesServersSeats(p, weight):
 		return nil // or else a pool with too few seats for all its reservations would serve none
 	}
 	// Normally every reservation leaves less for all products. But if a size of 15 is only the sum of 10 cad and 5 cam,
@@ -195,14 +175,30 @@ func (t *Tables) poolShortage(p *Pool, product *fsmpb.PoolProduct, reservation s
 	if taken := total.Used + total.freeReserved - ownReserved; !perProduct && taken+weight > size {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: size, wholePool: true}
 	}
-	if perProduct && counts.freeReserved > ownReserved {
-		_, left := t.productCapacity(p, product.Name)
-		productLimit = min(productLimit, counts.Used+left)
+	if t.reservesInContracts(p, product) && counts.freeReserved > ownReserved {
+		// If the contracts lack the seats in any case, their shortage says more.
+		if _, left := t.productCapacity(p, product.Name); perProduct || weight <= left {
+			productLimit = min(productLimit, counts.Used+left)
+		}
 	}
 	if taken := counts.Used + counts.freeReserved - ownReserved; taken+weight > productLimit {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: productLimit}
 	}
 	return nil
+}
+
+// takesServersSeats reports whether a weight would need seats that a monitored server reserves (rule O1).
+func (t *Tables) takesServersSeats(p *Pool, weight uint64) bool {
+	return p.Monitoring != nil && t.HasRule(rules.ReservationsAlwaysHold) &&
+		t.UseOf(p).Used+p.Monitoring.Reserved+weight > p.capOf(p.Products[0])
+}
+
+// reservesInContracts reports whether a product's reservations also count against what the pool's contracts can give of
+// it. That may be less than the pool's size and cap, as in a shared pool or after a contract has ended.
+func (t *Tables) reservesInContracts(p *Pool, product *fsmpb.PoolProduct) bool {
+	hasSeatsOfContracts := p.Stock.GetUnits() == "" && !contracts.IsResourceContract(p.Contract)
+	return len(product.Reservations) > 0 &&
+		(p.countsProductsApart() || hasSeatsOfContracts && t.HasRule(rules.ReservationsAlwaysHold))
 }
 
 // contractShortage says why a group of contracts can't give the pool a weight, or returns nil. Three amounts show which
@@ -315,29 +311,26 @@ func (c *Claim) maxSeats(from sources) (n uint64) {
 func (t *Tables) poolLimitFor(c *Claim) uint64 {
 	p, product := c.pool, c.product
 	reservedByServer := p.Monitoring.GetReserved()
-	limit := contracts.Excess(p.Size, reservedByServer)
+	room := contracts.Excess(p.Size, reservedByServer)
+	limit := contracts.Excess(room, p.lookup.reserved-seatsReservedFor(product, c.reservation))
 	// If the size is only the sum of the products, a reservation reduces just what was bought of its own product.
-	perProduct := p.countsProductsApart()
-	if perProduct && len(product.Reservations) > 0 {
-		limit, _ = t.productCapacity(p, product.Name)
+	if p.countsProductsApart() {
+		limit = room
 	}
-	reservedForOthers := ReservedSeats(product, c.reservation)
-	limit = contracts.Excess(limit, reservedForOthers)
-	if !perProduct {
-		limit = contracts.Excess(limit, p.lookup.reserved-ReservedSeats(product, ""))
+	if t.reservesInContracts(p, product) {
+		capacity, _ := t.productCapacity(p, product.Name)
+		if p.countsProductsApart() {
+			limit, room = capacity, capacity
+		}
+		room = min(room, capacity)
 	}
 	if product.Cap != 0 {
-		limit = min(limit, contracts.Excess(product.Cap, reservedForOthers+reservedByServer))
+		room = min(room, contracts.Excess(product.Cap, reservedByServer))
+	}
+
+	limit = min(limit, contracts.Excess(room, ReservedSeats(product, c.reservation)))
+	if t.HasRule(rules.ReservationsAlwaysHold) {
+		limit = max(limit, min(room, seatsReservedFor(product, c.reservation))) // other reservations give way
 	}
 	return limit
-}
-
-// ReservedSeats adds up the reservations of a product, except the named one.
-func ReservedSeats(product *fsmpb.PoolProduct, except string) (n uint64) {
-	for _, r := range product.Reservations {
-		if r.Name != except {
-			n += r.Seats
-		}
-	}
-	return n
 }

@@ -128,10 +128,10 @@ func (s *State) setHolding(holding *Holding) {
 	}
 	if old == nil {
 		s.indexHolding(store.Add, holding)
+	} else {
+		s.indexReserver(store.Remove, old.Held, old.reserverKey)
 	}
-	if old == nil && holding.Project != "" {
-		s.OpenProjects++
-	}
+	s.indexReserver(store.Add, holding.Held, holding.reserverKey)
 	if old != nil && old.Borrow != 0 {
 		s.sharedBorrows.Delete(old.Borrow)
 	}
@@ -139,6 +139,9 @@ func (s *State) setHolding(holding *Holding) {
 		s.sharedBorrows.Set(holding.Borrow, holding.Key())
 	}
 }
+
+// RedateHolding stores a holding with another SinceMs, by which its reservation is shown.
+func (s *State) RedateHolding(next *Holding) { s.setHolding(next) }
 
 // HoldingsOf returns the holdings of a key, the last one first.
 func (t *Tables) HoldingsOf(key string) []*Holding {
@@ -194,12 +197,10 @@ func (s *State) leaveHolding(p *Pool, key string) (freed uint64) {
 	}
 	s.HoldingTable.Delete(&s.Checksum, holding.rowKey())
 	s.indexHolding(store.Remove, holding)
+	s.indexReserver(store.Remove, holding.Held, holding.reserverKey)
 	if holding.Borrow != 0 {
 		s.sharedBorrows.Delete(holding.Borrow)
 		return 0
-	}
-	if holding.Project != "" {
-		s.OpenProjects--
 	}
 	s.changeUse(p, holding.Product, holding.Held.freedDelta())
 	return holding.Held.Count

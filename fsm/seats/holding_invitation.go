@@ -73,6 +73,10 @@ func (a holdingPlace) less(b holdingPlace) bool {
 
 // indexHolding records that a holding has opened or closed.
 func (t *Tables) indexHolding(d store.Direction, x *Holding) {
+	if x.Project != "" {
+		t.OpenProjects += int(d)
+		store.UpdateIndex(&t.projectPools, d, store.OwnedName{Owner: x.Project, Name: x.Pool})
+	}
 	if x.Number == 0 {
 		place := PoolKey{Pool: t.PoolDefinition(x.Pool).ID, group: x.place()}
 		store.UpdateIndex(&t.holdingPlaces, d, holdingPlace{place, x.Key()})

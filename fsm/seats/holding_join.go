@@ -27,7 +27,7 @@ func (c *Claim) findHolding() *fsmpb.Refusal {
 	open := t.Holding(c.holdingRef.key)
 	switch {
 	case open == nil:
-		return nil
+		return c.otherPoolsRefusal()
 	case open.Project != "":
 		if refusal := c.joinProjectRefusal(open); refusal != nil {
 			return refusal

@@ -25,6 +25,7 @@ func (t *Tables) indexLease(d store.Direction, l *Lease) {
 		t.indexSession(d, l)
 	}
 	t.indexClass(d, l)
+	t.indexReserver(d, l.Held, l.reserverKey)
 	if l.apiToken != 0 {
 		store.UpdateCount(t.TokenLeases, d, l.apiToken, 1)
 	}
@@ -50,6 +51,8 @@ func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 		user := loginHash(l.User)
 		store.UpdateIndex(&t.LingeringLeases, d, lingerKey{l.PoolID, user, l.Product, l.ID})
 		t.updateLingerWaits(l.PoolID, user)
+		store.UpdateCount(t.lingeringSeats, d, store.NameKey(l.Pool, l.Product), l.Count())
+		store.UpdateCount(t.lingeringSeats, d, store.NameKey(l.Pool, ""), l.Count())
 	}
 	for _, anchor := range l.HomeNodes.GetAnchors() {
 		k := runningHomeNodeKey(anchor.Node, anchor.EndsMs)

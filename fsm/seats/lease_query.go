@@ -137,6 +137,7 @@ func (t *Tables) leaseStatus(p *Pool, l *Lease) *fsmpb.LeaseStatus {
 	}
 	status := &both.status
 	status.Lease = l.Record(&both.record)
+	both.record.Reserved, both.record.Reservation = t.shownReservation(p, l.Product, l.Held, l.reserverKey)
 	status.EndsMs = t.leaseEndsMs(p, l)
 	status.Watched = p.Monitoring != nil
 	status.SharedWith = t.sharedWith(p, l)

@@ -2,6 +2,7 @@ package seats
 
 import (
 	"cmp"
+	"iter"
 	"math"
 	"slices"
 
@@ -63,21 +64,27 @@ func (a lingerKey) less(b lingerKey) bool {
 		cmp.Compare(a.product, b.product), cmp.Compare(a.id, b.id)) < 0
 }
 
-// lingeringLeaseFor returns a lingering lease of the request's user that the request can use, or nil. It skips expired
-// ones, because their seats belong to the queue. It takes the oldest that has enough seats, or else the largest.
-func (t *Tables) lingeringLeaseFor(p *Pool, ask *fsmpb.Checkout) (best *Lease) {
+// lingeringLeasesFor yields by age the lingering leases of the request's user that the request can use. It skips
+// expired ones, because their seats belong to the queue.
+func (t *Tables) lingeringLeasesFor(p *Pool, ask *fsmpb.Checkout) iter.Seq[*Lease] {
 	from := lingerKey{p.ID, loginHash(ask.User), ask.Product, 0}
 	matchingID := func(k lingerKey) (id uint64, matches bool) {
 		return k.id, k.pool == from.pool && k.loginHash == from.loginHash && k.product == from.product
 	}
-	for l := range store.RowsBy(t.LeaseTable, t.LingeringLeases, from, matchingID) {
+	return lists.Where(store.RowsBy(t.LeaseTable, t.LingeringLeases, from, matchingID), func(l *Lease) bool {
 		// Different people can have the same hash, so compare the users too.
-		if (best == nil || l.Count() > best.Count()) && t.Now.LeaseMs() < l.EndsMs &&
-			t.personIn(p, l.User) == t.personIn(p, ask.User) && p.canReuse(l, ask) {
+		return t.Now.LeaseMs() < l.EndsMs && t.personIn(p, l.User) == t.personIn(p, ask.User) && p.canReuse(l, ask)
+	})
+}
+
+// lingeringLeaseFor returns the oldest of lingeringLeasesFor that has enough seats, or else the largest, or nil.
+func (t *Tables) lingeringLeaseFor(p *Pool, ask *fsmpb.Checkout) (best *Lease) {
+	for l := range t.lingeringLeasesFor(p, ask) {
+		if best == nil || l.Count() > best.Count() {
 			best = l
-			if l.Count() >= ask.Count || !t.HasRule(rules.OwnLeasesAreReused) {
-				break
-			}
+		}
+		if l.Count() >= ask.Count || !t.HasRule(rules.OwnLeasesAreReused) {
+			break
 		}
 	}
 	return best
@@ -98,14 +105,65 @@ func (c *Claim) findLingeringLease() {
 		if l == nil || key == "" || l.HoldingKey() != key || t.contractsKeepOut(c.pool, t.Holding(key), c.Ask) {
 			c.givesBack = l
 		}
+		if l != nil && l.Count() < c.Ask.Count && t.HasRule(rules.LingeringSeatsAddUp) {
+			c.findMoreLingering()
+		}
 	}
+}
+
+// MaxLingeringReused is how many lingering leases one request can take over (rule K3).
+const MaxLingeringReused = 256
+
+func (c *Claim) findMoreLingering() {
+	seats := c.givesBack.Count()
+	for l := range c.tables.lingeringLeasesFor(c.pool, c.Ask) {
+		if seats >= c.Ask.Count || 1+len(c.moreLingering) == MaxLingeringReused {
+			return
+		}
+		if l != c.givesBack {
+			c.moreLingering = append(c.moreLingering, l)
+			seats += l.Count()
+		}
+	}
+}
+
+func (s *State) endReusedLeases(c *Claim) {
+	for _, l := range c.reusedLeases() {
+		s.EndLease(l, causeLingerEnded, ByHolder)
+	}
+}
+
+// LingeringSeats returns how many seats of a product linger in a pool, or of all products if product is empty.
+func (t *Tables) LingeringSeats(p *Pool, product string) uint64 {
+	n, _ := store.LookUp(t.lingeringSeats, store.NameKey(p.Name, product))
+	return n
+}
+
+// withLingering adds to a denial how many of the seats that it counts as used only linger, and not for the claim.
+func (c *Claim) withLingering(refusal *fsmpb.Refusal, wholePool bool) *fsmpb.Refusal {
+	t := c.tables
+	if t.lingeringSeats.Len() == 0 || !t.HasRule(rules.LingeringSeatsAddUp) {
+		return refusal
+	}
+
+	n := t.LingeringSeats(c.pool, c.Ask.Product)
+	if wholePool {
+		n = t.LingeringSeats(c.pool, "")
+	}
+	if l := c.reusedLease(); l != nil && l.Lingering {
+		n -= lists.Sum(c.reusedLeases(), (*Lease).Count)
+	}
+	if n > 0 {
+		addFacts(refusal, "lingering", n)
+	}
+	return refusal
 }
 
 // reusesOwnSeats reports whether a claim may skip the queue, because it takes over enough seats from its user's
 // lingering or replaced lease. It may not if an earlier ticket of the same user could use the lingering seats.
 func (d *Decision) reusesOwnSeats() bool {
 	reused := d.reusedLease()
-	if reused == nil || reused.Count() < d.Ask.Count {
+	if reused == nil || reused.Count()+lists.Sum(d.moreLingering, (*Lease).Count) < d.Ask.Count {
 		return false
 	}
 	return d.replaced != nil || !d.tables.HasRule(rules.QueuesAreServedLast) || d.isFirstInLineFor(reused)
@@ -138,7 +196,7 @@ func lingerPlace(product, user string) uint64 { return placeOf(product, user, ""
 // maxLingerBystanders is for how many users a scan tries their lingering seats without a particular reason (rule Q10).
 const maxLingerBystanders = 4
 
-// offerLingering offers the seats of one lingering lease to a ticket of the same user, and reports whether it could.
+// offerLingering offers lingering seats to one ticket of the same user, and reports whether it could.
 // It tries the users whose leases or tickets have changed, those who are first in a lane, and a few others.
 func (s *State) offerLingering(scan *queueScan, queue *scannedQueue) bool {
 	p, limit := queue.pool, math.MaxInt
@@ -213,7 +271,7 @@ func (s *State) offerLingeringTo(p *Pool, tickets []*Ticket, scan *queueScan) bo
 		switch d := s.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, sharedScan: scan}); {
 		case d.reusedLease() == nil, d.joins != nil:
 		case d.Refusal() == nil:
-			s.EndLease(d.givesBack, causeLingerEnded, ByHolder)
+			s.endReusedLeases(d.Claim)
 			s.makeOffer(p, ticket, d.placement)
 			return true
 		case !LacksSeats(d.Refusal()), !s.HasRule(rules.CommandsReachFewTickets):

@@ -390,6 +390,9 @@ func (s *State) ReplacePool(old, next *Pool) {
 	if !CountsAlike(old, next) && !s.skipsRecount(old, next) {
 		s.RecountLimits(next)
 	}
+	if !reservesAlike(old, next) {
+		s.rematchReservations(next)
+	}
 }
 
 func (s *State) addPool(p *Pool) {

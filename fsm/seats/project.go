@@ -3,6 +3,7 @@ package seats
 import (
 	"math"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
@@ -41,6 +42,48 @@ func (c *Claim) joinProjectRefusal(open *Holding) *fsmpb.Refusal {
 	return nil
 }
 
+// tokensInOtherPools returns the tokens that a claim's project has in other pools of the same vendor and company.
+func (c *Claim) tokensInOtherPools() (list []*Holding) {
+	t := c.tables
+	if c.Ask.Project == "" || !t.HasRule(rules.MonoProjectsSpanPools) {
+		return nil
+	}
+
+	companyOf := func(p *Pool) string { return t.CompanyOf(t.CustomerOf(p.Contract)) }
+	company := companyOf(c.pool)
+	var pools []*Pool
+	if company == "" {
+		pools = t.poolsIn(t.projectPools, c.Ask.Project)
+	} else {
+		pools = t.CustomerPools(company) // thousands of other customers may use the same name
+	}
+	for _, p := range pools {
+		x, open := t.HoldingTable.Get(projectKey(p.Name, c.Ask.Project))
+		sameVendor := contracts.VendorOf(p.Contract) == contracts.VendorOf(c.pool.Contract)
+		if open && p.ID != c.pool.ID && sameVendor && companyOf(p) == company {
+			list = append(list, x)
+		}
+	}
+	return list
+}
+
+// otherPoolsRefusal keeps licet's choice of a pool from giving a mono project a second user (rule K8). A team project
+// may have a token in each pool, because its users need not have a pool in common.
+func (c *Claim) otherPoolsRefusal() *fsmpb.Refusal {
+	if !c.chosen && (c.Ticket == nil || c.Ticket.choice == nil) {
+		return nil
+	}
+	for _, x := range c.tokensInOtherPools() {
+		switch model := c.tables.projectModel(c.tables.PoolDefinition(x.Pool), x.Product); {
+		case model != c.model:
+			return x.projectRefusal(projectOpenCodes[model])
+		case model == signed.Mono:
+			return x.projectRefusal(refusals.ProjectBusy)
+		}
+	}
+	return nil
+}
+
 // ConvertProject switches an open project to a product of the other model, without closing it (rule T5). It is decided
 // like a checkout of the new product by the project's connection, which gives back the present token.
 func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.Refusal) {
@@ -70,7 +113,14 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 		project = s.convertToken(d, project)
 		s.markDenialsServed(d.pool, cmd.Product, l, s.Now.WallMs)
 	}
-	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: project.Proto()}}, nil
+	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: s.ShownProject(project)}}, nil
+}
+
+// ShownProject returns a project's record for a response, with the reservation that its token is in at present.
+func (t *Tables) ShownProject(x *Holding) *fsmpb.ProjectRecord {
+	record := x.Proto()
+	record.Reserved, record.Reservation = t.shownReservation(t.PoolDefinition(x.Pool), x.Product, x.Held, x.reserverKey)
+	return record
 }
 
 func (c *Claim) conversionRefusal() *fsmpb.Refusal {
@@ -81,8 +131,9 @@ func (c *Claim) conversionRefusal() *fsmpb.Refusal {
 	if current := c.tables.projectModel(c.pool, project.Product); c.model == current {
 		return project.projectRefusal(projectOpenCodes[current])
 	}
-	if c.model == signed.Mono && project.Connections > 1 {
-		return refusals.New(refusals.ProjectShared, "project", project.Project, "connections", project.Connections)
+	connections := lists.Sum(append(c.tokensInOtherPools(), project), func(x *Holding) uint64 { return x.Connections })
+	if c.model == signed.Mono && connections > 1 {
+		return refusals.New(refusals.ProjectShared, "project", project.Project, "connections", connections)
 	}
 	return nil
 }

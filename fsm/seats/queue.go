@@ -21,7 +21,7 @@ import (
 //	room in the whole pool     poolFull       any product in this pool (*)
 //	seats in the contracts     earmarks       the contracts' seats that Ann needs, in any pool
 //
-// (*) A request that fits into a different reservation still gets its seats, because Ann could not use them.
+// (*) A request still gets reserved seats that Ann could not use.
 
 // queueScan walks the queues of pools that compete for a contract's seats. It visits the first ticket of each lane, its
 // head, in the order of their turns.
@@ -194,11 +194,15 @@ func (q *queueScan) holdsBack(c *Claim) bool {
 	if i, found := q.findPool(c.pool.ID); found {
 		queue = q.queues[i]
 	}
-	blocked := queue.poolFull ||
-		slices.ContainsFunc(queue.blockedLanes, func(lane productLane) bool { return lane.product == c.Ask.Product })
+	rivals := make([]string, 0, 8)
+	for _, lane := range queue.blockedLanes {
+		if lane.product == c.Ask.Product {
+			rivals = append(rivals, lane.reservation)
+		}
+	}
+	blocked := queue.poolFull || len(rivals) > 0
 	if c.fitsReservation(q.tables) {
-		ownLane := productLane{c.Ask.Product, c.reservation}
-		blocked = queue.reservationsCompete || slices.Contains(queue.blockedLanes, ownLane)
+		blocked = queue.reservationsCompete || len(rivals) > 0 && !c.fitsReservation(q.tables, rivals...)
 	}
 	return blocked || q.tables.takesRoomOf(queue.reservationsNeedingRoom, c) || q.countAheadInOtherPools(c) > 0
 }
@@ -389,7 +393,7 @@ func (list earmarks) deductFrom(t *Tables, c *Claim, available sources) (aheadIn
 		mark := &list[at]
 		i = mark.findIn(available, c.Ask.Product, i+1) // a ticket's earmarks mostly have the order of the sources
 		samePool := mark.pool == c.pool.ID
-		if i < 0 || samePool && mark.reservation != c.reservation && c.fitsReservation(t) {
+		if i < 0 || samePool && c.fitsReservation(t, mark.reservation) {
 			continue
 		}
 		src := &available[i]

@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -39,7 +40,7 @@ func (t *Tables) resourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation stri
 		return resource
 	}
 	reservedForOthers := ReservedSeats(p.Products[0], reservation)
-	if ask.Count <= reservationNamed(p.Products[0], reservation).GetSeats() && t.HasRule(rules.ReservationsGiveWay) {
+	if ask.Count <= seatsReservedFor(p.Products[0], reservation) && t.HasRule(rules.ReservationsGiveWay) {
 		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
 		reservedForOthers = 0
 	}
@@ -104,15 +105,16 @@ func (t *Tables) needsRoomForResource(c *Claim) bool {
 	if holder == nil {
 		return true // An offer has the resource, possibly under another reservation.
 	}
-	return holder.Held.reserved == holder.Held.Count && holder.Held.reservation != c.reservation
+	reserved, name := t.shownReservation(p, holder.Product, holder.Held, holder.reserverKey)
+	return reserved == holder.Held.Count && maskOf(c.product, name)&maskOf(c.product, c.reservation) == 0
 }
 
 // takesRoomOf reports whether a later claim would take the seat that is kept for a ticket like Ann's. While QA holds
 // rig 1, Bob may have one of the 2 unreserved seats, but not both. Only one is kept, however many tickets wait.
 func (t *Tables) takesRoomOf(ticketReservations []string, c *Claim) bool {
-	// A ticket competes with the claim if both use the same reservation, or if both need unreserved seats.
+	// A ticket competes with the claim if they have a reservation in common, or if both need unreserved seats.
 	competes := func(reservation string) bool {
-		return reservation == c.reservation ||
+		return reservation == c.reservation || maskOf(c.product, reservation)&maskOf(c.product, c.reservation) != 0 ||
 			t.freeInReservation(c.pool, c.Ask.Product, reservation) == 0 && !c.fitsReservation(t)
 	}
 	return slices.ContainsFunc(ticketReservations, competes) &&
@@ -163,8 +165,8 @@ func (t *Tables) assignResources(c *Claim, l *Lease) {
 	for _, n := range c.Ask.Replaces.GetSeatNumbers() {
 		takeIfFree(p.resourceNumbered(n))
 	}
-	if reused := c.reusedLease(); reused != nil && t.HasRule(rules.ResourcesHaveNames) {
-		for _, n := range reused.ResourceNumbers() {
+	if t.HasRule(rules.ResourcesHaveNames) {
+		for _, n := range slices.Concat(lists.Map(c.reusedLeases(), (*Lease).ResourceNumbers)...) {
 			takeIfFree(p.resourceNumbered(n))
 		}
 	}

@@ -269,6 +269,9 @@ func (r *restore) recordUsage(before *Tables) {
 
 func (r *restore) settlePool(p *Pool) {
 	r.RecountLimits(p) // the sessions were loaded before their holdings
+	if old := r.present.PoolDefinition(p.Name); old != nil && p.lookup.reserved+old.lookup.reserved > 0 {
+		r.rematchReservations(p)
+	}
 	if p.Stock == nil && r.UseOf(p).hasCharges() || r.usesEndedContract(p) {
 		p = r.Restock(p)
 	}

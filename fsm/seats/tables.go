@@ -66,12 +66,15 @@ type Tables struct {
 	leaseTerms       store.Index[leaseNameKey] // leases by login or project
 	leasesByHomeNode store.Index[homeNodeKey]
 	LingeringLeases  store.Index[lingerKey]
+	lingeringSeats   store.Ordered[string, uint64] // by the NameKey of pool and product
 	lingerWaits      store.Index[PoolKey]          // the people who have a lingering lease and a ticket in one pool
+	reservers        store.Index[PoolKey]          // the leases and holdings that match reservations, by reserverKey
 	idlers           store.Index[PoolKey]          // leases that are idle for too long, those with a warning first
 	members          store.Index[sessionKey]       // the leases of each holding
 	leaseClasses     store.Index[PoolKey]          // for earlierClassesOn
 	lineClasses      store.Index[PoolKey]          // the leases that could move, by a hash of contract and line
 	OpenProjects     int                           // the number of holdings of projects
+	projectPools     store.Index[store.OwnedName]  // the pools in which a project of each name is open
 	borrows          store.Index[PoolKey]          // the borrows of each pool, by their ends
 	Borrowers        store.Index[PoolKey]          // the borrows of each pool, by user and machine
 	sharedBorrows    store.Ordered[uint64, string] // the key of the holding that shares a borrow, by the borrow's id
@@ -143,6 +146,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("groupSpellings", &t.groupSpellings, store.OwnedName.Less))
 	visit(store.DerivedValue("clusterGroups", &t.clusterGroups))
 	visit(store.DerivedValue("customerGroups", &t.customerGroups))
+	visit(store.DerivedIndex("projectPools", &t.projectPools, store.OwnedName.Less))
 	visit(store.DerivedValue("openProjects", &t.OpenProjects))
 	visit(store.DerivedValue("extraQueueEntries", &t.ExtraQueueEntries))
 	visit(store.DerivedIndex("endingsOf", &t.endingsOf, customerEnding.less))
@@ -150,10 +154,12 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("leasesByPool", &t.leasesByPool, PoolKey.less))
 	visit(store.DerivedIndex("leaseTerms", &t.leaseTerms, leaseNameKey.less))
 	visit(store.DerivedIndex("lingeringLeases", &t.LingeringLeases, lingerKey.less))
+	visit(store.DerivedMap("lingeringSeats", &t.lingeringSeats))
 	visit(store.DerivedIndex("lingerWaits", &t.lingerWaits, PoolKey.less))
 	visit(store.DerivedIndex("leaseClasses", &t.leaseClasses, PoolKey.less))
 	visit(store.DerivedIndex("members", &t.members, sessionKey.less))
 	visit(store.DerivedMap("sharedBorrows", &t.sharedBorrows))
+	visit(store.DerivedIndex("reservers", &t.reservers, PoolKey.less))
 	visit(store.DerivedIndex("idlers", &t.idlers, PoolKey.less))
 	visit(store.DerivedIndex("borrows", &t.borrows, PoolKey.less))
 	visit(store.DerivedIndex("endedBorrows", &t.endedBorrows, PoolKey.less))

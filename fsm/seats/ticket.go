@@ -574,6 +574,9 @@ func publicTicket(ticket *Ticket) *fsmpb.TicketRecord {
 	record := ticket.Proto()
 	record.Ask = PublicAsk(ticket.Ask)
 	record.TurnMs = 0
+	if isSet(record.Reservation) {
+		record.Reservation = ""
+	}
 	if ticket.choice != nil {
 		record.Choice = new(fsmpb.Choice) // shows only that the request named no pool
 		record.OtherPools = nil

@@ -353,24 +353,6 @@ func (r *Requester) inNetwork(networks []string) bool {
 	})
 }
 
-// reservationFor returns the name of the product's first reservation that matches the requester, or "" (rule P7).
-func (r *Requester) reservationFor(product *fsmpb.PoolProduct) string {
-	for _, reservation := range product.GetReservations() {
-		if r.Matches(WhoOf(reservation)) {
-			return reservation.Name
-		}
-	}
-	return ""
-}
-
-// ReservationFor is like Requester.reservationFor, but costs nothing for a product without reservations.
-func (t *Tables) ReservationFor(p *Pool, product *fsmpb.PoolProduct, ask *fsmpb.Checkout) string {
-	if len(product.GetReservations()) == 0 {
-		return ""
-	}
-	return t.RequesterOf(p, ask).reservationFor(product)
-}
-
 // TrustsCaller reports whether the pool accepts the groups that a request claims, as it does by default (rule W2).
 func (p *Pool) TrustsCaller() bool { return p.TrustCallerGroups == nil || *p.TrustCallerGroups }
 

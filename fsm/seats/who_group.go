@@ -379,8 +379,11 @@ func (t *Tables) ReindexGroups() {
 func (s *State) RematchGroups(pools []*Pool, result *fsmpb.PoolChanged) {
 	// Pools can compete for seats, so all indexes must be right before any ticket is served.
 	for _, p := range pools {
-		s.reassignLanes(p) // indexes each ticket under the reservation that it matches now
+		s.reassignLanes(p) // indexes each ticket under the reservations that it matches now
 		s.RecountLimits(p)
+		if p.lookup.reserved > 0 {
+			s.rematchReservations(p)
+		}
 		s.markRedefined(p, p)
 	}
 	for _, p := range pools {

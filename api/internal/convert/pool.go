@@ -73,6 +73,7 @@ func addCapacityAndFreeSeats(poolUse *apiv1.PoolUse, status seats.PoolStatus) {
 		use := poolUse.Products[name]
 		use.Free = &free.Seats
 		use.Reserved = free.Reserved
+		use.Lingering = status.Tables.LingeringSeats(status.Pool, name)
 		use.NoneFree = string(free.Why)
 		use.Dropped = free.Dropped
 		use.Capacity = &productCapacities[i].N

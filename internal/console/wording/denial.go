@@ -21,11 +21,11 @@ type Denial struct {
 // denialTemplates explain in everyday words why somebody got no seat. A {placeholder} names a fact of the denial, and
 // <is|was> gives the present and the past tense.
 var denialTemplates = map[apiv1.Code]string{
-	apiv1.CodePoolFull: "pool {pool} <has|had> {used} of {limit} {seats} in use{offered}{asked}",
+	apiv1.CodePoolFull: "pool {pool} <has|had> {used} of {limit} {seats} {in_use}{offered}{asked}",
 	apiv1.CodeCapReached: "pool {pool} <allows|allowed> at most {limit} {seats} of {product}, " +
-		"and <has|had> {used} in use{offered}{asked}",
+		"and <has|had> {used} {in_use}{offered}{asked}",
 	apiv1.CodeQuantityReached: "{used} of the contract's {limit} {seats} of {product} " +
-		"<are|were> in use{offered}{asked}",
+		"<are|were> {in_use}{offered}{asked}",
 	apiv1.CodeSeatsReserved:    "the free {seats} of {product} in pool {pool} <are|were> reserved for others",
 	apiv1.CodeSeatInUse:        "seat {seat} of pool {pool} <is|was> in use",
 	apiv1.CodeSeatOutOfService: "seat {seat} of pool {pool} <is|was> out of service: {note}",
@@ -112,6 +112,11 @@ func (d Denial) placeholderText(placeholder string, tense tense) string {
 	switch placeholder {
 	case "seats":
 		return d.seatNoun()
+	case "in_use":
+		if _, lingers := d.Facts["lingering"]; lingers {
+			return "in use or lingering"
+		}
+		return "in use"
 	case "offered":
 		if fact == "0" {
 			return ""

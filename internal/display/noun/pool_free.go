@@ -202,6 +202,8 @@ func NoneFreeReason(use apiv1.ProductUse) string {
 	switch {
 	case use.Dropped:
 		return "no longer in a contract"
+	case use.NoneFree == "in_use" && use.Lingering > 0:
+		return humanize.Plural(use.Lingering, "seat") + " lingering after check-in"
 	case use.NoneFree == "in_use" && use.LimitedBy != "":
 		return CapacityReason(use.LimitedBy)
 	case use.NoneFree == "in_use" && use.Cost != 0: // the pool counts units

@@ -208,6 +208,10 @@ var orderedSettings = []Setting{
 				[]*fsmpb.Reservation{
 					{Name: "boss", Seats: 1, Users: []string{"dan"}}, {Name: "eng", Seats: 1, Groups: []string{"eng"}},
 				},
+				[]*fsmpb.Reservation{
+					{Name: "house", Seats: 1, Domains: []string{"*.y.org", "x.org"}},
+					{Name: "boss", Seats: 1, Users: []string{"ann@x.org"}, Groups: []string{"eng"}},
+				},
 				[]*fsmpb.Reservation{{
 					Name: "lab", Seats: 1, Machines: []string{"h2.lab"}, Networks: []string{"10.0.0.0/8"},
 				}})

@@ -47,11 +47,15 @@ func failedConditionClause(condition apiv1.Condition) string {
 	if _, hasCost := facts["cost"]; hasCost {
 		unit = "units" // the pool counts units, and each seat costs some
 	}
+	inUse := "in use"
+	if _, lingers := facts["lingering"]; lingers {
+		inUse = "in use or lingering"
+	}
 	switch condition.Code {
 	case apiv1.CodePoolFull:
 		used, _ := facts["used"].Int() // includes the offered seats
 		offered, _ := facts["offered"].Int()
-		cause := fmt.Sprintf("pool %s has %d of %s %s in use", facts["pool"], used-offered, facts["limit"], unit)
+		cause := fmt.Sprintf("pool %s has %d of %s %s %s", facts["pool"], used-offered, facts["limit"], unit, inUse)
 		if offered > 0 {
 			cause += fmt.Sprintf(", and %d offered to earlier requests", offered)
 		}
@@ -60,11 +64,11 @@ func failedConditionClause(condition apiv1.Condition) string {
 		}
 		return cause
 	case apiv1.CodeCapReached:
-		return fmt.Sprintf("pool %s has %s of %s %s for %s in use",
-			facts["pool"], facts["used"], facts["limit"], unit, facts["product"])
+		return fmt.Sprintf("pool %s has %s of %s %s for %s %s",
+			facts["pool"], facts["used"], facts["limit"], unit, facts["product"], inUse)
 	case apiv1.CodeQuantityReached:
-		return fmt.Sprintf("%s of the contract's %s %s for %s are in use",
-			facts["used"], facts["limit"], unit, facts["product"])
+		return fmt.Sprintf("%s of the contract's %s %s for %s are %s",
+			facts["used"], facts["limit"], unit, facts["product"], inUse)
 	case apiv1.CodeSeatsReserved:
 		return fmt.Sprintf("the seats of %s in pool %s are in use or reserved for others",
 			facts["product"], facts["pool"])
