@@ -290,6 +290,27 @@ func TestSeatHoursOfHostedGroups(t *testing.T) {
 	}
 }
 
+// P7: Ann's seat counts for her own reservation, because Bob needs the one that they have in common.
+func TestSeatHoursOfOverlappingReservations(t *testing.T) {
+	t.Parallel()
+	r := reporttest.NewCompany(t)
+	putGroup(r, "", "staff", "ann", "bob")
+	putGroup(r, "", "leads", "ann")
+	r.AddSite("lyon", 4,
+		&fsmpb.Reservation{Name: "staff", Seats: 1, Groups: []string{"staff"}},
+		&fsmpb.Reservation{Name: "leads", Seats: 1, Groups: []string{"leads"}})
+	r.RequestSeats("lyon", "ann", 1)
+	r.Flush()
+	r.Wait(time.Hour)
+	r.RequestSeats("lyon", "bob", 1)
+	r.Flush()
+	r.Wait(2 * time.Hour)
+	span := core.Span{From: reporttest.Epoch, To: reporttest.Epoch.Add(2 * time.Hour)}
+	if got, _ := charged(t, r.Source(), "reservation", span); got != "staff=2 leads=1" {
+		t.Errorf("the reservations are %s", got)
+	}
+}
+
 // An audit entry lists only a thousand members, and a seat snapshot must not keep a forgotten one (R4).
 func TestSeatHoursOfALargeGroup(t *testing.T) {
 	t.Parallel()

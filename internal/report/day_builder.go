@@ -46,6 +46,7 @@ type poolDay struct {
 	leases, tickets map[uint64]*events.Event
 	consumers       map[consumer]*consumption
 	meters          map[account]*meter
+	reservable      map[string]map[uint64]int64 // the shares in use, by product and mask of reservations
 	pages           [dayrecord.PageKindCount][]byte
 	products        map[string]bool
 	hasDenials      bool

@@ -23,10 +23,11 @@ type consumer struct {
 	events.Payer
 }
 
-// consumption is what a consumer has in use, and the meters that it runs.
+// consumption is what a consumer has in use, and the meter that it runs.
 type consumption struct {
-	shares int64
-	meters []*meter
+	shares       int64
+	meter        *meter
+	reservations uint64 // a mask of the product's reservations that the consumer matches
 }
 
 // account is an entry of a seat time page. For a reservation, groups is its name, and user is set if the reservation
@@ -36,11 +37,11 @@ type account struct {
 	product, user, costCentre, groups, claimedGroups string
 }
 
-// meter adds up the seat time of an account. If limit is not 0, it ignores the shares above that.
+// meter adds up the seat time of an account.
 type meter struct {
-	shares, limit int64
-	seatMs        float64
-	countedUntil  time.Time
+	shares       int64
+	seatMs       float64
+	countedUntil time.Time
 }
 
 // addUsage splits a change of usage evenly among the people who share the seats.
@@ -53,53 +54,81 @@ func (b *dayBuilder) addUsage(pool *poolDay, event *events.Event) {
 		who := consumer{event.Product, payer}
 		used := pool.consumers[who]
 		if used == nil {
-			used = &consumption{meters: b.metersOf(pool, who)}
+			used = new(consumption)
+			used.meter, used.reservations = b.meterOf(pool, who)
 			pool.consumers[who] = used
 		}
 		shares := sharesPerSeat / int64(len(payersOf)) / payersOf[payer.Person] * event.Seats
 		used.shares += shares
-		used.meters[0].seatMs += float64(event.PartitionSeatMs)
-		b.addShares(used.meters, shares, event.At)
+		used.meter.seatMs += float64(event.PartitionSeatMs)
+		b.consume(pool, who, shares, event.At)
 	}
 }
 
-// addShares runs meters up to a moment, leaving out the gaps in the history, and then changes what they count.
-func (b *dayBuilder) addShares(meters []*meter, shares int64, at time.Time) {
-	for _, m := range meters {
-		from := core.Later(m.countedUntil, b.From).UnixMilli()
-		ms := at.UnixMilli() - from
-		for _, gap := range b.gaps {
-			ms -= max(0, min(gap[1].UnixMilli(), at.UnixMilli())-max(gap[0].UnixMilli(), from))
-		}
-		counted := m.shares
-		if m.limit > 0 {
-			counted = min(counted, m.limit)
-		}
-		m.seatMs += float64(counted) / sharesPerSeat * float64(max(ms, 0))
-		m.countedUntil = core.Later(m.countedUntil, at)
-		m.shares += shares
+// addShares runs a meter up to a moment, leaving out the gaps in the history, and then changes what it counts.
+func (b *dayBuilder) addShares(m *meter, shares int64, at time.Time) {
+	from := core.Later(m.countedUntil, b.From).UnixMilli()
+	ms := at.UnixMilli() - from
+	for _, gap := range b.gaps {
+		ms -= max(0, min(gap[1].UnixMilli(), at.UnixMilli())-max(gap[0].UnixMilli(), from))
+	}
+	m.seatMs += float64(m.shares) / sharesPerSeat * float64(max(ms, 0))
+	m.countedUntil = core.Later(m.countedUntil, at)
+	m.shares += shares
+}
+
+// consume changes what a consumer's meter counts, and assigns the product's seats to its reservations anew (rule P7).
+//
+//nolint:gosec // G115: the shares of a quantity are below 2^63
+func (b *dayBuilder) consume(pool *poolDay, who consumer, shares int64, at time.Time) {
+	used := pool.consumers[who]
+	b.addShares(used.meter, shares, at)
+	if used.reservations == 0 {
+		return
+	}
+
+	inUse := pool.reservable[who.product]
+	inUse[used.reservations] += shares
+	if inUse[used.reservations] == 0 {
+		delete(inUse, used.reservations)
+	}
+
+	var assignment seats.Assignment
+	reservations := pool.rules().Product(who.product).Reservations
+	for i, reservation := range reservations {
+		assignment.Idle[i] = reservation.Seats * sharesPerSeat
+	}
+	for _, mask := range slices.Sorted(maps.Keys(inUse)) {
+		assignment.Add(mask, uint64(max(inUse[mask], 0)))
+	}
+	for i, reservation := range reservations {
+		m := core.Entry(&pool.meters, accountOf(events.ReservationUsed, who.product, reservation))
+		b.addShares(m, int64(reservation.Seats*sharesPerSeat-assignment.Idle[i])-m.shares, at)
 	}
 }
 
-// metersOf returns the meter of a consumer's own account, and then that of their reservation, if they have one.
-func (b *dayBuilder) metersOf(pool *poolDay, who consumer) []*meter {
+// meterOf returns the meter of a consumer's account, and a mask of their reservations.
+func (b *dayBuilder) meterOf(pool *poolDay, who consumer) (own *meter, reservations uint64) {
 	verified := slices.Concat(splitGroups(who.VerifiedGroups), b.storedGroupsOf(pool, who.Payer))
-	meters := []*meter{core.Entry(&pool.meters, account{
+	own = core.Entry(&pool.meters, account{
 		events.SeatTimeUsed, who.product, who.User, who.CostCentre, events.JoinGroups(verified), who.ClaimedGroups,
-	})}
+	})
 	groups := groupsIn(pool.rules().TrustsCaller(), verified, splitGroups(who.ClaimedGroups))
 	isOwnGroup := func(name string) bool {
 		return slices.ContainsFunc(groups, func(own string) bool { return plain.Lower(own) == plain.Lower(name) })
 	}
-	for _, reservation := range pool.rules().Product(who.product).GetReservations() {
+	list := pool.rules().Product(who.product).GetReservations()
+	if len(list) > seats.MaxReservations {
+		return own, 0 // only a damaged audit file has so many
+	}
+	for i, reservation := range list {
 		members := seats.WhoOf(reservation)
 		members.Groups = nil
 		if slices.ContainsFunc(reservation.Groups, isOwnGroup) || pool.requester(who.Payer).Matches(members) {
-			// Only the first reservation counts (rule P7).
-			return append(meters, core.Entry(&pool.meters, accountOf(events.ReservationUsed, who.product, reservation)))
+			reservations |= 1 << i
 		}
 	}
-	return meters
+	return own, reservations
 }
 
 func accountOf(kind events.Kind, product string, reservation *fsmpb.Reservation) account {
@@ -113,10 +142,13 @@ func accountOf(kind events.Kind, product string, reservation *fsmpb.Reservation)
 // restartMeters begins to count anew, for another day or under another definition of the pool.
 func (b *dayBuilder) restartMeters(pool *poolDay, at time.Time) {
 	pool.meters = map[account]*meter{}
+	pool.reservable = map[string]map[uint64]int64{}
 	for _, product := range pool.rules().Products {
+		if len(product.Reservations) > 0 {
+			pool.reservable[product.Name] = map[uint64]int64{}
+		}
 		for _, reservation := range product.Reservations {
 			shares := int64(reservation.Seats&core.Mask48) * sharesPerSeat
-			core.Entry(&pool.meters, accountOf(events.ReservationUsed, product.Name, reservation)).limit = shares
 			if !pool.definition.PoolDeleted {
 				reserved := accountOf(events.SeatsReserved, product.Name, reservation)
 				pool.meters[reserved] = &meter{shares: shares, countedUntil: at}
@@ -124,7 +156,7 @@ func (b *dayBuilder) restartMeters(pool *poolDay, at time.Time) {
 		}
 	}
 	for who, used := range pool.consumers {
-		used.meters = nil
+		used.meter, used.reservations = new(meter), 0
 		b.reassign(pool, who, at)
 	}
 }
@@ -136,16 +168,16 @@ func (b *dayBuilder) reassign(pool *poolDay, who consumer, at time.Time) {
 		delete(pool.consumers, who)
 		return
 	}
-	b.addShares(used.meters, -used.shares, at)
-	used.meters = b.metersOf(pool, who)
-	b.addShares(used.meters, used.shares, at)
+	b.consume(pool, who, -used.shares, at)
+	used.meter, used.reservations = b.meterOf(pool, who)
+	b.consume(pool, who, used.shares, at)
 }
 
 // encodeSeatTime returns a copy of a pool's seat time page, with what its meters have counted up to a moment.
 func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
 	encoded := slices.Clone(pool.pages[dayrecord.SeatTimePage])
 	for key, m := range pool.meters {
-		b.addShares([]*meter{m}, 0, until)
+		b.addShares(m, 0, until)
 		if ms := int64(m.seatMs + 0.5); ms > 0 {
 			checkout := &fsmpb.Checkout{
 				Product: key.product, User: key.user, CostCentre: key.costCentre,
