@@ -206,42 +206,6 @@ func (c *converter) convertGroup(g *group) {
 	}
 }
 
-// findCommonMember returns a name that is in both sets, or "". Features often share groups, so the result for two
-// groups is cached.
-func (c *converter) findCommonMember(a, b *entrySet) string {
-	pair := [2]*entrySet{c.membersOf(a), c.membersOf(b)}
-	name, cached := c.commonMemberCache[pair]
-	if !cached {
-		name = firstNameInBoth(pair[0], pair[1])
-	}
-	if pair[0] != a && pair[1] != b {
-		c.commonMemberCache[pair] = name
-	}
-	return name
-}
-
-// firstNameInBoth returns the name of an entry that both sets list, or "".
-func firstNameInBoth(a, b *entrySet) string {
-	if len(a.entries) > len(b.entries) {
-		a, b = b, a // go through the smaller set
-	}
-	for _, e := range a.entries {
-		if b.has[e] {
-			return e.name
-		}
-	}
-	return ""
-}
-
-// membersOf returns the members of the group that a set refers to, or else the set itself. A reference to a group is
-// the only entry of its set.
-func (c *converter) membersOf(set *entrySet) *entrySet {
-	if set.entries[0].kind != groupEntry {
-		return set
-	}
-	return &c.usedGroups[names.Key(set.entries[0].name)].entrySet
-}
-
 // resolveUser returns the pool's name for a user, which is an e-mail address with --domain. It returns "" if the name
 // can't be converted.
 func (c *converter) resolveUser(line int, user string) string {

@@ -118,7 +118,7 @@ func TestFlexnetOptions(t *testing.T) {
 		"reserved twice": {
 			"GROUP g a b\nRESERVE 1 f1 GROUP g\nRESERVE 1 f1 USER b\nRESERVE 1 f1 GROUP g",
 			"products:\n  f1:\n    reservations:\n      - {name: g, seats: 1, users: [a@x.example, b@x.example]}\n      - {name: b, seats: 1, users: [b@x.example]}\n",
-			"line 3: b@x.example already belongs to the reservation g", command.ExitIncomplete,
+			"line 4: line 2 already reserves seats for", command.ExitIncomplete,
 		},
 		// Without its restriction f1 would be open to all.
 		"displays alone": {
@@ -395,15 +395,6 @@ func TestFlexnetSaysWhatDiffers(t *testing.T) {
 			command.ExitIncomplete, "INCLUDE cad USER ann\nFQDN_MATCHING exact",
 		},
 		{"INCLUDE cad INTERNET 10.1.*.*", "the IP address that the node sees", command.ExitOK, "INCLUDE cad HOST ws1"},
-		{
-			"RESERVE 1 cad USER ann\nRESERVE 1 cad HOST ws1", "RESERVE (line 2): a user on a host", command.ExitOK,
-			"RESERVE 1 cad USER ann\nRESERVE 1 cad USER bob",
-		},
-		{
-			"GROUP g ann bob\nGROUP h cid bob\nRESERVE 1 cad GROUP g\nRESERVE 1 cad GROUP h\nRESERVE 1 fem GROUP g\nRESERVE 1 fem GROUP h",
-			"line 6: bob already belongs to the reservation g", command.ExitIncomplete,
-			"GROUP g ann bob\nGROUP h cid\nRESERVE 1 cad GROUP g\nRESERVE 1 cad GROUP h\nRESERVE 1 fem GROUP g\nRESERVE 1 fem GROUP h",
-		},
 		{
 			"MAX 1 cad USER ann\nMAX 5 cad USER ann",
 			"line 2: line 1 already has a limit for ann", command.ExitIncomplete,

@@ -38,8 +38,6 @@ type converter struct {
 	fatalErr error
 	// outputBytesLeft is the remaining budget for the output; see spendOutputBytes. Parsing stops when it is negative.
 	outputBytesLeft int
-	// commonMemberCache caches the results of findCommonMember.
-	commonMemberCache map[[2]*entrySet]string
 	// rulesByProduct has each feature's rules, and globalRules those for all features, such as INCLUDEALL.
 	rulesByProduct map[string]*featureRules
 	globalRules    featureRules
@@ -125,7 +123,6 @@ func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefin
 		qualifiers:         map[string]map[string]bool{},
 		userSpellings:      map[string]string{},
 		outputBytesLeft:    maxFileBytes,
-		commonMemberCache:  map[[2]*entrySet]string{},
 		lineByLimitName:    map[string]int{},
 	}
 	lines := c.splitOptions(text)
@@ -277,9 +274,8 @@ type seatRule struct {
 	entrySet
 	name string
 	// countedPer is seats.EachPerson for a limit that applies to each person separately, and otherwise empty.
-	countedPer           string
-	seats                uint64
-	namesHostsOrNetworks bool
+	countedPer string
+	seats      uint64
 }
 
 // parseSeatRule parses RESERVE and MAX, whose words are KEYWORD NUMBER FEATURE TYPE NAME. The feature's rules are nil
@@ -295,12 +291,10 @@ func (c *converter) parseSeatRule(l optionLine, minSeats uint64) (*featureRules,
 		return nil, seatRule{}
 	}
 	_, name := splitWindowsDomain(l.words[4])
-	kind := strings.ToUpper(l.words[3])
 	return rules, seatRule{
-		entrySet:             entrySet{lines: []int{l.number}},
-		name:                 name,
-		seats:                seats,
-		namesHostsOrNetworks: kind != "USER" && kind != "GROUP",
+		entrySet: entrySet{lines: []int{l.number}},
+		name:     name,
+		seats:    seats,
 	}
 }
 

@@ -129,13 +129,6 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 			c.warnf(rule.lines[0], "only %d seats are left to reserve, so the reservation is reduced to that number",
 				remaining)
 		}
-		for _, earlier := range accepted {
-			if name := c.findCommonMember(&rule.entrySet, &earlier.entrySet); name != "" {
-				c.warnf(rule.lines[0], "%s already belongs to the reservation %s; "+
-					"licet uses only the first reservation of a user", name, earlier.name)
-				break
-			}
-		}
 		accepted = append(accepted, rule)
 		reserved := min(rule.seats, remaining)
 		remaining -= reserved
@@ -149,12 +142,6 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 		})
 	}
 	rules.reservations = accepted
-	// The names alone don't show whether a reservation for hosts or networks overlaps with another, so add a note.
-	firstByLocation := slices.IndexFunc(accepted, func(rule seatRule) bool { return rule.namesHostsOrNetworks })
-	if firstByLocation >= 0 && len(accepted) > 1 {
-		c.notef("RESERVE (line %d): a user on a host can match several reservations, "+
-			"and licet uses only the first of them", accepted[firstByLocation].lines[0])
-	}
 }
 
 func (c *converter) convertLimits(rules *featureRules, pool *apiv1.PoolDefinition, product string) {
