@@ -331,7 +331,8 @@ func TestCostsEqualARecount(t *testing.T) {
 				f.Do(reporttest.DeletePool(name))
 			default:
 				pool := &fsmpb.Pool{Name: name, Contract: id, Shared: name == "east" || name == "west"}
-				if pool.Follow = new(what == 2); what > 2 {
+				pool.Follow = new(what == 2)
+				if what > 2 {
 					pool.Size = rapid.Uint64Range(1, 4).Draw(rt, "size")
 				}
 				if what == 3 && id != "a" {
